@@ -45,7 +45,14 @@ const MEMBER_SCHEMA = z.strictObject({
         namespace: name.optional(),
         argumentOf: FUNCTION_SCHEMA.optional(),
       },
-      { service: text.refine((unit) => !unit.endsWith(".service"), "leave out .service.") },
+      {
+        service: text
+          .refine((unit) => !unit.endsWith(".service"), "leave out .service.")
+          .refine(
+            (unit) => !unit.includes("@"),
+            "instances of a template are not supported. Give the unit a plain name.",
+          ),
+      },
       { container: text, label: text },
       { staticPod: z.enum(["etcd"]) },
     ],

@@ -239,6 +239,7 @@ async function connect(
   };
   return {
     ...cluster,
+    ...((apiServer !== undefined || platform.workloadKind === "objects") && { contents: undefined }),
     isFatalLogLine: (line) => isFatalLogLine(line) || line.search(fatal ?? /(?!)/) >= 0,
     roleEnvironment: (bindings) => ({ ...roleEnvironment(bindings), ...clusterVariables }),
     restart: async (nodeName) => {

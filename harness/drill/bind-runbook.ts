@@ -38,8 +38,8 @@ export function runEnvOf(
     !sharesHostUsr ||
     SHELL_BUILTIN.test(name) ||
     installedProgramNames.has(name) ||
-    existsSync(`/usr/bin/${name}`) ||
-    existsSync(`/usr/sbin/${name}`);
+    // This computer's kubectl has no cluster to talk to.
+    (name !== "kubectl" && (existsSync(`/usr/bin/${name}`) || existsSync(`/usr/sbin/${name}`)));
   const recoveryRoleNames = [...preparedRoles, ...roles(statuses, preparedRoles)].map(({ role }) => role);
   return {
     nodes,
@@ -103,6 +103,7 @@ export function bindRunbook(
       roles: bindUsedRoles,
       preparation: drill.preparation ?? predictedRoles ?? null,
       objectives: { rto, rpo },
+      ...(promises.deletes && { mayDelete: promises.deletes }),
       ...(step !== undefined && {
         recoveryPoint: { kind: "backup", step, description: "the start of the runbook's backup" },
       }),

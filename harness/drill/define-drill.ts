@@ -65,6 +65,7 @@ const FIELD_SCHEMAS = {
   preparation: rolesSchema.nullable(),
   roles: rolesSchema,
   suspectedCluster: text,
+  mayDelete: z.array(text),
   detection: z.strictObject({ kind: z.enum(["no-member-serves", "not-steady", "none"]), reason: text.optional() }),
   recoveryPoint: z.strictObject({
     kind: z.enum(["everything", "survivor-commit", "backup", "nothing"]),
@@ -138,7 +139,9 @@ function userChecksOf(
 ): readonly UserCheck[] {
   if (typeof verify === "function") return [{ name: verify.name, run: verify }];
   const machines = ["workstation", ...(features.includes("machines") ? ["each member", ...nodeNames] : [])];
-  for (const [index, { name, on = "workstation" }] of verify.entries()) {
+  for (const [index, { name, on = "workstation", run }] of verify.entries()) {
+    if (typeof run === "function" && on !== "workstation")
+      throw badInput(`defineDrill: verify.${index}.on: is for a command. A function gets \`members\`.`);
     if (!machines.includes(on))
       throw badInput(`defineDrill: verify.${index}.on: ${unknownName("machine", on, machines)}`);
     if (verify.findIndex((check) => check.name === name) < index)

@@ -61,6 +61,8 @@ export interface Drill {
      */
     readonly rpo: Duration | null;
   };
+  /** Prefixes of keys in the start data that the recovery may delete. The verdict counts them. Default: none. */
+  readonly mayDelete?: readonly string[];
   /** The expected member count, cluster id and revision behaviour after recovery. */
   readonly membership: {
     readonly voters: number;
@@ -182,7 +184,7 @@ export interface UserCheck {
   readonly name: string;
   /** Where a command runs: `workstation`, `each member`, or a machine's name. Default: `workstation`. */
   readonly on?: string;
-  /** A command for root's bash that exits with 0, or a function that neither throws nor returns false. */
+  /** A command for root's bash that exits with 0, or a function that neither throws nor returns false or null. */
   readonly run: string | ((context: UserCheckContext) => unknown);
   /** How long it is tried again until it holds. This is also the timeout of each try. Default: `10s`. */
   readonly within?: Duration;

@@ -6,13 +6,18 @@ import type { RoleBinding } from "../store/index.ts";
 import { assertSteadyBeforeFault, awaitSteadyBeforeFault, type SteadyWaitResult } from "./convergence.ts";
 import { diagnoseForPreparation } from "./diagnosis.ts";
 import { awaitEntry, enterPhase, type Context } from "./stage.ts";
+import type { StartData } from "./start-data.ts";
 
 /**
  * Runs the steps before the fault (e.g. a backup), then lets the clients write and waits for a stable cluster.
  * @returns the nodes picked for those steps, or null if a step failed. The caller must then not inject the fault.
  * @throws DrillError `environment` if the cluster does not become steady.
  */
-export async function prepare(ctx: Context, runbook: Runbook | null): Promise<readonly RoleBinding[] | null> {
+export async function prepare(
+  ctx: Context,
+  runbook: Runbook | null,
+  startData: StartData | null,
+): Promise<readonly RoleBinding[] | null> {
   const { cluster, ledger, run, settings } = ctx;
   if (runbook === null || stepsOf(runbook, "preparation").length === 0) {
     // Do not throw if the cluster never becomes steady: the verdict reports that.
@@ -27,6 +32,7 @@ export async function prepare(ctx: Context, runbook: Runbook | null): Promise<re
   const { variant } = ctx.plan;
   if (!(await followRunbook({ runbook, part: "preparation", variant, bindings, cluster, recorder: ledger, run })))
     return null;
+  await startData?.afterPreparation();
   const steadyResult = await warmUp(ctx);
   if (steadyResult.steady) return bindings;
   throw new DrillError(

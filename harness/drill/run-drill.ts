@@ -1,6 +1,6 @@
 /** Runs a drill's phases in order. */
 import { DrillError, messageOf, type RunContext } from "../core/index.ts";
-import type { LedgerEntry, LedgerFeed, Recorder } from "../ledger/index.ts";
+import { hasSucceeded, type LedgerEntry, type LedgerFeed, type Recorder } from "../ledger/index.ts";
 import type { Runbook } from "../runbook/index.ts";
 import type { Substrate } from "../machine/index.ts";
 import { startProbes, type Cluster, type ProvisionOptions } from "../store/index.ts";
@@ -18,6 +18,7 @@ import { endWatches, readBack } from "./read-back.ts";
 import { runRecovery } from "./recover.ts";
 import { watchSecondCluster } from "./second-cluster.ts";
 import { enterPhase, currentMembers, type Context } from "./stage.ts";
+import { watchStartData } from "./start-data.ts";
 import { tryUpgrade } from "./upgrade.ts";
 import { runUserChecks, watchInventory } from "./verify.ts";
 
@@ -82,6 +83,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   enterPhase(ctx, "steady-state");
   await Promise.all([assertSteadyBeforeFault(ctx), secondCluster?.steady()]);
 
+  const startData = await watchStartData(ctx, Boolean(options.load));
   const recordMissingInventory = await watchInventory(ctx);
   const listLeftRunning = (): readonly string[] => [...substrate.leftRunning(), ...(cluster.leftRunning?.() ?? [])];
   // The runbook is not to blame for what the platform's setup left running.
@@ -93,7 +95,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   await using watchers = startWatchers(clientOptions);
   await using workload = startWorkload({ ...clientOptions, plan: plan.workload, store: plan.store });
   await using load = options.load ? startLoad({ ...clientOptions, programs, script: options.load }) : null;
-  const preparationRoles = await prepare(ctx, runbook);
+  const preparationRoles = await prepare(ctx, runbook, startData);
   // If a step before the fault failed, stop without injecting. The failure is already in the ledger.
   if (preparationRoles === null) return;
   await runUserChecks(ctx, "before");
@@ -103,11 +105,17 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   enterPhase(ctx, "fault");
   await using fault = await injectFault(ctx);
 
+  let hasStepFailed = false;
+  using _stepWatcher = ledger.subscribe((entry) => {
+    hasStepFailed ||= entry.kind === "step" && entry.status !== "not-chosen" && !hasSucceeded(entry);
+  });
   await using restartLoop = runbook === null ? null : await runRecovery(ctx, runbook, preparationRoles);
 
   enterPhase(ctx, "convergence");
   await fault.ended();
-  const withinMs = convergeWithinMs(settings, control);
+  // A failed step decides the verdict. Only an expected failure and a control need to see what follows from it.
+  const endsEarly = hasStepFailed && control.kind === "none" && plan.expected.kind === "passed";
+  const withinMs = endsEarly ? settings.holdForMs + 1000 : convergeWithinMs(settings, control);
   const convergence = await awaitSteady(ctx, { withinMs, holdForMs: settings.holdForMs });
   await load?.stop();
   await restartLoop?.[Symbol.asyncDispose]();
@@ -121,13 +129,18 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   await endWatches(ctx, watchers);
 
   let survivedRestart = false;
-  if (convergence.steady) {
+  if (convergence.steady) await startData?.compare("after-convergence");
+  if (convergence.steady && !endsEarly) {
     await fault.observe("recovered");
     await recordMissingInventory();
-    await runUserChecks(ctx, "after");
     enterPhase(ctx, "rolling-restart");
     survivedRestart = await restartEveryMember(ctx);
     await readBack(ctx, "after-restart");
+  }
+  if (survivedRestart) {
+    await startData?.compare("after-restart");
+    // Only now, so that a check sees what the restart has undone, and cannot repair what the restart needs.
+    await runUserChecks(ctx, "after");
   }
 
   await probes[Symbol.asyncDispose]();

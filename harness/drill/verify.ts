@@ -1,4 +1,5 @@
 /** Runs the user's own checks, and lists the platform's inventory, before the fault and after the recovery. */
+import { inspect } from "node:util";
 import { hostOf } from "../cluster/index.ts";
 import { DrillError, finishesWithin, formatMs, messageOf, millisecondsOf, waitUntil } from "../core/index.ts";
 import type { EntryOf } from "../ledger/index.ts";
@@ -22,12 +23,23 @@ export async function runUserChecks(ctx: Context, when: "before" | "after"): Pro
       async () => (attempt = await tryCheck(ctx, check, withinMs)).holds === true,
       RETRY_AFTER_MS,
     );
+    // A check that holds only once, such as one that adds a user, would accuse the runbook.
+    if (when === "before" && attempt.holds === true) {
+      const again = await tryCheck(ctx, check, withinMs);
+      attempt = again.holds === true ? again : { ...again, detail: `the second time, ${again.detail}` };
+    }
     run.signal.throwIfAborted();
     ledger.record({ kind: "user-check", atMs: run.clock.nowMs(), sentAtMs, name: check.name, when, ...attempt });
     if (when === "after" || attempt.holds === true) continue;
     const message = `"${check.name}" does not hold before the fault, so nothing was broken: ${attempt.detail}. Fix it in drill.ts`;
     throw new DrillError("environment", "verify", message);
   }
+}
+
+/** Whether a function's result is false, null, a probe's `{ seen: false }`, or a list with one of these. */
+function saysNo(value: unknown): boolean {
+  if (Array.isArray(value)) return value.some(saysNo);
+  return value === false || value === null || (typeof value === "object" && "seen" in value && value.seen !== true);
 }
 
 async function tryCheck(
@@ -52,7 +64,9 @@ async function tryCheck(
     };
     const result = Promise.try(check, context).then(
       (value): Attempt =>
-        value === false ? { holds: false, detail: "it returned false" } : { holds: true, detail: "" },
+        saysNo(value)
+          ? { holds: false, detail: shorten(`it returned ${inspect(value)}`) }
+          : { holds: true, detail: "" },
       (error: unknown): Attempt => ({ holds: false, detail: shorten(messageOf(error)) }),
     );
     return (await finishesWithin(run.clock, result, timeoutMs)) ? result : timedOut;

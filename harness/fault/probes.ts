@@ -25,15 +25,19 @@ export async function eventually(
   return lastResult;
 }
 
-/** Probes every node that the fault hits. True if all show the symptom, false if any does not, else null. */
+/**
+ * Probes every node that the fault hits. True if all show the symptom, false if any does not, else null. As `damage`,
+ * it is true after the recovery while any node still shows it.
+ */
 export function onEveryNode(
   probe: (node: ClusterNode, context: ProbeContext) => Promise<Observation | boolean>,
 ): Probe {
   return async ({ nodes }, context) => {
     const observations = await Promise.all(nodes.map(async (node) => toObservation(await probe(node, context))));
     const results = new Set(observations.map(({ seen }) => seen));
+    const decisive = context.when === "recovered";
     return {
-      seen: results.has(false) ? false : results.has(null) ? null : true,
+      seen: results.has(decisive) ? decisive : results.has(null) ? null : !decisive,
       detail: observations.map(({ detail }, index) => `${nodes[index]?.name}: ${detail}`).join(", "),
     };
   };

@@ -57,6 +57,10 @@ export function decideRto(results: readonly DrillResult[], { objectiveMs, percen
   const claimText = `${percentile} % of recoveries succeed within ${objectiveMs / 1000} s`;
   const formatTime = (ms: number): string => (Number.isFinite(ms) ? seconds(ms, "up") : "no successful recovery");
   const lostWriteCounts = results.flatMap(({ measurements }) => measurements.writes.lost?.low ?? []);
+  if (results.some((run) => run.outcome === "failed" && run.fault.injectedAtMs === null)) {
+    const statement = "The runbook failed before the fault, so no recovery was measured.";
+    return { outcome: "failed", isFinal: true, statement, facts: [] };
+  }
   return {
     outcome,
     isFinal: isClaimRefuted || sampleSize >= runs || results.length - sampleSize >= runs,

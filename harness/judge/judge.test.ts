@@ -82,6 +82,8 @@ describe("nothing passes by default", () => {
       ...[
         "recovery-point-keys",
         "platform-changes",
+        "start-data",
+        "start-data-compared",
         "user-check",
         "log-line",
         "cluster-id-mismatch",

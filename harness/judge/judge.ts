@@ -7,6 +7,7 @@ import type { Ledger, StepEntry } from "../ledger/index.ts";
 import { loadStatsPerPhase, loopLag, timeSpent } from "../measure/index.ts";
 import { asExpected, type Reason } from "./as-expected.ts";
 import { faultProof, ledgerProblems } from "./blame.ts";
+import { causeOf } from "./cause.ts";
 import { applyCheck } from "./checks/index.ts";
 import { evidenceOf, findStoppingStep, type Evidence } from "./evidence.ts";
 import type { Gap } from "./gaps.ts";
@@ -40,6 +41,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
   const gapsOf = (finding: Finding): readonly Gap[] => gapsByFinding.get(finding) ?? [];
   const stop = findStoppingStep(evidence);
   const load = loadStatsPerPhase(ledger.entries, timeline);
+  const cause = causeOf(evidence, findings);
   const expected = asExpected(header.plan.expected, { findings, gapsOf, reasons, stop });
   return {
     schemaVersion: RESULT_SCHEMA_VERSION,
@@ -57,6 +59,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
     variant: header.plan.variant,
     // If the drill expects a failure, a run that passes all checks counts as failed.
     outcome: overallOutcome === "passed" && expected !== null ? "failed" : overallOutcome,
+    ...(cause && { cause }),
     expected,
     startedAt: header.startedAt,
     fault: { ...header.fault, injectedAtMs: timeline.injectedAtMs, proof: faultProof(evidence) },

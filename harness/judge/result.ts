@@ -111,6 +111,22 @@ const finding = z.strictObject({
 /** The result of one check. */
 export type Finding = Infer<typeof finding>;
 
+const cause = z.strictObject({
+  /** The mistake's id, e.g. `no-revision-bump`. `read` uses the same ids. */
+  mistake: text,
+  /** The harm, in one sentence. */
+  summary: text,
+  /** The runbook's line after which the harm was there, or beside which a step is missing. */
+  line: count,
+  /** What that line does, e.g. `restores without a revision bump.` */
+  action: text,
+  fix: text,
+  /** Where the fix is documented. */
+  source: text,
+});
+/** Why a runbook failed. */
+export type Cause = Infer<typeof cause>;
+
 const objective = z.strictObject({
   id: z.enum(["rto", "rpo"]),
   /** The longest allowed time. For the RPO, null means that any data loss is allowed. */
@@ -145,6 +161,8 @@ const DRILL_RESULT_SCHEMA = z.strictObject({
   variant: z.record(text, text).nullable(),
   /** The actual outcome, which is `failed` even if the failure was expected. */
   outcome,
+  /** Why the run failed. Omitted unless the ledger proves a known mistake and its line. */
+  cause: z.exactOptional(cause),
   /** The expected failure and whether the run matched it. Null if a pass is expected. */
   expected: expected.nullable(),
   startedAt: z.iso.datetime(),

@@ -329,6 +329,26 @@ export const ENTRY_SCHEMAS = {
     "left-running": { processes: z.array(text) },
     /** What the recovery has deleted or left changed on the platform around the store, one sentence each. */
     "platform-changes": { changes: z.array(text) },
+    /** How many keys, leases, users and roles from before the workload must survive. */
+    "start-data": { itemCount: id },
+
+    /** How one member differs from the start data. Items whose lease may have run out are left out. */
+    "start-data-compared": {
+      pass: readBackPass,
+      node: text,
+      /** The items by kind and change. `allowed`: the plan allows their deletion. `names` has the first few. */
+      differences: z.array(
+        z.strictObject({
+          kind: z.enum(["key", "lease", "user", "role", "setting"]),
+          change: z.enum(["gone", "changed", "allowed"]),
+          count: id,
+          names: z.array(text),
+        }),
+      ),
+      /** Why the comparison is incomplete, or null. */
+      reason: text.nullable(),
+    },
+
     /** The result of one of the user's own checks. `holds` is null if the check could not run. */
     "user-check": {
       sentAtMs: atMs,

@@ -6,3 +6,4 @@ export { compressLedger, ledgerDigest, resolveLedgerFile } from "./lines.ts";
 export * from "./plan.ts";
 export { entriesOf, readLedger, type Ledger } from "./reader.ts";
 export { toRunbookRecord, redactVariable, withoutSecrets } from "./without-secrets.ts";
+export * from "./mistakes.ts";

@@ -81,7 +81,7 @@ export function addRunToAllure(
 }
 
 /** Builds the Allure test of one run, without steps. As in junit.xml, the test's duration is the recovery time. */
-function allureTestOfRun({ logs, problems, remarks, result, summary }: RunReport): TestResult {
+function allureTestOfRun({ advice, logs, problems, remarks, result, summary }: RunReport): TestResult {
   const { environment, measurements, seed, system, timeline } = result;
   const startMs = timeline.injectedAtMs ?? 0;
   const { high } = measurements.recoveryTimeMs;
@@ -90,6 +90,7 @@ function allureTestOfRun({ logs, problems, remarks, result, summary }: RunReport
   return {
     ...allureTestWithOutcome({ id: result.runId, name: allureTestNameOf(result) }, ciOutcome(result, result), [
       summary,
+      ...advice,
       ...logs,
       ...remarks,
       ...problems.map((problem) => `check ${problem.checkId} ${problem.outcome}: ${problem.summary}`),

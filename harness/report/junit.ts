@@ -8,7 +8,7 @@ import { ciOutcome, type RunReport } from "./run-report.ts";
 import { escapeControls, escapeLine } from "./escape.ts";
 
 /** Renders one run as JUnit XML. Characters that XML forbids are shown as `\u{…}`. */
-export function renderJunit({ facts, failedStep, logs, remarks, result, source, summary }: RunReport): string {
+export function renderJunit({ advice, facts, failedStep, logs, remarks, result, source, summary }: RunReport): string {
   const report = newJunitReport();
   const { control, drillId, findings, measurements, runId, seed, startedAt } = result;
   const name = control === "none" ? drillId : `${drillId} (control ${control})`;
@@ -18,7 +18,13 @@ export function renderJunit({ facts, failedStep, logs, remarks, result, source, 
   for (const [key, value] of [["run", runId], ["seed", String(seed)], ...facts] as const) {
     suite.property(key, escapeLine(value));
   }
-  const details = [...(source?.lines ?? []), ...(failedStep === null ? [] : [failedStep.output]), ...logs, ...remarks];
+  const details = [
+    ...advice,
+    ...(source?.lines ?? []),
+    ...(failedStep === null ? [] : [failedStep.output]),
+    ...logs,
+    ...remarks,
+  ];
   const verdict = { name: "verdict", outcome: ciOutcome(result, result), summary, details: [...details, result.title] };
   addTestCase(suite, name, verdict, recoveryMs);
   for (const finding of findings) {

@@ -44,7 +44,7 @@ test("a pass says how long the recovery took and that nothing was lost", () => {
   expect(report().summary).toBe(
     "Recovered in 8.51 s; writes were possible after 4.60 s. No acknowledged write was lost.",
   );
-  expect(fact("full redundancy")).toBe("8.00 to 8.51 s (RTO 60 s: met)");
+  expect(fact("full recovery")).toBe("8.00 to 8.51 s (RTO 60 s: met)");
 });
 
 test("a write without a reply is never called lost", () => {
@@ -75,7 +75,7 @@ test("what is not known is never zero", () => {
     fact("acknowledged writes lost", withWrites({ lost: { low: 2, high: 2 }, lostGuaranteed: null, lostTimeMs: null })),
   ).toMatch(/^2 of 907; how many should have survived is not known/);
   const objectives = [{ id: "rto", limit: 1000, measured: null, met: null }] as const;
-  expect(fact("full redundancy", { objectives })).toContain("RTO 1 s: not decided");
+  expect(fact("full recovery", { objectives })).toContain("RTO 1 s: not decided");
 });
 
 test("the step that failed is the reason, with its place in the runbook and what it printed", () => {
@@ -117,7 +117,7 @@ test("a recovery time that the harness's own delays spoiled is not stated as if 
   for (const outcome of ["inconclusive", "failed", "skipped"] as const) {
     const findings = withFinding("timing-reliable", outcome);
     expect(report({ findings }).summary).toContain("unreliable");
-    expect(fact("full redundancy", { findings })).toContain("unreliable");
+    expect(fact("full recovery", { findings })).toContain("unreliable");
   }
   expect(report({ findings: [] }).summary).toContain("unreliable");
 });
@@ -129,7 +129,7 @@ test("where nobody acts, the recovery time says how long it took after the fault
 
 test("an assumed reaction time stands beside the measured one, and never in it", () => {
   const assumed = { assumedReactionMs: 300_000 };
-  expect(fact("full redundancy", assumed)).toBe(fact("full redundancy"));
+  expect(fact("full recovery", assumed)).toBe(fact("full recovery"));
   expect(fact("with people", assumed)).toMatch(/^308\.00 to 308\.51 s, .*assumed, not measured/);
 });
 

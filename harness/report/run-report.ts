@@ -3,6 +3,7 @@ import type { Outcome } from "../core/index.ts";
 import {
   entriesOf,
   hasSucceeded,
+  MISTAKES,
   type ControlKind,
   type Ledger,
   type LedgerEntry,
@@ -26,6 +27,8 @@ export interface RunReport {
   readonly verdict: string;
   /** The reason for the outcome, the recovery time and the lost writes. */
   readonly summary: string;
+  /** If the cause is known: the runbook's line with what it does, and the fix. */
+  readonly advice: readonly string[];
   /** Caveats and hints, e.g. that this run omitted the fault or the runbook on purpose (`--controls`). */
   readonly remarks: readonly string[];
   /** The step at which the runbook stopped, or null. */
@@ -68,11 +71,15 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
   const problems = failedChecks.length === 0 && result.outcome === "inconclusive" ? undecidedChecks : rootCauses;
   const failedStep = result.outcome === "passed" ? null : failedStepOf(ledger);
   const { reasons, notes } = explainOutcome(result, failedStep, problems);
+  const { cause } = result;
   const allowedHarm = result.findings.flatMap(({ allowed }) => allowed ?? []);
   return {
     result,
     verdict: result.expected?.asExpected === true ? `${result.outcome} as expected` : result.outcome,
-    summary: [...reasons, ...allowedHarm, ...describeStepCoverage(ledger)].filter((text) => text !== "").join(" "),
+    summary: [cause?.summary ?? "", ...reasons, ...allowedHarm, ...describeStepCoverage(ledger)]
+      .filter((text) => text !== "")
+      .join(" "),
+    advice: cause === undefined ? [] : [`${result.runbook?.file}:${cause.line} ${cause.action}`, `Fix: ${cause.fix}`],
     remarks: [
       controlNote(result),
       expectedFailureNote(result),
@@ -81,10 +88,10 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
       laterOutagesNote(ledger, result),
       skippedUpgradeNote(result),
       etcdStartTimeoutHint(failedStep),
-      revisionBumpHint(ledger, failedChecks),
+      revisionBumpHint(result, failedChecks),
     ].filter((note) => note !== null),
     failedStep,
-    source: excerptOf(ledger, failedStep, problems),
+    source: excerptOf(ledger, failedStep, problems, cause?.line),
     logs: result.outcome === "passed" ? [] : lastMemberErrors(ledger, result),
     facts: factsOf(result),
     problems,
@@ -133,13 +140,18 @@ function failedStepOf({ entries, header }: Ledger): FailedStep | null {
   return { step, at, output };
 }
 
-function excerptOf({ header }: Ledger, failure: FailedStep | null, problems: readonly Finding[]): RunReport["source"] {
+function excerptOf(
+  { header }: Ledger,
+  failure: FailedStep | null,
+  problems: readonly Finding[],
+  causeLine?: number,
+): RunReport["source"] {
   if (header.runbook === null) return null;
   const { file, text } = header.runbook;
   const citedLine = problems
     .map(({ summary }) => parseInt(summary.split(`(${file}:`)[1] ?? ""))
     .find((line) => line > 0);
-  const firstLine = failure?.step.line ?? citedLine;
+  const firstLine = failure?.step.line ?? causeLine ?? citedLine;
   if (failure?.step.planLine !== undefined) return { at: failure.at, lines: failure.step.command?.split("\n") ?? [] };
   if (firstLine === undefined) return null;
   const remainingLines = text.split(/\r?\n/).slice(firstLine - 1);
@@ -178,11 +190,10 @@ function etcdStartTimeoutHint(failedStep: FailedStep | null): string | null {
     : null;
 }
 
-/** Source: https://etcd.io/docs/v3.6/op-guide/recovery/#restoring-with-revision-bump */
-function revisionBumpHint({ header }: Ledger, failedChecks: readonly Finding[]): string | null {
-  if (!failedChecks.some(({ checkId }) => checkId === "revision-monotonic") || header.system === "microk8s")
-    return null;
-  return "Restore with `--bump-revision 1000000000 --mark-compacted`. If all clients restart their watches, allow this with `promises: { revisions: may-go-back }` in the plan.";
+function revisionBumpHint({ cause, system }: DrillResult, failedChecks: readonly Finding[]): string | null {
+  if (!failedChecks.some(({ checkId }) => checkId === "revision-monotonic") || system === "microk8s") return null;
+  if (cause !== undefined && cause.mistake !== "no-revision-bump") return null;
+  return `${cause === undefined ? `${MISTAKES["no-revision-bump"].fix} ` : ""}If all clients restart their watches, allow this with \`promises: { revisions: may-go-back }\` in the plan.`;
 }
 
 function skippedUpgradeNote({ findings, outcome }: DrillResult): string | null {
@@ -280,6 +291,7 @@ function explainOutcome(
   }
   if (outcome === "failed") {
     const [firstProblem] = problems;
+    if (result.cause !== undefined) return { reasons: figures, notes };
     if (firstProblem === undefined || hasForbiddenLoss) return { reasons: figures, notes };
     return { reasons: [toSentence(firstProblem.summary), ...(notRecovered ? [describeLoss(result)] : figures)], notes };
   }
@@ -308,10 +320,14 @@ function describeRecovery(result: DrillResult): string {
   return `Recovered in ${seconds(high, "up")}${selfHealingNote}${writes}${unreliableTimeNote(result)}.`;
 }
 
-function describeLoss({ measurements: { writes } }: DrillResult): string {
+function describeLoss({ findings, measurements: { writes } }: DrillResult): string {
   const { lost, lostGuaranteed } = writes;
   if (lost === null) return "";
-  if (lost.low === 0) return "No acknowledged write was lost.";
+  // Start data is no write of the workload. If it was lost, the summary says that already.
+  const isKept = !findings.some(
+    ({ checkId, outcome }) => checkId === "acknowledged-writes-kept" && outcome === "failed",
+  );
+  if (lost.low === 0) return isKept ? "No acknowledged write was lost." : "";
   const nounAndVerb = lost.low === 1 ? "write was" : "writes were";
   const allowedLossNote = lostGuaranteed?.low === 0 ? ", as the recovery point allows" : "";
   return `${count(lost.low)} acknowledged ${nounAndVerb} lost${allowedLossNote}.`;
@@ -384,7 +400,7 @@ function factsOf(result: DrillResult): RunReport["facts"] {
   const caveat = time.high === null ? "" : unreliableTimeNote(result);
   const facts: (readonly [string, string])[] = [
     ...timeUntilWritableFact(result),
-    ["full redundancy", `${recoveryTimeText}${objectiveNote(result, "rto")}${caveat}`],
+    ["full recovery", `${recoveryTimeText}${objectiveNote(result, "rto")}${caveat}`],
   ];
   const phases = parts.map(({ durationMs, part }) => `${RECOVERY_PART_LABELS[part]} ${seconds(durationMs)}`);
   if (phases.length > 0) facts.push(["time by phase", phases.join(" + ")]);

@@ -35,7 +35,7 @@ test("says outcome, numbers, and what did not pass", () => {
   }
   const bad = textOf(fromMarkdown(summaryOf(failed)));
   expect(bad).toContain("check acknowledged-writes-kept failed: acknowledged-writes-kept holds.");
-  expect(bad).toMatch(/^FAILED.*note.*acknowledged-writes-kept.*full redundancy/s);
+  expect(bad).toMatch(/^FAILED.*note.*acknowledged-writes-kept.*full recovery/s);
 });
 
 test("what a failed step printed is code, whatever it is", () => {

@@ -32,6 +32,7 @@ export function renderSummary(report: RunReport): string {
   return joinMarkdownBlocks([
     `## ${report.verdict.toUpperCase()}: ${mdEscape(result.title)}`,
     `**${mdEscape(report.summary)}**`,
+    ...report.advice.map(mdEscape),
     codeBlock(report.source?.lines),
     codeBlock(failedStep?.output.split("\n")),
     codeBlock(report.logs),

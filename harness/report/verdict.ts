@@ -39,6 +39,7 @@ export function renderVerdict(report: RunReport, options: RenderVerdictOptions):
   const lines = [
     `${colorize(result.outcome, report.verdict.toUpperCase())}  ${toSafeLine(result.title)} (${toSafeLine(result.drillId)}, seed ${result.seed})`,
     escapeLine(keepFirstChars(report.summary, 2 * MAX_TEXT_CHARS)),
+    ...report.advice.map((text) => `  ${toSafeLine(text)}`),
     ...indentLines(keepFirstItems(source?.lines ?? [], MAX_EXCERPT_LINES)),
     ...indentLines(output?.slice(-MAX_EXCERPT_LINES)),
     ...[...report.logs, ...report.remarks].map((text) => `  ${toSafeLine(text)}`),

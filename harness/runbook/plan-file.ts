@@ -73,6 +73,7 @@ export type Entry = z.infer<typeof ENTRY>;
 
 const PROMISES = z.strictObject({
   "cluster-id": z.enum(["new", "kept"]),
+  deletes: z.array(text).describe("Prefixes of keys that the runbook deletes on purpose."),
   names: z.literal("new"),
   quota: z.literal("raised"),
   revisions: z.literal("may-go-back").describe("Allows a restore after which open watches miss writes."),

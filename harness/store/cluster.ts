@@ -137,6 +137,8 @@ export interface Cluster extends AsyncDisposable {
    * `options.marker`. A store without revisions is polled until it has that write or the timeout expires.
    */
   scan(node: string, options: ScanOptions): AsyncGenerator<readonly StoredKey[], ScanResult>;
+  /** What the store holds beside the workload's keys. Undefined if others write to it, as an API server does. */
+  readonly contents?: Contents | undefined;
   /** Restarts the member gracefully. Does not wait until it accepts requests again. */
   restart(node: string): Promise<void>;
   /**
@@ -154,6 +156,24 @@ export interface Cluster extends AsyncDisposable {
   parseMismatchedClusterId?: ((line: string) => string | null) | undefined;
   /** Environment variables for the runbook's shells, e.g. `SURVIVOR_CLIENT_URL`. */
   roleEnvironment(bindings: readonly RoleBinding[]): Readonly<Record<string, string>>;
+}
+
+/** A store's start data. Unlike a cluster's methods, these throw if a call fails. */
+export interface Contents {
+  /** Adds some keys, a lease, a user and a role. */
+  write(node: string): Promise<void>;
+  /** Lists what this member holds, a page at a time. */
+  list(node: string): AsyncGenerator<Item>;
+}
+
+/** Something that a store holds. */
+export interface Item {
+  readonly kind: "key" | "lease" | "user" | "role" | "setting";
+  readonly name: string;
+  /** Equal for two items exactly if they have the same value, lease or permissions. */
+  readonly state: string;
+  /** How long the item's lease still lasts. Undefined without one. */
+  readonly ttlMs?: number;
 }
 
 /** How the thread that probes availability connects to a member. Plain data only, since it is sent to that thread. */

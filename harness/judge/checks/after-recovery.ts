@@ -25,7 +25,7 @@ export const AFTER_RECOVERY_CHECKS = {
     source: "docs/add-a-check.md#add-a-check",
     appliesTo: FULL_RUNS,
     parameters: ({ userChecks: names = [] }) => (names.length === 0 ? null : { names }),
-    judge: ({ all, timeline }, { names }) => {
+    judge: ({ all, ledger, timeline }, { names }) => {
       if (timeline.steadyAgainSinceMs === null) return notRecoveredResult();
       const resultOf = (name: string, when: string) =>
         all("user-check").find((entry) => entry.name === name && entry.when === when);
@@ -45,7 +45,9 @@ export const AFTER_RECOVERY_CHECKS = {
         });
       return results.every((result) => result?.holds === true)
         ? passed(`Your checks hold: ${names.join("; ")}.`, details)
-        : inconclusive("Not all of your checks ran before the fault and after the recovery.", details);
+        : inconclusive("Not all of your checks ran before the fault and after the recovery.", details, [
+            restartGapReason(ledger),
+          ]);
     },
   },
   /** Applies to faults that do not stop the cluster from serving, such as a fragmented database. */

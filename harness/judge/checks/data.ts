@@ -1,7 +1,16 @@
 /** Checks for lost, resurrected and duplicated writes. */
 import { formatMs, plural } from "../../core/index.ts";
 import { countUniqueKeys, type WriteAudit, type InvalidRead } from "../write-audit.ts";
-import { broken, inconclusive, passed, proven, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
+import {
+  broken,
+  inconclusive,
+  notRecoveredResult,
+  passed,
+  proven,
+  FULL_RUNS,
+  type Checks,
+  type CheckResult,
+} from "../check.ts";
 import { describeLoss, printable, type Evidence } from "../evidence.ts";
 import type { Anomaly } from "../analyze-keys.ts";
 import type { WriteEntry } from "../key-histories.ts";
@@ -36,13 +45,14 @@ export const DATA_CHECKS = {
   /** Fails if any fully read member lacks a write, or a linearizable read missed a put, even temporarily. */
   "acknowledged-writes-kept": {
     proves:
-      "Every write that was acknowledged up to the recovery point is there on every member, and every read found it.",
+      "Every write that was acknowledged up to the recovery point is there on every member, and every read found it. On etcd, so are all keys, leases, users and roles from before the drill.",
     reason:
       "etcd promises that every completed operation is durable, and that an operation is complete once the client has its answer.",
     source: ETCD_GUARANTEES_URL,
     appliesTo: FULL_RUNS,
     ignoresUnansweredWrites: true,
-    judge: ({ audit, plan, timeline }) => {
+    judge: (evidence) => {
+      const { audit, plan, timeline } = evidence;
       const { acknowledged } = audit.totals;
       const lostWrites = audit.lost.filter((loss) => !loss.afterRecoveryPoint);
       const missedPutMessages = badReads(audit, "absent").map(describeAnomaly);
@@ -59,10 +69,13 @@ export const DATA_CHECKS = {
       }
       if (missedPutMessages.length > 0)
         return proven(`${missedPutMessages.length} linearizable reads missed an acknowledged put.`, missedPutMessages);
+      const startData = judgeStartData(evidence);
+      if (startData.outcome === "failed") return startData;
       if (acknowledged === 0) return inconclusive("No write was acknowledged: nothing could be lost.");
       if (!audit.complete) return incompleteReadBackResult(audit, "lost writes cannot be ruled out");
       const exceptClause = audit.lost.length === 0 ? "" : `, but for ${audit.lost.length} after the recovery point`;
-      return passed(`All ${acknowledged} acknowledged writes are present on every member${exceptClause}.`);
+      const summary = `All ${acknowledged} acknowledged writes are present on every member${exceptClause}.`;
+      return startData.outcome === "passed" ? { ...startData, summary: summary + startData.summary } : startData;
     },
   },
 
@@ -188,6 +201,43 @@ export const DATA_CHECKS = {
     },
   },
 } satisfies Partial<Checks>;
+
+/** Judges the keys, leases, users and roles from before the drill. They are read only from a recovered cluster. */
+function judgeStartData({ all, nodes, timeline }: Evidence): CheckResult {
+  const [itemCount, comparisons] = [all("start-data").at(-1)?.itemCount, all("start-data-compared")];
+  if (itemCount === undefined) return passed("");
+  const describe = ({ change, count, kind, names }: (typeof comparisons)[number]["differences"][number]): string => {
+    const list = names.map(printable).join(", ") + (count > names.length ? "..." : "");
+    return kind === "setting"
+      ? `${list} was switched`
+      : `${plural(count, kind)} ${change === "changed" ? "changed" : "gone"} (${list})`;
+  };
+  const losses = comparisons.flatMap(({ differences, node, pass }) => {
+    const text = differences
+      .filter(({ change }) => change !== "allowed")
+      .map(describe)
+      .join("; ");
+    return text === "" ? [] : [{ text, detail: `${node} ${pass}: ${text}` }];
+  });
+  if (losses[0] !== undefined)
+    return proven(
+      `Data from before the drill was not kept: ${losses[0].text}.`,
+      losses.map(({ detail }) => detail),
+    );
+  if (timeline.steadyAgainSinceMs === null) return notRecoveredResult();
+  const unread = nodes.filter((node) => !comparisons.some((entry) => entry.node === node));
+  const reasons = [
+    ...unread,
+    ...comparisons.flatMap(({ node, reason }) => (reason === null ? [] : `${node}: ${reason}`)),
+  ];
+  if (reasons.length > 0)
+    return inconclusive("The data from before the drill was not read from every member.", reasons);
+  const deleted = comparisons.at(-1)?.differences.find(({ change }) => change === "allowed")?.count;
+  return {
+    ...passed(` So are the ${itemCount - (deleted ?? 0)} items from before the drill.`),
+    ...(deleted !== undefined && { allowed: `The runbook deleted ${plural(deleted, "key")}, as the plan allows.` }),
+  };
+}
 
 export function isBeyondRpo(lost: readonly LostWrite[], { plan, timeline }: Evidence): boolean {
   return lostTimeMs(lost, timeline.injectedAtMs) > (plan.objectives.rpoMs ?? Infinity);

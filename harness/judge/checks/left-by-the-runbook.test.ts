@@ -387,6 +387,13 @@ const cases: readonly Case[] = [
   ...(
     [
       ["nothing", (text) => text, "passed", KEPT],
+      ["a default that is written out", (text) => `${text}heartbeat-interval: 100\n`, "passed", KEPT],
+      [
+        "another spelling of true",
+        (text) => text.replace("client-cert-auth: true", "client-cert-auth: 1"),
+        "passed",
+        KEPT,
+      ],
       ["a new cluster's token", (text) => text.replace("token: run-1", "token: new"), "passed", KEPT],
       [
         "a setting at the end",

@@ -1,5 +1,5 @@
 /** Preconditions of every verdict: the cluster was healthy, the fault happened, and the harness did not interfere. */
-import { formatMs, plural } from "../../core/index.ts";
+import { formatMs, plural, unique } from "../../core/index.ts";
 import { isFirstOfRequest, type LedgerEntry, type ProcessEntry } from "../../ledger/index.ts";
 import { loopLag, replayPreFaultProbes } from "../../measure/index.ts";
 import { spanBeforeFault, confirmFault } from "../blame.ts";
@@ -114,9 +114,13 @@ export const PRECONDITION_CHECKS = {
         autoRestarts.length === 0
           ? ""
           : `, and an engine restarted one by itself ${plural(autoRestarts.length, "time")}`;
-      return passed(
-        `The runbook started or stopped processes ${plural(runbookActionCount, "time")} during the recovery, the harness never${autoRestartNote}.`,
-      );
+      const summary = `The runbook started or stopped processes ${plural(runbookActionCount, "time")} during the recovery, the harness never${autoRestartNote}.`;
+      const restartedNodes = unique(autoRestarts.map(({ node }) => node)).join(", ");
+      const isSelfHealed = autoRestarts.length > 0 && runbookActionCount === 0 && timeline.runbookStartedAtMs !== null;
+      return {
+        ...passed(summary),
+        ...(isSelfHealed && { allowed: `The runbook started nothing: ${restartedNodes} restarted automatically.` }),
+      };
     },
   },
 

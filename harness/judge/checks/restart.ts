@@ -196,7 +196,12 @@ function changedSettings(start: ProcessEntry, evidence: Evidence): readonly Sett
   return [...new Set([...oldConfig.keys(), ...newConfig.keys()])].flatMap((setting): readonly SettingChange[] => {
     const [oldValue, newValue] = [oldConfig.get(setting), newConfig.get(setting)];
     const [wasOff, isOff] = [oldValue, newValue].map((value) => isSwitchedOff(setting, value));
-    if (oldValue === newValue || (wasOff && isOff) || BOOTSTRAP_SETTINGS.test(setting)) return [];
+    if (
+      plainValue(setting, oldValue) === plainValue(setting, newValue) ||
+      (wasOff && isOff) ||
+      BOOTSTRAP_SETTINGS.test(setting)
+    )
+      return [];
     if (isNewMember && SETTINGS_FREE_FOR_NEW_MEMBER.test(setting)) return [];
     if (setting === "force-new-cluster" && wasForceFlagOverridden(start, evidence)) return [];
     const effect = DANGEROUS_SETTING_EFFECTS[`${setting} ${isOff ? "off" : "on"}`];
@@ -217,7 +222,9 @@ function wasForceFlagOverridden(start: ProcessEntry, evidence: Evidence): boolea
   const flagMayBeInUnitFile =
     String(start.command).includes("force-new-cluster") ||
     JSON.stringify(evidence.ledger.header.runbook).includes("Environment=");
-  return !flagMayBeInUnitFile && !lastStarts(evidence, quietPeriodsEndMs(evidence)).includes(start);
+  // Without the rolling restart, nothing shows whether a later step has removed the flag from the settings.
+  const wasRestarted = phaseAtMs(evidence, "rolling-restart") !== null;
+  return !flagMayBeInUnitFile && (!wasRestarted || !lastStarts(evidence, quietPeriodsEndMs(evidence)).includes(start));
 }
 
 /** Returns where the runbook mentions the setting, as ` (runbook.md:73)`, or "". Prefers a step on `node`. */
@@ -238,7 +245,11 @@ function locateInRunbook(setting: string, node: string, { all, ledger: { header 
  * The settings that a process started with; flags override environment variables. Empty if none were recorded.
  * @param node the node whose names and addresses replace those in `start`, so that two nodes can be compared.
  */
-function configOf(start: ProcessEntry | undefined, node: string, { all }: Evidence): ReadonlyMap<string, string> {
+export function configOf(
+  start: ProcessEntry | undefined,
+  node: string,
+  { all }: Evidence,
+): ReadonlyMap<string, string> {
   if (start === undefined || start.command === null || start.variables === null) return new Map();
   const namesAndAddressesOf = (name: string): string[] =>
     all("node").flatMap((entry) => (entry.node === name ? nodeSpecificNames(entry) : []));
@@ -283,6 +294,21 @@ function* settingsInConfigFile(configuration: string): Generator<[string, string
 function nodeSpecificNames({ address, clientUrl, node, peerUrl }: EntryOf<"node">): readonly string[] {
   const hosts = [clientUrl, peerUrl].map((url) => url.replace(/^.*\/\//, ""));
   return [...hosts, address, address.replaceAll(".", "-"), node];
+}
+
+/** Defaults that people write out. They are the same in etcd 3.5 to 3.7 (`etcd --help`). */
+const DEFAULT_VALUES: Readonly<Record<string, string>> = {
+  "heartbeat-interval": "100",
+  "election-timeout": "1000",
+  "log-level": "info",
+  logger: "zap",
+  "pre-vote": "true",
+  "strict-reconfig-check": "true",
+};
+
+/** One spelling of a value: the default if it is unset, `true` as Go's `ParseBool` reads it, and no final slash. */
+function plainValue(setting: string, value = DEFAULT_VALUES[setting]): string | undefined {
+  return value?.replace(/^(?:1|t|true)$/i, "true").replace(/(?<=.)\/+$/, "");
 }
 
 /** Whether a boolean setting is false. Accepts the same spellings as Go's `ParseBool`. */

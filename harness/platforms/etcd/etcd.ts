@@ -26,6 +26,8 @@ export interface EtcdOptions {
    * Default: `nowhere`, since few runbooks issue certificates.
    */
   readonly authorityKey?: "with-members" | "nowhere";
+  /** Switches authentication on. The client certificate's user has the role `root`. Default: false. */
+  readonly auth?: boolean;
   /** Pins the etcd version, e.g. to reproduce a bug. `--with` overrides it. Default: any. */
   readonly version?: string;
   /** A container image to take `etcd`, `etcdctl` and `etcdutl` from; needs Docker. Default: none. */
@@ -73,6 +75,7 @@ function parseEtcdOptions(input: EtcdOptions, callerFile: string): EtcdOptions {
     spareMachines: z.enum(["configured", "bare"]).optional(),
     authority: z.strictObject({ certificate: file, key: file }).optional(),
     authorityKey: z.enum(["with-members", "nowhere"]).optional(),
+    auth: z.boolean().optional(),
     version: version.optional(),
     image: text.optional(),
     dataDir: text

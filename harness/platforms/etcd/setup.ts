@@ -16,6 +16,8 @@ import {
   writeCredentials,
 } from "./layout.ts";
 
+const CLIENT_NAME = "drillbook client";
+
 interface ClusterNames {
   readonly name: string;
   readonly members: readonly string[];
@@ -35,7 +37,7 @@ export async function setUpEtcd(site: Site, options: EtcdSetup): Promise<Access>
   const pair = own && { certificate: await readFile(own.certificate, "utf8"), key: await readFile(own.key, "utf8") };
   // The run's id in the name lets you trace a stray certificate.
   const authority = await makeAuthority(`drillbook ${site.runId}`, pair);
-  const client = await authority.issue({ name: "drillbook client", usages: ["client"] });
+  const client = await authority.issue({ name: CLIENT_NAME, usages: ["client"] });
   await startCluster(site, { ...options, authority, client, token: site.runId });
   if (secondCluster !== undefined) {
     const plain = { ...options, data: {}, files: {}, authorityKey: "nowhere" } as const;
@@ -92,6 +94,12 @@ async function startCluster(site: Site, setup: ClusterSetup): Promise<void> {
   const awaitWal = `timeout 1 sh -c 'until [ -e ${dataDir}/member/wal ]; do sleep 0.005; done' || true`;
   for (const node of members)
     await node.run(`systemctl start --no-block ${ETCD_SERVICE}; ${node === members.at(-1) ? "" : awaitWal}`);
+  // etcd takes a client certificate's common name as the user (https://etcd.io/docs/v3.6/op-guide/authentication/rbac/).
+  if (setup.auth === true)
+    await members[0]?.run(`until etcdctl endpoint health; do sleep 0.1; done
+etcdctl role add root
+for user in root '${CLIENT_NAME}'; do etcdctl user add "$user" --no-password; etcdctl user grant-role "$user" root; done
+etcdctl auth enable`);
 }
 
 /** Installs etcd's unit, certificates and configuration. With `spareMachines: "bare"`, a spare gets only the unit. */

@@ -1,11 +1,8 @@
 /** Finds the common mistakes of real restores. What depends on the cluster is a note. */
+import { MISTAKES, type MistakeId } from "../../ledger/index.ts";
 import { sectionOf, type Passage } from "../passages.ts";
 import type { Lint } from "./lint.ts";
 import { findMachine } from "./machines.ts";
-
-const GUIDE = "https://etcd.io/docs/v3.6/op-guide/recovery/";
-const KUBERNETES =
-  "https://kubernetes.io/docs/tasks/administer-cluster/configure-upgrade-etcd/#restoring-an-etcd-cluster";
 
 /** Checks each `snapshot restore`, and each `force-new-cluster`. */
 export function restoreMistakes(passages: readonly Passage[]): readonly Lint[] {
@@ -15,13 +12,8 @@ export function restoreMistakes(passages: readonly Passage[]): readonly Lint[] {
   return commands.flatMap((command, index): readonly Lint[] => {
     const { line, passage, text } = command;
     const [before, after] = [textOf(commands.slice(0, index)), textOf(commands.slice(index + 1))];
-    const finding = (
-      isSo: boolean,
-      rule: string,
-      level: Lint["level"],
-      message: string,
-      source = GUIDE,
-    ): readonly Lint[] => (isSo ? [{ line, rule, level, message: `${message} See ${source}` }] : []);
+    const finding = (isSo: boolean, rule: MistakeId, level: Lint["level"], message: string): readonly Lint[] =>
+      isSo ? [{ line, rule, level, message: `${message} ${MISTAKES[rule].fix} See ${MISTAKES[rule].source}` }] : [];
     const laterText = textOf(passages.filter((other) => other.line > passage.line));
     const forced = finding(
       /force.new.cluster/i.test(text) &&
@@ -30,7 +22,7 @@ export function restoreMistakes(passages: readonly Passage[]): readonly Lint[] {
         !/force.new.cluster/i.test(after),
       "force-new-cluster-kept",
       /force.new.cluster|\b(?:flag|revert|undo)\b/i.test(laterText) || /\b(?:cp|mv|rm) /.test(after) ? "note" : "error",
-      "No later command removes force-new-cluster, so the next restart drops all other members. Remove it once the member runs.",
+      "No later command removes force-new-cluster, so the next restart drops all other members.",
     );
     if (!restores.includes(command)) return forced;
     const folder = /--data-dir[= ]"?(\/[\w./-]*\w)/.exec(text)?.[1];
@@ -52,31 +44,31 @@ export function restoreMistakes(passages: readonly Passage[]): readonly Lint[] {
         !text.includes("--bump-revision") && !isFresh,
         "no-revision-bump",
         "note",
-        "An earlier backup takes the revision back, and open watches miss writes. Add --bump-revision 1000000000 --mark-compacted.",
+        "An earlier backup takes the revision back, and open watches miss writes.",
       ),
       ...finding(
         !/--initial-cluster[= ]|\$\{?\w*(?:FLAGS|ARGS|OPTS)/.test(text) && !/ETCD_INITIAL_CLUSTER=/.test(before),
         "no-member-flags",
         "note",
-        'The restored member is "default" at http://localhost:2380, alone. Add --name, --initial-cluster and --initial-advertise-peer-urls.',
+        'The restored member is "default" at http://localhost:2380, alone.',
       ),
       ...finding(
         isLiveFolder,
         "restore-into-live-folder",
         "note",
-        `No command before it empties ${folder}, and the restore refuses a folder that is not empty. Move the old data away first.`,
+        `No command before it empties ${folder}, and the restore refuses a folder that is not empty.`,
       ),
       ...finding(
         folder !== undefined && /\b(?:cp|mv) [^\n]*\bdefault\.etcd/.test(after),
         "restore-not-used",
         "error",
-        `The restore writes to ${folder}, but a later command takes default.etcd, which nothing makes. Use one folder.`,
+        `The restore writes to ${folder}, but a later command takes default.etcd, which nothing makes.`,
       ),
       ...finding(
         text.includes("--skip-hash-check") && !before.includes("snap/db"),
         "skip-hash-check",
         "note",
-        "--skip-hash-check accepts a damaged snapshot. Only a copied member/snap/db needs it; otherwise remove it.",
+        "--skip-hash-check accepts a damaged snapshot.",
       ),
       ...finding(
         restores.length === 1 &&
@@ -86,22 +78,20 @@ export function restoreMistakes(passages: readonly Passage[]): readonly Lint[] {
           findMachine(leadIns)?.includes(",") !== true,
         "one-member-restored",
         "note",
-        "The cluster has several members, and only one seems to be restored. The others would start empty. Restore the same snapshot on each.",
+        "The cluster has several members, and only one seems to be restored. The others would start empty.",
       ),
       ...finding(
         isKubernetes &&
           !/kube-apiserver|manifests(?:\/?\s|\/\*)/.test(before + after.split(/\bstart |\n[^\n]*manifests\/?$/m)[0]),
         "api-server-running",
         "note",
-        "No command stops the API servers, so they keep caches of the old data. Stop them all first, and start them afterwards.",
-        KUBERNETES,
+        "No command stops the API servers, so they keep caches of the old data.",
       ),
       ...finding(
         movesManifest !== null && !/\b(?:until|while|wait|crictl stop)\b/.test(afterMove),
         "no-wait-for-etcd",
         "note",
-        "The kubelet notices a moved manifest within 20 s, and etcd then needs time to stop. Wait until its container is gone: until ! crictl ps | grep -w etcd; do sleep 1; done.",
-        KUBERNETES,
+        "The kubelet notices a moved manifest within 20 s, and etcd then needs time to stop.",
       ),
     ];
   });

@@ -6,6 +6,7 @@ import type { Cluster, ClusterNode } from "../cluster.ts";
 import { nodeNamed, restartMember, roleEnvironment } from "../members.ts";
 import { openChannel, type Channel } from "./channel.ts";
 import { etcdClient } from "./client.ts";
+import { etcdContents } from "./contents.ts";
 import { scanKeys, fetchStatus } from "./status.ts";
 import { openWatch } from "./watch.ts";
 
@@ -58,6 +59,7 @@ export function etcdCluster(options: EtcdClusterOptions): Cluster {
       using channel = openChannelTo(node);
       return yield* scanKeys(channel, scanOptions);
     },
+    contents: etcdContents(openChannelTo),
     restart: async (name) => restartMember(nodeOf(name), run, GRACEFUL_STOP_TIMEOUT_MS),
     isFatalLogLine,
     parseMismatchedClusterId,

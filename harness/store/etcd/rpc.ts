@@ -16,10 +16,10 @@ const PROTO_DEFINITIONS = `
   message HeaderOnly { ResponseHeader header = 1; }
   message Empty {}
 
-  message KeyValue { bytes key = 1; int64 mod_revision = 3; int64 version = 4; bytes value = 5; }
+  message KeyValue { bytes key = 1; int64 mod_revision = 3; int64 version = 4; bytes value = 5; int64 lease = 6; }
   message RangeRequest { bytes key = 1; bytes range_end = 2; int64 limit = 3; int64 revision = 4; bool serializable = 7; }
   message RangeResponse { ResponseHeader header = 1; repeated KeyValue kvs = 2; bool more = 3; }
-  message PutRequest { bytes key = 1; bytes value = 2; }
+  message PutRequest { bytes key = 1; bytes value = 2; int64 lease = 3; }
   message DeleteRangeRequest { bytes key = 1; bytes range_end = 2; }
 
   enum CompareResult { EQUAL = 0; GREATER = 1; LESS = 2; NOT_EQUAL = 3; }
@@ -55,7 +55,22 @@ const PROTO_DEFINITIONS = `
   message MemberListRequest { bool linearizable = 1; }
   message MemberListResponse { ResponseHeader header = 1; repeated Member members = 2; }
 
-  message WatchCreateRequest { bytes key = 1; bytes range_end = 2; int64 start_revision = 3; }
+  message LeaseGrantRequest { int64 TTL = 1; int64 ID = 2; }
+message Lease { int64 ID = 1; }
+message LeaseLeasesResponse { repeated Lease leases = 2; }
+message LeaseTimeToLiveResponse { int64 TTL = 3; }
+
+message AuthStatusResponse { bool enabled = 2; }
+message Named { string name = 1; }
+message Names { repeated string names = 2; }
+message UserAddOptions { bool no_password = 1; }
+message UserAddRequest { string name = 1; UserAddOptions options = 3; }
+message GrantRoleRequest { string name = 1; string role = 2; }
+message Permission { int32 type = 1; bytes key = 2; bytes range_end = 3; }
+message GrantPermissionRequest { string name = 1; Permission perm = 2; }
+message RoleGetResponse { repeated Permission perm = 2; }
+
+message WatchCreateRequest { bytes key = 1; bytes range_end = 2; int64 start_revision = 3; }
   message WatchRequest { oneof request_union { WatchCreateRequest create_request = 1; } }
   enum EventType { PUT = 0; DELETE = 1; }
   message Event { EventType type = 1; KeyValue kv = 2; }
@@ -83,6 +98,18 @@ export const RPC = {
   status: defineRpc("Maintenance/Status", "Empty", "StatusResponse"),
   hashKv: defineRpc("Maintenance/HashKV", "HashKVRequest", "HashKVResponse"),
   memberList: defineRpc("Cluster/MemberList", "MemberListRequest", "MemberListResponse"),
+  leaseGrant: defineRpc("Lease/LeaseGrant", "LeaseGrantRequest", "HeaderOnly"),
+  leases: defineRpc("Lease/LeaseLeases", "Empty", "LeaseLeasesResponse"),
+  leaseTimeToLive: defineRpc("Lease/LeaseTimeToLive", "Lease", "LeaseTimeToLiveResponse"),
+  authStatus: defineRpc("Auth/AuthStatus", "Empty", "AuthStatusResponse"),
+  userAdd: defineRpc("Auth/UserAdd", "UserAddRequest", "HeaderOnly"),
+  userGrantRole: defineRpc("Auth/UserGrantRole", "GrantRoleRequest", "HeaderOnly"),
+  userList: defineRpc("Auth/UserList", "Empty", "Names"),
+  userGet: defineRpc("Auth/UserGet", "Named", "Names"),
+  roleAdd: defineRpc("Auth/RoleAdd", "Named", "HeaderOnly"),
+  roleGrantPermission: defineRpc("Auth/RoleGrantPermission", "GrantPermissionRequest", "HeaderOnly"),
+  roleList: defineRpc("Auth/RoleList", "Empty", "Names"),
+  roleGet: defineRpc("Auth/RoleGet", "Named", "RoleGetResponse"),
   watch: defineRpc("Watch/Watch", "WatchRequest", "WatchResponse"),
 };
 
@@ -103,6 +130,7 @@ const kv = z.object({
   value: bytesField.default(Buffer.alloc(0)),
   mod_revision: int64Field,
   version: optionalInt64,
+  lease: optionalInt64,
 });
 const kvs = z.array(kv).default([]);
 const member = z.object({

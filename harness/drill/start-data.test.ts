@@ -1,0 +1,46 @@
+import { expect, test } from "vitest";
+import { baselineDrill } from "../../fixtures/defects/baseline.ts";
+import { runInMemory } from "../../fixtures/in-memory/drive.ts";
+import type { Contents, Item } from "../store/index.ts";
+
+const KEY: Item = { kind: "key", name: "/app/config", state: "a" };
+
+/** Runs a sound drill whose members list `before` at the start, and afterwards what `after` returns for each. */
+async function finding(before: Item, after: (node: string) => readonly Item[]): Promise<string> {
+  let isFirst = true;
+  const contents: Contents = {
+    write: async () => {},
+    list: async function* (node) {
+      yield* await Promise.resolve(isFirst ? [before] : after(node));
+      isFirst = false;
+    },
+  };
+  const { result } = await runInMemory((world, run) => {
+    const sound = baselineDrill("survivor", world, run);
+    const { system } = sound.drill;
+    const provision: typeof system.provision = async (options) => ({ ...(await system.provision(options)), contents });
+    return { ...sound, drill: { ...sound.drill, mayDelete: ["/cache/"], system: { ...system, provision } } };
+  });
+  const { allowed = "", summary } = result.findings.find(({ checkId }) => checkId === "acknowledged-writes-kept") ?? {};
+  return `${result.outcome}: ${summary} ${allowed}`;
+}
+
+const unreadable = (): never => {
+  throw new Error("deadline");
+};
+
+test.each<[string, Item, (node: string) => readonly Item[], RegExp]>([
+  ["gone from one member", KEY, (node) => (node === "n2" ? [] : [KEY]), /^failed: .*1 key gone \(\/app\/config\)/],
+  ["gone, and its lease has not run out", { ...KEY, ttlMs: 3_600_000 }, () => [], /^failed/],
+  ["gone, and its lease may have run out", { ...KEY, ttlMs: 10_000 }, () => [], /^passed/],
+  ["gone, as the plan allows", { ...KEY, name: "/cache/a" }, () => [], /^passed: .*deleted 1 key/],
+  [
+    "changed, where only deleting is allowed",
+    { ...KEY, name: "/cache/a" },
+    () => [{ ...KEY, name: "/cache/a", state: "b" }],
+    /^failed: .*1 key changed/,
+  ],
+  ["not readable", KEY, unreadable, /^inconclusive/],
+])("a key from before the drill is %s", async (_what, before, after, says) =>
+  expect(await finding(before, after)).toMatch(says),
+);

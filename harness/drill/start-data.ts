@@ -1,0 +1,100 @@
+/** Compares what the cluster held before the fault with each member after the recovery. Keeps only digests in memory. */
+import { DrillError, messageOf } from "../core/index.ts";
+import type { EntryOf, ReadBackPass } from "../ledger/index.ts";
+import type { Contents, Item } from "../store/index.ts";
+import { currentMembers, type Context } from "./stage.ts";
+
+type Difference = EntryOf<"start-data-compared">["differences"][number];
+type Items = Map<string, Item & { readonly expiresAtMs: number }>;
+
+const MAX_NAMES = 3;
+/** etcd reports a lease's time in whole seconds. */
+const LEASE_MARGIN_MS = 2000;
+
+export interface StartData {
+  /** Takes in what the steps before the fault have set up or removed. */
+  afterPreparation(): Promise<void>;
+  compare(pass: ReadBackPass): Promise<void>;
+}
+
+/**
+ * Writes the start data and reads all that the cluster holds. Null if the store cannot tell, or nothing must survive.
+ * @param hasLoad whether the user's k6 script runs. It may change her keys, so only Drillbook's are compared.
+ * @throws DrillError `environment` if the healthy cluster does not answer.
+ */
+export async function watchStartData(ctx: Context, hasLoad: boolean): Promise<StartData | null> {
+  const { cluster, drill, ledger, plan, run } = ctx;
+  const { contents } = cluster;
+  if (contents === undefined || plan.recoveryPoint.kind === "nothing") return null;
+  const first = drill.system.memberNames[0] ?? "";
+  const refuse = (error: unknown): never => {
+    run.signal.throwIfAborted();
+    throw new DrillError("environment", "start data", messageOf(error));
+  };
+  const read = async (): Promise<Items> => {
+    const items: Items = new Map();
+    const sinceMs = run.clock.nowMs();
+    for await (const item of contents.list(first)) {
+      run.signal.throwIfAborted();
+      if (hasLoad && ["key", "lease"].includes(item.kind) && !item.name.startsWith("drillbook/")) continue;
+      items.set(idOf(item), { ...item, expiresAtMs: sinceMs + (item.ttlMs ?? Infinity) - LEASE_MARGIN_MS });
+    }
+    return items;
+  };
+  const record = (items: Items): Items => {
+    ledger.record({ kind: "start-data", atMs: run.clock.nowMs(), itemCount: items.size });
+    return items;
+  };
+  await contents.write(first).catch(refuse);
+  let expected = record(await read().catch(refuse));
+  return {
+    afterPreparation: async () => {
+      const items = await read().catch(refuse);
+      // What has changed may have done so after the backup.
+      if (plan.recoveryPoint.kind === "backup")
+        for (const [id, { state }] of items) if (expected.get(id)?.state !== state) items.delete(id);
+      expected = record(items);
+    },
+    compare: async (pass) => {
+      for (const { name: node } of await currentMembers(ctx)) {
+        const result = await differencesOf(ctx, contents.list(node), expected).then(
+          (differences) => ({ differences, reason: null }),
+          (error: unknown) => ({ differences: [], reason: messageOf(error) }),
+        );
+        run.signal.throwIfAborted();
+        ledger.record({ kind: "start-data-compared", atMs: run.clock.nowMs(), pass, node, ...result });
+      }
+    },
+  };
+}
+
+function idOf({ kind, name }: Item): string {
+  return `${kind} ${name}`;
+}
+
+async function differencesOf(
+  { drill, run }: Context,
+  items: ReturnType<Contents["list"]>,
+  expected: Items,
+): Promise<Difference[]> {
+  const changes = new Map<string, Difference["change"]>(expected.keys().map((id) => [id, "gone"]));
+  for await (const item of items) {
+    run.signal.throwIfAborted();
+    const before = expected.get(idOf(item));
+    if (before?.state === item.state) changes.delete(idOf(item));
+    else if (before !== undefined) changes.set(idOf(item), "changed");
+  }
+  const differences = [...changes].flatMap(([id, change]) => {
+    const { expiresAtMs = 0, kind = "key", name = "" } = expected.get(id) ?? {};
+    const isAllowed = kind === "key" && change === "gone" && drill.mayDelete?.some((prefix) => name.startsWith(prefix));
+    return expiresAtMs <= run.clock.nowMs() ? [] : [{ kind, name, change: isAllowed ? ("allowed" as const) : change }];
+  });
+  return [...Map.groupBy(differences, ({ change, kind }) => `${kind} ${change}`).values()].flatMap((group) =>
+    group.slice(0, 1).map(({ change, kind }) => ({
+      kind,
+      change,
+      count: group.length,
+      names: group.slice(0, MAX_NAMES).map(({ name }) => name),
+    })),
+  );
+}

@@ -1,0 +1,31 @@
+import { expect, test } from "vitest";
+import { baselineDrill } from "../../fixtures/defects/baseline.ts";
+import { runInMemory } from "../../fixtures/in-memory/drive.ts";
+import type { Phase } from "../ledger/index.ts";
+
+/** Runs a sound drill with a check that gets the current phase and the number of its earlier calls. */
+async function outcomeOf(check: (phase: Phase, calls: number) => unknown): Promise<string> {
+  let [phase, calls] = ["preflight" as Phase, 0];
+  const { result } = await runInMemory((world, run) => {
+    const sound = baselineDrill("survivor", world, run);
+    const verify = [{ name: "mine", within: "1s", run: () => check(phase, calls++) } as const];
+    const ledger: typeof sound.ledger = (live) => {
+      live.subscribe((entry) => void (entry.kind === "phase" && (phase = entry.phase)));
+      return live;
+    };
+    return { ...sound, ledger, drill: { ...sound.drill, verify } };
+  });
+  return result.outcome;
+}
+
+test.each([
+  [undefined, "passed"],
+  [null, "failed"],
+  [[true, false], "failed"],
+  [{ seen: false }, "failed"],
+])("if a check returns %j after the restart, the drill has %s", async (value, outcome) =>
+  expect(await outcomeOf((phase) => (phase === "rolling-restart" ? value : true))).toBe(outcome),
+);
+
+test("a check that holds only once accuses nobody", async () =>
+  expect(await outcomeOf((_phase, calls) => calls === 0)).toBe("broken"));

@@ -1,0 +1,321 @@
+/**
+ * Finds why a recovery of etcd failed, and at which line. A rule needs a failed check and evidence of its mistake.
+ * Without that, the verdict gives only the symptom: a wrong accusation is worse than none.
+ */
+import { plural, tryOr } from "../core/index.ts";
+import { MISTAKES, type CheckId, type MistakeId, type ProcessEntry, type StepEntry } from "../ledger/index.ts";
+import { statusOf } from "../measure/index.ts";
+import { phaseAtMs } from "./checks/quiet-periods.ts";
+import { configOf } from "./checks/restart.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Cause, Finding } from "./result.ts";
+
+/** A restore that succeeded, as etcdutl has logged it. */
+interface Restore {
+  readonly step: StepEntry;
+  readonly file: string;
+  readonly folder: string;
+  /** Null if the step may have reached another machine. */
+  readonly node: string | null;
+}
+
+interface Facts extends Evidence {
+  readonly failedIds: readonly CheckId[];
+  hasFailed(...ids: readonly CheckId[]): boolean;
+  /** The steps of the recovery that have started. */
+  readonly steps: readonly StepEntry[];
+  readonly restores: readonly Restore[];
+  /** The last start of each node's member, from the fault until the end of the recovery. */
+  readonly starts: ReadonlyMap<string, ProcessEntry>;
+}
+
+/** `action` continues "FILE:LINE". */
+type Found = readonly [summary: string, step: StepEntry | undefined, action: string];
+
+/** The first rule that finds its mistake decides, so causes come before their consequences. */
+const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefined>> = {
+  "wrong-owner": ({ all, hasFailed, starts, steps }) => {
+    const refusal = all("log-line").find(
+      ({ atMs, line, node }) => line.includes("permission denied") && atMs >= (starts.get(node)?.atMs ?? Infinity),
+    );
+    const folder = /open (\/[\w./-]+?)(?:\/member\b[\w./-]*|\/\.touch)?: permission denied/.exec(
+      refusal?.line ?? "",
+    )?.[1];
+    if (refusal === undefined || folder === undefined || !hasFailed("converged")) return false;
+    const step = steps.findLast(
+      ({ command = "", node }) =>
+        node === refusal.node && /restore |\b(?:mv|cp|tar|mkdir) /.test(command) && command.includes(folder),
+    );
+    return step && [`etcd on ${refusal.node} may not open ${folder}.`, step, `writes ${folder} as root.`];
+  },
+
+  "restore-not-used": (facts) => {
+    const isEmpty = startedEmpty(facts);
+    for (const { folder, node, step } of isEmpty ? facts.restores : []) {
+      const start = facts.starts.get(node ?? "");
+      const dataDir = configOf(start, node ?? "", facts).get("data-dir");
+      if (dataDir === undefined || facts.restores.some((other) => other.node === node && other.folder === dataDir))
+        continue;
+      // A later command may have moved the data, rightly or not.
+      const isMoved = facts.steps.some(
+        ({ atMs, command = "" }) => atMs > step.atMs && /\b(?:mv|cp|rsync|ln|tar) /.test(command),
+      );
+      if (!isMoved) return [isEmpty || "", step, `restores into ${folder}, but etcd uses ${dataDir}.`];
+    }
+    return false;
+  },
+
+  "started-empty": (facts) => {
+    const summary = startedEmpty(facts);
+    const [first] = [...facts.starts.values()].sort((a, b) => a.atMs - b.atMs);
+    return (
+      summary !== false && first && [summary, stepThatStarted(first, facts), "starts etcd on an empty data folder."]
+    );
+  },
+
+  "no-member-flags": ({ hasFailed, inRecovery, restores }) => {
+    const url = "http://localhost:2380";
+    const restore = restores.find(({ step }) => step.outputTail.includes(`["${url}"]`));
+    const status = inRecovery("cluster-probe")
+      .at(-1)
+      ?.statuses.find(({ members }) => members?.some(({ peerUrls }) => peerUrls.includes(url)));
+    if (!hasFailed("converged", "membership-as-promised") || restore === undefined || status === undefined)
+      return false;
+    return [
+      `${status.node} lists its member at ${url}, where no peer can reach it.`,
+      restore.step,
+      "restores with etcd's default peer URL.",
+    ];
+  },
+
+  "one-member-restored": ({ all, hasFailed, restores, startingNodes, timeline }) => {
+    const stops = all("process").filter(
+      ({ atMs, event }) =>
+        event === "exited" && atMs >= (timeline.injectedAtMs ?? 0) && atMs <= (restores[0]?.step.atMs ?? 0),
+    );
+    const live = startingNodes.filter((name) => ![...stops, ...restores].some(({ node }) => node === name));
+    const [{ node = null, step } = {}, ...others] = restores;
+    if (!hasFailed("converged") || node === null || others.length > 0) return false;
+    if (live.length <= startingNodes.length / 2)
+      return (
+        hasFailed("members-agree") && [
+          `Only ${node} was restored, and the members hold different data.`,
+          step,
+          "restores one member only.",
+        ]
+      );
+    return [
+      `${node} was restored from a snapshot, and cannot rejoin ${live.join(" and ")}, which ran on.`,
+      step,
+      "restores one member of a live cluster.",
+    ];
+  },
+
+  "different-snapshots": ({ all, hasFailed, restores }) => {
+    const saves = all("step").filter(
+      ({ command = "", outputTail }) => !/\bssh /.test(command) && outputTail.includes("Snapshot saved at"),
+    );
+    const isCopied = all("step").some(({ command = "" }) => /\b(?:scp|rsync|ssh) /.test(command));
+    const sourceOf = ({ file, node }: Restore): string =>
+      !isCopied && saves.some((save) => save.node === node) ? `${node}'s own ${file}` : file.replace(/.*\//, "");
+    const [first] = restores;
+    const other =
+      first && restores.find((restore) => restore.node !== first.node && sourceOf(restore) !== sourceOf(first));
+    if (!hasFailed("members-agree") || first?.node == null || other?.node == null) return false;
+    return [
+      "The members were restored from different snapshots, and hold different data.",
+      other.step,
+      `restores ${sourceOf(other)} on ${other.node}; ${first.node} got ${sourceOf(first)}.`,
+    ];
+  },
+
+  "started-by-hand": ({ all, hasFailed, steps }) => {
+    const [, node] =
+      all("left-running")
+        .flatMap(({ processes }) => processes)
+        .map((text) => /^(\S+): \d+ (?:\S*\/)?etcd(?: |$)/.exec(text))
+        .find(Boolean) ?? [];
+    const step = steps.findLast(
+      (entry) => entry.node === node && /(?:^|nohup |setsid |sudo |\/)etcd(?: .*)?&\s*$/s.test(entry.command ?? ""),
+    );
+    return (
+      hasFailed("configuration-kept") &&
+      step && [`etcd on ${node} runs outside systemd, which will not start it again.`, step, "starts it by hand."]
+    );
+  },
+
+  "member-not-started": (facts) => {
+    const { all, hasFailed, inRecovery, nodes, starts, steps } = facts;
+    const last = inRecovery("cluster-probe").at(-1);
+    const isDown = (node: string): boolean =>
+      statusOf(last, node)?.reason === "connection-refused" &&
+      !starts.has(node) &&
+      all("log-line").every((line) => line.node !== node);
+    // A start that ends within milliseconds may leave no record, so no step may have tried one.
+    const isTried = (node: string): boolean =>
+      steps.some(
+        (step) => /start\b/.test(step.command ?? "") && (step.node === node || /\bssh /.test(step.command ?? "")),
+      );
+    const down = nodes.filter((node) => isDown(node) && !isTried(node) && steps.some((step) => step.node === node));
+    const step = steps.findLast(({ command = "" }) => /start .*\betcd\b/.test(command));
+    if (!hasFailed("converged") || hasFailed("every-step-ran") || down.length === 0) return false;
+    return (
+      step && [
+        `etcd was never started on ${down.join(" and ")}.`,
+        step,
+        `starts it only on ${[...starts.keys()].sort().join(" and ")}.`,
+      ]
+    );
+  },
+
+  "learner-left": ({ hasFailed, inRecovery, steps }) => {
+    const members = inRecovery("cluster-probe")
+      .at(-1)
+      ?.statuses.flatMap((status) => status.members ?? []);
+    const learner = members?.find(({ isLearner, name }) => isLearner && name !== "");
+    const id = BigInt(learner?.memberId ?? 0).toString(16);
+    const step = steps.findLast(
+      ({ command = "", outputTail }) => command.includes("--learner") && outputTail.includes(id),
+    );
+    if (!hasFailed("no-learner") || hasFailed("every-step-ran") || learner === undefined) return false;
+    return step && [`${learner.name} is still a learner, and has no vote.`, step, "adds it, and no step promotes it."];
+  },
+
+  "alarm-restored": ({ all, hasFailed, inRecovery, restores }) => {
+    const [before, after] = [all("diagnosis").at(-1), inRecovery("cluster-probe").at(-1)].map(
+      (probe) => probe?.statuses.some(({ alarms }) => alarms?.includes("NOSPACE")) === true,
+    );
+    if (!hasFailed("no-alarm", "converged") || !before || !after || restores[0] === undefined) return false;
+    return [
+      "The restored cluster has the alarm NOSPACE, and takes no writes.",
+      restores[0].step,
+      "restores the alarm with the snapshot.",
+    ];
+  },
+
+  "force-new-cluster-kept": (facts) => {
+    const { all, hasFailed, steps } = facts;
+    const restartMs = phaseAtMs(facts, "rolling-restart") ?? Infinity;
+    const start = all("process").find(
+      (entry) =>
+        entry.atMs >= restartMs &&
+        /^(?:true|1)$/i.test(configOf(entry, entry.node, facts).get("force-new-cluster") ?? ""),
+    );
+    const step = steps.find(({ command = "", node }) => node === start?.node && /force.new.cluster/i.test(command));
+    return (
+      hasFailed("configuration-kept") &&
+      step && [
+        `${step.node} still has force-new-cluster, so its next restart drops all other members.`,
+        step,
+        "sets the flag, and no step removes it.",
+      ]
+    );
+  },
+
+  "stale-backup": ({ audit, hasFailed, plan, restores: [restore], timeline }) => {
+    const lost = audit.lost.filter(({ afterRecoveryPoint }) => !afterRecoveryPoint);
+    if (!hasFailed("acknowledged-writes-kept") || hasFailed("members-agree") || restore === undefined) return false;
+    // A snapshot that is too old lacks the newest writes, and no others.
+    const oldestMs = Math.min(...audit.lost.map(({ write }) => write.sentAtMs));
+    const keptSince = audit.readBacks.some(({ stored }) =>
+      audit.histories.writes.some(
+        (write) =>
+          write.op === "put" &&
+          write.sentAtMs > oldestMs + plan.electionTimeoutMs &&
+          write.atMs < (timeline.injectedAtMs ?? 0) &&
+          stored.get(write.key)?.valueHash === write.valueHash,
+      ),
+    );
+    if (lost.length === 0 || keptSince || lost.some(({ write }) => write.atMs >= restore.step.atMs)) return false;
+    return [
+      `The restored snapshot lacks ${plural(lost.length, "acknowledged write")} that must survive.`,
+      restore.step,
+      `restores ${restore.file}, which does not have them.`,
+    ];
+  },
+
+  "no-revision-bump": ({ failedIds, hasFailed, restores }) => {
+    // Lost data takes the revision back, too, and a bump would only hide that.
+    if (failedIds.some((id) => id !== "revision-monotonic" && id !== "watches-complete")) return false;
+    const restore = restores.find(({ step }) => !step.outputTail.includes("bumping latest revision"));
+    return (
+      hasFailed("revision-monotonic") &&
+      restore && [
+        "The revision went back, so open watches miss writes.",
+        restore.step,
+        "restores without a revision bump.",
+      ]
+    );
+  },
+};
+
+/** The cause of a failed run, if the ledger proves one. */
+export function causeOf(evidence: Evidence, findings: readonly Finding[]): Cause | undefined {
+  const failedIds = findings.flatMap(({ checkId, outcome }) => (outcome === "failed" ? checkId : []));
+  if (failedIds.length === 0 || evidence.plan.control.kind !== "none") return undefined;
+  const steps = evidence.all("step").filter(({ part, startMs }) => part === "recovery" && startMs !== null);
+  const [fromMs, untilMs] = [evidence.timeline.injectedAtMs ?? Infinity, phaseAtMs(evidence, "read-back") ?? 0];
+  const starts = evidence
+    .all("process")
+    .filter(
+      ({ atMs, event, process }) => event === "started" && process === "etcd" && atMs >= fromMs && atMs <= untilMs,
+    );
+  const facts: Facts = {
+    ...evidence,
+    failedIds,
+    steps,
+    restores: steps.flatMap((step) => restoresOf(step, evidence)),
+    starts: new Map(starts.map((start) => [start.node, start])),
+    hasFailed: (...ids) => ids.some((id) => failedIds.includes(id)),
+  };
+  for (const [mistake, rule] of Object.entries(RULES)) {
+    const [summary, step, action = ""] = rule(facts) || [];
+    // The plan's own command is no line of the runbook.
+    if (summary !== undefined && step !== undefined && step.planLine === undefined)
+      return { mistake, summary, line: step.line, action, ...MISTAKES[mistake as MistakeId] };
+  }
+  return undefined;
+}
+
+/** Reads the line that etcdutl logs at the end of a restore (etcdutl/snapshot/v3_snapshot.go). */
+function restoresOf(step: StepEntry, { nodeInfos }: Evidence): readonly Restore[] {
+  const isLocal =
+    nodeInfos.some(({ node }) => node === step.node) && !/\b(?:ssh|exec|docker) /.test(step.command ?? "");
+  return [...step.outputTail.matchAll(/\trestored snapshot\t(\{.*\})/g)].flatMap(([, json = ""]) => {
+    const { "data-dir": folder, path: file } = tryOr(() => JSON.parse(json) as Record<string, string>, null) ?? {};
+    if (file === undefined || folder === undefined) return [];
+    return [{ step, file, folder: folder.replace(/\/+$/, ""), node: isLocal ? step.node : null }];
+  });
+}
+
+/** Says so if every member has none of the earlier writes, and has counted its revisions from 1 again. */
+function startedEmpty({ all, audit, hasFailed, inRecovery, nodes, starts, timeline }: Facts): string | false {
+  const sinceMs = Math.min(...starts.values().map(({ atMs }) => atMs));
+  const earlier = audit.histories.writes.filter(({ atMs, op }) => op === "put" && atMs < (timeline.injectedAtMs ?? 0));
+  const isEmpty = (node: string): boolean => {
+    const stored = audit.readBacks.find((readBack) => readBack.node === node && readBack.complete)?.stored;
+    const probe = inRecovery("cluster-probe").find(
+      (entry) => entry.sentAtMs > (starts.get(node)?.atMs ?? Infinity) && statusOf(entry, node)?.revision,
+    );
+    if (stored === undefined || probe === undefined) return false;
+    const sent = [...all("operation"), ...all("service-probe")].filter(
+      ({ atMs, sentAtMs }) => atMs >= sinceMs && sentAtMs <= probe.atMs,
+    );
+    return (
+      Number(statusOf(probe, node)?.revision) <= sent.length + 1 &&
+      earlier.every(({ key, valueHash }) => stored.get(key)?.valueHash !== valueHash)
+    );
+  };
+  if (!hasFailed("acknowledged-writes-kept") || !nodes.every(isEmpty)) return false;
+  return `${nodes.length === 1 ? "The member" : `All ${nodes.length} members`} started empty.`;
+}
+
+/** The last command that starts a service, before this start. */
+function stepThatStarted({ atMs, node }: ProcessEntry, { steps }: Facts): StepEntry | undefined {
+  return steps.findLast(
+    (step) =>
+      (step.startMs ?? 0) <= atMs &&
+      /start\b/.test(step.command ?? "") &&
+      [node, "workstation"].includes(step.node ?? ""),
+  );
+}

@@ -1,0 +1,97 @@
+/** What etcd holds beside the workload's keys: other keys, leases, users and roles. */
+import { z } from "zod";
+import type { Contents, Item } from "../cluster.ts";
+import { hashValue } from "../members.ts";
+import type { Channel, Message } from "./channel.ts";
+import { failureOf } from "./client.ts";
+import { parseReply, RANGE_RESPONSE, RPC, type Rpc } from "./rpc.ts";
+import { prefixRange } from "./status.ts";
+
+const TIMEOUT_MS = 10_000;
+/** Keys below `drillbook/` change during a drill, except for these. */
+const START_PREFIX = "drillbook/start/";
+const START_KEY_COUNT = 10;
+const START_NAME = "drillbook-start";
+const START_LEASE = { ID: "1001", TTL: "604800" };
+/** A value may have 1.5 MiB. Pages start small, and grow while they stay below this size. */
+const PAGE_BYTES = 4_000_000;
+const MAX_PAGE_KEYS = 256;
+
+const ANY_RESPONSE = z.object({});
+const NAMES_RESPONSE = z.object({ names: z.array(z.string()).default([]) });
+const LEASES_RESPONSE = z.object({ leases: z.array(z.object({ ID: z.string() })).default([]) });
+
+/** @param channelTo opens a channel to a node's member. */
+export function etcdContents(channelTo: (node: string) => Channel): Contents {
+  return {
+    write: async (node) => {
+      using channel = channelTo(node);
+      const put = (name: string, lease = "0"): [Rpc, Message] => [
+        RPC.put,
+        { key: Buffer.from(START_PREFIX + name), value: Buffer.from(name), lease },
+      ];
+      const calls: readonly [Rpc, Message][] = [
+        ...Array.from({ length: START_KEY_COUNT }, (_, index) => put(`key-${index}`)),
+        [RPC.leaseGrant, START_LEASE],
+        put("leased", START_LEASE.ID),
+        [RPC.roleAdd, { name: START_NAME }],
+        [RPC.roleGrantPermission, { name: START_NAME, perm: prefixRange(START_PREFIX) }],
+        [RPC.userAdd, { name: START_NAME, options: { no_password: true } }],
+        [RPC.userGrantRole, { name: START_NAME, role: START_NAME }],
+      ];
+      // The user's snapshot may come from an earlier drill.
+      const ignoreExisting = (error: Error): void => {
+        if (!error.message.includes("already exists")) throw error;
+      };
+      for (const [rpc, request] of calls) await call(channel, rpc, request, ANY_RESPONSE).catch(ignoreExisting);
+    },
+    list: async function* (node) {
+      using channel = channelTo(node);
+      yield* listAuth(channel);
+      const ttlByLease = new Map<string, number>();
+      for (const { ID } of (await call(channel, RPC.leases, {}, LEASES_RESPONSE)).leases) {
+        const { TTL } = await call(channel, RPC.leaseTimeToLive, { ID }, z.object({ TTL: z.string().default("0") }));
+        ttlByLease.set(ID, Number(TTL) * 1000);
+        yield { kind: "lease", name: BigInt(ID).toString(16), state: "", ttlMs: Number(TTL) * 1000 };
+      }
+      yield* listKeys(channel, ttlByLease);
+    },
+  };
+}
+
+async function call<T>(channel: Channel, rpc: Rpc, request: Message, schema: z.ZodType<T>): Promise<T> {
+  const reply = await channel.call(rpc, request, TIMEOUT_MS);
+  const body = parseReply(schema, reply);
+  if (body !== undefined) return body;
+  throw new Error(`${rpc.path}: ${reply.kind === "error" ? reply.message : failureOf(reply).reason}`);
+}
+
+/** These calls go through Raft, so the member has caught up once they return. */
+async function* listAuth(channel: Channel): AsyncGenerator<Item> {
+  const { enabled } = await call(channel, RPC.authStatus, {}, z.object({ enabled: z.boolean().default(false) }));
+  yield { kind: "setting", name: "authentication", state: enabled ? "on" : "off" };
+  for (const name of (await call(channel, RPC.userList, {}, NAMES_RESPONSE)).names)
+    yield { kind: "user", name, state: (await call(channel, RPC.userGet, { name }, NAMES_RESPONSE)).names.join() };
+  for (const name of (await call(channel, RPC.roleList, {}, NAMES_RESPONSE)).names) {
+    const permissions = await call(channel, RPC.roleGet, { name }, z.looseObject({}));
+    yield { kind: "role", name, state: hashValue(JSON.stringify(permissions)) };
+  }
+}
+
+async function* listKeys(channel: Channel, ttlByLease: ReadonlyMap<string, number>): AsyncGenerator<Item> {
+  const all = prefixRange("");
+  const own = prefixRange("drillbook/");
+  for (const first of [{ ...all, range_end: own["key"] }, prefixRange(START_PREFIX), { ...all, key: own["range_end"] }])
+    for (let [range, limit, hasMore] = [first, 1, true]; hasMore;) {
+      const { kvs, more } = await call(channel, RPC.range, { ...range, limit, serializable: true }, RANGE_RESPONSE);
+      for (const { key, lease, value } of kvs) {
+        // A lease that is not listed was granted a moment ago, for an unknown time.
+        const ttl = lease === null ? {} : { ttlMs: ttlByLease.get(lease) ?? 0 };
+        yield { kind: "key", name: key.toString("latin1"), state: hashValue(value) + (lease ?? ""), ...ttl };
+      }
+      const bytes = kvs.reduce((sum, { value }) => sum + value.length, 0);
+      limit = Math.min(MAX_PAGE_KEYS, bytes < PAGE_BYTES ? 2 * limit : Math.ceil(limit / 2));
+      range = { ...range, key: Buffer.concat([kvs.at(-1)?.key ?? Buffer.of(), Buffer.of(0)]) };
+      hasMore = more && kvs.length > 0;
+    }
+}
