@@ -93,9 +93,10 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
       ({ atMs, event }) =>
         event === "exited" && atMs >= (timeline.injectedAtMs ?? 0) && atMs <= (restores[0]?.step.atMs ?? 0),
     );
-    const live = startingNodes.filter((name) => ![...stops, ...restores].some(({ node }) => node === name));
-    const [{ node = null, step } = {}, ...others] = restores;
-    if (!hasFailed("converged") || node === null || others.length > 0) return false;
+    const live = startingNodes.filter((name) => ![...stops, ...restores].some((entry) => entry.node === name));
+    const [restore, ...others] = restores;
+    if (!hasFailed("converged") || !restore?.node || others.length > 0) return false;
+    const { node, step } = restore;
     if (live.length <= startingNodes.length / 2)
       return (
         hasFailed("members-agree") && [
@@ -121,7 +122,7 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     const [first] = restores;
     const other =
       first && restores.find((restore) => restore.node !== first.node && sourceOf(restore) !== sourceOf(first));
-    if (!hasFailed("members-agree") || first?.node == null || other?.node == null) return false;
+    if (!hasFailed("members-agree") || !first?.node || !other?.node) return false;
     return [
       "The members were restored from different snapshots, and hold different data.",
       other.step,

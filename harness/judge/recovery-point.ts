@@ -18,7 +18,28 @@ export interface RecoveryPoint {
   readonly sidesOf: (write: WriteEntry) => RecoveryPointSides;
 }
 
-export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histories: WriteHistories): RecoveryPoint {
+/**
+ * From when on no write may be lost; null if the runbook did not start. That is its start, unless it restores a backup:
+ * a cluster that serves on, as after a deletion, takes writes until the runbook has stopped every member.
+ */
+export function rollbackEndMs(ledger: Ledger, { runbookEndedAtMs, runbookStartedAtMs }: Timeline): number | null {
+  const { control, recoveryPoint } = ledger.header.plan;
+  if (runbookStartedAtMs === null || recoveryPoint.kind !== "backup" || control.kind !== "none")
+    return runbookStartedAtMs;
+  const members = new Set(entriesOf(ledger, "log-scan").map(({ node, process }) => `${node}/${process}`));
+  const running = new Set<string>();
+  for (const { atMs, event, node, process } of entriesOf(ledger, "process")) {
+    const member = `${node}/${process}`;
+    if (!members.has(member) || event === "signalled") continue;
+    if (atMs > (runbookEndedAtMs ?? Infinity) || (event === "started" && atMs > runbookStartedAtMs)) break;
+    running[event === "started" ? "add" : "delete"](member);
+    if (running.size === 0) return Math.max(atMs, runbookStartedAtMs);
+  }
+  return runbookStartedAtMs;
+}
+
+export function pointOf(ledger: Ledger, timeline: Timeline, histories: WriteHistories): RecoveryPoint {
+  const endMs = rollbackEndMs(ledger, timeline);
   const { recoveryPoint } = ledger.header.plan;
   const allMustSurvive = (afterRecoveryPoint: boolean): Pick<RecoveryPoint, "isAfter" | "sidesOf"> => ({
     isAfter: () => false,
@@ -32,9 +53,9 @@ export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histor
       : { ...recordedPoint, revision: minBackupRevision(ledger, recoveryPoint.step, histories) };
   const revision = entry?.revision;
   const isPastRecoveryPoint = entry === undefined ? null : afterRecoveryPointPredicate(ledger, entry, histories);
-  if (entry === undefined || isPastRecoveryPoint === null || runbookStartedAtMs === null)
-    return { revision, isKnown: false, ...allMustSurvive(runbookStartedAtMs !== null) };
-  const isAfter = (write: WriteEntry): boolean => write.atMs < runbookStartedAtMs && isPastRecoveryPoint(write);
+  if (entry === undefined || isPastRecoveryPoint === null || endMs === null)
+    return { revision, isKnown: false, ...allMustSurvive(endMs !== null) };
+  const isAfter = (write: WriteEntry): boolean => write.atMs < endMs && isPastRecoveryPoint(write);
   // Find the earliest time at which the store had certainly moved past the state that the recovery must keep.
   let pastPointAtMs = entry.atMs;
   for (const write of histories.writes)
@@ -44,8 +65,8 @@ export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histor
     isKnown: true,
     isAfter,
     sidesOf: ({ sentAtMs, atMs }) => ({
-      guaranteed: sentAtMs <= pastPointAtMs || atMs >= runbookStartedAtMs,
-      afterRecoveryPoint: sentAtMs < runbookStartedAtMs,
+      guaranteed: sentAtMs <= pastPointAtMs || atMs >= endMs,
+      afterRecoveryPoint: sentAtMs < endMs,
     }),
   };
 }

@@ -13,7 +13,7 @@ import {
 } from "./key-histories.ts";
 import { lossRanges, lostTimeMs, type LostWrite } from "./loss-ranges.ts";
 import { readBacks, type MemberReadBack } from "./read-backs.ts";
-import { createRollbackChecks, pointOf, type RecoveryPoint } from "./recovery-point.ts";
+import { createRollbackChecks, pointOf, rollbackEndMs, type RecoveryPoint } from "./recovery-point.ts";
 import type { WriteTotals } from "./result.ts";
 
 /** What happened to each write, according to all members whose keys could be read completely. */
@@ -32,6 +32,10 @@ export interface WriteAudit extends Omit<KeyAnalysis, "lost"> {
   readonly readBacks: readonly MemberReadBack[];
   /** The revision up to which writes must survive. Null if unknown; undefined if the drill recorded none. */
   readonly recoveryPointRevision: string | null | undefined;
+  /** From when on no write may be lost and no revision may go back. Null if the runbook did not start. */
+  readonly rollbackEndMs: number | null;
+  /** Whether the restore of a backup undid what happened at this time, after the fault. */
+  readonly isUndone: (atMs: number) => boolean;
 }
 
 /** Compares the recorded writes with the data read back from `nodes`, the members after the recovery. */
@@ -40,7 +44,7 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
   const memberReadBacks = readBacks(ledger, nodes);
   const violations = [...histories.violations, ...writesAfterMarker(ledger), ...describeMissingOperations(ledger)];
   const recoveryPoint = pointOf(ledger, timeline, histories);
-  const runbookStartMs = timeline.runbookStartedAtMs;
+  const runbookStartMs = rollbackEndMs(ledger, timeline);
   const mayGoBack = ledger.header.plan.checks.some((plan) => plan.id === "revision-monotonic" && plan.mayGoBack);
   const isWorkloadValid = violations.length === 0;
   const facts: Facts = {
@@ -62,7 +66,14 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
   const wasRolledBackByWrite = new Map(lostWrites.map((loss) => [loss.write, loss.afterRecoveryPoint]));
   const isExpectedLoss = (write: WriteEntry): boolean =>
     recoveryPoint.isAfter(write) && (wasRolledBackByWrite.get(write) ?? !rollback.survivedRunbook(write));
-  const reads = entriesOf(ledger, "operation").filter(({ op, outcome }) => op === "get" && outcome === "acknowledged");
+  // If the cluster serves on until a backup is restored, reads may see what the fault has deleted.
+  const isUndone = (atMs: number): boolean =>
+    runbookStartMs !== timeline.runbookStartedAtMs &&
+    atMs >= (timeline.injectedAtMs ?? 0) &&
+    atMs <= (runbookStartMs ?? 0);
+  const reads = entriesOf(ledger, "operation").filter(
+    ({ atMs, op, outcome }) => op === "get" && outcome === "acknowledged" && !isUndone(atMs),
+  );
   const gaps = isWorkloadValid ? findReadBackGaps(ledger, memberReadBacks) : (["unexplained"] as const);
   const isComplete = gaps.length === 0;
   const wronglyLostKeys = new Set(lostWrites.filter((loss) => !loss.afterRecoveryPoint).map((loss) => loss.write.key));
@@ -82,6 +93,8 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
     gaps,
     readBacks: memberReadBacks,
     recoveryPointRevision: recoveryPoint.revision,
+    rollbackEndMs: runbookStartMs,
+    isUndone,
   };
 }
 

@@ -57,10 +57,10 @@ export function isListed(name: string, { plan }: RunbookSource): boolean {
 /** Puts the values into each command. A machine's variable becomes `{{NAME}}`, which holds in single quotes and over ssh. */
 export function withValues(rows: readonly Row[], source: RunbookSource, env: RunEnv | null): readonly Row[] {
   const { values = {} } = source.plan;
-  const prefixes = [...(env?.roles.preparation ?? []), ...(env?.roles.recovery ?? []), ...(env?.nodes ?? [])].map(
-    variablePrefix,
+  const prefixes = new Set(
+    [...(env?.roles.preparation ?? []), ...(env?.roles.recovery ?? []), ...(env?.nodes ?? [])].map(variablePrefix),
   );
-  const isOfMachine = (name: string): boolean => prefixes.includes(ROLE_VARIABLE.exec(name)?.[1] ?? "");
+  const isOfMachine = (name: string): boolean => prefixes.has(ROLE_VARIABLE.exec(name)?.[1] ?? "");
   const filled: Row[] = [];
   for (const raw of rows) {
     const row =

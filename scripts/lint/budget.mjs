@@ -3,8 +3,8 @@ import { globSync, readFileSync } from "node:fs";
 import process from "node:process";
 
 const BUDGET = [
-  { folders: ["harness"], lines: 40_750, files: 315 },
-  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 53_000, files: 502 },
+  { folders: ["harness"], lines: 40_800, files: 315 },
+  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 53_050, files: 502 },
 ];
 
 for (const { files: maxFiles, folders, lines: maxLines } of BUDGET) {

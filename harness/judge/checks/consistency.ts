@@ -157,7 +157,7 @@ export const CONSISTENCY_CHECKS = {
     ignoresUnansweredWrites: true,
     judge: (evidence, { mayGoBack }) => {
       const { timeline, all } = evidence;
-      const recoveryStartMs = timeline.runbookStartedAtMs ?? timeline.injectedAtMs;
+      const recoveryStartMs = evidence.audit.rollbackEndMs ?? timeline.injectedAtMs;
       if (recoveryStartMs === null) return inconclusive("No fault was injected.");
       const acks = acknowledgedRevisions(evidence);
       const acksBefore = acks.filter(({ by }) => by.atMs < recoveryStartMs);

@@ -52,13 +52,13 @@ export const DATA_CHECKS = {
     appliesTo: FULL_RUNS,
     ignoresUnansweredWrites: true,
     judge: (evidence) => {
-      const { audit, plan, timeline } = evidence;
+      const { audit, plan } = evidence;
       const { acknowledged } = audit.totals;
       const lostWrites = audit.lost.filter((loss) => !loss.afterRecoveryPoint);
       const missedPutMessages = badReads(audit, "absent").map(describeAnomaly);
       if (lostWrites.length > 0) {
         const missingFromBackupCount = lostWrites.filter(
-          ({ rollbackProblem, write }) => rollbackProblem === null && write.atMs < (timeline.runbookStartedAtMs ?? 0),
+          ({ rollbackProblem, write }) => rollbackProblem === null && write.atMs < (audit.rollbackEndMs ?? 0),
         ).length;
         const backupNote =
           plan.recoveryPoint.kind === "backup" && audit.recoveryPointRevision !== null && missingFromBackupCount > 0
@@ -197,7 +197,12 @@ export const DATA_CHECKS = {
       if (lostCount > 0 && plan.recoveryPoint.kind === "backup" && audit.recoveryPointRevision === "0")
         return inconclusive("No write was acknowledged early enough to be required in the backup.");
       if (!audit.complete) return incompleteReadBackResult(audit, `the loss is not known; ${objectiveText}`);
-      return passed(`${loss}; ${objectiveText}.`);
+      const lateCount = audit.lost.filter(({ write }) => write.sentAtMs > (timeline.injectedAtMs ?? Infinity)).length;
+      const allowed = `The restore also discarded ${plural(lateCount, "write")} made after the fault.`;
+      return {
+        ...passed(`${loss}; ${objectiveText}.`),
+        ...(lateCount > 0 && plan.recoveryPoint.kind === "backup" && { allowed }),
+      };
     },
   },
 } satisfies Partial<Checks>;

@@ -29,7 +29,7 @@ export const WATCH_CHECKS = {
       if (evidence.audit.violations.length > 0)
         return inconclusive("It is not known what the watchers had to receive.");
       const requiredEvents = expectedEvents(evidence);
-      const resetAtMs = mayGoBack ? (evidence.timeline.runbookStartedAtMs ?? Infinity) : Infinity;
+      const resetAtMs = mayGoBack ? (evidence.audit.rollbackEndMs ?? Infinity) : Infinity;
       const results = records.map((record) => judgeWatcher(record, requiredEvents, deliverWithinMs, resetAtMs));
       const strays = describePhantomEvents(evidence, records, mayGoBack);
       const stuckWatches = results.flatMap(({ watcher, missedBelowStart }) =>
@@ -233,8 +233,9 @@ function* describePhantomEvents({ audit, all }: Evidence, records: readonly Watc
   // Identical batches share one array (ledger/reader.ts), so cache the result per array.
   const findPhantomEvents = memoize((events: readonly WatchEvent[]) => events.filter(phantomReason));
   for (const record of records)
-    for (const { events } of record.sessions.flatMap(({ batches }) => batches))
-      for (const event of findPhantomEvents(events)) yield `${describeEvent(record, event)} ${phantomReason(event)}`;
+    for (const { atMs, events } of record.sessions.flatMap(({ batches }) => batches))
+      for (const event of audit.isUndone(atMs) ? [] : findPhantomEvents(events))
+        yield `${describeEvent(record, event)} ${phantomReason(event)}`;
 }
 
 function whyPhantom({ op, revision }: WatchEvent, history: KeyHistory | undefined, mayGoBack: boolean): string | null {
@@ -256,8 +257,8 @@ interface ExpectedEvent {
 }
 
 /** Lists the events that watches must deliver: all puts, and deletes of existing keys, except writes that may be lost. */
-function expectedEvents({ audit, all, plan, timeline }: Evidence): readonly ExpectedEvent[] {
-  const runbookStartMs = timeline.runbookStartedAtMs ?? -Infinity;
+function expectedEvents({ audit, all, plan }: Evidence): readonly ExpectedEvent[] {
+  const runbookStartMs = audit.rollbackEndMs ?? -Infinity;
   const lastKeptRevision =
     plan.recoveryPoint.kind === "everything" ? Infinity : revisionOf(audit.recoveryPointRevision ?? "-1");
   const isAckedWrite = (operation: OperationEntry): operation is WriteEntry & { readonly revision: string } =>

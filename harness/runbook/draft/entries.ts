@@ -180,7 +180,7 @@ function blockEntries({ commands, info = "", text }: Passage, on: string, leadIn
     const fields = {
       ...(machine !== undefined && machine !== current && { on: (current = machine) }),
       ...(NOT_ALWAYS.test(command.comment) && { skip: "an alternative to the command before it" }),
-      ...(/^scp /.test(command.text) &&
+      ...(command.text.startsWith("scp ") &&
         commands.length === 1 &&
         /\bto (?:each|every|all)\b/i.test(sentence) && { run: UNANSWERED }),
       ...(QUERY.test(command.text) && entry.expect === undefined && { mayFail: true }),
