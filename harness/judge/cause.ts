@@ -24,6 +24,8 @@ interface Facts extends Evidence {
   hasFailed(...ids: readonly CheckId[]): boolean;
   /** The steps of the recovery that have started. */
   readonly steps: readonly StepEntry[];
+  /** Whether every step that changes something was reached. Only then is a missing step the runbook's omission. */
+  readonly isComplete: boolean;
   readonly restores: readonly Restore[];
   /** The last start of each node's member, from the fault until the end of the recovery. */
   readonly starts: ReadonlyMap<string, ProcessEntry>;
@@ -50,8 +52,9 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
   },
 
   "restore-not-used": (facts) => {
-    const isEmpty = startedEmpty(facts);
-    for (const { folder, node, step } of isEmpty ? facts.restores : []) {
+    const summary = startedEmpty(facts);
+    if (summary === false) return false;
+    for (const { folder, node, step } of facts.restores) {
       const start = facts.starts.get(node ?? "");
       const dataDir = configOf(start, node ?? "", facts).get("data-dir");
       if (dataDir === undefined || facts.restores.some((other) => other.node === node && other.folder === dataDir))
@@ -60,7 +63,7 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
       const isMoved = facts.steps.some(
         ({ atMs, command = "" }) => atMs > step.atMs && /\b(?:mv|cp|rsync|ln|tar) /.test(command),
       );
-      if (!isMoved) return [isEmpty || "", step, `restores into ${folder}, but etcd uses ${dataDir}.`];
+      if (!isMoved) return [summary, step, `restores into ${folder}, but etcd uses ${dataDir}.`];
     }
     return false;
   },
@@ -88,14 +91,16 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     ];
   },
 
-  "one-member-restored": ({ all, hasFailed, restores, startingNodes, timeline }) => {
+  "one-member-restored": ({ all, hasFailed, isComplete, restores, startingNodes, steps, timeline }) => {
     const stops = all("process").filter(
       ({ atMs, event }) =>
         event === "exited" && atMs >= (timeline.injectedAtMs ?? 0) && atMs <= (restores[0]?.step.atMs ?? 0),
     );
     const live = startingNodes.filter((name) => ![...stops, ...restores].some((entry) => entry.node === name));
-    const [restore, ...others] = restores;
-    if (!hasFailed("converged") || !restore?.node || others.length > 0) return false;
+    const [restore] = restores;
+    // A restore whose output is hidden counts, too.
+    const isOnly = restores.length === 1 && steps.filter(({ command }) => command?.includes("restore")).length === 1;
+    if (!hasFailed("converged") || !isComplete || !isOnly || !restore?.node) return false;
     const { node, step } = restore;
     if (live.length <= startingNodes.length / 2)
       return (
@@ -159,7 +164,7 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
       );
     const down = nodes.filter((node) => isDown(node) && !isTried(node) && steps.some((step) => step.node === node));
     const step = steps.findLast(({ command = "" }) => /start .*\betcd\b/.test(command));
-    if (!hasFailed("converged") || hasFailed("every-step-ran") || down.length === 0) return false;
+    if (!hasFailed("converged") || !facts.isComplete || down.length === 0 || starts.size === 0) return false;
     return (
       step && [
         `etcd was never started on ${down.join(" and ")}.`,
@@ -169,7 +174,7 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     );
   },
 
-  "learner-left": ({ hasFailed, inRecovery, steps }) => {
+  "learner-left": ({ hasFailed, inRecovery, isComplete, steps }) => {
     const members = inRecovery("cluster-probe")
       .at(-1)
       ?.statuses.flatMap((status) => status.members ?? []);
@@ -178,15 +183,18 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     const step = steps.findLast(
       ({ command = "", outputTail }) => command.includes("--learner") && outputTail.includes(id),
     );
-    if (!hasFailed("no-learner") || hasFailed("every-step-ran") || learner === undefined) return false;
+    // A step may have tried to promote it.
+    const isTried = steps.some(({ atMs, command }) => atMs > (step?.atMs ?? 0) && command?.includes("promote"));
+    if (!hasFailed("no-learner") || isTried || !isComplete || learner === undefined) return false;
     return step && [`${learner.name} is still a learner, and has no vote.`, step, "adds it, and no step promotes it."];
   },
 
-  "alarm-restored": ({ all, hasFailed, inRecovery, restores }) => {
+  "alarm-restored": ({ all, hasFailed, inRecovery, isComplete, restores }) => {
     const [before, after] = [all("diagnosis").at(-1), inRecovery("cluster-probe").at(-1)].map(
       (probe) => probe?.statuses.some(({ alarms }) => alarms?.includes("NOSPACE")) === true,
     );
-    if (!hasFailed("no-alarm", "converged") || !before || !after || restores[0] === undefined) return false;
+    if (!hasFailed("no-alarm", "converged") || !isComplete || !before || !after || restores[0] === undefined)
+      return false;
     return [
       "The restored cluster has the alarm NOSPACE, and takes no writes.",
       restores[0].step,
@@ -265,6 +273,7 @@ export function causeOf(evidence: Evidence, findings: readonly Finding[]): Cause
     ...evidence,
     failedIds,
     steps,
+    isComplete: evidence.all("step").every(({ mutates, status }) => status !== "skipped" || !mutates),
     restores: steps.flatMap((step) => restoresOf(step, evidence)),
     starts: new Map(starts.map((start) => [start.node, start])),
     hasFailed: (...ids) => ids.some((id) => failedIds.includes(id)),

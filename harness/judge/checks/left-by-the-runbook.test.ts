@@ -387,6 +387,7 @@ const cases: readonly Case[] = [
   ...(
     [
       ["nothing", (text) => text, "passed", KEPT],
+      ["a file that is no YAML", (text) => `${text}a: [`, "failed", /and is not set/],
       ["a default that is written out", (text) => `${text}heartbeat-interval: 100\n`, "passed", KEPT],
       [
         "another spelling of true",

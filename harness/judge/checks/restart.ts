@@ -1,5 +1,6 @@
 /** Checks for problems that show only at a member's next start: a leftover flag, or data at odds with its Raft log. */
 import { parse } from "yaml";
+import { tryOr } from "../../core/index.ts";
 import type { EntryOf, MemberStatus, ProcessEntry } from "../../ledger/index.ts";
 import { healthAfterRestart, statusOf } from "../../measure/index.ts";
 import { broken, failed, inconclusive, passed, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
@@ -283,7 +284,9 @@ export function configOf(
 
 /** Flattens `etcd.conf.yml` to flag names: `cert-file` in `peer-transport-security` is `peer-cert-file`. */
 function* settingsInConfigFile(configuration: string): Generator<[string, string]> {
-  for (const [name, value] of Object.entries((parse(configuration) ?? {}) as Record<string, unknown>)) {
+  for (const [name, value] of Object.entries(
+    (tryOr(() => parse(configuration) as unknown, null) ?? {}) as Record<string, unknown>,
+  )) {
     const prefix = name === "peer-transport-security" ? "peer-" : "";
     if (typeof value !== "object" || value === null) yield [name, String(value)];
     else for (const [innerName, innerValue] of Object.entries(value)) yield [prefix + innerName, String(innerValue)];
