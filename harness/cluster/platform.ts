@@ -163,6 +163,6 @@ export interface Host {
 export interface Access {
   /** A client of etcd. Required if the store is etcd. */
   readonly etcd?: Credentials | undefined;
-  /** An administrator of the API servers. Required if the workload is `objects`. */
+  /** An administrator of the API servers. Required if the workload is `objects`. If set, their keys are not compared. */
   readonly api?: Credentials | undefined;
 }

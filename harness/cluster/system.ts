@@ -239,7 +239,8 @@ async function connect(
   };
   return {
     ...cluster,
-    ...((apiServer !== undefined || platform.workloadKind === "objects") && { contents: undefined }),
+    // An API server changes its keys all the time.
+    ...((apiServer ?? access?.api) !== undefined && { contents: undefined }),
     isFatalLogLine: (line) => isFatalLogLine(line) || line.search(fatal ?? /(?!)/) >= 0,
     roleEnvironment: (bindings) => ({ ...roleEnvironment(bindings), ...clusterVariables }),
     restart: async (nodeName) => {
