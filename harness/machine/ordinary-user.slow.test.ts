@@ -5,7 +5,7 @@ import { dirname, join, relative } from "node:path";
 import { execa } from "execa";
 import { test as baseTest, expect } from "vitest";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
-import { openRunCgroup, removeCgroup } from "./namespaces/group.ts";
+import { openRunCgroup } from "./namespaces/group.ts";
 import { isOnSystemPath } from "./process/paths.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
@@ -53,7 +53,7 @@ const test = baseTest.extend<{ readonly user: User }>({
     for (const [name, text] of Object.entries(FILES)) writeFileSync(join(home, "own", name), text);
     const cached = Object.values(programs).filter((path) => existsSync(join(dirname(path), "programs.json")));
     await execa`cp -a ${cached.map(dirname)} ${home}/.cache/drillbook`;
-    const cgroup = cleanup.adopt(await openRunCgroup(crypto.randomUUID(), dir), removeCgroup);
+    const cgroup = await openRunCgroup(crypto.randomUUID(), dir, cleanup);
     await execa`chown -R nobody: ${dir} ${cgroup}`;
     await mount(ROOT, clone);
     const asNobody =

@@ -8,7 +8,7 @@ import { capabilitiesNotInNamespaces } from "../capabilities.ts";
 import { removeTree } from "../process/paths.ts";
 import type { Substrate } from "../substrate.ts";
 import { bootMachine } from "./boot.ts";
-import { openRunCgroup, removeCgroup } from "./group.ts";
+import { openRunCgroup } from "./group.ts";
 import { openMachines, type Slot, type MachineBackend } from "./machines.ts";
 import { openBridge } from "./network.ts";
 
@@ -25,7 +25,7 @@ export async function createSubstrate(
 ): Promise<Substrate> {
   await using cleanup = new AsyncDisposableStack();
   cleanup.defer(await claimWorkFolder(run));
-  const runCgroup = cleanup.adopt(await openRunCgroup(run.runId, run.workDir), removeCgroup);
+  const runCgroup = await openRunCgroup(run.runId, run.workDir, cleanup);
   const host = cleanup.use(await createHost());
   const machines = cleanup.use(await openMachines({ run, recorder, host, group: runCgroup }));
   const resources = cleanup.move();

@@ -10,17 +10,22 @@ import { runOnHost } from "../process/paths.ts";
 
 /**
  * Creates the run's cgroup below this process's cgroup and returns its path.
- * @param workDir where to mount the hierarchy if the host has not mounted it.
+ * @param workDir where to mount the hierarchy if the host has not mounted it, as in a container under cgroup v1.
+ * @param cleanup removes the cgroup, and that mount.
  */
-export async function openRunCgroup(runId: string, workDir: string): Promise<string> {
+export async function openRunCgroup(runId: string, workDir: string, cleanup: AsyncDisposableStack): Promise<string> {
   let root = cgroupMountPoint();
   if (root === undefined) {
     root = join(workDir, "cgroup");
     mkdirSync(root, { recursive: true });
     await runOnHost("cannot mount cgroup v2", ["mount", "-t", "cgroup2", "none", root]);
+    cleanup.adopt(
+      root,
+      async (mount) => void (await runOnHost("cannot unmount cgroup v2", ["umount", "--lazy", mount])),
+    );
   }
   try {
-    return createRunCgroup(root, runId);
+    return cleanup.adopt(createRunCgroup(root, runId), removeCgroup);
   } catch (error) {
     throw new DrillError("environment", "provision", `cannot create a cgroup: ${messageOf(error)}`);
   }
