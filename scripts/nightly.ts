@@ -83,7 +83,7 @@ async function main(): Promise<number> {
     (await execa(process.execPath, [cli, "list", "--json"], { cwd: project })).stdout,
   ) as ListedCase[];
   const testFiles = (name: string): string[] =>
-    globSync(`{harness,scenarios,scripts}/**/*.${name}.test.ts`, { cwd: checkout });
+    globSync(`{harness,scenarios,fixtures,scripts}/**/*.${name}.test.ts`, { cwd: checkout });
   const allSlices = slicesOf(cases, testFiles);
   const slices = options["of-this-commit"] ? await slicesOfThisCommit(allSlices) : selectedSlices(allSlices);
   if (options.list) for (const { name, rows } of slices) console.log(`${name}: ${rows.join(" ")}`);
