@@ -97,7 +97,7 @@ test.each([
 });
 
 test("a variable that the plan lists and a sourced file lacks is the plan's mistake", async () => {
-  const entries = await follow(step("", "echo A=1 >env", "source env", "echo $A", "rm -rf $B/gone"));
-  expect(entries.map(({ planLine }) => planLine)).toEqual([undefined, undefined, undefined, 1]);
+  const entries = await follow(step("", "echo A=1 >a.env", "source ./a.env", "echo $A", "rm -rf $B/gone"));
+  expect(entries.map(({ planLine }) => planLine)).toEqual([undefined, undefined, undefined, 3]);
   expect(entries[3]).toMatchObject({ exitCode: 127, outputTail: expect.stringMatching(/^\$B is not set/) });
 });

@@ -19,10 +19,7 @@ export async function openRunCgroup(runId: string, workDir: string, cleanup: Asy
     root = join(workDir, "cgroup");
     mkdirSync(root, { recursive: true });
     await runOnHost("cannot mount cgroup v2", ["mount", "-t", "cgroup2", "none", root]);
-    cleanup.adopt(
-      root,
-      async (mount) => void (await runOnHost("cannot unmount cgroup v2", ["umount", "--lazy", mount])),
-    );
+    cleanup.adopt(root, async (mount) => runOnHost("cannot unmount cgroup v2", ["umount", "--lazy", mount]));
   }
   try {
     return cleanup.adopt(createRunCgroup(root, runId), removeCgroup);
