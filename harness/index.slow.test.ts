@@ -11,7 +11,7 @@ test.concurrent("it runs untouched, and the verdict states the harm that the use
     `cluster: etcd({ ${own}, ${flags} }), fault: loseMajority({ survivor: "leader" })`,
     {
       "runbook.md": readFileSync(new URL("../fixtures/runbooks/company.md", import.meta.url), "utf8"),
-      "restore.sh": `etcdutl snapshot restore /var/backups/etcd.db --data-dir /var/lib/etcd --name $(hostname) --initial-cluster $1 --initial-advertise-peer-urls $PEER_URL`,
+      "restore.sh": `etcdutl snapshot restore /var/backups/etcd.db --data-dir /var/lib/etcd --name $(hostname) --initial-cluster $1 --initial-advertise-peer-urls $PEER_URL; chown -R etcd: /var/lib/etcd`,
       "runbook.plan.yaml": `runbook: runbook.md
 variables: [ETCDCTL_CERT, ETCDCTL_KEY]
 before: [{ block: snapshot save, on: db-1, backup: true }]
@@ -35,7 +35,7 @@ promises: { rpo: 1h, revisions: may-go-back }`,
 test.concurrent("a step that fails in an entered shell is named, with the member's last log line", async (context) => {
   const drill = `cluster: etcd({ environmentFile: "/etc/default/etcd", dataDir: "/data/etcd" }), fault: kill({ targets: "a-follower", temporary: null }), settings: { convergeWithinMs: 8000 }`;
   const verdict = await verdictOf(context, drill, {
-    "runbook.md": "```sh\nssh $HEALTHY_NAME\nsystemctl stop etcd\nrm -r /data/etcd\nsystemctl start etcd\n```",
+    "runbook.md": "```sh\nssh $HEALTHY_NAME\nsystemctl stop etcd\nrm -r /data/etcd/member\nsystemctl start etcd\n```",
     "runbook.plan.yaml":
       "runbook: runbook.md\nvariables: [HEALTHY_NAME]\nsteps: [{ block: ssh, on: workstation, name: Wipe }]",
   });

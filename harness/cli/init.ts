@@ -52,8 +52,14 @@ export async function init(runbook: string | undefined, flags: InitFlags, termin
   addFile(join(cwd, ".gitignore"), "node_modules/\nreports/\nevidence/\ndrill-history/\nshards/\n.drillbook-cache/\n");
   if (runbook !== undefined) {
     const file = resolve(cwd, runbook);
-    addFile(join(scenarioDir, "drill.ts"), renderDrillModule(relative(scenarioDir, file), text, choice));
-    stdout.write(`\n${choice.explanation}\n\n`);
+    const isNew = choice.platform === "etcd" && !existsSync(join(scenarioDir, "drill.ts"));
+    const user = isNew ? await askForUser(terminal) : undefined;
+    addFile(join(scenarioDir, "drill.ts"), renderDrillModule(relative(scenarioDir, file), text, { ...choice, user }));
+    const userNote =
+      user === "etcd"
+        ? '\nUser: etcd, as packages install it. If yours runs as root, set user: "root" in drill.ts.'
+        : "";
+    stdout.write(`\n${choice.explanation}${userNote}\n\n`);
     await draftWithUser({ file: runbook, drill: name }, terminal);
   } else if (ci === undefined || listScenariosIn(dirname(scenarioDir)).length === 0) {
     addFile(join(scenarioDir, "drill.ts"), renderDrillModule("runbook.md", "", choice));
@@ -75,6 +81,16 @@ export async function init(runbook: string | undefined, flags: InitFlags, termin
     `\nCommit these with package.json, package-lock.json and drillbook-*.tgz, but not reports/ or drill-history/.\n${CI_JOB_BY_SYSTEM[ci].next}\n`,
   );
   return 0;
+}
+
+/** Asks in a terminal, because a runbook without `chown` is right for root and wrong for any other user. */
+async function askForUser(terminal: Terminal): Promise<"etcd" | "root"> {
+  if (terminal.stdout.isTTY !== true || !process.stdin.isTTY) return "etcd";
+  using prompt = createInterface({ input: process.stdin, output: terminal.stdout });
+  const answer = await prompt
+    .question("\nDoes your etcd run as root (systemctl show -p User etcd)? [y/N] ")
+    .catch(() => "");
+  return /^y/i.test(answer) ? "root" : "etcd";
 }
 
 /** Drafts the plan. In a terminal, asks its questions one by one, and then whether the plan is right. */
@@ -105,6 +121,7 @@ async function draftWithUser(
 interface Choice {
   readonly platform: (typeof PLATFORMS)[number];
   readonly fault: (typeof FAULTS)[number];
+  readonly user?: "etcd" | "root" | undefined;
   readonly explanation: string;
 }
 
@@ -128,7 +145,7 @@ function choose(text: string, flags: InitFlags): Choice {
   };
 }
 
-function renderDrillModule(runbook: string, text: string, { fault, platform }: Choice): string {
+function renderDrillModule(runbook: string, text: string, { fault, platform, user }: Choice): string {
   const environmentFile = /\/etc\/(?:(?:default|sysconfig)\/etcd|(?:etcd\/)?etcd\.(?:env|conf))(?!\.?\w)/.exec(
     text,
   )?.[0];
@@ -136,6 +153,7 @@ function renderDrillModule(runbook: string, text: string, { fault, platform }: C
   const isFull = fault === "full-quota";
   const etcdOptions = {
     members: 3,
+    user,
     environmentFile,
     dataDir: dataDirsIn(text).find((path) => path !== "/var/lib/etcd"),
     flags: isFull ? [`--quota-backend-bytes=${quota}`] : undefined,

@@ -77,6 +77,8 @@ async function runWorker(): Promise<never> {
   // Ignore write errors, because the pipes close if the parent (CLI) process exits.
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
   raiseHarnessPriority();
+  // The machines' files must be readable by their services' users. The run's own folders keep them private.
+  process.umask(0o022);
   try {
     const runInputs = await prepareRun(request);
     const { drill, load, runbookKind, runbook } = runInputs;

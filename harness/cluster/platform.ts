@@ -79,7 +79,7 @@ export interface Member {
   readonly upgrade?: ((node: Host) => Promise<boolean>) | undefined;
 }
 
-/** A systemd service, on a machine of its own. */
+/** A systemd service, on a machine of its own. `setup` must enable it, because a drill ends with a reboot. */
 export interface RunsAsService {
   /** The unit's name without `.service`. */
   readonly service: string;

@@ -8,6 +8,7 @@ import {
   dqliteCluster,
   etcdCluster,
   nodeNamed,
+  ownKeys,
   recordNode,
   stopMember,
   storeDefaults,
@@ -18,6 +19,7 @@ import {
   type Credentials,
   type PlatformFeature,
   type ProvisionOptions,
+  type StoreCluster,
   type System,
 } from "../store/index.ts";
 import { definePlatform } from "./define-platform.ts";
@@ -42,6 +44,11 @@ function runtimeOf({ runsAs }: Member): Runtime {
   return namespace === undefined
     ? { features: ["pods"], createNodes: async (request) => onAnyCluster(request, runsAs) }
     : { features: ["pods", "files"], createNodes: async (request) => asStatefulSet(request, namespace) };
+}
+
+function isRebooted(member: Member): boolean {
+  const { features } = runtimeOf(member);
+  return features.includes("services") && features.includes("power");
 }
 
 /** Derives what a drill needs to know about a platform. @throws the errors of `definePlatform`. */
@@ -81,6 +88,7 @@ export function systemOf(platform: Platform): System {
       }),
     ),
     flags: platform.etcdFlags ?? [],
+    isRebooted: isRebooted(member),
     files: platform.files,
     dataDir: features.includes("machines") ? member.dataDir : undefined,
     // In a pod, a runbook calls the image's programs, whose version is not known.
@@ -116,8 +124,8 @@ export function systemOf(platform: Platform): System {
 }
 
 const START_TIMEOUT_MS = 30_000;
-/** The timeout for stopping an API server, which waits up to a minute for open requests. */
-const API_STOP_TIMEOUT_MS = 75_000;
+/** The timeout for a graceful stop. An API server waits up to a minute for open requests. */
+const STOP_TIMEOUT_MS = 75_000;
 
 async function provision(platform: Platform, startTimeoutMs: number, options: ProvisionOptions): Promise<Cluster> {
   const { clusterName = platform.store, member, members, secondCluster, spares = [] } = platform;
@@ -219,10 +227,10 @@ async function connect(
   };
   const exposedUrls = await expose?.(group.members, ports.client);
   const dialUrlOf = (node: ClusterNode): string => exposedUrls?.[nodes.indexOf(node)] ?? node.clientUrl;
-  let cluster =
+  let cluster: StoreCluster =
     platform.store === "dqlite"
       ? dqliteCluster(nodes, workstation, run)
-      : etcdCluster({ name, nodes, workstation, run, dialUrlOf, client: credentialsOf("etcd") });
+      : etcdCluster({ name, nodes, workstation, dialUrlOf, client: credentialsOf("etcd") });
   if (platform.workloadKind === "objects" && group === groups[0]) {
     const apiPods =
       apiServer && "statefulSet" in apiServer ? nodes.map((_, index) => `${apiServer.statefulSet}-${index}`) : [];
@@ -232,25 +240,31 @@ async function connect(
     cluster = await withApiServers({ store: cluster, apiUrlOf, admin: credentialsOf("api"), run });
     if (platform.store === "dqlite") cluster = { ...cluster, openMemberClient: null };
   }
-  const { isFatalLogLine, restart: restartMember, roleEnvironment } = cluster;
+  const { isFatalLogLine, roleEnvironment } = cluster;
   const clusterVariables = groups.length > 1 && {
     CLUSTER: name,
     CLUSTER_ENDPOINTS: nodes.map((node) => node.clientUrl).join(","),
   };
   return {
     ...cluster,
-    // An API server changes its keys all the time.
-    ...((apiServer ?? access?.api) !== undefined && { contents: undefined }),
+    // An API server changes its own keys all the time.
+    ...((platform.store !== "etcd" || (apiServer ?? access?.api) !== undefined) && { contents: ownKeys(cluster, run) }),
     isFatalLogLine: (line) => isFatalLogLine(line) || line.search(fatal ?? /(?!)/) >= 0,
     roleEnvironment: (bindings) => ({ ...roleEnvironment(bindings), ...clusterVariables }),
     restart: async (nodeName) => {
       const node = nodeNamed(nodes, nodeName);
       if (restart !== undefined) return restart(node);
+      const { machine, process } = node;
+      if (!machine.isRunning(process)) {
+        const message = `${nodeName}: ${process} does not run as its service. It exited, or the runbook started it by hand`;
+        throw new DrillError("environment", "rolling-restart", message);
+      }
+      // The API server stops first, because it hangs without its store.
+      const services = [...(apiServer && "service" in apiServer ? [apiServer.service] : []), process];
+      if (isRebooted(member)) return machine.reboot?.(services);
       // Restart the API server too. Otherwise its cache would answer reads and hide data that the store has lost.
-      const process = apiServer && "service" in apiServer ? apiServer.service : null;
-      if (process !== null) await stopMember({ ...node, process }, run, API_STOP_TIMEOUT_MS);
-      await restartMember(nodeName);
-      if (process !== null) await node.machine.start(process, "harness");
+      for (const service of services) await stopMember({ ...node, process: service }, run, STOP_TIMEOUT_MS);
+      for (const service of services.toReversed()) await machine.start(service, "harness");
     },
     startUpgraded:
       upgrade === undefined || programs["etcd-next"] === undefined

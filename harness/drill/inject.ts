@@ -1,5 +1,6 @@
 /** Picks the members to hit, checks that the fault's symptoms are absent, injects it, and checks that they appear. */
 import type { ArmedFault } from "../fault/index.ts";
+import { awaitSteadyBeforeFault } from "./convergence.ts";
 import { faultToInject } from "./plan.ts";
 import { statusesOf, type Context } from "./stage.ts";
 
@@ -10,6 +11,19 @@ export interface InjectedFault extends AsyncDisposable, Pick<ArmedFault, "observ
    * @throws any error from ending the fault, or the run's abort reason.
    */
   ended(): Promise<void>;
+}
+
+/** Lets the seed choose the leader, if the fault depends on it. Otherwise the member that starts first would mostly lead. */
+export async function chooseLeader(ctx: Context): Promise<void> {
+  const { cluster, drill, run } = ctx;
+  if (drill.fault.dependsOnLeader !== true || cluster.moveLeader === undefined) return;
+  const members = (await statusesOf(ctx)).filter(({ memberId }) => memberId !== null);
+  const leader = members.find(({ leaderId, memberId }) => leaderId === memberId);
+  const chosen = members[run.random.fork("leader").integer(Math.max(1, members.length))];
+  if (leader === undefined || chosen === leader) return;
+  // If the leader refuses, the drill is as valid, and the ledger shows who led.
+  await cluster.moveLeader(leader.node, chosen?.memberId ?? "");
+  await awaitSteadyBeforeFault(ctx, 0);
 }
 
 /**

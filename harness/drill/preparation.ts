@@ -5,6 +5,7 @@ import { followRunbook, stepsOf, type Runbook } from "../runbook/index.ts";
 import type { RoleBinding } from "../store/index.ts";
 import { assertSteadyBeforeFault, awaitSteadyBeforeFault, type SteadyWaitResult } from "./convergence.ts";
 import { diagnoseForPreparation } from "./diagnosis.ts";
+import { recordMachineState } from "./machine-state.ts";
 import { awaitEntry, enterPhase, type Context } from "./stage.ts";
 import type { StartData } from "./start-data.ts";
 
@@ -48,6 +49,7 @@ async function warmUp(ctx: Context): Promise<SteadyWaitResult> {
   const [steadyResult] = await Promise.all([
     awaitSteadyBeforeFault(ctx, settings.holdForMs),
     run.clock.sleep(settings.warmUpMs, run.signal),
+    recordMachineState(ctx, "before"),
   ]);
   return steadyResult;
 }

@@ -92,9 +92,9 @@ export const WATCH_EVENT_TIMEOUT_MS = 2000;
 const DELIVERY_MARGIN_MS = 100;
 
 /** Gives the last write's event time to arrive, then closes the watches. The clients must have stopped writing. */
-export async function endWatches(ctx: Context, watchers: Watchers): Promise<void> {
+export async function endWatches(ctx: Context, watchers: Watchers, writesEndedAtMs: number): Promise<void> {
   const { run } = ctx;
   enterPhase(ctx, "watches");
-  await run.clock.sleep(WATCH_EVENT_TIMEOUT_MS + DELIVERY_MARGIN_MS, run.signal);
+  await run.clock.sleep(Math.max(0, writesEndedAtMs + WATCH_EVENT_TIMEOUT_MS + DELIVERY_MARGIN_MS - run.clock.nowMs()), run.signal);
   await watchers.stop();
 }

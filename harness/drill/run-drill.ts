@@ -7,8 +7,9 @@ import { startProbes, type Cluster, type ProvisionOptions } from "../store/index
 import { startLoad, startWatchers, startWorkload } from "../workload/index.ts";
 import { assertSteadyBeforeFault, awaitSteady } from "./convergence.ts";
 import type { Drill } from "./drill.ts";
-import { injectFault } from "./inject.ts";
+import { chooseLeader, injectFault } from "./inject.ts";
 import { watchLogs } from "./log-watch.ts";
+import { recordMachineState } from "./machine-state.ts";
 import { tryRejoinWithOldData } from "./old-data.ts";
 import { convergeWithinMs, judgementPlan, type PlanOptions } from "./plan.ts";
 import { validateCommands } from "./preflight.ts";
@@ -83,6 +84,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   enterPhase(ctx, "steady-state");
   await Promise.all([assertSteadyBeforeFault(ctx), secondCluster?.steady()]);
 
+  await chooseLeader(ctx);
   const startData = await watchStartData(ctx, Boolean(options.load));
   const recordMissingInventory = await watchInventory(ctx);
   const listLeftRunning = (): readonly string[] => [...substrate.leftRunning(), ...(cluster.leftRunning?.() ?? [])];
@@ -124,15 +126,16 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   const leftoverProcesses = listLeftRunning().filter((process) => !leftBySetup.has(process));
   ledger.record({ kind: "left-running", atMs: run.clock.nowMs(), processes: leftoverProcesses });
   await workload.stop();
+  const writesEndedAtMs = run.clock.nowMs();
   await readBack(ctx, "after-convergence");
   await secondCluster?.end();
-  await endWatches(ctx, watchers);
+  await endWatches(ctx, watchers, writesEndedAtMs);
 
   let survivedRestart = false;
   if (convergence.steady) await startData?.compare("after-convergence");
   if (convergence.steady && !endsEarly) {
     await fault.observe("recovered");
-    await recordMissingInventory();
+    await Promise.all([recordMissingInventory(), recordMachineState(ctx, "after")]);
     enterPhase(ctx, "rolling-restart");
     survivedRestart = await restartEveryMember(ctx);
     await readBack(ctx, "after-restart");
@@ -155,7 +158,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
 // Rolling restart after recovery. Leftover flags such as `--force-new-cluster` only take effect at the next start.
 
 /** How long the cluster must stay healthy after one member's restart before the next member is restarted. */
-const RESTART_SETTLE_MS = 500;
+const RESTART_SETTLE_MS = 250;
 
 /**
  * Restarts one member at a time, waiting for steady state (a healthy, stable cluster) in between.
@@ -174,7 +177,7 @@ async function restartEveryMember(ctx: Context): Promise<boolean> {
       log("failed", node.name, messageOf(error));
       return false;
     }
-    log("restarted", node.name, "stopped by SIGTERM, and started again");
+    log("restarted", node.name, ctx.drill.system.isRebooted ? "rebooted" : "");
     const isLast = index === members.length - 1;
     if (isLast) log("all-restarted", null, "");
     const steadyResult = await awaitSteady(ctx, {

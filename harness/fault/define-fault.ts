@@ -14,7 +14,14 @@ import type {
 } from "../ledger/index.ts";
 import { CAPABILITIES, type Capability } from "../machine/index.ts";
 import { PLATFORM_FEATURES, type Cluster, type PlatformFeature, type RoleBinder, type System } from "../store/index.ts";
-import { assertRoleUnchanged, chooseTargets, TARGETS_SCHEMA, type ChosenTargets, type Targets } from "./targets.ts";
+import {
+  assertRoleUnchanged,
+  chooseTargets,
+  refersToLeader,
+  TARGETS_SCHEMA,
+  type ChosenTargets,
+  type Targets,
+} from "./targets.ts";
 
 /** A way to break the cluster, with the symptoms that confirm that the fault took effect. */
 export interface Fault {
@@ -40,6 +47,10 @@ export interface Fault {
   readonly nodes?: readonly string[];
   /** Makes the runbook wait until all symptoms are confirmed. Set it if they can appear after the outage alert. */
   readonly hasSlowSymptoms?: boolean;
+  /** Set if the injection takes a while to cause an outage. The recovery time then counts from the first failure. */
+  readonly isGradual?: boolean;
+  /** Set if it matters which member leads. The seed then chooses etcd's leader. Default: it follows from the targets. */
+  readonly dependsOnLeader?: boolean;
   /** Defaults for drills that use this fault. */
   readonly drillDefaults?: {
     readonly roles: RoleBinder;
@@ -174,6 +185,7 @@ const DEFINITION_SCHEMA = z
     temporary: z.strictObject({ forMs: z.number().positive() }).nullable(),
     ...{ choose: callback, blastRadius: callback, waitToInject: callback, inject: callback, lift: callback },
     ...{ oldData: callback, damage: callback, predictedRoles: callback, drillDefaults: z.looseObject({}) },
+    ...{ isGradual: z.boolean(), dependsOnLeader: z.boolean() },
     ...{ noRestartReason: text, hasSlowSymptoms: z.boolean(), liftOnDispose: z.boolean() },
   } satisfies OptionSchemas<FaultDefinition>)
   .partial()
@@ -200,7 +212,14 @@ function createFault<T extends ChosenTargets>(fault: FaultDefinition<T>): Fault 
   const symptoms = { ...fault.symptoms, ...(fault.damage && { damage: fault.damage }) };
   const arm: Fault["arm"] = async (context) => armFault({ ...fault, symptoms }, await choose(context), context);
   const nodes = typeof targets === "object" && { nodes: targets.nodes };
-  return { ...fault, ...nodes, symptoms: Object.keys(symptoms), hasDamageProbe: "damage" in symptoms, arm };
+  return {
+    ...(refersToLeader(targets) && { dependsOnLeader: true }),
+    ...fault,
+    ...nodes,
+    symptoms: Object.keys(symptoms),
+    hasDamageProbe: "damage" in symptoms,
+    arm,
+  };
 }
 
 function armFault<T extends ChosenTargets>(fault: FaultDefinition<T>, selection: T, context: FaultContext): ArmedFault {
@@ -216,7 +235,8 @@ function armFault<T extends ChosenTargets>(fault: FaultDefinition<T>, selection:
   const blastRadius = fault.blastRadius?.(selection) ?? targets.map((name) => `${name}: ${fault.effect}`);
   const recordEvent = (event: FaultEntry["event"]): void => {
     const atMs = run.clock.nowMs();
-    recorder.record({ kind: "fault", atMs, event, fault: id, targets, rationale: selection.rationale, blastRadius });
+    const fields = { fault: id, targets, rationale: selection.rationale, blastRadius };
+    recorder.record({ kind: "fault", atMs, event, ...fields, ...(fault.isGradual === true && { isGradual: true }) });
     if (event === "injecting" || event === "lifting") recorder.flush();
   };
   const observe = async (symptom: string, probe: Symptom<T>, probeContext: ProbeContext): Promise<void> => {

@@ -3,6 +3,7 @@ import { z } from "zod";
 import { badInput, parseInput, type OptionSchemas } from "../core/index.ts";
 import { PLATFORM_FEATURES, type PlatformFeature, type System } from "../store/index.ts";
 import type { Fault, FaultPlatform } from "./define-fault.ts";
+import { refersToLeader } from "./targets.ts";
 
 /** What each built-in fault requires, by the name under which it is suggested. */
 export const FAULT_TYPES: Map<string, readonly PlatformFeature[]> = new Map();
@@ -27,13 +28,20 @@ export function faultType<Options extends object | void = void>(
 ): (options: Options) => Fault {
   FAULT_TYPES.set(name, requires);
   return (options) => {
-    const { target, targets = target }: Record<string, unknown> = parseInput(
-      name,
-      z.strictObject(shape),
-      options ?? {},
-    );
+    const {
+      survivor,
+      target = survivor,
+      targets = target,
+    }: Record<string, unknown> = parseInput(name, z.strictObject(shape), options ?? {});
     const { nodes = [] } = Object(targets) as Pick<Fault, "nodes">;
-    const on = (platform: FaultPlatform): Fault => ({ name, nodes, requires, ...create(options, platform), on });
+    const on = (platform: FaultPlatform): Fault => ({
+      name,
+      nodes,
+      requires,
+      dependsOnLeader: refersToLeader(targets),
+      ...create(options, platform),
+      on,
+    });
     return on(THREE_SERVICES);
   };
 }

@@ -31,6 +31,7 @@ export const fillDisk = faultType(
     defineFault({
       id: "fill-disk",
       effect: effectOf(targets, "the data disk is full, and clients keep writing"),
+      isGradual: true,
       choose: async (context) => {
         const selection = chooseTargets(targets, context);
         await Promise.all(selection.nodes.map(assertSmallDisk));

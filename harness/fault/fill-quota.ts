@@ -23,6 +23,7 @@ export const fillQuota = faultType("fillQuota", { requires: ["etcd"], options: {
   defineFault({
     id: "fill-quota",
     effect: "values are overwritten until the database has used up its quota and the cluster takes no more writes",
+    isGradual: true,
     choose: targetAllMembers,
     blastRadius: ({ nodes }) =>
       nodes.map(({ name }) => `${name}: fills the database to its quota (keys below drillbook/fill/)`),

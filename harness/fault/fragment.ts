@@ -27,6 +27,7 @@ export const fragment = faultType(
       id: "fragment",
       effect:
         "values are written, deleted and compacted away, so that most of each member's database file is free pages",
+      isGradual: true,
       choose: targetAllMembers,
       blastRadius: ({ nodes }) =>
         nodes.map(({ name }) => `${name}: writes and deletes keys below drillbook/fill/, compacts all old revisions`),

@@ -16,7 +16,7 @@ import {
   refusesConnections,
   REPLY_TIMEOUT_MS,
 } from "./probes.ts";
-import { leaveEmptyFolders, killAll, onWorkstation } from "./steps.ts";
+import { destroyData, killAll, onWorkstation } from "./steps.ts";
 import { chooseTargets, effectOf, leavesMinority, TARGETS_SCHEMA, type Targets } from "./targets.ts";
 
 interface LossOptions {
@@ -42,8 +42,7 @@ export const loseDisks = faultType("loseDisks", { requires: [], options }, ({ ta
       nodes.map(({ dataDir, name, process }) => `${name}: kills ${process}, deletes /${dataDir}`),
     inject: async ({ nodes }) => {
       await killAll(nodes);
-      await Promise.all(nodes.map(async ({ dataDir, machine }) => machine.remove(dataDir)));
-      await leaveEmptyFolders(nodes, platform);
+      await Promise.all(nodes.map(async (node) => destroyData(node, platform)));
     },
     symptoms: {
       // The harness cannot reach a pod's own ports, so a failed write stands in for them.

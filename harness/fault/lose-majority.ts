@@ -21,7 +21,7 @@ import {
   PROBE_KEY,
   processesGone,
 } from "./probes.ts";
-import { leaveEmptyFolders, killAll } from "./steps.ts";
+import { destroyData, killAll } from "./steps.ts";
 import { chooseTarget, maxElectionMs, type ChosenTargets } from "./targets.ts";
 
 export interface LoseMajorityOptions {
@@ -75,9 +75,9 @@ export const loseMajority = faultType(
         await lagControl?.pause();
         await killAll(nodes);
         await lagControl?.resume();
-        await first.machine.setAside(first.dataDir, LOST_DATA_FOLDER);
-        await Promise.all(nodes.slice(1).map(async ({ dataDir, machine }) => machine.remove(dataDir)));
-        await leaveEmptyFolders(nodes, platform);
+        await Promise.all(
+          nodes.map(async (node) => destroyData(node, platform, node === first ? LOST_DATA_FOLDER : undefined)),
+        );
       },
       symptoms: {
         ...quorumSymptoms,

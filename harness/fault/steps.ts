@@ -1,5 +1,5 @@
 /** Shared injection steps: stopping members and running commands. */
-import { mkdir } from "node:fs/promises";
+import { chown, lstat, mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { DrillError, finishesWithin, formatMs, waitUntil, type RunContext } from "../core/index.ts";
 import { runOn } from "../machine/index.ts";
@@ -94,10 +94,21 @@ export async function removeMember(
   await runOn(commandMachine, script, { signal: context.run.signal, timeoutMs: REMOVE_WITHIN_MS });
 }
 
-/** A lost disk leaves its mount point, so an etcd service finds an empty data folder. */
-export async function leaveEmptyFolders(nodes: readonly ClusterNode[], { features }: FaultPlatform): Promise<void> {
+/**
+ * Deletes a member's data, or sets it aside under a name. A lost disk leaves its mount point, so an etcd service finds an
+ * empty data folder with the same owner.
+ */
+export async function destroyData(
+  { dataDir, machine }: ClusterNode,
+  { features }: FaultPlatform,
+  setAsideAs?: string,
+): Promise<void> {
+  const folder = join(machine.disk, dataDir);
+  const old = await lstat(folder).catch(() => null);
+  await (setAsideAs === undefined ? machine.remove(dataDir) : machine.setAside(dataDir, setAsideAs));
   if (!features.includes("etcd") || !features.includes("services") || features.includes("containers")) return;
-  for (const { dataDir, machine } of nodes) await mkdir(join(machine.disk, dataDir), { mode: 0o700, recursive: true });
+  await mkdir(folder, { mode: 0o700, recursive: true });
+  if (old !== null) await chown(folder, old.uid, old.gid);
 }
 
 /** Reads the member's whole log, including what it wrote before a restart. */

@@ -26,6 +26,11 @@ export const SINGLE_TARGET_SCHEMA = z.union([
   z.strictObject({ nodes: namesSchema.max(1) }),
 ]);
 
+/** Whether a selector picks members by who leads. */
+export function refersToLeader(selector: unknown): boolean {
+  return ["leader", "a-follower", "followers", "stalest"].includes(selector as string);
+}
+
 /** Whether some members remain without the targets, but too few for a quorum. */
 export function leavesMinority(targets: Targets, { memberNames: { length } }: FaultPlatform): boolean {
   const count = typeof targets === "object" ? targets.nodes.length : countOf(targets, length);

@@ -5,6 +5,7 @@
 import { plural, tryOr } from "../core/index.ts";
 import { MISTAKES, type CheckId, type MistakeId, type ProcessEntry, type StepEntry } from "../ledger/index.ts";
 import { statusOf } from "../measure/index.ts";
+import { disabling } from "./checks/machines.ts";
 import { phaseAtMs } from "./checks/quiet-periods.ts";
 import { configOf } from "./checks/restart.ts";
 import type { Evidence } from "./evidence.ts";
@@ -40,15 +41,17 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     const refusal = all("log-line").find(
       ({ atMs, line, node }) => line.includes("permission denied") && atMs >= (starts.get(node)?.atMs ?? Infinity),
     );
-    const folder = /open (\/[\w./-]+?)(?:\/member\b[\w./-]*|\/\.touch)?: permission denied/.exec(
-      refusal?.line ?? "",
-    )?.[1];
+    const [, call, folder] =
+      /(open|mkdir) (\/[\w./-]+?)(?:\/member\b[\w./-]*|\/\.touch)?: permission denied/.exec(refusal?.line ?? "") ?? [];
     if (refusal === undefined || folder === undefined || !hasFailed("converged")) return false;
+    const [verbs, summary, action] =
+      call === "mkdir"
+        ? [/\b(?:rm|mv|mkdir) /, "create", `leaves no ${folder} that belongs to etcd's user.`]
+        : [/restore |\b(?:mv|cp|tar|mkdir) /, "open", `writes ${folder} as root.`];
     const step = steps.findLast(
-      ({ command = "", node }) =>
-        node === refusal.node && /restore |\b(?:mv|cp|tar|mkdir) /.test(command) && command.includes(folder),
+      ({ command = "", node }) => node === refusal.node && verbs.test(command) && command.includes(folder),
     );
-    return step && [`etcd on ${refusal.node} may not open ${folder}.`, step, `writes ${folder} as root.`];
+    return step && [`etcd on ${refusal.node} may not ${summary} ${folder}.`, step, action];
   },
 
   "restore-not-used": (facts) => {
@@ -221,6 +224,26 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     );
   },
 
+  "left-disabled": ({ all, hasFailed, steps }) => {
+    const node = all("restart").find(({ detail }) => detail.includes("etcd did not start at boot"))?.node;
+    const state = all("machine-state").findLast((entry) => entry.node === node);
+    const step = steps.findLast((entry) => entry.node === node && disabling("etcd").test(entry.command ?? ""));
+    if (!hasFailed("configuration-kept") || state?.enabledUnits.includes("etcd.service") !== false) return false;
+    return (
+      step && [`etcd on ${node} did not start after a reboot.`, step, "disables it, and no step enables it again."]
+    );
+  },
+  "data-in-tmp": (facts) => {
+    const { all, hasFailed, starts, steps } = facts;
+    const node = all("restart").find(({ detail }) => detail === "rebooted")?.node ?? "";
+    const folder = configOf(starts.get(node), node, facts).get("data-dir") ?? "";
+    if (!/^\/(?:tmp|run|var\/run|dev\/shm)\//.test(folder)) return false;
+    const step = steps.find((entry) => entry.node === node && entry.command?.includes(folder));
+    return (
+      hasFailed("survives-rolling-restart", "acknowledged-writes-kept") &&
+      step && [`The data of ${node} was gone after a reboot.`, step, `puts it in ${folder}, which a reboot empties.`]
+    );
+  },
   "stale-backup": ({ audit, hasFailed, plan, restores: [restore], timeline }) => {
     const lost = audit.lost.filter(({ afterRecoveryPoint }) => !afterRecoveryPoint);
     if (!hasFailed("acknowledged-writes-kept") || hasFailed("members-agree") || restore === undefined) return false;

@@ -82,6 +82,7 @@ describe("nothing passes by default", () => {
       ...[
         "recovery-point-keys",
         "platform-changes",
+        "machine-state",
         "start-data",
         "start-data-compared",
         "user-check",

@@ -264,6 +264,8 @@ export const ENTRY_SCHEMAS = {
       rationale: text,
       /** The resources that the fault affects, e.g. the folders that it destroys. */
       blastRadius: z.array(text),
+      /** Set if the injection takes a while to cause an outage, as filling a quota does. */
+      isGradual: z.literal(true).exactOptional(),
     },
     /** One observation of a symptom of the fault, made independently of the code that injected the fault. */
     witness: {
@@ -329,6 +331,16 @@ export const ENTRY_SCHEMAS = {
     "left-running": { processes: z.array(text) },
     /** What the recovery has deleted or left changed on the platform around the store, one sentence each. */
     "platform-changes": { changes: z.array(text) },
+    /** What a member's machine must keep, read before the fault and again before its reboot. */
+    "machine-state": {
+      when: z.enum(["before", "after"]),
+      node: text,
+      /** The user of the member's process. Null if it does not run. */
+      user: text.nullable(),
+      enabledUnits: z.array(text),
+      /** The octal mode of each file that holds a private key, by path. */
+      keyModes: z.record(text, z.string().regex(/^[0-7]+$/)),
+    },
     /** How many keys, leases, users and roles from before the workload must survive. */
     "start-data": { itemCount: id },
 

@@ -106,6 +106,7 @@ test("what is written is read back, every kind of entry", async () => {
     beside,
     held,
     changes,
+    { kind: "machine-state", atMs: 5, when: "after", node: "n1", user: null, enabledUnits: [], keyModes: {} } as const,
     { kind: "start-data", atMs: 5, itemCount: 1 } as const,
     { kind: "start-data-compared", atMs: 5, pass: "after-restart", node: "n1", differences: [], reason: null } as const,
     ...load,

@@ -11,7 +11,7 @@ export const MISTAKES = {
   "restore-not-used": { fix: "Restore into the folder that etcd uses, or change its data-dir.", source: RECOVERY },
   "restore-into-live-folder": { fix: "Move the old data away first.", source: RECOVERY },
   "wrong-owner": {
-    fix: "Give the data to etcd's user before the start: chown -R etcd:etcd FOLDER.",
+    fix: 'Give the data to etcd\'s user before the start: chown -R etcd:etcd FOLDER. If your etcd runs as root, use etcd({ user: "root" }) in the drill.',
     source: "https://github.com/rancher/rke2/issues/6466",
   },
   "no-member-flags": { fix: "Add --name, --initial-cluster and --initial-advertise-peer-urls.", source: RECOVERY },
@@ -32,6 +32,14 @@ export const MISTAKES = {
   },
   "member-not-started": { fix: "Start etcd on every member.", source: RECOVERY },
   "started-by-hand": { fix: "Start it with systemctl.", source: "https://etcd.io/docs/v3.6/op-guide/clustering/" },
+  "left-disabled": {
+    fix: "Enable it again: systemctl enable etcd.",
+    source: "https://www.freedesktop.org/software/systemd/man/latest/systemctl.html",
+  },
+  "data-in-tmp": {
+    fix: "Keep the data in a folder such as /var/lib/etcd.",
+    source: "https://systemd.io/TEMPORARY_DIRECTORIES/",
+  },
   "learner-left": { fix: "Run etcdctl member promote once it has caught up.", source: MEMBERSHIP },
   "force-new-cluster-kept": { fix: "Remove the flag once the member runs.", source: RECOVERY },
   "api-server-running": { fix: "Stop them all first, and start them afterwards.", source: KUBERNETES },

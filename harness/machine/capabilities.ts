@@ -22,7 +22,7 @@ export const CAPABILITIES = [
   "containers",
   /** A separate Docker engine on each machine (`NodeOptions.hasDocker`). */
   "own-engines",
-  /** Users other than root on a machine, for `chown etcd` or `sudo -u etcd`. */
+  /** Users other than root on a machine, for `chown backup`. Without them, the account `etcd` is root too. */
   "several-users",
 ] as const;
 export type Capability = (typeof CAPABILITIES)[number];
@@ -39,9 +39,9 @@ function toAbsentCapabilities(reasons: Partial<Record<Capability, string | false
   return entries.flatMap(([capability, reason]) => (reason === false ? [] : [{ capability, reason }]));
 }
 
-/** Matches a command that gives a file or a process to a user other than root. */
+/** Matches a command that gives a file or a process to a user other than root or etcd, which every machine has. */
 const OTHER_USER_COMMAND =
-  /\b(?:ch(?:own|grp)(?: -\S+)*|(?:sudo|runuser|systemd-run)(?: -\S+)* (?:-\w*u|--user|--uid)|install .*(?:-o|--owner)|su(?: -\w*)?)[ =](?!root\b|0\b|-)[\w$:"']/;
+  /\b(?:ch(?:own|grp)(?: -\S+)*|(?:sudo|runuser|systemd-run)(?: -\S+)* (?:-\w*u|--user|--uid)|install .*(?:-o|--owner)|su(?: -\w*)?)[ =](?!root\b|etcd\b|0\b|-)[\w$:"']/;
 
 /** Lists what a runbook's commands need, so that a host without it skips the drill and does not fail the runbook. */
 export function capabilitiesOfCommands(commands: readonly string[]): readonly Capability[] {

@@ -18,7 +18,8 @@ test("a host without apt is not told to run it", () => {
 test.for([
   ["chown -R etcd:etcd /var/lib/etcd", true],
   ["sudo chown --recursive $OWNER /data", true],
-  ["sudo -E -u etcd etcdutl snapshot restore db", true],
+  ["sudo -E -u backup etcdutl snapshot restore db", true],
+  ["chown -R etcd:etcd /var/lib/etcd", false],
   ["sudo -iu etcd", true],
   ["sudo --user=etcd ls", true],
   ["install -d -m 700 -o etcd /data", true],

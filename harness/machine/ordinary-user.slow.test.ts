@@ -15,9 +15,9 @@ const FILES = {
     export default defineDrill({ title: "own", cluster: etcd({ members: 1 }), fault: kill({ targets: "all", temporary: null }) });`,
   "runbook.plan.yaml": `runbook: runbook.md\nsteps: [{ block: install, on: n1 }]\nreviewed: { (top): 75544d }`,
   "runbook.md": `\`\`\`sh
-install -d -m 700 -o etcd /srv/private
-sudo -u etcd touch /srv/private/by-sudo
-systemd-run --service-type=oneshot --uid=etcd touch /srv/private/by-systemd
+install -d -m 700 -o backup /srv/private
+sudo -u backup touch /srv/private/by-sudo
+systemd-run --service-type=oneshot --uid=backup touch /srv/private/by-systemd
 ssh workstation sudo true
 systemctl start etcd
 \`\`\``,
@@ -74,6 +74,7 @@ const test = baseTest.extend<{ readonly user: User }>({
 test("the first drill passes with one user id", async ({ user }) => {
   const { all, exitCode } = await user.drillbook("run", "etcd-quorum-loss", "--rate", "50");
   expect(exitCode, all).toBe(0);
+  expect(all).toContain("File ownership was not checked: machines have no user but root");
 });
 
 test("with one user id, a runbook that needs more is skipped, not failed", async ({ user }) => {

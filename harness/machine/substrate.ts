@@ -90,6 +90,12 @@ export interface Node extends Machine {
   /** Powers the machine off, freezes all its processes, or brings it back. Pods do not support this. */
   setPower?(state: "off" | "paused" | "on", actor: Actor): Promise<void>;
   /**
+   * Stops these services in turn, reboots, and waits until they run again. /tmp and /run are empty then. Pods do not
+   * support this.
+   * @throws DrillError `environment` if a service does not start at boot.
+   */
+  reboot?(services: readonly string[]): Promise<void>;
+  /**
    * Starts a systemd service and records the start. Does not wait for readiness. Throws a `harness` error if the
    * service is already running or fails to start.
    */

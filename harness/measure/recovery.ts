@@ -19,6 +19,8 @@ const ms = z.number();
 
 export const TIMELINE = z.strictObject({
   injectedAtMs: ms.nullable(),
+  /** For a gradual fault: its first failure, or else its end. Recovery time then counts from here. */
+  tookEffectAtMs: ms.exactOptional(),
   /** The send time of the first request that failed after the fault. */
   firstFailureAtMs: ms.nullable(),
   detectedAtMs: ms.nullable(),
@@ -90,12 +92,18 @@ export function measureRecovery(ledger: Ledger): Recovery {
   const isRunbookIdle = runbookStartedAtMs === null || runbookEndedAtMs !== null;
   const isFaultBeingLifted = waitEntries.findLast((entry) => entry.kind === "fault")?.event === "lifting";
   const steadySince = status?.isSteadyLongEnough === true && isRunbookIdle && !isFaultBeingLifted ? status.since : null;
+  const failedAtMs = injectedAtMs === null ? null : firstFailureAtMs(waitEntries, injectedAtMs, nodeInfos);
+  const gradual = waitEntries.find((entry) => entry.kind === "fault" && entry.event === "injected" && entry.isGradual);
+  const tookEffectAtMs = gradual && Math.min(gradual.atMs, failedAtMs ?? Infinity);
   const msSinceInjection = (atMs: number | undefined): number | null =>
-    injectedAtMs === null || atMs === undefined ? null : toMicroseconds(atMs - injectedAtMs) / 1000;
+    injectedAtMs === null || atMs === undefined
+      ? null
+      : toMicroseconds(Math.max(0, atMs - (tookEffectAtMs ?? injectedAtMs))) / 1000;
 
   const timeline: Timeline = {
     injectedAtMs,
-    firstFailureAtMs: injectedAtMs === null ? null : firstFailureAtMs(waitEntries, injectedAtMs, nodeInfos),
+    ...(tookEffectAtMs !== undefined && { tookEffectAtMs }),
+    firstFailureAtMs: failedAtMs,
     detectedAtMs: waitEntries.find((entry) => entry.kind === "detection")?.atMs ?? null,
     faultEndedAtMs: waitEntries.findLast((entry) => entry.kind === "fault" && entry.event === "lifted")?.atMs ?? null,
     runbookStartedAtMs,
@@ -169,9 +177,10 @@ function toMicroseconds(durationMs: number): number {
 
 /** Splits the recovery time into consecutive parts. If a part has no recorded end, its time goes to the next part. */
 export function recoveryParts(timeline: Timeline, steps: readonly StepEntry[] = []): readonly RecoveryPart[] {
-  const { injectedAtMs, steadyAgainSinceMs } = timeline;
+  const { steadyAgainSinceMs } = timeline;
+  const injectedAtMs = timeline.tookEffectAtMs ?? timeline.injectedAtMs;
   if (injectedAtMs === null || steadyAgainSinceMs === null) return [];
-  const totalUs = toMicroseconds(steadyAgainSinceMs - injectedAtMs);
+  const totalUs = toMicroseconds(Math.max(0, steadyAgainSinceMs - injectedAtMs));
   const sinceInjectionUs = (atMs: number): number => Math.min(toMicroseconds(atMs - injectedAtMs), totalUs);
   const executedSteps = steps
     .filter(({ part, startMs }) => part === "recovery" && startMs !== null)

@@ -18,6 +18,7 @@ import {
   type RecoveryPart,
 } from "../judge/index.ts";
 import { count, UNKNOWN_TEXT, sinceFault, OUTCOME_MEANING, formatRecoveryTime, seconds, toSentence } from "./format.ts";
+import { limitsOfPass } from "./limits.ts";
 import { keepLastChars, escapeOutput } from "./escape.ts";
 
 /** The content of one run's report. All text is untrusted, so each output format must escape it. */
@@ -76,7 +77,13 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
   return {
     result,
     verdict: result.expected?.asExpected === true ? `${result.outcome} as expected` : result.outcome,
-    summary: [cause?.summary ?? "", ...reasons, ...allowedHarm, ...describeStepCoverage(ledger)]
+    summary: [
+      cause?.summary ?? "",
+      ...reasons,
+      ...allowedHarm,
+      ...limitsOfPass(ledger, result),
+      ...describeStepCoverage(ledger),
+    ]
       .filter((text) => text !== "")
       .join(" "),
     advice: cause === undefined ? [] : [`${result.runbook?.file}:${cause.line} ${cause.action}`, `Fix: ${cause.fix}`],
@@ -312,11 +319,9 @@ function describeRecovery(result: DrillResult): string {
     runbook !== null || timeline.faultEndedAtMs === null || settlingPart === undefined
       ? ""
       : `, ${seconds(settlingPart.durationMs, "up")} after the fault had ended`;
-  const { firstServiceAtMs, injectedAtMs } = timeline;
-  const writes =
-    firstServiceAtMs === null || injectedAtMs === null
-      ? ""
-      : `; writes were possible after ${seconds(firstServiceAtMs - injectedAtMs, "up")}`;
+  const writes = timeUntilWritableFact(result)
+    .map(([, time]) => `; writes were possible after ${time}`)
+    .join("");
   return `Recovered in ${seconds(high, "up")}${selfHealingNote}${writes}${unreliableTimeNote(result)}.`;
 }
 
@@ -428,9 +433,10 @@ function factsOf(result: DrillResult): RunReport["facts"] {
   return facts;
 }
 
-function timeUntilWritableFact({ timeline: { firstServiceAtMs, injectedAtMs } }: DrillResult): RunReport["facts"] {
+function timeUntilWritableFact({ timeline }: DrillResult): RunReport["facts"] {
+  const { firstServiceAtMs, injectedAtMs, tookEffectAtMs } = timeline;
   if (firstServiceAtMs === null || injectedAtMs === null) return [];
-  return [["writes possible again", seconds(firstServiceAtMs - injectedAtMs, "up")]];
+  return [["writes possible again", seconds(firstServiceAtMs - (tookEffectAtMs ?? injectedAtMs), "up")]];
 }
 
 function objectiveNote({ objectives }: DrillResult, id: ObjectiveResult["id"]): string {

@@ -48,6 +48,8 @@ export interface System {
   readonly files?: readonly string[] | undefined;
   /** The members' data folder, if they have machines. */
   readonly dataDir?: string | undefined;
+  /** Whether a drill ends with a reboot of each member's machine. Otherwise it restarts only the member. */
+  readonly isRebooted?: boolean;
   readonly cliSyntax: CliSyntax;
   /** The optional host features that this kind of cluster requires, e.g. `containers`. */
   readonly needs: readonly Capability[];
@@ -137,10 +139,12 @@ export interface Cluster extends AsyncDisposable {
    * `options.marker`. A store without revisions is polled until it has that write or the timeout expires.
    */
   scan(node: string, options: ScanOptions): AsyncGenerator<readonly StoredKey[], ScanResult>;
-  /** What the store holds beside the workload's keys. Undefined if others write to it, as an API server does. */
+  /** What the store holds beside the workload's keys. Undefined for the tests' fake cluster. */
   readonly contents?: Contents | undefined;
-  /** Restarts the member gracefully. Does not wait until it accepts requests again. */
+  /** Reboots the member's machine, or else restarts the member. Does not wait until it accepts requests again. */
   restart(node: string): Promise<void>;
+  /** Asks the leader to hand over to this member. Only etcd has this. */
+  moveLeader?: ((leader: string, memberId: string) => Promise<unknown>) | undefined;
   /**
    * Starts a stopped member with the next minor version, and does not wait. Undefined if that version is unavailable.
    * @returns false, and starts nothing, if the member no longer runs the drill's original version.
@@ -157,6 +161,9 @@ export interface Cluster extends AsyncDisposable {
   /** Environment variables for the runbook's shells, e.g. `SURVIVOR_CLIENT_URL`. */
   roleEnvironment(bindings: readonly RoleBinding[]): Readonly<Record<string, string>>;
 }
+
+/** A cluster as its store knows it. How a member restarts depends on the platform. */
+export type StoreCluster = Omit<Cluster, "restart">;
 
 /** A store's start data. Unlike a cluster's methods, these throw if a call fails. */
 export interface Contents {

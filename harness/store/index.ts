@@ -1,7 +1,7 @@
 /** The stores: their clients, availability probes and roles. */
 import type * as authority from "./authority.ts";
 import type * as objects from "./kubernetes/object-cluster.ts";
-import type { Cluster } from "./cluster.ts";
+import type { StoreCluster } from "./cluster.ts";
 
 export type { Authority, CertificateSubject, Credentials, KeyPair } from "./authority.ts";
 export * from "./cluster.ts";
@@ -23,6 +23,6 @@ export async function makeAuthority(commonName: string, existingCa?: authority.K
 }
 
 /** Routes a store's clients through its API servers. Loads the Kubernetes client only when called, since that is slow. */
-export async function withApiServers(options: objects.ObjectClusterOptions): Promise<Cluster> {
+export async function withApiServers(options: objects.ObjectClusterOptions): Promise<StoreCluster> {
   return (await import("./kubernetes/object-cluster.ts")).objectCluster(options);
 }

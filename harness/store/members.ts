@@ -1,9 +1,18 @@
 /** Member and cluster operations that are the same for etcd, dqlite and Kubernetes. */
 import { hash } from "node:crypto";
-import { DrillError, formatMs, type RunContext } from "../core/index.ts";
+import { DrillError, formatMs, waitUntil, type RunContext } from "../core/index.ts";
 import type { MemberStatus } from "../ledger/index.ts";
 import type { Node } from "../machine/index.ts";
-import type { Cluster, ClusterNode, ScanResult, ProvisionOptions, RoleBinder, RoleBinding } from "./cluster.ts";
+import type {
+  Cluster,
+  ClusterNode,
+  Contents,
+  StoreCluster,
+  ScanResult,
+  ProvisionOptions,
+  RoleBinder,
+  RoleBinding,
+} from "./cluster.ts";
 
 export function nodeNamed(nodes: readonly ClusterNode[], name: string): ClusterNode {
   const node = nodes.find((candidate) => candidate.name === name);
@@ -43,14 +52,29 @@ export function hashValue(value: string | Uint8Array): string {
   return hash("sha256", value, "hex").slice(0, 32);
 }
 
-export async function restartMember(node: ClusterNode, run: RunContext, stopTimeoutMs: number): Promise<void> {
-  const { machine, name, process } = node;
-  if (!machine.isRunning(process)) {
-    const message = `${name}: ${process} does not run as its service, so there is nothing to restart`;
-    throw new DrillError("environment", "rolling-restart", `${message}. It exited, or the runbook started it by hand.`);
-  }
-  await stopMember(node, run, stopTimeoutMs);
-  await machine.start(process, "harness");
+/** Start data for a store whose other contents cannot be compared: a few keys, or objects, of the drill's own. */
+export function ownKeys({ openClient }: StoreCluster, run: RunContext): Contents {
+  const names = ["a", "b", "c"].map((name) => `drillbook/start/key-${name}`);
+  const options = { timeoutMs: 10_000 };
+  return {
+    write: async (node) => {
+      await using client = openClient(node, options);
+      for (const name of names) {
+        // Try again, because dqlite may be locked, and the member's own copy may lag behind its answer.
+        const isStored = async (): Promise<boolean> =>
+          (await client.put(name, name)).outcome === "acknowledged" && (await client.getLocal(name)).value === name;
+        if (!(await waitUntil(run, options.timeoutMs, isStored))) throw new Error(`${name} cannot be written`);
+      }
+    },
+    list: async function* (node) {
+      await using client = openClient(node, options);
+      for (const name of names) {
+        const { outcome, reason, value } = await client.getLocal(name);
+        if (outcome !== "acknowledged") throw new Error(`${name} cannot be read: ${reason}`);
+        if (value !== null) yield { kind: "key", name, state: hashValue(value) };
+      }
+    },
+  };
 }
 
 /** Sends SIGTERM and waits for the member to exit. Does nothing if the member is not running. */

@@ -6,13 +6,14 @@ import { healthAfterRestart, statusOf } from "../../measure/index.ts";
 import { broken, failed, inconclusive, passed, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { restartGapReason } from "../gaps.ts";
+import { machineChanges, type SettingChange } from "./machines.ts";
 import { quietPeriodsEndMs, phaseAtMs } from "./quiet-periods.ts";
 
 export const RESTART_CHECKS = {
   /** Checks each member's settings twice: as the runbook left them, and as loaded from disk at the next restart. */
   "configuration-kept": {
     proves:
-      "After the runbook and after a restart, every member has the settings from before the fault, except for announced changes and bootstrap flags; and no step left a process running on a node, or harmed the platform.",
+      "After the runbook and after a restart, every member has the settings from before the fault, except for announced changes and bootstrap flags; enabled units are still enabled, and private keys no more readable; and no step left a process running on a node, or harmed the platform.",
     reason:
       "`--force-new-cluster` removes all other members at every start, `--unsafe-no-fsync` may lose data, and without `--client-cert-auth` no client needs a certificate: the cluster looks healthy all the same.",
     source: "https://etcd.io/docs/v3.6/op-guide/configuration/",
@@ -29,6 +30,7 @@ export const RESTART_CHECKS = {
       const changes = [
         ...changesOrErrors.flatMap((comparison) => (typeof comparison === "string" ? [] : comparison)),
         ...all("left-running").flatMap(({ processes }) => processes.map(strayProcessChange)),
+        ...machineChanges(evidence),
         ...all("platform-changes").flatMap(({ changes: texts }) => texts.map(platformChange)),
       ];
       const { runbook } = ledger.header;
@@ -68,7 +70,8 @@ export const RESTART_CHECKS = {
 
   /** Verifies the rolling restart from process events and probes, without trusting the code that performed it. */
   "survives-rolling-restart": {
-    proves: "Every member was restarted in turn, and the same cluster of the same members was steady again.",
+    proves:
+      "Every member's machine was rebooted in turn (in containers and pods: the member restarted), and the same cluster of the same members was steady again.",
     reason:
       "A recovery mistake may show only at the next start: a flag in the start command, or a member whose data is not what its log says.",
     source: "https://github.com/etcd-io/etcd/issues/14139",
@@ -82,8 +85,9 @@ export const RESTART_CHECKS = {
         restarts.flatMap((restart) =>
           restart.event === event ? [`${restart.node ?? "all"}: ${event} ${restart.detail}`.trim()] : [],
         );
+      const how = all("machine-state").length > 0 ? "reboot" : "restart";
       const restartFailure = (details: readonly string[]): CheckResult =>
-        failed("The cluster did not survive the restart of its members.", details, {
+        failed(`The cluster did not survive the ${how} of its members.`, details, {
           fromMs: phaseAtMs(evidence, "rolling-restart") ?? 0,
           untilMs: restarts.at(-1)?.atMs ?? 0,
         });
@@ -120,7 +124,7 @@ export const RESTART_CHECKS = {
       const memberIdentities = identitiesAroundRestart(evidence, steadyAgainAtMs);
       if (memberIdentities === null || memberIdentities.some(({ oldId }) => oldId === null))
         return inconclusive("The members before the restart are not known.");
-      const summary = `All ${nodes.length} members were restarted in turn; the same members in the same cluster were steady again.`;
+      const summary = `All ${nodes.length} members were ${how}ed in turn; the same members in the same cluster were steady again.`;
       return failIfIdentityChanged(memberIdentities, []) ?? passed(summary);
     },
   },
@@ -141,13 +145,6 @@ const DANGEROUS_SETTING_EFFECTS: Readonly<Record<string, string>> = {
   "client-cert-auth off": "everybody who reaches it can read and write all data",
   "peer-client-cert-auth off": "everybody who reaches it can pose as a member",
 };
-
-interface SettingChange {
-  readonly setting: string;
-  readonly text: string;
-  /** Whether the change has a known bad effect. */
-  readonly isHarmful: boolean;
-}
 
 function strayProcessChange(process: string): SettingChange {
   const text = `${process} was started by a step, outside the service manager, which will not start it again`;

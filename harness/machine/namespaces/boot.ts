@@ -108,10 +108,11 @@ outside=$(readlink /proc/self/ns/user)
   map_ids uid_map
 } &
 # Without subordinate ids, a machine has no user but root and may set no groups. sshd insists, and is told that it did: a filter
-# of system calls (seccomp(2)) answers setgroups with 0.
+# of system calls (seccomp(2)) answers setgroups with 0. The account etcd becomes another name of root.
 only_root=
 if [ "$ids" = 1 ]; then
-  sed -i 's/^sshd:x:[0-9]*:[0-9]*/sshd:x:0:0/' etc/passwd
+  sed -i -E 's/^(sshd|etcd):x:[0-9]*:[0-9]*/\1:x:0:0/' etc/passwd
+  sed -i 's/^etcd:x:[0-9]*/etcd:x:0/' etc/group
   only_root='my ($setgroups, $seccomp) = qx(uname -m) =~ /aarch64/ ? (159, 277) : (116, 317);
     my $filter = pack "(SCCL)4", 0x20, 0, 0, 0, 0x15, 0, 1, $setgroups, 6, 0, 0, 0x50000, 6, 0, 0, 0x7fff0000;
     syscall($seccomp, 1, 0, pack "S x6 P", 4, $filter) == 0 or die "seccomp: $!";

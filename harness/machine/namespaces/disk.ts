@@ -16,7 +16,7 @@ export interface SshKey {
 const FOLDERS_TO_CREATE = [
   "etc/pam.d etc/ssh etc/ssl/certs etc/systemd/journald.conf.d etc/systemd/system.conf.d etc/systemd/system/multi-user.target.wants",
   "etc/systemd/system/sysinit.target.wants var/backups var/cache var/lib var/log/journal var/spool",
-  "usr run proc sys dev home srv opt mnt media root tmp var/tmp",
+  "usr run proc sys dev home srv opt mnt media root var/tmp",
 ];
 
 /** Symlinks for a merged /usr, standard on Debian and Ubuntu since 2022. */
@@ -99,7 +99,7 @@ export async function populateDisk(disk: string, name: string, runId: string, ke
   };
   for (const folder of FOLDERS_TO_CREATE.flatMap((folderList) => folderList.split(" ")))
     await mkdir(join(disk, folder), { recursive: true });
-  await Promise.all(["tmp", "var/tmp"].map(async (folder) => chmod(join(disk, folder), 0o1777)));
+  await chmod(join(disk, "var/tmp"), 0o1777);
   await mkdir(join(disk, "root/.ssh"), { mode: 0o700 });
   for (const link of LINKS_TO_USR) {
     if (lstatSync(`/${link}`, { throwIfNoEntry: false })?.isSymbolicLink() === true)
@@ -132,6 +132,13 @@ export async function populateDisk(disk: string, name: string, runId: string, ke
     writeToDisk("root/.ssh/id_ed25519", key.secret, 0o600),
     writeToDisk("root/.ssh/authorized_keys", key.public, 0o600),
   ]);
+}
+
+/** Gives a machine that is off an empty /tmp, as Debian, Ubuntu and Fedora do at boot. */
+export async function emptyTmp(disk: string): Promise<void> {
+  await removeTree(join(disk, "tmp"));
+  await mkdir(join(disk, "tmp"));
+  await chmod(join(disk, "tmp"), 0o1777);
 }
 
 // The functions below access a machine's files from the host. They must not follow symlinks out of its disk.

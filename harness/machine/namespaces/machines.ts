@@ -1,17 +1,6 @@
 /** Creates, boots, deletes and replaces a run's machines. */
-import { existsSync, globSync, readFileSync, realpathSync } from "node:fs";
-import {
-  access,
-  appendFile,
-  constants,
-  copyFile,
-  link,
-  mkdir,
-  readFile,
-  rm,
-  symlink,
-  writeFile,
-} from "node:fs/promises";
+import { existsSync, globSync, readFileSync } from "node:fs";
+import { appendFile, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import {
   exec,
@@ -30,10 +19,12 @@ import { SHELL_DRIVER, UNSET_LIST_VARIABLE } from "../shell-driver.ts";
 import { shellSession, type ShellConnection } from "../shell-session.ts";
 import type { Machine, MachineOptions, Node, NodeDisk, NodeOptions } from "../substrate.ts";
 import type { BootedMachine, BootOptions } from "./boot.ts";
-import { diskFileOperations, populateDisk, SESSIONS_CGROUP, type SshKey } from "./disk.ts";
+import { diskFileOperations, emptyTmp, populateDisk, SESSIONS_CGROUP, type SshKey } from "./disk.ts";
 import { startRootShell, enterMachinePrefix } from "./enter.ts";
+import { rebootRequested } from "./journal.ts";
 import type { SwitchPort } from "./network.ts";
-import { pidsInCgroup, rebootRequested, watchServices, type Services } from "./services.ts";
+import { linkPrograms, SAFE_NAME_PATTERN } from "./programs.ts";
+import { pidsInCgroup, watchServices, type Services } from "./services.ts";
 
 /** The backend that runs the machines, in either Linux namespaces or containers. */
 export interface MachineBackend extends AsyncDisposable {
@@ -68,7 +59,6 @@ const SERVICE_START_TIMEOUT_MS = 10_000;
 
 interface RunningMachine extends BootedMachine {
   readonly services: Services;
-  runAsRoot(command: readonly string[]): Promise<string>;
 }
 
 /** Prepares the SSH key and folders that a run's machines share. No machine is created yet. */
@@ -183,14 +173,16 @@ function openMachine({
   const boot = async (): Promise<void> => {
     // Recreate the sessions cgroup on each boot: systemd removes empty cgroups at shutdown.
     await mkdir(join(cgroup, SESSIONS_CGROUP), { recursive: true });
+    await emptyTmp(disk);
     const bootOptions = { name, runId: run.runId, disk, group: cgroup, libraries, local, programs: programsDir };
+    const bootedAtUnixMs = Date.now();
     const bootedMachine = await slot.boot(bootOptions, { mountPoints, hasDocker: options.hasDocker === true });
     const runAsRoot = async (command: readonly string[]): Promise<string> => {
       const [nsenter, ...nsenterArgs] = enterMachinePrefix(bootedMachine.initPid);
       return exec(nsenter, [...nsenterArgs, ...command], { env: { PATH: SYSTEM_PATH } });
     };
     const watchOptions = { node: name, run, recorder: options.recorder ?? recorder, group: cgroup, disk, runAsRoot };
-    liveMachine = { ...bootedMachine, runAsRoot, services: watchServices(watchOptions) };
+    liveMachine = { ...bootedMachine, services: watchServices({ ...watchOptions, bootedAtUnixMs }) };
     void bootedMachine.ended.then(async () => {
       // Nothing to do if the harness itself powered the machine off.
       if (isClosed || liveMachine?.initPid !== bootedMachine.initPid) return;
@@ -246,11 +238,17 @@ function openMachine({
       return;
     }
     await boot();
-    const { runAsRoot, services } = requireRunning();
-    await using _attribution = services.attributeShellsTo(actor);
-    // The services are not enabled, so start those that ran before.
-    for (const service of stoppedServices) await runAsRoot(["systemctl", "start", "--no-block", service]);
+    await using _attribution = requireRunning().services.attributeShellsTo(actor);
     await waitUntil(run, SERVICE_START_TIMEOUT_MS, () => stoppedServices.every(node.isRunning));
+  };
+  const reboot: Node["reboot"] = async (services) => {
+    // This lasts until the machine is off.
+    requireRunning().services.attributeShellsTo("harness");
+    for (const service of services) await requireRunning().services.stop(service);
+    await switchOff("harness");
+    await boot();
+    await using _starts = requireRunning().services.attributeShellsTo("harness");
+    await requireRunning().services.awaitBoot(services);
   };
   const removeFolder = async (): Promise<void> =>
     rm(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 20 });
@@ -291,6 +289,7 @@ function openMachine({
     },
     installMachine: install,
     setPower,
+    reboot,
     start: async (service, actor) => requireRunning().services.start(service, actor),
     signal: async (service, signal, actor) => {
       const { services } = requireRunning();
@@ -338,37 +337,6 @@ function listNonSshdProcesses(group: string): readonly string[] {
       .replace(SHELL_DRIVER, "...");
     return /(^|\/)sshd[ :]/.test(command) ? [] : [`${pid} ${command}`];
   });
-}
-
-/** Matches names that are safe as a file name and as a shell argument. */
-const SAFE_NAME_PATTERN: RegExp = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
-
-/**
- * Links the programs into `folder`.
- * @returns the library folders to mount in the machine.
- * @throws DrillError `environment` if a program is missing or not executable.
- */
-async function linkPrograms(folder: string, programs: Readonly<Record<string, string>>): Promise<readonly string[]> {
-  const libraryFolders = new Set<string>();
-  await mkdir(join(folder, "bin"), { recursive: true });
-  for (const [name, path] of Object.entries(programs)) {
-    if (!SAFE_NAME_PATTERN.test(name))
-      throw new DrillError("harness", "provision", `"${name}" cannot be the name of a command`);
-    await access(path, constants.X_OK).catch(() => {
-      throw new DrillError(
-        "environment",
-        "provision",
-        `the program ${name} cannot be run: ${path} is not there or not executable`,
-      );
-    });
-    const [file, linkPath] = [realpathSync(path), join(folder, "bin", name)];
-    const hasLibraries = existsSync(join(dirname(file), "libraries"));
-    if (hasLibraries) libraryFolders.add(dirname(file));
-    if (hasLibraries || SYSTEM_PATH.split(":").includes(dirname(file))) await symlink(file, linkPath);
-    // Fall back to a copy, because hard links cannot cross file systems.
-    else await link(file, linkPath).catch(async () => copyFile(file, linkPath));
-  }
-  return [...libraryFolders];
 }
 
 /** A tmpfs disk. Disposing unmounts it and discards its contents. */

@@ -1,10 +1,10 @@
 /** Controls a machine's services through systemd, and records every process start, signal and exit. */
 import { spawn, type ChildProcess } from "node:child_process";
-import { readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from "node:fs";
-import { constants, uptime } from "node:os";
+import { fstatSync, readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from "node:fs";
+import { uptime } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { exec, DrillError, messageOf, tryOr } from "../../core/index.ts";
+import { DrillError, messageOf, tryOr, waitUntil } from "../../core/index.ts";
 import { redactVariable, type Actor } from "../../ledger/index.ts";
 import {
   identityOf,
@@ -23,12 +23,15 @@ import {
   type TrackedProcess,
 } from "../process/process-log.ts";
 import { isSystemService } from "./disk.ts";
+import { awaitServiceExit, journalDirFlag, readServiceExit, type ServiceExit } from "./journal.ts";
 
 interface ServicesOptions extends NodeContext {
   /** The machine's cgroup. systemd creates a child cgroup in it for each service. */
   readonly group: string;
   /** Host path of the machine's disk. */
   readonly disk: string;
+  /** A time before the boot. */
+  readonly bootedAtUnixMs: number;
   /** Runs a program on the machine as root. @returns its output. @throws Error when it fails. */
   readonly runAsRoot: (command: readonly string[]) => Promise<string>;
 }
@@ -39,6 +42,10 @@ export interface Services extends AsyncDisposable {
   readonly environments: readonly Readonly<Record<string, string>>[];
   /** Starts a service. @throws DrillError `harness` if the service is already running or fails to start. */
   start(name: string, actor: Actor): Promise<void>;
+  /** Stops a service as a shutdown does, and waits until its log is complete. */
+  stop(name: string): Promise<void>;
+  /** Waits until systemd has started these services. @throws DrillError `environment` if the boot ends without one. */
+  awaitBoot(names: readonly string[]): Promise<void>;
   /** Signals all processes of a service. Does nothing if the service is not running. */
   signal(name: string, signal: NodeJS.Signals, actor: Actor): void;
   /** The service's main pid in this process's PID namespace, or null if it is not running. */
@@ -60,6 +67,8 @@ const CRASH_SIGNALS = new Set(["SIGABRT", "SIGBUS", "SIGFPE", "SIGILL", "SIGSEGV
 const POLL_INTERVAL_MS = 10;
 const EXEC_TIMEOUT_MS = 1000;
 const START_TIMEOUT_MS = 10_000;
+/** systemd's default timeout for a start or a stop, plus a margin. */
+const STOP_TIMEOUT_MS = 100_000;
 /** How long to wait for log lines after an exit. journald notifies readers about 250 ms late (journal-file.c). */
 const JOURNAL_DELAY_MS = 2000;
 /** Matches the message that systemd logs after a service has exited. */
@@ -85,6 +94,8 @@ export function watchServices(options: ServicesOptions): Services {
   const loggedExitsByService = new Map<string, { readonly toByte: number; readonly count: number }>();
   let shellActor: Actor = "runbook";
   let poweredOffBy: Actor | null = null;
+  /** The journal also has the earlier boots, whose lines are in the log files already. */
+  const sinceFlag = `--since=@${options.bootedAtUnixMs / 1000}`;
   const logFileOf = (name: string): string => serviceLogPath(run, node, name);
 
   /** Records events one at a time, so that the ledger keeps their order. */
@@ -114,7 +125,15 @@ export function watchServices(options: ServicesOptions): Services {
     const trackedProcess = trackProcess(options, name, main.pid);
     runningServices.set(name, { ...trackedProcess, main, invocation });
     using log = openLogWithStartLine(options, name, firstSeen.command);
-    const journalArgs = [journalDirFlag(disk), "--follow", "--lines=all", "--output=cat", `--unit=${name}.service`];
+    if (previousInvocation === undefined) loggedExitsByService.set(name, { count: 0, toByte: fstatSync(log.fd).size });
+    const journalArgs = [
+      journalDirFlag(disk),
+      "--follow",
+      "--lines=all",
+      sinceFlag,
+      "--output=cat",
+      `--unit=${name}.service`,
+    ];
     if (!logFollowers.has(name))
       logFollowers.set(name, spawn("journalctl", journalArgs, { stdio: ["ignore", log.fd, "ignore"] }));
     enqueue(async () => {
@@ -164,7 +183,23 @@ export function watchServices(options: ServicesOptions): Services {
   };
 
   const timer = setInterval(poll, POLL_INTERVAL_MS);
-  return {
+  const services: Services = {
+    stop: async (name) => {
+      await runAsRoot(["systemctl", "stop", "--no-block", name]);
+      await waitUntil(run, STOP_TIMEOUT_MS, () => !runningServices.has(name), POLL_INTERVAL_MS);
+      await services.readLog(name, Number.MAX_SAFE_INTEGER);
+    },
+    awaitBoot: async (names) => {
+      const findMissing = (): string | undefined => names.find((name) => !lastInvocationByService.has(name));
+      // The command fails in every state but `running`.
+      const isBooting = async (): Promise<boolean> =>
+        /^(?:initializing|starting|)$/.test(
+          (await runAsRoot(["sh", "-c", "systemctl is-system-running || true"])).trim(),
+        );
+      await waitUntil(run, STOP_TIMEOUT_MS, async () => findMissing() === undefined || !(await isBooting()), 100);
+      if (await waitUntil(run, EXEC_TIMEOUT_MS, () => findMissing() === undefined)) return;
+      throw new DrillError("environment", "rolling-restart", `${findMissing()} did not start at boot`);
+    },
     start: async (name, actor) => {
       const startError = (reason: string): DrillError =>
         new DrillError("harness", "start", `cannot start ${name} on ${node}: ${reason}`);
@@ -224,6 +259,7 @@ export function watchServices(options: ServicesOptions): Services {
       if (recorderError !== undefined) throw recorderError;
     },
   };
+  return services;
 }
 
 interface Start {
@@ -303,79 +339,4 @@ function pidsOfService(group: string, name: string): readonly number[] {
 /** The pids in a cgroup. Empty if the cgroup is gone. */
 export function pidsInCgroup(group: string): readonly number[] {
   return tryOr(() => readFileSync(join(group, "cgroup.procs"), "latin1").split("\n").filter(Boolean).map(Number), []);
-}
-
-/** How one run of a service ended, according to systemd's journal. */
-interface ServiceExit {
-  /** Whether systemd was asked to stop the service. */
-  readonly wasStopped: boolean;
-  /** Whether systemd will restart the service because of the unit's `Restart=`. */
-  readonly willRestart: boolean;
-  /** The exit code. Null after a clean exit or a signal. */
-  readonly exitCode: number | null;
-  /** The terminating signal, e.g. `SIGKILL`. */
-  readonly signal: string | null;
-}
-
-/** Message ids from systemd's sd-messages.h. */
-const UNIT_STOPPING_ID = "de5b426a63be47a7b6ac3eaac82e2f6f";
-/** The message for a process exit. systemd does not log it for a clean exit. */
-const PROCESS_EXITED_ID = "98e322203f7a4ed290d09fe03c09fe15";
-const UNIT_SUCCEEDED_ID = "7ad2d189f7e94e70a38c781354912448";
-const RESTART_SCHEDULED_ID = "5eb03494b6584870a536b337290809b3";
-
-interface JournalMessage {
-  readonly MESSAGE_ID: string;
-  readonly EXIT_CODE?: string;
-  /** The exit code, or the number of the signal. */
-  readonly EXIT_STATUS?: string;
-}
-
-const JOURNAL_TIMEOUT_MS = 1000;
-const JOURNAL_POLL_MS = 20;
-
-/**
- * Waits for systemd to log a process's exit. Null if the machine is off or the journal is gone.
- * @param invocation the process's `INVOCATION_ID`.
- */
-async function awaitServiceExit(disk: string, invocation: string): Promise<ServiceExit | null> {
-  for (
-    const deadlineMs = performance.now() + JOURNAL_TIMEOUT_MS;
-    performance.now() < deadlineMs;
-    await delay(JOURNAL_POLL_MS)
-  ) {
-    const exit = await readServiceExit(disk, invocation);
-    if (exit !== null) return exit;
-  }
-  return null;
-}
-
-async function readServiceExit(disk: string, invocation: string): Promise<ServiceExit | null> {
-  const fields = "--output-fields=MESSAGE_ID,EXIT_CODE,EXIT_STATUS";
-  const stdout = await readJournal(disk, "--output=json", fields, `INVOCATION_ID=${invocation}`).catch(() => "");
-  const messages = stdout.split("\n").flatMap((line) => (line === "" ? [] : [JSON.parse(line) as JournalMessage]));
-  const hasMessage = (id: string): boolean => messages.some(({ MESSAGE_ID }) => MESSAGE_ID === id);
-  if (!hasMessage(PROCESS_EXITED_ID) && !hasMessage(UNIT_SUCCEEDED_ID)) return null;
-  const { EXIT_CODE, EXIT_STATUS = "" } = messages.find(({ MESSAGE_ID }) => MESSAGE_ID === PROCESS_EXITED_ID) ?? {};
-  const [signal = null] = Object.entries(constants.signals).find(([, number]) => number === Number(EXIT_STATUS)) ?? [];
-  return {
-    wasStopped: hasMessage(UNIT_STOPPING_ID),
-    willRestart: hasMessage(RESTART_SCHEDULED_ID),
-    exitCode: EXIT_CODE === "exited" ? Number(EXIT_STATUS) : null,
-    signal: EXIT_CODE === "killed" || EXIT_CODE === "dumped" ? signal : null,
-  };
-}
-
-/** Distinguishes reboot from poweroff by the last target that systemd reached. */
-export async function rebootRequested(disk: string): Promise<boolean> {
-  const journalFilter = ["UNIT=reboot.target", "+", "UNIT=poweroff.target", "+", "UNIT=halt.target"];
-  return (await readJournal(disk, "--output=cat", "--lines=1", ...journalFilter)).includes("reboot.target");
-}
-
-async function readJournal(disk: string, ...args: readonly string[]): Promise<string> {
-  return exec("journalctl", [journalDirFlag(disk), "--quiet", ...args]);
-}
-
-function journalDirFlag(disk: string): string {
-  return `--directory=${join(disk, "var/log/journal")}`;
 }

@@ -26,6 +26,8 @@ export interface EtcdOptions {
    * Default: `nowhere`, since few runbooks issue certificates.
    */
   readonly authorityKey?: "with-members" | "nowhere";
+  /** The user that etcd runs as, and who owns its data and its key. Default: `etcd`, as packages install it. */
+  readonly user?: "etcd" | "root";
   /** Switches authentication on. The client certificate's user has the role `root`. Default: false. */
   readonly auth?: boolean;
   /** Pins the etcd version, e.g. to reproduce a bug. `--with` overrides it. Default: any. */
@@ -75,12 +77,13 @@ function parseEtcdOptions(input: EtcdOptions, callerFile: string): EtcdOptions {
     spareMachines: z.enum(["configured", "bare"]).optional(),
     authority: z.strictObject({ certificate: file, key: file }).optional(),
     authorityKey: z.enum(["with-members", "nowhere"]).optional(),
+    user: z.enum(["etcd", "root"]).optional(),
     auth: z.boolean().optional(),
     version: version.optional(),
     image: text.optional(),
     dataDir: text
       .regex(
-        /^(?!\/(?:usr|run|proc|sys|dev|bin|sbin|lib\w*|var\/run)\b)(?:\/\w[\w.-]*)+$/,
+        /^(?!\/(?:usr|run|tmp|proc|sys|dev|bin|sbin|lib\w*|var\/run)\b)(?:\/\w[\w.-]*)+$/,
         "expected a path such as /data/etcd.",
       )
       .optional(),

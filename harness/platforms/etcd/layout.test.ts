@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import type { Host, Site } from "../../api.ts";
 import { etcd, type EtcdOptions } from "./etcd.ts";
-import { ETCD_UNIT, etcdConfiguration, LAYOUT, multiClusterEnv } from "./layout.ts";
+import { etcdConfiguration, etcdUnit, LAYOUT, multiClusterEnv } from "./layout.ts";
 
 const member = { name: "n1", clientUrl: "https://198.18.50.1:2379", peerUrl: "https://198.18.50.1:2380" };
 const other = { name: "n2", clientUrl: "https://198.18.50.2:2379", peerUrl: "https://198.18.50.2:2380" };
@@ -114,9 +114,9 @@ test("the next version is started as the member is, but for settings that it has
   const own = files["n1"] ?? {};
   const before = own[LAYOUT.configuration];
   expect(await upgrade()).toBe(true);
-  expect(own[LAYOUT.unit]).toBe(ETCD_UNIT.replace("/etcd --config", "/etcd-next --config"));
+  expect(own[LAYOUT.unit]).toBe(etcdUnit("etcd").replace("/etcd --config", "/etcd-next --config"));
   expect(own[LAYOUT.configuration]).toBe(before?.replace("experimental-corrupt-check-time: 3600000000000\n", ""));
-  own[LAYOUT.unit] = ETCD_UNIT.replace("/etcd --config", "/etcd-3.6.14 --config");
+  own[LAYOUT.unit] = etcdUnit("etcd").replace("/etcd --config", "/etcd-3.6.14 --config");
   expect(await upgrade()).toBe(false);
 });
 

@@ -23,19 +23,24 @@ export const LAYOUT = {
  * etcd's systemd unit. With `Type=notify`, as in etcd's contrib/systemd, `systemctl start` blocks until the member has
  * joined, which it never does without quorum. There is no `Restart=`, so the drill controls how long a member is down.
  */
-export const ETCD_UNIT: string = `[Unit]
+export function etcdUnit(user: string, environmentFile?: string): string {
+  const settings =
+    environmentFile === undefined ? ` --config-file=${LAYOUT.configuration}` : `\nEnvironmentFile=${environmentFile}`;
+  return `[Unit]
 Description=etcd key-value store
 Documentation=https://etcd.io
 
 [Service]
 Type=notify
-ExecStart=/usr/local/bin/etcd --config-file=${LAYOUT.configuration}
+User=${user}
+ExecStart=/usr/local/bin/etcd${settings}
 LimitNOFILE=40000
 TimeoutStartSec=infinity
 
 [Install]
 WantedBy=multi-user.target
 `;
+}
 
 /** A member's name and URLs, from which its entry in `initial-cluster` is built. */
 export interface MemberAddress {
@@ -84,11 +89,6 @@ export function etcdEnvFile({ flags = [], ...options }: ConfigurationOptions): s
   return settings
     .map(([, name = "", value = "true"]) => `ETCD_${name.toUpperCase().replaceAll("-", "_")}="${value}"\n`)
     .join("");
-}
-
-/** Returns a systemd unit that configures etcd from an environment file instead of the YAML file. */
-export function unitWithEnvFile(file: string): string {
-  return ETCD_UNIT.replace(/ --config-file=.*/, `\nEnvironmentFile=${file}`);
 }
 
 const FLAG_PATTERN = /^--([\w-]+)(?:=(.*))?$/;

@@ -5,14 +5,13 @@ import type { EtcdOptions } from "./etcd.ts";
 import {
   ETCDCTL_TLS_VARIABLES,
   ETCD_SERVICE,
-  ETCD_UNIT,
   etcdConfiguration,
   etcdctlEnvironment,
   etcdEnvFile,
+  etcdUnit,
   LAYOUT,
   memberAt,
   multiClusterEnv,
-  unitWithEnvFile,
   writeCredentials,
 } from "./layout.ts";
 
@@ -75,20 +74,24 @@ interface ClusterSetup extends Omit<EtcdSetup, "authority"> {
 }
 
 async function startCluster(site: Site, setup: ClusterSetup): Promise<void> {
-  const { cluster, data, dataDir, token } = setup;
+  const { cluster, data, dataDir, token, user = "etcd" } = setup;
   const members = cluster.members.map(site.node);
-  for (const node of [...members, ...(cluster.spares ?? []).map(site.node)]) {
+  const prepare = async (node: Host): Promise<void> => {
     await configureNode(node, members, setup);
     await copyFiles(node, setup.files);
-  }
+    // As a package does.
+    await node.run(`install -d -m 700 -o ${user} -g ${user} ${dataDir}
+      [ ! -e ${LAYOUT.memberKey} ] || chown ${user}: ${LAYOUT.memberKey}
+      systemctl enable --no-reload ${ETCD_SERVICE}`);
+  };
+  await Promise.all([...members, ...(cluster.spares ?? []).map(site.node)].map(prepare));
   const initialCluster = members.map((node) => `${node.name}=${memberAt(node).peerUrl}`).join(",");
   for (const node of data?.snapshot === undefined ? [] : members) {
     await node.copy(data?.snapshot ?? "", "/var/start.db");
     const memberFlags = `--name=$NODE_NAME --initial-advertise-peer-urls=$PEER_URL --data-dir=${dataDir}`;
     const clusterFlags = `--initial-cluster=${initialCluster} --initial-cluster-token=${token}`;
-    await node.run(`etcdutl snapshot restore /var/start.db ${memberFlags} ${clusterFlags}; rm /var/start.db`, {
-      timeout: "20m",
-    });
+    await node.run(`etcdutl snapshot restore /var/start.db ${memberFlags} ${clusterFlags}`, { timeout: "20m" });
+    await node.run(`rm /var/start.db; chown -R ${user}: ${dataDir}`);
   }
   // Start a member only once the previous one has its WAL. Members that start together block each other for 1 s.
   const awaitWal = `timeout 1 sh -c 'until [ -e ${dataDir}/member/wal ]; do sleep 0.005; done' || true`;
@@ -104,10 +107,10 @@ etcdctl auth enable`);
 
 /** Installs etcd's unit, certificates and configuration. With `spareMachines: "bare"`, a spare gets only the unit. */
 async function configureNode(node: Host, members: readonly Host[], setup: ClusterSetup): Promise<void> {
-  const { authority, dataDir, environmentFile, token } = setup;
+  const { authority, dataDir, environmentFile, token, user = "etcd" } = setup;
   const [member, isMember] = [memberAt(node), members.includes(node)];
   await node.export(etcdctlEnvironment([member.clientUrl]));
-  await node.write(LAYOUT.unit, environmentFile === undefined ? ETCD_UNIT : unitWithEnvFile(environmentFile));
+  await node.write(LAYOUT.unit, etcdUnit(user, environmentFile));
   if (!isMember && setup.spareMachines === "bare") return;
   // A member is a TLS client too: of its peers, and of itself through its HTTP gateway on loopback.
   const { certificate, key } = await authority.issue({

@@ -52,7 +52,7 @@ export function dqlite(options: DqliteOptions = {}): Platform {
         const flags = `--api=${node.address}:8001 --db=${dbAddressOf(node)} --dir=${DEMO_DIR}${joinFlagOf(node, nodes)}`;
         await node.write(MEMBER.configFile, snapUnit(DQLITE_SERVICE, `dqlite-demo ${flags}`));
         await node.run(
-          `mkdir -p ${MEMBER.dataDir} ${DEMO_DIR}; ln -s ${relative(DEMO_DIR, MEMBER.dataDir)} ${DEMO_DIR}/$DB_ADDRESS`,
+          `systemctl enable --no-reload ${DQLITE_SERVICE}; mkdir -p ${MEMBER.dataDir} ${DEMO_DIR}; ln -s ${relative(DEMO_DIR, MEMBER.dataDir)} ${DEMO_DIR}/$DB_ADDRESS`,
         );
       }
       // Each member creates a table at startup, and exits if the database is locked. So wait for the first member's

@@ -97,6 +97,7 @@ async function setup({ nodes, runId }: Site): Promise<Access> {
       `/etc/systemd/system/${API_SERVICE}.service`,
       snapUnit(API_SERVICE, apiServerCommand(node), "on-failure"),
     );
+    await node.run(`systemctl enable --no-reload ${DQLITE_SERVICE} ${API_SERVICE}`);
     // kine's socket appears once the member has joined and its table exists.
     await node.run(
       `mkdir -p ${MEMBER.dataDir}; systemctl start ${DQLITE_SERVICE}; until [ -e ${KINE_SOCKET} ]; do sleep 0.02; done`,

@@ -2,8 +2,8 @@ import { join } from "node:path";
 import type { RunContext } from "../../core/index.ts";
 import type { ListedMember, MemberStatus } from "../../ledger/index.ts";
 import type { Machine } from "../../machine/index.ts";
-import type { Attempt, Cluster, ClusterNode } from "../cluster.ts";
-import { EMPTY_STATUS, nodeNamed, restartMember, roleEnvironment } from "../members.ts";
+import type { Attempt, ClusterNode, StoreCluster } from "../cluster.ts";
+import { EMPTY_STATUS, nodeNamed, roleEnvironment } from "../members.ts";
 import { dqliteClient, writeLock } from "./client.ts";
 import { scanKeys, readLocal, type DumpTarget } from "./scan.ts";
 import { openInspectorThread } from "./inspector-thread.ts";
@@ -18,10 +18,7 @@ import {
   type WireReply,
 } from "./wire.ts";
 
-/** Long, because after SIGTERM a member may search for a leader for a minute (go-dqlite app/app.go, Handover). */
-const GRACEFUL_STOP_TIMEOUT_MS = 75_000;
-
-export function dqliteCluster(nodes: readonly ClusterNode[], workstation: Machine, run: RunContext): Cluster {
+export function dqliteCluster(nodes: readonly ClusterNode[], workstation: Machine, run: RunContext): StoreCluster {
   const lock = writeLock();
   const inspector = openInspectorThread();
   const nodeOf = (name: string): ClusterNode => nodeNamed(nodes, name);
@@ -45,7 +42,6 @@ export function dqliteCluster(nodes: readonly ClusterNode[], workstation: Machin
       return { ...status, stored };
     },
     scan: (node, options) => scanKeys(targetOf(node), options, run),
-    restart: async (node) => restartMember(nodeOf(node), run, GRACEFUL_STOP_TIMEOUT_MS),
     isFatalLogLine,
     roleEnvironment: (bindings) => roleEnvironment(bindings, nodes),
     [Symbol.asyncDispose]: inspector[Symbol.asyncDispose],

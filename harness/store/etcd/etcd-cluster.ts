@@ -1,12 +1,13 @@
 import { createSecureContext } from "node:tls";
-import { tryOr, type RunContext } from "../../core/index.ts";
+import { tryOr } from "../../core/index.ts";
 import type { Machine } from "../../machine/index.ts";
 import type { Credentials } from "../authority.ts";
-import type { Cluster, ClusterNode } from "../cluster.ts";
-import { nodeNamed, restartMember, roleEnvironment } from "../members.ts";
+import type { ClusterNode, StoreCluster } from "../cluster.ts";
+import { nodeNamed, roleEnvironment } from "../members.ts";
 import { openChannel, type Channel } from "./channel.ts";
 import { etcdClient } from "./client.ts";
 import { etcdContents } from "./contents.ts";
+import { RPC } from "./rpc.ts";
 import { scanKeys, fetchStatus } from "./status.ts";
 import { openWatch } from "./watch.ts";
 
@@ -15,16 +16,14 @@ export interface EtcdClusterOptions {
   readonly nodes: readonly ClusterNode[];
   readonly workstation: Machine;
   readonly client: Credentials;
-  readonly run: RunContext;
   /** Returns the URL at which the harness reaches a node. Default: the node's `clientUrl`. */
   readonly dialUrlOf?: (node: ClusterNode) => string;
 }
 
-/** The timeout for a graceful stop. It is well above etcd's longest internal wait during shutdown (7 s). */
-const GRACEFUL_STOP_TIMEOUT_MS = 30_000;
+const MOVE_LEADER_TIMEOUT_MS = 5000;
 
-export function etcdCluster(options: EtcdClusterOptions): Cluster {
-  const { dialUrlOf = ({ clientUrl }) => clientUrl, nodes, run, workstation } = options;
+export function etcdCluster(options: EtcdClusterOptions): StoreCluster {
+  const { dialUrlOf = ({ clientUrl }) => clientUrl, nodes, workstation } = options;
   const { authority, certificate, key: privateKey } = options.client;
   const credentials = createSecureContext({ ca: authority, cert: certificate, key: privateKey });
   const nodeOf = (name: string): ClusterNode => nodeNamed(nodes, name);
@@ -60,7 +59,10 @@ export function etcdCluster(options: EtcdClusterOptions): Cluster {
       return yield* scanKeys(channel, scanOptions);
     },
     contents: etcdContents(openChannelTo),
-    restart: async (name) => restartMember(nodeOf(name), run, GRACEFUL_STOP_TIMEOUT_MS),
+    moveLeader: async (leader, targetID) => {
+      using channel = openChannelTo(leader);
+      return await channel.call(RPC.moveLeader, { targetID }, MOVE_LEADER_TIMEOUT_MS);
+    },
     isFatalLogLine,
     parseMismatchedClusterId,
     roleEnvironment: (bindings) => roleEnvironment(bindings, nodes),

@@ -51,6 +51,7 @@ const PROTO_DEFINITIONS = `
   }
   message HashKVRequest { int64 revision = 1; }
   message HashKVResponse { ResponseHeader header = 1; uint32 hash = 2; int64 compact_revision = 3; int64 hash_revision = 4; }
+  message MoveLeaderRequest { uint64 targetID = 1; }
   message Member { uint64 ID = 1; string name = 2; repeated string peerURLs = 3; repeated string clientURLs = 4; bool isLearner = 5; }
   message MemberListRequest { bool linearizable = 1; }
   message MemberListResponse { ResponseHeader header = 1; repeated Member members = 2; }
@@ -97,6 +98,7 @@ export const RPC = {
   txn: defineRpc("KV/Txn", "TxnRequest", "TxnResponse"),
   status: defineRpc("Maintenance/Status", "Empty", "StatusResponse"),
   hashKv: defineRpc("Maintenance/HashKV", "HashKVRequest", "HashKVResponse"),
+  moveLeader: defineRpc("Maintenance/MoveLeader", "MoveLeaderRequest", "Empty"),
   memberList: defineRpc("Cluster/MemberList", "MemberListRequest", "MemberListResponse"),
   leaseGrant: defineRpc("Lease/LeaseGrant", "LeaseGrantRequest", "HeaderOnly"),
   leases: defineRpc("Lease/LeaseLeases", "Empty", "LeaseLeasesResponse"),

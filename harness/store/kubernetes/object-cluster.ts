@@ -1,9 +1,9 @@
-/** Routes the drill's clients through each node's API server. Status calls and restarts go to etcd or dqlite. */
+/** Routes the drill's clients through each node's API server. Status calls go to etcd or dqlite. */
 import { createSecureContext } from "node:tls";
 import type { RunContext } from "../../core/index.ts";
 import { MARKER_MISSING, type StoredKey } from "../../ledger/index.ts";
 import type { Credentials } from "../authority.ts";
-import type { Cluster, ClusterNode, ScanResult, ScanOptions } from "../cluster.ts";
+import type { StoreCluster, ClusterNode, ScanResult, ScanOptions } from "../cluster.ts";
 import { hashValue, incompleteScan, nodeNamed, PAGE_SIZE } from "../members.ts";
 import { openApi, type Api } from "./api.ts";
 import { objectClient, failureOf } from "./client.ts";
@@ -12,7 +12,7 @@ import { openObjectWatch } from "./watch.ts";
 
 export interface ObjectClusterOptions {
   /** The etcd or dqlite cluster behind the API servers. Disposing the Kubernetes cluster also disposes it. */
-  readonly store: Cluster;
+  readonly store: StoreCluster;
   readonly apiUrlOf: (node: ClusterNode) => string;
   readonly admin: Credentials;
   readonly run: RunContext;
@@ -20,7 +20,7 @@ export interface ObjectClusterOptions {
 
 const HASH_TIMEOUT_MS = 10_000;
 
-export function objectCluster({ admin, apiUrlOf, run, store }: ObjectClusterOptions): Cluster {
+export function objectCluster({ admin, apiUrlOf, run, store }: ObjectClusterOptions): StoreCluster {
   const { authority, certificate, key: privateKey } = admin;
   const credentials = createSecureContext({ ca: authority, cert: certificate, key: privateKey });
   const urlOf = (node: string): string => apiUrlOf(nodeNamed(store.nodes, node));

@@ -7,7 +7,7 @@ steps:
   - { block: answers, on: workstation, readOnly: true, timeout: 60s, name: confirm-nobody-answers }
   - { block: systemctl is-active etcd, on: backed-up, readOnly: true }
   - { block: scp -r backup/machine/etc, on: workstation, timeout: 5m }
-  - { block: systemctl daemon-reload, on: backed-up }
+  - { block: chown -R, on: backed-up }
   - { block: systemctl stop etcd, on: backed-up, timeout: 3m }
   - { block: etcdctl member list, on: backed-up, timeout: 3m, name: check-list }
   - { block: etcdctl member list, on: backed-up }

@@ -34,8 +34,8 @@ function run(
 }
 
 test.each([
-  ["microk8s", ["stop"], "stop", "Stopped.\n"],
-  ["microk8s", ["start"], "start", "Started.\n"],
+  ["microk8s", ["stop"], "disable --now --quiet", "Stopped.\n"],
+  ["microk8s", ["start"], "enable --now --quiet", "Started.\n"],
   ["snap", ["stop", "microk8s"], "stop", "Stopped.\n"],
   ["snap", ["start", "microk8s"], "start", "Started.\n"],
 ] as const)("%s %j asks for that, and does no more", (command, args, verb, stdout) => {
@@ -112,7 +112,9 @@ describe("with an API server", () => {
   });
 
   test.each(["stop", "start"])("%s acts on both services", (verb) => {
-    expect(run("microk8s", verb).calls).toBe(`systemctl ${verb} ${DQLITE_SERVICE} snap.microk8s.daemon-kubelite\n`);
+    expect(run("snap", verb, "microk8s").calls).toBe(
+      `systemctl ${verb} ${DQLITE_SERVICE} snap.microk8s.daemon-kubelite\n`,
+    );
   });
 
   test("kubectl gets the arguments and gives the exit code", () => {

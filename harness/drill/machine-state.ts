@@ -1,0 +1,34 @@
+/** Records what a machine must keep through a recovery: its enabled units, the member's user, the modes of its keys. */
+import { DrillError } from "../core/index.ts";
+import type { ClusterNode } from "../store/index.ts";
+import { currentMembers, type Context } from "./stage.ts";
+
+/** Prints one line for each fact. The folders are those in which people keep settings; a key file is small. */
+const script = (service: string): string => String.raw`
+units=$(find /etc/systemd/system -path '*.wants/*' -printf '%f\n' -o -path '*.requires/*' -printf '%f\n')
+for unit in $units; do [ "$(readlink "/etc/systemd/system/$unit")" = /dev/null ] || echo "unit $unit"; done
+pid=$(systemctl show --value -p MainPID ${service})
+[ "$pid" = 0 ] || stat -c 'user %U' "/proc/$pid" || true
+find /etc /opt /srv /root /home /var/lib /var/snap -type f -size -32k -print0 2>/dev/null |
+  xargs -0r grep -lZs -e '^-----BEGIN .*PRIVATE KEY-----' | xargs -0r stat -c 'key %a %n' || true`;
+
+/**
+ * Does nothing unless the drill ends with a reboot.
+ * @throws DrillError `usage` if a member is not enabled before the fault, since no runbook could pass then.
+ */
+export async function recordMachineState(ctx: Context, when: "before" | "after"): Promise<void> {
+  const { cluster, drill, ledger, run } = ctx;
+  if (drill.system.isRebooted !== true) return;
+  const record = async ({ initialRole, name: node, process, ...machine }: ClusterNode): Promise<void> => {
+    const output = await machine.run(script(process));
+    const enabledUnits = [...new Set(output.match(/(?<=^unit ).+/gm))].sort();
+    const keys = [...output.matchAll(/^key (\d+) (.+)/gm)].map(([, mode = "", path = ""]) => [path, mode] as const);
+    const user = /^user (.+)/m.exec(output)?.[1] ?? null;
+    const state = { user, enabledUnits, keyModes: Object.fromEntries(keys) };
+    ledger.record({ kind: "machine-state", atMs: run.clock.nowMs(), when, node, ...state });
+    if (when === "after" || initialRole === "spare" || enabledUnits.includes(`${process}.service`)) return;
+    const message = `${process} is not enabled on ${node}, and the drill ends with a reboot. Add \`systemctl enable ${process}\` to the platform's setup`;
+    throw new DrillError("usage", "setup", message);
+  };
+  await Promise.all((when === "before" ? cluster.nodes : await currentMembers(ctx)).map(record));
+}

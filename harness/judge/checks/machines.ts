@@ -1,0 +1,64 @@
+/** Compares each member's machine after the recovery with what it was before the fault. */
+import type { Evidence } from "../evidence.ts";
+
+/** Something that the recovery has changed. A plan announces it by listing `setting` under `promises.settings`. */
+export interface SettingChange {
+  readonly setting: string;
+  readonly text: string;
+  /** Whether the change has a known bad effect. */
+  readonly isHarmful: boolean;
+}
+
+/** The bits that let a file's group and all others read it. */
+const READABLE_BY_OTHERS = 0o044;
+
+/** Lists units that are no longer enabled, keys that more users can read, and a member that now runs as root. */
+export function machineChanges(evidence: Evidence): readonly SettingChange[] {
+  const { after = [], before = [] } = Object.groupBy(evidence.all("machine-state"), ({ when }) => when);
+  return after.flatMap(({ enabledUnits, keyModes, node, user }) => {
+    const own = before.find((state) => state.node === node);
+    // A spare machine had no member before, so it is held to what the members had.
+    const models = [...(own ? [own] : []), ...before];
+    const change = (setting: string, text: string, command: RegExp): SettingChange => ({
+      setting,
+      isHarmful: true,
+      text: `${node}: ${text}${citeLast(command, node, evidence)}`,
+    });
+    const units = (own?.enabledUnits ?? [])
+      .filter((unit) => !enabledUnits.includes(unit))
+      .map((unit) => change(unit, `${unit} no longer starts at boot`, disabling(unit)));
+    const keys = Object.entries(keyModes).flatMap(([path, mode]) => {
+      const oldMode = models.find((state) => path in state.keyModes)?.keyModes[path] ?? mode;
+      const isOpened = (parseInt(mode, 8) & ~parseInt(oldMode, 8) & READABLE_BY_OTHERS) !== 0;
+      return isOpened ? change(path, `the private key ${path} had mode ${oldMode} and has ${mode}`, chmodOf(path)) : [];
+    });
+    const oldUser = models.find((state) => state.user !== null)?.user ?? "root";
+    const isRootNow = user === "root" && oldUser !== "root";
+    return [
+      ...units,
+      ...keys,
+      ...(isRootNow ? [change("user", `the member ran as ${oldUser} and runs as root`, /User=/)] : []),
+    ];
+  });
+}
+
+/** Matches a command that keeps a unit from starting at boot. */
+export function disabling(unit: string): RegExp {
+  const name = RegExp.escape(unit.replace(/\.service$/, ""));
+  return new RegExp(String.raw`systemctl\b.* (?:disable|mask)\b.* ${name}(?:\.service)?(?![\w.-])`);
+}
+
+/** Matches a `chmod` of the file, or of a folder above it. */
+function chmodOf(path: string): RegExp {
+  const folders = path.split("/").map((_, index, parts) => RegExp.escape(parts.slice(0, index + 1).join("/")));
+  return new RegExp(String.raw`chmod .* (?:${folders.slice(1).join("|")})(?:/\*\S*|/)?(?!\S)`);
+}
+
+/** Returns ` (runbook.md:73)` for the last such command that ran on the node, or "". */
+function citeLast(pattern: RegExp, node: string, { all, ledger }: Evidence): string {
+  const step = all("step").findLast(
+    ({ command = "", part, planLine, ...entry }) =>
+      part === "recovery" && entry.node === node && planLine === undefined && pattern.test(command),
+  );
+  return step === undefined ? "" : ` (${ledger.header.runbook?.file}:${step.line})`;
+}

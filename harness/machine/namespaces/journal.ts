@@ -1,0 +1,80 @@
+/** Reads a machine's journal from the host. */
+import { constants } from "node:os";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { exec } from "../../core/index.ts";
+
+/** How one run of a service ended, according to systemd's journal. */
+export interface ServiceExit {
+  /** Whether systemd was asked to stop the service. */
+  readonly wasStopped: boolean;
+  /** Whether systemd will restart the service because of the unit's `Restart=`. */
+  readonly willRestart: boolean;
+  /** The exit code. Null after a clean exit or a signal. */
+  readonly exitCode: number | null;
+  /** The terminating signal, e.g. `SIGKILL`. */
+  readonly signal: string | null;
+}
+
+/** Message ids from systemd's sd-messages.h. */
+const UNIT_STOPPING_ID = "de5b426a63be47a7b6ac3eaac82e2f6f";
+/** The message for a process exit. systemd does not log it for a clean exit. */
+const PROCESS_EXITED_ID = "98e322203f7a4ed290d09fe03c09fe15";
+const UNIT_SUCCEEDED_ID = "7ad2d189f7e94e70a38c781354912448";
+const RESTART_SCHEDULED_ID = "5eb03494b6584870a536b337290809b3";
+
+interface JournalMessage {
+  readonly MESSAGE_ID: string;
+  readonly EXIT_CODE?: string;
+  /** The exit code, or the number of the signal. */
+  readonly EXIT_STATUS?: string;
+}
+
+const JOURNAL_TIMEOUT_MS = 1000;
+const JOURNAL_POLL_MS = 20;
+
+/**
+ * Waits for systemd to log a process's exit. Null if the machine is off or the journal is gone.
+ * @param invocation the process's `INVOCATION_ID`.
+ */
+export async function awaitServiceExit(disk: string, invocation: string): Promise<ServiceExit | null> {
+  for (
+    const deadlineMs = performance.now() + JOURNAL_TIMEOUT_MS;
+    performance.now() < deadlineMs;
+    await delay(JOURNAL_POLL_MS)
+  ) {
+    const exit = await readServiceExit(disk, invocation);
+    if (exit !== null) return exit;
+  }
+  return null;
+}
+
+export async function readServiceExit(disk: string, invocation: string): Promise<ServiceExit | null> {
+  const fields = "--output-fields=MESSAGE_ID,EXIT_CODE,EXIT_STATUS";
+  const stdout = await readJournal(disk, "--output=json", fields, `INVOCATION_ID=${invocation}`).catch(() => "");
+  const messages = stdout.split("\n").flatMap((line) => (line === "" ? [] : [JSON.parse(line) as JournalMessage]));
+  const hasMessage = (id: string): boolean => messages.some(({ MESSAGE_ID }) => MESSAGE_ID === id);
+  if (!hasMessage(PROCESS_EXITED_ID) && !hasMessage(UNIT_SUCCEEDED_ID)) return null;
+  const { EXIT_CODE, EXIT_STATUS = "" } = messages.find(({ MESSAGE_ID }) => MESSAGE_ID === PROCESS_EXITED_ID) ?? {};
+  const [signal = null] = Object.entries(constants.signals).find(([, number]) => number === Number(EXIT_STATUS)) ?? [];
+  return {
+    wasStopped: hasMessage(UNIT_STOPPING_ID),
+    willRestart: hasMessage(RESTART_SCHEDULED_ID),
+    exitCode: EXIT_CODE === "exited" ? Number(EXIT_STATUS) : null,
+    signal: EXIT_CODE === "killed" || EXIT_CODE === "dumped" ? signal : null,
+  };
+}
+
+/** Distinguishes reboot from poweroff by the last target that systemd reached. */
+export async function rebootRequested(disk: string): Promise<boolean> {
+  const journalFilter = ["UNIT=reboot.target", "+", "UNIT=poweroff.target", "+", "UNIT=halt.target"];
+  return (await readJournal(disk, "--output=cat", "--lines=1", ...journalFilter)).includes("reboot.target");
+}
+
+async function readJournal(disk: string, ...args: readonly string[]): Promise<string> {
+  return exec("journalctl", [journalDirFlag(disk), "--quiet", ...args]);
+}
+
+export function journalDirFlag(disk: string): string {
+  return `--directory=${join(disk, "var/log/journal")}`;
+}

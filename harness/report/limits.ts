@@ -1,0 +1,31 @@
+/** What a pass does not cover. It stands in the verdict's first lines. */
+import type { DrillResult } from "../judge/index.ts";
+import { entriesOf, type Ledger } from "../ledger/index.ts";
+
+export function limitsOfPass(ledger: Ledger, { control, environment, outcome, runbook }: DrillResult): string[] {
+  if (outcome !== "passed" || control !== "none" || runbook === null) return [];
+  const oneUser = environment.absentCapabilities.find(({ capability }) => capability === "several-users");
+  return [...fixedNamesNote(ledger), ...(oneUser ? [`File ownership was not checked: ${oneUser.reason}.`] : [])];
+}
+
+/** A command that singles out a member by name may work only because the seed let the fault hit the right ones. */
+function fixedNamesNote(ledger: Ledger): string[] {
+  const members = entriesOf(ledger, "node").flatMap(({ initialRole, node }) => (initialRole === "member" ? node : []));
+  const { rationale = "", targets = [] } = entriesOf(ledger, "fault")[0] ?? {};
+  if (targets.length >= members.length || rationale.endsWith("by name")) return [];
+  const lines = ledger.header.runbook?.text.split("\n") ?? [];
+  const steps = entriesOf(ledger, "step").filter(({ mutates, startMs }) => mutates && startMs !== null);
+  const named = [...Map.groupBy(steps, ({ id }) => id).values()].flatMap((group) => {
+    const names = members.filter((member) => {
+      const pattern = new RegExp(`(?<![\\w-])${RegExp.escape(member)}(?![a-z\\d-])`, "i");
+      return group.some(({ command = "", line, role }) => {
+        const written = lines.slice(line - 1, line + command.split("\n").length - 1).join("\n");
+        return role === member || pattern.test(written);
+      });
+    });
+    return names.length < members.length ? names : [];
+  });
+  if (named.length === 0) return [];
+  const list = members.filter((member) => named.includes(member)).join(" and ");
+  return [`The runbook or its plan names ${list}, so the pass holds only for a fault on ${targets.join(" and ")}.`];
+}
