@@ -119,7 +119,9 @@ function progressLines(entry: ProgressEntry): readonly string[] {
       return [`${entry.role} is ${entry.node ?? "nobody"}: ${entry.reason}`];
     case "restart":
       if (entry.event === "all-restarted" || entry.event === "steady-again") return [];
-      return [`${entry.node ?? "the cluster"} ${entry.detail === "rebooted" ? "rebooted" : entry.event}${entry.event === "restarted" ? "" : `: ${entry.detail}`}`];
+      return [
+        `${entry.node ?? "the cluster"} ${entry.detail === "rebooted" ? "rebooted" : entry.event}${entry.event === "restarted" ? "" : `: ${entry.detail}`}`,
+      ];
     case "run-error":
       return [`${entry.outcome}: ${entry.message}`];
     case "runbook":

@@ -95,6 +95,9 @@ const DELIVERY_MARGIN_MS = 100;
 export async function endWatches(ctx: Context, watchers: Watchers, writesEndedAtMs: number): Promise<void> {
   const { run } = ctx;
   enterPhase(ctx, "watches");
-  await run.clock.sleep(Math.max(0, writesEndedAtMs + WATCH_EVENT_TIMEOUT_MS + DELIVERY_MARGIN_MS - run.clock.nowMs()), run.signal);
+  await run.clock.sleep(
+    Math.max(0, writesEndedAtMs + WATCH_EVENT_TIMEOUT_MS + DELIVERY_MARGIN_MS - run.clock.nowMs()),
+    run.signal,
+  );
   await watchers.stop();
 }

@@ -15,16 +15,20 @@ function fixedNamesNote(ledger: Ledger): string[] {
   if (targets.length >= members.length || rationale.endsWith("by name")) return [];
   const lines = ledger.header.runbook?.text.split("\n") ?? [];
   const steps = entriesOf(ledger, "step").filter(({ mutates, startMs }) => mutates && startMs !== null);
-  const named = [...Map.groupBy(steps, ({ id }) => id).values()].flatMap((group) => {
-    const names = members.filter((member) => {
-      const pattern = new RegExp(`(?<![\\w-])${RegExp.escape(member)}(?![a-z\\d-])`, "i");
-      return group.some(({ command = "", line, role }) => {
-        const written = lines.slice(line - 1, line + command.split("\n").length - 1).join("\n");
-        return role === member || pattern.test(written);
+  // The same command for each of the members singles out none.
+  const anyName = new RegExp(members.map((member) => RegExp.escape(member)).join("|"), "gi");
+  const named = [...Map.groupBy(steps, ({ command = "" }) => command.replaceAll(anyName, "")).values()].flatMap(
+    (group) => {
+      const names = members.filter((member) => {
+        const pattern = new RegExp(`(?<![\\w-])${RegExp.escape(member)}(?![a-z\\d-])`, "i");
+        return group.some(({ command = "", line, role }) => {
+          const written = lines.slice(line - 1, line + command.split("\n").length - 1).join("\n");
+          return role === member || pattern.test(written);
+        });
       });
-    });
-    return names.length < members.length ? names : [];
-  });
+      return names.length < members.length ? names : [];
+    },
+  );
   if (named.length === 0) return [];
   const list = members.filter((member) => named.includes(member)).join(" and ");
   return [`The runbook or its plan names ${list}, so the pass holds only for a fault on ${targets.join(" and ")}.`];

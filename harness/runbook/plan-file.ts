@@ -77,7 +77,11 @@ const PROMISES = z.strictObject({
   names: z.literal("new"),
   quota: z.literal("raised"),
   revisions: z.literal("may-go-back").describe("Allows a restore after which open watches miss writes."),
-  settings: z.array(text).describe("Flags that members have changed afterwards, units that are disabled, paths of keys with another mode, or `user`."),
+  settings: z
+    .array(text)
+    .describe(
+      "Flags that members have changed afterwards, units that are disabled, paths of keys with another mode, or `user`.",
+    ),
   members: z.coerce.number().int().positive().describe("The number of members afterwards."),
   rto: DURATION_SCHEMA,
   rpo: DURATION_SCHEMA,
