@@ -46,6 +46,7 @@ export { commands } from "./fault/commands.ts";
 export { crashLoop } from "./fault/crash-loop.ts";
 export { damageData, type DamageKind } from "./fault/damage-data.ts";
 export { damagedWhileDown, type StoreDamage } from "./fault/damaged-while-down.ts";
+export { deleteNamespace } from "./fault/delete-namespace.ts";
 export { fallBehind } from "./fault/fall-behind.ts";
 export { fillDisk } from "./fault/fill-disk.ts";
 export { fillQuota } from "./fault/fill-quota.ts";

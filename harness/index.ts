@@ -2,6 +2,7 @@
 import type * as fromCode from "./cli/run-drill.ts";
 
 export * from "./api.ts";
+export { withBucket, type BucketOptions } from "./platforms/bucket/bucket.ts";
 export { druid } from "./platforms/druid/druid.ts";
 export { etcd, type EtcdOptions } from "./platforms/etcd/etcd.ts";
 export { hypershift } from "./platforms/hypershift/hypershift.ts";

@@ -163,24 +163,23 @@ function renderDrillModule(runbook: string, text: string, { fault, platform, use
     !/\b(?:all|each|every|other|three) (?:[\w-]+ ){0,3}(?:nodes?|masters?|planes?)\b/i.test(text);
   const kindOptions = {
     controlPlanes: isSingle ? 1 : 3,
+    workers: 1,
     etcdFlags: isFull ? { "quota-backend-bytes": quota } : undefined,
   };
   const options = Object.entries({ etcd: etcdOptions, kind: kindOptions, microk8s: {}, rke: {} }[platform])
     .flatMap(([key, value]) => (value === undefined ? [] : `${key}: ${JSON.stringify(value)}`))
     .join(", ");
   const isDown = 'detection: { kind: "no-member-serves" }';
+  // The kubelet would start an empty etcd at once, which is rarely what a runbook has in mind.
+  const lose = (targets: string): string =>
+    platform === "kind" ? `crashLoop({ target: "${targets}" })` : `loseDisks({ targets: "${targets}" })`;
   const [title, call, ...fields] = {
-    restore: ["All members lose their data", 'loseDisks({ targets: "all" })', "roles: noRoles", isDown],
+    restore: ["All members lose their data", lose("all"), "roles: noRoles", isDown],
     "quorum-loss":
       platform === "microk8s" || platform === "kind"
-        ? [
-            "Two of three members lose their data",
-            'loseDisks({ targets: "majority" })',
-            "roles: survivorAndReplacements",
-            isDown,
-          ]
+        ? ["Two of three members lose their data", lose("majority"), "roles: survivorAndReplacements", isDown]
         : ["Two of three members are lost", 'loseMajority({ survivor: "leader" })'],
-    "one-member": ["One member loses its data", 'loseDisks({ targets: "a-follower" })'],
+    "one-member": ["One member loses its data", lose(platform === "kind" ? "one" : "a-follower")],
     "full-quota": ["The database has used up its quota", "fillQuota()", "roles: leaderAndFollowers", isDown],
   }[fault];
   const imports = [

@@ -185,7 +185,14 @@ async function runWithLedger({ drill, runbook, runbookKind }: PreparedRun, paylo
   await runDrill(drill, {
     run,
     ledger,
-    openSubstrate: async () => substrate.open({ engine: request.engine, image, run, recorder: ledger }),
+    openSubstrate: async () =>
+      substrate.open({
+        engine: request.engine,
+        image,
+        run,
+        recorder: ledger,
+        hasGateway: drill.system.needs.includes("containers"),
+      }),
     programs: Object.fromEntries(programs.map(({ name, path }) => [name, path])),
     context: request.kubeContext,
     ...plan,

@@ -94,7 +94,15 @@ const PLATFORM_SCHEMA = z
     settings: z.strictObject(Object.fromEntries(SYSTEM_SETTINGS.map((key) => [key, z.number().positive().optional()]))),
     clusterName: name,
     secondCluster: z.strictObject({ name, members: z.array(name).min(1), member: MEMBER_SCHEMA.optional() }),
-    kind: z.strictObject({ config: z.looseObject({}), images: z.array(text) }).partial(),
+    kind: z
+      .strictObject({
+        config: z.looseObject({}),
+        images: z.array(text),
+        version: text,
+        workers: z.int().min(0).max(9),
+        files: z.record(path, z.string()),
+      })
+      .partial(),
     etcdFlags: z.array(text),
     files: z.array(path),
     startGigabytes: z.number().nonnegative(),
@@ -117,6 +125,7 @@ export function definePlatform(platform: Platform): Platform {
 }
 
 function* problemsOf({
+  kind,
   member,
   members,
   secondCluster,
@@ -135,6 +144,7 @@ function* problemsOf({
     yield "member.disk: expected a path at or above the dataDir of a service.";
   if (isPods && workloadKind === "objects" && !(apiServer && "statefulSet" in apiServer))
     yield "member.apiServer: expected { statefulSet }, since the workload writes objects.";
+  if (kind?.workers && !("staticPod" in runsAs)) yield "kind.workers: is for members in static pods.";
   const prefix = "statefulSet" in runsAs ? runsAs.statefulSet : "staticPod" in runsAs ? "master" : null;
   if (prefix !== null && (spares.length > 0 || members.some((node, index) => node !== `${prefix}-${index}`)))
     yield `members: expected ${prefix}-0, ${prefix}-1... and no spares.`;

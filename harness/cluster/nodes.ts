@@ -27,6 +27,8 @@ export interface NodeRequest extends ProvisionOptions {
 export interface Nodes extends Partial<Pick<Site, "kubectl" | "namespace" | "startContainer">> {
   /** The nodes of all groups. */
   readonly nodes: readonly ClusterNode[];
+  /** Nodes of Kubernetes that are not meant to run a member. */
+  readonly workers?: readonly ClusterNode[];
   /** The machines that `setup` configures. */
   readonly machines: readonly Machine[];
   readonly workstation: Machine;
@@ -50,6 +52,11 @@ export function hostOf(machine: Machine, { signal }: Pick<RunContext, "signal">)
       cp(source, join(machine.disk, normalize(path)), { recursive: true, dereference: true }),
     export: async (variables) => machine.export(variables),
   };
+}
+
+/** The variables that describe a node in its own shells. */
+export function ownVariablesOf({ clientUrl, machine, name, peerUrl }: ClusterNode): Record<string, string> {
+  return { NODE_NAME: name, NODE_ADDRESS: machine.address, CLIENT_URL: clientUrl, PEER_URL: peerUrl };
 }
 
 export function portsOf({ store }: Platform, { ports }: Member): Required<NonNullable<Member["ports"]>> {

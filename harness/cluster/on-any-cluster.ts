@@ -86,8 +86,8 @@ export async function onAnyCluster(request: NodeRequest, { claim, service }: Run
   };
 }
 
-async function startKind({ programs, run, substrate: { engine } }: NodeRequest): Promise<KubeContext> {
-  const cluster = await createKindCluster({ engine, programs, run });
+async function startKind({ programs, run, substrate: { engine, network } }: NodeRequest): Promise<KubeContext> {
+  const cluster = await createKindCluster({ engine, network, programs, run });
   return { kubeconfig: cluster.kubeconfig, name: (await cluster.kubectl(["config", "current-context"])).trim() };
 }
 

@@ -1,5 +1,5 @@
 /** Members that run as pods on kind: kubeadm's static pods, or a StatefulSet. The harness sees their processes and files. */
-import { copyFile, mkdtemp, writeFile } from "node:fs/promises";
+import { mkdtemp, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { DrillError, formatMs, waitUntil, type RunContext } from "../core/index.ts";
 import {
@@ -15,28 +15,37 @@ import {
   type PodProcesses,
 } from "../machine/index.ts";
 import { kubeconfig, parseKubeconfig, stopMember, type ClusterNode } from "../store/index.ts";
-import { clusterNode, type NodeRequest, type Nodes } from "./nodes.ts";
+import { connectWorkstation, installNode } from "./kind-node.ts";
+import { clusterNode, hostOf, type NodeGroup, type NodeRequest, type Nodes } from "./nodes.ts";
 import type { RunsAsStatefulSet, Site } from "./platform.ts";
 
 const process = "etcd";
+/** As `kubeadm init` advises. */
+const INSTALL_KUBECONFIG = "install -D -m 600 /etc/kubernetes/admin.conf ~/.kube/config";
 /** The timeout for a pod to stop. */
 const STOP_TIMEOUT_MS = 120_000;
 /** The kubelet's longest back-off (300 s), plus a margin. It also covers a cloud that moves the pod's volume. */
 const RESTART_TIMEOUT_MS = 330_000;
 
 export async function asStaticPods(request: NodeRequest): Promise<Nodes> {
-  const { cleanup, groups, platform, programs, run } = request;
+  const { cleanup, groups, platform, run } = request;
   const { cluster, workstation } = await startKind(request, platform.members.length);
   const { engine, network } = cluster;
-  for (const { rootDir } of cluster.nodes)
-    for (const name of Object.keys(platform.programs))
-      await copyFile(programs[name] ?? name, join(rootDir, "usr/local/bin", name));
-  const options = { ...request, engine, harnessAddress: network.harnessAddress };
-  const machines = cluster.nodes.map((node) => cleanup.use(controlPlane(node, options)));
+  const nodes = cluster.nodes.map((kindNode) => {
+    const install = async (): Promise<void> => installNode(node, workstation, request);
+    const machine = cleanup.use(controlPlane(kindNode, { ...request, engine, ...network, install }));
+    const node: ClusterNode = clusterNode(request, groups[0] as NodeGroup, machine, { process });
+    return { ...node, machine, install };
+  });
+  await Promise.all(nodes.map(async ({ install }) => install()));
+  const members = nodes.slice(0, platform.members.length);
+  for (const node of members) await node.run(INSTALL_KUBECONFIG);
+  await connectWorkstation(hostOf(workstation, run), nodes);
   let containerCount = 0;
   return {
-    nodes: groups.flatMap((group) => machines.map((machine) => clusterNode(request, group, machine, { process }))),
-    machines,
+    nodes: members,
+    workers: nodes.slice(members.length),
+    machines: nodes.map(({ machine }) => machine),
     workstation,
     kubectl: cluster.kubectl,
     startContainer: async (image, files) => {
@@ -54,13 +63,15 @@ export async function asStaticPods(request: NodeRequest): Promise<Nodes> {
       await stopMember(node, run, STOP_TIMEOUT_MS);
       await awaitRestart(node.name, run, () => node.machine.isRunning(process));
     },
-    leftRunning: () => machines.flatMap((machine) => machine.leftRunning()),
+    leftRunning: () => nodes.flatMap(({ machine }) => machine.leftRunning()),
   };
 }
 
 export async function asStatefulSet(request: NodeRequest, namespace: string): Promise<Nodes> {
   const { cleanup, groups, run } = request;
   const { cluster, workstation } = await startKind(request, 1);
+  const machine = kindMachine(() => cluster, run);
+  await hostOf(machine, run).run(INSTALL_KUBECONFIG);
   const processesByPod = new Map<string, PodProcesses>();
   const nodes = groups.flatMap((group) => {
     const { argumentOf, claim, service } = group.member.runsAs as RunsAsStatefulSet;
@@ -68,15 +79,15 @@ export async function asStatefulSet(request: NodeRequest, namespace: string): Pr
     const processes = cleanup.use(watchPodProcesses({ cluster, namespace, pods, process, recorder, run }));
     return pods.map((name) => {
       processesByPod.set(name, processes);
-      const machine = podNode({ name, cluster, processes, volumeDirSuffix: `${namespace}_${claim}-${name}` });
+      const pod = podNode({ name, cluster, processes, volumeDirSuffix: `${namespace}_${claim}-${name}` });
       const processTag = argumentOf?.(name, run.runId) ?? name;
-      return clusterNode(request, group, machine, { process, processTag, host: `${name}.${service}.${namespace}.svc` });
+      return clusterNode(request, group, pod, { process, processTag, host: `${name}.${service}.${namespace}.svc` });
     });
   });
   const kubectl: Site["kubectl"] = async (args, input) => cluster.kubectl([...args, `--namespace=${namespace}`], input);
   return {
     nodes,
-    machines: [kindMachine(() => cluster, run)],
+    machines: [machine],
     workstation,
     namespace,
     kubectl: cluster.kubectl,
@@ -102,11 +113,12 @@ async function startKind(
   { platform, programs, run, substrate }: NodeRequest,
   nodeCount: number,
 ): Promise<{ readonly cluster: KindCluster; readonly workstation: Machine }> {
-  const config = platform.kind?.config ?? {};
-  const cluster = await createKindCluster({ config, nodeCount, engine: substrate.engine, programs, run });
   const { kind: _kind, ...workstationPrograms } = programs;
   const workstation = await substrate.createWorkstation({ name: "workstation", programs: workstationPrograms });
-  const server = await cluster.connectTo(workstation);
+  const { engine, network } = substrate;
+  const options = { ...platform.kind, nodeCount, engine, network, programs, run, hosts: [workstation] };
+  const cluster = await createKindCluster(options);
+  const { server } = cluster;
   const admin = parseKubeconfig(await cluster.kubectl(["config", "view", "--raw"]));
   await workstation.writeFile("root/.kube/config", kubeconfig({ ...admin, server, serverName: "kubernetes" }), 0o600);
   return { cluster, workstation };

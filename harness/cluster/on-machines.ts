@@ -1,6 +1,6 @@
 /** Members that run as systemd services or as Docker containers, each on a machine of its own. */
 import { serviceCgroupSuffix, withMemberContainers, type Node } from "../machine/index.ts";
-import { clusterNode, hostOf, type NodeGroup, type NodeRequest, type Nodes } from "./nodes.ts";
+import { clusterNode, hostOf, ownVariablesOf, type NodeGroup, type NodeRequest, type Nodes } from "./nodes.ts";
 
 export async function onMachines(request: NodeRequest): Promise<Nodes> {
   const { cleanup, groups, platform, programs, run, substrate } = request;
@@ -34,12 +34,7 @@ export async function onMachines(request: NodeRequest): Promise<Nodes> {
     const process = "container" in runsAs ? runsAs.container : "service" in runsAs ? runsAs.service : "";
     const tag = "service" in runsAs && { processTag: serviceCgroupSuffix(run.runId, name, process) };
     const node = clusterNode(request, group, machine, { process, ...tag });
-    await bare.export({
-      NODE_NAME: name,
-      NODE_ADDRESS: bare.address,
-      CLIENT_URL: node.clientUrl,
-      PEER_URL: node.peerUrl,
-    });
+    await bare.export(ownVariablesOf(node));
     return node;
   };
   const creations = groups.flatMap((group) =>

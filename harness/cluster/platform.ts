@@ -26,8 +26,8 @@ export interface Platform {
   readonly clusterName?: string | undefined;
   /** A healthy cluster that the runbook must not harm. It accepts the same credentials. Default: none. */
   readonly secondCluster?: SecondCluster | undefined;
-  /** For members in pods: fields of kind's configuration file, and images that `startContainer` needs. */
-  readonly kind?: { readonly config?: object | undefined; readonly images?: readonly string[] | undefined } | undefined;
+  /** For members in pods: the cluster of kind that they run on. */
+  readonly kind?: KindSettings | undefined;
   /** etcd's flags, to check against `etcd --help` before the start. etcd itself ignores unknown keys in its file. */
   readonly etcdFlags?: readonly string[] | undefined;
   /** The files that `setup` puts on a member. If set, `read` asks about other files that a runbook expects. */
@@ -43,6 +43,20 @@ export interface Platform {
    * The check `configuration-kept` fails with "ITEM is gone" for an item that is missing after the recovery.
    */
   readonly inventory?: ((site: Site, node: string) => Promise<readonly string[]>) | undefined;
+}
+
+/** A cluster of kind. */
+export interface KindSettings {
+  /** Fields of kind's configuration file. Default: none. */
+  readonly config?: object | undefined;
+  /** The images that `startContainer` needs. Default: none. */
+  readonly images?: readonly string[] | undefined;
+  /** The version of Kubernetes, for which `kindest/node` must have an image. Default: kind's own. */
+  readonly version?: string | undefined;
+  /** For static pods: the number of workers, named `worker-0`... Default: 0. */
+  readonly workers?: number | undefined;
+  /** Files that only root can read, put on each control plane before kubeadm runs: content by absolute path. */
+  readonly files?: Readonly<Record<string, string>> | undefined;
 }
 
 /** A second cluster on the same kind of nodes. */
@@ -92,7 +106,7 @@ export interface RunsAsContainer {
   readonly label: string;
 }
 
-/** kubeadm's static pod, on a node of kind. kind starts it before `setup`. */
+/** kubeadm's static pod, on a node of kind. kind starts it before `setup`. With `objects`, the drill also checks the nodes. */
 export interface RunsAsStaticPod {
   readonly staticPod: "etcd";
 }
@@ -114,7 +128,7 @@ export interface RunsAsStatefulSet {
 }
 
 /**
- * What `setup` works with. Drillbook creates it all, connects the machines by SSH, and removes it. Except on kind, each
+ * What `setup` works with. Drillbook creates it all, connects the machines by SSH, and removes it. Except for a StatefulSet, each
  * node's shells have `NODE_NAME`, `NODE_ADDRESS`, `CLIENT_URL` and `PEER_URL`.
  */
 export interface Site {

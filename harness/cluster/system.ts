@@ -3,13 +3,14 @@ import { randomBytes } from "node:crypto";
 import { fileURLToPath } from "node:url";
 import { DrillError, formatMs, waitUntil, type RunContext } from "../core/index.ts";
 import { recorderOfSecondCluster } from "../ledger/index.ts";
-import { KIND_NODE_IMAGE, LOAD_BALANCER_IMAGE, type OwnProgram } from "../tools/index.ts";
+import { kindNodeImage, LOAD_BALANCER_IMAGE, type OwnProgram } from "../tools/index.ts";
 import {
   dqliteCluster,
   etcdCluster,
   nodeNamed,
   ownKeys,
   recordNode,
+  roleEnvironment,
   stopMember,
   storeDefaults,
   STORES,
@@ -69,11 +70,13 @@ export function systemOf(platform: Platform): System {
       store,
       ...features,
       ...(workloadKind === "keys" ? (["keys"] as const) : []),
+      ...("staticPod" in member.runsAs && workloadKind === "objects" ? (["kubeadm"] as const) : []),
       ...(member.disk ? (["small-disk"] as const) : []),
     ],
     programs: [
       ...programs.map(({ name }) => name),
       ...(isOnKind ? ["kind", "kubectl"] : []),
+      ...("staticPod" in member.runsAs && !("crictl" in platform.programs) ? ["crictl"] : []),
       ...(member.upgrade ? ["etcd@next"] : []),
     ],
     versions: Object.fromEntries(
@@ -105,10 +108,11 @@ export function systemOf(platform: Platform): System {
           ? ["own-disks"]
           : [],
     images: isOnKind
-      ? [KIND_NODE_IMAGE, ...(hasLoadBalancer ? [LOAD_BALANCER_IMAGE] : []), ...(kind?.images ?? [])]
+      ? [kindNodeImage(kind?.version), ...(hasLoadBalancer ? [LOAD_BALANCER_IMAGE] : []), ...(kind?.images ?? [])]
       : [],
     nodeNames: [...members, ...spares],
     memberNames: members,
+    workerNames: Array.from({ length: kind?.workers ?? 0 }, (_, index) => `worker-${index}`),
     electionTimeoutMs: platform.electionTimeoutMs ?? electionTimeoutMs,
     secondCluster:
       secondCluster === undefined ? null : { name: secondCluster.name, memberNames: secondCluster.members },
@@ -209,7 +213,7 @@ async function setUp(
 /** Opens the clients of one cluster. */
 async function connect(
   { groups, platform, programs, run }: NodeRequest,
-  { expose, nodes, restart, workstation }: Nodes,
+  { expose, nodes, restart, workers = [], workstation }: Nodes,
   group: NodeGroup,
   access: Access | undefined,
 ): Promise<Cluster> {
@@ -240,17 +244,18 @@ async function connect(
     cluster = await withApiServers({ store: cluster, apiUrlOf, admin: credentialsOf("api"), run });
     if (platform.store === "dqlite") cluster = { ...cluster, openMemberClient: null };
   }
-  const { isFatalLogLine, roleEnvironment } = cluster;
+  const { isFatalLogLine } = cluster;
   const clusterVariables = groups.length > 1 && {
     CLUSTER: name,
     CLUSTER_ENDPOINTS: nodes.map((node) => node.clientUrl).join(","),
   };
   return {
     ...cluster,
+    workers,
     // An API server changes its own keys all the time.
     ...((platform.store !== "etcd" || (apiServer ?? access?.api) !== undefined) && { contents: ownKeys(cluster, run) }),
     isFatalLogLine: (line) => isFatalLogLine(line) || line.search(fatal ?? /(?!)/) >= 0,
-    roleEnvironment: (bindings) => ({ ...roleEnvironment(bindings), ...clusterVariables }),
+    roleEnvironment: (bindings) => ({ ...roleEnvironment(bindings, [...nodes, ...workers]), ...clusterVariables }),
     restart: async (nodeName) => {
       const node = nodeNamed(nodes, nodeName);
       if (restart !== undefined) return restart(node);

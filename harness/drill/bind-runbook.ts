@@ -42,7 +42,8 @@ export function runEnvOf(
     (name !== "kubectl" && (existsSync(`/usr/bin/${name}`) || existsSync(`/usr/sbin/${name}`)));
   const recoveryRoleNames = [...preparedRoles, ...roles(statuses, preparedRoles)].map(({ role }) => role);
   return {
-    nodes,
+    nodes: [...nodes, ...(system.workerNames ?? [])],
+    workers: system.workerNames,
     members,
     dataDir,
     files,

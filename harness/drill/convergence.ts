@@ -12,12 +12,17 @@ export interface SteadyWaitResult {
 
 /**
  * Waits until the cluster has been steady (healthy and stable) for `holdForMs`. Only probes sent from now on count.
- * @param options `voters` overrides the expected number of voting members.
+ * @param options `voters` overrides the expected number of voting members. The wait also lasts until `isReady`.
  * @returns whether the cluster became steady within `withinMs`, and the problems if not.
  */
 export async function awaitSteady(
   ctx: Context,
-  options: { readonly withinMs: number; readonly holdForMs: number; readonly voters?: number },
+  options: {
+    readonly withinMs: number;
+    readonly holdForMs: number;
+    readonly voters?: number;
+    readonly isReady?: () => boolean;
+  },
 ): Promise<SteadyWaitResult> {
   const { plan } = ctx;
   const steadyState = { ...plan.steadyState, voters: options.voters ?? plan.steadyState.voters };
@@ -27,7 +32,11 @@ export async function awaitSteady(
   const steady = await awaitEntry(ctx, options.withinMs, (entry) => {
     tracker.observe(entry);
     // Re-evaluate only after a probe result. Other entries cannot change the answer, and evaluating is expensive.
-    return (entry.kind === "service-probe" || entry.kind === "cluster-probe") && tracker.status().isSteadyLongEnough;
+    return (
+      (entry.kind === "service-probe" || entry.kind === "cluster-probe") &&
+      options.isReady?.() !== false &&
+      tracker.status().isSteadyLongEnough
+    );
   });
   return { steady, problems: steady ? [] : tracker.status().problems };
 }

@@ -135,10 +135,13 @@ export function defineDrill(definition: DrillDefinition): DeclaredDrill {
 
 function userChecksOf(
   verify: NonNullable<DrillDefinition["verify"]>,
-  { features, nodeNames }: System,
+  { features, nodeNames, workerNames = [] }: System,
 ): readonly UserCheck[] {
   if (typeof verify === "function") return [{ name: verify.name, run: verify }];
-  const machines = ["workstation", ...(features.includes("machines") ? ["each member", ...nodeNames] : [])];
+  const machines = [
+    "workstation",
+    ...(features.includes("machines") ? ["each member", ...nodeNames, ...workerNames] : []),
+  ];
   for (const [index, { name, on = "workstation", run }] of verify.entries()) {
     if (typeof run === "function" && on !== "workstation")
       throw badInput(`defineDrill: verify.${index}.on: is for a command. A function gets \`members\`.`);

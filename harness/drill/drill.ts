@@ -127,6 +127,8 @@ export interface DrillSettings extends SystemSettings {
   readonly injectionJitterMs: number;
   /** Timeout for the alert to fire. */
   readonly detectWithinMs: number;
+  /** On kubeadm: how long after the runbook's end the nodes, pods and Services may take to work again. */
+  readonly kubernetesWithinMs: number;
   /** The operator's assumed reaction time. Only used in the report; the drill does not wait for it. */
   readonly assumedReactionMs: number | null;
 }

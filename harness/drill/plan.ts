@@ -39,7 +39,7 @@ export function judgementPlan(drill: Drill, { settings, control, runbookKind, lo
     variant: drill.variant ?? null,
     expected: expectedOutcome(drill, control),
     store: { unsupported: drill.system.unsupported },
-    checks: checksOf(drillSpecOf(drill, control, load?.plan ?? null)),
+    checks: checksOf(drillSpecOf(drill, control, settings, load?.plan ?? null)),
     recoveryPoint: drill.recoveryPoint,
     electionTimeoutMs: drill.system.electionTimeoutMs,
     objectives: { rtoMs: millisecondsOf(rto), rpoMs: rpo === null ? null : millisecondsOf(rpo) },
@@ -60,7 +60,7 @@ export function judgementPlan(drill: Drill, { settings, control, runbookKind, lo
 }
 
 /** Collects the facts about a drill that determine which checks apply to it. */
-function drillSpecOf(drill: Drill, control: ControlPlan, load: DrillSpec["load"]): DrillSpec {
+function drillSpecOf(drill: Drill, control: ControlPlan, settings: DrillSettings, load: DrillSpec["load"]): DrillSpec {
   const { recoveryOnly, selfHealing } = drill.controls;
   const { roles: _roles, ...expectedHarm } = recoveryOnly.kind === "not-applicable" ? { roles: null } : recoveryOnly;
   return {
@@ -73,6 +73,7 @@ function drillSpecOf(drill: Drill, control: ControlPlan, load: DrillSpec["load"]
     membership: expectedMembership(drill, control),
     service: drill.service ?? null,
     userChecks: (drill.verify ?? []).map(({ name }) => name),
+    kubernetesWithinMs: drill.system.features.includes("kubeadm") ? settings.kubernetesWithinMs : undefined,
     deliverWithinMs: WATCH_EVENT_TIMEOUT_MS,
     triesUpgrade: drill.system.programs.some((name) => name.endsWith("@next")),
     secondCluster: secondClusterCheckPlan(drill.system),

@@ -6,7 +6,7 @@ import type { RoleBinding } from "../store/index.ts";
 import { assertSteadyBeforeFault, awaitSteadyBeforeFault, type SteadyWaitResult } from "./convergence.ts";
 import { diagnoseForPreparation } from "./diagnosis.ts";
 import { recordMachineState } from "./machine-state.ts";
-import { awaitEntry, enterPhase, type Context } from "./stage.ts";
+import { awaitEntry, enterPhase, withWorkers, type Context } from "./stage.ts";
 import type { StartData } from "./start-data.ts";
 
 /**
@@ -17,7 +17,7 @@ import type { StartData } from "./start-data.ts";
 export async function prepare(
   ctx: Context,
   runbook: Runbook | null,
-  startData: StartData | null,
+  watches: readonly (Pick<StartData, "afterPreparation"> | null)[],
 ): Promise<readonly RoleBinding[] | null> {
   const { cluster, ledger, run, settings } = ctx;
   if (runbook === null || stepsOf(runbook, "preparation").length === 0) {
@@ -31,9 +31,19 @@ export async function prepare(
   await assertSteadyBeforeFault(ctx);
   const bindings = await diagnoseForPreparation(ctx);
   const { variant } = ctx.plan;
-  if (!(await followRunbook({ runbook, part: "preparation", variant, bindings, cluster, recorder: ledger, run })))
+  if (
+    !(await followRunbook({
+      runbook,
+      part: "preparation",
+      variant,
+      bindings,
+      cluster: withWorkers(cluster),
+      recorder: ledger,
+      run,
+    }))
+  )
     return null;
-  await startData?.afterPreparation();
+  for (const watch of watches) await watch?.afterPreparation();
   const steadyResult = await warmUp(ctx);
   if (steadyResult.steady) return bindings;
   throw new DrillError(

@@ -4,7 +4,7 @@ import { alertRule } from "../measure/index.ts";
 import { followRunbook, stepsOf, type Runbook } from "../runbook/index.ts";
 import type { RoleBinding } from "../store/index.ts";
 import { diagnose, selectCluster } from "./diagnosis.ts";
-import { awaitEntry, enterPhase, nodeInfosOf, repeatInBackground, type Context } from "./stage.ts";
+import { awaitEntry, enterPhase, nodeInfosOf, repeatInBackground, withWorkers, type Context } from "./stage.ts";
 
 /**
  * Waits until the outage is detected, picks a node for each runbook role (e.g. `survivor`) and runs the runbook.
@@ -30,6 +30,7 @@ export async function runRecovery(
     part: "recovery",
     variant: plan.variant,
     ...target,
+    ...(target.cluster === ctx.cluster && { cluster: withWorkers(ctx.cluster) }),
     findCluster,
     recorder: ledger,
     run,

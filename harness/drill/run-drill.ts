@@ -8,6 +8,7 @@ import { startLoad, startWatchers, startWorkload } from "../workload/index.ts";
 import { assertSteadyBeforeFault, awaitSteady } from "./convergence.ts";
 import type { Drill } from "./drill.ts";
 import { chooseLeader, injectFault } from "./inject.ts";
+import { watchKubernetes, type KubernetesWatch } from "./kubernetes/watch.ts";
 import { watchLogs } from "./log-watch.ts";
 import { recordMachineState } from "./machine-state.ts";
 import { tryRejoinWithOldData } from "./old-data.ts";
@@ -87,6 +88,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   await chooseLeader(ctx);
   const startData = await watchStartData(ctx, Boolean(options.load));
   const recordMissingInventory = await watchInventory(ctx);
+  const kubernetes = await watchKubernetes(ctx);
   const listLeftRunning = (): readonly string[] => [...substrate.leftRunning(), ...(cluster.leftRunning?.() ?? [])];
   // The runbook is not to blame for what the platform's setup left running.
   const leftBySetup = new Set(listLeftRunning());
@@ -97,7 +99,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   await using watchers = startWatchers(clientOptions);
   await using workload = startWorkload({ ...clientOptions, plan: plan.workload, store: plan.store });
   await using load = options.load ? startLoad({ ...clientOptions, programs, script: options.load }) : null;
-  const preparationRoles = await prepare(ctx, runbook, startData);
+  const preparationRoles = await prepare(ctx, runbook, [startData, kubernetes]);
   // If a step before the fault failed, stop without injecting. The failure is already in the ledger.
   if (preparationRoles === null) return;
   await runUserChecks(ctx, "before");
@@ -118,7 +120,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   // A failed step decides the verdict. Only an expected failure and a control need to see what follows from it.
   const endsEarly = hasStepFailed && control.kind === "none" && plan.expected.kind === "passed";
   const withinMs = endsEarly ? settings.holdForMs + 1000 : convergeWithinMs(settings, control);
-  const convergence = await awaitSteady(ctx, { withinMs, holdForMs: settings.holdForMs });
+  const convergence = await awaitRecovery(ctx, withinMs, endsEarly || "waitMs" in control ? null : kubernetes);
   await load?.stop();
   await restartLoop?.[Symbol.asyncDispose]();
 
@@ -133,7 +135,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
 
   let survivedRestart = false;
   if (convergence.steady) await startData?.compare("after-convergence");
-  if (convergence.steady && !endsEarly) {
+  if (convergence.steady && convergence.isWorking && !endsEarly) {
     await fault.observe("recovered");
     await Promise.all([recordMissingInventory(), recordMachineState(ctx, "after")]);
     enterPhase(ctx, "rolling-restart");
@@ -153,6 +155,26 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
     await tryUpgrade(ctx, options.keep !== null);
   }
   await options.keep?.(cluster);
+}
+
+/** Waits for steady state and, beside it, for the checks of Kubernetes' nodes. They come before any restart of ours. */
+async function awaitRecovery(
+  ctx: Context,
+  withinMs: number,
+  kubernetes: KubernetesWatch | null,
+): Promise<{ readonly steady: boolean; readonly isWorking: boolean }> {
+  const { holdForMs, kubernetesWithinMs } = ctx.settings;
+  if (kubernetes === null) return { ...(await awaitSteady(ctx, { withinMs, holdForMs })), isWorking: true };
+  let isObserved = false;
+  const [{ steady }, isWorking] = await Promise.all([
+    awaitSteady(ctx, {
+      withinMs: Math.max(withinMs, kubernetesWithinMs + 2 * holdForMs),
+      holdForMs,
+      isReady: () => isObserved,
+    }),
+    kubernetes.observe().finally(() => (isObserved = true)),
+  ]);
+  return { steady, isWorking };
 }
 
 // Rolling restart after recovery. Leftover flags such as `--force-new-cluster` only take effect at the next start.

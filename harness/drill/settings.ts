@@ -34,6 +34,8 @@ export const DEFAULT_SETTINGS: DrillSettings = {
   assumedReactionMs: null,
   convergeWithinMs: 30_000,
   restartWithinMs: 20_000,
+  // After a sound restore, a new pod served within 30 s. After a plain one, none did within 150 s (docs/findings.md).
+  kubernetesWithinMs: 120_000,
 };
 
 /** These settings scale with the election timeout. Their defaults assume an election timeout of 1 s, as in etcd. */

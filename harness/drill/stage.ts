@@ -101,3 +101,8 @@ export async function currentMembers(ctx: Context): Promise<readonly ClusterNode
   const names = memberNodes(await statusesOf(ctx), nodeInfos) ?? startingNodes(nodeInfos);
   return ctx.cluster.nodes.filter((node) => names.includes(node.name));
 }
+
+/** The cluster as a runbook sees it: its steps can also run on Kubernetes' workers. */
+export function withWorkers(cluster: Cluster): Cluster {
+  return { ...cluster, nodes: [...cluster.nodes, ...(cluster.workers ?? [])] };
+}

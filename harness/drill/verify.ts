@@ -4,7 +4,7 @@ import { hostOf } from "../cluster/index.ts";
 import { DrillError, finishesWithin, formatMs, messageOf, millisecondsOf, waitUntil } from "../core/index.ts";
 import type { EntryOf } from "../ledger/index.ts";
 import type { UserCheck } from "./drill.ts";
-import { currentMembers, type Context } from "./stage.ts";
+import { currentMembers, withWorkers, type Context } from "./stage.ts";
 
 type Attempt = Pick<EntryOf<"user-check">, "detail" | "holds">;
 
@@ -74,7 +74,9 @@ async function tryCheck(
   const machines =
     on === "each member"
       ? members
-      : [cluster.workstation, ...cluster.nodes.map(({ machine }) => machine)].filter(({ name }) => name === on);
+      : [cluster.workstation, ...withWorkers(cluster).nodes.map(({ machine }) => machine)].filter(
+          ({ name }) => name === on,
+        );
   for (const machine of machines) {
     await using shell = await machine.openSession({}).catch(() => null);
     if (shell === null) return { holds: null, detail: `${machine.name} is off` };

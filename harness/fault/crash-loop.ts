@@ -19,7 +19,7 @@ const STATIC_POD_TIMEOUT_MS = 60_000;
 const COMMAND_TIMEOUT_MS = 10_000;
 
 export interface CrashLoopOptions {
-  readonly target: "one" | "majority";
+  readonly target: "one" | "majority" | "all";
 }
 
 /**
@@ -28,10 +28,10 @@ export interface CrashLoopOptions {
  */
 export const crashLoop = faultType(
   "crashLoop",
-  { requires: ["pods", "files"], options: { target: z.enum(["one", "majority"]) } },
+  { requires: ["pods", "files"], options: { target: z.enum(["one", "majority", "all"]) } },
   ({ target }: CrashLoopOptions, platform) => {
     const staticPods = platform.features.includes("machines");
-    const targetLabel = target === "one" ? "one member" : "a majority of the members";
+    const targetLabel = { one: "one member", majority: "a majority of the members", all: "every member" }[target];
     return defineFault({
       id: "crash-loop",
       effect: `the database of ${targetLabel} is replaced by random bytes, so that its pod crashes at every start`,

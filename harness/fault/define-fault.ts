@@ -54,8 +54,8 @@ export interface Fault {
   /** Defaults for drills that use this fault. */
   readonly drillDefaults?: {
     readonly roles: RoleBinder;
-    readonly detection: { readonly kind: "no-member-serves" };
-    readonly recoveryPoint: RecoveryPointPlan;
+    readonly detection: { readonly kind: "no-member-serves" } | { readonly kind: "none"; readonly reason: string };
+    readonly recoveryPoint?: RecoveryPointPlan;
   };
   /** Predicts roles such as `survivor` before the fault, so that a backup runs on the right node. */
   readonly predictedRoles?: RoleBinder;
@@ -179,9 +179,7 @@ const DEFINITION_SCHEMA = z
     targets: TARGETS_SCHEMA,
     requires: z.array(z.enum(Object.keys(PLATFORM_FEATURES))),
     needs: z.array(z.enum(CAPABILITIES)),
-    symptoms: z
-      .record(text, callback)
-      .refine((probes) => Object.keys(probes).length > 0, "a fault needs a symptom that proves it."),
+    symptoms: z.record(text, callback),
     temporary: z.strictObject({ forMs: z.number().positive() }).nullable(),
     ...{ choose: callback, blastRadius: callback, waitToInject: callback, inject: callback, lift: callback },
     ...{ oldData: callback, damage: callback, predictedRoles: callback, drillDefaults: z.looseObject({}) },
@@ -194,6 +192,10 @@ const DEFINITION_SCHEMA = z
     ({ choose, targets }) => (choose === undefined) !== (targets === undefined),
     "expected either targets or choose.",
   )
+  .refine(({ damage, symptoms }) => damage !== undefined || Object.keys(symptoms).length > 0, {
+    path: ["symptoms"],
+    error: "a fault needs a symptom that proves it.",
+  })
   .refine(({ lift, temporary }) => !temporary || lift !== undefined, "a temporary fault needs lift.");
 
 /**

@@ -10,7 +10,6 @@ import {
   existsOn,
   onEveryNode,
   othersAcknowledgeNoWrite,
-  outageSymptoms,
   probeDockerEmpty,
   processesGone,
   refusesConnections,
@@ -91,39 +90,33 @@ function loseClaims(targets: Targets): Fault {
 
 /**
  * Deletes the machines in `targets` with their disks. Each is replaced by an empty one with the same address and
- * programs, except on kind, where nothing replaces a node.
+ * programs.
  */
 export const loseMachines = faultType(
   "loseMachines",
   { requires: ["machines"], options },
   ({ targets }: LossOptions, platform) => {
-    const isReplaced = !platform.features.includes("pods");
+    const isPod = platform.features.includes("pods");
     return defineFault({
       id: "machine-loss",
-      effect: effectOf(
-        targets,
-        `processes killed, their machines deleted${isReplaced ? "; empty ones stand at their addresses" : ""}`,
-      ),
+      effect: effectOf(targets, "processes killed, their machines deleted; empty ones stand at their addresses"),
       noRestartReason: "what stopped was on machines that are gone, with their start files",
-      hasSlowSymptoms: !isReplaced,
+      hasSlowSymptoms: isPod,
       targets,
       blastRadius: ({ nodes }) =>
-        nodes.map(
-          ({ name }) => `${name}: deletes the machine with its disk${isReplaced ? "; a new one gets its address" : ""}`,
-        ),
+        nodes.map(({ name }) => `${name}: deletes the machine with its disk; a new one gets its address`),
       inject: async ({ nodes }) => {
-        // Kill all these members first, so that none accepts writes while another one's machine is being deleted.
-        if (isReplaced) await killAll(nodes);
+        // Kill all these members first, so that none accepts writes while another one's machine is being deleted. The
+        // kubelet would start them again.
+        if (!isPod) await killAll(nodes);
         await Promise.all(
           nodes.map(async ({ machine }) => {
             await machine.deleteMachine("fault");
-            if (isReplaced) await machine.installMachine();
+            await machine.installMachine();
           }),
         );
       },
-      symptoms: isReplaced
-        ? { ...MEMBER_DOWN_SYMPTOMS, "target-machines-hold-programs-only": onEveryNode(probeEmptyMachine) }
-        : { "target-processes-are-gone": processesGone, ...outageSymptoms(targets, platform) },
+      symptoms: { ...MEMBER_DOWN_SYMPTOMS, "target-machines-hold-programs-only": onEveryNode(probeEmptyMachine) },
     });
   },
 );

@@ -21,6 +21,7 @@ interface Restore {
 }
 
 interface Facts extends Evidence {
+  readonly findings: readonly Finding[];
   readonly failedIds: readonly CheckId[];
   hasFailed(...ids: readonly CheckId[]): boolean;
   /** The steps of the recovery that have started. */
@@ -34,6 +35,16 @@ interface Facts extends Evidence {
 
 /** `action` continues "FILE:LINE". */
 type Found = readonly [summary: string, step: StepEntry | undefined, action: string];
+
+const SYMPTOMS_OF_STALE_WATCHES: readonly CheckId[] = [
+  "revision-monotonic",
+  "watches-complete",
+  "new-pods-run",
+  "services-routed",
+  "pods-match-api",
+  "api-caches-current",
+  "recovery-time-within-objective",
+];
 
 /** The first rule that finds its mistake decides, so causes come before their consequences. */
 const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefined>> = {
@@ -54,6 +65,17 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     return step && [`etcd on ${refusal.node} may not ${summary} ${folder}.`, step, action];
   },
 
+  "pki-lost": ({ all, hasFailed, steps }) => {
+    const step = steps.find(({ command = "" }) => /kubeadm init(?! phase (?!certs))/.test(command));
+    const isRefused = all("kubernetes-check")
+      .findLast(({ check }) => check === "credentials-accepted")
+      ?.problems[0]?.includes("kubeconfig");
+    return (
+      hasFailed("credentials-accepted") &&
+      isRefused &&
+      step && ["The API is back, but the old kubeconfig is not accepted.", step, "finds no CA, and makes a new one."]
+    );
+  },
   "restore-not-used": (facts) => {
     const summary = startedEmpty(facts);
     if (summary === false) return false;
@@ -266,14 +288,18 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     ];
   },
 
-  "no-revision-bump": ({ failedIds, hasFailed, restores }) => {
+  "no-revision-bump": ({ failedIds, findings, restores }) => {
     // Lost data takes the revision back, too, and a bump would only hide that.
-    if (failedIds.some((id) => id !== "revision-monotonic" && id !== "watches-complete")) return false;
+    if (failedIds.some((id) => !SYMPTOMS_OF_STALE_WATCHES.includes(id))) return false;
     const restore = restores.find(({ step }) => !step.outputTail.includes("bumping latest revision"));
+    const revision = findings.find(({ checkId }) => checkId === "revision-monotonic");
+    if (revision?.outcome !== "failed" && revision?.allowed === undefined) return false;
+    const summary = findings.find(
+      ({ outcome, summary: text }) => outcome === "failed" && text.startsWith("The API is back"),
+    )?.summary;
     return (
-      hasFailed("revision-monotonic") &&
       restore && [
-        "The revision went back, so open watches miss writes.",
+        summary ?? "The revision went back, so open watches miss writes.",
         restore.step,
         "restores without a revision bump.",
       ]
@@ -294,6 +320,7 @@ export function causeOf(evidence: Evidence, findings: readonly Finding[]): Cause
     );
   const facts: Facts = {
     ...evidence,
+    findings,
     failedIds,
     steps,
     isComplete: evidence.all("step").every(({ mutates, status }) => status !== "skipped" || !mutates),

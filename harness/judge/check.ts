@@ -47,6 +47,8 @@ export interface DrillSpec {
   };
   readonly service: readonly PromisedService[] | null;
   readonly userChecks?: readonly string[];
+  /** Set on a kubeadm control plane. */
+  readonly kubernetesWithinMs?: number | undefined;
   /** The deadline for an open watch to deliver an acknowledged write. */
   readonly deliverWithinMs: number;
   readonly triesUpgrade: boolean;

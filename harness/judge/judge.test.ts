@@ -85,6 +85,7 @@ describe("nothing passes by default", () => {
         "machine-state",
         "start-data",
         "start-data-compared",
+        "kubernetes-check",
         "user-check",
         "log-line",
         "cluster-id-mismatch",

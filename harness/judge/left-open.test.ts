@@ -23,6 +23,7 @@ import {
 import { AT } from "../../fixtures/ledgers/world.ts";
 import { MUTANTS } from "../../fixtures/mutants/index.ts";
 import { HARNESS_STALLED, type CheckId, type Ledger, type MemberStatus, type ReadBackPass } from "../ledger/index.ts";
+import { KUBERNETES_CHECK_IDS } from "../ledger/parts.ts";
 import { explainsAllGaps } from "./as-expected.ts";
 import type { Gap } from "./gaps.ts";
 import { CHECKS, judge, type ExpectedResult } from "./index.ts";
@@ -306,8 +307,9 @@ test("each failure explains its own gaps, and no other check explains any", () =
   expect(explained("converged")).toEqual(["never-steady-again", "never-restarted", "member-unwell"]);
   expect(explained("survives-rolling-restart")).toEqual(["restart-not-survived"]);
   const others = (Object.keys(CHECKS) as CheckId[]).filter(
-    (id) => id !== "converged" && id !== "survives-rolling-restart",
+    (id) => id !== "converged" && id !== "survives-rolling-restart" && !KUBERNETES_CHECK_IDS.some((other) => other === id),
   );
+  for (const id of KUBERNETES_CHECK_IDS) expect(explained(id)).toEqual(["never-steady-again", "never-restarted"]);
   expect(others.flatMap(explained)).toEqual([]);
 });
 

@@ -3,7 +3,17 @@
  * Unknown values are null.
  */
 import { z } from "zod";
-import { atMs, decimal, id, memberStatus, stateHash, taggedSchemas, text, type Infer } from "./parts.ts";
+import {
+  atMs,
+  decimal,
+  id,
+  KUBERNETES_CHECK_IDS,
+  memberStatus,
+  stateHash,
+  taggedSchemas,
+  text,
+  type Infer,
+} from "./parts.ts";
 
 /** The phases of a drill, in order. */
 export const PHASES = [
@@ -361,6 +371,13 @@ export const ENTRY_SCHEMAS = {
       reason: text.nullable(),
     },
 
+    /** One try of a check of Kubernetes, after the runbook. `holds` is null if it could not look; `problems` says why. */
+    "kubernetes-check": {
+      sentAtMs: atMs,
+      check: z.enum(KUBERNETES_CHECK_IDS),
+      holds: z.boolean().nullable(),
+      problems: z.array(text),
+    },
     /** The result of one of the user's own checks. `holds` is null if the check could not run. */
     "user-check": {
       sentAtMs: atMs,

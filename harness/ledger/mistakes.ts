@@ -42,7 +42,15 @@ export const MISTAKES = {
   },
   "learner-left": { fix: "Run etcdctl member promote once it has caught up.", source: MEMBERSHIP },
   "force-new-cluster-kept": { fix: "Remove the flag once the member runs.", source: RECOVERY },
+  "pki-lost": {
+    fix: "Back up /etc/kubernetes/pki, and put it back before kubeadm init.",
+    source: "https://kubernetes.io/docs/tasks/administer-cluster/kubeadm/kubeadm-certs/#custom-certificates",
+  },
   "api-server-running": { fix: "Stop them all first, and start them afterwards.", source: KUBERNETES },
+  "kubelets-not-restarted": {
+    fix: "Restart them on all nodes, or bump the revision, which the Services need anyway.",
+    source: KUBERNETES,
+  },
   "no-wait-for-etcd": {
     fix: "Wait until its container is gone: until ! crictl ps | grep -w etcd; do sleep 1; done.",
     source: KUBERNETES,

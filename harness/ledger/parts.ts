@@ -37,6 +37,18 @@ export const id = z.int().nonnegative();
 /** A 64-bit revision, id or hash as a decimal string, because it can exceed 2^53. */
 export const decimal = z.string().regex(/^\d+$/, "must be a decimal number in a string");
 
+/** The checks that observe a kubeadm cluster's nodes and API. */
+export const KUBERNETES_CHECK_IDS = [
+  "new-pods-run",
+  "services-routed",
+  "pods-match-api",
+  "node-leases-renewed",
+  "api-caches-current",
+  "objects-intact",
+  "credentials-accepted",
+] as const;
+export type KubernetesCheckId = (typeof KUBERNETES_CHECK_IDS)[number];
+
 export const stateHash = z.strictObject({
   revision: decimal,
   compactRevision: z.string().regex(/^-?\d+$/, "must be a decimal number in a string"),

@@ -1,7 +1,7 @@
 /** The ledger header: the run's environment and its checks, so that a run can be judged without its drill file. */
 import { z } from "zod";
 import { CHECK_IDS } from "./check-ids.ts";
-import { id, taggedSchemas, text, type Infer } from "./parts.ts";
+import { id, KUBERNETES_CHECK_IDS, taggedSchemas, text, type Infer, type KubernetesCheckId } from "./parts.ts";
 
 /** The current ledger schema version. The reader rejects any other. */
 export const LEDGER_SCHEMA_VERSION = 10;
@@ -48,6 +48,11 @@ export type PromisedService = Infer<typeof promisedService>;
 const PARAMETERS = taggedSchemas("id")({
   /** Signs of the fault, e.g. `survivor-has-no-leader`, that must be absent before it and present after it. */
   "fault-confirmed": { symptoms: z.array(text) },
+  /** How long after the runbook's end each check of Kubernetes may take to hold. */
+  ...(Object.fromEntries(KUBERNETES_CHECK_IDS.map((name) => [name, { withinMs: durationMs }])) as Record<
+    KubernetesCheckId,
+    { withinMs: typeof durationMs }
+  >),
   /** The names of the checks in the drill's `verify`. */
   "user-checks": { names: z.array(text) },
   /** The expected number of voters. Each member must also be listed with its node's peer URL. */

@@ -13,6 +13,7 @@ const KINDS_WITH_EXTERNAL_TEXT: ReadonlySet<LedgerEntry["kind"]> = new Set<Ledge
   "diagnosis",
   "role",
   "recovery-point",
+  "kubernetes-check",
   "restart",
   "log-line",
   "load-ended",

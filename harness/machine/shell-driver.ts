@@ -65,3 +65,9 @@ while :; do while :; do
   { __drillbook_status=$?; set +eux; trap - ERR; } 2>/dev/null
 done; done
 `;
+
+/** The ~/.bashrc that gives these variables to shells that come through SSH. */
+export function bashrcOf(environment: Readonly<Record<string, string>>): string {
+  const exports = Object.entries(environment).map(([variable, value]) => `export ${variable}='${value}'\n`);
+  return `${exports.join("")}unset $${UNSET_LIST_VARIABLE}\n`;
+}

@@ -1,7 +1,7 @@
 /** The interface of a substrate, the backend that provides a drill's machines (Linux namespaces or Docker). */
 import type { Actor, Recorder } from "../ledger/index.ts";
 import type { AbsentCapability } from "./capabilities.ts";
-import type { EngineAddress } from "./containers/engine.ts";
+import type { DockerNetwork, EngineAddress } from "./containers/engine.ts";
 
 /** Where the machines run: in Linux namespaces on the host (`process`) or in Docker containers. */
 export type SubstrateKind = "process" | "docker";
@@ -10,6 +10,8 @@ export type SubstrateKind = "process" | "docker";
 export interface Substrate extends AsyncDisposable {
   /** The Docker engine, for clusters that create their own containers (kind). Null if the drill runs without Docker. */
   readonly engine: EngineAddress | null;
+  /** The machines' network in Docker, which kind's nodes join. */
+  readonly network?: DockerNetwork | undefined;
   readonly absentCapabilities: readonly AbsentCapability[];
   /** Creates and boots a machine that can run a cluster member. No member runs on it yet. */
   createNode(options: NodeOptions): Promise<Node>;

@@ -32,11 +32,13 @@ export const TIMELINE = z.strictObject({
   firstServiceAtMs: ms.nullable(),
   /** When the cluster became healthy and stayed so. This time gives the recovery time's upper bound. */
   steadyAgainSinceMs: ms.nullable(),
+  /** On kubeadm: when a new pod served, or null if none did. The recovery lasts until then. */
+  podServedAtMs: ms.nullable().exactOptional(),
 });
 export type Timeline = Infer<typeof TIMELINE>;
 
 export const RECOVERY_PART = z.strictObject({
-  part: z.enum(["visible-after", "detection", "reaction", "runbook", "until-fault-ends", "settling"]),
+  part: z.enum(["visible-after", "detection", "reaction", "runbook", "until-fault-ends", "settling", "new-pod"]),
   durationMs: ms,
   /** A per-step breakdown, for the runbook phase only. A null id is time between steps. */
   steps: z.array(z.strictObject({ id: z.string().nullable(), line: z.int().positive().nullable(), durationMs: ms })),
@@ -100,6 +102,7 @@ export function measureRecovery(ledger: Ledger): Recovery {
       ? null
       : toMicroseconds(Math.max(0, atMs - (tookEffectAtMs ?? injectedAtMs))) / 1000;
 
+  const pod = newPodOf(waitEntries);
   const timeline: Timeline = {
     injectedAtMs,
     ...(tookEffectAtMs !== undefined && { tookEffectAtMs }),
@@ -110,14 +113,16 @@ export function measureRecovery(ledger: Ledger): Recovery {
     runbookEndedAtMs,
     firstServiceAtMs: injectedAtMs === null ? null : firstServiceAtMs(ledger, waitEntries, injectedAtMs),
     steadyAgainSinceMs: steadySince?.highMs ?? null,
+    ...(pod && { podServedAtMs: pod.highMs }),
   };
+  const recoveredAtMs = recoveredAtMsOf(timeline);
   return {
     timeline,
     recoveryTimeMs: {
       // The lower bound is the send time of the last failed probe, when the cluster was certainly still down.
-      low: msSinceInjection(status?.earliestSteadyAtMs),
-      high: msSinceInjection(steadySince?.highMs),
-      censored: status !== null && steadySince === null,
+      low: msSinceInjection(status ? Math.max(status.earliestSteadyAtMs, pod?.lowMs ?? -Infinity) : undefined),
+      high: msSinceInjection(recoveredAtMs ?? undefined),
+      censored: status !== null && recoveredAtMs === null,
     },
     parts: recoveryParts(timeline, entriesOf(ledger, "step")),
     laterOutages: status?.laterOutages ?? 0,
@@ -128,6 +133,25 @@ export function measureRecovery(ledger: Ledger): Recovery {
     // If the teardown follows the wait directly, the drill was cut short.
     waitCompleted: injectionStartIndex >= 0 && endEntry?.kind === "phase" && endEntry.phase !== "teardown",
   };
+}
+
+/** When a new pod last did not serve, and when it first did. Undefined if that was not tried. */
+function newPodOf(
+  entries: readonly LedgerEntry[],
+): { readonly lowMs: number; readonly highMs: number | null } | undefined {
+  const tries = entries
+    .filter((entry) => entry.kind === "kubernetes-check")
+    .filter(({ check }) => check === "new-pods-run" || check === "services-routed");
+  if (tries.length === 0) return undefined;
+  const successes = tries.filter(({ holds }) => holds === true);
+  return {
+    lowMs: tries.findLast(({ holds }) => holds === false)?.sentAtMs ?? -Infinity,
+    highMs: successes[1]?.atMs ?? null,
+  };
+}
+
+function recoveredAtMsOf({ podServedAtMs = -Infinity, steadyAgainSinceMs }: Timeline): number | null {
+  return steadyAgainSinceMs === null || podServedAtMs === null ? null : Math.max(steadyAgainSinceMs, podServedAtMs);
 }
 
 /** Whether this entry marks the start of the fault, from which the recovery time is measured. */
@@ -179,8 +203,9 @@ function toMicroseconds(durationMs: number): number {
 export function recoveryParts(timeline: Timeline, steps: readonly StepEntry[] = []): readonly RecoveryPart[] {
   const { steadyAgainSinceMs } = timeline;
   const injectedAtMs = timeline.tookEffectAtMs ?? timeline.injectedAtMs;
-  if (injectedAtMs === null || steadyAgainSinceMs === null) return [];
-  const totalUs = toMicroseconds(Math.max(0, steadyAgainSinceMs - injectedAtMs));
+  const recoveredAtMs = recoveredAtMsOf(timeline);
+  if (injectedAtMs === null || recoveredAtMs === null) return [];
+  const totalUs = toMicroseconds(Math.max(0, recoveredAtMs - injectedAtMs));
   const sinceInjectionUs = (atMs: number): number => Math.min(toMicroseconds(atMs - injectedAtMs), totalUs);
   const executedSteps = steps
     .filter(({ part, startMs }) => part === "recovery" && startMs !== null)
@@ -202,6 +227,7 @@ export function recoveryParts(timeline: Timeline, steps: readonly StepEntry[] = 
     ["runbook", timeline.runbookEndedAtMs],
     ["until-fault-ends", timeline.runbookStartedAtMs === null ? timeline.faultEndedAtMs : null],
     ["settling", steadyAgainSinceMs],
+    ["new-pod", timeline.podServedAtMs ?? null],
   ];
   const parts: RecoveryPart[] = [];
   let fromUs = 0;

@@ -1,5 +1,9 @@
 /** What several built-in platforms share. */
 import { generateKeyPairSync } from "node:crypto";
+import { existsSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import { getCallSites } from "node:util";
 import { z } from "zod";
 
 export const MEMBER_COUNT_SCHEMA = z.int().min(1).max(9);
@@ -15,6 +19,17 @@ export const WORKLOAD_KIND_SCHEMA = z.enum(["keys", "objects"]).optional();
 export interface WorkloadOptions {
   /** Whether the drill's clients write `keys` to the store, or `objects` through the API servers. Default: `objects`. */
   readonly workloadKind?: "keys" | "objects";
+}
+
+/** The schema of a path that is relative to the file that has called the platform's function. Call it right there. */
+export function fileOfCaller(): z.ZodType<string> {
+  const file = getCallSites(3)[2]?.scriptName ?? "";
+  const folder = dirname(file.startsWith("file:") ? fileURLToPath(file) : file);
+  return z
+    .string()
+    .min(1)
+    .transform((path) => resolve(folder, path))
+    .refine(existsSync, "there is no such file.");
 }
 
 export function numberedNames(prefix: string, count: number, first = 1): string[] {

@@ -199,8 +199,12 @@ function etcdStartTimeoutHint(failedStep: FailedStep | null): string | null {
 
 function revisionBumpHint({ cause, system }: DrillResult, failedChecks: readonly Finding[]): string | null {
   if (!failedChecks.some(({ checkId }) => checkId === "revision-monotonic") || system === "microk8s") return null;
-  if (cause !== undefined && cause.mistake !== "no-revision-bump") return null;
-  return `${cause === undefined ? `${MISTAKES["no-revision-bump"].fix} ` : ""}If all clients restart their watches, allow this with \`promises: { revisions: may-go-back }\` in the plan.`;
+  // Other mistakes lose data, which takes the revision back too.
+  if (cause !== undefined && cause.mistake !== "no-revision-bump" && cause.mistake !== "no-member-flags") return null;
+  const fix =
+    cause?.mistake === "no-revision-bump" ? "" : `The revision went back. ${MISTAKES["no-revision-bump"].fix} `;
+  if (failedChecks.some(({ checkId }) => checkId === "services-routed")) return fix.trim() || null;
+  return `${fix}If all clients restart their watches, allow this with \`promises: { revisions: may-go-back }\` in the plan.`;
 }
 
 function skippedUpgradeNote({ findings, outcome }: DrillResult): string | null {
@@ -313,7 +317,8 @@ function explainOutcome(
 function describeRecovery(result: DrillResult): string {
   const { measurements, runbook, timeline } = result;
   const { high, low } = measurements.recoveryTimeMs;
-  if (high === null) return low === null ? "" : `The cluster had not recovered after ${seconds(low, "down")}.`;
+  const state = timeline.steadyAgainSinceMs === null ? "The cluster had not recovered" : "No new pod served";
+  if (high === null) return low === null ? "" : `${state} after ${seconds(low, "down")}.`;
   const settlingPart = measurements.parts.find(({ part }) => part === "settling");
   const selfHealingNote =
     runbook !== null || timeline.faultEndedAtMs === null || settlingPart === undefined
@@ -395,6 +400,7 @@ const RECOVERY_PART_LABELS: Readonly<Record<RecoveryPart["part"], string>> = {
   runbook: "runbook",
   "until-fault-ends": "wait for the fault to end",
   settling: "settling",
+  "new-pod": "new pod",
 };
 
 function factsOf(result: DrillResult): RunReport["facts"] {
@@ -405,7 +411,11 @@ function factsOf(result: DrillResult): RunReport["facts"] {
   const caveat = time.high === null ? "" : unreliableTimeNote(result);
   const facts: (readonly [string, string])[] = [
     ...timeUntilWritableFact(result),
-    ["full recovery", `${recoveryTimeText}${objectiveNote(result, "rto")}${caveat}`],
+    ...controlPlaneFact(result),
+    [
+      result.timeline.podServedAtMs === undefined ? "full recovery" : "a new pod serves",
+      `${recoveryTimeText}${objectiveNote(result, "rto")}${caveat}`,
+    ],
   ];
   const phases = parts.map(({ durationMs, part }) => `${RECOVERY_PART_LABELS[part]} ${seconds(durationMs)}`);
   if (phases.length > 0) facts.push(["time by phase", phases.join(" + ")]);
@@ -437,6 +447,12 @@ function timeUntilWritableFact({ timeline }: DrillResult): RunReport["facts"] {
   const { firstServiceAtMs, injectedAtMs, tookEffectAtMs } = timeline;
   if (firstServiceAtMs === null || injectedAtMs === null) return [];
   return [["writes possible again", seconds(firstServiceAtMs - (tookEffectAtMs ?? injectedAtMs), "up")]];
+}
+
+function controlPlaneFact({ timeline }: DrillResult): RunReport["facts"] {
+  const { injectedAtMs, podServedAtMs, steadyAgainSinceMs, tookEffectAtMs } = timeline;
+  if (podServedAtMs === undefined || steadyAgainSinceMs === null || injectedAtMs === null) return [];
+  return [["control plane healthy", seconds(Math.max(0, steadyAgainSinceMs - (tookEffectAtMs ?? injectedAtMs)), "up")]];
 }
 
 function objectiveNote({ objectives }: DrillResult, id: ObjectiveResult["id"]): string {

@@ -11,6 +11,8 @@ import { WORKSTATION_ROLE } from "./runbook.ts";
 export interface RunEnv {
   readonly nodes: readonly string[];
   readonly members: readonly string[];
+  /** Those of `nodes` that are Kubernetes' workers. */
+  readonly workers?: readonly string[] | undefined;
   readonly roles: Readonly<Record<RunbookPart, readonly string[]>>;
   /** The members' data folder. Defaults to `/var/lib/etcd`. */
   readonly dataDir?: string | undefined;
@@ -24,19 +26,30 @@ export interface RunEnv {
 }
 
 /** Expands `survivor`, `n1, n2` or `each replacement` to roles and nodes. Unknown names pass through. */
-export function expandMachineNames(target: string, { members, roles }: RunEnv): readonly string[] {
+export function expandMachineNames(target: string, { members, roles, workers = [] }: RunEnv): readonly string[] {
   return target.split(/,\s*/).flatMap((word) => {
     const group = /^each (.+)/.exec(word)?.[1];
-    if (/^(?:member|node|server)$/.test(group ?? "")) return members;
+    if (group === "member" || group === "server") return members;
+    if (group === "node") return [...members, ...workers];
+    if (group === "worker" && workers.length > 0) return workers;
     const groupRoles = roles.recovery.filter((role) => role.replace(/-\d+$/, "") === group);
     return groupRoles.length > 0 ? groupRoles : [word];
   });
 }
 
 /** Lists the machine names that a step can run on. */
-export function machineNames({ nodes, roles }: RunEnv, part: RunbookPart): readonly string[] {
+export function machineNames({ nodes, roles, workers = [] }: RunEnv, part: RunbookPart): readonly string[] {
   const groups = roles[part].flatMap((role) => (role.endsWith("-1") ? [`each ${role.slice(0, -2)}`] : []));
-  return [...new Set([WORKSTATION_ROLE, ...roles[part], ...groups, "each member", ...nodes])];
+  return [
+    ...new Set([
+      WORKSTATION_ROLE,
+      ...roles[part],
+      ...groups,
+      "each member",
+      ...(workers.length > 0 ? ["each worker", "each node"] : []),
+      ...nodes,
+    ]),
+  ];
 }
 
 /** The variables that describe the machine at hand. */

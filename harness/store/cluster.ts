@@ -25,6 +25,7 @@ export const PLATFORM_FEATURES = {
   services: "members that run as services or containers",
   containers: "members that run as Docker containers",
   pods: "members that run as pods",
+  kubeadm: "a kubeadm control plane",
   "small-disk": "a small data disk (diskBytes)",
 } as const;
 /** Something that a fault needs from its platform. It follows from the platform's `store` and `member`. */
@@ -59,6 +60,8 @@ export interface System {
   readonly nodeNames: readonly string[];
   /** The names of the nodes that run a cluster member when the drill starts. */
   readonly memberNames: readonly string[];
+  /** The names of Kubernetes' worker nodes. They are not among `nodeNames`. Default: none. */
+  readonly workerNames?: readonly string[];
   /** The election timeout, from which other timeouts are derived. It is at least 1 s, which is etcd's default. */
   readonly electionTimeoutMs: number;
   /** An extra cluster, e.g. `etcd-events`, that neither the fault nor the runbook should harm. Null if none. */
@@ -122,6 +125,10 @@ export interface Cluster extends AsyncDisposable {
   /** An extra cluster that the runbook should not harm, or null. Disposing this cluster disposes both. */
   readonly secondCluster: Cluster | null;
   readonly nodes: readonly ClusterNode[];
+  /** Kubernetes' worker nodes. Steps can run on them, but they get no role and no probe. */
+  readonly workers?: readonly ClusterNode[];
+  /** Calls the API server on this node as an administrator. Undefined unless the workload writes objects. */
+  readonly callApi?: ((node: string, request: ApiRequest) => Promise<ApiReply>) | undefined;
   /** The machine of the person who follows the runbook. It has the cluster's client tools and credentials. */
   readonly workstation: Machine;
   /** Opens a client with its own connections to one member, or to the API server on that member's host. */
@@ -163,7 +170,20 @@ export interface Cluster extends AsyncDisposable {
 }
 
 /** A cluster as its store knows it. How a member restarts depends on the platform. */
-export type StoreCluster = Omit<Cluster, "restart">;
+export type StoreCluster = Omit<Cluster, "restart" | "roleEnvironment">;
+
+/** A request to the Kubernetes API. A `PATCH` is a JSON merge patch. */
+export interface ApiRequest {
+  readonly method?: "GET" | "POST" | "PATCH" | "DELETE";
+  readonly path: string;
+  readonly body?: object;
+}
+
+/** The status and the parsed body; or, without a reply, a null status and the error's code. */
+export interface ApiReply {
+  readonly status: number | null;
+  readonly body: unknown;
+}
 
 /** A store's start data. Unlike a cluster's methods, these throw if a call fails. */
 export interface Contents {

@@ -11,8 +11,10 @@ const RESPONSE_TIMEOUT_MS = 10_000;
 const IMAGE_TIMEOUT_MS = 600_000;
 
 export const BASE_IMAGE = "debian:trixie-slim";
-/** The image of kind's nodes, built from images/kind-node. */
-export const KIND_NODE_IMAGE = "drillbook/kind-node";
+/** The image of kind's nodes, built from images/kind-node. `version` is that of Kubernetes. Default: kind's own. */
+export function kindNodeImage(version?: string): string {
+  return `drillbook/kind-node${version === undefined ? "" : `@kindest/node:v${version}`}`;
+}
 /** The image of the load balancer that kind 0.30 puts in front of several control planes. */
 export const LOAD_BALANCER_IMAGE = "kindest/haproxy:v20230606-42a2262b";
 
@@ -83,13 +85,17 @@ const OWN_IMAGE_PREFIX = "drillbook/";
 
 const NO_REGISTRY_REMEDY = `Where no registry answers, \`${PROGRAM} images --kind\` builds kind's images.`;
 
-/** Adds the tag to an image name such as `drillbook/node`: the digest of its Dockerfile, the build's only input. */
+/**
+ * Adds the tag to an image name such as `drillbook/node`: the digest of its Dockerfile, the build's only input.
+ * `NAME@BASE` stands for the same image on another base.
+ */
 export function builtImageReference(
   image: string,
   { imagesDir }: Pick<ToolHost, "imagesDir"> = { imagesDir: IMAGES_DIR },
 ): string {
-  const dockerfile = readFileSync(join(imagesDir, image.slice(OWN_IMAGE_PREFIX.length), "Dockerfile"));
-  return `${image}:${hash("sha256", dockerfile).slice(0, 12)}`;
+  const [name = "", base = ""] = image.split("@");
+  const dockerfile = readFileSync(join(imagesDir, name.slice(OWN_IMAGE_PREFIX.length), "Dockerfile"), "utf8");
+  return `${name}:${hash("sha256", dockerfile + base).slice(0, 12)}`;
 }
 
 /** Builds an image of Drillbook, or pulls another, if it is missing. @throws DrillError `skipped` if that fails. */
@@ -108,9 +114,10 @@ export async function ensureImage(engine: DockerEngine, image: string, options: 
 export async function ensureImageBuilt(
   engine: DockerEngine,
   name: string,
-  { base, progress, signal }: ObtainOptions & { readonly base?: string },
+  { progress, signal, ...options }: ObtainOptions & { readonly base?: string },
 ): Promise<DockerImage> {
-  const folder = join(engine.machine.imagesDir, name);
+  const [folderName = "", base = options.base] = name.split("@");
+  const folder = join(engine.machine.imagesDir, folderName);
   const reference = builtImageReference(OWN_IMAGE_PREFIX + name, engine.machine);
   const existingId = await imageId(engine, reference, signal);
   if (existingId !== undefined) return { reference, id: existingId };

@@ -244,6 +244,29 @@ const K6: ProgramGroup = {
   go: { module: "go.k6.io/k6", buildTime: "2-3 minutes" },
 };
 
+/** An S3 server and client (https://rclone.org), for `withBucket`. Its releases are zip files, which no source opens. */
+const RCLONE: ProgramGroup = {
+  name: "rclone",
+  programs: [{ name: "rclone", versionArguments: ["version"], versionPattern: /^rclone v([\d.]+)/m }],
+  minimum: { version: "1.65", reason: "older ones cannot serve S3" },
+  sources: ["conda", "path"],
+  conda: { version: "1.73.3", sha256: { rclone: "62d4238a154f04d6c925a80912dc4c7622e7366c8395f6ed819466c99c778dd1" } },
+  isOptional: true,
+};
+
+/** MinIO's client. It is never taken from PATH, where `mc` is mostly Midnight Commander. */
+const MC: ProgramGroup = {
+  name: "mc",
+  programs: [{ name: "mc", versionArguments: ["--version"], versionPattern: /^mc version (\S+)/m }],
+  minimum: { version: "0", reason: "its versions are dates" },
+  sources: ["conda"],
+  conda: {
+    version: "2025.08.13.08.35.41",
+    sha256: { "minio-client": "5dc8fdb7306c97d7243328350cc43b44a7f4e1c08b3d0bf22df18d3adb476c39" },
+  },
+  isOptional: true,
+};
+
 /** OpenSSH's server, which every machine of a run has. */
 const OPENSSH: ProgramGroup = {
   name: "openssh",
@@ -281,6 +304,8 @@ export const PROGRAM_GROUPS: readonly ProgramGroup[] = [
   CRICTL,
   DRUID,
   K6,
+  RCLONE,
+  MC,
   OPENSSH,
   SUDO,
 ];

@@ -6,7 +6,7 @@ export {
   ensureImage,
   ensureImageBuilt,
   findEngine,
-  KIND_NODE_IMAGE,
+  kindNodeImage,
   LOAD_BALANCER_IMAGE,
 } from "./docker.ts";
 export { installCommand } from "./debian-packages.ts";

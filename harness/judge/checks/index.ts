@@ -8,6 +8,7 @@ import { CONSISTENCY_CHECKS } from "./consistency.ts";
 import { CONTROL_CHECKS } from "./controls.ts";
 import { DATA_CHECKS } from "./data.ts";
 import { PRECONDITION_CHECKS } from "./preconditions.ts";
+import { KUBERNETES_CHECKS } from "./kubernetes.ts";
 import { MEMBER_CHECKS } from "./members.ts";
 import { RESTART_CHECKS } from "./restart.ts";
 import { RUNBOOK_CHECKS } from "./runbook.ts";
@@ -25,6 +26,7 @@ export const CHECKS: Checks = {
   ...RUNBOOK_CHECKS,
   ...CONTROL_CHECKS,
   ...SERVICE_CHECKS,
+  ...KUBERNETES_CHECKS,
   ...TIME_CHECKS,
   ...DATA_CHECKS,
   ...CONSISTENCY_CHECKS,

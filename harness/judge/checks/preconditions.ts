@@ -76,7 +76,7 @@ export const PRECONDITION_CHECKS = {
       "A harness that starts a member while the runbook is being followed would take the credit from the runbook, or hide what it lacks.",
     source: VERDICT_RULES_URL,
     appliesTo: ALL_RUN_KINDS,
-    judge: ({ all, inRecovery, plan, recovery, timeline }) => {
+    judge: ({ all, ledger, inRecovery, plan, recovery, timeline }) => {
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
       if (all("process").length === 0) return inconclusive("No process is recorded.");
       const processEvents = inRecovery("process").filter(({ event }) => event !== "exited");
@@ -116,7 +116,10 @@ export const PRECONDITION_CHECKS = {
           : `, and an engine restarted one by itself ${plural(autoRestarts.length, "time")}`;
       const summary = `The runbook started or stopped processes ${plural(runbookActionCount, "time")} during the recovery, the harness never${autoRestartNote}.`;
       const restartedNodes = unique(autoRestarts.map(({ node }) => node)).join(", ");
-      const isSelfHealed = autoRestarts.length > 0 && runbookActionCount === 0 && timeline.runbookStartedAtMs !== null;
+      // On kind the kubelet starts every member, also when the runbook has asked for it.
+      const isOnKind = ledger.header.environment.programs.some(({ name }) => name === "kind");
+      const isSelfHealed =
+        !isOnKind && autoRestarts.length > 0 && runbookActionCount === 0 && timeline.runbookStartedAtMs !== null;
       return {
         ...passed(summary),
         ...(isSelfHealed && { allowed: `The runbook started nothing: ${restartedNodes} restarted automatically.` }),

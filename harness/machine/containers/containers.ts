@@ -28,11 +28,15 @@ export interface DockerSubstrateOptions extends SubstrateOptions {
 
 /** Sets up Docker to run a drill's machines. Disposing removes the run's containers, networks and temporary folder. */
 export async function openDockerSubstrate(options: DockerSubstrateOptions): Promise<Substrate> {
-  const { engine, run } = options;
+  const { engine, hasGateway = false, run } = options;
   return createSubstrate({ engine, absentCapabilities: capabilitiesNotInDocker() }, options, async () => {
-    const network = await makeRunNetwork(engine, run.runId, { name: `drillbook-${run.runId}`, isInternal: true });
+    const network = await makeRunNetwork(engine, run.runId, {
+      name: `drillbook-${run.runId}`,
+      isInternal: !hasGateway,
+    });
     let machineCount = 0;
     return {
+      network,
       newSlot: () => containerSlot(options, network, network.address(++machineCount)),
       [Symbol.asyncDispose]: async () => void (await removeRunResources(engine, run.runId)),
     };

@@ -1,4 +1,4 @@
-/** Wraps a control plane node of kind as a drill machine, with a root shell, files, network and an etcd pod. */
+/** Wraps a node of kind as a drill machine, with a root shell, files, network and, on a control plane, an etcd pod. */
 import { readlinkSync } from "node:fs";
 import { DrillError, tryOr, type RunContext } from "../../core/index.ts";
 import type { Actor, Recorder } from "../../ledger/index.ts";
@@ -6,6 +6,7 @@ import { removeContainer, runDocker, type EngineAddress } from "../containers/en
 import { startRootShell } from "../namespaces/enter.ts";
 import { createSwitchPort } from "../namespaces/network.ts";
 import { processIds, readProc, readProcList } from "../process/labelled-processes.ts";
+import { bashrcOf } from "../shell-driver.ts";
 import { shellSession } from "../shell-session.ts";
 import type { Machine, Node } from "../substrate.ts";
 import type { KindNode } from "./kind.ts";
@@ -14,6 +15,8 @@ import { kubeletNode, watchPodProcesses, writeBelow } from "./pod-node.ts";
 export interface ControlPlaneOptions {
   readonly engine: EngineAddress;
   readonly harnessAddress: string;
+  /** Prepares the machine that replaces a deleted one. */
+  readonly install: () => Promise<void>;
   readonly recorder: Recorder;
   readonly run: RunContext;
 }
@@ -28,7 +31,7 @@ export interface ControlPlane extends Node, Disposable {
 const SHELL_ENVIRONMENT = {
   HOME: "/root",
   PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
-  KUBECONFIG: "/etc/kubernetes/admin.conf",
+  USER: "root",
   ETCDCTL_CACERT: "/etc/kubernetes/pki/etcd/ca.crt",
   ETCDCTL_CERT: "/etc/kubernetes/pki/etcd/healthcheck-client.crt",
   ETCDCTL_KEY: "/etc/kubernetes/pki/etcd/healthcheck-client.key",
@@ -46,7 +49,9 @@ export function kindMachine(getNode: () => KindNode, { workDir }: RunContext): M
       return getNode().rootDir;
     },
     enter: () => [],
-    export: async (variables) => void Object.assign(environment, variables),
+    // Shells that come through SSH read the file.
+    export: async (variables) =>
+      writeBelow(getNode().rootDir, "root/.bashrc", bashrcOf(Object.assign(environment, variables))),
     writeFile: async (path, content, mode) => writeBelow(getNode().rootDir, path, content, mode),
     openSession: async (variables) =>
       shellSession(
@@ -58,12 +63,12 @@ export function kindMachine(getNode: () => KindNode, { workDir }: RunContext): M
 /** Wraps a kind node as a drill machine and records its etcd's starts and exits. Root there is root on the host. */
 export function controlPlane(
   node: KindNode,
-  { engine, harnessAddress, recorder, run }: ControlPlaneOptions,
+  { engine, harnessAddress, install, recorder, run }: ControlPlaneOptions,
 ): ControlPlane {
-  const { address, containerId, name } = node;
+  const { address, name } = node;
   const etcdPodOptions = { namespace: "kube-system", pods: [name], process: "etcd", isStatic: true };
   const podWatcher = watchPodProcesses({ ...etcdPodOptions, cluster: node, recorder, run });
-  const docker = async (...args: readonly string[]): Promise<string> => runDocker(engine, [...args, containerId]);
+  const docker = async (...args: readonly string[]): Promise<string> => runDocker(engine, [...args, node.containerId]);
   const pidNamespaceOf = (pid: number): string | null => tryOr(() => readlinkSync(`/proc/${pid}/ns/pid`), null);
   let powerState: "off" | "paused" | "on" = "on";
   // Refuse access unless the node is on, because a stopped node's PID may now belong to another process.
@@ -94,13 +99,18 @@ export function controlPlane(
     deleteMachine: async (actor) => {
       powerState = "off";
       podWatcher.signal(name, "SIGKILL", actor);
-      await removeContainer(engine, containerId);
+      await removeContainer(engine, node.containerId);
+    },
+    installMachine: async () => {
+      await node.recreate();
+      powerState = "on";
+      await install();
     },
     // Processes started from a shell are in the node's PID namespace, but not in its container's cgroup.
     leftRunning: () => {
       const namespace = powerState === "on" ? pidNamespaceOf(node.pid) : undefined;
       return processIds()
-        .filter((pid) => pidNamespaceOf(pid) === namespace && !readProc(pid, "cgroup").includes(containerId))
+        .filter((pid) => pidNamespaceOf(pid) === namespace && !readProc(pid, "cgroup").includes(node.containerId))
         .map((pid) => `${name}: ${pid} ${readProcList(pid, "cmdline").join(" ")}`);
     },
     [Symbol.dispose]: () => podWatcher[Symbol.dispose](),

@@ -1,7 +1,7 @@
 /** A Kubernetes cluster whose nodes are containers, made by the unmodified `kind` (https://kind.sigs.k8s.io). */
 import { createHash } from "node:crypto";
-import { mkdir, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { exec, DrillError, RUN_LABEL_VARIABLE, type RunContext } from "../../core/index.ts";
 import {
   engineEnvironment,
@@ -11,8 +11,7 @@ import {
   type DockerNetwork,
   type EngineAddress,
 } from "../containers/engine.ts";
-import type { Machine } from "../substrate.ts";
-import { builtImageReference, KIND_NODE_IMAGE } from "../../tools/index.ts";
+import { builtImageReference, kindNodeImage } from "../../tools/index.ts";
 
 /** The timeout for creating one control plane node, which takes one to two minutes on two cores. */
 const CREATE_TIMEOUT_MS = 300_000;
@@ -25,8 +24,18 @@ export interface KindOptions {
   readonly programs: Readonly<Record<string, string>>;
   /** The number of control plane nodes. Default: 1. */
   readonly nodeCount?: number;
+  /** Default: 0. */
+  readonly workers?: number | undefined;
+  /** The version of Kubernetes. Default: kind's own. */
+  readonly version?: string | undefined;
+  /** What each control plane has before kubeadm runs: content by absolute path. Default: nothing. */
+  readonly files?: Readonly<Record<string, string>> | undefined;
+  /** It must have a gateway. Default: a new one. */
+  readonly network?: DockerNetwork | undefined;
+  /** Further machines that the nodes know by name. Default: none. */
+  readonly hosts?: readonly { readonly name: string; readonly address: string }[];
   /** Extra fields for kind's configuration file, e.g. `kubeadmConfigPatches`. Default: none. */
-  readonly config?: object;
+  readonly config?: object | undefined;
 }
 
 /** One node of a kind cluster. */
@@ -36,11 +45,13 @@ export interface KindNode {
   /** The IP address at which the host reaches the node. */
   readonly address: string;
   /** The id of the node's Docker container. It appears in the cgroup path of every process on the node. */
-  readonly containerId: string;
+  containerId: string;
   /** The host PID of the node's systemd. It must be updated whenever the container restarts. */
   pid: number;
   /** The node's file system, as seen from the host. */
   readonly rootDir: string;
+  /** Starts a new container for a node that was deleted. It has the same name and address, and kubeadm has not run on it. */
+  recreate(): Promise<void>;
 }
 
 /**
@@ -48,35 +59,45 @@ export interface KindNode {
  * run's cleanup removes them.
  */
 export interface KindCluster extends KindNode {
+  /** The control planes, then the workers. */
   readonly nodes: readonly KindNode[];
   readonly engine: EngineAddress;
   readonly network: DockerNetwork;
   readonly kubeconfig: string;
   kubectl(args: readonly string[], input?: string): Promise<string>;
-  /** Makes the Kubernetes API reachable from the given machine, and returns its URL there. */
-  connectTo(workstation: Machine): Promise<string>;
+  /** The URL of the API: the load balancer's, or the only control plane's. */
+  readonly server: string;
 }
 
 /** Creates a kind cluster and waits until its nodes are ready. @throws DrillError `environment` if kind fails. */
-export async function createKindCluster({
-  config,
-  nodeCount = 1,
-  engine,
-  programs,
-  run,
-}: KindOptions): Promise<KindCluster> {
+export async function createKindCluster(options: KindOptions): Promise<KindCluster> {
+  const { config, engine, files = {}, nodeCount = 1, programs, run, version, workers = 0 } = options;
   if (engine === null)
     throw new DrillError("environment", "provision", "kind needs a Docker engine: --substrate docker");
   const folder = join(run.workDir, "kind");
   await mkdir(folder, { recursive: true, mode: 0o700 });
   // Use a hash of the run id, because host names have at most 63 characters.
   const clusterName = `drill-${createHash("sha256").update(run.runId).digest("hex").slice(0, 8)}`;
-  const network = await makeRunNetwork(engine, run.runId, { name: `drillbook-${run.runId}-kind`, isInternal: false });
-  const hosts = Array.from({ length: nodeCount }, (_, index) => ({
-    name: `master-${index}`,
-    container: `${clusterName}-control-plane${index === 0 ? "" : index + 1}`,
-    address: network.address(index + 1),
-  }));
+  const network =
+    options.network ?? (await makeRunNetwork(engine, run.runId, { name: `drillbook-${run.runId}`, isInternal: false }));
+  const hostsOf = (role: string, prefix: string, count: number, firstAddress: number) =>
+    Array.from({ length: count }, (_, index) => ({
+      role,
+      name: `${prefix}-${index}`,
+      container: `${clusterName}-${role}${index === 0 ? "" : index + 1}`,
+      address: network.address(firstAddress + index),
+    }));
+  const hosts = [...hostsOf("control-plane", "master", nodeCount, 11), ...hostsOf("worker", "worker", workers, 21)];
+  await mkdir(join(folder, "files"));
+  for (const [path, content] of Object.entries(files)) {
+    await mkdir(dirname(join(folder, "files", path)), { recursive: true });
+    await writeFile(join(folder, "files", path), content, { mode: 0o600 });
+  }
+  // Docker adds a container's own name. With a second line for it, `hostname -i` would print the address twice.
+  const hostFlagsOf = (own: string): string =>
+    [...hosts, ...(options.hosts ?? [])]
+      .flatMap(({ address, name }) => (name === own ? [] : `--add-host=${name}:${address}`))
+      .join(" ");
   const loadBalancer = {
     name: "api",
     container: `${clusterName}-external-load-balancer`,
@@ -89,11 +110,13 @@ docker=$(PATH=\${PATH#*:} command -v '${engine.client}')
 args=(run --label '${RUN_LABEL}=${run.runId}')
 while shift && [ $# -gt 0 ]; do
   case "$1 $2" in
-${[...hosts, loadBalancer].map(({ address, container, name }) => `  "--hostname ${container}") args+=(--hostname ${name} --ip ${address}); shift ;;`).join("\n")}
+${[...hosts, loadBalancer].map(({ address, container, name }) => `  "--hostname ${container}") args+=(--hostname ${name} --ip ${address} ${hostFlagsOf(name)}); container=$2; shift ;;`).join("\n")}
   *) args+=("$1") ;;
   esac
 done
-exec flock --shared "$0" "$docker" "\${args[@]}"
+printf '%s\\0' "\${args[@]}" >"$0.$container"
+flock --shared "$0" "$docker" "\${args[@]}" || exit
+[[ $container != *-control-plane* ]] || "$docker" cp "\${0%/*}/files/." "$container:/"
 `;
   await writeFile(join(folder, "docker"), dockerWrapperScript, { mode: 0o755 });
   const kubeconfig = join(folder, "kubeconfig");
@@ -119,24 +142,32 @@ exec flock --shared "$0" "$docker" "\${args[@]}"
       });
     }
   };
-  const nodeConfigs = hosts.map(() => ({ role: "control-plane" }));
-  const image = builtImageReference(KIND_NODE_IMAGE);
+  const nodeConfigs = hosts.map(({ role }) => ({ role }));
+  const image = builtImageReference(kindNodeImage(version));
   await runTool(
     "kind",
     ["create", "cluster", "--name", clusterName, "--image", image, "--wait", "3m", "--config", "-"],
-    nodeCount * CREATE_TIMEOUT_MS,
+    hosts.length * CREATE_TIMEOUT_MS,
     JSON.stringify({ kind: "Cluster", apiVersion: "kind.x-k8s.io/v1alpha4", nodes: nodeConfigs, ...config }),
   );
   const inspectNode = async ({ address, container, name }: typeof loadBalancer): Promise<KindNode> => {
-    const format = "--format={{.Id}} {{.State.Pid}}";
-    const [containerId = "", pid = ""] = (await runDocker(engine, ["inspect", format, container])).split(" ");
+    const inspect = async (): Promise<Pick<KindNode, "containerId" | "pid">> => {
+      const format = "--format={{.Id}} {{.State.Pid}}";
+      const [containerId = "", pid = ""] = (await runDocker(engine, ["inspect", format, container])).split(" ");
+      return { containerId, pid: Number(pid) };
+    };
     const node = {
       name,
       address,
-      containerId,
-      pid: Number(pid),
+      ...(await inspect()),
       get rootDir(): string {
         return `/proc/${node.pid}/root`;
+      },
+      recreate: async (): Promise<void> => {
+        await runDocker(engine, (await readFile(join(folder, `docker.${container}`), "utf8")).split("\0").slice(0, -1));
+        const awaitBoot = "until systemctl is-active --quiet containerd; do sleep 0.2; done 2>/dev/null";
+        await runDocker(engine, ["exec", container, "sh", "-c", awaitBoot]);
+        Object.assign(node, await inspect());
       },
     };
     return node;
@@ -151,12 +182,6 @@ exec flock --shared "$0" "$docker" "\${args[@]}"
     network,
     kubeconfig,
     kubectl: async (args, input) => runTool("kubectl", args, KUBECTL_TIMEOUT_MS, input),
-    connectTo: async (workstation) => {
-      // kind has its own Docker network, so also connect its API endpoint to the network of the drill's machines.
-      const address = workstation.address.replace(/\d+$/, "200");
-      const apiContainer = nodeCount === 1 ? firstNode.containerId : loadBalancer.container;
-      await runDocker(engine, ["network", "connect", `--ip=${address}`, `drillbook-${run.runId}`, apiContainer]);
-      return `https://${address}:6443`;
-    },
+    server: `https://${(nodeCount === 1 ? firstNode : loadBalancer).address}:6443`,
   };
 }

@@ -15,6 +15,8 @@ import { openBridge } from "./network.ts";
 export interface SubstrateOptions {
   readonly run: RunContext;
   readonly recorder: Recorder;
+  /** Gives Docker's network a gateway, which kind's nodes need. The other machines get no route to it. Default: false. */
+  readonly hasGateway?: boolean;
 }
 
 /** Sets up what a run's machines need. Disposing stops them all and removes their work folder, but not the reports. */
@@ -30,7 +32,12 @@ export async function createSubstrate(
   const machines = cleanup.use(await openMachines({ run, recorder, host, group: runCgroup }));
   const resources = cleanup.move();
   let disposal: Promise<void> | undefined;
-  return { ...substrateFields, ...machines, [Symbol.asyncDispose]: () => (disposal ??= resources.disposeAsync()) };
+  return {
+    ...substrateFields,
+    ...machines,
+    network: host.network,
+    [Symbol.asyncDispose]: () => (disposal ??= resources.disposeAsync()),
+  };
 }
 
 /** Creates the run's temporary folder with a token file. The returned function removes it if the token is intact. */

@@ -15,9 +15,9 @@ import type { Actor, Recorder } from "../../ledger/index.ts";
 import { sendSignal, waitUntilSuspended } from "../process/labelled-processes.ts";
 import { SYSTEM_PATH } from "../process/paths.ts";
 import { redactLogs, readLogFrom, serviceLogPath } from "../process/process-log.ts";
-import { SHELL_DRIVER, UNSET_LIST_VARIABLE } from "../shell-driver.ts";
+import { bashrcOf, SHELL_DRIVER } from "../shell-driver.ts";
 import { shellSession, type ShellConnection } from "../shell-session.ts";
-import type { Machine, MachineOptions, Node, NodeDisk, NodeOptions } from "../substrate.ts";
+import type { Machine, MachineOptions, Node, NodeDisk, NodeOptions, Substrate } from "../substrate.ts";
 import type { BootedMachine, BootOptions } from "./boot.ts";
 import { diskFileOperations, emptyTmp, populateDisk, SESSIONS_CGROUP, type SshKey } from "./disk.ts";
 import { startRootShell, enterMachinePrefix } from "./enter.ts";
@@ -29,6 +29,7 @@ import { pidsInCgroup, watchServices, type Services } from "./services.ts";
 /** The backend that runs the machines, in either Linux namespaces or containers. */
 export interface MachineBackend extends AsyncDisposable {
   newSlot(name: string): Slot;
+  readonly network?: Substrate["network"];
 }
 
 /** A place for one machine, with a fixed address. A replacement machine reuses it. */
@@ -156,14 +157,7 @@ function openMachine({
     if (liveMachine === null) throw new DrillError("harness", "machine", `${name} is switched off`);
     return liveMachine;
   };
-  const writeBashrc = async (): Promise<void> =>
-    writeFile(
-      join(disk, "root/.bashrc"),
-      Object.entries(environment)
-        .map(([variable, value]) => `export ${variable}='${value}'\n`)
-        .join("") + `unset $${UNSET_LIST_VARIABLE}\n`,
-    );
-
+  const writeBashrc = async (): Promise<void> => writeFile(join(disk, "root/.bashrc"), bashrcOf(environment));
   const programsDir = join(folder, "programs");
   const local = join(folder, "local");
   let mountPoints: readonly string[] = [];

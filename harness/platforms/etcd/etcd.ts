@@ -1,11 +1,8 @@
 /** etcd under systemd. */
-import { existsSync, statSync } from "node:fs";
-import { dirname, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
-import { getCallSites } from "node:util";
+import { statSync } from "node:fs";
 import { z } from "zod";
 import { definePlatform, parseOptions, type Host, type Platform } from "../../api.ts";
-import { DISK_BYTES_SCHEMA, MEMBER_COUNT_SCHEMA, numberedNames, SPARE_COUNT_SCHEMA } from "../shared.ts";
+import { DISK_BYTES_SCHEMA, fileOfCaller, MEMBER_COUNT_SCHEMA, numberedNames, SPARE_COUNT_SCHEMA } from "../shared.ts";
 import { ETCD_SERVICE, LAYOUT } from "./layout.ts";
 import { setUpEtcd } from "./setup.ts";
 
@@ -66,9 +63,7 @@ const flags = z.array(
 );
 
 /** Validates the options, and makes their paths absolute. */
-function parseEtcdOptions(input: EtcdOptions, callerFile: string): EtcdOptions {
-  const callerFolder = dirname(callerFile.startsWith("file:") ? fileURLToPath(callerFile) : callerFile);
-  const file = text.transform((path) => resolve(callerFolder, path)).refine(existsSync, "there is no such file.");
+function parseEtcdOptions(input: EtcdOptions, file: z.ZodType<string>): EtcdOptions {
   return parseOptions("etcd", input, {
     members: MEMBER_COUNT_SCHEMA.optional(),
     name: text.optional(),
@@ -108,7 +103,7 @@ function parseEtcdOptions(input: EtcdOptions, callerFile: string): EtcdOptions {
  * @throws DrillError `usage` for an unknown option or node, and for a file that is missing.
  */
 export function etcd(input: EtcdOptions = {}): Platform {
-  const options = parseEtcdOptions(input, getCallSites(2)[1]?.scriptName ?? "");
+  const options = parseEtcdOptions(input, fileOfCaller());
   const { dataDir = LAYOUT.dataDir, diskBytes, image, members: count = 3, name, spares = 0 } = options;
   const { environmentFile: configFile = LAYOUT.configuration, extraVersions = [], memberFlags = {} } = options;
   const nodes = numberedNames(name === undefined ? "n" : `${name}-`, count + spares);

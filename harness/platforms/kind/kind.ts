@@ -1,41 +1,84 @@
 /** kubeadm's control plane on kind: etcd and an API server as static pods on each node. */
+import { randomBytes } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { z } from "zod";
 import { definePlatform, parseKubeconfig, parseOptions, type Platform, type Site } from "../../api.ts";
-import { numberedNames } from "../shared.ts";
+import { fileOfCaller, numberedNames } from "../shared.ts";
 
 /** The options of `kind()`. */
 export interface KindOptions {
   /** The number of control plane nodes, named master-0... Three need 1.4 GiB and half a CPU core. Default: 1. */
   readonly controlPlanes?: 1 | 3;
+  /** The number of workers, named worker-0... Default: 1. */
+  readonly workers?: number;
+  /** The version of Kubernetes, e.g. `1.33.4`. Needs its image `kindest/node`. Default: 1.34. */
+  readonly version?: string;
+  /** Encrypts Secrets in etcd, with the key in /etc/kubernetes/enc/enc.yaml on each control plane. Default: false. */
+  readonly encryptSecrets?: boolean;
+  /** Files for `kubectl apply` before the drill, relative to the calling file. The namespace `shop` is taken. */
+  readonly manifests?: readonly string[];
   /** Extra flags of etcd by name, e.g. `{ "quota-backend-bytes": "33554432" }`. Default: none. */
   readonly etcdFlags?: Readonly<Record<string, string>>;
 }
 
 const DIR = "/etc/kubernetes";
 
+/** The paths of https://kubernetes.io/docs/tasks/administer-cluster/encrypt-data/. */
+const ENCRYPTION_DIR = `${DIR}/enc`;
+const ENCRYPTION_FILE = `${ENCRYPTION_DIR}/enc.yaml`;
+const ENCRYPTION_PATCH = {
+  apiServer: {
+    extraArgs: { "encryption-provider-config": ENCRYPTION_FILE },
+    extraVolumes: [{ name: "enc", hostPath: ENCRYPTION_DIR, mountPath: ENCRYPTION_DIR, pathType: "DirectoryOrCreate" }],
+  },
+};
 /** Objects that no recovery should delete. Not listed are nodes, pods and leases, which come and go with the masters. */
 const LASTING_KINDS = "deployments,daemonsets,services,configmaps,secrets,serviceaccounts,clusterrolebindings";
 
 /**
  * A Kubernetes cluster that the unmodified kind and kubeadm set up. It needs Docker and root. The workload writes
- * objects through each node's API server. All machines have `kubectl`, `crictl`, `etcdctl` and `etcdutl`.
+ * objects through each node's API server. All nodes have sudo, SSH, `kubeadm`, `kubectl`, `crictl`, `ctr`, `etcdctl` and
+ * `etcdutl`. A small application runs in the namespace `shop` (docs/kubeadm.md).
  * @throws DrillError `usage` for an unknown option.
  */
 export function kind(options: KindOptions = {}): Platform {
-  const { controlPlanes = 1, etcdFlags = {} } = parseOptions("kind", options, {
+  const {
+    controlPlanes = 1,
+    encryptSecrets = false,
+    etcdFlags = {},
+    manifests = [],
+    version,
+    workers = 1,
+  } = parseOptions("kind", options, {
+    workers: z.int().min(0).max(9).optional(),
+    version: z
+      .string()
+      .regex(/^1\.\d+\.\d+$/, "expected a whole version such as 1.33.4.")
+      .optional(),
+    encryptSecrets: z.boolean().optional(),
+    manifests: z.array(fileOfCaller()).optional(),
     controlPlanes: z.literal([1, 3]).optional(),
     etcdFlags: z
       .record(z.string().regex(/^[a-z][\w-]*$/), z.string(), "expected a flag's name without dashes.")
       .optional(),
   });
-  const patch = { kind: "ClusterConfiguration", etcd: { local: { extraArgs: etcdFlags } } };
+  const patch = {
+    kind: "ClusterConfiguration",
+    etcd: { local: { extraArgs: etcdFlags } },
+    ...(encryptSecrets && ENCRYPTION_PATCH),
+  };
   return definePlatform({
     name: "kind",
     store: "etcd",
     workloadKind: "objects",
     members: numberedNames("master-", controlPlanes, 0),
     member: { runsAs: { staticPod: "etcd" }, dataDir: "/var/lib/etcd", configFile: `${DIR}/manifests/etcd.yaml` },
-    kind: { config: { kubeadmConfigPatches: [JSON.stringify(patch)] } },
+    kind: {
+      config: { kubeadmConfigPatches: [JSON.stringify(patch)] },
+      version,
+      workers,
+      files: encryptSecrets ? { [ENCRYPTION_FILE]: encryptionConfig() } : {},
+    },
     programs: { kubectl: "built-in", crictl: "built-in", etcdctl: "built-in", etcdutl: "built-in" },
     etcdFlags: Object.entries(etcdFlags).map(([name, value]) => `--${name}=${value}`),
     settings: {
@@ -46,6 +89,7 @@ export function kind(options: KindOptions = {}): Platform {
       steadyWithinMs: 90_000,
     },
     setup: async (site) => {
+      for (const file of manifests) await site.kubectl(["apply", "--filename=-"], readFileSync(file, "utf8"));
       const read = async (path: string): Promise<string> => site.node("master-0").read(`${DIR}/${path}`);
       const [certificate, key] = [
         await read("pki/etcd/healthcheck-client.crt"),
@@ -59,6 +103,12 @@ export function kind(options: KindOptions = {}): Platform {
     },
     inventory,
   });
+}
+
+function encryptionConfig(): string {
+  const providers = [{ secretbox: { keys: [{ name: "key1", secret: randomBytes(32).toString("base64") }] } }];
+  const resources = [{ resources: ["secrets"], providers }];
+  return JSON.stringify({ apiVersion: "apiserver.config.k8s.io/v1", kind: "EncryptionConfiguration", resources });
 }
 
 async function inventory(site: Site, name: string): Promise<readonly string[]> {

@@ -82,7 +82,11 @@ function timeAxis({ entries, header }: Ledger, { timeline }: DrillResult): TimeA
   return { fromMs, toMs: Math.max(endMs, fromMs + 1000), zeroMs };
 }
 
-function serviceRowGroup({ entries, header }: Ledger, { measurements }: DrillResult, axis: TimeAxis): RowGroup {
+function serviceRowGroup(
+  { entries, header }: Ledger,
+  { measurements, timeline }: DrillResult,
+  axis: TimeAxis,
+): RowGroup {
   const spareNodes = new Set(
     entries.flatMap((entry) => (entry.kind === "node" && entry.initialRole === "spare" ? entry.node : [])),
   );
@@ -99,10 +103,11 @@ function serviceRowGroup({ entries, header }: Ledger, { measurements }: DrillRes
     });
   const { high, low } = measurements.recoveryTimeMs;
   if (low !== null) {
+    const fromMs = timeline.tookEffectAtMs ?? axis.zeroMs;
     rows.unshift({
       label: "recovery time",
       value: high === null ? `> ${seconds(low, "down")}` : `≤ ${seconds(high, "up")}`,
-      bars: [{ fromMs: axis.zeroMs, toMs: axis.zeroMs + (high ?? low), tone: "warn" }],
+      bars: [{ fromMs, toMs: fromMs + (high ?? low), tone: "warn" }],
     });
   }
   return { title: "Service", legend: { good: "accepts writes", bad: "down", none: "not probed" }, rows };
@@ -166,6 +171,11 @@ function runbookRowGroup({ runbook, timeline }: DrillResult, axis: TimeAxis): Ro
     ...milestoneRows("fault ended", timeline.faultEndedAtMs),
     ...stepRows,
     ...milestoneRows("writes possible again", timeline.firstServiceAtMs),
+    ...milestoneRows(
+      "control plane healthy",
+      timeline.podServedAtMs === undefined ? null : timeline.steadyAgainSinceMs,
+    ),
+    ...milestoneRows("a new pod serves", timeline.podServedAtMs ?? null),
   ].toSorted((a, b) => (a.bars[0]?.fromMs ?? 0) - (b.bars[0]?.fromMs ?? 0));
   return { title: "Steps", legend: { info: "succeeded", bad: "failed", warn: "event" }, rows };
 }

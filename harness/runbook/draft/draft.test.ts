@@ -99,6 +99,10 @@ test.each([
   ],
   [RESTORE.replace("a=b", "a=b,c=d"), ["one-member-restored"]],
   [`mv /etc/kubernetes/manifests/etcd.yaml .\nsleep 20\n${RESTORE}`, ["api-server-running", "no-wait-for-etcd"]],
+  [
+    "mv /etc/kubernetes/manifests/etcd.yaml .\netcdutl snapshot restore a.db\nmv etcd.yaml /etc/kubernetes/manifests/\nls",
+    ["no-revision-bump", "no-member-flags", "api-server-running", "kubelets-not-restarted", "no-wait-for-etcd"],
+  ],
   ["echo 'force-new-cluster: true' >>a\nsystemctl start etcd", ["force-new-cluster-kept"]],
   ["echo 'force-new-cluster: true' >>a\nsystemctl start etcd\nsed -i /force-new-cluster/d a", []],
 ])("the mistakes of %j", (commands, rules) =>

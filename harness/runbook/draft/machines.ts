@@ -2,7 +2,7 @@
 import { sentencesOf } from "../passages.ts";
 import { looksLikeHost, type RunEnv } from "../values.ts";
 
-const NOUN = String.raw`(?:nodes?|masters?|servers?|hosts?|machines?|members?|vms?|workstation|laptop|bastion|survivor|leader|followers?|others|replacements?)`;
+const NOUN = String.raw`(?:nodes?|masters?|workers?|control.planes?|servers?|hosts?|machines?|members?|vms?|workstation|laptop|bastion|survivor|leader|followers?|others|replacements?)`;
 const HOST = String.raw`(?!v\d|k[38]s\b[^-])(?:[a-z][\w.-]*\d(?:[\w.-]*\w)?|\d+(?:\.\d+){3})\b`;
 const AND = "(?:,? and(?: then)?(?: on)? |, | ?[&/+] ?)";
 const HOSTS = `${HOST}(?:${AND}${HOST})*`;
@@ -35,6 +35,8 @@ export function suggestMachine(
     names.find((name) => roles.includes(name ?? ""));
   if (looksLikeHost(words)) return suggestHost(words, text, known, env);
   if (/\b(?:workstation|laptop|bastion|local|admin)\b/i.test(words)) return "workstation";
+  if (env?.workers?.length && /^(?:(?:all|each|every|the) )*(?:worker|(?:all|each|every) (?:the )?node)/i.test(words))
+    return /worker/i.test(words) ? "each worker" : "each node";
   if (/\b(?:other|remaining|replacements|except)/i.test(words)) return role("replacement-1") && "each replacement";
   if (/^(?:all|each|every|both)\b/i.test(words)) return "each member";
   if (/\b(?:bad|failed|broken|corrupt\w*|affected|unhealthy)\b/i.test(words)) return role("failed");

@@ -4,6 +4,8 @@ import { sectionOf, type Passage } from "../passages.ts";
 import type { Lint } from "./lint.ts";
 import { findMachine } from "./machines.ts";
 
+const SEVERAL_MEMBERS = /\b(?:three|five|[35])[ -](?:nodes?|members?|masters?|control.planes?)\b/i;
+
 /** Checks each `snapshot restore`, and each `force-new-cluster`. */
 export function restoreMistakes(passages: readonly Passage[]): readonly Lint[] {
   const commands = passages.flatMap((passage) => passage.commands.map((command) => ({ ...command, passage })));
@@ -72,7 +74,8 @@ export function restoreMistakes(passages: readonly Passage[]): readonly Lint[] {
       ),
       ...finding(
         restores.length === 1 &&
-          /--initial-cluster[= ]\S+,/.test(text) &&
+          (/--initial-cluster[= ]\S+,/.test(text) ||
+            (SEVERAL_MEMBERS.test(passage.headings.join(" ")) && !/member add|kubeadm join/.test(after))) &&
           !/\b(?:for|ssh) /.test(text) &&
           !/\b(?:all|each|every|repeat)\b/i.test(leadIns.join(" ") + laterText.match(/repeat/i)?.[0]) &&
           findMachine(leadIns)?.includes(",") !== true,
@@ -82,10 +85,18 @@ export function restoreMistakes(passages: readonly Passage[]): readonly Lint[] {
       ),
       ...finding(
         isKubernetes &&
-          !/kube-apiserver|manifests(?:\/?\s|\/\*)/.test(before + after.split(/\bstart |\n[^\n]*manifests\/?$/m)[0]),
+          !/kube-apiserver|manifests\/\*|\b(?:mv|cd) \S*manifests\/?(?![\w/.-])/.test(
+            before + after.split(/\bstart /)[0],
+          ),
         "api-server-running",
         "note",
         "No command stops the API servers, so they keep caches of the old data.",
+      ),
+      ...finding(
+        isKubernetes && !text.includes("--bump-revision") && !/(?:re)?start kubelet|\breboot\b/.test(after),
+        "kubelets-not-restarted",
+        "note",
+        "No command restarts the kubelets, so they start no pods.",
       ),
       ...finding(
         movesManifest !== null && !/\b(?:until|while|wait|crictl stop)\b/.test(afterMove),

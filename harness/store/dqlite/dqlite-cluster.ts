@@ -3,7 +3,7 @@ import type { RunContext } from "../../core/index.ts";
 import type { ListedMember, MemberStatus } from "../../ledger/index.ts";
 import type { Machine } from "../../machine/index.ts";
 import type { Attempt, ClusterNode, StoreCluster } from "../cluster.ts";
-import { EMPTY_STATUS, nodeNamed, roleEnvironment } from "../members.ts";
+import { EMPTY_STATUS, nodeNamed } from "../members.ts";
 import { dqliteClient, writeLock } from "./client.ts";
 import { scanKeys, readLocal, type DumpTarget } from "./scan.ts";
 import { openInspectorThread } from "./inspector-thread.ts";
@@ -43,7 +43,6 @@ export function dqliteCluster(nodes: readonly ClusterNode[], workstation: Machin
     },
     scan: (node, options) => scanKeys(targetOf(node), options, run),
     isFatalLogLine,
-    roleEnvironment: (bindings) => roleEnvironment(bindings, nodes),
     [Symbol.asyncDispose]: inspector[Symbol.asyncDispose],
   };
 }

@@ -3,7 +3,7 @@ import { tryOr } from "../../core/index.ts";
 import type { Machine } from "../../machine/index.ts";
 import type { Credentials } from "../authority.ts";
 import type { ClusterNode, StoreCluster } from "../cluster.ts";
-import { nodeNamed, roleEnvironment } from "../members.ts";
+import { nodeNamed } from "../members.ts";
 import { openChannel, type Channel } from "./channel.ts";
 import { etcdClient } from "./client.ts";
 import { etcdContents } from "./contents.ts";
@@ -65,7 +65,6 @@ export function etcdCluster(options: EtcdClusterOptions): StoreCluster {
     },
     isFatalLogLine,
     parseMismatchedClusterId,
-    roleEnvironment: (bindings) => roleEnvironment(bindings, nodes),
     [Symbol.asyncDispose]: async () => {
       for (const channel of openChannels) channel[Symbol.dispose]();
     },

@@ -4,8 +4,9 @@ import type { RunContext } from "../../core/index.ts";
 import { MARKER_MISSING, type StoredKey } from "../../ledger/index.ts";
 import type { Credentials } from "../authority.ts";
 import type { StoreCluster, ClusterNode, ScanResult, ScanOptions } from "../cluster.ts";
+import { openHttp2Client, type Http2Client } from "../http2/connections.ts";
 import { hashValue, incompleteScan, nodeNamed, PAGE_SIZE } from "../members.ts";
-import { openApi, type Api } from "./api.ts";
+import { openApi, parseJson, type Api } from "./api.ts";
 import { objectClient, failureOf } from "./client.ts";
 import { keyOfObjectName, NAMESPACE, parseObject } from "./object.ts";
 import { openObjectWatch } from "./watch.ts";
@@ -19,12 +20,14 @@ export interface ObjectClusterOptions {
 }
 
 const HASH_TIMEOUT_MS = 10_000;
+const CALL_TIMEOUT_MS = 5000;
 
 export function objectCluster({ admin, apiUrlOf, run, store }: ObjectClusterOptions): StoreCluster {
   const { authority, certificate, key: privateKey } = admin;
   const credentials = createSecureContext({ ca: authority, cert: certificate, key: privateKey });
   const urlOf = (node: string): string => apiUrlOf(nodeNamed(store.nodes, node));
   const openedApis: Api[] = [];
+  const httpClients = new Map<string, Http2Client>();
   const connectApi = (node: string): Api => {
     const api = openApi({ clientUrl: urlOf(node), credentials });
     openedApis.push(api);
@@ -36,6 +39,15 @@ export function objectCluster({ admin, apiUrlOf, run, store }: ObjectClusterOpti
     // To reach one specific etcd member, bypass the API server, which may be connected to any member.
     openMemberClient: store.openClient,
     probeAccess: (node) => ({ kind: "kubernetes", clientUrl: urlOf(node), authority, certificate, privateKey }),
+    callApi: async (node, { body, method = "GET", path }) => {
+      const client = httpClients.get(node) ?? openHttp2Client({ clientUrl: urlOf(node), credentials });
+      httpClients.set(node, client);
+      const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
+      const headers = { ":method": method, ":path": path, "content-type": type };
+      const reply = await client.exchange({ headers, body: Buffer.from(JSON.stringify(body) ?? "") }, CALL_TIMEOUT_MS);
+      if (reply.kind === "whole") return { status: reply.status, body: parseJson(reply.body.toString()) };
+      return { status: null, body: reply.kind === "failure" ? reply.code : reply.kind };
+    },
     watches: {
       open: async function* (node, watch) {
         using api = connectApi(node);
@@ -54,7 +66,7 @@ export function objectCluster({ admin, apiUrlOf, run, store }: ObjectClusterOpti
       return { ...scanResult, stateHash };
     },
     [Symbol.asyncDispose]: async () => {
-      for (const api of openedApis) api[Symbol.dispose]();
+      for (const api of [...openedApis, ...httpClients.values()]) api[Symbol.dispose]();
       await store[Symbol.asyncDispose]();
     },
   };

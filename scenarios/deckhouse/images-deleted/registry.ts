@@ -21,7 +21,7 @@ export function withPrivateRegistry(base: Platform): Platform {
   };
 }
 
-/** Starts the registry, pushes the first node's control plane images to it, and stores its login in a Secret. */
+/** Starts the registry, and pushes the first node's images to it. As in Deckhouse, all but the static pods get its login from a Secret. */
 async function startRegistry(site: Site): Promise<void> {
   const config = {
     version: "0.1",
@@ -34,13 +34,21 @@ async function startRegistry(site: Site): Promise<void> {
   // The images keep their names. The `server` line in hosts.toml redirects all their pulls to this registry.
   // containerd 1.7 ignores a hosts.toml that has no `[host]` table.
   const script = `until curl --silent ${registry}; do sleep 0.2; done >/dev/null
-images=$(awk '$1 == "image:" { print $2 }' /etc/kubernetes/manifests/*; containerd config dump | grep -o '[-a-z0-9./]*/pause:[0-9.]*')
-for image in $images; do
+for image in $(crictl images --output=json | jq -r '.images[].repoTags[] | select(test("^(registry.k8s.io|docker.io)/"))'); do
   ctr --namespace=k8s.io images push --plain-http --user=${LOGIN}:${LOGIN} "${registry}/\${image#*/}" "$image" >/dev/null
-  mkdir -p "/etc/containerd/certs.d/\${image%%/*}"
-  printf '%s\\n' 'server = "http://${registry}"' '[host]' >"/etc/containerd/certs.d/\${image%%/*}/hosts.toml"
 done
+mkdir -p /etc/containerd/certs.d/{registry.k8s.io,docker.io}
+printf '%s\\n' 'server = "http://${registry}"' '[host]' | tee /etc/containerd/certs.d/{registry.k8s.io,docker.io}/hosts.toml
 kubectl create namespace d8-system
-kubectl create secret docker-registry deckhouse-registry --namespace=d8-system --docker-server="\${image%%/*}" --docker-username=${LOGIN} --docker-password=${LOGIN}`;
+login() {
+  kubectl create secret docker-registry "$1" --namespace="$2" --docker-server="$3" --docker-username=${LOGIN} --docker-password=${LOGIN}
+}
+login deckhouse-registry d8-system registry.k8s.io
+login k8s kube-system registry.k8s.io
+login docker kube-system docker.io
+for workload in $(kubectl get daemonsets,deployments --namespace=kube-system --output=name); do
+  kubectl patch "$workload" --namespace=kube-system --patch='{"spec":{"template":{"spec":{"imagePullSecrets":[{"name":"k8s"},{"name":"docker"}]}}}}'
+done
+kubectl rollout status daemonsets,deployments --namespace=kube-system`;
   await site.node("master-0").run(script, { timeout: "5m" });
 }

@@ -1,0 +1,46 @@
+/** Makes a node of kind like a server of a kubeadm cluster: with etcd's tools, sudo and SSH. */
+import { copyFile, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { UNSET_LIST_VARIABLE, type Machine } from "../machine/index.ts";
+import type { ClusterNode } from "../store/index.ts";
+import { hostOf, ownVariablesOf, type NodeRequest } from "./nodes.ts";
+import type { Host } from "./platform.ts";
+
+/** With the workstation's files, root reaches every other machine. */
+const SSH_FILES = [
+  ...["ssh_config", "sshd_config", "ssh_host_ed25519_key", "ssh_known_hosts"].map((name) => `etc/ssh/${name}`),
+  ...["id_ed25519", "authorized_keys"].map((name) => `root/.ssh/${name}`),
+];
+
+/** Installs what a base image would have. Runs on each node, and on each replacement. */
+export async function installNode(
+  node: ClusterNode,
+  workstation: Machine,
+  { platform, programs, run }: NodeRequest,
+): Promise<void> {
+  const { machine } = node;
+  for (const name of new Set([...Object.keys(platform.programs), "crictl"]))
+    await copyFile(programs[name] ?? name, join(machine.disk, "usr/local/bin", name));
+  for (const path of SSH_FILES)
+    await machine.writeFile(path, await readFile(join(workstation.disk, path), "utf8"), 0o600);
+  await machine.export(ownVariablesOf(node));
+  await machine.writeFile(
+    "etc/sudoers.d/drillbook",
+    `Defaults env_keep += "ETCDCTL_* ${UNSET_LIST_VARIABLE}"\n`,
+    0o440,
+  );
+  await node.run("systemctl enable --now ssh");
+  await platform.install?.(hostOf(machine, run));
+}
+
+/** kind's default, in which the tenth address is the DNS server's. */
+const SERVICE_SUBNET = "10.96.0.0/16";
+
+/** Lets the workstation reach the nodes by name, and the Services through the last node. */
+export async function connectWorkstation(workstation: Host, nodes: readonly ClusterNode[]): Promise<void> {
+  const hosts = nodes.map(({ machine }) => `${machine.address} ${machine.name}`);
+  await workstation.run(`echo '${hosts.join("\n")}' >>/etc/hosts
+    ip route add ${SERVICE_SUBNET} via ${nodes.at(-1)?.machine.address}
+    sed -i 's/^hosts: files/& dns/' /etc/nsswitch.conf
+    printf '%s\\n' 'nameserver 10.96.0.10' 'search svc.cluster.local' 'options ndots:2 timeout:1' >/etc/resolv.conf`);
+}

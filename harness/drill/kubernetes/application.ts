@@ -1,0 +1,147 @@
+/** The applications of a drill on kubeadm, and the calls that manage them. */
+import { randomBytes } from "node:crypto";
+import { hashValue, type ApiReply, type ApiRequest } from "../../store/index.ts";
+
+/** The parts of Kubernetes' objects that the checks read. */
+export interface KubeObject {
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace: string;
+    readonly uid: string;
+    readonly resourceVersion: string;
+    readonly deletionTimestamp?: string;
+    readonly annotations?: Readonly<Record<string, string>>;
+  };
+  readonly data?: object;
+  readonly spec?: {
+    readonly clusterIP?: string;
+    readonly nodeName?: string;
+    readonly renewTime?: string;
+    readonly template?: object;
+  };
+  readonly status?: { readonly containerStatuses?: readonly { readonly state: { readonly running?: object } }[] };
+}
+
+export type Call = (request: ApiRequest) => Promise<ApiReply>;
+
+/** One Deployment or DaemonSet, with a Service, a ConfigMap and a Secret of the same name. */
+export interface App {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** It exists before the backup, and is never changed. */
+export const SHOP: App = { namespace: "shop", name: "shop" };
+/** It is deleted between the backup and the fault, so a restore brings it back. */
+export const RETIRED: App = { namespace: "shop", name: "retired" };
+/** It is created between the backup and the fault, so a restore forgets it. */
+export const LATER: App = { namespace: "shop", name: "later" };
+/** It is created after the recovery, on each node. */
+export const FRESH: App = { namespace: "default", name: "drillbook-new" };
+/** It has no pod until after the recovery. */
+export const SCALED: App = { namespace: "default", name: "drillbook-scaled" };
+
+export function pathOf(resource: string, { name, namespace }: Partial<App> = {}): string {
+  const group = ["deployments", "daemonsets"].includes(resource)
+    ? "apis/apps"
+    : resource === "leases"
+      ? "apis/coordination.k8s.io"
+      : "api";
+  return ["", group, "v1", ...(namespace ? ["namespaces", namespace] : []), resource, ...(name ? [name] : [])].join(
+    "/",
+  );
+}
+
+/** An unexpected reply of the API, or none. */
+export class ApiError extends Error {
+  readonly reply: ApiReply;
+  constructor({ method = "GET", path }: ApiRequest, reply: ApiReply) {
+    const { message = reply.body } = Object(reply.body) as { message?: string };
+    super(`${method} ${path}: ${reply.status ?? "no reply"}, ${String(message)}`);
+    this.reply = reply;
+  }
+}
+
+/** Returns the body, or null for the status `tolerated`. @throws ApiError. */
+export async function send<T = KubeObject>(call: Call, request: ApiRequest, tolerated = 404): Promise<T | null> {
+  const reply = await call(request);
+  if (reply.status === tolerated) return null;
+  if (reply.status === null || reply.status >= 300) throw new ApiError(request, reply);
+  return reply.body as T;
+}
+
+export async function list(call: Call, path: string): Promise<readonly KubeObject[]> {
+  return (await send<{ items: KubeObject[] }>(call, { path }))?.items ?? [];
+}
+
+/** How the applications run on this cluster. */
+export interface PodSettings {
+  /** The sandbox image, which every node has. The program is the node's static busybox. */
+  readonly image: string;
+  readonly runsOnControlPlane: boolean;
+}
+
+/** Creates the objects that are missing. The application answers /healthz with its name. Null `replicas`: on each node. */
+export async function create(call: Call, app: App, replicas: number | null, settings: PodSettings): Promise<void> {
+  const { name, namespace } = app;
+  const labels = { app: name };
+  const container = {
+    name,
+    image: settings.image,
+    command: ["/busybox", "httpd", "-f", "-p", "8080", "-h", "/www"],
+    envFrom: [{ secretRef: { name } }],
+    volumeMounts: [
+      { name: "busybox", mountPath: "/busybox" },
+      { name: "www", mountPath: "/www" },
+    ],
+  };
+  const spec = {
+    containers: [container],
+    volumes: [
+      { name: "busybox", hostPath: { path: "/bin/busybox" } },
+      { name: "www", configMap: { name } },
+    ],
+    // As process 1, httpd ignores SIGTERM.
+    terminationGracePeriodSeconds: 1,
+    tolerations:
+      replicas === null || settings.runsOnControlPlane ? [{ key: "node-role.kubernetes.io/control-plane" }] : [],
+  };
+  const workload = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } };
+  const objects = {
+    configmaps: { data: { healthz: name } },
+    secrets: { stringData: { PASSWORD: randomBytes(16).toString("hex") } },
+    services: { spec: { selector: labels, ports: [{ port: 80, targetPort: 8080 }] } },
+    ...(replicas === null ? { daemonsets: { spec: workload } } : { deployments: { spec: { ...workload, replicas } } }),
+  };
+  for (const [resource, fields] of Object.entries(objects))
+    await send(
+      call,
+      { method: "POST", path: pathOf(resource, { namespace }), body: { metadata: { name }, ...fields } },
+      409,
+    );
+}
+
+const RESOURCES = ["deployments", "services", "configmaps", "secrets"];
+
+export async function remove(call: Call, app: App): Promise<void> {
+  for (const resource of RESOURCES) await send(call, { method: "DELETE", path: pathOf(resource, app) });
+}
+
+/** A digest of what people put into an object. Controllers may change the rest, such as the number of replicas. */
+export function contentOf({ data, spec }: KubeObject): string {
+  return hashValue(JSON.stringify(data ?? spec?.template ?? spec ?? null));
+}
+
+/** The digests of the shop's objects, and of those that the user's manifests have applied, by path. */
+export async function readContents(call: Call): Promise<ReadonlyMap<string, string>> {
+  const contents = new Map<string, string>();
+  for (const resource of RESOURCES)
+    for (const object of await list(call, pathOf(resource))) {
+      const { annotations = {}, name, namespace } = object.metadata;
+      const isApplied = "kubectl.kubernetes.io/last-applied-configuration" in annotations;
+      const isShop = namespace === SHOP.namespace && name === SHOP.name;
+      if (isShop || (isApplied && !/^(?:kube-|local-path-)/.test(namespace)))
+        contents.set(pathOf(resource, object.metadata), contentOf(object));
+    }
+  return contents;
+}

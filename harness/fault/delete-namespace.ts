@@ -1,0 +1,38 @@
+/** Somebody deletes a namespace. The cluster serves on. */
+import { z } from "zod";
+import { parseInput } from "../core/index.ts";
+import { noRoles } from "../store/index.ts";
+import { targetAllMembers } from "./client-writes.ts";
+import { defineFault, type Fault } from "./define-fault.ts";
+import { FAULT_TYPES } from "./fault-type.ts";
+import { onWorkstation } from "./steps.ts";
+
+const TIMEOUT_MS = 120_000;
+
+FAULT_TYPES.set("deleteNamespace", ["kubeadm"]);
+
+/**
+ * Deletes a namespace with all that is in it. No alert fires: the runbook starts once the namespace is gone.
+ * @param name `shop`, which every drill on `kind()` has, or a namespace of your own manifests.
+ */
+export function deleteNamespace(name: string): Fault {
+  const schema = z.string().regex(/^(?!default$|kube-)[a-z\d][a-z\d-]*$/, 'expected a namespace such as "shop".');
+  parseInput("deleteNamespace", schema, name);
+  const fault = defineFault({
+    id: "namespace-deletion",
+    effect: `the namespace ${name} is deleted`,
+    requires: ["kubeadm"],
+    choose: targetAllMembers,
+    blastRadius: () => [`deletes the namespace ${name}`],
+    inject: async (_, context) => onWorkstation(context, `kubectl delete namespace ${name}`, TIMEOUT_MS),
+    isGradual: true,
+    symptoms: {},
+    damage: async (_, context) => {
+      const command = `kubectl get namespace ${name} --ignore-not-found --output=name`;
+      const seen = (await onWorkstation(context, command, TIMEOUT_MS)) === "";
+      return { seen, detail: `the namespace ${name} ${seen ? "is missing" : "exists"}` };
+    },
+    drillDefaults: { roles: noRoles, detection: { kind: "none", reason: "a person notices it" } },
+  });
+  return { ...fault, name: "deleteNamespace" };
+}

@@ -1,0 +1,85 @@
+/** Checks that Kubernetes works above its API. Each passes once it has held, and fails if it has not held in time. */
+import { formatMs } from "../../core/index.ts";
+import type { KubernetesCheckId } from "../../ledger/index.ts";
+import {
+  failed,
+  FULL_RUNS,
+  inconclusive,
+  notRecoveredResult,
+  passed,
+  skipped,
+  type Check,
+  type Checks,
+} from "../check.ts";
+
+const STALE_WATCHES = "https://github.com/kubernetes/kubernetes/issues/118501";
+
+export const KUBERNETES_CHECKS = {
+  "new-pods-run": kubernetesCheck({
+    proves: "A new pod with a new ConfigMap runs on each node, and a Deployment scales.",
+    reason:
+      "After a restore, a kubelet waits for revisions that the store has not reached yet. Its node is Ready all the same.",
+    source: STALE_WATCHES,
+    causes: ["recovery-time-within-objective"],
+  }),
+  "services-routed": kubernetesCheck({
+    proves: "From each node, a new Service and each restored one answer by name, and a forgotten one does not.",
+    reason:
+      "kube-proxy and CoreDNS keep their old rules and names until their watches break, also if the kubelets are restarted.",
+    source: "https://github.com/kubernetes/kubernetes/issues/131115",
+    causes: ["recovery-time-within-objective"],
+  }),
+  "pods-match-api": kubernetesCheck({
+    proves: "On each node, the running pods are those that the API lists.",
+    reason: "A pod's status comes back from the backup, whether or not its containers exist.",
+    source: STALE_WATCHES,
+  }),
+  "node-leases-renewed": kubernetesCheck({
+    proves: "Each node has renewed its lease since the recovery.",
+    reason: "A node's condition Ready comes back from the backup, and stays for 50 s without a kubelet.",
+    source: "https://kubernetes.io/docs/concepts/architecture/leases/",
+  }),
+  "api-caches-current": kubernetesCheck({
+    proves: "Each API server's cache agrees with etcd.",
+    reason: "An API server that runs on through a restore serves lists and watches from its old cache.",
+    source: "https://kubernetes.io/docs/tasks/administer-cluster/configure-upgrade-etcd/#restoring-an-etcd-cluster",
+  }),
+  "objects-intact": kubernetesCheck({
+    proves: "The application's objects from before the backup have their contents, and its Secrets decrypt.",
+    reason: "A snapshot has encrypted Secrets, but not their key.",
+    source: "https://kubernetes.io/docs/tasks/administer-cluster/encrypt-data/",
+  }),
+  "credentials-accepted": kubernetesCheck({
+    proves: "The old kubeconfig and the tokens of running pods are accepted.",
+    reason:
+      "A snapshot has neither the CA's key nor the key that signs tokens. kubeadm makes new ones if they are missing.",
+    source: "https://kubernetes.io/docs/setup/best-practices/certificates/",
+  }),
+} satisfies Pick<Checks, KubernetesCheckId>;
+
+/** A failure is excused only if the host was overloaded during the last tries. */
+const LAST_TRIES_MS = 15_000;
+
+function kubernetesCheck(fields: Pick<Check, "causes" | "proves" | "reason" | "source">): Check<KubernetesCheckId> {
+  return {
+    ...fields,
+    appliesTo: FULL_RUNS,
+    explainsGaps: ["never-steady-again", "never-restarted"],
+    parameters: ({ kubernetesWithinMs: withinMs }) => (withinMs === undefined ? null : { withinMs }),
+    judge: ({ all, plan, timeline }, { id, withinMs }) => {
+      if (id === "objects-intact" && plan.recoveryPoint.kind === "nothing")
+        return skipped("The runbook promises to keep no data.");
+      const tries = all("kubernetes-check").filter(({ check }) => check === id);
+      const [first, last] = [tries[0], tries.at(-1)];
+      if (last?.holds === true) return passed(fields.proves);
+      const isApiBack = timeline.steadyAgainSinceMs !== null;
+      // The drill's own clients use the old credentials, so their refusal keeps the cluster from recovering.
+      if (!isApiBack && (id !== "credentials-accepted" || last?.holds !== false)) return notRecoveredResult();
+      if (first === undefined || last === undefined || last.sentAtMs - first.sentAtMs < withinMs)
+        return inconclusive(`It was not tried for ${formatMs(withinMs)}.`, last?.problems);
+      const { atMs, holds, problems } = last;
+      if (holds === null) return inconclusive(`It could not be observed: ${problems[0]}.`, problems);
+      return failed(`The API is back, but ${problems[0]}.`, problems, { fromMs: atMs - LAST_TRIES_MS, untilMs: atMs });
+    },
+  };
+}

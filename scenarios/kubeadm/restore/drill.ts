@@ -1,0 +1,57 @@
+/** A snapshot is restored on a kubeadm control plane. Without a revision bump, the API is back and the nodes are not. */
+import { crashLoop, defineCases, deleteNamespace, kind, loseDisks, type ExpectedFailure } from "drillbook";
+import { FROM_BACKUP } from "../shared.ts";
+
+const docsHeading = "After a plain restore, Kubernetes is green and does not work";
+const STALE_SERVICES: ExpectedFailure["findings"] = ["services-routed", "revision-monotonic"];
+
+export default defineCases(
+  { ...FROM_BACKUP, cluster: kind(), fault: crashLoop({ target: "all" }) },
+  {
+    plain: {
+      title: "etcd is corrupt on the only control plane, and is restored as most teams do",
+      proves: "that no pod starts and no Service is routed after a plain restore, and that a revision bump fixes both",
+      runbook: "plain.md",
+      expected: {
+        kind: "failed",
+        findings: ["new-pods-run", "pods-match-api", ...STALE_SERVICES],
+        mayAlsoFail: ["watches-complete"],
+        reason: "the kubelets, kube-proxy and CoreDNS wait for revisions that the restored store has not reached",
+        docsHeading,
+        corrected: { runbook: "bumped.md" },
+      },
+    },
+    restarted: {
+      title: "etcd is corrupt on the only control plane, and the restore restarts the kubelets",
+      proves: "that restarting the kubelets brings the pods back, but that the Services also need a revision bump",
+      runbook: "restarted.md",
+      expected: {
+        kind: "failed",
+        findings: STALE_SERVICES,
+        mayAlsoFail: ["watches-complete"],
+        reason: "a restart of the kubelet leaves kube-proxy and CoreDNS running, with their stale watches",
+        docsHeading,
+        corrected: { runbook: "runbook.md" },
+      },
+    },
+    "data-lost": {
+      title: "the only control plane loses etcd's data, and etcd starts empty",
+      proves: "that the runbook brings back the objects, the pods and the Services",
+      fault: loseDisks({ targets: "all" }),
+      detection: { kind: "none", reason: "an empty etcd takes writes, so a person notices it" },
+    },
+    "namespace-deleted": {
+      title: "somebody deletes the namespace shop",
+      proves: "that the runbook brings the namespace back, and that the shop answers again",
+      fault: deleteNamespace("shop"),
+      detection: { kind: "none", reason: "a person notices it" },
+      verify: [{ name: "the shop answers", run: "curl -fsS http://shop.shop/healthz" }],
+    },
+    "three-control-planes": {
+      title: "etcd is corrupt on all three control planes",
+      proves: "that one snapshot on all three brings back the objects, the pods and the Services",
+      cluster: kind({ controlPlanes: 3, workers: 0 }),
+      runbook: "three.md",
+    },
+  },
+);
