@@ -1,4 +1,4 @@
-/** Records what a machine must keep through a recovery: its enabled units, the member's user, the modes of its keys. */
+/** Records what a machine must keep through a recovery: its units and timers, the member's user, and who can read its secrets. */
 import { DrillError } from "../core/index.ts";
 import type { ClusterNode } from "../store/index.ts";
 import { currentMembers, type Context } from "./stage.ts";
@@ -9,6 +9,10 @@ units=$(find /etc/systemd/system -path '*.wants/*' -printf '%f\n' -o -path '*.re
 for unit in $units; do [ "$(readlink "/etc/systemd/system/$unit")" = /dev/null ] || echo "unit $unit"; done
 pid=$(systemctl show --value -p MainPID ${service})
 [ "$pid" = 0 ] || stat -c 'user %U' "/proc/$pid" || true
+[ "$(systemctl show --value -p Restart ${service})" = no ] || echo restarted
+systemctl list-units --type=timer --state=active --plain --no-legend | sed 's/ .*//; s/^/timer /'
+database=$(readlink /proc/$pid/fd/* | grep -m1 '/snap/db$' || true)
+[ -z "$database" ] || namei -m "$database" | tail -n +2 | grep -qvE '^ *(d.{8}[xt]|-.{6}r)' || echo public
 find /etc /opt /srv /root /home /var/lib /var/snap -type f -size -32k -print0 2>/dev/null |
   xargs -0r grep -lZs -e '^-----BEGIN .*PRIVATE KEY-----' | xargs -0r stat -c 'key %a %n' || true`;
 
@@ -24,7 +28,15 @@ export async function recordMachineState(ctx: Context, when: "before" | "after")
     const enabledUnits = [...new Set(output.match(/(?<=^unit ).+/gm))].sort();
     const keys = [...output.matchAll(/^key (\d+) (.+)/gm)].map(([, mode = "", path = ""]) => [path, mode] as const);
     const user = /^user (.+)/m.exec(output)?.[1] ?? null;
-    const state = { user, enabledUnits, keyModes: Object.fromEntries(keys) };
+    const activeTimers = output.match(/(?<=^timer ).+/gm);
+    const state = {
+      user,
+      enabledUnits,
+      keyModes: Object.fromEntries(keys),
+      ...(activeTimers && { activeTimers: [...activeTimers] }),
+      ...(/^restarted$/m.test(output) && { isRestarted: true as const }),
+      ...(/^public$/m.test(output) && { isDatabasePublic: true as const }),
+    };
     ledger.record({ kind: "machine-state", atMs: run.clock.nowMs(), when, node, ...state });
     if (when === "after" || initialRole === "spare" || enabledUnits.includes(`${process}.service`)) return;
     const message = `${process} is not enabled on ${node}, and the drill ends with a reboot. Add \`systemctl enable ${process}\` to the platform's setup`;

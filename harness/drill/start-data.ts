@@ -47,9 +47,11 @@ export async function watchStartData(ctx: Context, hasLoad: boolean): Promise<St
   };
   await contents.write(first).catch(refuse);
   let expected = record(await read().catch(refuse));
+  const knownIds = new Set(expected.keys());
   return {
     afterPreparation: async () => {
       const items = await read().catch(refuse);
+      for (const id of items.keys()) knownIds.add(id);
       // What has changed may have done so after the backup.
       if (plan.recoveryPoint.kind === "backup")
         for (const [id, { state }] of items) if (expected.get(id)?.state !== state) items.delete(id);
@@ -57,7 +59,7 @@ export async function watchStartData(ctx: Context, hasLoad: boolean): Promise<St
     },
     compare: async (pass) => {
       for (const { name: node } of await currentMembers(ctx)) {
-        const result = await differencesOf(ctx, contents.list(node), expected).then(
+        const result = await differencesOf(ctx, contents.list(node), expected, knownIds).then(
           (differences) => ({ differences, reason: null }),
           (error: unknown) => ({ differences: [], reason: messageOf(error) }),
         );
@@ -76,10 +78,13 @@ async function differencesOf(
   { drill, run }: Context,
   items: ReturnType<Contents["list"]>,
   expected: Items,
+  knownIds: ReadonlySet<string>,
 ): Promise<Difference[]> {
   const changes = new Map<string, Difference["change"]>(expected.keys().map((id) => [id, "gone"]));
+  const added: (Item & { readonly change: "added" })[] = [];
   for await (const item of items) {
     run.signal.throwIfAborted();
+    if (item.kind === "user" && !knownIds.has(idOf(item))) added.push({ ...item, change: "added" });
     const before = expected.get(idOf(item));
     if (before?.state === item.state) changes.delete(idOf(item));
     else if (before !== undefined) changes.set(idOf(item), "changed");
@@ -89,12 +94,13 @@ async function differencesOf(
     const isAllowed = kind === "key" && change === "gone" && drill.mayDelete?.some((prefix) => name.startsWith(prefix));
     return expiresAtMs <= run.clock.nowMs() ? [] : [{ kind, name, change: isAllowed ? ("allowed" as const) : change }];
   });
-  return [...Map.groupBy(differences, ({ change, kind }) => `${kind} ${change}`).values()].flatMap((group) =>
-    group.slice(0, 1).map(({ change, kind }) => ({
-      kind,
-      change,
-      count: group.length,
-      names: group.slice(0, MAX_NAMES).map(({ name }) => name),
-    })),
+  return [...Map.groupBy([...differences, ...added], ({ change, kind }) => `${kind} ${change}`).values()].flatMap(
+    (group) =>
+      group.slice(0, 1).map(({ change, kind }) => ({
+        kind,
+        change,
+        count: group.length,
+        names: group.slice(0, MAX_NAMES).map(({ name }) => name),
+      })),
   );
 }

@@ -307,7 +307,8 @@ test("each failure explains its own gaps, and no other check explains any", () =
   expect(explained("converged")).toEqual(["never-steady-again", "never-restarted", "member-unwell"]);
   expect(explained("survives-rolling-restart")).toEqual(["restart-not-survived"]);
   const others = (Object.keys(CHECKS) as CheckId[]).filter(
-    (id) => id !== "converged" && id !== "survives-rolling-restart" && !KUBERNETES_CHECK_IDS.some((other) => other === id),
+    (id) =>
+      id !== "converged" && id !== "survives-rolling-restart" && !KUBERNETES_CHECK_IDS.some((other) => other === id),
   );
   for (const id of KUBERNETES_CHECK_IDS) expect(explained(id)).toEqual(["never-steady-again", "never-restarted"]);
   expect(others.flatMap(explained)).toEqual([]);

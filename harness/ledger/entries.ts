@@ -348,6 +348,12 @@ export const ENTRY_SCHEMAS = {
       /** The user of the member's process. Null if it does not run. */
       user: text.nullable(),
       enabledUnits: z.array(text),
+      /** The timers that run. Omitted if there is none. */
+      activeTimers: z.array(text).exactOptional(),
+      /** Set if systemd restarts the member after a crash. */
+      isRestarted: z.literal(true).exactOptional(),
+      /** Set if every user of the machine can read etcd's database file. */
+      isDatabasePublic: z.literal(true).exactOptional(),
       /** The octal mode of each file that holds a private key, by path. */
       keyModes: z.record(text, z.string().regex(/^[0-7]+$/)),
     },
@@ -358,11 +364,11 @@ export const ENTRY_SCHEMAS = {
     "start-data-compared": {
       pass: readBackPass,
       node: text,
-      /** The items by kind and change. `allowed`: the plan allows their deletion. `names` has the first few. */
+      /** The items by kind and change. `allowed`: the plan allows their deletion. Only users count as `added`. `names` has the first few. */
       differences: z.array(
         z.strictObject({
           kind: z.enum(["key", "lease", "user", "role", "setting"]),
-          change: z.enum(["gone", "changed", "allowed"]),
+          change: z.enum(["gone", "changed", "allowed", "added"]),
           count: id,
           names: z.array(text),
         }),

@@ -16,14 +16,14 @@ test("a host without apt is not told to run it", () => {
 });
 
 test.for([
-  ["chown -R etcd:etcd /var/lib/etcd", true],
+  ["chown -R backup: /var/backups", true],
   ["sudo chown --recursive $OWNER /data", true],
   ["sudo -E -u backup etcdutl snapshot restore db", true],
   ["chown -R etcd:etcd /var/lib/etcd", false],
-  ["sudo -iu etcd", true],
-  ["sudo --user=etcd ls", true],
-  ["install -d -m 700 -o etcd /data", true],
-  ["su - etcd", true],
+  ["sudo -iu backup", true],
+  ["sudo --user=backup ls", true],
+  ["install -d -m 700 -o backup /data", true],
+  ["su - backup", true],
   ["chown root:root /etc/etcd/etcd.conf.yml", false],
   ["sudo su -", false],
   ["sudo -u root ls", false],

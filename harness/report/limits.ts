@@ -5,7 +5,22 @@ import { entriesOf, type Ledger } from "../ledger/index.ts";
 export function limitsOfPass(ledger: Ledger, { control, environment, outcome, runbook }: DrillResult): string[] {
   if (outcome !== "passed" || control !== "none" || runbook === null) return [];
   const oneUser = environment.absentCapabilities.find(({ capability }) => capability === "several-users");
-  return [...fixedNamesNote(ledger), ...(oneUser ? [`File ownership was not checked: ${oneUser.reason}.`] : [])];
+  return [
+    ...fixedNamesNote(ledger),
+    ...newTimersNote(ledger),
+    ...(oneUser ? [`File ownership was not checked: ${oneUser.reason}.`] : []),
+  ];
+}
+
+function newTimersNote(ledger: Ledger): string[] {
+  const timersOf = (when: string): Set<string> =>
+    new Set(
+      entriesOf(ledger, "machine-state").flatMap((state) => (state.when === when ? (state.activeTimers ?? []) : [])),
+    );
+  const added = [...timersOf("after").difference(timersOf("before"))];
+  return added.length === 0
+    ? []
+    : [`The runbook has started ${added.join(" and ")}; what that does later was not tested.`];
 }
 
 /** A command that singles out a member by name may work only because the seed let the fault hit the right ones. */

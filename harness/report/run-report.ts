@@ -199,7 +199,8 @@ function etcdStartTimeoutHint(failedStep: FailedStep | null): string | null {
 
 function revisionBumpHint({ cause, system }: DrillResult, failedChecks: readonly Finding[]): string | null {
   if (!failedChecks.some(({ checkId }) => checkId === "revision-monotonic") || system === "microk8s") return null;
-  // Other mistakes lose data, which takes the revision back too.
+  // Lost data takes the revision back too, and a bump would only hide that.
+  if (failedChecks.some(({ checkId }) => checkId === "acknowledged-writes-kept")) return null;
   if (cause !== undefined && cause.mistake !== "no-revision-bump" && cause.mistake !== "no-member-flags") return null;
   const fix =
     cause?.mistake === "no-revision-bump" ? "" : `The revision went back. ${MISTAKES["no-revision-bump"].fix} `;
@@ -303,6 +304,8 @@ function explainOutcome(
   if (outcome === "failed") {
     const [firstProblem] = problems;
     if (result.cause !== undefined) return { reasons: figures, notes };
+    const lateLoss = problems.find(({ summary }) => summary.endsWith("but not the restart."));
+    if (lateLoss !== undefined) return { reasons: [lateLoss.summary, describeRecovery(result)], notes };
     if (firstProblem === undefined || hasForbiddenLoss) return { reasons: figures, notes };
     return { reasons: [toSentence(firstProblem.summary), ...(notRecovered ? [describeLoss(result)] : figures)], notes };
   }

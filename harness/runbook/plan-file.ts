@@ -80,7 +80,7 @@ const PROMISES = z.strictObject({
   settings: z
     .array(text)
     .describe(
-      "Flags that members have changed afterwards, units that are disabled, paths of keys with another mode, or `user`.",
+      "What may differ afterwards, as the verdict names it: a flag, a unit, a key's path, a new user of etcd...",
     ),
   members: z.coerce.number().int().positive().describe("The number of members afterwards."),
   rto: DURATION_SCHEMA,

@@ -178,7 +178,7 @@ function checkMachines(
     askValue(user, `Only root can log in to the drill's machines, not ${user}.`);
   for (const path of matches(CERTIFICATE_OR_CONFIG_REGEX)) {
     const creates = new RegExp(
-      String.raw`(?:[^>]> ?|tee |-out |mkdir .*|\b(?:s?cp|mv) .*[ :])${RegExp.escape(path)}(?:\s*$| <)`,
+      String.raw`(?:[^>]> ?|tee |-out |mkdir .*|\b(?:s?cp|mv) .*[ :])${RegExp.escape(path)}(?:\s*(?:$|;|&&)| <)`,
       "m",
     );
     if (!creates.test(script) && !files.some((file) => file.startsWith(path)))

@@ -60,6 +60,10 @@ export const DATA_CHECKS = {
         const missingFromBackupCount = lostWrites.filter(
           ({ rollbackProblem, write }) => rollbackProblem === null && write.atMs < (audit.rollbackEndMs ?? 0),
         ).length;
+        if (isLostAtRestart(evidence)) {
+          const summary = `${plural(lostWrites.length, "acknowledged write")} survived the recovery, but not the restart.`;
+          return proven(summary, lostWrites.map(describeLoss));
+        }
         const backupNote =
           plan.recoveryPoint.kind === "backup" && audit.recoveryPointRevision !== null && missingFromBackupCount > 0
             ? ` The backup lacks ${missingFromBackupCount} that were acknowledged before it began, or they were not restored from it.`
@@ -219,7 +223,7 @@ function judgeStartData({ all, nodes, timeline }: Evidence): CheckResult {
   };
   const losses = comparisons.flatMap(({ differences, node, pass }) => {
     const text = differences
-      .filter(({ change }) => change !== "allowed")
+      .filter(({ change }) => change === "gone" || change === "changed")
       .map(describe)
       .join("; ");
     return text === "" ? [] : [{ text, detail: `${node} ${pass}: ${text}` }];
@@ -242,6 +246,16 @@ function judgeStartData({ all, nodes, timeline }: Evidence): CheckResult {
     ...passed(` So are the ${itemCount - (deleted ?? 0)} items from before the drill.`),
     ...(deleted !== undefined && { allowed: `The runbook deleted ${plural(deleted, "key")}, as the plan allows.` }),
   };
+}
+
+/** Whether every write that had to survive was still there after the recovery. */
+function isLostAtRestart({ audit: { lost, readBacks } }: Evidence): boolean {
+  const missingOn = lost.flatMap((loss) => (loss.afterRecoveryPoint ? [] : loss.missingOn));
+  return (
+    readBacks.every(({ complete, pass }) => complete || pass === "after-restart") &&
+    missingOn.length > 0 &&
+    missingOn.every((place) => place.endsWith(" after-restart"))
+  );
 }
 
 export function isBeyondRpo(lost: readonly LostWrite[], { plan, timeline }: Evidence): boolean {

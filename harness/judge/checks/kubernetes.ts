@@ -79,7 +79,10 @@ function kubernetesCheck(fields: Pick<Check, "causes" | "proves" | "reason" | "s
         return inconclusive(`It was not tried for ${formatMs(withinMs)}.`, last?.problems);
       const { atMs, holds, problems } = last;
       if (holds === null) return inconclusive(`It could not be observed: ${problems[0]}.`, problems);
-      return failed(`The API is back, but ${problems[0]}.`, problems, { fromMs: atMs - LAST_TRIES_MS, untilMs: atMs });
+      return failed(`The API is back, but ${problems[0]}.`, problems, {
+        fromMs: Math.max(first.sentAtMs, atMs - LAST_TRIES_MS),
+        untilMs: atMs,
+      });
     },
   };
 }

@@ -1,5 +1,5 @@
 /** Compares each member's machine after the recovery with what it was before the fault. */
-import type { Evidence } from "../evidence.ts";
+import { printable, type Evidence } from "../evidence.ts";
 
 /** Something that the recovery has changed. A plan announces it by listing `setting` under `promises.settings`. */
 export interface SettingChange {
@@ -12,10 +12,10 @@ export interface SettingChange {
 /** The bits that let a file's group and all others read it. */
 const READABLE_BY_OTHERS = 0o044;
 
-/** Lists units that are no longer enabled, keys that more users can read, and a member that now runs as root. */
+/** Lists units and timers that are off, secrets that more users can read, and a member that has lost a safeguard. */
 export function machineChanges(evidence: Evidence): readonly SettingChange[] {
   const { after = [], before = [] } = Object.groupBy(evidence.all("machine-state"), ({ when }) => when);
-  return after.flatMap(({ enabledUnits, keyModes, node, user }) => {
+  return after.flatMap(({ activeTimers = [], enabledUnits, isDatabasePublic, isRestarted, keyModes, node, user }) => {
     const own = before.find((state) => state.node === node);
     // A spare machine had no member before, so it is held to what the members had.
     const models = [...(own ? [own] : []), ...before];
@@ -32,14 +32,34 @@ export function machineChanges(evidence: Evidence): readonly SettingChange[] {
       const isOpened = (parseInt(mode, 8) & ~parseInt(oldMode, 8) & READABLE_BY_OTHERS) !== 0;
       return isOpened ? change(path, `the private key ${path} had mode ${oldMode} and has ${mode}`, chmodOf(path)) : [];
     });
-    const oldUser = models.find((state) => state.user !== null)?.user ?? "root";
-    const isRootNow = user === "root" && oldUser !== "root";
-    return [
-      ...units,
-      ...keys,
-      ...(isRootNow ? [change("user", `the member ran as ${oldUser} and runs as root`, /User=/)] : []),
+    const timers = (own?.activeTimers ?? [])
+      .filter((timer) => !activeTimers.includes(timer) && units.every(({ setting }) => setting !== timer))
+      .map((timer) =>
+        change(timer, `${timer} is left stopped`, new RegExp(`systemctl .*stop .*${RegExp.escape(timer)}`)),
+      );
+    const old = models.find((state) => state.user !== null);
+    const safeguards = [
+      user === "root" &&
+        old !== undefined &&
+        old.user !== "root" &&
+        change("user", `the member ran as ${old.user} and runs as root`, /User=/),
+      old?.isRestarted &&
+        !isRestarted &&
+        change("Restart", "systemd no longer restarts the member after a crash", /Restart=no/),
+      isDatabasePublic &&
+        !old?.isDatabasePublic &&
+        change("database-mode", "every user can now read the database", /chmod (?:-R|--recursive) |chmod .*\/db\b/),
     ];
+    return [...units, ...timers, ...keys, ...safeguards.filter((found) => found !== false && found !== undefined)];
   });
+}
+
+/** Lists the users that the recovery has added to etcd. */
+export function addedUsers({ all }: Evidence): readonly SettingChange[] {
+  const differences = all("start-data-compared").at(-1)?.differences ?? [];
+  return differences
+    .flatMap(({ change, names }) => (change === "added" ? names : []))
+    .map((name) => ({ setting: name, isHarmful: true, text: `etcd has a new user, ${printable(name)}` }));
 }
 
 /** Matches a command that keeps a unit from starting at boot. */

@@ -88,7 +88,13 @@ export const MEMBER_CHECKS = {
           ? []
           : [`${when}: ${node} was in cluster ${oldId} and is in ${clusterId}; it should have been ${keptOrChanged}`],
       );
-      if (mismatches.length > 0) return failed("The cluster id is not what the runbook promises.", mismatches);
+      if (mismatches.length > 0)
+        return failed(
+          expectation.clusterId === "any"
+            ? "The members report more than one cluster id."
+            : "The cluster id is not what the runbook promises.",
+          mismatches,
+        );
       if (evidence.timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
       if (oldId === null) return inconclusive("The cluster id before the fault is not known.");
       return passIfReported(evidence, "clusterId", `The cluster id was ${keptOrChanged}, as every member reports.`);

@@ -6,7 +6,7 @@ import { healthAfterRestart, statusOf } from "../../measure/index.ts";
 import { broken, failed, inconclusive, passed, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { restartGapReason } from "../gaps.ts";
-import { machineChanges, type SettingChange } from "./machines.ts";
+import { addedUsers, machineChanges, type SettingChange } from "./machines.ts";
 import { quietPeriodsEndMs, phaseAtMs } from "./quiet-periods.ts";
 
 export const RESTART_CHECKS = {
@@ -31,6 +31,7 @@ export const RESTART_CHECKS = {
         ...changesOrErrors.flatMap((comparison) => (typeof comparison === "string" ? [] : comparison)),
         ...all("left-running").flatMap(({ processes }) => processes.map(strayProcessChange)),
         ...machineChanges(evidence),
+        ...addedUsers(evidence),
         ...all("platform-changes").flatMap(({ changes: texts }) => texts.map(platformChange)),
       ];
       const { runbook } = ledger.header;
