@@ -36,7 +36,7 @@ interface Facts extends Evidence {
 /** `action` continues "FILE:LINE". */
 type Found = readonly [summary: string, step: StepEntry | undefined, action: string];
 
-const SYMPTOMS_OF_STALE_WATCHES: readonly CheckId[] = [
+const SYMPTOMS_OF_STALE_WATCHES: ReadonlySet<CheckId> = new Set([
   "revision-monotonic",
   "watches-complete",
   "new-pods-run",
@@ -44,7 +44,7 @@ const SYMPTOMS_OF_STALE_WATCHES: readonly CheckId[] = [
   "pods-match-api",
   "api-caches-current",
   "recovery-time-within-objective",
-];
+]);
 
 /** The first rule that finds its mistake decides, so causes come before their consequences. */
 const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefined>> = {
@@ -290,7 +290,7 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
 
   "no-revision-bump": ({ failedIds, findings, restores }) => {
     // Lost data takes the revision back, too, and a bump would only hide that.
-    if (failedIds.some((id) => !SYMPTOMS_OF_STALE_WATCHES.includes(id))) return false;
+    if (failedIds.some((id) => !SYMPTOMS_OF_STALE_WATCHES.has(id))) return false;
     const restore = restores.find(({ step }) => !step.outputTail.includes("bumping latest revision"));
     const revision = findings.find(({ checkId }) => checkId === "revision-monotonic");
     if (revision?.outcome !== "failed" && revision?.allowed === undefined) return false;

@@ -38,7 +38,8 @@ export interface Scene {
   /** The last known address of each Service, by path. */
   readonly addresses: Map<string, string>;
   readonly contents: ReadonlyMap<string, string>;
-  readonly sinceUnixMs: number;
+  /** Each node's last renewal when its lease was first read after the recovery. */
+  readonly firstRenewals: Map<string, string>;
 }
 
 type Observer = (scene: Scene) => Promise<readonly string[]>;
@@ -106,12 +107,12 @@ export const OBSERVERS: Readonly<Record<KubernetesCheckId, Observer>> = {
       ];
     }),
 
-  "node-leases-renewed": async ({ call, nodes, sinceUnixMs }) =>
+  "node-leases-renewed": async ({ call, firstRenewals, nodes }) =>
     flatMapAsync(nodes, async ({ name }) => {
       const lease = await send(call, { path: pathOf("leases", { namespace: "kube-node-lease", name }) });
-      return Date.parse(lease?.spec?.renewTime ?? "") > sinceUnixMs
-        ? []
-        : [`the kubelet on ${name} does not renew its lease`];
+      const renewal = lease?.spec?.renewTime ?? "";
+      if (!firstRenewals.has(name)) firstRenewals.set(name, renewal);
+      return renewal === firstRenewals.get(name) ? [`the kubelet on ${name} does not renew its lease`] : [];
     }),
 
   // Since 1.31 a consistent list may come from the cache too (KEP-2340). Only a read of one object always goes to etcd.

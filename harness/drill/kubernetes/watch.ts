@@ -60,8 +60,13 @@ export async function watchKubernetes(ctx: Context): Promise<KubernetesWatch | n
   await create(call, SHOP, 1, podSettings);
   await create(call, RETIRED, 1, podSettings);
   await create(call, SCALED, 0, podSettings);
-  const lasting = { addresses: new Map<string, string>(), contents: await readContents(call), callOn };
-  const sceneOf = async (required: readonly App[], sinceUnixMs = 0): Promise<Scene> => {
+  const lasting = {
+    addresses: new Map<string, string>(),
+    firstRenewals: new Map<string, string>(),
+    contents: await readContents(call),
+    callOn,
+  };
+  const sceneOf = async (required: readonly App[]): Promise<Scene> => {
     const members = await currentMembers(ctx);
     const callAny: Call = async (request) => {
       let reply = await callOn(members[0] ?? first)(request);
@@ -75,7 +80,6 @@ export async function watchKubernetes(ctx: Context): Promise<KubernetesWatch | n
       members,
       nodes: [...members, ...workers],
       required,
-      sinceUnixMs,
       call: callAny,
       pods: async () => (pods ??= list(callAny, pathOf("pods"))),
       runningOn: async (node) => running.get(node) ?? running.set(node, listRunningPods(node)).get(node) ?? new Map(),
@@ -105,7 +109,7 @@ export async function watchKubernetes(ctx: Context): Promise<KubernetesWatch | n
       await awaitServing([SHOP, LATER], "services-routed", "pods-match-api");
     },
     observe: async () => {
-      const [pending, sinceUnixMs] = [new Set(KUBERNETES_CHECK_IDS), Date.now()];
+      const pending = new Set(KUBERNETES_CHECK_IDS);
       let deadlineMs: number | undefined;
       let isRequested = false;
       const requestPods = async ({ call: callAny }: Scene): Promise<void> => {
@@ -117,7 +121,7 @@ export async function watchKubernetes(ctx: Context): Promise<KubernetesWatch | n
       for (let isLast = false; pending.size > 0 && !isLast; await run.clock.sleep(PAUSE_MS, run.signal)) {
         const sentAtMs = run.clock.nowMs();
         isLast = sentAtMs > (deadlineMs ??= sentAtMs + settings.kubernetesWithinMs);
-        const scene = await sceneOf([SHOP, FRESH], sinceUnixMs);
+        const scene = await sceneOf([SHOP, FRESH]);
         const refusal = isRequested ? null : await requestPods(scene).catch(messageOf);
         const look = async (check: KubernetesCheckId): Promise<void> => {
           const result = await OBSERVERS[check](scene).then(

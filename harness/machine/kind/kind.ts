@@ -129,9 +129,9 @@ flock --shared "$0" "$docker" "\${args[@]}" || exit
     PATH: `${folder}:${process.env["PATH"] ?? ""}`,
   };
   const runTool = async (program: string, args: readonly string[], timeoutMs: number, input = ""): Promise<string> => {
-    const options = { env: environment, input, timeout: timeoutMs, cancelSignal: run.signal };
+    const execOptions = { env: environment, input, timeout: timeoutMs, cancelSignal: run.signal };
     try {
-      return await exec(programs[program] ?? program, args, options);
+      return await exec(programs[program] ?? program, args, execOptions);
     } catch (cause) {
       // Wait for kind's `docker` calls, which hold this lock. One could otherwise create a container after cleanup.
       await exec("flock", ["--wait=60", join(folder, "docker"), "true"]).catch(() => {});
