@@ -8,6 +8,14 @@ import { parseInput, type OptionSchemas } from "./core/index.ts";
 export { DrillError, type Duration, type Outcome } from "./core/index.ts";
 export { allVariants, caseOfVariant, defineCases, defineDrill, k6, pairwiseVariants } from "./drill/index.ts";
 export type { DeclaredDrill, DrillDefinition, ExpectedFailure, UserCheck, UserCheckContext } from "./drill/index.ts";
+export { playbook, script } from "./runbook/index.ts";
+export type {
+  PlaybookOptions,
+  RunbookContext,
+  RunbookFunction,
+  RunbookMachine,
+  ScriptOptions,
+} from "./runbook/index.ts";
 export type { DrillResult } from "./judge/index.ts";
 export type { MemberStatus, PromisedService } from "./ledger/index.ts";
 

@@ -23,7 +23,8 @@ const ENTRY_POINTS = [
 /** Files read at run time. */
 const ASSETS = [
   "harness/cli/drillbook.js",
-  "scenarios/**/*.{md,sh,yaml}",
+  "harness/runbook/code/*.py",
+  "scenarios/**/*.{md,sh,yaml,yml}",
   "docs/*.{md,json,yml}",
   "harness/{platforms,cli/templates,tools/images,tools/programs}/**",
   "scenarios/*/commands/*",
@@ -116,6 +117,8 @@ await build({
 rmSync(declarationsDir, { recursive: true });
 for (const path of globSync(ASSETS, { cwd: root }))
   if (!path.endsWith(".ts") && statSync(join(root, path)).isFile()) cpSync(join(root, path), join(dist, path));
+// A runbook that is a function stays as it is, since reports show its lines.
+for (const path of globSync("scenarios/*/*/runbook.ts", { cwd: root })) cpSync(join(root, path), join(dist, path));
 for (const file of ["README.md", "CHANGELOG.md", "SECURITY.md"]) cpSync(join(root, file), join(dist, file));
 const { bin, description, license, name, type, version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
 const entryOf = (file) => ({ types: `./harness/${file}.d.ts`, default: `./harness/${file}.js` });

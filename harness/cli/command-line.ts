@@ -96,7 +96,10 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
     .description(
       "Creates drillbook.config.json and a drill for the platform and the disaster that the runbook is about. In a terminal, asks what the runbook leaves open. Overwrites nothing.",
     )
-    .argument("[runbook]", "your runbook; a draft NAME.plan.yaml is written beside it")
+    .argument(
+      "[runbook]",
+      "your runbook, script, playbook or .ts file; for Markdown, a draft NAME.plan.yaml is written beside it",
+    )
     .option("--platform <name>", "etcd, kind, microk8s or rke (default: guessed from the runbook)")
     .option("--fault <name>", "restore, quorum-loss, one-member or full-quota (default: guessed from the runbook)")
     .addOption(
@@ -116,7 +119,7 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
     .description(
       "Prints a runbook's plan (line, machine, command), its mistakes, and the questions that it leaves open, such as which machine runs a step or what a placeholder stands for. Needs no cluster.",
     )
-    .argument("<runbook>", "a Markdown file, or its NAME.plan.yaml")
+    .argument("<runbook>", "a Markdown file or its NAME.plan.yaml, a script, a playbook, or a .ts file")
     .argument("[new]", "a newer version of the runbook; prints what changed")
     .option(
       "--drill <drill>",

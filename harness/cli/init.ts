@@ -4,8 +4,8 @@ import { dirname, join, parse, relative, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { fileURLToPath } from "node:url";
 import { badInput, PROGRAM, unknownName } from "../core/index.ts";
-import { detect, FAULTS, PLATFORMS } from "../runbook/draft/index.ts";
-import { dataDirsIn } from "../runbook/index.ts";
+import { detect, draftCodeFields, FAULTS, PLATFORMS } from "../runbook/draft/index.ts";
+import { dataDirsIn, formOf, loadCode, type Code } from "../runbook/index.ts";
 import { listScenariosIn, CONFIG_FILE, readProjectConfig } from "./catalogue.ts";
 import { read, refuseOtherForms } from "./read.ts";
 import type { Terminal } from "./terminal.ts";
@@ -52,15 +52,17 @@ export async function init(runbook: string | undefined, flags: InitFlags, termin
   addFile(join(cwd, ".gitignore"), "node_modules/\nreports/\nevidence/\ndrill-history/\nshards/\n.drillbook-cache/\n");
   if (runbook !== undefined) {
     const file = resolve(cwd, runbook);
+    const code = formOf(file) === null ? undefined : loadCode(file, relative(scenarioDir, file));
     const isNew = choice.platform === "etcd" && !existsSync(join(scenarioDir, "drill.ts"));
     const user = isNew ? await askForUser(terminal) : undefined;
-    addFile(join(scenarioDir, "drill.ts"), renderDrillModule(relative(scenarioDir, file), text, { ...choice, user }));
+    addFile(join(scenarioDir, "drill.ts"), renderDrillModule(relative(scenarioDir, file), text, { ...choice, user }, code));
     const userNote =
       user === "etcd"
         ? '\nUser: etcd, as packages install it. If yours runs as root, set user: "root" in drill.ts.'
         : "";
     stdout.write(`\n${choice.explanation}${userNote}\n\n`);
-    await draftWithUser({ file: runbook, drill: name }, terminal);
+    if (code === undefined) await draftWithUser({ file: runbook, drill: name }, terminal);
+    else await read({ file: runbook, format: "text", write: false }, terminal);
   } else if (ci === undefined || listScenariosIn(dirname(scenarioDir)).length === 0) {
     addFile(join(scenarioDir, "drill.ts"), renderDrillModule("runbook.md", "", choice));
     for (const file of ["runbook.md", "runbook.plan.yaml"]) addFile(join(scenarioDir, file), readTemplate(file));
@@ -145,14 +147,15 @@ function choose(text: string, flags: InitFlags): Choice {
   };
 }
 
-function renderDrillModule(runbook: string, text: string, { fault, platform, user }: Choice): string {
+function renderDrillModule(runbook: string, text: string, { fault, platform, user }: Choice, code?: Code): string {
+  const draft = code && draftCodeFields(code, platform, fault === "restore");
   const environmentFile = /\/etc\/(?:(?:default|sysconfig)\/etcd|(?:etcd\/)?etcd\.(?:env|conf))(?!\.?\w)/.exec(
     text,
   )?.[0];
   const quota = String(16 * 1024 * 1024);
   const isFull = fault === "full-quota";
   const etcdOptions = {
-    members: 3,
+    ...(draft?.hosts ? { hosts: draft.hosts } : { members: 3 }),
     user,
     environmentFile,
     dataDir: dataDirsIn(text).find((path) => path !== "/var/lib/etcd"),
@@ -184,6 +187,7 @@ function renderDrillModule(runbook: string, text: string, { fault, platform, use
   }[fault];
   const imports = [
     "defineDrill",
+    draft?.helper,
     platform,
     call?.replace(/\(.*/, ""),
     /^roles: (\w+)/.exec(fields[0] ?? "")?.[1],
@@ -194,8 +198,8 @@ export default defineDrill({
   title: "${title}",
   cluster: ${platform}(${options === "" ? "" : `{ ${options} }`}),
   fault: ${call},
-${fields.map((field) => `  ${field},\n`).join("")}  runbook: ${JSON.stringify(runbook)},
-  objectives: { rto: "${platform === "etcd" ? "2m" : "5m"}", rpo: "0s" },
+${fields.map((field) => `  ${field},\n`).join("")}  ${draft?.fields ?? `runbook: ${JSON.stringify(runbook)},`}
+  objectives: { rto: "${platform === "etcd" ? "2m" : "5m"}", rpo: "${draft && fault === "restore" ? "1h" : "0s"}" },
 });
 `;
 }

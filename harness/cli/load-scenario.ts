@@ -1,11 +1,11 @@
 /** Loads and validates drill definitions and runbooks. This module is slow to load, so the CLI imports it late. */
 import { statSync } from "node:fs";
-import { registerHooks, type ModuleHooks, type ResolveHookSync } from "node:module";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { pathToFileURL } from "node:url";
 import { badInput, didYouMean, messageOf, parseDurationMs, PROGRAM, unknownName } from "../core/index.ts";
 import {
+  bindCode,
   bindRunbook,
+  loadDrillCode,
   controlPlan,
   drillName,
   drillWithRunbook,
@@ -17,20 +17,11 @@ import {
   type ExpectedFailure,
 } from "../drill/index.ts";
 import { allowsEarlyStop, type ControlKind, type RunbookKind } from "../ledger/index.ts";
-import { defaultPlanPath, formatQuestion, readSource, type Runbook } from "../runbook/index.ts";
-import { scenarioOf, NAME, SCENARIOS_DIR, MultipleCasesError, shortenPath, type CatalogueEntry } from "./catalogue.ts";
+import { defaultPlanPath, formatQuestion, formOf, readSource, type Runbook } from "../runbook/index.ts";
+import { scenarioOf, NAME, MultipleCasesError, shortenPath, type CatalogueEntry } from "./catalogue.ts";
 import type { LoadScriptFile } from "./messages.ts";
 import type { WorkerRequest } from "./request.ts";
-
-const PUBLIC_API_URL = new URL(import.meta.url.endsWith(".ts") ? "../index.ts" : "../index.js", import.meta.url).href;
-
-let registeredHooks: ModuleHooks | undefined;
-
-/** Resolves "drillbook" to this installation, and loads .ts files as ES modules even in a CommonJS project. */
-const resolveScenarioImport: ResolveHookSync = (specifier, context, nextResolve) => {
-  const resolution = nextResolve(specifier === "drillbook" ? PUBLIC_API_URL : specifier, context);
-  return resolution.url.endsWith(".ts") ? { ...resolution, format: "module-typescript" } : resolution;
-};
+import { importUserModule, PUBLIC_API_URL } from "./user-module.ts";
 
 /**
  * Imports a scenario (the drill.ts in a drill's folder) and returns its drills in declaration order.
@@ -38,9 +29,8 @@ const resolveScenarioImport: ResolveHookSync = (specifier, context, nextResolve)
  */
 export async function loadScenario({ id, file }: CatalogueEntry): Promise<readonly Drill[]> {
   let module: { readonly default?: unknown };
-  if (!file.startsWith(SCENARIOS_DIR)) registeredHooks ??= registerHooks({ resolve: resolveScenarioImport });
   try {
-    module = (await import(pathToFileURL(file).href)) as { readonly default?: unknown };
+    module = await importUserModule(file);
   } catch (error) {
     // The line appears only in the stack trace.
     const line = new RegExp(`${RegExp.escape(basename(file))}:(\\d+)`).exec((error as Error | null)?.stack ?? "")?.[1];
@@ -167,17 +157,29 @@ export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
     if (request.runbook === undefined) return { drill, runbookKind, runbook: null, load };
     throw badInput(`${drillName(drill)} heals by itself: it has no runbook for --runbook to replace.`);
   }
-  const file = request.runbook ?? resolve(dirname(request.drill.file), drill.runbook);
-  const source = readSource(file, (path) => shortenPath(path, process.cwd()));
+  const file = request.runbook ?? runbookFileOf(request.drill, drill);
+  const formatPath = (path: string): string => shortenPath(path, process.cwd());
   const runEnv = runEnvOf(drill, request.substrate === "process");
+  const refuse = (lines: readonly string[]): never => {
+    throw badInput(`The runbook cannot be followed as it stands; nothing was started.\n${lines.join("\n")}`);
+  };
+  const { code, questions } = loadDrillCode(drill, file, runEnv, { drillFile: request.drill.file, formatPath });
+  if (questions.length > 0) refuse(questions);
+  if (code.at(-1)?.part === "recovery") return { ...bindCode({ drill }, code, runEnv), runbookKind, load };
+  const source = readSource(file, formatPath);
   const plan = drillPlan(drill, source, runEnv);
-  if (plan.questions.length === 0) return { ...bindRunbook(drill, source, plan, runEnv), runbookKind, load };
+  if (plan.questions.length === 0)
+    return { ...bindCode(bindRunbook(drill, source, plan, runEnv), code, runEnv), runbookKind, load };
   const command = `${PROGRAM} read ${relative(".", file)} --drill ${drillName(drill)}`;
   const lines =
     source.planText === null
       ? [`  ${source.file} has no plan. To draft ${source.planFile}: ${command} --write`]
       : [...plan.questions.map((question) => formatQuestion(question, source)), `To see the plan: ${command}`];
-  throw badInput(`The runbook cannot be followed as it stands; nothing was started.\n${lines.join("\n")}`);
+  return refuse(lines);
+}
+
+function runbookFileOf({ file }: CatalogueEntry, { code, runbook }: Drill): string {
+  return code?.run !== undefined && runbook === code.file ? file : resolve(dirname(file), runbook ?? "");
 }
 
 /** Finds the run's k6 script, if any. A control run gets none, so that k6 cannot affect its outcome. */
@@ -191,6 +193,7 @@ function findLoadScript({ load }: Drill, { control, drill, load: loadFile }: Wor
 
 /** Whether `file` is the drill's own runbook or that runbook's plan. */
 export async function drillUsesRunbook(entry: CatalogueEntry, file: string): Promise<boolean> {
-  const runbook = entry.loadError === undefined ? (await loadDrill(entry)).runbook : null;
-  return runbook !== null && defaultPlanPath(resolve(dirname(entry.file), runbook)) === defaultPlanPath(file);
+  const drill = entry.loadError === undefined ? await loadDrill(entry) : null;
+  const keyOf = (path: string): string => (formOf(path) === null ? defaultPlanPath(path) : path);
+  return drill !== null && drill.runbook !== null && keyOf(runbookFileOf(entry, drill)) === keyOf(file);
 }

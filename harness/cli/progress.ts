@@ -132,7 +132,7 @@ function progressLines(entry: ProgressEntry): readonly string[] {
 }
 
 function stepLine(step: StepEntry): string {
-  const { endMs, exitCode, id, line, node, startMs, status } = step;
+  const { endMs, exitCode, file, id, line, node, startMs, status } = step;
   const textByStatus = {
     ran: hasSucceeded(step)
       ? exitCode === 0
@@ -145,7 +145,11 @@ function stepLine(step: StepEntry): string {
     "not-chosen": status,
   };
   const durationText = startMs === null || endMs === null ? "" : formatMs(endMs - startMs);
-  return [`${id} (line ${line}${node === null ? "" : `, ${node}`})`, durationText, textByStatus[status]]
+  return [
+    `${id} (${file === undefined ? "line " : `${file}:`}${line}${node === null ? "" : `, ${node}`})`,
+    durationText,
+    textByStatus[status],
+  ]
     .filter(Boolean)
     .join("  ");
 }

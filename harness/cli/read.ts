@@ -1,36 +1,27 @@
 /** `read`: prints a runbook's plan, mistakes, open questions and unconfirmed text, without starting a cluster. */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
-import { diff } from "node:util";
 import { badInput, exec, EXIT_USAGE, messageOf, PROGRAM } from "../core/index.ts";
-import { fetchHelpTexts, drillPlan, runEnvOf } from "../drill/index.ts";
-import { checkCommands } from "../measure/index.ts";
-import {
-  acceptPlan,
-  answerQuestions,
-  draftPlan,
-  findEtcdCalls,
-  lint,
-  whyNotDrillable,
-  type Lint,
-} from "../runbook/draft/index.ts";
+import { drillPlan, loadDrillCode, runEnvOf } from "../drill/index.ts";
+import { acceptPlan, answerQuestions, draftPlan, whyNotDrillable, type Lint } from "../runbook/draft/index.ts";
 import {
   download,
   formatQuestion,
   NotCachedError,
   parsePlan,
   passagesOf,
-  readCommands,
+  formOf,
+  loadCode,
+  passageOf,
   readSource,
   resolvePlan,
   type Plan,
   type Row,
   type RunbookSource,
 } from "../runbook/index.ts";
-import { STORES } from "../store/index.ts";
-import { installedPrograms } from "../tools/index.ts";
 import { availableDrills, SCENARIOS_DIR, selectDrills, type CatalogueEntry } from "./catalogue.ts";
 import { drillUsesRunbook, loadDrill } from "./load-scenario.ts";
+import { diffItems, findMistakes, formatFinding, hasFindings, toSarif, type Numbered } from "./read-findings.ts";
 import { readScenarios } from "./read-scenarios.ts";
 import { printableLines, writeText, type Terminal } from "./terminal.ts";
 
@@ -59,9 +50,10 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
   if (command.write && command.accept === true)
     throw badInput("Review what --write drafts before you confirm it with --accept.");
   if (!command.file.endsWith(".plan.yaml")) refuseOtherForms(command.file, cwd, true);
-  let source = await loadRunbookSource(command.file, cwd);
   const entry =
     command.drill === undefined ? await findOwnDrill(command.file, cwd) : await findDrill(command.drill, cwd);
+  if (formOf(resolve(cwd, command.file)) !== null) return readCode(command, entry, terminal);
+  let source = await loadRunbookSource(command.file, cwd);
   const drill = entry && (await loadDrill(entry));
   const env = drill && runEnvOf(drill, process.platform === "linux");
   const planOf = (version: RunbookSource): Plan =>
@@ -86,8 +78,7 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
   const old = await loadOldSource(command, source, cwd);
   const changes = old && diffItems(contentOf(old, planOf(old)), contentOf(source, plan));
   const version = drill?.system.versions["etcd"];
-  const { checkedWith, unknown } = await findUnknownEtcdCommands(source, version);
-  const findings = [...lint(source.text, source.file), ...unknown].sort((a, b) => a.line - b.line);
+  const { checkedWith, findings } = await findMistakes(source, version);
   const { questions, unreviewed } = plan;
   const isOwnDrill = entry !== null && (await drillUsesRunbook(entry, resolve(cwd, command.file)));
   const name = command.drill ?? entry?.id;
@@ -111,7 +102,7 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
         ? `Flags were not checked: etcd${version === undefined ? "" : ` ${version}`} is not installed yet. The first drill installs it.`
         : `Flags were checked against etcd ${checkedWith}.`,
     ],
-    findings.map(({ level, line, message, rule }) => `${source.file}:${line}: ${level}: ${message} [${rule}]`),
+    findings.map((finding) => formatFinding(source.file, finding)),
     (confirmed?.questions ?? []).map(
       (question) =>
         `Confirmed:${formatQuestion({ ...question, message: question.message.replace(/ Confirm it.*/, "") }, source).slice(1)}`,
@@ -129,22 +120,60 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
   ];
   const json =
     command.format === "sarif"
-      ? toSarif(source, findings)
+      ? toSarif(source.file, findings)
       : { runbook: source.file, ...plan, changes, findings, checkedWith };
   const text = paragraphs.flatMap((lines) => (lines.length === 0 ? [] : lines.join("\n"))).join("\n\n");
   await writeText(
     terminal.stdout,
     `${command.format === "text" ? printableLines(text) : JSON.stringify(json, null, 2)}\n`,
   );
-  if (command.failOn !== undefined && findings.some(({ level }) => level === "error" || command.failOn === "note"))
-    return EXIT_LINT_FINDINGS;
+  if (hasFindings(findings, command.failOn)) return EXIT_LINT_FINDINGS;
   // A runbook without a plan can be linted.
   if (!hasPlan) return command.failOn === undefined || command.accept === true ? EXIT_OPEN_QUESTIONS : 0;
   if (questions.some(({ about }) => about === undefined)) return EXIT_USAGE;
   return isOpen ? EXIT_OPEN_QUESTIONS : 0;
 }
 
-/** @throws DrillError `usage` if the file is missing, is not Markdown, or is for a platform that Drillbook lacks. */
+/** Code needs no plan: lists the commands that its text shows, their mistakes, and what the drill lacks. */
+async function readCode(
+  command: ReadArguments,
+  entry: CatalogueEntry | null,
+  { cwd, stdout }: Terminal,
+): Promise<number> {
+  const { base, file, format, old } = command;
+  if (command.write || command.accept === true) throw badInput(`${file} is code, which runs as it is and has no plan.`);
+  const [code, drill] = [loadCode(resolve(cwd, file), file), entry && (await loadDrill(entry))];
+  const places = { drillFile: entry?.file ?? "", formatPath: (path: string) => relative(cwd, path) };
+  const env = drill && runEnvOf(drill, process.platform === "linux");
+  const questions = drill && env ? loadDrillCode(drill, code.path, env, places).questions : [];
+  const passage = passageOf(code);
+  const { checkedWith, findings } = await findMistakes(code, drill?.system.versions["etcd"], [passage]);
+  const oldText = old ? loadCode(resolve(cwd, old), old).text : base && ((await textsAt(base, [file], cwd))[0] ?? "");
+  const linesOf = (text: string): Numbered[] =>
+    text.split("\n").map((line, index) => ({ line: index + 1, text: line }));
+  const changes = oldText === undefined ? null : diffItems(linesOf(oldText), linesOf(code.text));
+  const rows = passage.commands.map(({ line, text }) => ({ line, command: text }));
+  const table = rows.map((row) => `${String(row.line).padStart(5)}  ${row.command.replaceAll("\n", "\n       ")}`);
+  const flag = command.drill === undefined ? "" : ` --runbook ${file}`;
+  const paragraphs = [
+    changes === null ? [`${file} (${code.form})`, ...table] : changes.length === 0 ? ["Nothing has changed."] : changes,
+    findings.map((finding) => formatFinding(file, finding)),
+    questions.length > 0
+      ? [`${questions.length} open. Answer in ${relative(cwd, places.drillFile)}:`, ...questions]
+      : [
+          entry
+            ? `Nothing is open. Run it: ${PROGRAM} run ${entry.id}${flag}`
+            : "Machines and programs were not checked: name a drill with --drill.",
+        ],
+  ];
+  const text = paragraphs.flatMap((lines) => (lines.length === 0 ? [] : lines.join("\n"))).join("\n\n");
+  const json =
+    format === "sarif" ? toSarif(file, findings) : { runbook: file, rows, questions, changes, findings, checkedWith };
+  await writeText(stdout, `${format === "text" ? printableLines(text) : JSON.stringify(json, null, 2)}\n`);
+  return hasFindings(findings, command.failOn) ? EXIT_LINT_FINDINGS : questions.length > 0 ? EXIT_OPEN_QUESTIONS : 0;
+}
+
+/** @throws DrillError `usage` if the file is missing, is in another markup, or is for a platform that Drillbook lacks. */
 export function refuseOtherForms(file: string, cwd: string, hasPlatform: boolean): void {
   if (!existsSync(resolve(cwd, file))) throw badInput(`There is no runbook ${file}.`);
   const reason = whyNotDrillable(file, readFileSync(resolve(cwd, file), "utf8"), hasPlatform);
@@ -169,19 +198,20 @@ async function loadOldSource(
     return version.planText === null ? { ...source, text: version.text } : version;
   }
   if (base === undefined) return null;
+  const [text, planText] = await textsAt(base, [source.file, source.planFile], cwd);
+  return { ...source, text: text ?? "", ...(planText && parsePlan(source.planFile, planText)) };
+}
+
+/** The content of each file in a git revision, or null where it has none. */
+async function textsAt(base: string, files: readonly string[], cwd: string): Promise<(string | null)[]> {
   const git = async (file: string, ...args: string[]): Promise<string> =>
     exec("git", ["-C", dirname(resolve(cwd, file)), ...args]);
-  await git(source.planFile, "rev-parse", "--verify", "--end-of-options", `${base}^{commit}`).catch(
+  await git(files.at(-1) ?? "", "rev-parse", "--verify", "--end-of-options", `${base}^{commit}`).catch(
     (error: unknown) => {
       throw badInput(`--base ${base} is no revision of this repository. Fetch it first. ${messageOf(error)}`);
     },
   );
-  const [text, planText] = await Promise.all(
-    [source.file, source.planFile].map(async (file) =>
-      git(file, "show", `${base}:./${basename(file)}`).catch(() => null),
-    ),
-  );
-  return { ...source, text: text ?? "", ...(planText && parsePlan(source.planFile, planText)) };
+  return Promise.all(files.map(async (file) => git(file, "show", `${base}:./${basename(file)}`).catch(() => null)));
 }
 
 async function findDrill(name: string, cwd: string): Promise<CatalogueEntry> {
@@ -204,31 +234,6 @@ async function loadRunbookSource(file: string, cwd: string): Promise<RunbookSour
     await download(error.address);
     return loadRunbookSource(file, cwd);
   }
-}
-
-async function findUnknownEtcdCommands(
-  { file, text }: RunbookSource,
-  version: string | undefined,
-): Promise<{ readonly checkedWith: string | null; readonly unknown: readonly Lint[] }> {
-  const etcdPrograms = await installedPrograms("etcd", version);
-  const { cliSyntax } = STORES.etcd;
-  const commands = findEtcdCalls(text, file).flatMap((call) =>
-    readCommands({ id: call.level, line: call.line, text: call.text }, cliSyntax),
-  );
-  const programs = Object.fromEntries(etcdPrograms.map(({ name, path }) => [name, path]));
-  const helpEntries = await fetchHelpTexts({ commands, steps: 0 }, cliSyntax, programs, {
-    nowMs: () => 0,
-    signal: new AbortController().signal,
-  });
-  const unknownCommands = checkCommands(helpEntries).unknown.map(
-    ({ command: { line, step }, text: message }): Lint => ({
-      line,
-      rule: "unknown-command",
-      level: step === "note" ? "note" : "error",
-      message: `${message}.`,
-    }),
-  );
-  return { checkedWith: etcdPrograms[0]?.version ?? null, unknown: unknownCommands };
 }
 
 function machineLabelOf({ how, shells, on, part }: Row): string {
@@ -265,25 +270,6 @@ function planSummary({ rows }: Plan, { plan }: RunbookSource): string {
   return `Commands: ${count("as written")} as written, ${count("replaced")} from the plan, ${count("skipped")} skipped.${sections.length === 0 ? "" : ` Skipped sections: ${sections.join(", ")}.`}`;
 }
 
-interface Numbered {
-  readonly line: number;
-  readonly text: string;
-}
-
-/** Lists what was removed (`-`) and added (`+`). Ignores changed line numbers. */
-function diffItems(oldItems: readonly Numbered[], newItems: readonly Numbered[]): readonly string[] {
-  const [oldRest, newRest] = [[...oldItems], [...newItems]];
-  if (oldRest.length + newRest.length === 0) return [];
-  return diff(
-    oldItems.map(({ text }) => text),
-    newItems.map(({ text }) => text),
-  ).flatMap(([side, text]) => {
-    const [oldItem, newItem] = [side >= 0 ? oldRest.shift() : null, side <= 0 ? newRest.shift() : null];
-    const sign = side > 0 ? "-" : "+";
-    return side === 0 ? [] : `${sign} line ${(oldItem ?? newItem)?.line}, ${text.replaceAll("\n", `\n${sign}   `)}`;
-  });
-}
-
 /** The plan's commands with their machines, and all other text of the runbook. */
 function contentOf({ file, text }: RunbookSource, { rows }: Plan): readonly Numbered[] {
   const running = new Set(rows.filter(({ isOwnText }) => isOwnText).map(({ line }) => line));
@@ -300,16 +286,4 @@ function contentOf({ file, text }: RunbookSource, { rows }: Plan): readonly Numb
     text: `${machineLabelOf(row)}: ${commandOf(row).replaceAll(/\s*\\\n\s*/g, " ")}`,
   }));
   return [...commands, ...prose];
-}
-
-/** Converts lint findings to SARIF (https://docs.oasis-open.org/sarif/sarif/v2.1.0/). */
-function toSarif({ file }: RunbookSource, findings: readonly Lint[]): object {
-  const results = findings.map(({ level, line, message, rule }) => ({
-    ruleId: rule,
-    level,
-    message: { text: message },
-    locations: [{ physicalLocation: { artifactLocation: { uri: encodeURI(file) }, region: { startLine: line } } }],
-  }));
-  const rules = [...new Set(findings.map(({ rule }) => rule))].map((id) => ({ id }));
-  return { version: "2.1.0", runs: [{ tool: { driver: { name: "Drillbook", rules } }, results }] };
 }

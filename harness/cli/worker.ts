@@ -85,12 +85,24 @@ async function runWorker(): Promise<never> {
     const missingCapabilities = (kind: SubstrateKind): readonly AbsentCapability[] =>
       SUBSTRATES[kind].describeHost().absentCapabilities;
     const steps = runbook === null ? [] : stepsOf(runbook);
-    const needs = [...(drill.needs ?? []), ...capabilitiesOfCommands(steps.map(({ text }) => text))];
+    const code = runbook?.code ?? [];
+    const hasPlaybook = code.some(({ form }) => form === "playbook");
+    const texts = [...steps, ...code].map(({ text }) => text);
+    const needs = [
+      ...(drill.needs ?? []),
+      ...capabilitiesOfCommands(texts),
+      ...(hasPlaybook ? (["python"] as const) : []),
+    ];
     skipUnlessCapable({ ...drill, needs }, missingCapabilities(request.substrate), missingCapabilities("docker"));
     const systemPrograms = request.substrate === "process" ? SYSTEM_PROGRAMS : [];
     await send({
       kind: "ready",
-      programs: [...systemPrograms, ...drill.system.programs, ...(load === null ? [] : ["k6"])],
+      programs: [
+        ...systemPrograms,
+        ...drill.system.programs,
+        ...(load === null ? [] : ["k6"]),
+        ...(hasPlaybook ? ["ansible-playbook"] : []),
+      ],
       load,
       versions: drill.system.versions,
       ownPrograms: drill.system.ownPrograms,

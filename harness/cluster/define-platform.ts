@@ -1,7 +1,7 @@
 import { accessSync, constants } from "node:fs";
 import { isAbsolute } from "node:path";
 import { z } from "zod";
-import { badInput, issuesOf, parseInput, tryOr, type OptionSchemas } from "../core/index.ts";
+import { badInput, issuesOf, parseInput, tryOr, unknownName, type OptionSchemas } from "../core/index.ts";
 import { SYSTEM_SETTINGS } from "../store/index.ts";
 import type { Member, Platform } from "./platform.ts";
 
@@ -82,6 +82,10 @@ const PLATFORM_SCHEMA = z
     workloadKind: z.enum(["keys", "objects"]),
     members: z.array(name).min(1),
     spares: z.array(name),
+    addresses: z.record(
+      name,
+      z.ipv4().regex(/^(?!0\.|127\.|198\.18\.|2(?:2[4-9]|[3-5]\d)\.)/, "is a reserved address."),
+    ),
     member: MEMBER_SCHEMA,
     programs: z.record(
       text,
@@ -125,6 +129,7 @@ export function definePlatform(platform: Platform): Platform {
 }
 
 function* problemsOf({
+  addresses = {},
   kind,
   member,
   members,
@@ -138,6 +143,11 @@ function* problemsOf({
   const nodes = [...members, ...spares, ...(secondCluster?.members ?? []), "workstation"];
   const duplicate = nodes.find((node, index) => nodes.indexOf(node) !== index);
   if (duplicate !== undefined) yield `members: two machines are named ${duplicate}. Rename one.`;
+  for (const [node, address] of Object.entries(addresses)) {
+    if (!nodes.includes(node)) yield `addresses: ${unknownName("machine", node, nodes)}`;
+    if (Object.values(addresses).filter((other) => other === address).length > 1)
+      yield `addresses: two machines have ${address}.`;
+  }
   if (!isPods && configFile === undefined) yield "member.configFile: is required.";
   if (store === "dqlite" && !isService) yield "member.runsAs: dqlite must run as a service.";
   if (disk !== undefined && !(isService && `${dataDir}/`.startsWith(`${disk.path}/`)))

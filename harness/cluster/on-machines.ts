@@ -20,6 +20,7 @@ export async function onMachines(request: NodeRequest): Promise<Nodes> {
     const bare = await substrate.createNode({
       name,
       programs,
+      addresses: platform.addresses,
       recorder,
       hasDocker: "container" in runsAs,
       ...diskOption,
@@ -40,7 +41,7 @@ export async function onMachines(request: NodeRequest): Promise<Nodes> {
   const creations = groups.flatMap((group) =>
     [...group.members, ...group.spares].map(async (name) => createNode(group, name)),
   );
-  const workstation = substrate.createWorkstation({ name: "workstation", programs });
+  const workstation = substrate.createWorkstation({ name: "workstation", programs, addresses: platform.addresses });
   // After an error, let the other machines finish booting before the teardown.
   await Promise.allSettled([...creations, workstation]);
   const nodes = await Promise.all(creations);

@@ -15,6 +15,8 @@ export interface Platform {
   readonly members: readonly string[];
   /** Machines that have the programs and no member. Default: none. */
   readonly spares?: readonly string[] | undefined;
+  /** The IPv4 addresses that machines have, by name. They exist only in the drill. Not with Docker. Default: any. */
+  readonly addresses?: Readonly<Record<string, string>> | undefined;
   readonly member: Member;
   /** Installed in /usr/local/bin of every machine, by name. The ledger records each one's digest. */
   readonly programs: Readonly<Record<string, Program>>;

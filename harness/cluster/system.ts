@@ -93,6 +93,7 @@ export function systemOf(platform: Platform): System {
     flags: platform.etcdFlags ?? [],
     isRebooted: isRebooted(member),
     files: platform.files,
+    addresses: platform.addresses,
     dataDir: features.includes("machines") ? member.dataDir : undefined,
     // In a pod, a runbook calls the image's programs, whose version is not known.
     cliSyntax: {
@@ -100,13 +101,16 @@ export function systemOf(platform: Platform): System {
         Object.entries(cliSyntax.programs).filter(([name]) => !isOnKind && name in platform.programs),
       ),
     },
-    needs: isOnKind
-      ? ["containers"]
-      : features.includes("containers")
-        ? ["own-engines"]
-        : member.disk
-          ? ["own-disks"]
-          : [],
+    needs: [
+      ...(isOnKind
+        ? ["containers" as const]
+        : features.includes("containers")
+          ? ["own-engines" as const]
+          : member.disk
+            ? ["own-disks" as const]
+            : []),
+      ...(platform.addresses ? ["own-addresses" as const] : []),
+    ],
     images: isOnKind
       ? [kindNodeImage(kind?.version), ...(hasLoadBalancer ? [LOAD_BALANCER_IMAGE] : []), ...(kind?.images ?? [])]
       : [],

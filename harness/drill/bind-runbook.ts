@@ -25,7 +25,7 @@ export function runEnvOf(
   { choices, fault, preparation, variant, roles, system }: Drill,
   sharesHostUsr: boolean,
 ): RunEnv {
-  const { dataDir, files, memberNames: members, nodeNames: nodes, programs } = system;
+  const { addresses, dataDir, files, memberNames: members, nodeNames: nodes, programs } = system;
   // Only the names of roles, such as `survivor`, are needed. They do not depend on real member status, so fake it.
   const statuses = nodes.map((node) => placeholderStatus(node, members.includes(node)));
   const preparedRoles = preparation?.(statuses) ?? [];
@@ -45,6 +45,7 @@ export function runEnvOf(
     nodes: [...nodes, ...(system.workerNames ?? [])],
     workers: system.workerNames,
     members,
+    addresses,
     dataDir,
     files,
     hasProgram,
@@ -61,8 +62,11 @@ function placeholderStatus(node: string, answered: boolean): MemberStatus {
 /** Builds the runbook's plan for this drill, with the open questions that prevent the runbook from running. */
 export function drillPlan(drill: Drill, source: RunbookSource, env: RunEnv): Plan {
   const plan = resolvePlan(source, env);
-  const questions: Question[] = [...plan.questions];
-  if (drill.recoveryPoint.kind === "backup" && plan.rows.every(({ part }) => part !== "preparation"))
+  const questions: Question[] = plan.questions.filter(({ about }) => about !== "backup" || drill.backup === undefined);
+  const hasOwnBackup = plan.rows.some(({ part }) => part === "preparation");
+  if (drill.backup !== undefined && hasOwnBackup)
+    questions.push({ line: ["before"], message: 'The drill has a "backup" too. Remove one of them.' });
+  if (drill.recoveryPoint.kind === "backup" && drill.backup === undefined && !hasOwnBackup)
     questions.push({
       line: ["steps"],
       message: 'The drill needs a backup. Add its block or a snapshot under "before".',

@@ -1,7 +1,7 @@
 /** `defineDrill`: validates a drill's definition and fills in the defaults. */
 import { z } from "zod";
 import { badInput, parseInput, unknownName } from "../core/index.ts";
-import { DURATION_SCHEMA } from "../runbook/index.ts";
+import { DURATION_SCHEMA, type CodeCall, type RunbookFunction } from "../runbook/index.ts";
 import { CAPABILITIES } from "../machine/index.ts";
 import { failedAndHealthy, noRoles, type System } from "../store/index.ts";
 import { systemOf, type Platform } from "../cluster/index.ts";
@@ -16,9 +16,31 @@ export type DeclaredDrill = Omit<Drill, "id">;
 export interface DrillDefinition
   extends
     Pick<Drill, "fault" | "title">,
-    Partial<Omit<Drill, "controls" | "fault" | "id" | "membership" | "objectives" | "system" | "title" | "verify">> {
+    Partial<
+      Omit<
+        Drill,
+        | "backup"
+        | "code"
+        | "controls"
+        | "fault"
+        | "id"
+        | "membership"
+        | "objectives"
+        | "runbook"
+        | "system"
+        | "title"
+        | "verify"
+      >
+    > {
   /** The platform of the cluster that is started, e.g. `etcd({ members: 3 })`. */
   readonly cluster: Platform;
+  /**
+   * A file relative to the drill's folder (Markdown or its plan, a script, a playbook, or a module that exports a
+   * function), a call of `script()` or `playbook()`, or a function. Default: `runbook.md`. Null for no runbook.
+   */
+  readonly runbook?: string | CodeCall | RunbookFunction | null;
+  /** Code in any of these forms, which runs before the fault. Its start is the recovery point. Default: none. */
+  readonly backup?: string | CodeCall | RunbookFunction;
   /** Your own checks. Each must hold before the fault and again after the recovery. Default: none. */
   readonly verify?: readonly UserCheck[] | Extract<UserCheck["run"], object>;
   /** The recovery time and recovery point objectives. Default: `{ rto: "5m", rpo: "0s" }`. */
@@ -36,6 +58,11 @@ const objectFromCallSchema = (exampleCall: string, requiredField: string): z.Zod
     `expected a call such as ${exampleCall}.`,
   );
 const rolesSchema = z.custom((value) => typeof value === "function", "expected roles such as survivorAndReplacements.");
+
+const procedureSchema = z.custom(
+  (value) => typeof value === "function" || (typeof value === "string" ? value !== "" : "form" in Object(value)),
+  'expected a file, a function, or a call such as script("restore.sh").',
+);
 
 const FIELD_SCHEMAS = {
   title: text,
@@ -58,7 +85,8 @@ const FIELD_SCHEMAS = {
       }),
     ),
   ),
-  runbook: text.nullable(),
+  runbook: procedureSchema.nullable(),
+  backup: procedureSchema,
   needs: z.array(z.enum(CAPABILITIES)),
   choices: z.record(text, z.array(text)),
   variant: z.record(text, text),
@@ -66,6 +94,7 @@ const FIELD_SCHEMAS = {
   roles: rolesSchema,
   suspectedCluster: text,
   mayDelete: z.array(text),
+  mayChange: z.array(text.regex(/^[a-z]/, "expected a flag's name without dashes.")),
   detection: z.strictObject({ kind: z.enum(["no-member-serves", "not-steady", "none"]), reason: text.optional() }),
   recoveryPoint: z.strictObject({
     kind: z.enum(["everything", "survivor-commit", "backup", "nothing"]),
@@ -97,18 +126,30 @@ const DEFINITION_SCHEMA = z.strictObject(FIELD_SCHEMAS).partial().required({ tit
  */
 export function defineDrill(definition: DrillDefinition): DeclaredDrill {
   parseInput("defineDrill", DEFINITION_SCHEMA, definition);
-  const { cluster: platform, controls, membership, objectives, verify = [], ...fields } = definition;
+  const {
+    backup,
+    cluster: platform,
+    controls,
+    membership,
+    objectives,
+    runbook = "runbook.md",
+    verify = [],
+    ...fields
+  } = definition;
   const cluster = systemOf(platform);
   const fault = fitFault(fields.fault, cluster);
   const unknownNode = fault.nodes?.find((node) => !cluster.nodeNames.includes(node));
   if (unknownNode !== undefined)
     throw badInput(`defineDrill: fault: ${unknownName("node", unknownNode, cluster.nodeNames)}`);
-  const hasNoRunbook = fields.runbook === null;
+  const hasNoRunbook = runbook === null;
+  if (backup !== undefined && fields.recoveryPoint === undefined && (objectives?.rpo ?? "0s") === "0s")
+    throw badInput('defineDrill: objectives.rpo: writes after the backup are lost. Allow that, e.g. with "1h".');
   return {
     case: null,
     proves: "that the cluster recovers within its objectives",
     system: cluster,
-    runbook: "runbook.md",
+    runbook: hasNoRunbook ? null : callOf(runbook).file,
+    ...(!hasNoRunbook && typeof runbook !== "string" && { code: callOf(runbook) }),
     preparation: null,
     roles: hasNoRunbook ? noRoles : failedAndHealthy,
     detection: hasNoRunbook ? { kind: "none", reason: "nobody acts" } : { kind: "not-steady" },
@@ -125,12 +166,21 @@ export function defineDrill(definition: DrillDefinition): DeclaredDrill {
       ...controls,
     },
     ...fields.fault.drillDefaults,
+    ...(backup !== undefined && {
+      backup: callOf(backup),
+      recoveryPoint: { kind: "backup", step: "backup", description: "the start of the backup" },
+    }),
     ...fields,
     fault,
     verify: userChecksOf(verify, cluster),
     objectives: { rto: "5m", rpo: "0s", ...objectives },
     membership: { voters: cluster.memberNames.length, clusterId: "any", revisionMayGoBack: false, ...membership },
   };
+}
+
+function callOf(procedure: string | CodeCall | RunbookFunction): CodeCall {
+  if (typeof procedure === "function") return { file: "drill.ts", form: "function", run: procedure };
+  return typeof procedure === "string" ? { file: procedure } : procedure;
 }
 
 function userChecksOf(

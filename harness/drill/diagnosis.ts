@@ -89,7 +89,7 @@ function recordRoles(
       reason: binding.reason + why,
     });
   const bindings = [...prepared, ...newRoles];
-  return { cluster, bindings, variables: memberIdVariables(bindings, statuses) };
+  return { cluster, bindings, statuses, variables: memberIdVariables(bindings, statuses) };
 }
 
 /** Builds variables such as `FAILED_MEMBER_ID`, as `etcdctl member list` prints them. */

@@ -11,6 +11,7 @@ import type {
   RunbookKind,
 } from "../ledger/index.ts";
 import type { Capability } from "../machine/index.ts";
+import type { CodeCall } from "../runbook/index.ts";
 import type { RoleBinder, System, SystemSettings } from "../store/index.ts";
 import type { Host } from "../cluster/index.ts";
 
@@ -29,6 +30,10 @@ export interface Drill {
   readonly needs?: readonly Capability[];
   /** The runbook or its `.plan.yaml`, relative to the drill's folder. Default: `runbook.md`. Null for no runbook. */
   readonly runbook: string | null;
+  /** How the runbook is called, if it is code. It also holds for a `--runbook` of the same form. */
+  readonly code?: CodeCall;
+  /** Code that runs before the fault. */
+  readonly backup?: CodeCall;
   /** Decisions that the runbook leaves to the operator, each with its possible values. Default: none. */
   readonly choices?: Choices;
   /**
@@ -63,6 +68,8 @@ export interface Drill {
   };
   /** Prefixes of keys in the start data that the recovery may delete. The verdict counts them. Default: none. */
   readonly mayDelete?: readonly string[];
+  /** Flags of the members that the recovery changes on purpose, e.g. `data-dir`. Default: none. */
+  readonly mayChange?: readonly string[];
   /** The expected member count, cluster id and revision behaviour after recovery. */
   readonly membership: {
     readonly voters: number;

@@ -17,6 +17,7 @@ export { runDrill, type RunDrillOptions } from "./run-drill.ts";
 export { allVariants, caseOfVariant, pairwiseVariants } from "./variants.ts";
 export { settingsOf } from "./settings.ts";
 export { bindRunbook, drillPlan, runEnvOf } from "./bind-runbook.ts";
+export { bindCode, loadDrillCode } from "./bind-code.ts";
 export { defineCases, defineDrill, type DeclaredDrill, type DrillDefinition } from "./define-drill.ts";
 export type { UserCheck, UserCheckContext } from "./drill.ts";
 export { fetchHelpTexts, inspectLoad, refuseUnknownFlags } from "./preflight.ts";

@@ -20,7 +20,10 @@ export async function prepare(
   watches: readonly (Pick<StartData, "afterPreparation"> | null)[],
 ): Promise<readonly RoleBinding[] | null> {
   const { cluster, ledger, run, settings } = ctx;
-  if (runbook === null || stepsOf(runbook, "preparation").length === 0) {
+  if (
+    runbook === null ||
+    (stepsOf(runbook, "preparation").length === 0 && runbook.runners?.preparation === undefined)
+  ) {
     // Do not throw if the cluster never becomes steady: the verdict reports that.
     await warmUp(ctx);
     return [];

@@ -1,7 +1,7 @@
 /** Runs a drill's phases in order. */
 import { DrillError, messageOf, type RunContext } from "../core/index.ts";
 import { hasSucceeded, type LedgerEntry, type LedgerFeed, type Recorder } from "../ledger/index.ts";
-import type { Runbook } from "../runbook/index.ts";
+import { openRunbook, type Runbook } from "../runbook/index.ts";
 import type { Substrate } from "../machine/index.ts";
 import { startProbes, type Cluster, type ProvisionOptions } from "../store/index.ts";
 import { startLoad, startWatchers, startWorkload } from "../workload/index.ts";
@@ -64,12 +64,13 @@ function flattenErrors(error: unknown): readonly unknown[] {
 }
 
 async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> {
-  const { context, run, ledger, programs, settings, control, runbook } = options;
+  const { context, run, ledger, programs, settings, control } = options;
   const plan = judgementPlan(drill, options);
 
   enterPhase(options, "preflight");
   if (!(await validateCommands(drill, options))) return;
 
+  await using runbook = options.runbook && (await openRunbook(options.runbook, options));
   enterPhase(options, "provision");
   await using _cpuMonitor = monitorCpuWait(options);
   await using substrate = await options.openSubstrate();

@@ -8,7 +8,7 @@ import { statusOf } from "../measure/index.ts";
 import { disabling } from "./checks/machines.ts";
 import { phaseAtMs } from "./checks/quiet-periods.ts";
 import { configOf } from "./checks/restart.ts";
-import type { Evidence } from "./evidence.ts";
+import { isFailedStep, type Evidence } from "./evidence.ts";
 import type { Cause, Finding } from "./result.ts";
 
 /** A restore that succeeded, as etcdutl has logged it. */
@@ -185,7 +185,8 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     // A start that ends within milliseconds may leave no record, so no step may have tried one.
     const isTried = (node: string): boolean =>
       steps.some(
-        (step) => /start\b/.test(step.command ?? "") && (step.node === node || /\bssh /.test(step.command ?? "")),
+        (step) =>
+          /start(?:ed)?\b/.test(step.command ?? "") && (step.node === node || /\bssh /.test(step.command ?? "")),
       );
     const down = nodes.filter((node) => isDown(node) && !isTried(node) && steps.some((step) => step.node === node));
     const step = steps.findLast(({ command = "" }) => /start .*\betcd\b/.test(command));
@@ -323,7 +324,9 @@ export function causeOf(evidence: Evidence, findings: readonly Finding[]): Cause
     findings,
     failedIds,
     steps,
-    isComplete: evidence.all("step").every(({ mutates, status }) => status !== "skipped" || !mutates),
+    isComplete: evidence
+      .all("step")
+      .every((step) => (step.number === undefined ? step.status !== "skipped" || !step.mutates : !isFailedStep(step))),
     restores: steps.flatMap((step) => restoresOf(step, evidence)),
     starts: new Map(starts.map((start) => [start.node, start])),
     hasFailed: (...ids) => ids.some((id) => failedIds.includes(id)),
@@ -332,7 +335,14 @@ export function causeOf(evidence: Evidence, findings: readonly Finding[]): Cause
     const [summary, step, action = ""] = rule(facts) || [];
     // The plan's own command is no line of the runbook.
     if (summary !== undefined && step !== undefined && step.planLine === undefined)
-      return { mistake, summary, line: step.line, action, ...MISTAKES[mistake as MistakeId] };
+      return {
+        mistake,
+        summary,
+        line: step.line,
+        ...(step.file && { file: step.file }),
+        action,
+        ...MISTAKES[mistake as MistakeId],
+      };
   }
   return undefined;
 }
@@ -375,7 +385,7 @@ function stepThatStarted({ atMs, node }: ProcessEntry, { steps }: Facts): StepEn
   return steps.findLast(
     (step) =>
       (step.startMs ?? 0) <= atMs &&
-      /start\b/.test(step.command ?? "") &&
-      [node, "workstation"].includes(step.node ?? ""),
+      /start(?:ed)?\b/.test(step.command ?? "") &&
+      ([node, "workstation"].includes(step.node ?? "") || /\bssh /.test(step.command ?? "")),
   );
 }

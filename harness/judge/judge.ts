@@ -137,6 +137,30 @@ function runbookResult({ all, ledger }: Evidence): RunbookResult | null {
   return { file: runbook.file, sha256: runbook.sha256, steps: all("step").map(stepResult) };
 }
 
-function stepResult({ id, part, line, role, node, status, exitCode, expect, startMs, endMs }: StepEntry): StepResult {
-  return { id, part, line, role, node, status, exitCode, ...(expect && { expect }), startMs, endMs };
+function stepResult({
+  id,
+  part,
+  file,
+  line,
+  role,
+  node,
+  status,
+  exitCode,
+  expect,
+  startMs,
+  endMs,
+}: StepEntry): StepResult {
+  return {
+    id,
+    part,
+    ...(file && { file }),
+    line,
+    role,
+    node,
+    status,
+    exitCode,
+    ...(expect && { expect }),
+    startMs,
+    endMs,
+  };
 }

@@ -84,8 +84,8 @@ const writeTotals = z.strictObject({
  */
 export type WriteTotals = Infer<typeof writeTotals>;
 
-const { id, part, line, role, node, status, exitCode, expect, startMs, endMs } = ENTRY_SCHEMAS.step.shape;
-const step = z.strictObject({ id, part, line, role, node, status, exitCode, expect, startMs, endMs });
+const { id, part, file, line, role, node, status, exitCode, expect, startMs, endMs } = ENTRY_SCHEMAS.step.shape;
+const step = z.strictObject({ id, part, file, line, role, node, status, exitCode, expect, startMs, endMs });
 /** The result of one runbook step. */
 export type StepResult = Infer<typeof step>;
 
@@ -118,6 +118,8 @@ const cause = z.strictObject({
   summary: text,
   /** The runbook's line after which the harm was there, or beside which a step is missing. */
   line: count,
+  /** The file of that line, if it is not the runbook. */
+  file,
   /** What that line does, e.g. `restores without a revision bump.` */
   action: text,
   fix: text,

@@ -399,6 +399,12 @@ export const ENTRY_SCHEMAS = {
       id: text,
       /** The 1-based line of the step's command in the runbook. */
       line: z.int().positive(),
+      /** The file of `line`, if it is not the runbook: a backup, a role, or a script that is sourced. */
+      file: text.exactOptional(),
+      /** For code, where a line may run many times: its place among the steps of this part, by their start. */
+      number: id.exactOptional(),
+      /** Counts the top-level commands, tasks or `step()` calls of code, from 1. Their steps share the number. */
+      unit: id.exactOptional(),
       /** The command that ran. */
       command: text.exactOptional(),
       /** The runbook's name for the machine that runs the step, e.g. `survivor`. */
@@ -409,8 +415,8 @@ export const ENTRY_SCHEMAS = {
       replaced: z.literal(true).exactOptional(),
       /** The line in the plan, if the command is the plan's own. Its failure then is not the runbook's. */
       planLine: id.exactOptional(),
-      /** The exit code that the plan expects, if not 0. */
-      expect: z.enum(["failure", "any"]).exactOptional(),
+      /** The exit code that the plan expects, if not 0. `handled`: the step failed, and the code went on. */
+      expect: z.enum(["failure", "any", "handled"]).exactOptional(),
       /** Steps with the same number run at the same time on their machines. */
       parallel: id.exactOptional(),
       /** False if the plan declares the step read-only. */
@@ -618,6 +624,7 @@ export type WitnessEntry = EntryByKind["witness"];
 
 /** Whether a step ended as its plan expects. From 126 on, the command could not run or was killed, which nobody expects. */
 export function hasSucceeded({ exitCode, expect, status }: Pick<StepEntry, "exitCode" | "expect" | "status">): boolean {
+  if (expect === "handled") return true;
   if (status !== "ran" || exitCode === null || exitCode >= 126) return false;
   return expect === "any" || (exitCode === 0) === (expect === undefined);
 }

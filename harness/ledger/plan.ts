@@ -316,7 +316,13 @@ export const environment = z.strictObject({
 export type EnvironmentRecord = Infer<typeof environment>;
 export type ProgramRecord = EnvironmentRecord["programs"][number];
 
+const codeForm = z.enum(["script", "playbook", "function"]);
+/** The forms of a runbook besides Markdown. */
+export type CodeForm = Infer<typeof codeForm>;
+
 const runbook = z.strictObject({
+  /** Absent for Markdown. */
+  form: codeForm.exactOptional(),
   /** The runbook's path, relative to the project or the working directory. */
   file: text,
   /** Digest of the runbook before redaction. */

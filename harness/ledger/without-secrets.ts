@@ -36,8 +36,9 @@ export function toRunbookRecord(runbook: Omit<RunbookRecord, "redactions">, secr
     const lineBreaks = runbook.text.slice(start, end).replace(/[^\n]/g, "");
     return redactedText.slice(0, start) + placeholder + lineBreaks + redactedText.slice(end);
   }, runbook.text);
-  const { changes, file, plan, sha256 } = runbook;
+  const { changes, file, form, plan, sha256 } = runbook;
   const planFields = {
+    ...(form && { form }),
     ...(changes && { changes }),
     ...(plan && { plan: redactValue(plan, secrets) as typeof plan }),
   };

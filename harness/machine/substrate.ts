@@ -25,6 +25,8 @@ export interface MachineOptions {
   readonly name: string;
   /** The programs to install in /usr/local/bin. Maps each program's name to its path on the host. */
   readonly programs: Readonly<Record<string, string>>;
+  /** The IPv4 addresses of those machines that have a given one, by name (capability `own-addresses`). Default: none. */
+  readonly addresses?: Readonly<Record<string, string>> | undefined;
 }
 
 export interface NodeOptions extends MachineOptions {
@@ -59,6 +61,8 @@ export interface Machine {
    * @throws DrillError `harness` if the machine is switched off.
    */
   enter(): readonly string[];
+  /** Like `enter`, with the variables of a session and these. Absent if the machine has no shell. */
+  commandPrefix?(environment: Readonly<Record<string, string>>): readonly string[];
   /** Opens a root shell that keeps its working directory and variables from one block of commands to the next. */
   openSession(environment: Readonly<Record<string, string>>): Promise<ShellSession>;
   /**

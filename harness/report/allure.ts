@@ -142,7 +142,7 @@ function allureStep(entry: StepEntry, result: DrillResult): StepResult {
     ),
     stage: Stage.FINISHED,
     status: didRun ? ALLURE_STATUS_BY_OUTCOME[ok ? "passed" : "failed"] : Status.SKIPPED,
-    parameters: [{ name: "line", value: escapeLine(`${result.runbook?.file}:${entry.line}`) }],
+    parameters: [{ name: "line", value: escapeLine(`${entry.file ?? result.runbook?.file}:${entry.line}`) }],
     ...(entry.startMs === null ? {} : { start: toEpochMs(result, entry.startMs) }),
     ...(entry.endMs === null ? {} : { stop: toEpochMs(result, entry.endMs) }),
   };

@@ -86,7 +86,10 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
     ]
       .filter((text) => text !== "")
       .join(" "),
-    advice: cause === undefined ? [] : [`${result.runbook?.file}:${cause.line} ${cause.action}`, `Fix: ${cause.fix}`],
+    advice:
+      cause === undefined
+        ? []
+        : [`${cause.file ?? result.runbook?.file}:${cause.line} ${cause.action}`, `Fix: ${cause.fix}`],
     remarks: [
       controlNote(result),
       expectedFailureNote(result),
@@ -95,10 +98,10 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
       laterOutagesNote(ledger, result),
       skippedUpgradeNote(result),
       etcdStartTimeoutHint(failedStep),
-      revisionBumpHint(result, failedChecks),
+      revisionBumpHint(ledger, result, failedChecks),
     ].filter((note) => note !== null),
     failedStep,
-    source: excerptOf(ledger, failedStep, problems, cause?.line),
+    source: excerptOf(ledger, failedStep, problems, cause),
     logs: result.outcome === "passed" ? [] : lastMemberErrors(ledger, result),
     facts: factsOf(result),
     problems,
@@ -142,7 +145,7 @@ function failedStepOf({ entries, header }: Ledger): FailedStep | null {
   const output = keepLastChars(escapeOutput(step.outputTail), MAX_OUTPUT_CHARS).replaceAll("\t", "  ").trimEnd();
   const at =
     step.planLine === undefined
-      ? `${header.runbook?.file}:${step.line}`
+      ? `${step.file ?? header.runbook?.file}:${step.line}`
       : `${header.runbook?.plan?.file}:${step.planLine}`;
   return { step, at, output };
 }
@@ -151,20 +154,24 @@ function excerptOf(
   { header }: Ledger,
   failure: FailedStep | null,
   problems: readonly Finding[],
-  causeLine?: number,
+  cause: DrillResult["cause"],
 ): RunReport["source"] {
   if (header.runbook === null) return null;
   const { file, text } = header.runbook;
   const citedLine = problems
     .map(({ summary }) => parseInt(summary.split(`(${file}:`)[1] ?? ""))
     .find((line) => line > 0);
-  const firstLine = failure?.step.line ?? causeLine ?? citedLine;
-  if (failure?.step.planLine !== undefined) return { at: failure.at, lines: failure.step.command?.split("\n") ?? [] };
-  if (firstLine === undefined) return null;
+  const firstLine = failure?.step.line ?? cause?.line ?? citedLine;
+  if (failure !== null && (failure.step.planLine ?? failure.step.file) !== undefined)
+    return { at: failure.at, lines: failure.step.command?.split("\n") ?? [] };
+  if (firstLine === undefined || (failure === null && cause?.file !== undefined)) return null;
   const remainingLines = text.split(/\r?\n/).slice(firstLine - 1);
+  // The command of a task or a function has its values filled in, and is not what the line says.
+  const isExpanded = failure?.step.number !== undefined && header.runbook.form !== "script";
   const fenceEndIndex = remainingLines.findIndex((line, index) => index > 0 && /^\s*(`{3,}|~{3,})\s*$/.test(line));
   const lines =
-    failure?.step.command?.split("\n") ?? remainingLines.slice(0, failure === null ? 1 : Math.max(1, fenceEndIndex));
+    (isExpanded ? remainingLines.slice(0, 1) : failure?.step.command?.split("\n")) ??
+    remainingLines.slice(0, failure === null ? 1 : Math.max(1, fenceEndIndex));
   return { at: `${file}:${firstLine}`, lines: lines.map((line, index) => `${firstLine + index} | ${line}`) };
 }
 
@@ -197,7 +204,11 @@ function etcdStartTimeoutHint(failedStep: FailedStep | null): string | null {
     : null;
 }
 
-function revisionBumpHint({ cause, system }: DrillResult, failedChecks: readonly Finding[]): string | null {
+function revisionBumpHint(
+  { header }: Ledger,
+  { cause, system }: DrillResult,
+  failedChecks: readonly Finding[],
+): string | null {
   if (!failedChecks.some(({ checkId }) => checkId === "revision-monotonic") || system === "microk8s") return null;
   // Lost data takes the revision back too, and a bump would only hide that.
   if (failedChecks.some(({ checkId }) => checkId === "acknowledged-writes-kept")) return null;
@@ -205,7 +216,10 @@ function revisionBumpHint({ cause, system }: DrillResult, failedChecks: readonly
   const fix =
     cause?.mistake === "no-revision-bump" ? "" : `The revision went back. ${MISTAKES["no-revision-bump"].fix} `;
   if (failedChecks.some(({ checkId }) => checkId === "services-routed")) return fix.trim() || null;
-  return `${fix}If all clients restart their watches, allow this with \`promises: { revisions: may-go-back }\` in the plan.`;
+  const promise = header.runbook?.form
+    ? "`membership: { revisionMayGoBack: true }` in the drill"
+    : "`promises: { revisions: may-go-back }` in the plan";
+  return `${fix}If all clients restart their watches, allow this with ${promise}.`;
 }
 
 function skippedUpgradeNote({ findings, outcome }: DrillResult): string | null {
@@ -278,7 +292,9 @@ function harmfulStepNote({ entries, header }: Ledger, { outcome, timeline }: Dri
     (entry) => entry.kind === "service-probe" && entry.ok === false && entry.sentAtMs > lastWriteMs + timeoutMs,
   );
   if (suspectSteps.length === 0 || !stayedDown || lastWriteMs < (timeline.injectedAtMs ?? 0) + timeoutMs) return null;
-  const stepNames = suspectSteps.map(({ id, line }) => `"${id}" (${header.runbook?.file}:${line})`).join(" or ");
+  const stepNames = suspectSteps
+    .map(({ file, id, line }) => `"${id}" (${file ?? header.runbook?.file}:${line})`)
+    .join(" or ");
   return `The runbook made it worse: the cluster took writes until step ${stepNames}, and none after it.`;
 }
 

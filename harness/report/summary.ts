@@ -16,7 +16,7 @@ export function renderSummary(report: RunReport): string {
   const { consequences, failedStep, problems, result, skipped, undecided } = report;
   const stepRows = (result.runbook?.steps ?? []).map((step) => [
     step.part === "preparation" ? `${step.id} (before the disaster)` : step.id,
-    String(step.line),
+    [step.file, step.line].filter(Boolean).join(":"),
     step.node ?? "",
     stepOutcome(step).text,
     formatSecondsOr(stepDurationMs(step), ""),

@@ -1,9 +1,18 @@
 /** Runs a runbook's steps in order on their machines and records the results. Stops at the first failure and never retries. */
 import { basename, join, posix } from "node:path";
 import { secretFinder, type RunContext, type SecretFinder } from "../core/index.ts";
-import { hasSucceeded, type RunbookPart, type Variant, type Recorder, type StepEntry } from "../ledger/index.ts";
+import {
+  hasSucceeded,
+  type MemberStatus,
+  type RunbookPart,
+  type Variant,
+  type Recorder,
+  type StepEntry,
+} from "../ledger/index.ts";
 import { UNSET_LIST_VARIABLE, type BlockResult, type Machine, type ShellSession } from "../machine/index.ts";
 import type { Cluster, RoleBinding } from "../store/index.ts";
+import type { OpenCode } from "./code/runner.ts";
+import { StepLog } from "./code/step-log.ts";
 import {
   NOT_SET_MESSAGE,
   runsInVariant,
@@ -21,7 +30,9 @@ export interface Target {
   /** What the diagnosis has found out for the shells, e.g. `FAILED_MEMBER_ID`. */
   readonly variables?: Readonly<Record<string, string>>;
   /** The cluster's machines. They are only used to run steps, since nothing but the runbook may change the cluster. */
-  readonly cluster: Pick<Cluster, "nodes" | "workstation" | "roleEnvironment">;
+  readonly cluster: Pick<Cluster, "nodes" | "workstation" | "roleEnvironment"> & Partial<Pick<Cluster, "probeAccess">>;
+  /** What each member showed at the diagnosis. */
+  readonly statuses?: readonly MemberStatus[];
 }
 
 export interface FollowOptions extends Target {
@@ -40,16 +51,45 @@ export interface FollowOptions extends Target {
  * recorded as skipped. Steps of another variant are recorded as not chosen. Each machine keeps one shell for all its
  * steps, until a step selects another cluster.
  * @returns whether every step ended as the plan expects. A failing step does not throw.
- * @throws the run's abort reason, without recording the interrupted step.
+ * @throws DrillError `environment` if code needs what the drill lacks; the run's abort reason, without recording the interrupted step.
  */
 export async function followRunbook(options: FollowOptions): Promise<boolean> {
   const { runbook, part, recorder, run } = options;
   run.signal.throwIfAborted();
-  const counts = {
-    preparationSteps: stepsOf(runbook, "preparation").length,
-    steps: stepsOf(runbook, "recovery").length,
+  const countOf = (which: RunbookPart): number => runbook.runners?.[which]?.stepCount ?? stepsOf(runbook, which).length;
+  const record = (event: "ended" | "started"): void => {
+    const counts = { preparationSteps: countOf("preparation"), steps: countOf("recovery") };
+    recorder.record({ kind: "runbook", atMs: run.clock.nowMs(), part, event, ...counts });
   };
-  recorder.record({ kind: "runbook", atMs: run.clock.nowMs(), part, event: "started", ...counts });
+  record("started");
+  const runner = runbook.runners?.[part];
+  const isSuccess = await (runner === undefined ? followSteps(options) : followCode(runner, options));
+  record("ended");
+  return isSuccess;
+}
+
+async function followCode(runner: OpenCode, options: FollowOptions): Promise<boolean> {
+  const log = new StepLog(runner.code, options);
+  const find = (name: string): NamedMachine | null => machineFor(name, options);
+  const ending = await runner
+    .run({ ...options, log, find, variables: variablesOf(options) })
+    .catch(async (error: unknown) => {
+      await log.close(null);
+      throw error;
+    });
+  await log.close(ending);
+  runner.stepCount = log.count;
+  return ending.failed.length === 0;
+}
+
+/** The variables that describe the nodes and roles. */
+function variablesOf({ bindings, cluster, variables }: Target): Readonly<Record<string, string>> {
+  const nodeNamesAsRoles = cluster.nodes.map((node) => ({ role: node.name, node: node.name, reason: "" }));
+  return { ...cluster.roleEnvironment([...nodeNamesAsRoles, ...bindings]), ...variables };
+}
+
+async function followSteps(options: FollowOptions): Promise<boolean> {
+  const { runbook, part, recorder, run } = options;
   await using shells = new MachineShells(options);
   let hasFailed = false;
   const follow = async (step: RunbookStep): Promise<void> => {
@@ -74,7 +114,6 @@ export async function followRunbook(options: FollowOptions): Promise<boolean> {
     );
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }
-  recorder.record({ kind: "runbook", atMs: run.clock.nowMs(), part, event: "ended", ...counts });
   return !hasFailed;
 }
 
@@ -87,7 +126,7 @@ function machineFor(role: string, { cluster, bindings }: Target): NamedMachine |
   return node === undefined ? null : { name: node.name, machine: node.machine };
 }
 
-interface NamedMachine {
+export interface NamedMachine {
   readonly name: string;
   readonly machine: Machine;
 }
@@ -129,11 +168,8 @@ class MachineShells implements AsyncDisposable {
     const [key, unset] = isSnapshot ? [`${name} snapshot`, []] : [name, this.#options.runbook.unset];
     const existingShell = this.#open.get(key);
     if (existingShell !== undefined) return existingShell;
-    const { cluster, bindings, variables } = this.currentTarget;
-    const nodeNamesAsRoles = cluster.nodes.map((node) => ({ role: node.name, node: node.name, reason: "" }));
     const environment = {
-      ...cluster.roleEnvironment([...nodeNamesAsRoles, ...bindings]),
-      ...variables,
+      ...variablesOf(this.currentTarget),
       ...(unset.length > 0 && { [UNSET_LIST_VARIABLE]: unset.join(" ") }),
     };
     const session = this.#stack.use(await machine.openSession(environment));

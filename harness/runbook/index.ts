@@ -12,8 +12,14 @@ export {
 export { formatQuestion, type Plan, type Question, type Row } from "./plan.ts";
 export { dataDirsIn, resolvePlan } from "./questions.ts";
 export { runbookFromPlan } from "./steps.ts";
-export type { RunEnv } from "./values.ts";
+export { expandMachineNames, type RunEnv } from "./values.ts";
+export * from "./code/api.ts";
+export { formOf, loadCode, passageOf, type Code } from "./code/code.ts";
+export type { FromFunction, ToFunction } from "./code/function.ts";
+export { openRunbook } from "./code/open.ts";
+export { codeQuestions } from "./code/questions.ts";
+export type { BoundCode } from "./code/runner.ts";
 export { followRunbook, type FollowOptions, type Target } from "./follow.ts";
 export { readCommands, readRunbookCommands } from "./commands/read.ts";
 export { runsInVariant, stepsOf, type Runbook, type RunbookStep } from "./runbook.ts";
-export { passagesOf } from "./passages.ts";
+export { passagesOf, type Passage } from "./passages.ts";

@@ -1,5 +1,6 @@
 /** A runbook as a drill follows it: a list of steps. */
 import type { RunbookPart, RunbookRecord, StepEntry, Variant } from "../ledger/index.ts";
+import type { BoundCode, OpenCode } from "./code/runner.ts";
 
 /** A runbook with its steps. */
 export interface Runbook extends Omit<RunbookRecord, "redactions"> {
@@ -7,6 +8,10 @@ export interface Runbook extends Omit<RunbookRecord, "redactions"> {
   readonly steps: readonly RunbookStep[];
   /** The machines' variables that the runbook's shells must not have. */
   readonly unset: readonly string[];
+  /** The parts that are code. Their steps are known only as they run. */
+  readonly code?: readonly BoundCode[];
+  /** Set by `openRunbook`. */
+  readonly runners?: Partial<Record<RunbookPart, OpenCode>>;
 }
 
 /** One command on one machine. The ledger's `step` entry documents the fields that both have. */

@@ -11,7 +11,12 @@ import { NOT_SET_MESSAGE, WORKSTATION_ROLE, type Runbook, type RunbookStep } fro
 import { expandMachineNames, isListed, type RunEnv } from "./values.ts";
 
 /** What a drill's machines set for etcdctl, and a real shell lacks. */
-const ETCDCTL_VARIABLES = ["ETCDCTL_ENDPOINTS", "ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY"];
+export const ETCDCTL_VARIABLES: readonly string[] = [
+  "ETCDCTL_ENDPOINTS",
+  "ETCDCTL_CACERT",
+  "ETCDCTL_CERT",
+  "ETCDCTL_KEY",
+];
 
 /** Parses an entry's `if`. */
 export function conditionOf(entry: Entry): StepCondition | null {
@@ -164,6 +169,6 @@ disown
 __drillbook_type ${shellInitCommand}`;
 }
 
-function shellQuote(text: string): string {
+export function shellQuote(text: string): string {
   return `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }

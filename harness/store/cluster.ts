@@ -47,6 +47,8 @@ export interface System {
   readonly flags?: readonly string[];
   /** The paths of configuration files, certificates and scripts on a member. Runbook paths are checked against them. */
   readonly files?: readonly string[] | undefined;
+  /** The addresses that the platform gives its machines, by name. */
+  readonly addresses?: Readonly<Record<string, string>> | undefined;
   /** The members' data folder, if they have machines. */
   readonly dataDir?: string | undefined;
   /** Whether a drill ends with a reboot of each member's machine. Otherwise it restarts only the member. */

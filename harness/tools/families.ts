@@ -267,6 +267,16 @@ const MC: ProgramGroup = {
   isOptional: true,
 };
 
+/** Ansible, for playbooks. 2.19 has changed how templates work, and refuses many older playbooks. */
+const ANSIBLE: ProgramGroup = {
+  name: "ansible",
+  programs: [{ name: "ansible-playbook", versionArguments: ["--version"], versionPattern: /\[core (\S+)\]/ }],
+  minimum: { version: "2.14", reason: "older ones do not run on today's Python" },
+  sources: ["pypi"],
+  isOptional: true,
+  pypi: { name: "ansible-core", range: ">=2.14,<2.19", module: "ansible.cli.playbook" },
+};
+
 /** OpenSSH's server, which every machine of a run has. */
 const OPENSSH: ProgramGroup = {
   name: "openssh",
@@ -306,6 +316,7 @@ export const PROGRAM_GROUPS: readonly ProgramGroup[] = [
   K6,
   RCLONE,
   MC,
+  ANSIBLE,
   OPENSSH,
   SUDO,
 ];

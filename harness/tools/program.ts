@@ -5,7 +5,7 @@ import { ownFolder, tryOr } from "../core/index.ts";
 import type { ProgramRecord } from "../ledger/index.ts";
 
 /** Where a program comes from. `cache` means that it was built from Go modules, and `host` that it was copied. */
-export type ProgramSourceId = "release" | "conda" | "cache" | "path" | "host" | "debian" | "image" | "file";
+export type ProgramSourceId = "release" | "conda" | "pypi" | "cache" | "path" | "host" | "debian" | "image" | "file";
 
 /**
  * A program that a platform brings itself. It must run on the drill's machines, so link it statically if you can.
@@ -65,6 +65,8 @@ export interface ProgramGroup {
     /** The SHA-256 checksum of each conda package (for Linux on x86-64), by package name. */
     readonly sha256: Readonly<Record<string, string>>;
   };
+  /** A package whose programs are `python3 -m MODULE`, and the versions to choose from. */
+  readonly pypi?: { readonly name: string; readonly range: string; readonly module: string };
   readonly go?: GoBuild;
   readonly debian?: DebianPackages;
 }

@@ -48,6 +48,7 @@ import {
   type ToolHost,
 } from "./program.ts";
 import { lookUpGoBuild } from "./source-go.ts";
+import { lookUpPypi } from "./source-pypi.ts";
 import { lookUpRelease } from "./source-release.ts";
 
 export const SOURCES: Readonly<Record<ProgramGroup["sources"][number], Source>> = {
@@ -63,6 +64,12 @@ export const SOURCES: Readonly<Record<ProgramGroup["sources"][number], Source>> 
     reason: "faster than a build; each package is pinned by its checksum",
     isPinned: true,
     lookUp: lookUpConda,
+  },
+  pypi: {
+    title: "from PyPI",
+    reason: "pip finds the release that fits the machines' Python",
+    choosesVersion: true,
+    lookUp: lookUpPypi,
   },
   cache: {
     title: "built from pinned Go modules",

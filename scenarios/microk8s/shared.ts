@@ -35,7 +35,7 @@ export function withApiServer(folder: string, cases: readonly DrillDefinition[],
     ...drill,
     title: `${title}, with its API`,
     cluster: microk8s(),
-    runbook: sourcePath(runbook ?? "runbook.md"),
+    runbook: sourcePath(typeof runbook === "string" ? runbook : "runbook.md"),
     expected: expected.kind === "passed" ? expected : withApiFailures(expected, sourcePath(expected.corrected.runbook)),
   });
 }

@@ -230,14 +230,14 @@ function wasForceFlagOverridden(start: ProcessEntry, evidence: Evidence): boolea
 function locateInRunbook(setting: string, node: string, { all, ledger: { header } }: Evidence): string {
   const lines = header.runbook?.text.split("\n") ?? [];
   const settingPattern = new RegExp(setting.split("-").map(RegExp.escape).join("[-_]"), "i");
-  const mentions = all("step").flatMap(({ command, line, node: stepNode }) => {
+  const mentions = all("step").flatMap(({ command, file, line, node: stepNode }) => {
     const remainingText = lines.slice(line).join("\n");
     const [block = ""] = remainingText.split(/^\s*(?:```|~~~)/m);
     const lineOffset = (command ?? `\n${block}`).split("\n").findIndex((blockLine) => settingPattern.test(blockLine));
-    return stepNode === null || lineOffset < 0 ? [] : [{ on: stepNode, line: line + lineOffset }];
+    return stepNode === null || lineOffset < 0 ? [] : [{ on: stepNode, file, line: line + lineOffset }];
   });
   const mention = mentions.find(({ on }) => on === node) ?? mentions[0];
-  return mention === undefined ? "" : ` (${header.runbook?.file}:${mention.line})`;
+  return mention === undefined ? "" : ` (${mention.file ?? header.runbook?.file}:${mention.line})`;
 }
 
 /**

@@ -37,6 +37,7 @@ export const RUNBOOK_CHECKS = {
         .map(({ args, output, program }) => `${program} ${args.join(" ")}: ${output}`);
       if (failedHelpCalls.length > 0) return inconclusive("A program did not print its help.", failedHelpCalls);
       const parsedCommandCount = runbook.commands.filter(({ program }) => program !== null).length;
+      if (ledger.header.runbook?.form !== undefined) return skipped("Code may choose its commands while it runs.");
       if (parsedCommandCount + unparsed.length === 0)
         return skipped("The runbook calls no program whose --help can be checked.");
       const caveats = [
@@ -84,7 +85,7 @@ export const RUNBOOK_CHECKS = {
       "membership-as-promised",
       "configuration-kept",
     ],
-    judge: ({ all, plan }) => {
+    judge: ({ all, ledger, plan }) => {
       const recordedSteps = all("step");
       const variantConflicts = recordedSteps
         .filter((step) => isInVariant(step, plan.variant) !== (step.status !== "not-chosen"))
@@ -112,7 +113,11 @@ export const RUNBOOK_CHECKS = {
       const stepCount = preparationSteps + runbookEnd.steps;
       if (recordedSteps.length === 0) return inconclusive(`The runbook has ${stepCount} steps, and none is recorded.`);
       const recordedPrep = recordedSteps.filter((step) => step.part === "preparation").length;
-      const ids = new Set(recordedSteps.map(({ command, id, line, role }) => `${id} ${line} ${role} ${command}`));
+      const ids = new Set(
+        recordedSteps.map((step) =>
+          [step.id, step.line, step.role, step.command, step.number && step.part + step.number].join(),
+        ),
+      );
       if (recordedSteps.length !== stepCount || recordedPrep !== preparationSteps || ids.size !== recordedSteps.length)
         return broken(`The runbook has ${stepCount} steps, and ${recordedSteps.length} are recorded.`);
       if (!steps.some(({ part }) => part === "recovery"))
@@ -120,7 +125,9 @@ export const RUNBOOK_CHECKS = {
       const variantNote = stepCount === steps.length ? "" : `; ${stepCount - steps.length} are of other variants`;
       const tolerated = steps.filter(({ exitCode }) => exitCode !== 0);
       const ending =
-        tolerated.length === 0 ? " and exited with 0" : `; the plan tolerates the failure of ${tolerated.length}`;
+        tolerated.length === 0
+          ? " and exited with 0"
+          : `; the ${ledger.header.runbook?.form ?? "plan"} tolerates the failure of ${tolerated.length}`;
       return passed(`All ${steps.length} steps ran${ending}${variantNote}.`, tolerated.map(describeStep));
     },
   },
@@ -191,5 +198,5 @@ function describeStep(step: StepEntry): string {
     "not-chosen": "is of another variant",
     "session-ended": "ended its own shell",
   }[step.status];
-  return `${step.id} (line ${step.line}${step.node === null ? "" : `, on ${step.node}`}) ${description}`;
+  return `${step.id} (${step.file === undefined ? "line " : `${step.file}:`}${step.line}${step.node === null ? "" : `, on ${step.node}`}) ${description}`;
 }

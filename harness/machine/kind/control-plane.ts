@@ -3,7 +3,7 @@ import { readlinkSync } from "node:fs";
 import { DrillError, tryOr, type RunContext } from "../../core/index.ts";
 import type { Actor, Recorder } from "../../ledger/index.ts";
 import { removeContainer, runDocker, type EngineAddress } from "../containers/engine.ts";
-import { startRootShell } from "../namespaces/enter.ts";
+import { sessionPrefix, startRootShell } from "../namespaces/enter.ts";
 import { createSwitchPort } from "../namespaces/network.ts";
 import { processIds, readProc, readProcList } from "../process/labelled-processes.ts";
 import { bashrcOf } from "../shell-driver.ts";
@@ -49,6 +49,7 @@ export function kindMachine(getNode: () => KindNode, { workDir }: RunContext): M
       return getNode().rootDir;
     },
     enter: () => [],
+    commandPrefix: (variables) => sessionPrefix({ initPid: getNode().pid }, { ...environment, ...variables }),
     // Shells that come through SSH read the file.
     export: async (variables) =>
       writeBelow(getNode().rootDir, "root/.bashrc", bashrcOf(Object.assign(environment, variables))),
@@ -95,6 +96,7 @@ export function controlPlane(
     network: createSwitchPort(address, harnessAddress, { attachedPid: node.pid, canImpair: false }).network,
     export: shell.export,
     openSession: shell.openSession,
+    commandPrefix: (variables) => shell.commandPrefix?.(variables) ?? [],
     setPower,
     deleteMachine: async (actor) => {
       powerState = "off";

@@ -6,7 +6,7 @@ import { DrillError, type RunContext } from "../../core/index.ts";
 import type { Recorder } from "../../ledger/index.ts";
 import { capabilitiesNotInNamespaces } from "../capabilities.ts";
 import { removeTree } from "../process/paths.ts";
-import type { Substrate } from "../substrate.ts";
+import type { MachineOptions, Substrate } from "../substrate.ts";
 import { bootMachine } from "./boot.ts";
 import { openRunCgroup } from "./group.ts";
 import { openMachines, type Slot, type MachineBackend } from "./machines.ts";
@@ -57,8 +57,8 @@ async function claimWorkFolder({ runId, workDir }: RunContext): Promise<() => Pr
 export async function processSubstrate(options: SubstrateOptions): Promise<Substrate> {
   return createSubstrate({ engine: null, absentCapabilities: capabilitiesNotInNamespaces() }, options, async () => {
     const bridge = await openBridge();
-    const newSlot = (): Slot => {
-      const { address, network, attach } = bridge.newPort();
+    const newSlot = ({ addresses = {}, name }: MachineOptions): Slot => {
+      const { address, network, attach } = bridge.newPort(addresses[name], Object.values(addresses));
       return { address, network, boot: async (machine) => bootMachine({ ...machine, attach }) };
     };
     return { ...bridge, newSlot };

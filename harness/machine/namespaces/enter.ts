@@ -35,6 +35,25 @@ interface ShellTarget {
   readonly fifoDir: string;
 }
 
+/** The arguments with which bash runs a program among the machine's sessions. */
+function sessionArguments({ group = "", initPid }: Omit<ShellTarget, "fifoDir">): readonly string[] {
+  return ["--norc", "-c", '[ -z "$0" ] || echo 0 >"$0/cgroup.procs"; exec "$@"', group, ...enterMachinePrefix(initPid)];
+}
+
+/** The prefix that runs a program as a shell of the machine would, with only the given environment. */
+export function sessionPrefix(
+  target: Omit<ShellTarget, "fifoDir">,
+  environment: Readonly<Record<string, string>>,
+): readonly string[] {
+  return [
+    "bash",
+    ...sessionArguments(target),
+    "env",
+    "-i",
+    ...Object.entries(environment).map((pair) => pair.join("=")),
+  ];
+}
+
 let nextShellId = 0;
 
 /** Starts a root shell in its own process group, with only the given environment. */
@@ -50,16 +69,8 @@ export async function startRootShell(
   const output = new Socket({ fd: readFd, readable: true, writable: false });
   const writeFd = openSync(fifo, constants.O_WRONLY);
   await rm(fifo);
-  const joinCgroupScript = '[ -z "$0" ] || echo 0 >"$0/cgroup.procs"; exec "$@"';
   const bashCommand = ["env", "--chdir=/root", "bash", "--noprofile", "--norc", "-c", SHELL_DRIVER, "bash"];
-  const command = inNewSession("bash", [
-    "--norc",
-    "-c",
-    joinCgroupScript,
-    target.group ?? "",
-    ...enterMachinePrefix(target.initPid),
-    ...bashCommand,
-  ]);
+  const command = inNewSession("bash", [...sessionArguments(target), ...bashCommand]);
   const child = atNormalPriority(() => spawn(...command, { env: environment, stdio: ["pipe", writeFd, writeFd] }));
   closeSync(writeFd);
   const ended = once(child, "exit").then(() => {});

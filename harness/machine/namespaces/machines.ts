@@ -20,7 +20,7 @@ import { shellSession, type ShellConnection } from "../shell-session.ts";
 import type { Machine, MachineOptions, Node, NodeDisk, NodeOptions, Substrate } from "../substrate.ts";
 import type { BootedMachine, BootOptions } from "./boot.ts";
 import { diskFileOperations, emptyTmp, populateDisk, SESSIONS_CGROUP, type SshKey } from "./disk.ts";
-import { startRootShell, enterMachinePrefix } from "./enter.ts";
+import { sessionPrefix, startRootShell, enterMachinePrefix } from "./enter.ts";
 import { rebootRequested } from "./journal.ts";
 import type { SwitchPort } from "./network.ts";
 import { linkPrograms, SAFE_NAME_PATTERN } from "./programs.ts";
@@ -28,7 +28,7 @@ import { pidsInCgroup, watchServices, type Services } from "./services.ts";
 
 /** The backend that runs the machines, in either Linux namespaces or containers. */
 export interface MachineBackend extends AsyncDisposable {
-  newSlot(name: string): Slot;
+  newSlot(options: MachineOptions): Slot;
   readonly network?: Substrate["network"];
 }
 
@@ -82,7 +82,7 @@ export async function openMachines({ group, recorder, run, host }: OpenMachinesO
         "provision",
         `"${name}" cannot be the name of a machine, or is that of another one`,
       );
-    const slot = host.newSlot(name);
+    const slot = host.newSlot(options);
     addressByHost.set(name, slot.address);
     // Add the new machine to /etc/hosts on every existing machine.
     await Promise.all(
@@ -247,6 +247,15 @@ function openMachine({
   const removeFolder = async (): Promise<void> =>
     rm(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 20 });
 
+  const baseEnv = {
+    PATH: SYSTEM_PATH,
+    HOME: "/root",
+    USER: "root",
+    LANG: "C.UTF-8",
+    TERM: "dumb",
+    [RUN_LABEL_VARIABLE]: run.runId,
+  };
+  const shellTarget = () => ({ initPid: requireRunning().initPid, group: join(cgroup, SESSIONS_CGROUP), fifoDir });
   const node: Node = {
     name,
     disk,
@@ -260,19 +269,9 @@ function openMachine({
       Object.assign(environment, variables);
       await writeBashrc();
     },
+    commandPrefix: (extraEnv) => sessionPrefix(shellTarget(), { ...baseEnv, ...environment, ...extraEnv }),
     openSession: async (extraEnv) => {
-      const baseEnv = {
-        PATH: SYSTEM_PATH,
-        HOME: "/root",
-        USER: "root",
-        LANG: "C.UTF-8",
-        TERM: "dumb",
-        [RUN_LABEL_VARIABLE]: run.runId,
-      };
-      const shell = await startRootShell(
-        { initPid: requireRunning().initPid, group: join(cgroup, SESSIONS_CGROUP), fifoDir },
-        { ...baseEnv, ...environment, ...extraEnv },
-      );
+      const shell = await startRootShell(shellTarget(), { ...baseEnv, ...environment, ...extraEnv });
       shells.add(shell);
       void shell.ended.then(() => shells.delete(shell));
       return shellSession(shell);

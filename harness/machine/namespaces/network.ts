@@ -28,11 +28,14 @@ link set ${BRIDGE_NAME} up
 let vethCount = 0;
 
 /** Creates the bridge that connects the machines. @throws DrillError `environment` if that fails. */
-export async function openBridge(): Promise<AsyncDisposable & { newPort(): SwitchPort }> {
+export async function openBridge(): Promise<
+  AsyncDisposable & { newPort(address?: string, givenAddresses?: readonly string[]): SwitchPort }
+> {
   await ip([], BRIDGE_COMMANDS);
   let machineCount = 0;
-  const newPort = (): SwitchPort => {
-    const port = createSwitchPort(`${SUBNET_PREFIX}.${++machineCount}`, HARNESS_ADDRESS, { canImpair: false });
+  const newPort = (address?: string, givenAddresses: readonly string[] = []): SwitchPort => {
+    machineCount++;
+    const port = createSwitchPort(address ?? `${SUBNET_PREFIX}.${machineCount}`, HARNESS_ADDRESS, { canImpair: false });
     // A replacement machine keeps the MAC address, because the other machines cache it for 30 s.
     const mac = `02:00:00:00:00:${machineCount.toString(16).padStart(2, "0")}`;
     const attach = async (initPid: number): Promise<void> => {
@@ -41,6 +44,11 @@ export async function openBridge(): Promise<AsyncDisposable & { newPort(): Switc
       const addVethCommand = `link add ${hostVeth} type veth peer name eth0 address ${mac} netns ${initPid}`;
       await ip([], addVethCommand, `link set ${hostVeth} master ${BRIDGE_NAME} up`);
       await port.attach(initPid);
+      if (givenAddresses.length === 0) return;
+      // All machines are on one link, whatever their subnets. The metric lets a partition's route come first.
+      const routes = [`${SUBNET_PREFIX}.0/24`, ...givenAddresses].map((to) => `route add ${to} dev eth0 metric 9`);
+      await ip(enterNetnsPrefix(initPid), ...routes);
+      if (address !== undefined) await ip([], `route replace ${address} dev ${BRIDGE_NAME}`);
     };
     return { ...port, attach };
   };

@@ -10,6 +10,8 @@ import { setUpEtcd } from "./setup.ts";
 export interface EtcdOptions {
   /** The number of voting members. They are named n1, n2... or, if `name` is set, NAME-1, NAME-2... Default: 3. */
   readonly members?: number;
+  /** Your machines' names and IPv4 addresses, the spares last, e.g. `{ db1: "10.0.1.11" }`. Not with Docker. */
+  readonly hosts?: Readonly<Record<string, string>>;
   /** The cluster's name. Default: `etcd`. */
   readonly name?: string;
   /** An extra etcd cluster that the runbook should not harm. It shares the first one's CA. Default: none. */
@@ -66,6 +68,10 @@ const flags = z.array(
 function parseEtcdOptions(input: EtcdOptions, file: z.ZodType<string>): EtcdOptions {
   return parseOptions("etcd", input, {
     members: MEMBER_COUNT_SCHEMA.optional(),
+    hosts: z
+      .record(text, z.ipv4())
+      .refine(() => input.members === undefined, "leave out members: the hosts say how many.")
+      .optional(),
     name: text.optional(),
     secondCluster: z.strictObject({ name: text, members: MEMBER_COUNT_SCHEMA }).optional(),
     spares: SPARE_COUNT_SCHEMA,
@@ -104,9 +110,10 @@ function parseEtcdOptions(input: EtcdOptions, file: z.ZodType<string>): EtcdOpti
  */
 export function etcd(input: EtcdOptions = {}): Platform {
   const options = parseEtcdOptions(input, fileOfCaller());
-  const { dataDir = LAYOUT.dataDir, diskBytes, image, members: count = 3, name, spares = 0 } = options;
+  const { dataDir = LAYOUT.dataDir, diskBytes, hosts, image, name, spares = 0 } = options;
+  const { members: count = hosts ? Object.keys(hosts).length - spares : 3 } = options;
   const { environmentFile: configFile = LAYOUT.configuration, extraVersions = [], memberFlags = {} } = options;
-  const nodes = numberedNames(name === undefined ? "n" : `${name}-`, count + spares);
+  const nodes = hosts ? Object.keys(hosts) : numberedNames(name === undefined ? "n" : `${name}-`, count + spares);
   const second = options.secondCluster;
   const secondCluster = second && { name: second.name, members: numberedNames(`${second.name}-`, second.members) };
   const flagsByNode = Object.fromEntries(
@@ -122,6 +129,7 @@ export function etcd(input: EtcdOptions = {}): Platform {
     name: "etcd",
     clusterName: cluster.name,
     store: "etcd",
+    addresses: hosts,
     secondCluster,
     member: {
       runsAs: { service: ETCD_SERVICE },

@@ -8,6 +8,7 @@ import { h } from "hastscript";
 import type { Code, Html, Image, ImageReference } from "mdast";
 import { fromMarkdown } from "mdast-util-from-markdown";
 import { type State, toHast } from "mdast-util-to-hast";
+import { unique } from "../../core/index.ts";
 import { FRONT_MATTER, type Ledger, type StepEntry } from "../../ledger/index.ts";
 import { formatSecondsOr } from "../format.ts";
 import { stepDurationMs, stepOutcome } from "../run-report.ts";
@@ -29,24 +30,42 @@ const MAX_OUTPUT_CHARS = 4000;
 /** Renders the runbook with the result of each step. Returns null if the drill has no runbook. */
 export function runbookSection({ entries, header: { runbook } }: Ledger): Element | null {
   if (runbook === null) return null;
-  const { file, plan, sha256, text } = runbook;
+  const { file, form, plan, sha256, text } = runbook;
   const steps = new Set(entries.filter((entry) => entry.kind === "step"));
-  const article = renderMarkdown(text, ({ position, value }) => {
-    const [line, lastLine] = [position?.start.line ?? 0, position?.end.line ?? 0];
-    const own = [...steps].filter((step) => step.line >= line && step.line <= lastLine);
+  const renderLines = (value: string, line = 0, lastLine = 0): Element => {
+    const own = [...steps].filter((step) => step.file === undefined && step.line >= line && step.line <= lastLine);
     for (const step of own) steps.delete(step);
     return renderBlock(`line ${line}`, value, own.length === 0 ? [note("Not run.")] : own.map(renderStepResult));
-  });
+  };
+  // Code is cut at each line that has run.
+  const cuts = unique([1, ...[...steps].flatMap((step) => (step.file === undefined ? step.line : []))]).sort(
+    (a, b) => a - b,
+  );
+  const article =
+    form === undefined
+      ? renderMarkdown(text, ({ position, value }) => renderLines(value, position?.start.line, position?.end.line))
+      : cuts.map((line, index) =>
+          renderLines(
+            text
+              .split("\n")
+              .slice(line - 1, (cuts[index + 1] ?? Infinity) - 1)
+              .join("\n"),
+            line,
+            line,
+          ),
+        );
   const { exceptions = [], skippedSections = [] } = plan ?? {};
   const otherSteps = [...steps].map((step) =>
-    renderBlock(`line ${step.line}`, step.command ?? "", [renderStepResult(step)]),
+    renderBlock(`${step.file ?? "line"} ${step.line}`, step.command ?? "", [renderStepResult(step)]),
   );
   return foldedSection("runbook", "Runbook", exceptions.length > 0, [
     note(`${file}, sha256 ${sha256}${plan === undefined ? "" : `, with the plan ${plan.file}`}`),
     ...exceptions.map(({ answer, how, line, quote }) => note(`Line ${line}, “${quote}”, is ${how}: ${answer}`)),
     ...skippedSections.map((section) => note(`The section “${section}” is skipped.`)),
     h("article.runbook", ...article),
-    ...(otherSteps.length === 0 ? [] : [folded("Steps outside the blocks", otherSteps)]),
+    ...(otherSteps.length === 0
+      ? []
+      : [folded(form ? "Steps in other files" : "Steps outside the blocks", otherSteps)]),
   ]);
 }
 

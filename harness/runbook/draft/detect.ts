@@ -6,21 +6,12 @@ export const PLATFORMS = ["etcd", "kind", "microk8s", "rke"] as const;
 export const FAULTS = ["restore", "quorum-loss", "one-member", "full-quota"] as const;
 
 const OWN_PLATFORM = "Describe it as a platform of your own (docs/add-a-platform.md)";
-const AS_MARKDOWN = "Write a Markdown runbook with one block that calls it";
 
 /** Says why no drill can be written for the file, and what can be done. With a chosen platform, only its form counts. */
 export function whyNotDrillable(file: string, text: string, hasPlatform: boolean): string | undefined {
   const forms = [
     [file.endsWith(".rst"), "is reStructuredText, not Markdown. Convert it: pandoc --from rst --to gfm."],
     [file.endsWith(".adoc"), "is AsciiDoc, not Markdown. Convert it to Markdown."],
-    [
-      /\.ya?ml$/.test(file) && /^[- ]*(?:hosts|tasks|name):/m.test(text),
-      "is an Ansible playbook, which Drillbook cannot follow yet. Write its tasks as commands in a Markdown runbook.",
-    ],
-    [
-      file.endsWith(".sh") || text.startsWith("#!"),
-      `is a script. ${AS_MARKDOWN}, and put it on the machines with etcd({ files }).`,
-    ],
   ] as const;
   const platforms = [
     [/\btalosctl /.test(text), "is for Talos, which cannot be drilled: its machines have no shell."],
@@ -58,7 +49,7 @@ export function detect(text: string): {
   return {
     platform: first("etcd", [
       ["microk8s", /\bmicrok8s[ .]/],
-      ["etcd", /\bsystemctl (?:start|stop|restart) etcd(?![\w-])|\bservice etcd \w+/],
+      ["etcd", /\bsystemctl (?:start|stop|restart) etcd(?![\w-])|\bservice etcd \w+|\bname: etcd\b/],
       ["kind", /\/etc\/kubernetes\/manifests|\bkubeadm /],
       ["rke", /\brke (?:up|etcd)|\bdocker (?:stop|start|exec) etcd\b/],
     ] as const),

@@ -2,3 +2,4 @@
 export { detect, FAULTS, PLATFORMS, whyNotDrillable } from "./detect.ts";
 export { acceptPlan, answerQuestions, draftPlan } from "./draft.ts";
 export { findEtcdCalls, lint, type Lint } from "./lint.ts";
+export { draftCodeFields } from "./code.ts";

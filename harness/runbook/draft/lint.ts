@@ -142,8 +142,11 @@ const NOTE_LEVEL_RULES: Readonly<Record<string, LintRule>> = {
 };
 
 /** Applies all lint rules to a runbook's text. Returns at most one finding per rule and line. */
-export function lint(source: string, file: string): readonly Lint[] {
-  const passages = passagesOf(source, file);
+export function lint(
+  source: string,
+  file: string,
+  passages: readonly Passage[] = passagesOf(source, file),
+): readonly Lint[] {
   const lines = source.split("\n").map((text, index) => ({ line: index + 1, text }));
   const text = {
     lines,
@@ -166,8 +169,9 @@ export function lint(source: string, file: string): readonly Lint[] {
 export function findEtcdCalls(
   source: string,
   file: string,
+  passages: readonly Passage[] = passagesOf(source, file),
 ): readonly (Pick<Command, "line" | "text"> & Pick<Lint, "level">)[] {
-  const commands = passagesOf(source, file).flatMap((passage) => passage.commands);
+  const commands = passages.flatMap((passage) => passage.commands);
   const callsInContainers = findHits(
     commands,
     /(?<=\b(?:exec|rsh)\b[^]*[\s/])(?<!-c )etcd[cu]tl (?:\\\n|[^\n|;)])*/g,

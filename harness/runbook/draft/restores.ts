@@ -28,7 +28,8 @@ export function restoreMistakes(passages: readonly Passage[]): readonly Lint[] {
     );
     if (!restores.includes(command)) return forced;
     const folder = /--data-dir[= ]"?(\/[\w./-]*\w)/.exec(text)?.[1];
-    const isLiveFolder = folder === "/var/lib/etcd" && !/\b(?:rm|mv|find) [^\n]*(?:\/var\/lib\/etcd|\$)/.test(before);
+    const isLiveFolder =
+      folder === "/var/lib/etcd" && !/\b(?:rm|mv|find) [^\n]*(?:\/var\/lib\/etcd|\$|\{\{)|state=absent/.test(before);
     const isFresh = commands
       .slice(0, index)
       .some((other) => /snapshot save/.test(other.text) && !/back ?up|nightly/i.test(sectionOf(other.passage)));

@@ -1,0 +1,76 @@
+/** What `read` does alike for Markdown and for code: mistakes, and changes. */
+import { diff } from "node:util";
+import { fetchHelpTexts } from "../drill/index.ts";
+import { checkCommands } from "../measure/index.ts";
+import { findEtcdCalls, lint, type Lint } from "../runbook/draft/index.ts";
+import { readCommands, type Passage, type RunbookSource } from "../runbook/index.ts";
+import { STORES } from "../store/index.ts";
+import { installedPrograms } from "../tools/index.ts";
+
+/** Applies the lint rules, and checks flags against `version` of etcd if that is installed. */
+export async function findMistakes(
+  { file, text }: Pick<RunbookSource, "file" | "text">,
+  version: string | undefined,
+  passages?: readonly Passage[],
+): Promise<{ readonly checkedWith: string | null; readonly findings: readonly Lint[] }> {
+  const etcdPrograms = await installedPrograms("etcd", version);
+  const { cliSyntax } = STORES.etcd;
+  const commands = findEtcdCalls(text, file, passages).flatMap((call) =>
+    readCommands({ id: call.level, line: call.line, text: call.text }, cliSyntax),
+  );
+  const programs = Object.fromEntries(etcdPrograms.map(({ name, path }) => [name, path]));
+  const helpEntries = await fetchHelpTexts({ commands, steps: 0 }, cliSyntax, programs, {
+    nowMs: () => 0,
+    signal: new AbortController().signal,
+  });
+  const unknownCommands = checkCommands(helpEntries).unknown.map(
+    ({ command: { line, step }, text: message }): Lint => ({
+      line,
+      rule: "unknown-command",
+      level: step === "note" ? "note" : "error",
+      message: `${message}.`,
+    }),
+  );
+  const findings = [...lint(text, file, passages), ...unknownCommands].sort((a, b) => a.line - b.line);
+  return { checkedWith: etcdPrograms[0]?.version ?? null, findings };
+}
+
+export function formatFinding(file: string, { level, line, message, rule }: Lint): string {
+  return `${file}:${line}: ${level}: ${message} [${rule}]`;
+}
+
+/** Whether `--fail-on` applies. */
+export function hasFindings(findings: readonly Lint[], failOn: Lint["level"] | undefined): boolean {
+  return failOn !== undefined && findings.some(({ level }) => level === "error" || failOn === "note");
+}
+
+export interface Numbered {
+  readonly line: number;
+  readonly text: string;
+}
+
+/** Lists what was removed (`-`) and added (`+`). Ignores changed line numbers. */
+export function diffItems(oldItems: readonly Numbered[], newItems: readonly Numbered[]): readonly string[] {
+  const [oldRest, newRest] = [[...oldItems], [...newItems]];
+  if (oldRest.length + newRest.length === 0) return [];
+  return diff(
+    oldItems.map(({ text }) => text),
+    newItems.map(({ text }) => text),
+  ).flatMap(([side, text]) => {
+    const [oldItem, newItem] = [side >= 0 ? oldRest.shift() : null, side <= 0 ? newRest.shift() : null];
+    const sign = side > 0 ? "-" : "+";
+    return side === 0 ? [] : `${sign} line ${(oldItem ?? newItem)?.line}, ${text.replaceAll("\n", `\n${sign}   `)}`;
+  });
+}
+
+/** Converts lint findings to SARIF (https://docs.oasis-open.org/sarif/sarif/v2.1.0/). */
+export function toSarif(file: string, findings: readonly Lint[]): object {
+  const results = findings.map(({ level, line, message, rule }) => ({
+    ruleId: rule,
+    level,
+    message: { text: message },
+    locations: [{ physicalLocation: { artifactLocation: { uri: encodeURI(file) }, region: { startLine: line } } }],
+  }));
+  const rules = [...new Set(findings.map(({ rule }) => rule))].map((id) => ({ id }));
+  return { version: "2.1.0", runs: [{ tool: { driver: { name: "Drillbook", rules } }, results }] };
+}

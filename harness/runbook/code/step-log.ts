@@ -1,0 +1,154 @@
+/** Records the steps of a script, a playbook or a function, as they turn out while it runs. */
+import { basename, join, posix } from "node:path";
+import { DrillError, secretFinder, type SecretFinder } from "../../core/index.ts";
+import type { StepEntry } from "../../ledger/index.ts";
+import type { FollowOptions } from "../follow.ts";
+import { openStepOutput, TAIL_CHARACTERS, type StepOutput } from "../step-output.ts";
+import type { Code } from "./code.ts";
+
+/** What runs, and where. Steps with the same `unit` belong to one top-level command, task or `step()`. */
+export interface StepStart extends Pick<StepEntry, "id" | "line"> {
+  /** The path for messages. Default: the code's own file. */
+  readonly file?: string | undefined;
+  readonly command?: string | undefined;
+  readonly node: string;
+  readonly unit: string;
+}
+
+/** A step that has started and is not recorded yet. */
+export interface Step {
+  start: StepStart;
+  /** The end of its output, one character for each byte. */
+  tail: string;
+  exitCode?: number | null;
+  endMs?: number;
+  write(chunk: Uint8Array | string): void;
+  /** Ends the step. A failure is recorded once it is known whether the code goes on after it. */
+  end(exitCode: number, isHandled?: boolean): void;
+  /** Leaves the step out of the ledger. */
+  drop(): void;
+}
+
+/** How the code has ended. `failed` has the steps that stopped it, and is empty after a success. */
+export interface Ending extends Pick<StepEntry, "exitCode"> {
+  readonly status: "ran" | "session-ended" | "timed-out";
+  readonly failed: readonly Step[];
+}
+
+/** Output which shows that the drill lacks a program, a host or a variable, whatever the code does next. */
+const LACKING =
+  /(?<=(?:line \d+|sh: \d+|^sudo): )\S+: (?:command )?not found|Could not resolve host(?:name|:) [\w.-]+|lookup [\w.-]+(?= on \S+:53)|(?<=connect to host )\S+ port \d+: Network is unreachable|certificate is valid for .*?, not [\w.-]+|(?<=\[Errno 2\] )No such file or directory: b'[\w.-]+'|Failed to (?:import the required Python library|find required executable) \S+/m;
+
+/** The same, if the step stops the code. */
+const LACKING_AT_FAILURE =
+  /\/(?:etc|opt|usr|root\/runbook)\/[\w./-]+'?: [Nn]o such file or directory|(?<=line \d+: )\.\.?\/\S+: No such file or directory|Unit \S+ not (?:found|loaded)|Could not find the requested service \S+|'\w+' is undefined|(?<=line \d+: )(?:\d|[A-Z_]+): (?:unbound variable|usage.*|parameter null.*)|Could not find or access '.*?'/;
+
+/** A line in a loop is recorded this often. After that, only if it stops the code or is its last step. */
+const MAX_REPEATS = 100;
+
+export class StepLog {
+  /** The number of recorded steps. */
+  count = 0;
+  /** Aborts when the run does, or when the drill lacks something. */
+  readonly signal: AbortSignal;
+  readonly #lack = new AbortController();
+  readonly #options: FollowOptions;
+  readonly #code: Code;
+  readonly #secrets: SecretFinder;
+  readonly #pending = new Map<Step, (status: Ending["status"], isFailure: boolean) => void>();
+  readonly #repeats = new Map<string, number>();
+  readonly #units = new Map<string, number>();
+  #started = 0;
+  #lastRepeat: Step | undefined;
+  #recording: Promise<unknown> = Promise.resolve();
+
+  constructor(code: Code, options: FollowOptions) {
+    [this.#code, this.#options] = [code, options];
+    this.signal = AbortSignal.any([options.run.signal, this.#lack.signal]);
+    const given = Object.entries({ ...code.answers, ...code.vars, ...code.env }).map(([name, value]) => ({
+      [name.replace(/\W+$/, "")]: String(value),
+    }));
+    this.#secrets = secretFinder(process.env, options.cluster.workstation.environment, ...given);
+  }
+
+  /** The steps that have not ended, oldest first. */
+  get running(): readonly Step[] {
+    return [...this.#pending.keys()].filter(({ endMs }) => endMs === undefined);
+  }
+
+  begin(start: StepStart): Step {
+    const { part, recorder, run, runbook } = this.#options;
+    const [number, startMs, key] = [++this.#started, run.clock.nowMs(), `${start.file} ${start.line} ${start.node}`];
+    const isRepeat = (this.#repeats.set(key, (this.#repeats.get(key) ?? 0) + 1).get(key) ?? 0) > MAX_REPEATS;
+    const unit = this.#units.get(start.unit) ?? this.#units.set(start.unit, this.#units.size + 1).size;
+    const name = `${part}-${String(number).padStart(3, "0")}-line-${start.line}.txt`;
+    let output: Promise<StepOutput> | undefined;
+    const keep = (chunk: Uint8Array): unknown =>
+      (output ??= openStepOutput(join(run.evidenceDir, "steps", name), this.#secrets)).then((to) => to.write(chunk));
+    const record = (status: Ending["status"], isFailure: boolean): void => {
+      this.#pending.delete(step);
+      // A tail that was cut may begin inside a secret.
+      if (isRepeat && step.tail.length < TAIL_CHARACTERS) keep(Buffer.from(step.tail, "latin1"));
+      const { command, file = this.#code.file, id, line, node } = step.start;
+      const [endMs, exitCode] = [step.endMs ?? run.clock.nowMs(), step.exitCode ?? null];
+      this.count++;
+      this.#recording = this.#recording.then(async () => {
+        const { bytes = 0, error, redactions = 0, tail = "" } = (await (await output)?.close()) ?? {};
+        recorder.record({
+          ...{ kind: "step", atMs: run.clock.nowMs(), part, number, unit, line, node, role: node, startMs, endMs },
+          ...{ id: this.#secrets.redact(id).text, status, exitCode, mutates: true, onlyIf: null },
+          ...(command !== undefined && { command: this.#secrets.redact(command).text }),
+          ...(file !== runbook.file && { file }),
+          ...(!isFailure && exitCode !== 0 && { expect: "handled" }),
+          ...{ outputTail: tail, outputBytes: bytes, redactions },
+          outputFile: error === null ? posix.join(basename(run.evidenceDir), "steps", name) : null,
+        });
+      });
+    };
+    const step: Step = {
+      start,
+      tail: "",
+      write: (chunk) => {
+        step.tail = (step.tail + Buffer.from(chunk).toString("latin1")).slice(-TAIL_CHARACTERS);
+        if (!isRepeat && chunk.length > 0) keep(Buffer.from(chunk));
+      },
+      end: (exitCode, isHandled = false) => {
+        Object.assign(step, { exitCode, endMs: run.clock.nowMs() });
+        this.#checkOutput(step, LACKING);
+        if (exitCode !== 0 && !isHandled) return;
+        if (!isRepeat) return record("ran", false);
+        this.#lastRepeat?.drop();
+        this.#lastRepeat = step;
+      },
+      drop: () => void (this.#pending.delete(step) && output?.then(async (to) => to.close())),
+    };
+    this.#pending.set(step, record);
+    return step;
+  }
+
+  /** Ends the run as broken, since the runbook is not to blame for what the drill lacks. */
+  lacks({ file = this.#code.file, line, node }: StepStart, what: string): void {
+    const message = `${file}:${line} needs what the drill does not give it on ${node}: ${what}. See docs/recovery-as-code.md`;
+    this.#lack.abort(new DrillError("environment", "runbook", message));
+  }
+
+  /** Records the remaining steps. @throws DrillError `environment` if the drill lacks something; the abort reason. */
+  async close(ending: Ending | null): Promise<void> {
+    for (const step of ending?.failed ?? []) {
+      step.exitCode ??= ending?.exitCode ?? null;
+      for (const pattern of [LACKING, LACKING_AT_FAILURE]) this.#checkOutput(step, pattern);
+    }
+    for (const [step, record] of this.#options.run.signal.aborted ? [] : this.#pending) {
+      const isFailure = ending !== null && ending.failed.includes(step) && !this.signal.aborted;
+      if (!isFailure && step.endMs === undefined && step.start.command === undefined) continue;
+      record(typeof step.exitCode === "number" ? "ran" : isFailure ? ending.status : "session-ended", isFailure);
+    }
+    await this.#recording;
+    this.signal.throwIfAborted();
+  }
+
+  #checkOutput({ start, tail }: Step, pattern: RegExp): void {
+    const [what] = pattern.exec(tail) ?? [];
+    if (what !== undefined) this.lacks(start, what);
+  }
+}
