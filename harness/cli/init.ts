@@ -55,7 +55,10 @@ export async function init(runbook: string | undefined, flags: InitFlags, termin
     const code = formOf(file) === null ? undefined : loadCode(file, relative(scenarioDir, file));
     const isNew = choice.platform === "etcd" && !existsSync(join(scenarioDir, "drill.ts"));
     const user = isNew ? await askForUser(terminal) : undefined;
-    addFile(join(scenarioDir, "drill.ts"), renderDrillModule(relative(scenarioDir, file), text, { ...choice, user }, code));
+    addFile(
+      join(scenarioDir, "drill.ts"),
+      renderDrillModule(relative(scenarioDir, file), text, { ...choice, user }, code),
+    );
     const userNote =
       user === "etcd"
         ? '\nUser: etcd, as packages install it. If yours runs as root, set user: "root" in drill.ts.'

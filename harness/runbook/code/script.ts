@@ -11,13 +11,13 @@ import { TAIL_CHARACTERS } from "../step-output.ts";
 import { fileOf, newTempFolder, onEachMachine, pathOnMachine, runInTerminal } from "./terminal.ts";
 
 /**
- * Before each command, prints the last exit code, the file, the lines of the call stack, the function, whether the input
- * is the terminal, and the command. In the script's own traps BASH_COMMAND stays the same, so they are not traced.
+ * Before each command, prints the last exit code, the file, the lines of the call stack, the function, the depth of
+ * subshells, whether the input is the terminal, and the command. In the script's own traps BASH_COMMAND stays the same, so they are not traced.
  */
 const BASH_TRACER = [
   `unset BASH_ENV; trap '{ __drillbook=($? "$_" "\${__drillbook[2]-}" ""); [[ ! -t 0 ]] || __drillbook[3]=1;`,
-  `[[ $BASH_COMMAND == "\${__drillbook[2]}" ]] || printf "\\035trace %s\\t%s\\t%s\\t%s\\t%s\\t%.200s\\035" "$__drillbook"`,
-  `"\${BASH_SOURCE-}" "$LINENO \${BASH_LINENO[*]-}" "\${FUNCNAME-}" "\${__drillbook[3]}" "$BASH_COMMAND" >/dev/tty || :;`,
+  `[[ $BASH_COMMAND == "\${__drillbook[2]}" ]] || printf "\\035trace %s\\t%s\\t%s\\t%s\\t%s\\t%s\\t%.200s\\035" "$__drillbook"`,
+  `"\${BASH_SOURCE-}" "$LINENO \${BASH_LINENO[*]-}" "\${FUNCNAME-}" $BASH_SUBSHELL "\${__drillbook[3]}" "$BASH_COMMAND" >/dev/tty || :;`,
   `__drillbook[2]=$BASH_COMMAND; : "\${__drillbook[1]}"; } 2>/dev/null' DEBUG`,
 ].join(" ");
 
@@ -30,7 +30,7 @@ function tracedText({ text }: Code): string {
   };
   const tree = parse(text);
   if (!tree.errors?.length) visit(tree);
-  const tracer = String.raw`__drillbook() { set -- $? "$@"; printf '\035trace %s\t%s\t%s 0\t\t%s\t%s\035' $1 "$0" $2 "$([ ! -t 0 ] || echo 1)" "$3" >/dev/tty || :; return $1; }; `;
+  const tracer = String.raw`__drillbook() { set -- $? "$@"; [ ! -t 0 ] || set -- "$@" 1; [ /dev/fd/1 -ef /proc/$$/fd/1 ] || return $1; printf '\035trace %s\t%s\t%s 0\t\t0\t%s\t%s\035' $1 "$0" $2 "${"$"}{4-}" "$3" >/dev/tty || :; return $1; }; `;
   const callOf = (node: SyntaxNode): string =>
     `__drillbook ${linesOf(text, node).line} ${shellQuote(text.slice(node.pos, node.end).split("\n")[0] ?? "")} && :; `;
   return tracer + starts.reduceRight((all, node) => all.slice(0, node.pos) + callOf(node) + all.slice(node.pos), text);
@@ -52,17 +52,21 @@ export const openScript: OpenRunner = async (code) => async (options) => {
     : [...(topLevel.length > 0 ? [`BASH_ENV=${tempFolder}/trace`] : []), ...interpreter, path];
 
   let step = log.begin({ id: basename(path), line: 1, node, unit: "" });
-  let [isTraced, lastOutput, isExit] = [false, "", false];
+  let [isTraced, lastOutput, isExit, depth] = [false, "", false, 0];
   const onTrace = (trace: string): typeof step | undefined => {
-    const [exitCode, source = "", stack = "", name = "", isTerminal, command = ""] = trace.split("\t");
+    const [exitCode, source = "", stack = "", name = "", subshells, isTerminal, command = ""] = trace.split("\t");
     const [file, [at = 1, ...callers]] = [fileOf(code, source), stack.split(" ").slice(0, -1).map(Number)];
     const own = file === code.file ? lines.find(({ lastLine, line }) => line <= at && at <= lastLine) : undefined;
     const line = Math.max(1, own?.line ?? at);
+    // What runs in `$(...)` belongs to the command around it, which runs afterwards without another trap.
+    const { command: outer = "", line: from } = step.start;
+    const isInside = [at, ...callers].some((one) => one >= from && one < from + outer.split("\n").length);
+    const isSubstitution = Number(subshells) > depth && isInside && /[$<>]\(|`/.test(outer);
     isExit = /^exit\b/.test(command);
-    if (file !== undefined && (!isTraced || file !== step.start.file || line !== step.start.line)) {
+    if (file !== undefined && !isSubstitution && (!isTraced || file !== step.start.file || line !== step.start.line)) {
       if (isTraced) step.end(Number(exitCode), true);
       else step.drop();
-      [isTraced, lastOutput] = [true, step.tail || lastOutput];
+      [isTraced, lastOutput, depth] = [true, step.tail || lastOutput, Number(subshells)];
       const text = own?.text ?? command;
       const caller =
         name === "" || name === "source" || callers.length === 0 ? "" : ` (in ${name}, from line ${callers[0]})`;

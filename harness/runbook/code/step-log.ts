@@ -6,7 +6,7 @@ import type { FollowOptions } from "../follow.ts";
 import { openStepOutput, TAIL_CHARACTERS, type StepOutput } from "../step-output.ts";
 import type { Code } from "./code.ts";
 
-/** What runs, and where. Steps with the same `unit` belong to one top-level command, task or `step()`. */
+/** What runs, and where. Steps with the same `unit` belong to one top-level command, task or `step()`; "" is none. */
 export interface StepStart extends Pick<StepEntry, "id" | "line"> {
   /** The path for messages. Default: the code's own file. */
   readonly file?: string | undefined;
@@ -41,7 +41,7 @@ const LACKING =
 
 /** The same, if the step stops the code. */
 const LACKING_AT_FAILURE =
-  /\/(?:etc|opt|usr|root\/runbook)\/[\w./-]+'?: [Nn]o such file or directory|(?<=line \d+: )\.\.?\/\S+: No such file or directory|Unit \S+ not (?:found|loaded)|Could not find the requested service \S+|'\w+' is undefined|(?<=line \d+: )(?:\d|[A-Z_]+): (?:unbound variable|usage.*|parameter null.*)|Could not find or access '.*?'/;
+  /\/(?:etc|opt|usr|root\/runbook)\/[\w./-]+'?: [Nn]o such file or directory|(?<=line \d+: )\.\.?\/\S+: No such file or directory|Unit \S+ not (?:found|loaded)|Could not find the requested service \S+|'\w+' is undefined|(?<=(?:line|sh:) \d+: )(?:\$?\d: .+|[A-Z_]+: (?:unbound variable|parameter n.+))|couldn't resolve module\/action '.*?'|the role '.*?' was not found|Could not find or access '.*?'/;
 
 /** A line in a loop is recorded this often. After that, only if it stops the code or is its last step. */
 const MAX_REPEATS = 100;
@@ -57,7 +57,7 @@ export class StepLog {
   readonly #secrets: SecretFinder;
   readonly #pending = new Map<Step, (status: Ending["status"], isFailure: boolean) => void>();
   readonly #repeats = new Map<string, number>();
-  readonly #units = new Map<string, number>();
+  readonly #units = new Map([["", 0]]);
   #started = 0;
   #lastRepeat: Step | undefined;
   #recording: Promise<unknown> = Promise.resolve();
@@ -80,7 +80,7 @@ export class StepLog {
     const { part, recorder, run, runbook } = this.#options;
     const [number, startMs, key] = [++this.#started, run.clock.nowMs(), `${start.file} ${start.line} ${start.node}`];
     const isRepeat = (this.#repeats.set(key, (this.#repeats.get(key) ?? 0) + 1).get(key) ?? 0) > MAX_REPEATS;
-    const unit = this.#units.get(start.unit) ?? this.#units.set(start.unit, this.#units.size + 1).size;
+    const unit = this.#units.get(start.unit) ?? this.#units.set(start.unit, this.#units.size).size - 1;
     const name = `${part}-${String(number).padStart(3, "0")}-line-${start.line}.txt`;
     let output: Promise<StepOutput> | undefined;
     const keep = (chunk: Uint8Array): unknown =>
@@ -91,11 +91,12 @@ export class StepLog {
       if (isRepeat && step.tail.length < TAIL_CHARACTERS) keep(Buffer.from(step.tail, "latin1"));
       const { command, file = this.#code.file, id, line, node } = step.start;
       const [endMs, exitCode] = [step.endMs ?? run.clock.nowMs(), step.exitCode ?? null];
+      const role = this.#code.on ?? this.#options.bindings.find((binding) => binding.node === node)?.role ?? node;
       this.count++;
       this.#recording = this.#recording.then(async () => {
         const { bytes = 0, error, redactions = 0, tail = "" } = (await (await output)?.close()) ?? {};
         recorder.record({
-          ...{ kind: "step", atMs: run.clock.nowMs(), part, number, unit, line, node, role: node, startMs, endMs },
+          ...{ kind: "step", atMs: run.clock.nowMs(), part, number, unit, line, node, role, startMs, endMs },
           ...{ id: this.#secrets.redact(id).text, status, exitCode, mutates: true, onlyIf: null },
           ...(command !== undefined && { command: this.#secrets.redact(command).text }),
           ...(file !== runbook.file && { file }),

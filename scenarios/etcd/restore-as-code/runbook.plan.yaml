@@ -1,5 +1,5 @@
 runbook: runbook.md
-variables: [ NODE_NAME, PEER_URL, N1_*, N2_*, N3_* ]
+variables: [NODE_NAME, PEER_URL, N1_*, N2_*, N3_*]
 steps:
   - { block: snapshot restore, on: each member }
   - { block: systemctl start etcd, on: each member, parallel: machines }

@@ -1,0 +1,255 @@
+/** Scripts, playbooks and functions on real machines: which line is blamed, and what is never the runbook's failure. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test, type TestContext } from "vitest";
+import { programsOrSkip } from "../../../fixtures/live/programs.ts";
+import { DrillError, seededRandom, systemClock } from "../../core/index.ts";
+import { ENTRY_SCHEMAS, hasSucceeded, type LedgerEntry, type StepEntry } from "../../ledger/index.ts";
+import { openProcessSubstrate, SYSTEM_PROGRAMS, type Substrate } from "../../machine/index.ts";
+import type { ClusterNode } from "../../store/index.ts";
+import { followRunbook, type Target } from "../follow.ts";
+import type { CodeCall } from "./api.ts";
+import { formOf, loadCode } from "./code.ts";
+import { openRunbook } from "./open.ts";
+
+const folder = mkdtempSync(join(tmpdir(), "drillbook-code-"));
+const signal = new AbortController().signal;
+const run = {
+  runId: `code-${process.pid}`,
+  clock: systemClock(),
+  random: seededRandom(1),
+  signal,
+  workDir: join(folder, "work"),
+  evidenceDir: "",
+};
+let substrate: Substrate;
+let started: Promise<{ cluster: Target["cluster"]; programs: Record<string, string> }> | undefined;
+
+beforeAll(async () => {
+  substrate = await openProcessSubstrate({ run, recorder: { record: () => {}, flush: () => {} } });
+});
+afterAll(async () => {
+  await substrate[Symbol.asyncDispose]();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+async function startMachines(context: TestContext): NonNullable<typeof started> {
+  const programs = await programsOrSkip(context, ...SYSTEM_PROGRAMS, "ansible-playbook");
+  const addresses = { n1: "10.0.1.11" };
+  const machine = await substrate.createNode({ name: "n1", programs, addresses });
+  const workstation = await substrate.createWorkstation({ name: "workstation", programs, addresses });
+  await workstation.export({ ETCDCTL_CERT: "/cert" });
+  const nodes = [{ name: "n1", initialRole: "member", peerUrl: "", machine } as ClusterNode];
+  return { programs, cluster: { nodes, workstation, roleEnvironment: () => ({ SURVIVOR_NAME: "n1" }) } };
+}
+
+interface Case extends Partial<CodeCall> {
+  readonly files?: Readonly<Record<string, string>>;
+  readonly timeoutMs?: number;
+}
+
+/** Follows the code. `ending` is `passed`, the place of the failure, or what the drill lacks. */
+async function follow(
+  context: TestContext,
+  file: string,
+  text: string,
+  { files, timeoutMs = 60_000, ...call }: Case = {},
+) {
+  const { cluster, programs } = await (started ??= startMachines(context));
+  const [root, evidenceDir] = [mkdtempSync(join(folder, "code-")), mkdtempSync(join(folder, "evidence-"))];
+  for (const [name, content] of Object.entries({ ...files, [file]: text })) {
+    mkdirSync(dirname(join(root, name)), { recursive: true });
+    writeFileSync(join(root, name), content);
+  }
+  const code = loadCode(join(root, file), file, { ...call, file, form: formOf(join(root, file)) ?? "script" });
+  const bound = { ...code, part: "recovery", case: null, timeoutMs, hostsByGroup: { db: ["survivor"] } } as const;
+  const steps: StepEntry[] = [];
+  const recorder = {
+    record: (entry: LedgerEntry) => void (entry.kind === "step" && steps.push(entry)),
+    flush: () => {},
+  };
+  const options = { run: { ...run, evidenceDir }, programs, cluster, recorder, variant: null };
+  let ending: string;
+  try {
+    await using runbook = await openRunbook({ file, text, sha256: "", steps: [], unset: [], code: [bound] }, options);
+    const bindings = [{ role: "survivor", node: "n1", reason: "" }];
+    const isSuccess = await followRunbook({ ...options, runbook, part: "recovery", bindings });
+    const failed = steps.find((step) => !hasSucceeded(step));
+    expect(isSuccess).toBe(failed === undefined);
+    expect(steps).toHaveLength(runbook.runners?.recovery?.stepCount ?? -1);
+    ending = failed ? `${failed.file ?? ""}:${failed.line} ${failed.exitCode ?? failed.status}` : "passed";
+  } catch (error) {
+    if (!(error instanceof DrillError)) throw error;
+    expect(steps.filter((step) => !hasSucceeded(step))).toEqual([]);
+    ending = `${error.code}: ${error.message}`;
+  }
+  for (const step of steps) ENTRY_SCHEMAS.step.parse(step);
+  const stored = steps.map(({ outputFile }) => outputFile && readFileSync(join(folder, outputFile), "utf8"));
+  return { ending, steps, stored, output: steps.map(({ outputTail }) => outputTail).join("") };
+}
+
+type Row = readonly [title: string, text: string, ending: string, options?: Case];
+const lacks = (line: number): string => `:${line} needs what the drill does not give it`;
+
+describe.for(["bash", "sh"])("a script for %s", (shell) => {
+  test.for<Row>([
+    ["fails inside a function", "set -e\nf() {\n  true\n  (exit 3)\n}\nf\necho late", ":5 3"],
+    ["fails at the start of a long command", "set -e\ntest a \\\n  = b\n", ":3 1"],
+    ["fails before its EXIT trap", "set -e\ntrap 'echo a; echo b' EXIT\nfalse", ":4 1"],
+    ["fails in a subshell", "set -e\nx=$(echo a)\n(\n  cd /\n  false\n)", ":6 1"],
+    ["fails after a substitution", 'set -e\nf() { echo a; }\ntest "$(f)" = b', ":4 1"],
+    ["goes on after failures", "false\n(exit 255)\nif ! false; then :; fi", "passed"],
+    [
+      "keeps $? and its arguments",
+      '(exit 4)\n[ $? = 4 ] && [ "$1 $A" = "n1 b c" ]',
+      "passed",
+      { args: ["$SURVIVOR_NAME"], env: { A: "b c" } },
+    ],
+    ["has no variables of the drill", '[ -z "$ETCDCTL_CERT$SURVIVOR_NAME$BASH_ENV" ]', "passed"],
+    ["has the files beside it", '. ./lib.sh\n[ "$x" = 1 ]', "passed", { files: { "lib.sh": "x=1" } }],
+    ["runs on a role", '[ "$(hostname -I)" = "10.0.1.11 " ]', "passed", { on: "survivor" }],
+    [
+      "reaches mapped hosts",
+      "set -e\nssh db.example.com true\nssh 192.0.2.7 true",
+      "passed",
+      { hosts: { "db.example.com": "survivor", "192.0.2.7": "n1" } },
+    ],
+    [
+      "gets its reply after ssh",
+      'ssh n1 true\necho "Sure?"\nread a </dev/tty\n[ "$a" = yes ]',
+      "passed",
+      { answers: { "Sure?": "yes" } },
+    ],
+    ["hangs", "true\nsleep 100", ":3 timed-out", { timeoutMs: 1500 }],
+    ["has a syntax error", "true\n\nfi", ":4 2"],
+    ["lacks a reply", 'echo "Sure?"\nread a', lacks(3)],
+    ["lacks a program", "vendor-tool restore\ntrue", lacks(2)],
+    ["lacks a host", "ssh unknown true", lacks(2)],
+    ["lacks a file", "cat /etc/ssl/etcd/ca.pem", lacks(2)],
+    ["lacks an argument", "set -u\necho $1", lacks(3)],
+  ])("%s", async ([, text, ending, options], context) => {
+    expect((await follow(context, "a.sh", `#!/bin/${shell}\n${text}\n`, options)).ending).toContain(ending);
+  });
+});
+
+test("a failure in a sourced file names that file, its caller, and the reason for the exit", async (context) => {
+  const files = { "lib/die.sh": 'die() {\n  echo "$1" >&2\n  exit 9\n}' };
+  const { ending, steps } = await follow(context, "a.sh", ". lib/die.sh\nfalse || die 'no snapshot'", { files });
+  expect(ending).toBe("lib/die.sh:3 9");
+  expect(steps.at(-1)).toMatchObject({ id: "exit 9 (in die, from line 2)", outputTail: "no snapshot\n", unit: 2 });
+});
+
+test("a script's secrets are redacted in commands, output and files", async (context) => {
+  const options = { env: { API_TOKEN: "first-value" }, answers: { "Password:": "second-value" } };
+  const text = 'read -p Password: p\necho "$API_TOKEN $p"\necho --password third-value';
+  const { ending, steps, stored } = await follow(context, "a.sh", text, options);
+  expect(ending).toBe("passed");
+  expect(JSON.stringify([steps, stored])).not.toContain("-value");
+});
+
+test("a loop of many turns is recorded in part, with its last step", async (context) => {
+  const { steps } = await follow(context, "a.sh", "for i in $(seq 2000); do\n  echo $i\ndone");
+  expect(steps).toHaveLength(201);
+  expect(steps.at(-1)?.outputTail).toBe("2000\n");
+});
+
+test("what a script leaves running survives its terminal", async (context) => {
+  await follow(context, "a.sh", "sleep 600 &\necho $! >/root/pid");
+  expect((await follow(context, "a.sh", 'grep sleep "/proc/$(cat /root/pid)/cmdline"')).ending).toBe("passed");
+});
+
+const play = (...tasks: readonly string[]): string =>
+  `- hosts: db\n  gather_facts: false\n  tasks:\n${tasks.map((task) => `    - { ${task} }\n`).join("")}`;
+
+describe("a playbook", () => {
+  test.for<Row>([
+    ["fails at its task", play("debug: ", "shell: exit 3", "debug: "), ":5 3"],
+    ["ignores and rescues", play("fail: , ignore_errors: true", "block: [fail: ], rescue: [debug: ]"), "passed"],
+    [
+      "fails in a role",
+      play("import_role: { name: r }"),
+      "roles/r/tasks/main.yml:2 1",
+      { files: { "roles/r/tasks/main.yml": "- debug:\n- fail:\n" } },
+    ],
+    ["becomes another user", play("shell: 'test $(whoami) = etcd', become: true, become_user: etcd"), "passed"],
+    [
+      "has facts",
+      play(
+        "setup: { gather_subset: ['!all', network] }",
+        "assert: { that: \"'10.0.1.11' == ansible_default_ipv4.address in ansible_all_ipv4_addresses\" }",
+      ),
+      "passed",
+    ],
+    [
+      "has your names and variables",
+      play("assert: { that: \"[inventory_hostname, a, b] == ['db1', 'n1', 2]\" }"),
+      "passed",
+      {
+        hosts: { db1: "n1" },
+        vars: { a: "$SURVIVOR_NAME" },
+        inventory: "prod",
+        files: { "prod/group_vars/db.yml": "b: 2" },
+      },
+    ],
+    [
+      "gets its reply",
+      play("pause: { prompt: Sure }, register: r", "assert: { that: r.user_input == 'yes' }"),
+      "passed",
+      { answers: { Sure: "yes" } },
+    ],
+    ["hangs", play("pause: { minutes: 5 }"), ":4 timed-out", { timeoutMs: 6000 }],
+    ["lacks a reply", play("pause: { prompt: Sure }"), lacks(4)],
+    ["lacks a variable", play("debug: { msg: '{{ snapshot }}' }"), lacks(4)],
+    ["lacks a program", play("command: vendor-tool"), lacks(4)],
+    ["lacks a collection", play("community.general.ufw: "), "environment: Ansible cannot load a.yml"],
+    [
+      "lacks a collection that it includes",
+      play("include_tasks: b.yml"),
+      "needs what the drill",
+      { files: { "b.yml": "- community.general.ufw:\n" } },
+    ],
+    ["lacks a group", play("debug: ").replace("db", "etcd"), "Could not match supplied host pattern"],
+  ])("%s", async ([, text, ending, options], context) => {
+    expect((await follow(context, "a.yml", text, options)).ending).toContain(ending);
+  });
+
+  test("a role runs by a file of its tasks, and no_log hides a task", async (context) => {
+    const text = "- { command: 'echo {{ word }}', no_log: true }\n- fail:\n";
+    const files = { "roles/r/defaults/main.yml": "word: hidden-word" };
+    const { ending, steps } = await follow(context, "roles/r/tasks/restore.yml", text, { files });
+    expect(ending).toBe(":2 1");
+    expect(JSON.stringify(steps)).not.toContain("hidden-word");
+  });
+});
+
+describe("a function", () => {
+  test.for<Row>([
+    ["fails at its command", "await step('a', async () => {\n  await $`exit 3`;\n});", ":3 3"],
+    ["fails before its cleanup", "try { await $`exit 3`; }\nfinally { await $`true`; }", ":2 3"],
+    ["fails beside another command", "await Promise.all([$`sleep 100`,\n  $`exit 3`]);", ":3 3"],
+    ["fails without await", "await $`true`;\n$`sleep 0.1; exit 3`;", ":3 3"],
+    ["throws", "await step('a', () => {\n  throw new Error('no');\n});", ":3 1"],
+    ["goes on after failures", "await $`false`.nothrow();\nawait $`exit 255`.catch(() => {});", "passed"],
+    ["waits", "await waitFor('a', () => $`echo >>/root/n; [ $(wc -l </root/n) = 3 ]`);", "passed"],
+    ["waits in vain", "\nawait waitFor('a', () => false, { timeout: '300ms' });", ":3 1"],
+    ["hangs in a command", "await step('a', () =>\n  $`sleep 100`);", ":3 timed-out", { timeoutMs: 1500 }],
+    ["blocks", "await $`true`;\nawait step('a', () => { for (;;); });", ":3 timed-out", { timeoutMs: 1500 }],
+    ["exits", "await step('a', () => process.exit(0));", ":2 session-ended"],
+    ["lacks a role", "machine('good');", lacks(2)],
+    ["has a syntax error", "}", "environment: a.ts cannot be loaded"],
+  ])("%s", async ([, body, ending, options], context) => {
+    const text = `export default async ({ survivor: { $ }, machine, step, waitFor }: any) => {\n${body}\n};\n`;
+    expect((await follow(context, "a.ts", text, options)).ending).toContain(ending);
+  });
+
+  test("its $ runs on the machine, with zx's quoting, pipes and options", async (context) => {
+    const text = `export default async ({ survivor, workstation }: any) => {
+      await survivor.$({ cwd: "/etc", env: { A: "b" } })\`echo $(hostname) $PWD $A \${"c; d"} \${"$"}\`
+        .pipe(workstation.$\`echo $(cat) $(hostname) $TERM\`);
+    };`;
+    const { ending, output } = await follow(context, "a.ts", text);
+    expect(ending).toBe("passed");
+    expect(output).toContain("n1 /etc b c; d $ workstation dumb");
+  });
+});
