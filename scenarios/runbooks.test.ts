@@ -8,7 +8,7 @@ import { runbookAt } from "../fixtures/in-memory/runbook.ts";
 import { listScenariosIn } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
 import { bindRunbook, drillName, drillWithRunbook, drillPlan, runEnvOf, type Drill } from "../harness/drill/index.ts";
-import { NotCachedError, readSource, stepsOf, type RunbookSource } from "../harness/runbook/index.ts";
+import { formOf, NotCachedError, readSource, stepsOf, type RunbookSource } from "../harness/runbook/index.ts";
 
 /** The runbooks that each scenario's drills are about, and the corrected ones, by the scenario's folder. */
 const declared = new Map<string, ReadonlySet<string>>();
@@ -25,14 +25,16 @@ for (const entry of listScenariosIn()) {
     const { expected, recoveryPoint, runbook } = drill;
     const file = join(dirname(entry.file), runbook ?? "");
     // A runbook of another scenario is that one's.
-    const add = (path: string | null): unknown => path === null || path.startsWith("../") || own.add(path);
+    const add = (path: string | null): unknown =>
+      path === null || path.startsWith("../") || isCode(path) || own.add(path);
+    const isCode = (path: string): boolean => formOf(join(dirname(entry.file), path)) !== null;
     add(runbook);
     for (const kind of ["as-written", "corrected"] as const) {
       const followed = drillWithRunbook(drill, kind);
-      if (followed.runbook !== null && (kind === "as-written" || followed !== drill))
+      if (followed.runbook !== null && !isCode(followed.runbook) && (kind === "as-written" || followed !== drill))
         fitted.push([`${drillName(drill)}, ${kind}`, followed, join(dirname(entry.file), followed.runbook)]);
     }
-    if (recoveryPoint.kind === "backup") backups.push([drillName(drill), drill, file]);
+    if (recoveryPoint.kind === "backup" && drill.backup === undefined) backups.push([drillName(drill), drill, file]);
     if (expected.kind === "passed") continue;
     add(expected.corrected.runbook);
     stories.push([drillName(drill), expected.docsHeading]);

@@ -9,6 +9,7 @@ import { benchJudging } from "./bench/judging.ts";
 import { benchAppend, benchK6 } from "./bench/puts.ts";
 import { benchRecovery } from "./bench/recovering.ts";
 import { benchStartup } from "./bench/starting.ts";
+import { benchTracing } from "./bench/tracing.ts";
 import { writeTrackRecordSection } from "./record/track-record.ts";
 import { parseScriptOptions } from "./script-options.ts";
 
@@ -18,6 +19,7 @@ const BENCHMARKS: Readonly<Record<string, (folder: string, rounds: number) => Pr
   k6: benchK6,
   recovery: benchRecovery,
   start: benchStartup,
+  tracing: benchTracing,
 };
 /** The fewest rounds that `--write` accepts. */
 const MIN_ROUNDS = 5;

@@ -66,9 +66,7 @@ test("--base shows the commands and paragraphs that changed", async () => {
 });
 
 test.each([
-  ["p.yml", "- hosts: etcd\n", "Ansible"],
   ["p.rst", "Title\n~~~~~\n", "reStructuredText"],
-  ["p.sh", "systemctl stop etcd\n", "is a script"],
   ["p.md", sh("systemctl stop k3s"), "k3s"],
   ["p.md", sh("talosctl bootstrap"), "Talos"],
 ])("init refuses %s, and leaves no file: %j", async (file, text, reason) => {

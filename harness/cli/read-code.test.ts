@@ -1,0 +1,64 @@
+/** `init` and `read` of a script, a playbook and a function. */
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
+
+const { drillbook, terminal } = setUpCommandLine([]);
+const at = (name: string): string => join(terminal().cwd, name);
+
+const SCRIPT = `#!/bin/bash
+f() {
+  etcdutl snapshot restore "$1" --initial-cluster db1=https://10.0.0.1:2380,db2=https://10.0.0.2:2380
+}
+`;
+const PLAYBOOK = `- hosts: db
+  tasks:
+    - { name: Stop, systemd: { name: etcd, state: stopped } }
+    - block:
+        - command: etcdutl snapshot restore {{ snapshot }}
+`;
+
+test.each([
+  ["r.sh", SCRIPT, 'script("../../r.sh", { on: "db1", args: ["/var/backups/etcd.db"] })', "r.sh:3: note"],
+  ["r.yml", PLAYBOOK, 'playbook("../../r.yml", { groups: { "db": "each member" }', "r.yml:5: note"],
+  ["r.ts", "export default () => {};", 'runbook: "../../r.ts"', "r.ts (function)"],
+])("init drafts a drill for %s that leaves nothing open", async (file, text, call, printed) => {
+  writeFileSync(at(file), text);
+  expect([await drillbook("init", file), await drillbook("read", file)]).toEqual([0, 0]);
+  expect(readFileSync(at("drills/r/drill.ts"), "utf8")).toContain(call);
+  expect(terminal().out()).toContain(printed);
+  expect(terminal().out()).toContain("Nothing is open. Run it:");
+  expect(await drillbook("read", file, "--accept")).toBe(2);
+});
+
+test.each([
+  ["#!/usr/bin/env no-such-shell", "{}", "r.sh:1: The drill's machines have no no-such-shell."],
+  ["true\nvendor-tool restore", "{}", 'r.sh:2: The drill\'s machines have no program "vendor-tool".'],
+  ["true\nssh 10.0.0.7 true", "{}", "r.sh:2: No machine has the address 10.0.0.7."],
+  ["true\nread -p Sure? a", "{}", "r.sh:2: It waits for a person."],
+  ["source ../lib.sh", "{}", "r.sh:1: ../lib.sh is not in the folder that is copied."],
+  ["etcdutl snapshot restore /a.db", "{}", "r.sh:1: Nothing saves this snapshot."],
+  ["true", '{ on: "survior" }', "Did you mean survivor?"],
+  ["true", '{ args: ["$SURVIOR_NAME"] }', "Did you mean SURVIVOR?"],
+  ["ssh 10.0.0.7 true # 10.0.0.8\necho 127.0.0.1", '{ hosts: { "10.0.0.7": "survivor" } }', null],
+  ["if command -v vendor-tool; then vendor-tool; fi\nown() { :; }\nown", "{}", null],
+  ["read a\nread b <file", '{ answers: { Sure: "yes" } }', null],
+])("read checks %j with %s against the drill", async (text, options, question) => {
+  mkdirSync(at("drills/d"), { recursive: true });
+  writeFileSync(at("drills/d/r.sh"), text);
+  writeFileSync(
+    at("drills/d/drill.ts"),
+    `import { defineDrill, etcd, loseMajority, script } from "drillbook";
+export default defineDrill({ title: "t", cluster: etcd(), fault: loseMajority({ survivor: "leader" }), runbook: script("r.sh", ${options}) });`,
+  );
+  expect(await drillbook("read", "drills/d/r.sh", "--drill", "drills/d")).toBe(question === null ? 0 : 3);
+  expect(terminal().out()).toContain(question ?? "Nothing is open.");
+});
+
+test("read prints the lines that differ between two versions", async () => {
+  writeFileSync(at("old.sh"), "true\necho a\n");
+  writeFileSync(at("new.sh"), "true\necho b\n");
+  expect(await drillbook("read", "old.sh", "new.sh")).toBe(0);
+  expect(terminal().out()).toMatch(/^- line 2, echo a\n\+ line 2, echo b\n/);
+});
