@@ -12,7 +12,9 @@ import {
   loseDisks,
   loseMajority,
   microk8s,
+  playbook,
   runDrill,
+  script,
 } from "./index.ts";
 
 const SOUND = { title: "t", cluster: etcd(), fault: loseMajority({ survivor: "leader" }) };
@@ -34,6 +36,12 @@ test.each<[string, (options: never) => unknown, object]>([
   ["fault: expected a call", defineDrill, { ...SOUND, fault: loseMajority }],
   ["objectives.rto: expected a duration", defineDrill, { ...SOUND, objectives: { rto: "60" } }],
   ['unknown node "n4"', defineDrill, { ...SOUND, fault: loseDisks({ targets: { nodes: ["n4"] } }) }],
+  ["writes after the backup are lost", defineDrill, { ...SOUND, backup: "backup.sh" }],
+  ["runbook: expected a file, a function", defineDrill, { ...SOUND, runbook: { file: "a.sh" } }],
+  ["Did you mean args?", (options) => script("a.sh", options), { arg: [] }],
+  ["Did you mean groups?", (options) => playbook("a.yml", options), { group: {} }],
+  ["two machines have 10.0.0.1", etcd, { hosts: { a: "10.0.0.1", b: "10.0.0.1" } }],
+  ["is a reserved address", etcd, { hosts: { a: "127.0.0.2" } }],
   ["Did you mean members?", etcd, { member: 3 }],
   ["Did you mean n1?", etcd, { memberFlags: { m1: [] } }],
   ["the drill sets", etcd, { flags: ["--data-dir=/a"] }],

@@ -70,7 +70,11 @@ function shellOf(node: string, options: Partial<Options> = {}): Shell {
         spawn(...onMachine(node, text, { ...own, cwd: options.cwd }))) as typeof spawn,
       log: (entry) => {
         if (entry.kind === "cmd")
-          send({ kind: "begin", key, start: { ...start, id: start.id || entry.cmd.slice(0, 60), command: entry.cmd } });
+          send({
+            kind: "begin",
+            key,
+            start: { ...start, id: start.id || entry.cmd.split(/\s+/, 3).join(" "), command: entry.cmd },
+          });
         if (entry.kind === "stdout" || entry.kind === "stderr") send({ kind: "output", key, chunk: entry.data });
         if (entry.kind === "end") send({ kind: "end", key, exitCode: entry.exitCode ?? 255 });
       },

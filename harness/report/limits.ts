@@ -36,9 +36,9 @@ function fixedNamesNote(ledger: Ledger): string[] {
     (group) => {
       const names = members.filter((member) => {
         const pattern = new RegExp(`(?<![\\w-])${RegExp.escape(member)}(?![a-z\\d-])`, "i");
-        return group.some(({ command = "", line, role }) => {
+        return group.some(({ command = "", file, line, role }) => {
           const written = lines.slice(line - 1, line + command.split("\n").length - 1).join("\n");
-          return role === member || pattern.test(written);
+          return file === undefined && (role === member || pattern.test(written));
         });
       });
       return names.length < members.length ? names : [];

@@ -214,11 +214,12 @@ describe("a playbook", () => {
     expect((await follow(context, "a.yml", text, options)).ending).toContain(ending);
   });
 
-  test("a role runs by a file of its tasks, and no_log hides a task", async (context) => {
-    const text = "- { command: 'echo {{ word }}', no_log: true }\n- fail:\n";
+  test("a role runs by a file of its tasks, and neither no_log nor a file's content is recorded", async (context) => {
+    const text =
+      "- { command: 'echo {{ word }}', no_log: true }\n- copy: { content: '{{ word }}', dest: /tmp/a }\n- fail:\n";
     const files = { "roles/r/defaults/main.yml": "word: hidden-word" };
     const { ending, steps } = await follow(context, "roles/r/tasks/restore.yml", text, { files });
-    expect(ending).toBe(":2 1");
+    expect(ending).toBe(":3 1");
     expect(JSON.stringify(steps)).not.toContain("hidden-word");
   });
 });

@@ -4,6 +4,9 @@ import os
 
 from ansible.plugins.callback import CallbackBase
 
+# Other arguments, such as a file's content, may hold what a vault has kept secret.
+SHOWN_ARGUMENTS = ("_raw_params", "cmd", "name", "state", "path", "src", "dest", "owner")
+
 
 def trace(**event):
     data = ("\x1dtrace " + json.dumps(event, default=str) + "\x1d").encode()
@@ -31,7 +34,8 @@ class CallbackModule(CallbackBase):
 
     def end(self, result, exit_code, handled=False, ran=True):
         task, values = result._task, result._result
-        args = result._task_fields.get("args") if ran and "censored" not in values else None
+        given = result._task_fields.get("args") or {}
+        args = {key: given[key] for key in given if key in SHOWN_ARGUMENTS} if ran and "censored" not in values else None
         trace(kind="end", task=task._uuid, host=result._host.name, action=task.action, args=args,
               exitCode=exit_code, isHandled=bool(handled), output=output_of(values) if ran else "skipped\n")
 

@@ -37,7 +37,7 @@ export interface Ending extends Pick<StepEntry, "exitCode"> {
 
 /** Output which shows that the drill lacks a program, a host or a variable, whatever the code does next. */
 const LACKING =
-  /(?<=(?:line \d+|sh: \d+|^sudo): )\S+: (?:command )?not found|Could not resolve host(?:name|:) [\w.-]+|lookup [\w.-]+(?= on \S+:53)|(?<=connect to host )\S+ port \d+: Network is unreachable|certificate is valid for .*?, not [\w.-]+|(?<=\[Errno 2\] )No such file or directory: b'[\w.-]+'|Failed to (?:import the required Python library|find required executable) \S+/m;
+  /(?<=(?:line \d+|sh: \d+|^sudo): )\S+: (?:command )?not found|Could not resolve host(?:name|:) [\w.-]+|lookup [\w.-]+(?= on \S+:53)|(?<=connect to host )\S+ port \d+: Network is unreachable|(?<=\[Errno 2\] )No such file or directory: b'[\w.-]+'|Failed to (?:import the required Python library|find required executable) \S+/m;
 
 /** The same, if the step stops the code. */
 const LACKING_AT_FAILURE =
@@ -149,7 +149,9 @@ export class StepLog {
   }
 
   #checkOutput({ start, tail }: Step, pattern: RegExp): void {
-    const [what] = pattern.exec(tail) ?? [];
+    // A member's certificate has only the names that its platform knows.
+    const alias = Object.keys(this.#code.hosts ?? {}).find((host) => tail.includes(`, not ${host}`));
+    const [what = alias && `a certificate for ${alias}`] = pattern.exec(tail) ?? [];
     if (what !== undefined) this.lacks(start, what);
   }
 }
