@@ -50,7 +50,8 @@ export const openFunction: OpenRunner = async (code, { run }, cleanup) => {
     const workstation = { name: WORKSTATION_ROLE, machine: cluster.workstation, peerUrl: "", initialRole: "spare" };
     const machines = () =>
       [workstation, ...cluster.nodes].map(({ initialRole, machine, name, peerUrl }) => {
-        const access = name === WORKSTATION_ROLE ? null : cluster.probeAccess?.(name);
+        // The workstation and Kubernetes' workers have no member.
+        const access = tryOr(() => cluster.probeAccess?.(name), null);
         return {
           ...{ name, peerUrl, address: machine.address, isMember: initialRole === "member" },
           status: statuses.find(({ node }) => node === name) ?? null,
