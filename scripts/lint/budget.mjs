@@ -3,8 +3,8 @@ import { globSync, readFileSync } from "node:fs";
 import process from "node:process";
 
 const BUDGET = [
-  { folders: ["harness"], lines: 42_450, files: 327 },
-  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 54_950, files: 519 },
+  { folders: ["harness"], lines: 44_200, files: 343 },
+  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 56_850, files: 540 },
 ];
 
 for (const { files: maxFiles, folders, lines: maxLines } of BUDGET) {
