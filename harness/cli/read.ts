@@ -153,10 +153,10 @@ async function readCode(
     text.split("\n").map((line, index) => ({ line: index + 1, text: line }));
   const changes = oldText === undefined ? null : diffItems(linesOf(oldText), linesOf(code.text));
   const rows = passage.commands.map(({ line, text }) => ({ line, command: text }));
-  const table = rows.map((row) => `${String(row.line).padStart(5)}  ${row.command.replaceAll("\n", "\n       ")}`);
+  const list = rows.map((row) => `${String(row.line).padStart(5)}  ${row.command.replaceAll("\n", "\n       ")}`);
   const flag = command.drill === undefined ? "" : ` --runbook ${file}`;
   const paragraphs = [
-    changes === null ? [`${file} (${code.form})`, ...table] : changes.length === 0 ? ["Nothing has changed."] : changes,
+    changes === null ? [`${file} (${code.form})`, ...list] : changes.length === 0 ? ["Nothing has changed."] : changes,
     findings.map((finding) => formatFinding(file, finding)),
     questions.length > 0
       ? [`${questions.length} open. Answer in ${relative(cwd, places.drillFile)}:`, ...questions]

@@ -107,7 +107,7 @@ export function tasksOf({ text }: Pick<Code, "text">): readonly (Lines & { reado
       const lists = Object.keys(fields).filter((key) =>
         /^(?:(?:pre_|post_)?tasks|roles|block|rescue|always)$/.test(key),
       );
-      if (lists.length > 0) return lists.flatMap((key) => visit(item.get(key), String(fields["hosts"] ?? hosts)));
+      if (lists.length > 0) return lists.flatMap((key) => visit(item.get(key), [fields["hosts"] ?? hosts].join()));
       const action = Object.keys(fields).find((key) => !TASK_KEYWORD.test(key)) ?? "";
       const [pos = 0, end = 0] = item.range ?? [];
       return { ...linesOf(text, { pos, end }), hosts, text: commandOfTask(action, fields[action]) };

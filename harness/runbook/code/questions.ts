@@ -35,9 +35,9 @@ export function codeQuestions(code: Code, part: RunbookPart, env: RunEnv, hasBac
     if (/snapshot restore/.test(command) && !hasSnapshot && !String(args).includes("./"))
       ask(line, 'Nothing saves this snapshot. Give the drill a "backup".');
   }
-  const known = ["all", "localhost", "127.0.0.1", ...Object.keys({ ...groups, ...hosts }), ...env.nodes];
+  const known = new Set(["all", "localhost", "127.0.0.1", ...Object.keys({ ...groups, ...hosts }), ...env.nodes]);
   for (const { hosts: pattern, line } of code.form === "playbook" ? tasksOf(code) : [])
-    if (/^[\w.-]+$/.test(pattern) && !known.includes(pattern))
+    if (/^[\w.-]+$/.test(pattern) && !known.has(pattern))
       ask(line, `Which machines are "${pattern}"? Answer in playbook(FILE, { groups }).`);
   const lacks = (program: string): boolean => env.hasProgram?.(basename(program)) === false;
   const [interpreter] = interpreterOf(code);
