@@ -29,6 +29,7 @@ export type {
   Credentials,
   KeyPair,
   PlatformFeature,
+  StartData,
 } from "./store/index.ts";
 
 // Roles: how a runbook's names for machines are bound to nodes.

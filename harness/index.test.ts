@@ -46,7 +46,6 @@ test.each<[string, (options: never) => unknown, object]>([
   ["Did you mean n1?", etcd, { memberFlags: { m1: [] } }],
   ["the drill sets", etcd, { flags: ["--data-dir=/a"] }],
   ["data.snapshot: there is no such file", etcd, { data: { snapshot: "gone.db" } }],
-  ["does not fit the quota", etcd, { data: { gigabytes: 3 } }],
   ["Did you mean a-follower?", loseMajority, { survivor: "follower" }],
   ["Did you mean leader?", loseDisks, { targets: "leeder" }],
   ["symptom: is required", commands, { effect: "e", targets: "one", run: "true" }],

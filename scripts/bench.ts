@@ -5,6 +5,7 @@
 import { mkdtempDisposable } from "node:fs/promises";
 import { cpus, tmpdir } from "node:os";
 import { join } from "node:path";
+import { benchInspect } from "./bench/inspecting.ts";
 import { benchJudging } from "./bench/judging.ts";
 import { benchAppend, benchK6 } from "./bench/puts.ts";
 import { benchRecovery } from "./bench/recovering.ts";
@@ -20,6 +21,7 @@ const BENCHMARKS: Readonly<Record<string, (folder: string, rounds: number) => Pr
   recovery: benchRecovery,
   start: benchStartup,
   tracing: benchTracing,
+  inspect: benchInspect,
 };
 /** The fewest rounds that `--write` accepts. */
 const MIN_ROUNDS = 5;

@@ -1,13 +1,15 @@
 /** Commands, options and help. Each command is imported on demand to keep startup fast. */
+import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
-import { DrillError, EXIT_USAGE, exitCodeOf, parseDurationMs } from "../core/index.ts";
+import { badInput, DrillError, EXIT_USAGE, exitCodeOf, parseDurationMs, tryOr } from "../core/index.ts";
 import { CONTROLS, type Shard } from "../ledger/index.ts";
 import type { SubstrateKind } from "../machine/index.ts";
 import type { ReadArguments } from "./read.ts";
 import type { EvidenceCommand } from "./evidence.ts";
 import type { CompareCommand, RtoCommand } from "./experiments.ts";
 import type { InitFlags } from "./init.ts";
+import type { InspectFlags } from "./inspect-backup.ts";
 import type { RunOptions } from "./request.ts";
 import { drillbookVersion, printableLines, type Terminal } from "./terminal.ts";
 
@@ -42,11 +44,11 @@ Exit codes:
 
 const INSPECT_EXIT_CODES_HELP = `
 Exit codes:
-  0    the freshest folder was identified, and no damage was found
-  1    a folder is damaged or two conflict; the freshest intact one is named, if any
-  2    usage error or unusable folder
-  3    permission denied
-  4    inconclusive: the freshest folder or the damage cannot be determined`;
+  0    the backup can be restored; or the freshest folder was identified, and no damage was found
+  1    the backup is unusable or too old; or a folder is damaged or two conflict
+  2    usage error, missing file or unusable folder
+  3    permission denied, or --restore cannot run here
+  4    inconclusive: something could not be checked or determined`;
 
 const EXAMPLES_HELP = `
 Examples:
@@ -271,10 +273,18 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
       "number of runs (default: the fewest that --percentile needs, and all must meet the objective); with more, some may miss it, e.g. 1 of 93 at percentile 95",
       integerParser("a number of runs", 1, MAX_REPEATS),
     )
+    .addOption(
+      new Option(
+        "--sizes <gigabytes>",
+        "measure recovery time against generated data, e.g. 0.1,1,4; --runs is per size (default: 3)",
+      )
+        .argParser(parseSizes)
+        .conflicts(["data", "percentile"]),
+    )
     .option("--runbook <file>", "follow your own runbook instead of the drill's")
     .action(async (drill: string, flags: RtoCommand) => {
-      const { rto } = await import("./experiments.ts");
-      exitWith(await rto(drill, { ...flags, ...options, keep: false }, terminal));
+      const { rto, rtoBySize } = await import("./experiments.ts");
+      exitWith(await (flags.sizes ? rtoBySize : rto)(drill, { ...flags, ...options, keep: false }, terminal));
     });
 
   program
@@ -344,19 +354,37 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
 
   program
     .command("inspect")
-    .summary("find the freshest data folder and check for corruption")
+    .summary("check a backup, or find the freshest data folder")
     .description(
-      "Reads data folders of dqlite (MicroK8s) or etcd offline: shows each folder's last Raft log entry, any damage, and how many log entries you would lose at most if you recovered from that folder. " +
+      "Given a backup of etcd, says whether it can be restored and what it holds. Prints no name or value of a key.\n\n" +
+        "Given data folders of dqlite (MicroK8s) or etcd, shows each one's last Raft log entry, any damage with the way out, and how many log entries you would lose at most if you recovered from that folder. " +
         "Stop the members first, or pass copies of the folders. Opens files for reading only, and takes no lock.",
     )
-    .argument("<folder...>", "dqlite: the folder with metadata1; etcd: the data folder")
-    .option("--json", "print one JSON object (docs/inspect.schema.json)", false)
+    .argument("<path...>", "a snapshot, also in gzip, zip or tar; or data folders (dqlite: the one with metadata1)")
+    .option("--max-age <duration>", "fail if the backup is older, e.g. 26h", parseDuration)
+    .option("--restore", "also restore the backup without a network; for Kubernetes, list it through an API server")
+    .option("--encryption-config <file>", "with --restore: the API server's EncryptionConfiguration")
+    .option("--show-data", "with --restore: print the errors of etcd and the API server, which may name keys")
+    .option(
+      "--with <program=version>",
+      "the version that must start on it, e.g. etcd=3.5.21 (repeatable)",
+      parseVersion,
+    )
+    .option("--json", "print one JSON object (docs/inspect.md)", false)
     .addHelpText("after", INSPECT_EXIT_CODES_HELP)
-    .action(async (folders: string[], flags: { json: boolean }) => {
-      const { inspect } = await import("./inspect.ts");
-      exitWith(await inspect({ folders, ...flags }, terminal));
+    .action(async (paths: string[], flags: InspectFlags) => {
+      const file = paths.find((path) => tryOr(() => statSync(resolve(terminal.cwd, path)).isFile(), false));
+      if (file !== undefined && paths.length > 1)
+        throw badInput(`${file} is a file. Name one backup, or data folders.`);
+      if ((flags.encryptionConfig ?? flags.showData) !== undefined && flags.restore === undefined)
+        throw badInput("--encryption-config and --show-data need --restore.");
+      if (flags.restore === undefined && Object.keys(flags.with ?? {}).some((name) => name !== "etcd"))
+        throw badInput("Without --restore, --with takes only a version of etcd.");
+      // With a backup's flags, a missing file must not be taken for a missing folder.
+      if (file === undefined && (flags.maxAge ?? flags.restore) === undefined)
+        exitWith(await (await import("./inspect.ts")).inspect(paths, flags, terminal));
+      else exitWith(await (await import("./inspect-backup.ts")).inspectBackup(paths[0] ?? "", flags, terminal));
     });
-
   program
     .command("doctor")
     .summary("check the prerequisites and suggest fixes")
@@ -421,6 +449,8 @@ function addRunOptions(command: Command): Command {
       integerParser("a seed", 0, MAX_SEED),
     )
     .option("--out <dir>", "folder for the runs' records and reports", "reports")
+    .option("--data <file>", "start from this backup of etcd; reports then hold no key name and no output of a step")
+    .option("--show-data", "keep key names, output and logs in the reports, although they may quote the backup")
     .option(
       "--rate <n>",
       "writes per second of the workload (default: the drill's own)",
@@ -472,6 +502,13 @@ function parseSeedRange(text: string): readonly number[] {
   if (firstSeedText === undefined || firstSeed > lastSeed || lastSeed > MAX_SEED || lastSeed - firstSeed >= MAX_REPEATS)
     throw new InvalidArgumentError(`Expected the first and the last of at most ${MAX_REPEATS} seeds, such as 1..3.`);
   return Array.from({ length: lastSeed - firstSeed + 1 }, (_, index) => firstSeed + index);
+}
+
+function parseSizes(text: string): readonly number[] {
+  const sizes = text.split(",").map(Number);
+  if (sizes.some((size) => !(size >= 0.001 && size <= 100)) || new Set(sizes).size < sizes.length)
+    throw new InvalidArgumentError("Expected different numbers of gigabytes from 0.001 to 100, such as 0.1,1,4.");
+  return sizes;
 }
 
 function integerParser(label: string, min: number, max: number): (text: string) => number {

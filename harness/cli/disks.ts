@@ -1,7 +1,9 @@
 /** Disk space checks, so that a full or read-only disk is never blamed on the runbook. */
-import { accessSync, constants, rmSync, statfsSync, writeFileSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { accessSync, constants, createReadStream, rmSync, statfsSync, writeFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { DrillError, messageOf, PROGRAM } from "../core/index.ts";
+import { DrillError, formatBytes, messageOf, privateFolder, PROGRAM } from "../core/index.ts";
 import { stateFolder } from "../machine/index.ts";
 
 /**
@@ -25,12 +27,20 @@ export function requireUsableDisks(outDir: string, stage: keyof typeof MIN_FREE_
   if (stage === "atStart") requireProgramsCanRunIn(stateDir);
 }
 
+/** Checks that the machines have room for this many copies of the start data. @throws DrillError `environment`. */
+export function requireRoomForData(bytes: number, copies: number): void {
+  const neededMb = MIN_FREE_MB.atStart.machines + Math.ceil((copies * bytes) / 1e6);
+  requireSpace(stateFolder(), neededMb, `That is ${copies} copies of ${formatBytes(bytes)} of data. ${STATE_DIR_HINT}`);
+}
+
 function requireSpace(folder: string, neededMb: number, remedy: string): void {
   const { bavail, blocks, bsize } = statfsSync(folder);
   const freeMb = Math.floor((bavail * bsize) / 1e6);
   // A file system without a size limit reports zero blocks.
   if (blocks === 0 || freeMb >= neededMb) return;
-  throw diskError(`The disk of ${folder} is full: ${freeMb} MB are free, and a run needs ${neededMb}. ${remedy}.`);
+  throw diskError(
+    `The disk of ${folder} is ${neededMb > 1000 ? "too small" : "full"}: ${freeMb} MB are free, and a run needs ${neededMb}. ${remedy}.`,
+  );
 }
 
 /** Checks that programs can run from this folder, because the drill installs etcd and others on the same disk. */
@@ -48,6 +58,21 @@ function requireProgramsCanRunIn(folder: string): void {
   } finally {
     rmSync(testProgramPath, { force: true });
   }
+}
+
+/** Measures the milliseconds to copy a file of this size on the machines' disk, until the copy is durable. */
+export async function timeOneCopy(bytes: number): Promise<number> {
+  using folder = privateFolder(stateFolder());
+  const [source, chunk] = [join(folder.path, "source"), randomBytes(1e6)];
+  await writeFile(
+    source,
+    Array.from({ length: Math.ceil(bytes / chunk.length) }, () => chunk),
+    { flush: true },
+  );
+  const startMs = performance.now();
+  // Unlike `copyFile`, a stream cannot share blocks with its source.
+  await writeFile(join(folder.path, "copy"), createReadStream(source, { highWaterMark: 2 ** 22 }), { flush: true });
+  return performance.now() - startMs;
 }
 
 function diskError(message: string, cause?: unknown): DrillError {

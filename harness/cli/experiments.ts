@@ -11,12 +11,16 @@ import {
   bothHaveVerdict,
   renderComparison,
   renderRtoPage,
+  renderSizes,
   runsNeeded,
   type RunPair,
+  type SizeSample,
 } from "../history/index.ts";
 import type { DrillResult } from "../judge/index.ts";
+import { entriesOf } from "../ledger/index.ts";
 import { runReport } from "../report/index.ts";
 import { availableDrills, selectDrills, type CatalogueEntry } from "./catalogue.ts";
+import { timeOneCopy } from "./disks.ts";
 import { runAndPrintDrill, type RunSession } from "./each-drill.ts";
 import { drillUsesRunbook } from "./load-scenario.ts";
 import { readScenarios } from "./read-scenarios.ts";
@@ -98,6 +102,8 @@ export interface RtoCommand extends RunOptions {
   readonly objective: number;
   readonly percentile: number;
   readonly runs?: number;
+  /** In gigabytes. */
+  readonly sizes?: readonly number[];
 }
 
 /** Tests a recovery time objective, stopping early once it is refuted. @returns 0 if met, 1 if missed, 4 if undecided. */
@@ -128,6 +134,33 @@ export async function rto(name: string, command: RtoCommand, terminal: Terminal)
   }
 }
 
+/** Measures recovery time against the size of the data. @returns 0 if every run met the objective, 1 if not, 4 if undecided. */
+export async function rtoBySize(name: string, command: RtoCommand, terminal: Terminal): Promise<number> {
+  const { objective, runs = 3, seed = randomInt(2 ** 31), sizes = [] } = command;
+  const drill = await selectOneDrill(name, command, terminal);
+  // These runs go into a subfolder, so that `history` does not take them for a slower recovery.
+  const out = makeRunFolder(resolve(terminal.cwd, command.out), `sizes-${newRunId(drill.id)}`).runDir;
+  using session = openSession({ ...command, out, json: true }, [], terminal);
+  const runOnce = createDrillRunner(session);
+  const samples: SizeSample[] = [];
+  // The largest size comes first, so that a disk that is too small is refused at once.
+  for (const gigabytes of sizes.toSorted((a, b) => b - a)) {
+    const finished: SizeSample["runs"][number][] = [];
+    while (finished.length < runs) {
+      session.output.write(`\n${gigabytes} GB, run ${finished.length + 1} of ${runs}\n`);
+      const { ledger, result } = await runOnce({ drill, gigabytes, seed: seed + finished.length });
+      finished.push({ result, steps: entriesOf(ledger, "step") });
+    }
+    samples.push({ gigabytes, runs: finished, copyMs: await timeOneCopy(gigabytes * 1e9) });
+  }
+  const { markdown, outcome, svg } = renderSizes(samples, objective);
+  writeAtomically(join(out, "sizes.svg"), svg);
+  writeAtomically(join(out, "sizes.md"), `${markdown}\n![Recovery time against the size of the data](sizes.svg)\n`);
+  terminal.stdout.write(markdown);
+  session.output.write(`\nWrote sizes.md and sizes.svg to ${printableLines(pathForDisplay(out, terminal.cwd))}.\n`);
+  return exitCodeOf(outcome);
+}
+
 /** Returns the named drill or, without a name, the drill that uses the given runbook. */
 async function selectOneDrill(
   name: string | undefined,
@@ -147,7 +180,7 @@ async function selectOneDrill(
 /** Returns a function that runs one drill, and throws if the run has no result or the runbook changed between runs. */
 function createDrillRunner(
   session: RunSession,
-): (runSpec: Pick<RunRequest, "drill" | "runbook" | "seed">) => Promise<JudgedRun> {
+): (runSpec: Pick<RunRequest, "drill" | "gigabytes" | "runbook" | "seed">) => Promise<JudgedRun> {
   const defaults = {
     substrate: "process",
     ...session.options,

@@ -24,6 +24,7 @@ import {
   openSegment,
   snapshotFiles,
 } from "../../fixtures/inspect/dqlite-folder.ts";
+import { boltFile } from "../../fixtures/inspect/bolt-file.ts";
 import { etcdFolder, walEntries } from "../../fixtures/inspect/etcd-folder.ts";
 import { withFlippedBits, withoutFile, type FileContents } from "../../fixtures/inspect/folder.ts";
 import { runCommandLine } from "./command-line.ts";
@@ -48,6 +49,7 @@ const FRESH: FileContents = {
   "open-1": openSegment(entriesOfTerm(2, 5, 11)),
   ...snapshotFiles(1, 8),
   "info.yaml": Buffer.from("Address: 10.0.0.1:19001\nID: 1\nRole: 0\n"),
+  "cluster.yaml": Buffer.from("- Address: 10.0.0.1:19001\n"),
 };
 const STALE: FileContents = {
   ...FRESH,
@@ -130,6 +132,7 @@ describe("what it says", () => {
         Choosing damaged instead: at most 4 entries (9 to 12) would be lost (its entries after 8 are unusable).
         Choosing stale drops at most 3 entries (13 to 15) that only damaged has.
         0000000000000001-0000000000000010 has the same name in damaged and stale, other content.
+      If the other members still have quorum, replace a damaged one: that loses nothing. A backup is the last resort.
       What was committed cannot be known from folders alone; the freshest of a majority of the members has all of it.
       "
     `);
@@ -164,7 +167,7 @@ describe("what it says", () => {
     const { code, out } = await inspect("stale", "fresh", "--json");
     expect(code).toBe(0);
     expect(JSON.parse(out)).toMatchObject({
-      schemaVersion: 2,
+      schemaVersion: 3,
       stores: [
         { folder: "stale", last: { term: "2", index: "12" } },
         { folder: "fresh", state: "whole", entries: [{ fromIndex: "1", toIndex: "15" }] },
@@ -174,15 +177,30 @@ describe("what it says", () => {
   });
 });
 
+test.for([
+  [25, 0, "25 h, by the file's modification time"],
+  [27, 1, "It is older than 26 h, by the file's modification time."],
+  [-1, 4, "lies in the future"],
+] as const)("--max-age 26h for a backup that is %d hours old exits with %d", async ([hours, exitCode, said]) => {
+  const database = boltFile([["meta", [[Buffer.from("consistent_index"), Buffer.alloc(8)]]]]);
+  write("backups", { "a.db": Buffer.concat([database, createHash("sha256").update(database).digest()]) });
+  const time = new Date(Date.now() - hours * 3_600_000);
+  utimesSync(join(root, "backups/a.db"), time, time);
+  const { code, out } = await inspect("backups/a.db", "--max-age=26h");
+  expect([code, out]).toEqual([exitCode, expect.stringContaining(said)]);
+});
+
 describe("what it cannot use", () => {
   test.each<readonly [string, readonly string[], string]>([
-    ["no such folder", ["nowhere"], "There is no folder nowhere. Name the folder that holds the store's files."],
-    ["a file", ["fresh/metadata1"], "fresh/metadata1 is no folder."],
+    ["no such folder", ["nowhere"], "There is no file or folder nowhere."],
+    ["a file beside a folder", ["fresh/metadata1", "stale"], "Name one backup, or data folders."],
+    ["no such backup", ["gone.db", "--max-age=1h"], "There is no backup file gone.db."],
+    ["a key without --restore", ["fresh/metadata1", "--encryption-config=a"], "need --restore"],
     ["no store", ["empty"], "empty holds no store of dqlite or etcd. dqlite: the folder with metadata1"],
     ["the store is below it", ["demo"], "Did you mean demo/127.0.0.1:9001?"],
     ["two stores", ["both"], "both holds files of dqlite and of etcd"],
     ["the same folder twice", ["fresh", "./fresh/"], "./fresh/ is given twice."],
-    ["nothing", [], "missing required argument 'folder'"],
+    ["nothing", [], "missing required argument 'path'"],
   ])("%s: exit code 2, the place and the remedy", async (_, args, said) => {
     const { code, out, errors } = await inspect(...args);
     expect(errors).toContain(said);

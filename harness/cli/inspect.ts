@@ -7,29 +7,29 @@ import {
   inspectStore,
   isDamaged,
   detectStoreKinds,
+  versionProblem,
   type Comparison,
   type Finding,
   type Loss,
   type StoreReport,
 } from "../inspect/index.ts";
 import { openStoreFolder, type OpenedFolder } from "../store/index.ts";
+import type { InspectFlags } from "./inspect-backup.ts";
 import { printable, writeText, type Terminal } from "./terminal.ts";
-
-interface InspectCommand {
-  readonly folders: readonly string[];
-  readonly json: boolean;
-}
 
 /**
  * Compares the folders and prints the result.
  * @returns 0 if the freshest folder is known and all folders are intact, 1 for damage, 4 if inconclusive.
  * @throws DrillError `usage` for a duplicate folder or one without etcd or dqlite data; `environment` if unreadable.
  */
-export async function inspect({ folders, json }: InspectCommand, terminal: Terminal): Promise<number> {
+export async function inspect(folders: readonly string[], flags: InspectFlags, terminal: Terminal): Promise<number> {
+  const { json, with: versions } = flags;
   const paths = folders.map((folder) => resolve(terminal.cwd, folder));
   const duplicate = folders.find((_, index) => paths.indexOf(paths[index] ?? "") !== index);
   if (duplicate !== undefined) throw badInput(`${duplicate} is given twice.`);
-  const stores = folders.map((folder, index) => inspectFolder(paths[index] ?? "", folder));
+  const stores = folders.map((folder, index) =>
+    checkVersion(inspectFolder(paths[index] ?? "", folder), versions?.["etcd"]),
+  );
   const comparison = compareStores(stores);
   const lines = [...stores.flatMap((store) => [...storeLines(store), ""]), ...verdictLines(stores, comparison)];
   const text = json
@@ -37,6 +37,13 @@ export async function inspect({ folders, json }: InspectCommand, terminal: Termi
     : `${lines.map(printable).join("\n")}\n`;
   await writeText(terminal.stdout, text);
   return inspectionExitCode(stores, comparison);
+}
+
+function checkVersion(store: StoreReport, etcdVersion: string | undefined): StoreReport {
+  const what = versionProblem(store.backend?.clusterVersion ?? null, etcdVersion);
+  return what === null
+    ? store
+    : { ...store, findings: [...store.findings, { kind: "damage", file: null, atByte: null, what: `it ${what}` }] };
 }
 
 function inspectFolder(path: string, shownPath: string): StoreReport {
@@ -100,7 +107,11 @@ function storeLines(store: StoreReport): readonly string[] {
       : [
           `  database    entry ${backend.appliedIndex ?? "not known"} applied, revision ${backend.revision ?? "not known"}`,
         ]),
+    ...(backend?.clusterVersion
+      ? [`  written by  etcd ${backend.clusterVersion}; older versions do not start on it`]
+      : []),
     ...findingLines(store.findings),
+    ...(store.wayOut === null ? [] : [`  way out, on a copy: ${store.wayOut}`]),
   ];
 }
 
@@ -130,6 +141,9 @@ function formatLocation({ file, atByte }: Finding): string {
   return `${file}${atByte === null ? "" : `, byte ${atByte}`}: `;
 }
 
+const DAMAGE_ADVICE =
+  "If the other members still have quorum, replace a damaged one: that loses nothing. A backup is the last resort.";
+
 function verdictLines(stores: readonly StoreReport[], comparison: Comparison): readonly string[] {
   const { freshest, furthest, reasons, candidates, sameNames } = comparison;
   const bestStore = stores.find(({ folder }) => folder === freshest[0]);
@@ -151,6 +165,7 @@ function verdictLines(stores: readonly StoreReport[], comparison: Comparison): r
         : describeLosses(folder, bestStore.folder, loss, droppedByFreshest),
     ),
     ...sameNames.map(conflictLine),
+    ...(stores.some(isDamaged) ? [DAMAGE_ADVICE] : []),
     ...(stores.length < 2
       ? []
       : [
@@ -191,7 +206,7 @@ function formatPosition({ term, index }: { readonly term: bigint; readonly index
 }
 
 /** The version of docs/inspect.schema.json. Bump it for every change that affects its consumers. */
-const INSPECT_SCHEMA_VERSION = 2;
+const INSPECT_SCHEMA_VERSION = 3;
 
 const text = z.string();
 /** Raft terms, indexes and ids are 64-bit, too large for JSON numbers. */
@@ -235,6 +250,7 @@ const INSPECTION_SCHEMA = z.strictObject({
           appliedTerm: decimalString.nullable(),
           revision: decimalString.nullable(),
           storageVersion: text.nullable(),
+          clusterVersion: text.nullable(),
         })
         .nullable(),
       findings: z.array(
@@ -245,6 +261,7 @@ const INSPECTION_SCHEMA = z.strictObject({
           what: text,
         }),
       ),
+      wayOut: text.nullable(),
       unchecked: z.array(z.strictObject({ file: text, fromByte: byteOffset, toByte: byteOffset, what: text })),
     }),
   ),

@@ -148,7 +148,7 @@ export interface PreparedRun {
  * script or an unusable runbook.
  */
 export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
-  const declaredDrill = await loadDrill(request.drill);
+  const declaredDrill = withRequestedData(await loadDrill(request.drill), request);
   const runbookKind = runbookKindOf(declaredDrill, request.runbookKind, request.runbook !== undefined);
   const drill = drillWithRunbook(declaredDrill, runbookKind);
   controlPlan(drill, request.control, request.pastRecovery);
@@ -180,6 +180,13 @@ export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
 
 function runbookFileOf({ file }: CatalogueEntry, { code, runbook }: Drill): string {
   return code?.run !== undefined && runbook === code.file ? file : resolve(dirname(file), runbook ?? "");
+}
+
+function withRequestedData(drill: Drill, { data: snapshot, gigabytes }: WorkerRequest): Drill {
+  if (snapshot === undefined && gigabytes === undefined) return drill;
+  const system = drill.system.withData?.({ snapshot, gigabytes });
+  if (system !== undefined) return { ...drill, system };
+  throw badInput(`The platform ${drill.system.id} takes no start data. --data and --sizes are for drills on etcd().`);
 }
 
 /** Finds the run's k6 script, if any. A control run gets none, so that k6 cannot affect its outcome. */

@@ -3,14 +3,17 @@ import { PROGRAM, type DrillErrorCode } from "../core/index.ts";
 import type { LedgerEntry, RunbookKind } from "../ledger/index.ts";
 import type { PinnedUrl } from "../runbook/index.ts";
 import type { HostSetup } from "../machine/index.ts";
+import type { System } from "../store/index.ts";
 import type { OwnProgram, ResolvedProgram } from "../tools/index.ts";
 import type { LoadScript } from "../workload/index.ts";
+import type { CheckedData } from "./start-data.ts";
 
 /** What the child process that runs the drill receives with the `start` message. */
 export interface StartPayload extends HostSetup {
   readonly programs: readonly ResolvedProgram[];
   /** The k6 script to run during the drill, or null if there is none. */
   readonly load: LoadScript | null;
+  readonly data?: CheckedData | undefined;
 }
 
 /** A message from the CLI process to the worker, its child process that runs the drill. */
@@ -34,6 +37,7 @@ export type MessageFromWorker =
       readonly images?: readonly string[];
       readonly ownPrograms?: Readonly<Record<string, OwnProgram>> | undefined;
       readonly flags?: readonly string[] | undefined;
+      readonly data?: System["data"];
       readonly runbookKind: RunbookKind;
       /** The k6 script to run during the drill, or null if there is none. */
       readonly load: LoadScriptFile | null;

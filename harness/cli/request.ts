@@ -17,6 +17,10 @@ export interface RunOptions {
   readonly runbook?: string | undefined;
   /** The path of a k6 script that generates load during the drill. */
   readonly load?: string | undefined;
+  /** The path of a backup that the cluster starts from. */
+  readonly data?: string | undefined;
+  /** Keeps output and key names in the reports, although the cluster starts from a backup. */
+  readonly showData?: boolean;
   /** The workload's writes per second. */
   readonly rate?: number;
   /** Lowers the workload's writes per second to this, if the drill's own rate is higher. */
@@ -61,6 +65,8 @@ export interface RunRequest extends Omit<RunOptions, "control" | "seeds"> {
   /** Which control experiment to run (e.g. `no-fault`: the drill without its fault), or `none` for a normal run. */
   readonly control: ControlPlan["kind"];
   readonly runbookKind: WantedRunbook;
+  /** Generated data that replaces the drill's start data. */
+  readonly gigabytes?: number;
   /** The drill's longest recovery in earlier runs, if any. A run that omits the runbook waits at least this long. */
   readonly pastRecovery: ObservedRecovery | null;
 }

@@ -76,6 +76,7 @@ export function openSession(
     out: resolve(terminal.cwd, flags.out),
     runbook: toAbsolutePath(flags.runbook),
     load: toAbsolutePath(flags.load),
+    data: toAbsolutePath(flags.data),
   };
   const supportCache: Partial<Record<SubstrateKind, Promise<HostSupport>>> = {};
   const hostSupport = async (kind: SubstrateKind): Promise<HostSupport> =>

@@ -2,7 +2,7 @@
 import { addAbortListener } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { fileHash, DrillError, formatMs, messageOf, secretFinder, type Clock } from "../core/index.ts";
+import { fileHash, DrillError, formatMs, messageOf, removeOnClose, secretFinder, type Clock } from "../core/index.ts";
 import {
   appendToLedger,
   compressLedger,
@@ -16,8 +16,10 @@ import {
   cleanRun,
   commandToEnterRun,
   markKept,
+  privateEvidenceDirOf,
   registerRun,
   unregisterRun,
+  workDirOf,
   type HostSupport,
 } from "../machine/index.ts";
 import { resolvePrograms } from "../tools/index.ts";
@@ -86,7 +88,12 @@ export async function runInWorker(request: RunRequest, dependencies: SupervisorD
     if (refused !== undefined)
       throw new (refused.needsContainers ? NeedsContainersError : DrillError)(refused.code, "prepare", refused.message);
     if (ready === undefined) throw new MultipleCasesError(cases?.drillIds ?? []);
-    const startPayload = await prepareStartPayload(workerRequest, ready, dependencies);
+    using copies = new DisposableStack();
+    const startPayload = await prepareStartPayload(workerRequest, ready, dependencies, copies);
+    const hasBackup = startPayload.data?.backup !== undefined;
+    // If this process and the worker are both killed, the machines' disks must not wait for `clean`.
+    if (hasBackup && !request.keep)
+      copies.adopt(removeOnClose(workDirOf(runId), privateEvidenceDirOf(runId)), (pipe) => pipe.destroy());
     interrupts.graceful.throwIfAborted();
 
     await registerRun({ runId, workerPid: worker.child.pid ?? 0, engine, context: request.kubeContext });
@@ -105,7 +112,7 @@ export async function runInWorker(request: RunRequest, dependencies: SupervisorD
     worker.send({ kind: "start", ...startPayload });
     await worker.finished;
     cleanup.dispose();
-    return await finishRun(workerRequest, worker, progress);
+    return await finishRun(workerRequest, worker, progress, hasBackup && request.showData !== true);
   } catch (error) {
     if (!hasRunStarted) folder.undo();
     throw error;
@@ -117,6 +124,7 @@ async function prepareStartPayload(
   request: WorkerRequest,
   loadedDrill: Extract<MessageFromWorker, { readonly kind: "ready" }>,
   { hostSupport, interrupts: { graceful: signal }, progress }: SupervisorDependencies,
+  copies: DisposableStack,
 ): Promise<StartPayload> {
   const { control, drill, runId, seed } = request;
   const runKindText = control === "none" ? "drill" : `control ${control} of`;
@@ -127,7 +135,12 @@ async function prepareStartPayload(
   const fetchOptions = { progress: progress.note, status: progress.status, signal };
   const options = { ...fetchOptions, versions, own: loadedDrill.ownPrograms, buildNext: request.upgrade === true };
   const programs = await resolvePrograms(loadedDrill.programs, options);
-  const { flags = [] } = loadedDrill;
+  const { data: wanted, flags = [] } = loadedDrill;
+  const etcdVersion = programs.find(({ name }) => name === "etcd")?.version;
+  const data =
+    (wanted?.snapshot ?? wanted?.gigabytes) === undefined
+      ? undefined
+      : wanted && (await (await import("./start-data.ts")).checkStartData(wanted, etcdVersion, copies));
   // On kind, etcd runs in a pod, and is not among the programs.
   const etcd =
     flags.length > 0 && (programs.find(({ name }) => name === "etcd") ?? (await resolvePrograms(["etcd"], options))[0]);
@@ -136,7 +149,7 @@ async function prepareStartPayload(
   const load =
     loadedDrill.load && (await (await import("../drill/index.ts")).inspectLoad(k6, { ...loadedDrill.load, signal }));
   const { images = [], nestedDocker } = loadedDrill;
-  return { programs, load, ...(await (await hostSupport).prepare({ images, nestedDocker, ...fetchOptions })) };
+  return { programs, load, data, ...(await (await hostSupport).prepare({ images, nestedDocker, ...fetchOptions })) };
 }
 
 /** A judged run, plus any errors that occurred during cleanup or reporting. */
@@ -156,6 +169,7 @@ async function finishRun(
   { runId, runDir }: WorkerRequest,
   worker: WorkerProcess,
   progress: Progress,
+  hidesData: boolean,
 ): Promise<FinishedRun> {
   const { closed, failed, kept } = worker.received;
   const problems = failed === undefined ? [] : [failed.message];
@@ -176,7 +190,7 @@ async function finishRun(
     await tryOrRecord(() => redactLogs(join(runDir, EVIDENCE_FOLDER, "nodes"), secrets));
   }
   const residue = kept ? { audited: false, processes: [], folders: [] } : await findResidue(runId);
-  if (worker.output !== "")
+  if (worker.output !== "" && !hidesData)
     await tryOrRecord(() => writeAtomically(join(runDir, WORKER_LOG_FILE), secrets.redact(worker.output).text));
   // A run that left processes or folders behind stays registered, so that `drillbook clean` finds it.
   if (!kept && residue.processes.length + residue.folders.length === 0) await tryOrRecord(() => unregisterRun(runId));

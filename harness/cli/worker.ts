@@ -3,18 +3,11 @@ import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { arch, availableParallelism, release, totalmem, type } from "node:os";
 import { join } from "node:path";
 import { parseEnv } from "node:util";
-import {
-  DrillError,
-  messageOf,
-  secretFinder,
-  seededRandom,
-  systemClock,
-  type RunContext,
-  type SecretFinder,
-} from "../core/index.ts";
+import { DrillError, messageOf, secretFinder, seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import { controlPlan, ledgerHeader, runDrill, settingsOf } from "../drill/index.ts";
 import {
   openLedger,
+  withoutData,
   withoutSecrets,
   type EnvironmentRecord,
   type LedgerEntry,
@@ -23,6 +16,7 @@ import {
 import { runsInVariant, NotCachedError, stepsOf } from "../runbook/index.ts";
 import {
   capabilitiesOfCommands,
+  privateEvidenceDirOf,
   raiseHarnessPriority,
   SUBSTRATES,
   SYSTEM_PROGRAMS,
@@ -107,6 +101,7 @@ async function runWorker(): Promise<never> {
       versions: drill.system.versions,
       ownPrograms: drill.system.ownPrograms,
       flags: drill.system.flags,
+      data: drill.system.data,
       nestedDocker: drill.system.needs.includes("own-engines"),
       // The user's own cluster pulls its images itself.
       images: request.kubeContext === undefined ? (drill.system.images ?? []) : [],
@@ -125,7 +120,15 @@ async function runWorker(): Promise<never> {
   process.exit(0);
 }
 
-async function runWithLedger({ drill, runbook, runbookKind }: PreparedRun, payload: StartPayload): Promise<void> {
+async function runWithLedger(prepared: PreparedRun, payload: StartPayload): Promise<void> {
+  const { runbook, runbookKind } = prepared;
+  const { backup, ...data } = payload.data ?? {};
+  // The size of an archive's snapshot is known only now.
+  const drill = {
+    ...prepared.drill,
+    system: (backup && prepared.drill.system.withData?.(data)) ?? prepared.drill.system,
+  };
+  const hidesData = backup !== undefined && request.showData !== true;
   const { image, load, programs } = payload;
   const { maxRate = Infinity, reaction, runId, runDir, seed } = request;
   const { rate = Math.min(maxRate, settingsOf(drill).writesPerSecond) } = request;
@@ -134,7 +137,8 @@ async function runWithLedger({ drill, runbook, runbookKind }: PreparedRun, paylo
     ...(reaction === undefined ? {} : { assumedReactionMs: reaction }),
   });
   const control = controlPlan(drill, request.control, request.pastRecovery);
-  const evidenceDir = join(runDir, EVIDENCE_FOLDER);
+  // The members' logs and the steps' output may quote the backup.
+  const evidenceDir = hidesData ? privateEvidenceDirOf(runId) : join(runDir, EVIDENCE_FOLDER);
   mkdirSync(evidenceDir, { recursive: true });
   const substrate = SUBSTRATES[request.substrate];
   const isolationInfo = substrate.describeHost();
@@ -160,7 +164,8 @@ async function runWithLedger({ drill, runbook, runbookKind }: PreparedRun, paylo
     secrets,
     environment: environmentRecord(payload, isolationInfo),
   });
-  using ledger = openRedactingLedger(secrets, join(runDir, LEDGER_FILE), header);
+  const redact = (entry: LedgerEntry): LedgerEntry => withoutSecrets(hidesData ? withoutData(entry) : entry, secrets);
+  using ledger = openRedactingLedger(redact, join(runDir, LEDGER_FILE), { ...header, ...(backup && { backup }) });
   await send({ kind: "began", baseInstantNs: String(baseInstantNs) });
   const isUpByNode = new Map<string, boolean | null>();
   using _subscription = ledger.subscribe((entry) => {
@@ -215,7 +220,7 @@ async function runWithLedger({ drill, runbook, runbookKind }: PreparedRun, paylo
 
 /** Opens a ledger that redacts secrets. It drops entries after `close`, such as those of the teardown with `--keep`. */
 function openRedactingLedger(
-  secrets: SecretFinder,
+  redact: (entry: LedgerEntry) => LedgerEntry,
   ...args: Parameters<typeof openLedger>
 ): ReturnType<typeof openLedger> & Disposable {
   const ledger = openLedger(...args);
@@ -228,7 +233,7 @@ function openRedactingLedger(
   return {
     ...ledger,
     record: (entry: LedgerEntry) => {
-      if (!isClosed) ledger.record(withoutSecrets(entry, secrets));
+      if (!isClosed) ledger.record(redact(entry));
     },
     flush: () => {
       if (!isClosed) ledger.flush();

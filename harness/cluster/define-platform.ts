@@ -109,7 +109,7 @@ const PLATFORM_SCHEMA = z
       .partial(),
     etcdFlags: z.array(text),
     files: z.array(path),
-    startGigabytes: z.number().nonnegative(),
+    data: z.strictObject({ snapshot: path, gigabytes: z.number().nonnegative() }).partial(),
     install: FUNCTION_SCHEMA,
     setup: FUNCTION_SCHEMA,
     inventory: FUNCTION_SCHEMA,

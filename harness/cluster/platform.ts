@@ -1,6 +1,6 @@
 /** The interface of a platform. The built-in platforms use nothing else. See docs/add-a-platform.md. */
 import type { Duration } from "../core/index.ts";
-import type { Credentials, StoreName, SystemSettings } from "../store/index.ts";
+import type { Credentials, StartData, StoreName, SystemSettings } from "../store/index.ts";
 import type { OwnProgram } from "../tools/index.ts";
 
 /** How a cluster is set up, and how its members run. The store alone decides what counts as acknowledged. */
@@ -34,8 +34,11 @@ export interface Platform {
   readonly etcdFlags?: readonly string[] | undefined;
   /** The files that `setup` puts on a member. If set, `read` asks about other files that a runbook expects. */
   readonly files?: readonly string[] | undefined;
-  /** How much random data Drillbook writes after `setup`. Default: 0. */
-  readonly startGigabytes?: number | undefined;
+  /**
+   * The start data, which `--data` and `--sizes` replace. Set it, if only to `{}`, if `setup` restores `site.snapshot`.
+   * Default: the platform takes none.
+   */
+  readonly data?: StartData | undefined;
   /** Prepares an empty machine, as your base image would. Runs before `setup`, and on each replacement machine. */
   readonly install?: ((node: Host) => Promise<unknown>) | undefined;
   /** Configures and starts the members. Drillbook then waits until they are healthy. If it throws, the run is broken. */
@@ -144,6 +147,10 @@ export interface Site {
   readonly workstation: Host;
   /** Where each program lies on this computer. */
   readonly programs: Readonly<Record<string, string>>;
+  /** The snapshot on this computer that the members must start from. Its hash was compared, but it may have none. */
+  readonly snapshot: string | undefined;
+  /** The size of all start data, for the members' quota. */
+  readonly dataBytes: number;
   /** The namespace of a StatefulSet, or else `default`. */
   readonly namespace: string;
   /** Runs kubectl as an administrator and returns its output. @throws if it fails, or if the members are no pods. */

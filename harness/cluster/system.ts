@@ -1,5 +1,6 @@
 /** Joins a platform with its store: what a drill needs to know before the start, and the start itself. */
 import { randomBytes } from "node:crypto";
+import { statSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { DrillError, formatMs, waitUntil, type RunContext } from "../core/index.ts";
 import { recorderOfSecondCluster } from "../ledger/index.ts";
@@ -125,10 +126,43 @@ export function systemOf(platform: Platform): System {
       ...unsupported,
       ...(isOnAnyCluster && { "cpu-wait": "the Kubernetes API does not show whether a node is overloaded" }),
     },
-    settings: { ...settings, ...platform.settings },
+    settings: { ...settings, ...settingsForSize(dataBytesOf(platform)), ...platform.settings },
+    ...(platform.data && {
+      data: { ...platform.data, machines: members.length + spares.length, limit: dataLimitOf(platform) },
+      withData: (data) => systemOf({ ...platform, data }),
+    }),
     provision: async (options) => provision(platform, system.settings.steadyWithinMs ?? START_TIMEOUT_MS, options),
   };
   return system;
+}
+
+function dataBytesOf({ data: { gigabytes = 0, snapshot } = {} }: Platform): number {
+  return gigabytes * 1e9 + (snapshot === undefined ? 0 : (statSync(snapshot, { throwIfNoEntry: false })?.size ?? 0));
+}
+
+function dataLimitOf({ etcdFlags = [], member: { disk } }: Platform): NonNullable<System["data"]>["limit"] {
+  const quota = /--quota-backend-bytes=(\d+)/.exec(etcdFlags.join(" "))?.[1];
+  // A small disk also holds the WAL, and a second copy during a restore.
+  const limits = [
+    ...(quota === undefined ? [] : [{ bytes: Number(quota) / 1.05, setting: "--quota-backend-bytes in flags" }]),
+    ...(disk === undefined ? [] : [{ bytes: disk.bytes / 4, setting: "the size of the members' disk" }]),
+  ];
+  return limits.sort((a, b) => a.bytes - b.bytes)[0];
+}
+
+/** Scales timeouts with the data size: each status poll hashes all data, and each member reads it at startup. */
+function settingsForSize(bytes: number): System["settings"] {
+  if (bytes === 0) return {};
+  const periodMs = Math.round(250 + (3000 * bytes) / 1e9);
+  const timeoutMs = Math.round(60_000 * (1 + bytes / 1e9));
+  return {
+    clusterProbePeriodMs: periodMs,
+    clusterProbeTimeoutMs: 750 + periodMs,
+    holdForMs: Math.max(5000, 3 * periodMs),
+    steadyWithinMs: timeoutMs,
+    convergeWithinMs: timeoutMs,
+    restartWithinMs: timeoutMs,
+  };
 }
 
 const START_TIMEOUT_MS = 30_000;
@@ -137,7 +171,7 @@ const STOP_TIMEOUT_MS = 75_000;
 
 async function provision(platform: Platform, startTimeoutMs: number, options: ProvisionOptions): Promise<Cluster> {
   const { clusterName = platform.store, member, members, secondCluster, spares = [] } = platform;
-  const { programs, recorder, run } = options;
+  const { recorder, run } = options;
   const groups: NodeGroup[] = [{ name: clusterName, members, spares, member, recorder }];
   if (secondCluster !== undefined)
     groups.push({
@@ -152,7 +186,7 @@ async function provision(platform: Platform, startTimeoutMs: number, options: Pr
   const nodesOf = (group: NodeGroup): readonly ClusterNode[] =>
     [...group.members, ...group.spares].map((name) => nodeNamed(created.nodes, name));
   for (const group of groups) for (const node of nodesOf(group)) recordNode(node, { run, recorder: group.recorder });
-  const site = siteOf(created, programs, run);
+  const site = siteOf(created, request);
   const access = await setUp(platform, site, created.nodes, startTimeoutMs, run);
 
   const [first, second = null] = await Promise.all(
@@ -160,7 +194,7 @@ async function provision(platform: Platform, startTimeoutMs: number, options: Pr
       cleanup.use(await connect(request, { ...created, nodes: nodesOf(group) }, group, access)),
     ),
   );
-  await writeStartData(first as Cluster, platform.startGigabytes ?? 0, run);
+  await writeStartData(first as Cluster, platform.data?.gigabytes ?? 0, run);
   const { inventory } = platform;
   const resources = cleanup.move();
   return {
@@ -172,7 +206,7 @@ async function provision(platform: Platform, startTimeoutMs: number, options: Pr
   };
 }
 
-function siteOf({ machines, workstation, ...nodes }: Nodes, programs: Site["programs"], run: RunContext): Site {
+function siteOf({ machines, workstation, ...nodes }: Nodes, { platform, programs, run }: NodeRequest): Site {
   const refuse = (message: string): never => {
     throw new DrillError("usage", "setup", message);
   };
@@ -180,6 +214,8 @@ function siteOf({ machines, workstation, ...nodes }: Nodes, programs: Site["prog
   return {
     runId: run.runId,
     programs,
+    snapshot: platform.data?.snapshot,
+    dataBytes: dataBytesOf(platform),
     nodes: hosts,
     node: (name) => hosts.find((host) => host.name === name) ?? refuse(`site.node: there is no machine ${name}`),
     workstation: hostOf(workstation, run),

@@ -6,6 +6,7 @@ export * from "./exec.ts";
 export * from "./input.ts";
 export * from "./outcome.ts";
 export * from "./own-folder.ts";
+export * from "./private-folder.ts";
 export * from "./run-context.ts";
 export * from "./secrets.ts";
 
@@ -26,4 +27,21 @@ export function unique<T>(values: Iterable<T>): T[] {
 /** A count with its noun: "1 time", "2 times". */
 export function plural(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+/** Formats a size in decimal units with three digits: "111 kB", "1.03 GB". */
+export function formatBytes(bytes: number): string {
+  const exponent = [1e3, 1e6, 1e9].filter((unit) => bytes >= unit).length;
+  return `${Number((bytes / 1000 ** exponent).toPrecision(3))} ${["bytes", "kB", "MB", "GB"][exponent]}`;
+}
+
+/** Formats milliseconds in a unit that suits an age: "7.2 s", "26 h", "3.5 days". */
+export function formatAge(ageMs: number): string {
+  const units = [
+    ["days", 86_400_000],
+    ["h", 3_600_000],
+    ["min", 60_000],
+  ] as const;
+  const [unit, unitMs] = units.find(([, ms]) => ageMs >= 2 * ms) ?? ["s", 1000];
+  return `${Number((ageMs / unitMs).toFixed(1))} ${unit}`;
 }

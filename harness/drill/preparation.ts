@@ -7,7 +7,7 @@ import { assertSteadyBeforeFault, awaitSteadyBeforeFault, type SteadyWaitResult 
 import { diagnoseForPreparation } from "./diagnosis.ts";
 import { recordMachineState } from "./machine-state.ts";
 import { awaitEntry, enterPhase, withWorkers, type Context } from "./stage.ts";
-import type { StartData } from "./start-data.ts";
+import type { StartDataWatcher } from "./start-data.ts";
 
 /**
  * Runs the steps before the fault (e.g. a backup), then lets the clients write and waits for a stable cluster.
@@ -17,7 +17,7 @@ import type { StartData } from "./start-data.ts";
 export async function prepare(
   ctx: Context,
   runbook: Runbook | null,
-  watches: readonly (Pick<StartData, "afterPreparation"> | null)[],
+  watches: readonly (Pick<StartDataWatcher, "afterPreparation"> | null)[],
 ): Promise<readonly RoleBinding[] | null> {
   const { cluster, ledger, run, settings } = ctx;
   if (

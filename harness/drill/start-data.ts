@@ -11,7 +11,7 @@ const MAX_NAMES = 3;
 /** etcd reports a lease's time in whole seconds. */
 const LEASE_MARGIN_MS = 2000;
 
-export interface StartData {
+export interface StartDataWatcher {
   /** Takes in what the steps before the fault have set up or removed. */
   afterPreparation(): Promise<void>;
   compare(pass: ReadBackPass): Promise<void>;
@@ -22,7 +22,7 @@ export interface StartData {
  * @param hasLoad whether the user's k6 script runs. It may change her keys, so only Drillbook's are compared.
  * @throws DrillError `environment` if the healthy cluster does not answer.
  */
-export async function watchStartData(ctx: Context, hasLoad: boolean): Promise<StartData | null> {
+export async function watchStartData(ctx: Context, hasLoad: boolean): Promise<StartDataWatcher | null> {
   const { cluster, drill, ledger, plan, run } = ctx;
   const { contents } = cluster;
   if (contents === undefined || plan.recoveryPoint.kind === "nothing") return null;

@@ -4,3 +4,4 @@ export { auditRecord, MANIFEST_SCHEMA, statementOf, type Manifest } from "./evid
 export { trendsOf } from "./history.ts";
 export { renderHistory, renderHistoryPage, renderMetrics } from "./render.ts";
 export { decideRto, renderRtoPage, runsNeeded } from "./rto.ts";
+export { renderSizes, type SizeSample } from "./sizes.ts";

@@ -3,7 +3,7 @@ import type { Element } from "hast";
 import { h, s } from "hastscript";
 import { OUTCOMES_WORST_FIRST } from "../core/index.ts";
 import { recoveryMsOf, type RunRecord } from "../judge/index.ts";
-import { count, html, renderDocument, seconds } from "../report/index.ts";
+import { count, describeData, html, renderDocument, seconds } from "../report/index.ts";
 import { ALARM, dayOf, type Trend } from "./history.ts";
 
 const CHANGE_DETECTION_NOTE = `Changes: the last ${ALARM.recentNights} nights are tested against the ${ALARM.recentNights} to ${ALARM.baselineNights} before, with at most 1 false alarm in ${count(1 / ALARM.falseAlarmRate)} nights per drill.`;
@@ -39,6 +39,11 @@ function factRows({ change, failingSince, flaky, last, lastValid, recoveryMs }: 
     [change && change.newMs < change.oldMs ? "faster" : "slower"]:
       change && `from ${seconds(change.oldMs)} to ${seconds(change.newMs)}, flagged on ${change.day}`,
     "last run": `${verdictOf(last)} on ${dayOf(last)}; recovery ${recoveryText(last)}; lost writes: ${lossText(last)}`,
+    "time by part":
+      typeof last.runbookMs === "number"
+        ? `Drillbook's wait for the alert ${seconds(last.alertWaitMs ?? 0)}; runbook ${seconds(last.runbookMs)}`
+        : undefined,
+    data: describeData(last),
     "last valid run": lastValid
       ? new Intl.RelativeTimeFormat("en", { numeric: "auto" }).format(-ageDays, "day")
       : "never",
@@ -63,12 +68,14 @@ export function renderHistory(trends: readonly Trend[], now: Date): string {
 export function renderHistoryPage(trends: readonly Trend[], now: Date): string {
   const sections = trends.map((trend) => {
     const runs = trend.runs.slice(-RUNS_SHOWN);
-    const rows = runs.toReversed().map((run) => [run.runId ?? "", verdictOf(run), recoveryText(run), lossText(run)]);
+    const rows = runs
+      .toReversed()
+      .map((run) => [run.runId ?? "", verdictOf(run), recoveryText(run), lossText(run), describeData(run)]);
     return h("section", [
       h("h2", [html.outcomeChip((trend.failingSince ?? trend.last).outcome), " ", nameOf(trend.last)]),
       html.terms(factRows(trend, now)),
       ...drawChart(runs),
-      html.folded("Runs", [html.table(["run", "outcome", "recovery time", "lost writes"], rows)]),
+      html.folded("Runs", [html.table(["run", "outcome", "recovery time", "lost writes", "data"], rows)]),
     ]);
   });
   const title = `Drill history: ${trends.filter(({ failingSince }) => failingSince).length} of ${trends.length} failing`;

@@ -1,9 +1,9 @@
 /** Uses an exact binomial test to decide whether a given percentage of recoveries meets a recovery time objective. */
 import { h } from "hastscript";
 import { formatMs } from "../core/index.ts";
-import { runRecord, type DrillResult } from "../judge/index.ts";
+import { alertAndRunbookMs, runRecord, type DrillResult } from "../judge/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";
-import { count, html, RECOVERY_TIME_CAVEAT, renderDocument, seconds } from "../report/index.ts";
+import { count, describeData, html, RECOVERY_TIME_CAVEAT, renderDocument, seconds } from "../report/index.ts";
 import { hasVerdict } from "./history.ts";
 import { ALPHA, binomialCdf, medianWithCi } from "./statistics.ts";
 
@@ -29,21 +29,28 @@ export function runsNeeded(percentile: number): number {
 }
 
 /** Returns recovery plus reaction time, or Infinity if the run failed any check other than the drill's own RTO. */
-function totalRecoveryMs({ assumedReactionMs, findings, measurements: { recoveryTimeMs } }: DrillResult): number {
+export function totalRecoveryMs({
+  assumedReactionMs,
+  findings,
+  measurements: { recoveryTimeMs },
+}: DrillResult): number {
   const hasFailed = findings.some(
     ({ checkId, outcome }) => outcome === "failed" && checkId !== "recovery-time-within-objective",
   );
   return hasFailed ? Infinity : (recoveryTimeMs.high ?? Infinity) + (assumedReactionMs ?? 0);
 }
 
+/** Whether the run says something about the objective. A step that timed out before it might still have met it. */
+export function isValidFor(run: DrillResult, objectiveMs: number): boolean {
+  const hasEarlyTimeout = run.runbook?.steps.some(
+    ({ endMs, startMs, status }) => status === "timed-out" && (endMs ?? 0) - (startMs ?? 0) < objectiveMs,
+  );
+  return hasVerdict(run) && hasEarlyTimeout !== true;
+}
+
 /** Tests if enough recoveries meet the RTO. Invalid runs are ignored, but slow invalid ones count against a pass. */
 export function decideRto(results: readonly DrillResult[], { objectiveMs, percentile, runs }: RtoClaim): RtoDecision {
-  // A step that timed out before the objective was reached might still have finished within the objective.
-  const hasEarlyStepTimeout = ({ runbook }: DrillResult): boolean =>
-    runbook?.steps.some(
-      ({ endMs, startMs, status }) => status === "timed-out" && (endMs ?? 0) - (startMs ?? 0) < objectiveMs,
-    ) === true;
-  const validRuns = results.filter((run) => hasVerdict(run) && !hasEarlyStepTimeout(run));
+  const validRuns = results.filter((run) => isValidFor(run, objectiveMs));
   const times = validRuns.map(totalRecoveryMs);
   const missedCount = times.filter((ms) => ms > objectiveMs).length;
   const slowRunCount = results.filter(
@@ -56,6 +63,10 @@ export function decideRto(results: readonly DrillResult[], { objectiveMs, percen
   const outcome = isClaimProven ? "passed" : isClaimRefuted ? "failed" : "inconclusive";
   const claimText = `${percentile} % of recoveries succeed within ${objectiveMs / 1000} s`;
   const formatTime = (ms: number): string => (Number.isFinite(ms) ? seconds(ms, "up") : "no successful recovery");
+  const medianOf = (part: "alertWaitMs" | "runbookMs"): string => {
+    const { median } = medianWithCi(validRuns.flatMap((run) => alertAndRunbookMs(run)[part] ?? []));
+    return Number.isNaN(median) ? "none" : seconds(median);
+  };
   const lostWriteCounts = results.flatMap(({ measurements }) => measurements.writes.lost?.low ?? []);
   if (results.some((run) => run.outcome === "failed" && run.fault.injectedAtMs === null)) {
     const statement = "The runbook failed before the fault, so no recovery was measured.";
@@ -74,6 +85,9 @@ export function decideRto(results: readonly DrillResult[], { objectiveMs, percen
       ["invalid runs", `${results.length - times.length}, of which ${slowRunCount} were slow and count against a pass`],
       ["median recovery", formatTime(medianWithCi(times).median)],
       ["longest recovery", formatTime(Math.max(...times))],
+      ["wait for alert", `${medianOf("alertWaitMs")} (median); Drillbook's own, and yours may take longer`],
+      ["runbook time", `${medianOf("runbookMs")} (median)`],
+      ["data", results[0] === undefined ? "not known" : describeData(runRecord(results[0]))],
       ["most lost writes", count(lostWriteCounts.length === 0 ? null : Math.max(...lostWriteCounts))],
     ],
   };

@@ -3,7 +3,7 @@
  * One member, with closed segments, a snapshot, and a last segment that is open; every write of it was acknowledged.
  */
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -158,4 +158,39 @@ test.for<readonly [damage: StoreDamage | null, start: Start]>([
   }
   const [demo, made] = await storeOf(context);
   expect(await startOf(demo, await damagedCopy(made, damage), { LD_PRELOAD: library })).toBe(start);
+});
+
+function wayOutOf(copy: string): string {
+  using opened = openStoreFolder(join(copy, DB), DB);
+  return inspectStore(opened, "dqlite").wayOut ?? "";
+}
+
+test.for([
+  ["cluster.yaml", /\[.*\]/],
+  ["info.yaml", /\{.*\}/],
+] as const)("an empty %s is damage, and what inspect prints repairs it", async ([file, content], context) => {
+  const [demo, made] = await storeOf(context);
+  const copy = await damagedCopy(made, null);
+  writeFileSync(join(copy, DB, file), "");
+  const wayOut = wayOutOf(copy);
+  expect(saidOf(join(copy, DB))).toBe("damage");
+  expect(await startOf(demo, copy)).not.toBe("serves all");
+  writeFileSync(join(copy, DB, file), content.exec(wayOut)?.[0] ?? "");
+  expect(await startOf(demo, copy)).toBe("serves all");
+  expect(wayOutOf(copy)).toBe("");
+});
+
+test("an address that is not the log's is damage", async (context) => {
+  const copy = await damagedCopy((await storeOf(context))[1], null);
+  const file = join(copy, DB, "info.yaml");
+  writeFileSync(file, readFileSync(file, "utf8").replace(HOST, "127.0.79.2"));
+  expect(wayOutOf(copy)).toContain(DB);
+});
+
+test("the way out of a damaged snapshot loses nothing", async (context) => {
+  const [demo, made] = await storeOf(context);
+  const copy = await damagedCopy(made, "snapshot-byte");
+  for (const file of globSync(/Move (\S+) away/.exec(wayOutOf(copy))?.[1] ?? "none", { cwd: join(copy, DB) }))
+    rmSync(join(copy, DB, file));
+  expect(await startOf(demo, copy)).toBe("serves all");
 });

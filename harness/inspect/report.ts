@@ -53,6 +53,8 @@ export interface EtcdBackendState {
   readonly revision: bigint | null;
   /** The database's storage version, which only etcd 3.6 and later write. */
   readonly storageVersion: string | null;
+  /** The minor version of the cluster that wrote the database, e.g. `3.6`. */
+  readonly clusterVersion: string | null;
 }
 
 export interface StoreReport {
@@ -79,6 +81,8 @@ export interface StoreReport {
   /** The state of etcd's bbolt database. Null for dqlite. */
   readonly backend: EtcdBackendState | null;
   readonly findings: readonly Finding[];
+  /** For a damaged folder: how to get the most out of this folder alone. Null if there is no known way. */
+  readonly wayOut: string | null;
   readonly unchecked: readonly UncheckedRange[];
   /** SHA-256 by file name. Empty for etcd, because its files differ even between healthy members. */
   readonly digests: ReadonlyMap<string, string>;

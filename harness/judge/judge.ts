@@ -11,6 +11,7 @@ import { causeOf } from "./cause.ts";
 import { applyCheck } from "./checks/index.ts";
 import { evidenceOf, findStoppingStep, type Evidence } from "./evidence.ts";
 import type { Gap } from "./gaps.ts";
+import { backupStartOf } from "./recovery-point.ts";
 import {
   RESULT_SCHEMA_VERSION,
   type DrillResult,
@@ -68,10 +69,13 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
       recoveryTimeMs: recovery.recoveryTimeMs,
       parts: recovery.parts,
       writes: audit.totals,
+      ...dataBytesOf(evidence),
+      ...backupAgeOf(evidence),
       laterOutages: recovery.laterOutages,
       maxLoopLagMs: longestLagMs(evidence),
       timeSpentMs: timeSpent(ledger.entries, header.plan, timeline),
     },
+    ...(header.backup && { startBackup: header.backup }),
     ...(load === null ? {} : { load }),
     runbook: runbookResult(evidence),
     roles: evidence.all("role").map(({ role, node, reason }) => ({ role, node, reason })),
@@ -81,6 +85,21 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
     assumedReactionMs: header.plan.assumedReactionMs,
     environment: header.environment,
   };
+}
+
+function dataBytesOf({ all, timeline }: Evidence): { dataBytes?: number } {
+  const sizes = all("cluster-probe")
+    .filter(({ atMs }) => atMs <= (timeline.injectedAtMs ?? Infinity))
+    .map(({ statuses }) => statuses.flatMap(({ dataBytes }) => dataBytes ?? []))
+    .findLast(({ length }) => length > 0);
+  return sizes === undefined ? {} : { dataBytes: Math.max(...sizes) };
+}
+
+function backupAgeOf({ ledger, plan: { recoveryPoint }, timeline: { injectedAtMs } }: Evidence): {
+  backupAgeMs?: number;
+} {
+  const startMs = recoveryPoint.kind === "backup" ? backupStartOf(ledger, recoveryPoint.step) : null;
+  return startMs === null || injectedAtMs === null ? {} : { backupAgeMs: Math.round(injectedAtMs - startMs) };
 }
 
 /** The RTO and RPO with their measurements. The extra runs of `--controls` have no objectives. */

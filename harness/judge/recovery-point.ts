@@ -76,8 +76,7 @@ export function pointOf(ledger: Ledger, timeline: Timeline, histories: WriteHist
  * timeout before the backup began, since those have reached every healthy member.
  */
 function minBackupRevision(ledger: Ledger, step: string, { writes }: WriteHistories): string | null {
-  const steps = entriesOf(ledger, "step").filter(({ part, startMs }) => part === "preparation" && startMs !== null);
-  const backupStartMs = (steps.find(({ id }) => id === step) ?? steps[0])?.startMs ?? null;
+  const backupStartMs = backupStartOf(ledger, step);
   if (backupStartMs === null) return null;
   const cutoffMs = backupStartMs - ledger.header.plan.electionTimeoutMs;
   let maxRevision: Revision = 0;
@@ -180,4 +179,10 @@ export function createRollbackChecks(
 
 function describeWhyLater({ revision }: WriteEntry): string {
   return revision === null ? "which was sent after its answer" : `at the later revision ${revision}`;
+}
+
+/** When the backup's step began, or else the first step before the fault. */
+export function backupStartOf(ledger: Ledger, step: string): number | null {
+  const steps = entriesOf(ledger, "step").filter(({ part, startMs }) => part === "preparation" && startMs !== null);
+  return (steps.find(({ id }) => id === step) ?? steps[0])?.startMs ?? null;
 }

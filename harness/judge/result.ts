@@ -10,7 +10,7 @@ import { LOAD_PHASE_STATS, RECOVERY_PART, RECOVERY_TIME, TIME_SPENT_SCHEMA, TIME
 export type { LoadPhase, RecoveryPart, RecoveryTime, Timeline, TimeSpent } from "../measure/index.ts";
 
 /** The current schema version of result.json. */
-export const RESULT_SCHEMA_VERSION = 9;
+export const RESULT_SCHEMA_VERSION = 10;
 
 const text = z.string();
 const ms = z.number();
@@ -175,12 +175,18 @@ const DRILL_RESULT_SCHEMA = z.strictObject({
     /** The consecutive parts of the recovery time, which add up to `recoveryTimeMs.high`. Empty without a recovery. */
     parts: z.array(RECOVERY_PART),
     writes: writeTotals,
+    /** The size of the largest member's database before the fault. Omitted if the store does not report it. */
+    dataBytes: z.exactOptional(count),
+    /** From the start of the runbook's backup to the fault. Omitted unless the recovery point is a backup. */
+    backupAgeMs: z.exactOptional(ms),
     /** How many times the cluster failed again after it had become steady. */
     laterOutages: count,
     maxLoopLagMs: ms.nullable(),
     /** A breakdown of the run's total duration. */
     timeSpentMs: TIME_SPENT_SCHEMA,
   }),
+  /** The user's backup that the cluster started from, and its age at the run's start. Omitted without one. */
+  startBackup: z.exactOptional(z.strictObject({ file: text, ageMs: ms, timeSource: text })),
   /** k6 results before, during and after the outage. Omitted without a k6 script. */
   load: z.exactOptional(z.array(LOAD_PHASE_STATS)),
   /** The runbook and its step results. Null if the cluster must recover by itself. */

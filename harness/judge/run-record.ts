@@ -35,6 +35,13 @@ export const RUN_RECORD = z.object({
   /** Null if the measurement is unreliable. */
   recoveryTimeMs: z.object({ low: ms.nullable(), high: ms.nullable(), censored: z.boolean() }).nullable(),
   lostWrites: z.object({ low: count, high: count }).nullable(),
+  /** These three are as in result.json. */
+  dataBytes: count.optional(),
+  backupAgeMs: ms.optional(),
+  startBackup: z.object({ file: text, ageMs: ms, timeSource: text }).optional(),
+  /** Two parts of the recovery time: from the fault to Drillbook's alert, and the runbook. */
+  alertWaitMs: ms.nullish(),
+  runbookMs: ms.nullish(),
   /** From the run's start to its last ledger entry. */
   durationMs: ms.nullable(),
 });
@@ -100,7 +107,23 @@ export function runRecord(
     },
     recoveryTimeMs: isRunValid && TIMING_PRECONDITIONS.every(hasPassed) ? measurements.recoveryTimeMs : null,
     lostWrites: measurements.writes.lost,
+    ...(measurements.dataBytes !== undefined && { dataBytes: measurements.dataBytes }),
+    ...(measurements.backupAgeMs !== undefined && { backupAgeMs: measurements.backupAgeMs }),
+    ...(result.startBackup && { startBackup: result.startBackup }),
+    ...alertAndRunbookMs(result),
     durationMs: Math.round(Object.values(measurements.timeSpentMs).reduce((sum, part) => sum + part)),
+  };
+}
+
+/** Each is null if the run had no such part, or did not recover. */
+export function alertAndRunbookMs({
+  measurements: { parts },
+}: DrillResult): Record<"alertWaitMs" | "runbookMs", number | null> {
+  const durationOf = (name: string): number | null => parts.find(({ part }) => part === name)?.durationMs ?? null;
+  const detectionMs = durationOf("detection");
+  return {
+    alertWaitMs: detectionMs === null ? null : (durationOf("visible-after") ?? 0) + detectionMs,
+    runbookMs: durationOf("runbook"),
   };
 }
 

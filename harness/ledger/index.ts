@@ -7,4 +7,5 @@ export { compressLedger, ledgerDigest, resolveLedgerFile } from "./lines.ts";
 export * from "./plan.ts";
 export { entriesOf, readLedger, type Ledger } from "./reader.ts";
 export { toRunbookRecord, redactVariable, withoutSecrets } from "./without-secrets.ts";
+export { withoutData } from "./without-data.ts";
 export * from "./mistakes.ts";

@@ -100,6 +100,8 @@ export const memberStatus = z.strictObject({
   members: z.array(listedMember).nullable(),
   /** The backend quota in bytes, or null if not reported. */
   quotaBytes: decimal.nullable(),
+  /** The size of the member's database. Omitted if it is not reported. */
+  dataBytes: id.exactOptional(),
   /** The hash of the member's data, if available. It is only comparable at the same revision and compact revision. */
   stateHash: stateHash.nullable(),
   /** The state of the Raft log on disk. Null if the data folder was not inspected. */

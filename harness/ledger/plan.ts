@@ -369,6 +369,8 @@ export const HEADER = z.strictObject({
   fault: z.strictObject({ id: text, effect: text }),
   /** A copy of the runbook. Null if the cluster must recover by itself. */
   runbook: runbook.nullable(),
+  /** The user's backup, if the cluster started from one. `timeSource` says from which time its age at the run's start is counted. */
+  backup: z.strictObject({ file: text, ageMs: z.number(), timeSource: text }).exactOptional(),
   plan,
   environment,
 });

@@ -32,7 +32,7 @@ export { bootTestMachine } from "./process/try-machine.ts";
 export { serviceCgroupSuffix } from "./namespaces/group.ts";
 export { atNormalPriority, raiseHarnessPriority, inNewSession } from "./process/own-session.ts";
 export * from "./process/registry.ts";
-export { stateFolder, workDirOf } from "./process/paths.ts";
+export { privateEvidenceDirOf, stateFolder, workDirOf } from "./process/paths.ts";
 export { UNSET_LIST_VARIABLE } from "./shell-driver.ts";
 export { runOn } from "./run-on.ts";
 export { withMemberContainers } from "./containers/member-containers.ts";

@@ -1,6 +1,6 @@
 /** Phrases and number formats that all reports share. */
-import type { Outcome, Rounding } from "../core/index.ts";
-import type { DrillResult, RecoveryTime, TimeSpent } from "../judge/index.ts";
+import { formatAge, formatBytes, type Outcome, type Rounding } from "../core/index.ts";
+import type { DrillResult, RecoveryTime, RunRecord, TimeSpent } from "../judge/index.ts";
 
 /** The caveat shown with every recovery time. */
 export const RECOVERY_TIME_CAVEAT = "Machine time: the time that people need to react is not included.";
@@ -34,6 +34,20 @@ export function formatTimeSpent({ runbook, cluster, waits, harness }: TimeSpent)
 export function formatRecoveryTime({ censored, high, low }: RecoveryTime): string {
   if (censored || high === null) return low === null ? NOT_MEASURED_TEXT : `more than ${seconds(low, "down")}`;
   return low === null ? `at most ${seconds(high, "up")}` : `${unitlessSeconds(low, "down")} to ${seconds(high, "up")}`;
+}
+
+/** Says how much data the run had, and how old the backups were. */
+export function describeData({
+  backupAgeMs,
+  dataBytes,
+  startBackup,
+}: Pick<RunRecord, "backupAgeMs" | "dataBytes" | "startBackup">): string {
+  const size = typeof dataBytes === "number" ? formatBytes(dataBytes) : `size ${UNKNOWN_TEXT}`;
+  const source =
+    startBackup && ` from ${startBackup.file} (${formatAge(startBackup.ageMs)} old, by ${startBackup.timeSource})`;
+  const backup =
+    typeof backupAgeMs === "number" && `; the runbook's backup was ${formatAge(backupAgeMs)} old at the fault`;
+  return `${size}${source ?? ""}${backup || ""}`;
 }
 
 /** Capitalizes the text and ends it with a full stop. Names such as `n1` and `etcd` keep their case. */

@@ -17,7 +17,16 @@ import {
   type ObjectiveResult,
   type RecoveryPart,
 } from "../judge/index.ts";
-import { count, UNKNOWN_TEXT, sinceFault, OUTCOME_MEANING, formatRecoveryTime, seconds, toSentence } from "./format.ts";
+import {
+  count,
+  describeData,
+  UNKNOWN_TEXT,
+  sinceFault,
+  OUTCOME_MEANING,
+  formatRecoveryTime,
+  seconds,
+  toSentence,
+} from "./format.ts";
 import { limitsOfPass } from "./limits.ts";
 import { keepLastChars, escapeOutput } from "./escape.ts";
 
@@ -414,7 +423,7 @@ function laterOutagesNote(ledger: Ledger, { outcome, timeline }: DrillResult): s
 
 const RECOVERY_PART_LABELS: Readonly<Record<RecoveryPart["part"], string>> = {
   "visible-after": "fault to first error",
-  detection: "detection",
+  detection: "Drillbook's wait for the alert",
   reaction: "wait for first step",
   runbook: "runbook",
   "until-fault-ends": "wait for the fault to end",
@@ -447,6 +456,7 @@ function factsOf(result: DrillResult): RunReport["facts"] {
     ]);
   } else if (time.low !== null) facts.push(["not included", "the time that people need to react"]);
   facts.push(
+    ["data", describeData({ ...result, ...measurements })],
     ["acknowledged writes lost", `${describeLostWriteCounts(result)}${objectiveNote(result, "rpo")}`],
     ["other writes", `${count(writes.refused)} refused; ${describeUnansweredWrites(result)}`],
     ...load.map((phase): readonly [string, string] => [`load, ${phase.phase}`, describeLoadPhase(phase)]),

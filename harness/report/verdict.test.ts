@@ -16,7 +16,7 @@ const verdictOf = (result: DrillResult, options: RenderVerdictOptions = PLAIN, l
 
 test("the verdict of a drill that passed fits a small screen and holds its numbers", () => {
   const text = verdictOf(sampleResult());
-  expect(text.trimEnd().split("\n").length).toBeLessThanOrEqual(12);
+  expect(text.trimEnd().split("\n").length).toBeLessThanOrEqual(13);
   expect(text).toMatch(
     /^PASSED .*\nRecovered in 8\.51 s; writes were possible after 4\.60 s\. No acknowledged write was lost\.\n/,
   );

@@ -74,8 +74,22 @@ export interface System {
   readonly unsupported: UnsupportedFeatures;
   /** The drill settings for which this system needs other values than the defaults. */
   readonly settings: Readonly<Partial<SystemSettings>>;
+  /** The start data, with how much the members can hold. Undefined if the platform takes none. */
+  readonly data?:
+    | (StartData & { readonly machines: number; readonly limit?: { bytes: number; setting: string } | undefined })
+    | undefined;
+  /** Returns the same system with other start data. Undefined if the platform takes none. */
+  readonly withData?: ((data: StartData) => System) | undefined;
   /** Creates the nodes and starts a member on each. Does not wait until the cluster is healthy. */
   provision(options: ProvisionOptions): Promise<Cluster>;
+}
+
+/** What a cluster holds before the drill begins. */
+export interface StartData {
+  /** The absolute path of a backup of etcd. */
+  readonly snapshot?: string | undefined;
+  /** How much random data Drillbook writes after the start. */
+  readonly gigabytes?: number | undefined;
 }
 
 /** The drill settings whose defaults depend on the kind of cluster (etcd, dqlite, ...). */

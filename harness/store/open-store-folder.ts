@@ -77,7 +77,7 @@ function withReadableErrors<T>(label: string, action: () => T): T {
   } catch (cause) {
     const code = codeOf(cause);
     const hint = "Name the folder that holds the store's files.";
-    if (code === "ENOENT") throw new DrillError("usage", "inspect", `There is no folder ${label}. ${hint}`);
+    if (code === "ENOENT") throw new DrillError("usage", "inspect", `There is no file or folder ${label}.`);
     if (code === "ENOTDIR") throw new DrillError("usage", "inspect", `${label} is no folder. ${hint}`);
     if (code === "EIO") throw cause;
     const problem = ["EACCES", "EPERM"].includes(code)

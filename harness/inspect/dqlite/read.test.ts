@@ -36,6 +36,7 @@ const WHOLE: FileContents = {
   "open-2": openSegment(),
   ...snapshotFiles(2, 20),
   "info.yaml": Buffer.from("Address: 10.0.0.2:19001\nID: 2\nRole: 0\n"),
+  "cluster.yaml": Buffer.from("- Address: 10.0.0.2:19001\n"),
   "cluster.crt": Buffer.from("not ours"),
 };
 

@@ -31,15 +31,19 @@ export function readDqlite(view: FolderView): StoreReport {
   for (const { name } of view.files.filter((file) => /^corrupt-\d+-/.test(file.name)))
     folder.report("cannot-tell", name, "dqlite found this segment corrupt and set it aside; its entries are ignored");
   const membershipChange = entries.findLast(({ kind }) => kind === MEMBERSHIP_CHANGE_KIND);
+  const servers = (membershipChange && decodeMembership(membershipChange.data)) ?? newestSnapshot?.servers ?? [];
+  const [identity, forcedReconfigIndex] = [identityOf(view), checkTerms(folder, entries, currentTerm)];
+  checkSettings(folder, identity, servers);
   return {
     ...log,
+    wayOut: wayOutOf(folder, log.last?.index ?? 0n, servers),
     folder: view.path,
     store: "dqlite",
-    identity: identityOf(view),
-    servers: (membershipChange && decodeMembership(membershipChange.data)) ?? newestSnapshot?.servers ?? [],
+    identity,
+    servers,
     currentTerm,
     committedAtLeast: newestSnapshot?.position.index ?? null,
-    forcedReconfigIndex: checkTerms(folder, entries, currentTerm),
+    forcedReconfigIndex,
     snapshots: snapshots.map(({ file, position }) => ({ file, position })),
     backend: null,
     findings: folder.findings,
@@ -48,19 +52,62 @@ export function readDqlite(view: FolderView): StoreReport {
   };
 }
 
+/** Matches an address in YAML's block or flow style. */
+const ADDRESS_PATTERN = /\bAddress"?: *["']?([^\s"',}]+)/;
+
+/** Checks the files that go-dqlite reads at the start (app/app.go, New). A copy may lack both. */
+function checkSettings(
+  folder: Inspector,
+  { address, memberId }: MemberIdentity,
+  servers: StoreReport["servers"],
+): void {
+  const [info, cluster] = [folder.file("info.yaml"), folder.file("cluster.yaml")];
+  if ((info === undefined) !== (cluster === undefined))
+    folder.report(
+      "cannot-tell",
+      info ? "cluster.yaml" : "info.yaml",
+      "is lost, or left out of a copy; dqlite does not start without it",
+    );
+  if (cluster && folder.read(cluster, (bytes) => ADDRESS_PATTERN.test(String(bytes))) === false)
+    folder.report("damage", cluster.name, "lists no member; dqlite does not serve");
+  if (info && (address === null || memberId === null))
+    folder.report("damage", info.name, "lacks the member's ID or address; dqlite does not start");
+  const loggedAddress = servers.find(({ id }) => id === memberId)?.address ?? address;
+  if (address !== null && loggedAddress !== address)
+    folder.report("damage", "info.yaml", `says ${address}, but the log says ${loggedAddress}; dqlite does not serve`);
+}
+
+/** Finds a repair that loses nothing. There is one if only the settings or snapshots that the log covers are damaged. */
+function wayOutOf({ findings, view }: Inspector, lastIndex: bigint, servers: StoreReport["servers"]): string | null {
+  const members = servers.map(({ address, id }) => `{ID: ${id}, Address: "${address}"}`).join(", ");
+  // Without a closed segment, the indexes of the log are not known.
+  const hasIndexes = view.files.some(({ name }) => CLOSED_SEGMENT_PATTERN.test(name));
+  const repairs = findings
+    .filter(({ kind }) => kind === "damage")
+    .map(({ file }) => {
+      if (file === "cluster.yaml" && members !== "") return `write the log's members into cluster.yaml: [${members}]`;
+      if (file === "info.yaml" && members !== "")
+        return `write this member into info.yaml, and run it at that address: one of ${members}`;
+      const [snapshot, , index] = SNAPSHOT_RE.exec(file ?? "") ?? [];
+      const isCovered = index !== undefined && hasIndexes && BigInt(index) <= lastIndex;
+      return isCovered ? `the log covers the damaged snapshot. Move ${snapshot}* away` : null;
+    });
+  return repairs.length === 0 || repairs.includes(null) ? null : [...new Set(repairs)].join("; ");
+}
+
 /** Returns the highest raft index in any file name. Open segments have no index in their names. */
 export function highestIndexInFileNames(files: readonly ViewedFile[]): bigint | null {
   const indexes = files.flatMap(({ name }) => (CLOSED_SEGMENT_PATTERN.exec(name) ?? SNAPSHOT_RE.exec(name))?.[2] ?? []);
   return indexes.length === 0 ? null : max(...indexes.map(BigInt));
 }
 
-/** Reads the member's id and address from go-dqlite's `info.yaml`. An unreadable file does not count as damage. */
+/** Reads the member's id and address from go-dqlite's `info.yaml`. */
 function identityOf(view: FolderView): MemberIdentity {
   const folder = new Inspector(view);
   const file = folder.file("info.yaml");
   const text = (file && folder.read(file, String)) ?? "";
-  const id = /^ID:\s*(\d{1,20})\s*$/m.exec(text)?.[1];
-  const address = /^Address:\s*["']?([^\s"']+)["']?\s*$/m.exec(text)?.[1];
+  const id = /\bID"?: *(\d{1,20})\b/.exec(text)?.[1];
+  const address = ADDRESS_PATTERN.exec(text)?.[1];
   return { clusterId: null, memberId: id === undefined ? null : BigInt(id), address: address ?? null };
 }
 

@@ -4,19 +4,23 @@ import { check, type Inspector, type ViewedFile } from "../folder-view.ts";
 import type { EtcdBackendState } from "../report.ts";
 
 /** Reads the state of etcd's bbolt database. Returns null if the database is too damaged to read its bucket `meta`. */
-export function readBackend(folder: Inspector, file: ViewedFile): EtcdBackendState | null {
+export function readBackend(folder: Inspector, file: ViewedFile, onKey?: KeyValueVisitor): EtcdBackendState | null {
+  let clusterVersion: string | null = null;
   const meta = new Map<string, Buffer>();
   let revision: bigint | null = null;
-  let invalidKey: string | undefined;
+  let hasInvalidKey = false;
   const visit: KeyValueVisitor = (bucket, key, value) => {
+    onKey?.(bucket, key, value);
+    if (bucket === "cluster" && String(key) === "clusterVersion")
+      clusterVersion = /^\d+\.\d+/.exec(String(value))?.[0] ?? null;
     if (bucket === "meta") meta.set(String(key), value);
     if (bucket !== "key") return;
     // A key is an 8-byte main revision, `_`, an 8-byte sub revision, and a final `t` if it is a tombstone.
     if ((key.length === 17 || key.length === 18) && key[8] === 0x5f) revision = key.readBigUInt64BE(0);
-    else invalidKey ??= key.toString("hex");
+    else hasInvalidKey = true;
   };
   folder.parse(file.name, () => walkBoltDatabase(folder, file, visit));
-  if (invalidKey !== undefined) folder.report("damage", file.name, `bucket key has the invalid revision ${invalidKey}`);
+  if (hasInvalidKey) folder.report("damage", file.name, "bucket key has an invalid revision");
   const description = "keys and values have no checksum; only the pages' structure and the two meta pages are checked";
   folder.unchecked.push({ file: file.name, fromByte: 0, toByte: file.sizeBytes, what: description });
   if (meta.size === 0 && folder.findings.some((finding) => finding.file === file.name)) return null;
@@ -26,7 +30,15 @@ export function readBackend(folder: Inspector, file: ViewedFile): EtcdBackendSta
     appliedTerm: decodeUint64(meta.get("term")),
     revision,
     storageVersion: meta.get("storageVersion")?.toString() ?? null,
+    clusterVersion,
   };
+}
+
+/** Says why this version of etcd does not start on data that a cluster of `clusterVersion` wrote. Null if it does. */
+export function versionProblem(clusterVersion: string | null, etcdVersion: string | undefined): string | null {
+  if (clusterVersion === null || etcdVersion === undefined) return null;
+  if (clusterVersion.localeCompare(etcdVersion, "en", { numeric: true }) <= 0) return null;
+  return `was written by etcd ${clusterVersion}, and etcd ${etcdVersion} does not start on it. Use ${clusterVersion} or later`;
 }
 
 /** Receives each key and value, bucket by bucket and in key order. */
@@ -52,12 +64,12 @@ function walkBoltDatabase(folder: Inspector, { name, sizeBytes }: ViewedFile, vi
       check(id >= 2n && id < pageCount, `page ${id} is out of range`);
       check(!visitedPages.has(id), `page ${id} is used twice`);
       visitedPages.add(id);
-      const header = folder.view.read(name, atByte, HEADER_BYTES);
-      check(header.length === HEADER_BYTES, `page ${id} is past the end of the file`);
+      const header = folder.view.read(name, atByte, pageBytes);
+      check(header.length >= HEADER_BYTES, `page ${id} is past the end of the file`);
       const [storedId, pages] = [header.readBigUInt64LE(0), 1 + header.readUInt32LE(12)];
       check(storedId === id, `page ${id} has the id ${storedId}`);
       check(id + BigInt(pages) <= pageCount, `page ${id} covers ${pages} pages, more than are in use`);
-      walkElements(bucket, folder.view.read(name, atByte, pages * pageBytes), `page ${id}`);
+      walkElements(bucket, pages === 1 ? header : folder.view.read(name, atByte, pages * pageBytes), `page ${id}`);
     };
     folder.parse(name, checkAndWalkPage, id < pageCount ? atByte : null);
   };
@@ -70,9 +82,9 @@ function walkBoltDatabase(folder: Inspector, { name, sizeBytes }: ViewedFile, vi
   };
   // A bucket's value starts with its root page number. 0 means that the bucket's only page is stored inline.
   const walkBucket = (bucket: string, value: Buffer): void => {
-    check(value.length >= HEADER_BYTES, `bucket ${bucket} has no root`);
+    check(value.length >= HEADER_BYTES, "a bucket has no root");
     const root = value.readBigUInt64LE(0);
-    if (root === 0n) walkElements(bucket, value.subarray(HEADER_BYTES), `the inline page of bucket ${bucket}`);
+    if (root === 0n) walkElements(bucket, value.subarray(HEADER_BYTES), "the inline page of a bucket");
     else walkPage(bucket, root);
   };
   walkPage("", meta.rootPage);

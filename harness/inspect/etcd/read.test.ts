@@ -61,7 +61,7 @@ describe("a folder that is whole", () => {
       beyond: null,
       committedAtLeast: 15n,
       snapshots: [{ file: SNAP, position: { term: 2n, index: 8n } }],
-      backend: { appliedIndex: 15n, appliedTerm: 2n, revision: 100n, storageVersion: null },
+      backend: { appliedIndex: 15n, appliedTerm: 2n, revision: 100n, storageVersion: null, clusterVersion: null },
       findings: [],
     });
   });
@@ -228,11 +228,11 @@ describe("what is wrong", () => {
     [
       "a snapshot's file",
       withFlippedBits(files, SNAP, 20, 1),
-      "damage",
+      "note",
       "checksum mismatch",
       { last: { term: 2n, index: 16n }, snapshots: [] },
     ],
-    ["an empty snapshot's file", { ...files, [SNAP]: Buffer.alloc(0) }, "damage", "is empty", {}],
+    ["an empty snapshot's file", { ...files, [SNAP]: Buffer.alloc(0) }, "note", "is empty", {}],
     ["no database", withoutFile(files, DB), "damage", "is missing", { backend: null }],
     ["a database that is cut off", withTruncatedFile(files, DB, 3 * PAGE_BYTES), "damage", "is truncated", {}],
     [
@@ -240,7 +240,7 @@ describe("what is wrong", () => {
       withFlippedBits(files, DB, PAGE_BYTES + 20, 1),
       "cannot-tell",
       "meta page 1",
-      { backend: { appliedIndex: 15n, appliedTerm: 2n, revision: 100n, storageVersion: null } },
+      { backend: { appliedIndex: 15n, appliedTerm: 2n, revision: 100n, storageVersion: null, clusterVersion: null } },
     ],
     [
       "both meta pages of the database",

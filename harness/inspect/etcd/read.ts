@@ -11,8 +11,10 @@ export function readEtcd(view: FolderView): StoreReport {
   const folder = new Inspector(view);
   const memberPrefix = view.files.some(({ name }) => name.startsWith("member/")) ? "member/" : "";
   const wal = readWal(folder, `${memberPrefix}wal/`);
+  const isWalWhole = folder.findings.every(({ kind }) => kind !== "damage");
+  const snapFiles = new Inspector(view);
   const snapshots = numberedFiles(folder, `${memberPrefix}snap/`, "snap").flatMap(([file, term, index]) => {
-    const position = folder.read(file, (bytes) => readSnapFile(bytes, { term, index }));
+    const position = snapFiles.read(file, (bytes) => readSnapFile(bytes, { term, index }));
     // etcd loads only committed snapshots that the WAL lists (wal.go, ValidSnapshotEntries; snapshotter.go).
     const isListedInWal = position && wal.snapshots.some((snapshot) => comparePositions(snapshot, position) === 0);
     return isListedInWal && index <= wal.committed ? [{ file: file.name, position }] : [];
@@ -20,6 +22,12 @@ export function readEtcd(view: FolderView): StoreReport {
   const snapshotIndex = snapshots.at(-1)?.position.index ?? 0n;
   const log = splitLogAtGaps(wal.entries, snapshots.at(-1));
   const lastIndex = log.last?.index ?? 0n;
+  // etcd sets a bad .snap file aside. That costs nothing if the WAL reaches back to an older one, or to entry 1.
+  const isLogWhole = isWalWhole && lastIndex > 0n && lastIndex >= wal.lastIndex;
+  for (const finding of snapFiles.findings)
+    folder.findings.push(
+      isLogWhole ? { ...finding, kind: "note", what: `${finding.what}, and loses nothing` } : finding,
+    );
   const entryAfterGap = wal.entries.find(({ index }) => index > lastIndex);
   if (entryAfterGap !== undefined && !wal.truncatesOnStart) {
     const gapText = `entries ${lastIndex + 1n} to ${entryAfterGap.index - 1n} are missing`;
@@ -29,8 +37,10 @@ export function readEtcd(view: FolderView): StoreReport {
   // Checks the database against the log (etcd server/storage/backend.go, RecoverSnapshotBackend).
   const dbPath = `${memberPrefix}snap/db`;
   const dbFile = folder.file(dbPath);
+  const findingsBeforeDb = folder.findings.length;
   const backend = dbFile === undefined ? null : readBackend(folder, dbFile);
   const appliedIndex = backend?.appliedIndex ?? null;
+  const isDbWhole = folder.findings.slice(findingsBeforeDb).every(({ kind }) => kind !== "damage");
   if (dbFile === undefined) folder.report("damage", dbPath, "is missing, so etcd has only the keys in the WAL");
   else if (appliedIndex !== null && log.last !== null && appliedIndex > lastIndex)
     folder.report("damage", dbPath, `has applied entry ${appliedIndex}, but the WAL ends with ${lastIndex}`);
@@ -50,8 +60,18 @@ export function readEtcd(view: FolderView): StoreReport {
     folder.report("note", null, `it was started with --force-new-cluster, and diverges from entry ${wal.forkIndex} on`);
   for (const { name } of view.files)
     if (name.endsWith(".snap.broken")) folder.report("note", name, "etcd found this file corrupt and set it aside");
+  // Only etcdutl writes a snapshot in term 1. The restored data is then in the database and not in the WAL.
+  const isRestored = wal.snapshots.some(({ index, term }) => term === 1n && index > 0n);
+  const hasAllEntries =
+    log.log.length === 1 && log.log[0]?.firstIndex === 1n && wal.entries.at(-1)?.index === lastIndex;
+  let wayOut: string | null = null;
+  if (isLogWhole && hasAllEntries && !isRestored && (!isDbWhole || (appliedIndex ?? 0n) <= lastIndex))
+    wayOut = `the log is whole from entry 1. Move ${memberPrefix}snap/* away, and etcd rebuilds all keys at its start`;
+  else if (isDbWhole && appliedIndex !== null)
+    wayOut = `the database is readable up to entry ${appliedIndex}. Restore a new cluster from it, which loses any later entries: etcdutl snapshot restore ${dbPath} --skip-hash-check`;
   return {
     ...log,
+    wayOut: folder.findings.some(({ kind }) => kind === "damage") ? wayOut : null,
     folder: view.path,
     store: "etcd",
     identity: { clusterId: wal.clusterId, memberId: wal.memberId, address: null },
@@ -68,7 +88,7 @@ export function readEtcd(view: FolderView): StoreReport {
 }
 
 function readSnapFile(bytes: Buffer, expectedPosition: Position): Position {
-  const startupEffect = "etcd renames it and starts from an older one";
+  const startupEffect = "etcd sets it aside";
   check(bytes.length > 0, `is empty; ${startupEffect}`);
   const errorText = `cannot be decoded; ${startupEffect}`;
   const { crc, data } = readMessage(bytes, { crc: "number", data: "bytes" }, errorText);

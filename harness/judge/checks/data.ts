@@ -219,7 +219,7 @@ function judgeStartData({ all, nodes, timeline }: Evidence): CheckResult {
     const list = names.map(printable).join(", ") + (count > names.length ? "..." : "");
     return kind === "setting"
       ? `${list} was switched`
-      : `${plural(count, kind)} ${change === "changed" ? "changed" : "gone"} (${list})`;
+      : `${plural(count, kind)} ${change === "changed" ? "changed" : "gone"}${names.length === 0 ? "" : ` (${list})`}`;
   };
   const losses = comparisons.flatMap(({ differences, node, pass }) => {
     const text = differences

@@ -28,6 +28,11 @@ export function workDirOf(runId: string): string {
   return join(runStateFolder(runId), "work");
 }
 
+/** Takes the place of the report's evidence folder if that must not be kept. It is removed with the run's state. */
+export function privateEvidenceDirOf(runId: string): string {
+  return join(runStateFolder(runId), "evidence");
+}
+
 // The PATH on a drill's machines. It does not depend on the harness's own PATH.
 
 export const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";

@@ -1,5 +1,4 @@
 /** etcd under systemd. */
-import { statSync } from "node:fs";
 import { z } from "zod";
 import { definePlatform, parseOptions, type Host, type Platform } from "../../api.ts";
 import { DISK_BYTES_SCHEMA, fileOfCaller, MEMBER_COUNT_SCHEMA, numberedNames, SPARE_COUNT_SCHEMA } from "../shared.ts";
@@ -43,7 +42,10 @@ export interface EtcdOptions {
   readonly diskBytes?: number;
   /** Files to copy to every machine, such as scripts or a systemd drop-in: destination path to local file. Default: none. */
   readonly files?: Readonly<Record<string, string>>;
-  /** Initial data: a snapshot (with etcd's auth off), gigabytes of generated values, or both. Default: none. */
+  /**
+   * Initial data: a backup (with etcd's auth off), gigabytes of generated values, or both. Above 1.7 GB, the quota is
+   * twice the size, unless `flags` sets it. Default: none.
+   */
   readonly data?: { readonly snapshot?: string; readonly gigabytes?: number };
   /** Extra etcd versions to install on every node, under names such as `etcd-3.6.14`. Default: none. */
   readonly extraVersions?: readonly string[];
@@ -154,29 +156,9 @@ export function etcd(input: EtcdOptions = {}): Platform {
       1000,
       ...etcdFlags.map((flag) => Number(/^--election-timeout=(\d+)/.exec(flag)?.[1] ?? 0)),
     ),
-    settings: settingsForDataSize(options),
-    startGigabytes: options.data?.gigabytes,
+    data: options.data ?? {},
     setup: async (site) => setUpEtcd(site, { ...options, dataDir, configFile, flagsOf, cluster, secondCluster }),
   });
-}
-
-/** Scales timeouts with the data size: each status poll hashes all data, and each member reads it at startup. */
-function settingsForDataSize({ data, flags: given = [] }: EtcdOptions): Platform["settings"] {
-  if (data === undefined) return {};
-  const gigabytes = (data.gigabytes ?? 0) + (data.snapshot === undefined ? 0 : statSync(data.snapshot).size / 1e9);
-  const quotaBytes = Number(/--quota-backend-bytes=(\d+)/.exec(given.join(" "))?.[1] ?? 2 ** 31);
-  const size = z.number().max(quotaBytes / 1.05e9, "it does not fit the quota. Raise --quota-backend-bytes in flags.");
-  parseOptions("etcd", { data: gigabytes }, { data: size });
-  const periodMs = Math.round(250 + 3000 * gigabytes);
-  const timeoutMs = Math.round(60_000 * (1 + gigabytes));
-  return {
-    clusterProbePeriodMs: periodMs,
-    clusterProbeTimeoutMs: 750 + periodMs,
-    holdForMs: Math.max(5000, 3 * periodMs),
-    steadyWithinMs: timeoutMs,
-    convergeWithinMs: timeoutMs,
-    restartWithinMs: timeoutMs,
-  };
 }
 
 /** Matches settings that etcd 3.6 or 3.7 removed (https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/). */

@@ -16,6 +16,8 @@ import {
 } from "./layout.ts";
 
 const CLIENT_NAME = "drillbook client";
+/** etcd's default quota is 2 GiB, and the workload needs room, too. */
+const MAX_BYTES_IN_DEFAULT_QUOTA = 1.7e9;
 
 interface ClusterNames {
   readonly name: string;
@@ -37,7 +39,14 @@ export async function setUpEtcd(site: Site, options: EtcdSetup): Promise<Access>
   // The run's id in the name lets you trace a stray certificate.
   const authority = await makeAuthority(`drillbook ${site.runId}`, pair);
   const client = await authority.issue({ name: CLIENT_NAME, usages: ["client"] });
-  await startCluster(site, { ...options, authority, client, token: site.runId });
+  const quota =
+    site.dataBytes > MAX_BYTES_IN_DEFAULT_QUOTA ? [`--quota-backend-bytes=${Math.ceil(2 * site.dataBytes)}`] : [];
+  const flagsOf = (node: string): readonly string[] => {
+    const flags = options.flagsOf(node);
+    return flags.some((flag) => flag.startsWith("--quota-backend-bytes")) ? flags : [...flags, ...quota];
+  };
+  const data = site.snapshot === undefined ? {} : { snapshot: site.snapshot };
+  await startCluster(site, { ...options, data, flagsOf, authority, client, token: site.runId });
   if (secondCluster !== undefined) {
     const plain = { ...options, data: {}, files: {}, authorityKey: "nowhere" } as const;
     await startCluster(site, {
@@ -90,7 +99,9 @@ async function startCluster(site: Site, setup: ClusterSetup): Promise<void> {
     await node.copy(data?.snapshot ?? "", "/var/start.db");
     const memberFlags = `--name=$NODE_NAME --initial-advertise-peer-urls=$PEER_URL --data-dir=${dataDir}`;
     const clusterFlags = `--initial-cluster=${initialCluster} --initial-cluster-token=${token}`;
-    await node.run(`etcdutl snapshot restore /var/start.db ${memberFlags} ${clusterFlags}`, { timeout: "20m" });
+    await node.run(`etcdutl snapshot restore /var/start.db --skip-hash-check ${memberFlags} ${clusterFlags}`, {
+      timeout: "20m",
+    });
     await node.run(`rm /var/start.db; chown -R ${user}: ${dataDir}`);
   }
   // Start a member only once the previous one has its WAL. Members that start together block each other for 1 s.

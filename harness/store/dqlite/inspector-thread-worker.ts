@@ -18,8 +18,9 @@ export function inspectFolder(folder: string): StoredLog | null {
       lastIndex: last === null ? null : String(last.index),
       fileNameIndex: raftIndexInFileNames === null ? null : String(raftIndexInFileNames),
       writtenAtUnixMs: openedFolder.writtenAtUnixMs,
+      // The settings say nothing about the log, and a runbook rewrites them.
       flaws: findings.flatMap(({ file, kind, what }) =>
-        kind === "damage" ? [file === null ? what : `${file}: ${what}`] : [],
+        kind === "damage" && file?.endsWith(".yaml") !== true ? [file === null ? what : `${file}: ${what}`] : [],
       ),
     };
   } catch (error) {

@@ -43,6 +43,7 @@ const PROTO_DEFINITIONS = `
 
   message StatusResponse {
     ResponseHeader header = 1;
+    int64 dbSize = 3;
     uint64 leader = 4;
     uint64 raftTerm = 6;
     uint64 raftAppliedIndex = 7;
@@ -162,6 +163,7 @@ export const STATUS_RESPONSE = z.object({
   raftTerm: optionalInt64,
   raftAppliedIndex: optionalInt64,
   errors: stringListField,
+  dbSize: optionalInt64,
   dbSizeQuota: optionalInt64,
 });
 

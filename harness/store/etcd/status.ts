@@ -50,6 +50,7 @@ export async function fetchStatus(
       revision: status.header.revision,
       // Reduce `memberID:123 alarm:NOSPACE ` to `NOSPACE`. Keep other errors, such as `etcdserver: no leader`.
       alarms: status.errors.map((error) => /\balarm:(\w+)/.exec(error)?.[1] ?? error.trim()),
+      ...(status.dbSize !== null && { dataBytes: Number(status.dbSize) }),
       quotaBytes: status.dbSizeQuota ?? (await fetchQuotaFromMetrics(channel, timeoutMs)),
     }),
   };

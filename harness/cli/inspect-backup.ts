@@ -1,0 +1,99 @@
+/** `inspect` for a backup file. It prints no name and no value of a key. */
+import { resolve } from "node:path";
+import { exitCodeOf, formatAge, formatBytes, plural, unique, worstOutcome } from "../core/index.ts";
+import { versionProblem } from "../inspect/index.ts";
+import { openBackup, type Backup } from "./open-backup.ts";
+import { printable, writeText, type Terminal } from "./terminal.ts";
+
+/** The flags of `inspect`. `maxAge` is in milliseconds. */
+export interface InspectFlags {
+  readonly json: boolean;
+  readonly with?: Readonly<Record<string, string>>;
+  readonly maxAge?: number;
+  readonly restore?: boolean;
+  readonly encryptionConfig?: string;
+  readonly showData?: boolean;
+}
+
+/** One sentence about a backup. `passed` ones are notes. */
+export interface BackupFinding {
+  readonly outcome: "failed" | "inconclusive" | "passed";
+  readonly text: string;
+}
+
+const LABELS = { failed: "FAILED", inconclusive: "cannot tell", passed: "note" } as const;
+const MAX_DAMAGE_LINES = 3;
+/** How far the clocks of two computers may differ. */
+const CLOCK_SKEW_MS = 600_000;
+
+/** @returns 0 if the backup can be restored and is new enough, 1 if not, and 4 if that cannot be told. */
+export async function inspectBackup(file: string, flags: InspectFlags, terminal: Terminal): Promise<number> {
+  using backup = await openBackup(resolve(terminal.cwd, file), file);
+  const { ageMs, contents, sizeBytes, takenAt, timeSource } = backup;
+  const findings = findingsOf(backup, flags.with?.["etcd"]);
+  if (flags.restore === true && contents !== null && findings.every(({ outcome }) => outcome !== "failed"))
+    findings.push(...(await (await import("./trial-restore.ts")).tryRestore(backup.path, contents, flags, terminal)));
+  if (flags.maxAge !== undefined && ageMs > flags.maxAge)
+    findings.push({ outcome: "failed", text: `It is older than ${formatAge(flags.maxAge)}, by ${timeSource}.` });
+  if (flags.maxAge !== undefined && ageMs < -CLOCK_SKEW_MS)
+    findings.push({ outcome: "inconclusive", text: `Its age is not known: ${timeSource} lies in the future.` });
+  const outcome = worstOutcome(["passed", ...findings.map((finding) => finding.outcome)]);
+  const lines = [
+    `${file}: ${formatBytes(sizeBytes)}`,
+    ...factsOf(backup).map(([label, value]) => `  ${label.padEnd(17)}${value}`),
+    ...findings.map((finding) => `  ${LABELS[finding.outcome]}: ${finding.text}`),
+    `${outcome.toUpperCase()}${outcome === "passed" ? "  The backup is whole and can be restored." : ""}`,
+  ];
+  const json = { file, outcome, sizeBytes, takenAt, timeSource, contents, findings };
+  await writeText(terminal.stdout, `${flags.json ? JSON.stringify(json, null, 2) : lines.map(printable).join("\n")}\n`);
+  return exitCodeOf(outcome);
+}
+
+/** Says what a restore with this version of etcd would do. Without one, any new enough version is assumed. */
+export function findingsOf({ contents, damage }: Backup, etcdVersion: string | undefined): BackupFinding[] {
+  const failed = (text: string): BackupFinding => ({ outcome: "failed", text });
+  if (contents === null || damage.length > 0)
+    return damage.slice(0, MAX_DAMAGE_LINES).map((text) => failed(`The backup cannot be restored: ${text}.`));
+  const findings = contents.alarms.map((alarm) =>
+    failed(
+      alarm === "NOSPACE"
+        ? "It holds the alarm NOSPACE, so a restored cluster refuses writes. Compact, defragment, run `etcdctl alarm disarm`, and take a new backup."
+        : `It holds the alarm ${alarm}, so a restored cluster refuses requests. Replace the corrupt member, run \`etcdctl alarm disarm\`, and take a new backup.`,
+    ),
+  );
+  const tooOld = versionProblem(contents.etcdVersion, etcdVersion);
+  // etcd 3.5 keeps the cluster's version in a file that a restore writes anew, and so does not notice.
+  if (tooOld !== null && etcdVersion?.startsWith("3.5.") === true)
+    findings.push({
+      outcome: "passed",
+      text: `etcd ${etcdVersion} starts on it, but that is a downgrade, which etcd does not support this way.`,
+    });
+  else if (tooOld !== null) findings.push(failed(`It ${tooOld}.`));
+  if (!contents.hasHash)
+    findings.push({
+      outcome: "inconclusive",
+      text: "It has no hash, like a copy of member/snap/db. A restore needs --skip-hash-check, and a changed value would go unnoticed. Take backups with `etcdctl snapshot save`.",
+    });
+  return findings;
+}
+
+function factsOf({ ageMs, contents, damage, takenAt, timeSource }: Backup): readonly [string, string][] {
+  const age: [string, string] = ["age", `${formatAge(Math.max(0, ageMs))}, by ${timeSource} (${takenAt.toJSON()})`];
+  if (contents === null || damage.length > 0) return [age];
+  const { alarms, etcdVersion, isAuthEnabled, keys, kubernetes, members, revision } = contents;
+  const list = (items: readonly string[]): string => items.join(", ") || "none";
+  const facts: [string, string][] = [
+    age,
+    ["written by", `etcd ${etcdVersion ?? "of an unknown version"}`],
+    ["data", `${plural(keys, "key")} at revision ${revision}`],
+    ["members", list(members.map(({ isLearner, name }) => (isLearner ? `${name} (learner)` : name)).sort())],
+    ["alarms", list(alarms)],
+    ["authentication", isAuthEnabled ? "on" : "off"],
+  ];
+  if (kubernetes !== null)
+    facts.push(
+      ["Kubernetes", list(kubernetes.resources.map(({ count, name }) => `${count} ${name}`))],
+      ["encryption keys", list(unique(kubernetes.resources.flatMap(({ encryptionKeys }) => encryptionKeys)))],
+    );
+  return facts;
+}

@@ -1,0 +1,11 @@
+import { expect, test } from "vitest";
+import { checkStartData } from "./start-data.ts";
+
+test("a disk that is too small for the data is refused", async () => {
+  await expect(checkStartData({ gigabytes: 1e6, machines: 3 }, undefined, new DisposableStack())).rejects.toMatchObject(
+    {
+      code: "environment",
+      message: expect.stringMatching(/12 copies of 1000000 GB.*XDG_STATE_HOME/) as string,
+    },
+  );
+});

@@ -1,0 +1,134 @@
+/** Reads a snapshot of etcd: its database, and the SHA-256 of that (etcdutl/snapshot/v3_snapshot.go). */
+import { createHash } from "node:crypto";
+import { Inspector, type FolderView, type ViewedFile } from "../folder-view.ts";
+import { readBackend } from "./backend.ts";
+import { fieldsOf, valuesAt } from "./fields.ts";
+import { storedObjectOf, timestampsOf, type StoredObject } from "./kubernetes.ts";
+
+/** What a backup holds. It has no name and no value of a key. */
+export interface BackupContents {
+  /** Why it cannot be restored, one sentence each. The other fields are then incomplete. */
+  readonly damage: readonly string[];
+  /** Without a hash, `etcdutl snapshot restore` needs `--skip-hash-check`. */
+  readonly hasHash: boolean;
+  /** The minor version of the cluster that wrote it, e.g. `3.6`. */
+  readonly etcdVersion: string | null;
+  readonly revision: string;
+  readonly keys: number;
+  readonly members: readonly { readonly name: string; readonly isLearner: boolean }[];
+  readonly alarms: readonly string[];
+  readonly isAuthEnabled: boolean;
+  readonly kubernetes: KubernetesContents | null;
+}
+
+export interface KubernetesContents {
+  /** The API server's `--etcd-prefix`. */
+  readonly prefix: string;
+  /** Sorted by count. An encryption key is named with its provider, e.g. `aescbc:key1`. */
+  readonly resources: readonly { name: string; count: number; encryptionKeys: readonly string[] }[];
+  /** The newest timestamp of the objects that were written last, in ISO 8601. */
+  readonly newestTimestamp: string | null;
+}
+
+const HASH_BYTES = 32;
+const CHUNK_BYTES = 256 * 1024;
+/** Timestamps are read only from this many of the last writes, since decoding all objects takes long. */
+const LAST_WRITES = 32;
+const ALARM_NAMES = ["NONE", "NOSPACE", "CORRUPT"];
+
+/** Reads the view's only file. Damage is listed instead of being thrown. */
+export function readBackup(view: FolderView, file: ViewedFile): BackupContents {
+  const folder = new Inspector(view);
+  // etcdutl tells by the size alone whether there is a hash.
+  const hasHash = file.sizeBytes % 512 === HASH_BYTES;
+  const database = { ...file, sizeBytes: file.sizeBytes - (hasHash ? HASH_BYTES : 0) };
+  if (hasHash && folder.parse(file.name, () => matchesHash(view, database)) === false)
+    folder.report("damage", file.name, "its content does not match the SHA-256 at its end");
+  const keys = new KeyCounter();
+  const [members, alarms] = [new Array<BackupContents["members"][number]>(), new Set<string>()];
+  let [isAuthEnabled, undecodableCount, compactedRevision] = [false, 0, 1n];
+  const backend = readBackend(folder, database, (bucket, key, value) => {
+    if (bucket === "key") undecodableCount += keys.apply(value, key.length > 17) ? 0 : 1;
+    else if (bucket === "members") members.push(memberOf(String(value)));
+    else if (bucket === "alarm") alarms.add(ALARM_NAMES[Number(valuesAt(key, 2)[0])] ?? "unknown");
+    else if (bucket === "auth" && String(key) === "authEnabled") isAuthEnabled = value[0] === 1;
+    // A compaction may remove the last revision, if that was a deletion.
+    else if (bucket === "meta" && String(key) === "scheduledCompactRev" && value.length >= 8)
+      compactedRevision = value.readBigUInt64BE(0);
+  });
+  const damage = folder.findings.filter(({ kind }) => kind === "damage").map(({ what }) => what);
+  if (undecodableCount > 0) damage.push(`${undecodableCount} of its revisions cannot be decoded`);
+  if (damage.length === 0 && backend?.appliedIndex === null) damage.push("it is a bbolt database, but not etcd's");
+  const lastRevision = backend?.revision ?? 0n;
+  return {
+    damage,
+    hasHash,
+    etcdVersion: backend?.clusterVersion ?? null,
+    revision: String(lastRevision > compactedRevision ? lastRevision : compactedRevision),
+    keys: keys.live.size,
+    members,
+    alarms: [...alarms],
+    isAuthEnabled,
+    kubernetes: keys.kubernetes(),
+  };
+}
+
+function matchesHash(view: FolderView, { name, sizeBytes }: ViewedFile): boolean {
+  const hash = createHash("sha256");
+  for (let offset = 0; offset < sizeBytes; offset += CHUNK_BYTES)
+    hash.update(view.read(name, offset, Math.min(CHUNK_BYTES, sizeBytes - offset)));
+  return hash.digest().equals(view.read(name, sizeBytes, HASH_BYTES));
+}
+
+function memberOf(json: string): BackupContents["members"][number] {
+  // A member has no name until its first start.
+  return { name: /"name":"([^"]*)"/.exec(json)?.[1] ?? "unstarted", isLearner: json.includes('"isLearner":true') };
+}
+
+/** Replays all revisions in order, to find the keys that exist at the end. */
+class KeyCounter {
+  readonly live = new Map<string, StoredObject | null>();
+  /** Equal descriptions are shared, so that a key costs little more memory than its name. */
+  readonly #shared = new Map<string, StoredObject>();
+  readonly #lastValues: Buffer[] = [];
+
+  /** @returns false if the bytes are no mvccpb.KeyValue. */
+  apply(keyValue: Buffer, isDeletion: boolean): boolean {
+    const fields = fieldsOf(keyValue);
+    const [key, value = Buffer.of()] = [fields?.[1]?.[0], fields?.[5]?.[0]];
+    if (fields === null || typeof key === "number" || typeof value === "number") return false;
+    // `--bump-revision` writes a revision without a key.
+    if (key === undefined) return true;
+    const name = key.toString("latin1");
+    const object = isDeletion ? null : storedObjectOf(name, value);
+    if (isDeletion) this.live.delete(name);
+    else this.live.set(name, object && this.#share(object));
+    if (object !== null && this.#lastValues.push(value) > LAST_WRITES) this.#lastValues.shift();
+    return true;
+  }
+
+  #share(object: StoredObject): StoredObject {
+    const id = `${object.prefix} ${object.resource} ${object.encryptionKey}`;
+    if (!this.#shared.has(id)) this.#shared.set(id, object);
+    return this.#shared.get(id) ?? object;
+  }
+
+  kubernetes(): KubernetesContents | null {
+    const objects = this.live.values().filter((object) => object !== null);
+    const byResource = Map.groupBy(objects, ({ resource }) => resource);
+    // Others use /registry, too. Their keys must not be taken for resources, whose names are printed.
+    const prefix = byResource.get("namespaces")?.[0]?.prefix;
+    if (prefix === undefined || !this.live.has(`${prefix}/namespaces/kube-system`)) return null;
+    const resources = [...byResource].map(([name, group]) => ({
+      name,
+      count: group.length,
+      encryptionKeys: [...new Set(group.flatMap(({ encryptionKey }) => encryptionKey ?? []))].sort(),
+    }));
+    const newestMs = this.#lastValues.flatMap(timestampsOf).reduce((newest, ms) => (ms > newest ? ms : newest), 0);
+    return {
+      prefix,
+      resources: resources.sort((a, b) => b.count - a.count || a.name.localeCompare(b.name)),
+      newestTimestamp: newestMs === 0 ? null : new Date(newestMs).toJSON(),
+    };
+  }
+}
