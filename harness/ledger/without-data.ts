@@ -38,6 +38,9 @@ export function withoutData(entry: LedgerEntry): LedgerEntry {
     return { ...entry, members };
   }
   if (entry.kind !== "start-data-compared") return entry;
-  const differences = entry.differences.map((one) => (one.kind === "setting" ? one : { ...one, names: [] }));
+  // A user that the runbook has added is not from the backup, and the judge needs its name.
+  const differences = entry.differences.map((one) =>
+    one.kind === "setting" || one.change === "added" ? one : { ...one, names: [] },
+  );
   return { ...entry, differences };
 }
