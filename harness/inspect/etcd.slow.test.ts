@@ -173,7 +173,7 @@ test("three members, of which one stays behind; damage, and whether etcd starts 
       "etcd ignores this",
       (folder: string) => flip(folder, /\.wal$/, inRecord(-1)),
     ],
-    ["a snapshot's file", true, "renames it", (folder: string) => flip(folder, /\.snap$/, share(0.5))],
+    ["a snapshot's file", true, "sets it aside", (folder: string) => flip(folder, /\.snap$/, share(0.5))],
     ["a meta page of the database", true, "meta page 0", (folder: string) => flip(folder, /snap\/db$/, () => 40)],
   ] as const) {
     const folder = mkdtempSync(join(root, "damaged-"));
