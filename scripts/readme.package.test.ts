@@ -6,7 +6,7 @@ import { parse } from "yaml";
 import { installPackage, isUndecided, project, README_EXAMPLES, ROOT, shell } from "../fixtures/live/user-project.ts";
 
 const drillFile = join(project, "drills/restore/drill.ts");
-const [inClone, , plan = "", drill = "", run = "", ...untested] = README_EXAMPLES;
+const [inClone, , plan = "", drill = "", run = "", kubeadmDrill = "", ...untested] = README_EXAMPLES;
 
 let installed: Awaited<ReturnType<typeof shell>>;
 beforeAll(async () => void (installed = await installPackage()));
@@ -35,8 +35,10 @@ test("an editor accepts the drill, and marks a wrong option", async () => {
   const tsc = `${ROOT}/node_modules/.bin/tsc --noEmit --strict --module nodenext ${drillFile}`;
   writeFileSync(drillFile, drill.replace('"leader"', '"leeder"'));
   expect((await shell(tsc)).all).toContain(`Did you mean '"leader"'?`);
-  writeFileSync(drillFile, drill);
-  expect(await shell(tsc)).toEqual({ exitCode: 0, all: "" });
+  for (const example of [kubeadmDrill, drill]) {
+    writeFileSync(drillFile, example);
+    expect(await shell(tsc)).toEqual({ exitCode: 0, all: "" });
+  }
 });
 
 test("the drill recovers the cluster", async (context) => {

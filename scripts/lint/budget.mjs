@@ -3,8 +3,8 @@ import { globSync, readFileSync } from "node:fs";
 import process from "node:process";
 
 const BUDGET = [
-  { folders: ["harness"], lines: 44_200, files: 343 },
-  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 56_850, files: 540 },
+  { folders: ["harness"], lines: 45_750, files: 360 },
+  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 58_500, files: 560 },
 ];
 
 for (const { files: maxFiles, folders, lines: maxLines } of BUDGET) {
