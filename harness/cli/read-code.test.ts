@@ -56,6 +56,17 @@ export default defineDrill({ title: "t", cluster: etcd(), fault: loseMajority({ 
   expect(terminal().out()).toContain(question ?? "Nothing is open.");
 });
 
+test.each([
+  ["{ command: crictl ps, register: pods, until: not pods.stdout }", false],
+  ["{ wait_for: { port: 2379, state: stopped } }", false],
+  ["{ command: crictl ps }", true],
+])("read asks for a wait for etcd after the task %s: %s", async (task, isNoted) => {
+  const tasks = ["shell: mv /etc/kubernetes/manifests/* /root", task, "command: etcdutl snapshot restore /a.db"];
+  writeFileSync(at("r.yml"), `- hosts: all\n  tasks:\n${tasks.map((text) => `    - ${text}\n`).join("")}`);
+  await drillbook("read", "r.yml");
+  expect(terminal().out().includes("[no-wait-for-etcd]")).toBe(isNoted);
+});
+
 test("read prints the lines that differ between two versions", async () => {
   writeFileSync(at("old.sh"), "true\necho a\n");
   writeFileSync(at("new.sh"), "true\necho b\n");

@@ -82,11 +82,7 @@ async function runWorker(): Promise<never> {
     const code = runbook?.code ?? [];
     const hasPlaybook = code.some(({ form }) => form === "playbook");
     const texts = [...steps, ...code].map(({ text }) => text);
-    const needs = [
-      ...(drill.needs ?? []),
-      ...capabilitiesOfCommands(texts),
-      ...(hasPlaybook ? (["python"] as const) : []),
-    ];
+    const needs = [...(drill.needs ?? []), ...capabilitiesOfCommands(texts)];
     skipUnlessCapable({ ...drill, needs }, missingCapabilities(request.substrate), missingCapabilities("docker"));
     const systemPrograms = request.substrate === "process" ? SYSTEM_PROGRAMS : [];
     await send({

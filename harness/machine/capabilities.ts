@@ -1,5 +1,5 @@
 /** Host capabilities that drills can require, and their detection. */
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { release } from "node:os";
 import { gunzipSync } from "node:zlib";
 import { tryOr } from "../core/index.ts";
@@ -24,8 +24,6 @@ export const CAPABILITIES = [
   "own-engines",
   /** Users other than root on a machine, for `chown backup`. Without them, the account `etcd` is root too. */
   "several-users",
-  /** Python on every machine, for Ansible. */
-  "python",
   /** Machines with addresses that the platform chooses (`MachineOptions.addresses`). */
   "own-addresses",
 ] as const;
@@ -67,7 +65,6 @@ export function capabilitiesNotInNamespaces(): readonly AbsentCapability[] {
     ...DOCKER_ONLY,
     openssl: !isOnSystemPath("openssl") && `there is no command openssl in ${SYSTEM_PATH}`,
     "several-users": whyOneUser(),
-    python: !existsSync("/usr/bin/python3") && "there is no /usr/bin/python3; install python3 and python3-pip",
   });
 }
 
@@ -96,7 +93,6 @@ export function capabilitiesNotInDocker(
     bandwidth: missingKernelOptionReason("NET_SCH_TBF"),
     "own-disks": missingCommandsReason("perl and util-linux", "perl", "nsenter"),
     "several-users": host.oneUser ?? false,
-    python: "the images have none, so playbooks run only without Docker",
     "own-addresses": "Docker chooses the addresses. Map yours with script(FILE, { hosts })",
   });
 }

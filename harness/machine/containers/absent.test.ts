@@ -11,7 +11,7 @@ test.each([
 ])("without the commands $missing", ({ absent, missing }) => {
   const hasCommand = (command: string): boolean => !missing.some((one) => one === command);
   const all = capabilitiesNotInDocker({ command: hasCommand, kernel: KERNEL });
-  expect(all.map(({ capability }) => capability)).toEqual([...absent, "python", "own-addresses"]);
+  expect(all.map(({ capability }) => capability)).toEqual([...absent, "own-addresses"]);
   for (const { capability, reason } of all) {
     if (capability === "network-faults") for (const command of missing) expect(reason).toContain(command);
   }

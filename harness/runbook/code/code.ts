@@ -110,7 +110,8 @@ export function tasksOf({ text }: Pick<Code, "text">): readonly (Lines & { reado
       if (lists.length > 0) return lists.flatMap((key) => visit(item.get(key), [fields["hosts"] ?? hosts].join()));
       const action = Object.keys(fields).find((key) => !TASK_KEYWORD.test(key)) ?? "";
       const [pos = 0, end = 0] = item.range ?? [];
-      return { ...linesOf(text, { pos, end }), hosts, text: commandOfTask(action, fields[action]) };
+      const until = fields["until"] === undefined ? "" : ` # until ${fields["until"]}`;
+      return { ...linesOf(text, { pos, end }), hosts, text: commandOfTask(action, fields[action]) + until };
     });
   return visit(parseDocument(text).contents, "all");
 }

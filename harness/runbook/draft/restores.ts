@@ -100,7 +100,7 @@ export function restoreMistakes(passages: readonly Passage[]): readonly Lint[] {
         "No command restarts the kubelets, so they start no pods.",
       ),
       ...finding(
-        movesManifest !== null && !/\b(?:until|while|wait|crictl stop)\b/.test(afterMove),
+        movesManifest !== null && !/\b(?:until|while|wait|wait_for|crictl stop)\b/.test(afterMove),
         "no-wait-for-etcd",
         "note",
         "The kubelet notices a moved manifest within 20 s, and etcd then needs time to stop.",

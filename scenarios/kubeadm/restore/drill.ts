@@ -1,9 +1,11 @@
 /** A snapshot is restored on a kubeadm control plane. Without a revision bump, the API is back and the nodes are not. */
-import { crashLoop, defineCases, deleteNamespace, kind, loseDisks, type ExpectedFailure } from "drillbook";
+import { crashLoop, defineCases, deleteNamespace, kind, loseDisks, playbook, type ExpectedFailure } from "drillbook";
 import { FROM_BACKUP } from "../shared.ts";
 
 const docsHeading = "After a plain restore, Kubernetes is green and does not work";
 const STALE_SERVICES: ExpectedFailure["findings"] = ["services-routed", "revision-monotonic"];
+const PKI = "/etc/kubernetes/pki/etcd";
+const CERTIFICATES = [`--cacert=${PKI}/ca.crt`, `--cert=${PKI}/server.crt`, `--key=${PKI}/server.key`];
 
 export default defineCases(
   { ...FROM_BACKUP, cluster: kind(), fault: crashLoop({ target: "all" }) },
@@ -36,8 +38,10 @@ export default defineCases(
     },
     "data-lost": {
       title: "the only control plane loses etcd's data, and etcd starts empty",
-      proves: "that the runbook brings back the objects, the pods and the Services",
+      proves: "that a playbook brings back the objects, the pods and the Services",
       fault: loseDisks({ targets: "all" }),
+      backup: ({ machine }) => machine("master-0").$`etcdctl ${CERTIFICATES} snapshot save /var/backups/etcd.db`,
+      runbook: playbook("runbook.yml", { groups: { control_plane: "each member", workers: "each worker" } }),
       detection: { kind: "none", reason: "an empty etcd takes writes, so a person notices it" },
     },
     "namespace-deleted": {
