@@ -1,4 +1,4 @@
-/** The container image, used as docs/hosts.md says. */
+/** The container image, used as docs/reference/hosts.md says. */
 import { chownSync, globSync, lstatSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** Regenerates the tables in docs/track-record.md that list deliberate bugs and the checks that catch them. */
+/** Regenerates the tables in docs/explanation/track-record.md that list deliberate bugs and the checks that catch them. */
 import { PLANTED_BUGS } from "../fixtures/defects/planted.ts";
 import { mutantTableMarkdown } from "../fixtures/mutants/matrix.ts";
 import { PLANTED_RUNBOOKS } from "../fixtures/runbooks/etcd-quorum-loss/expected.ts";
@@ -9,7 +9,7 @@ if (import.meta.main) {
   await writeTrackRecordSection("planted-bugs", plantedBugTable());
 }
 
-/** The Markdown table of the planted bugs that need no real cluster. A test compares it with docs/track-record.md. */
+/** The Markdown table of the planted bugs that need no real cluster. A test compares it with docs/explanation/track-record.md. */
 export function plantedBugTable(): string {
   const realEtcdBugCount = PLANTED_RUNBOOKS.length;
   return [

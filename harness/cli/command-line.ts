@@ -370,7 +370,7 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
       "the version that must start on it, e.g. etcd=3.5.21 (repeatable)",
       parseVersion,
     )
-    .option("--json", "print one JSON object (docs/inspect.md)", false)
+    .option("--json", "print one JSON object (docs/how-to/check-a-backup.md)", false)
     .addHelpText("after", INSPECT_EXIT_CODES_HELP)
     .action(async (paths: string[], flags: InspectFlags) => {
       const file = paths.find((path) => tryOr(() => statSync(resolve(terminal.cwd, path)).isFile(), false));

@@ -264,6 +264,6 @@ function hashesOf(name: string): readonly string[] {
 // `npx vitest run harness/cli/inspect -u` writes it anew after a wanted change.
 test("the published JSON Schema is that of the code", async () => {
   await expect(`${JSON.stringify(inspectJsonSchema(), undefined, 2)}\n`).toMatchFileSnapshot(
-    "../../docs/inspect.schema.json",
+    "../../docs/reference/inspect.schema.json",
   );
 });

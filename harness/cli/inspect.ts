@@ -205,7 +205,7 @@ function formatPosition({ term, index }: { readonly term: bigint; readonly index
   return `term ${term}, index ${index}`;
 }
 
-/** The version of docs/inspect.schema.json. Bump it for every change that affects its consumers. */
+/** The version of docs/reference/inspect.schema.json. Bump it for every change that affects its consumers. */
 const INSPECT_SCHEMA_VERSION = 3;
 
 const text = z.string();
@@ -277,7 +277,7 @@ const INSPECTION_SCHEMA = z.strictObject({
   }),
 });
 
-/** Returns the JSON Schema that is published as docs/inspect.schema.json. */
+/** Returns the JSON Schema that is published as docs/reference/inspect.schema.json. */
 export function inspectJsonSchema(): unknown {
   return z.toJSONSchema(INSPECTION_SCHEMA);
 }

@@ -43,7 +43,7 @@ export async function loadScenario({ id, file }: CatalogueEntry): Promise<readon
   const drills = [module.default].flat().map((drill) => ({ id: scenarioOf(id), ...(drill as object) }) as Drill);
   const [problem] = scenarioProblems(drills, scenarioOf(id));
   if (problem === undefined) return drills;
-  throw badInput(`${shortenPath(file, process.cwd())} ${problem} (see docs/writing-a-drill.md).`);
+  throw badInput(`${shortenPath(file, process.cwd())} ${problem} (see docs/how-to/write-a-drill.md).`);
 }
 
 /**

@@ -62,7 +62,7 @@ export async function tryRestore(
   worker.on("message", (message: TrialReport) => (report = message));
   const [errors] = await Promise.all([readText(worker.stderr ?? process.stdin), once(worker, "close")]).catch(() => []);
   if (report === undefined) {
-    const message = `--restore needs Linux, unshare and ip, and the right to create namespaces (docs/hosts.md). ${errors ?? ""}`;
+    const message = `--restore needs Linux, unshare and ip, and the right to create namespaces (docs/reference/hosts.md). ${errors ?? ""}`;
     throw new DrillError("environment", "restore", message.trim());
   }
   const reason = (output: string): string => (flags.showData ? `: ${output}` : ". --show-data prints why.");

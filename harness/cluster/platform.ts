@@ -1,4 +1,4 @@
-/** The interface of a platform. The built-in platforms use nothing else. See docs/add-a-platform.md. */
+/** The interface of a platform. The built-in platforms use nothing else. See docs/how-to/add-a-platform.md. */
 import type { Duration } from "../core/index.ts";
 import type { Credentials, StartData, StoreName, SystemSettings } from "../store/index.ts";
 import type { OwnProgram } from "../tools/index.ts";

@@ -1,4 +1,4 @@
-/** Redacts secrets before text is written. For what redaction can miss, see docs/robustness.md. */
+/** Redacts secrets before text is written. For what redaction can miss, see docs/how-to/troubleshoot.md. */
 import { rules } from "@secretlint/secretlint-rule-preset-recommend";
 
 type Environment = Readonly<Record<string, string | undefined>>;

@@ -34,7 +34,7 @@ export const DEFAULT_SETTINGS: DrillSettings = {
   assumedReactionMs: null,
   convergeWithinMs: 30_000,
   restartWithinMs: 20_000,
-  // After a sound restore, a new pod served within 30 s. After a plain one, none did within 150 s (docs/findings.md).
+  // After a sound restore, a new pod served within 30 s. After a plain one, none did within 150 s (docs/explanation/findings.md).
   kubernetesWithinMs: 120_000,
 };
 

@@ -200,7 +200,7 @@ const DEFINITION_SCHEMA = z
 
 /**
  * Declares a fault. Each of its `symptoms` must be absent before `inject` and present after it, or the drill cannot
- * pass. A probe must look for itself, and not rely on what `inject` did. See docs/add-a-fault.md.
+ * pass. A probe must look for itself, and not rely on what `inject` did. See docs/how-to/add-a-fault.md.
  * @throws DrillError `usage` for an unknown field or a wrong value.
  */
 export function defineFault<T extends ChosenTargets = ChosenTargets>(fault: FaultDefinition<T>): Fault {

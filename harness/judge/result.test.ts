@@ -5,7 +5,7 @@ import { judge, parseResult, resultJsonSchema, serializeResult } from "./index.t
 // `npx vitest run harness/judge/result.test.ts -u` writes it anew after a wanted change.
 test("the published JSON Schema is that of the code", async () => {
   await expect(`${JSON.stringify(resultJsonSchema(), undefined, 2)}\n`).toMatchFileSnapshot(
-    "../../docs/result.schema.json",
+    "../../docs/reference/result.schema.json",
   );
 });
 

@@ -25,7 +25,7 @@ const expected = z.strictObject({
   /** The checks that are expected to fail. */
   findings: z.array(checkId),
   reason: text,
-  /** The heading in docs/findings.md that explains the failure. */
+  /** The heading in docs/explanation/findings.md that explains the failure. */
   docsHeading: text,
   /** True if only the expected checks failed; false if another failed or an expected one passed; null if undecided. */
   asExpected: z.boolean().nullable(),

@@ -227,7 +227,7 @@ describe("suite.json", () => {
   // `npx vitest run harness/judge/suite -u` writes it anew after a wanted change.
   test("has the published JSON Schema of the code", async () => {
     await expect(`${JSON.stringify(suiteJsonSchema(), undefined, 2)}\n`).toMatchFileSnapshot(
-      "../../docs/suite.schema.json",
+      "../../docs/reference/suite.schema.json",
     );
   });
 

@@ -1,4 +1,4 @@
-/** Decides when the cluster is steady, i.e. passes all probes. See "How times are judged" in docs/ledger-format.md. */
+/** Decides when the cluster is steady, i.e. passes all probes. See "How times are judged" in docs/reference/ledger.md. */
 import { formatMs } from "../core/index.ts";
 import type { ProbeSchedule, JudgementPlan, LedgerEntry } from "../ledger/index.ts";
 import {

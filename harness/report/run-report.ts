@@ -394,7 +394,7 @@ function expectedFailureNote({ expected, runbookKind }: DrillResult): string | n
   if (expected === null)
     return runbookKind === "corrected" ? "The corrected runbook was followed, not the one as written." : null;
   const { asExpected, reason, docsHeading, details: expectationDetails } = expected;
-  const cause = `${toSentence(reason)} See docs/findings.md, “${docsHeading}”.`;
+  const cause = `${toSentence(reason)} See docs/explanation/findings.md, “${docsHeading}”.`;
   if (asExpected === true) return `Expected failure: ${cause}`;
   const verdict =
     asExpected === null ? "It is not certain that this is the expected failure." : "This is not the expected failure.";

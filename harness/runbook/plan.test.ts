@@ -223,5 +223,7 @@ test("no inserted, deleted or reworded line of our runbooks goes unnoticed", { t
 });
 
 test("the published schema is that of the code", async () => {
-  await expect(`${JSON.stringify(planJsonSchema(), null, 2)}\n`).toMatchFileSnapshot("../../docs/plan.schema.json");
+  await expect(`${JSON.stringify(planJsonSchema(), null, 2)}\n`).toMatchFileSnapshot(
+    "../../docs/reference/plan.schema.json",
+  );
 });

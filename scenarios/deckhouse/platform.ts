@@ -1,4 +1,4 @@
-/** Deckhouse's control plane has kubeadm's layout. Its own controllers do not run (docs/fidelity.md). */
+/** Deckhouse's control plane has kubeadm's layout. Its own controllers do not run (docs/reference/platforms.md). */
 import { definePlatform, kind, type KindOptions, type Platform } from "drillbook";
 
 export function deckhouse(options: KindOptions): Platform {

@@ -1,4 +1,4 @@
-/** docs/microk8s-variants.md has every variant of the runbook for MicroK8s that is drilled, with the outcome that its scenario declares. */
+/** docs/reference/microk8s-variants.md has every variant of the runbook for MicroK8s that is drilled, with the outcome that its scenario declares. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { listScenariosIn } from "../../harness/cli/catalogue.ts";
@@ -16,7 +16,7 @@ test("the table has each variant once, with its expected outcome", async () => {
       .filter(({ id }) => /^microk8s-(?!api-)/.test(id))
       .map(loadScenario),
   );
-  const page = readFileSync(new URL("../../docs/microk8s-variants.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../../docs/reference/microk8s-variants.md", import.meta.url), "utf8");
   const rows = page.split("\n").flatMap((line) => {
     const [, name, declared] = /^\| `(microk8s-[^`]+)` \| ([^|]+) \| [^|]+ \|$/.exec(line) ?? [];
     return name === undefined ? [] : [`${name}: ${declared}`];

@@ -1,7 +1,7 @@
-/** Updates the generated tables in docs/track-record.md. */
+/** Updates the generated tables in docs/explanation/track-record.md. */
 import { readFile, writeFile } from "node:fs/promises";
 
-const TRACK_RECORD_FILE = "docs/track-record.md";
+const TRACK_RECORD_FILE = "docs/explanation/track-record.md";
 
 /** Replaces the text between `<!-- name:begin -->` and `<!-- name:end -->`. @throws if a marker is missing. */
 export async function writeTrackRecordSection(name: string, text: string): Promise<void> {

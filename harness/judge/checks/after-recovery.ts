@@ -22,7 +22,7 @@ export const AFTER_RECOVERY_CHECKS = {
   "user-checks": {
     proves: "Each check in the drill's `verify` held before the fault and holds again after the recovery.",
     reason: "A healthy store is not a working application, and only its owner knows what that needs.",
-    source: "docs/add-a-check.md#add-a-check",
+    source: "docs/how-to/add-a-check.md#add-a-check",
     appliesTo: FULL_RUNS,
     parameters: ({ userChecks: names = [] }) => (names.length === 0 ? null : { names }),
     judge: ({ all, ledger, timeline }, { names }) => {

@@ -6,8 +6,8 @@ import { invariantsDocument } from "../../../scripts/record/invariants.ts";
 import { CHECKS } from "./index.ts";
 
 // `npx vitest run harness/judge/checks/invariants.test.ts -u` writes it anew after a wanted change.
-test("docs/invariants.md is that of the code", async () => {
-  await expect(invariantsDocument()).toMatchFileSnapshot("../../../docs/invariants.md");
+test("docs/reference/checks.md is that of the code", async () => {
+  await expect(invariantsDocument()).toMatchFileSnapshot("../../../docs/reference/checks.md");
 });
 
 test("the ledger knows the id of every check", async () => {

@@ -32,7 +32,7 @@ const PACKAGE_BY_REQUIRED_COMMAND: Readonly<Record<string, string>> = {
   "ssh-keygen": "openssh-client",
 };
 
-const IMAGE_REMEDY = "use Drillbook's container image (docs/hosts.md)";
+const IMAGE_REMEDY = "use Drillbook's container image (docs/reference/hosts.md)";
 
 /** Ubuntu 24.04 sets this to 1. An ordinary user then has no capabilities in a user namespace. */
 const APPARMOR_SETTING = "kernel.apparmor_restrict_unprivileged_userns";

@@ -1,6 +1,6 @@
 /**
  * The two etcd clusters of a Gardener control plane, `etcd-main` and `etcd-events`, run on kind by the real etcd-druid
- * operator. The containers in the members' pods are stand-ins (docs/fidelity.md).
+ * operator. The containers in the members' pods are stand-ins (docs/reference/platforms.md).
  */
 import { globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";

@@ -38,7 +38,7 @@ const LASTING_KINDS = "deployments,daemonsets,services,configmaps,secrets,servic
 /**
  * A Kubernetes cluster that the unmodified kind and kubeadm set up. It needs Docker and root. The workload writes
  * objects through each node's API server. All nodes have sudo, SSH, `kubeadm`, `kubectl`, `crictl`, `ctr`, `etcdctl` and
- * `etcdutl`. A small application runs in the namespace `shop` (docs/kubeadm.md).
+ * `etcdutl`. A small application runs in the namespace `shop` (docs/tutorials/kubeadm.md).
  * @throws DrillError `usage` for an unknown option.
  */
 export function kind(options: KindOptions = {}): Platform {

@@ -1,4 +1,4 @@
-/** dqlite at MicroK8s' paths. Members run `dqlite-demo`, built on go-dqlite like MicroK8s (docs/fidelity.md). */
+/** dqlite at MicroK8s' paths. Members run `dqlite-demo`, built on go-dqlite like MicroK8s (docs/reference/platforms.md). */
 import { dirname, relative } from "node:path";
 import { definePlatform, parseOptions, type Host, type Member, type Platform } from "../../api.ts";
 import { DISK_BYTES_SCHEMA, MEMBER_COUNT_SCHEMA, numberedNames, SPARE_COUNT_SCHEMA } from "../shared.ts";

@@ -39,7 +39,7 @@ const COMMANDS: Platform["programs"] = {
 /**
  * MicroK8s' control plane: real dqlite, kine and kube-apiserver, at MicroK8s' paths and under its service names.
  * It is not the snap. `microk8s` and `snap` are stand-ins for the commands that recovery procedures use, and no
- * kubelet runs (docs/fidelity.md).
+ * kubelet runs (docs/reference/platforms.md).
  * @throws DrillError `usage` for an unknown option.
  */
 export function microk8s(options: MicroK8sOptions = {}): Platform {

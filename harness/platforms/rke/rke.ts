@@ -38,7 +38,7 @@ export interface RkeOptions extends WorkloadOptions {
 
 /**
  * Hosts as RKE leaves them, with its containers, flags and paths. It needs Docker and root. The program `rke` does
- * not run, and the kubelet and kube-proxy are stand-ins (docs/fidelity.md).
+ * not run, and the kubelet and kube-proxy are stand-ins (docs/reference/platforms.md).
  * @throws DrillError `usage` for an unknown option.
  */
 export function rke(options: RkeOptions = {}): Platform {

@@ -131,7 +131,7 @@ function etcdService({ etcdHosts, host, images, prefix }: ServiceOptions): Servi
         "key-file": key,
         "listen-client-urls": "https://0.0.0.0:2379",
         "listen-peer-urls": "https://0.0.0.0:2380",
-        // RKE would name the member `etcd-HOST`. The drill uses the node's name (docs/fidelity.md).
+        // RKE would name the member `etcd-HOST`. The drill uses the node's name (docs/reference/platforms.md).
         name: host.name,
         "peer-cert-file": certificate,
         "peer-client-cert-auth": "true",
@@ -197,7 +197,7 @@ export function serviceImagesFor(etcd: EtcdRepository): ServiceImages {
 
 export const KUBERNETES_PROGRAMS = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"];
 
-/** These components are replaced by scripts that only sleep (docs/fidelity.md). */
+/** These components are replaced by scripts that only sleep (docs/reference/platforms.md). */
 const STUBBED_COMPONENTS = ["kubelet", "kube-proxy"];
 
 /** Builds the images from a machine's own programs, so that no registry is needed. */

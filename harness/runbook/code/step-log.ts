@@ -129,7 +129,7 @@ export class StepLog {
 
   /** Ends the run as broken, since the runbook is not to blame for what the drill lacks. */
   lacks({ file = this.#code.file, line, node }: StepStart, what: string): void {
-    const message = `${file}:${line} needs what the drill does not give it on ${node}: ${what}. See docs/recovery-as-code.md`;
+    const message = `${file}:${line} needs what the drill does not give it on ${node}: ${what}. See docs/how-to/drill-a-script.md`;
     this.#lack.abort(new DrillError("environment", "runbook", message));
   }
 

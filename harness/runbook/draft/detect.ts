@@ -5,7 +5,7 @@ export const PLATFORMS = ["etcd", "kind", "microk8s", "rke"] as const;
 /** The disasters that `init` can write a drill for. */
 export const FAULTS = ["restore", "quorum-loss", "one-member", "full-quota"] as const;
 
-const OWN_PLATFORM = "Describe it as a platform of your own (docs/add-a-platform.md)";
+const OWN_PLATFORM = "Describe it as a platform of your own (docs/how-to/add-a-platform.md)";
 
 /** Says why no drill can be written for the file, and what can be done. With a chosen platform, only its form counts. */
 export function whyNotDrillable(file: string, text: string, hasPlatform: boolean): string | undefined {

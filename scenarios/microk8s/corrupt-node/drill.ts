@@ -35,7 +35,7 @@ function damagesOpenSegment({ damage }: CorruptNodeVariant): boolean {
   return damage.startsWith("open-segment");
 }
 
-/** Why leftover segments or snapshots keep the damaged node from starting, and the heading in docs/findings.md. */
+/** Why leftover segments or snapshots keep the damaged node from starting, and the heading in docs/explanation/findings.md. */
 function failureReason({ damage }: CorruptNodeVariant): { readonly reason: string; readonly docsHeading: string } {
   return damage === "snapshot-byte"
     ? {
@@ -49,7 +49,7 @@ function failureReason({ damage }: CorruptNodeVariant): { readonly reason: strin
       };
 }
 
-/** The expected outcome of the runbook as written; see docs/findings.md. */
+/** The expected outcome of the runbook as written; see docs/explanation/findings.md. */
 function expectedOutcomeOf(variant: CorruptNodeVariant): DeclaredDrill["expected"] {
   // Open segments have the same names on all nodes, so the copy overwrites the damaged one.
   if (variant.leftovers !== "stay" || damagesOpenSegment(variant)) return { kind: "passed" };

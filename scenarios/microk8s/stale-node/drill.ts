@@ -32,7 +32,7 @@ type StaleNodeVariant = { readonly [C in keyof typeof CHOICES]: (typeof CHOICES)
 
 /**
  * Whether a case always has the same outcome. It does not if a killed node keeps its old segments after missing many
- * writes, because the two logs then mix differently in every run (docs/findings.md).
+ * writes, because the two logs then mix differently in every run (docs/explanation/findings.md).
  */
 function isDeterministic({ behind, leftovers, missed }: StaleNodeVariant): boolean {
   return !(behind === "killed" && missed === "many" && leftovers !== "emptied");
@@ -54,7 +54,7 @@ const EXPECTED_DATA_LOSS = {
   mayAlsoFail: ["no-stale-values", "linearizable"],
 } as const;
 
-/** The expected outcome of the runbook as written; see docs/findings.md. */
+/** The expected outcome of the runbook as written; see docs/explanation/findings.md. */
 function expectedOutcomeOf(variant: StaleNodeVariant): DeclaredDrill["expected"] {
   const { behind, leftovers, missed, order, others } = variant;
   if (picksStaleNode(variant)) {
