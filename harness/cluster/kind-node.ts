@@ -1,6 +1,7 @@
 /** Makes a node of kind like a server of a kubeadm cluster: with etcd's tools, sudo and SSH. */
-import { copyFile, readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { existsSync } from "node:fs";
+import { copyFile, cp, readFile, symlink } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
 import { UNSET_LIST_VARIABLE, type Machine } from "../machine/index.ts";
 import type { ClusterNode } from "../store/index.ts";
 import { hostOf, ownVariablesOf, type NodeRequest } from "./nodes.ts";
@@ -19,8 +20,13 @@ export async function installNode(
   { platform, programs, run }: NodeRequest,
 ): Promise<void> {
   const { machine } = node;
-  for (const name of new Set([...Object.keys(platform.programs), "crictl"]))
-    await copyFile(programs[name] ?? name, join(machine.disk, "usr/local/bin", name));
+  for (const name of new Set([...Object.keys(platform.programs), "crictl"])) {
+    const [path, target] = [programs[name] ?? name, join(machine.disk, "usr/local/bin", name)];
+    if (existsSync(join(dirname(path), "libraries"))) {
+      await cp(dirname(path), join(machine.disk, "usr/local/lib", name), { recursive: true });
+      await symlink(`../lib/${name}/${basename(path)}`, target);
+    } else await copyFile(path, target);
+  }
   for (const path of SSH_FILES)
     await machine.writeFile(path, await readFile(join(workstation.disk, path), "utf8"), 0o600);
   await machine.export(ownVariablesOf(node));

@@ -267,6 +267,16 @@ const MC: ProgramGroup = {
   isOptional: true,
 };
 
+/** The AWS CLI. Only version 1 is on PyPI. */
+const AWS: ProgramGroup = {
+  name: "aws",
+  programs: [{ name: "aws", versionArguments: ["--version"], versionPattern: /^aws-cli\/(\S+)/m }],
+  minimum: { version: "1.29", reason: "older ones read no endpoint_url from their settings" },
+  sources: ["pypi"],
+  isOptional: true,
+  pypi: { name: "awscli", range: ">=1.29,<2", module: "awscli" },
+};
+
 /** Ansible, for playbooks. 2.19 has changed how templates work, and refuses many older playbooks. */
 const ANSIBLE: ProgramGroup = {
   name: "ansible",
@@ -316,6 +326,7 @@ export const PROGRAM_GROUPS: readonly ProgramGroup[] = [
   K6,
   RCLONE,
   MC,
+  AWS,
   ANSIBLE,
   OPENSSH,
   SUDO,

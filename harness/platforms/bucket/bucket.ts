@@ -8,6 +8,8 @@ export interface BucketOptions {
   readonly name?: string;
   /** The name of rclone's remote, and of mc's alias. Default: `s3`. */
   readonly remote?: string;
+  /** Also installs the AWS CLI, version 1. It needs pip, and adds 150 MB to each node of kind. Default: false. */
+  readonly aws?: boolean;
 }
 
 const ENDPOINT = "http://workstation:9000";
@@ -17,7 +19,7 @@ const FOLDER = "/srv/s3";
 
 /**
  * Adds an S3 bucket that outlives the nodes. `rclone serve s3` serves it from the workstation. Every machine, also a
- * replacement, has `rclone` and `mc`, and root's settings for them and for `aws` 2.13 or later, which you must bring.
+ * replacement, has `rclone` and `mc`, and root's settings for them and for `aws`.
  * @throws DrillError `usage` for an unknown option.
  */
 export function withBucket(platform: Platform, options: BucketOptions = {}): Platform {
@@ -25,7 +27,8 @@ export function withBucket(platform: Platform, options: BucketOptions = {}): Pla
     .string()
     .regex(/^[a-z\d][a-z\d.-]+$/, "expected a name such as etcd-backups.")
     .optional();
-  const { name = "backups", remote = "s3" } = parseOptions("withBucket", options, { name: word, remote: word });
+  const schemas = { name: word, remote: word, aws: z.boolean().optional() };
+  const { aws = false, name = "backups", remote = "s3" } = parseOptions("withBucket", options, schemas);
   const alias = { url: ENDPOINT, accessKey: KEY_ID, secretKey: KEY, api: "S3v4", path: "on" };
   const files = {
     ".config/rclone/rclone.conf": `[${remote}]\ntype = s3\nprovider = Rclone\nendpoint = ${ENDPOINT}\naccess_key_id = ${KEY_ID}\nsecret_access_key = ${KEY}\n`,
@@ -38,7 +41,7 @@ export function withBucket(platform: Platform, options: BucketOptions = {}): Pla
   };
   return definePlatform({
     ...platform,
-    programs: { rclone: "built-in", mc: "built-in", ...platform.programs },
+    programs: { rclone: "built-in", mc: "built-in", ...(aws && { aws: "built-in" }), ...platform.programs },
     install: async (node) => configure(node).then(async () => platform.install?.(node)),
     setup: async (site) => {
       await configure(site.workstation);
