@@ -7,7 +7,15 @@ import { getCallSites, inspect } from "node:util";
 import { $, type Options, type ProcessPromise } from "zx/core";
 import { messageOf, millisecondsOf, unknownName } from "../core/index.ts";
 import type { DeclaredDrill } from "../drill/index.ts";
-import type { FromFunction, RunbookContext, RunbookMachine, Shell, ToFunction } from "../runbook/index.ts";
+import { UNSET_LIST_VARIABLE } from "../machine/index.ts";
+import {
+  ETCDCTL_VARIABLES,
+  type FromFunction,
+  type RunbookContext,
+  type RunbookMachine,
+  type Shell,
+  type ToFunction,
+} from "../runbook/index.ts";
 import { importUserModule } from "./user-module.ts";
 
 type Start = Extract<FromFunction, { kind: "begin" }>["start"];
@@ -52,7 +60,15 @@ async function runStep<T>(start: Start, body: () => T): Promise<Awaited<T>> {
 /** The arguments of `spawn` that run a command on the machine. */
 function onMachine(name: string, command: string, { cwd, env = {}, ...options }: SpawnOptions) {
   const [program = "bash", ...prefix] = machines.find((machine) => machine.name === name)?.prefix ?? [];
-  const variables = Object.entries(env).map((pair) => pair.join("="));
+  // Only a call of etcdctl gets the presets, and not one for a flag that it gives itself, which etcdctl would refuse.
+  const unset = ETCDCTL_VARIABLES.filter(
+    (variable) =>
+      !/\betcdctl\b/.test(command) || new RegExp(`--${variable.slice("ETCDCTL_".length)}\\b`, "i").test(command),
+  );
+  const variables = [
+    ...unset.map((variable) => `--unset=${variable}`),
+    ...Object.entries({ [UNSET_LIST_VARIABLE]: unset.join(" "), ...env }).map((pair) => pair.join("=")),
+  ];
   const args =
     prefix.length === 0
       ? ["--norc", "-c", `echo '${name} is off, or has no shell' >&2; exit 255`]

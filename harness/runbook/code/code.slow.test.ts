@@ -237,6 +237,17 @@ describe("a function", () => {
     ["hangs in a command", "await step('a', () =>\n  $`sleep 100`);", ":3 timed-out", { timeoutMs: 1500 }],
     ["blocks", "await $`true`;\nawait step('a', () => { for (;;); });", ":3 timed-out", { timeoutMs: 1500 }],
     ["exits", "await step('a', () => process.exit(0));", ":2 session-ended"],
+    [
+      "has presets for etcdctl",
+      "await machine('workstation').$`: etcdctl --cacert=a; printenv ETCDCTL_CERT`;",
+      "passed",
+    ],
+    [
+      "has none for a flag that it gives",
+      "await machine('workstation').$`: etcdctl --cert=a; ! printenv ETCDCTL_CERT`;",
+      "passed",
+    ],
+    ["has none for other programs", "await machine('workstation').$`! printenv ETCDCTL_CERT`;", "passed"],
     ["lacks a role", "machine('good');", lacks(2)],
     ["has a syntax error", "}", "environment: a.ts cannot be loaded"],
   ])("%s", async ([, body, ending, options], context) => {
