@@ -83,9 +83,10 @@ function isSystemError(error: unknown): boolean {
 
 function viewOf(path: string, cleanup: DisposableStack): Parameters<typeof readBackup>[0] {
   const [descriptor, { size }] = [cleanup.adopt(openSync(path, "r"), closeSync), statSync(path)];
-  const read = (_name: string, fromByte: number, lengthBytes: number): Buffer => {
-    const bytes = Buffer.allocUnsafe(Math.min(lengthBytes, Math.max(0, size - fromByte), 2 ** 31 - 1));
-    return bytes.length === 0 ? bytes : bytes.subarray(0, readSync(descriptor, bytes, 0, bytes.length, fromByte));
+  const read = (_name: string, fromByte: number, lengthBytes: number, spare?: Buffer): Buffer => {
+    const length = Math.min(lengthBytes, Math.max(0, size - fromByte), 2 ** 31 - 1);
+    const bytes = spare !== undefined && spare.length >= length ? spare : Buffer.allocUnsafe(length);
+    return bytes.subarray(0, length === 0 ? 0 : readSync(descriptor, bytes, 0, length, fromByte));
   };
   return { path, files: [], read };
 }

@@ -11,8 +11,8 @@ export interface FolderView {
   readonly path: string;
   /** All regular files in the folder and its subfolders, sorted by name. */
   readonly files: readonly ViewedFile[];
-  /** Reads a byte range, or less if the file ends first. Throws system errors such as `EIO`. */
-  read(name: string, fromByte: number, lengthBytes: number): Buffer;
+  /** Reads a byte range, or less if the file ends first. It may use `spare`, if that is long enough. Throws system errors such as `EIO`. */
+  read(name: string, fromByte: number, lengthBytes: number, spare?: Buffer): Buffer;
 }
 
 /** The largest file that is read as a whole, and the largest snapshot that is decompressed. */

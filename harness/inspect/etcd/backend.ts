@@ -57,13 +57,16 @@ function walkBoltDatabase(folder: Inspector, { name, sizeBytes }: ViewedFile, vi
   const { pageBytes, pageCount } = meta;
   if (sizeBytes < Number(pageCount) * pageBytes)
     folder.report("damage", name, `is truncated: ${pageCount} pages of ${pageBytes} bytes are in use`, sizeBytes);
-  const visitedPages = new Set<bigint>();
+  // One byte a page. A set would take 50.
+  const visitedPages = new Uint8Array(
+    Math.min(Number(pageCount), Math.ceil(sizeBytes / Math.max(pageBytes, HEADER_BYTES)) + 1),
+  );
   const walkPage = (bucket: string, id: bigint): void => {
     const atByte = Number(id) * pageBytes;
     const checkAndWalkPage = (): void => {
       check(id >= 2n && id < pageCount, `page ${id} is out of range`);
-      check(!visitedPages.has(id), `page ${id} is used twice`);
-      visitedPages.add(id);
+      check(visitedPages[Number(id)] !== 1, `page ${id} is used twice`);
+      visitedPages[Number(id)] = 1;
       const header = folder.view.read(name, atByte, pageBytes);
       check(header.length >= HEADER_BYTES, `page ${id} is past the end of the file`);
       const [storedId, pages] = [header.readBigUInt64LE(0), 1 + header.readUInt32LE(12)];

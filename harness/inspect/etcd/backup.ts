@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { Inspector, type FolderView, type ViewedFile } from "../folder-view.ts";
 import { readBackend } from "./backend.ts";
 import { fieldsOf, valuesAt } from "./fields.ts";
+import { KeyTable } from "./key-table.ts";
 import { storedObjectOf, timestampsOf, type StoredObject } from "./kubernetes.ts";
 
 /** What a backup holds. It has no name and no value of a key. */
@@ -65,7 +66,7 @@ export function readBackup(view: FolderView, file: ViewedFile): BackupContents {
     hasHash,
     etcdVersion: backend?.clusterVersion ?? null,
     revision: String(lastRevision > compactedRevision ? lastRevision : compactedRevision),
-    keys: keys.live.size,
+    keys: keys.size,
     members,
     alarms: [...alarms],
     isAuthEnabled,
@@ -74,9 +75,9 @@ export function readBackup(view: FolderView, file: ViewedFile): BackupContents {
 }
 
 function matchesHash(view: FolderView, { name, sizeBytes }: ViewedFile): boolean {
-  const hash = createHash("sha256");
+  const [hash, chunk] = [createHash("sha256"), Buffer.alloc(CHUNK_BYTES)];
   for (let offset = 0; offset < sizeBytes; offset += CHUNK_BYTES)
-    hash.update(view.read(name, offset, Math.min(CHUNK_BYTES, sizeBytes - offset)));
+    hash.update(view.read(name, offset, Math.min(CHUNK_BYTES, sizeBytes - offset), chunk));
   return hash.digest().equals(view.read(name, sizeBytes, HASH_BYTES));
 }
 
@@ -87,10 +88,19 @@ function memberOf(json: string): BackupContents["members"][number] {
 
 /** Replays all revisions in order, to find the keys that exist at the end. */
 class KeyCounter {
-  readonly live = new Map<string, StoredObject | null>();
-  /** Equal descriptions are shared, so that a key costs little more memory than its name. */
-  readonly #shared = new Map<string, StoredObject>();
+  /** Each key's place in `#kinds`, from 1. */
+  readonly #live = new KeyTable();
+  /** The first is for all keys that are no object of Kubernetes. */
+  readonly #kinds: (StoredObject | null)[] = [null];
+  readonly #placeByKind = new Map<string, number>();
   readonly #lastValues: Buffer[] = [];
+
+  get size(): number {
+    return this.#live
+      .counts()
+      .values()
+      .reduce((sum, count) => sum + count, 0);
+  }
 
   /** @returns false if the bytes are no mvccpb.KeyValue. */
   apply(keyValue: Buffer, isDeletion: boolean): boolean {
@@ -99,29 +109,30 @@ class KeyCounter {
     if (fields === null || typeof key === "number" || typeof value === "number") return false;
     // `--bump-revision` writes a revision without a key.
     if (key === undefined) return true;
-    const name = key.toString("latin1");
-    const object = isDeletion ? null : storedObjectOf(name, value);
-    if (isDeletion) this.live.delete(name);
-    else this.live.set(name, object && this.#share(object));
+    const object = isDeletion ? null : storedObjectOf(key.toString("latin1"), value);
+    this.#live.set(key, isDeletion ? 0 : object === null ? 1 : this.#placeOf(object));
     if (object !== null && this.#lastValues.push(value) > LAST_WRITES) this.#lastValues.shift();
     return true;
   }
 
-  #share(object: StoredObject): StoredObject {
+  #placeOf(object: StoredObject): number {
     const id = `${object.prefix} ${object.resource} ${object.encryptionKey}`;
-    if (!this.#shared.has(id)) this.#shared.set(id, object);
-    return this.#shared.get(id) ?? object;
+    if (!this.#placeByKind.has(id)) this.#placeByKind.set(id, this.#kinds.push(object));
+    return this.#placeByKind.get(id) ?? 1;
   }
 
   kubernetes(): KubernetesContents | null {
-    const objects = this.live.values().filter((object) => object !== null);
+    const objects = [...this.#live.counts()].flatMap(([place, count]) => {
+      const kind = this.#kinds[place - 1];
+      return kind ? { ...kind, count } : [];
+    });
     const byResource = Map.groupBy(objects, ({ resource }) => resource);
     // Others use /registry, too. Their keys must not be taken for resources, whose names are printed.
     const prefix = byResource.get("namespaces")?.[0]?.prefix;
-    if (prefix === undefined || !this.live.has(`${prefix}/namespaces/kube-system`)) return null;
+    if (prefix === undefined || this.#live.get(Buffer.from(`${prefix}/namespaces/kube-system`)) === 0) return null;
     const resources = [...byResource].map(([name, group]) => ({
       name,
-      count: group.length,
+      count: group.reduce((sum, { count }) => sum + count, 0),
       encryptionKeys: [...new Set(group.flatMap(({ encryptionKey }) => encryptionKey ?? []))].sort(),
     }));
     const newestMs = this.#lastValues.flatMap(timestampsOf).reduce((newest, ms) => (ms > newest ? ms : newest), 0);
