@@ -174,6 +174,12 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
     )
     .addOption(
       new Option(
+        "--interrupt",
+        "after a pass, run one drill for each step, at most 20: stop the runbook there, and start it again from the top",
+      ).conflicts(["control", "controls", "keep", "matrix", "repeat", "seeds"]),
+    )
+    .addOption(
+      new Option(
         "--repeat <n>",
         "run each drill n times with consecutive seeds; 59 runs or more give an upper bound for the p95 recovery time",
       )

@@ -102,7 +102,7 @@ async function runWithSeed(
     const request = { ...sharedOptions, drill, seed, substrate, control, runbookKind, pastRecovery, with: versions };
     const runOrError = await runAndPrintDrill(session, request, isFirst && runs.length === 0);
     // Imported late to keep startup fast.
-    const { unstartedRun, runRecord } = await import("../judge/index.ts");
+    const { runRecord } = await import("../judge/index.ts");
     if ("result" in runOrError) {
       runs.push(
         runRecord(runOrError.result, {
@@ -113,10 +113,7 @@ async function runWithSeed(
         }),
       );
       previousResult = runOrError.result;
-    } else {
-      const outcome = interrupts.graceful.aborted ? "interrupted" : OUTCOME_BY_ERROR_CODE[runOrError.code];
-      runs.push(unstartedRun({ ...unstarted(), control, outcome }, runOrError.message));
-    }
+    } else runs.push(await recordOfError(session, { ...unstarted(), control }, runOrError));
   };
   if (options.control !== undefined) {
     await runOnce(options.control, "that-must-pass");
@@ -136,6 +133,19 @@ async function runWithSeed(
     else runs.push(unstartedRun({ ...unstarted(), control, outcome: "skipped" }, reason));
   }
   return runs;
+}
+
+/** The record of a run that could not start. */
+export async function recordOfError(
+  { interrupts }: RunSession,
+  run: Pick<RunRecord, "control" | "drillId" | "seed" | "version">,
+  { code, message }: DrillError,
+): Promise<RunRecord> {
+  const outcome = interrupts.graceful.aborted ? "interrupted" : OUTCOME_BY_ERROR_CODE[code];
+  return (await import("../judge/index.ts")).unstartedRun(
+    { ...run, startedAt: new Date().toISOString(), outcome },
+    message,
+  );
 }
 
 const OUTCOME_BY_ERROR_CODE: Readonly<Record<DrillErrorCode, RunRecord["outcome"]>> = {

@@ -63,7 +63,7 @@ export async function evidence(
   for (const runId of storedRunIds) {
     const { ledger, result, resultText } = await judgeStoredRun(join(outDir, runId));
     if (result.runId !== runId) throw badInput(`${join(out, runId)} holds the ledger of ${result.runId}.`);
-    if (result.control !== "none") continue;
+    if (result.control !== "none" || result.interruption) continue;
     const ledgerFile = resolveLedgerFile(join(outDir, runId, LEDGER_FILE));
     cpSync(ledgerFile, join(stagingDir.path, runId, basename(ledgerFile)), { dereference: true });
     writeFileSync(join(stagingDir.path, runId, RESULT_FILE), resultText);

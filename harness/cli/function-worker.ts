@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { getCallSites, inspect } from "node:util";
 import { $, type Options, type ProcessPromise } from "zx/core";
-import { messageOf, millisecondsOf, unknownName } from "../core/index.ts";
+import { exec, messageOf, millisecondsOf, unknownName } from "../core/index.ts";
 import type { DeclaredDrill } from "../drill/index.ts";
 import { UNSET_LIST_VARIABLE } from "../machine/index.ts";
 import {
@@ -28,6 +28,7 @@ const commands = new Map<number, ProcessPromise>();
 const stepByError = new Map<unknown, Start>();
 const userFiles = new Set([path]);
 let machines: ToFunction["machines"] = [];
+let wait: ToFunction["wait"] = null;
 let lastKey = 0;
 
 /** The drill has no such machine. */
@@ -46,6 +47,7 @@ function startAtCaller(fields: Partial<Start>): Start {
 async function runStep<T>(start: Start, body: () => T): Promise<Awaited<T>> {
   const [key, step] = [++lastKey, { start, hasParts: false }];
   send({ kind: "begin", key, start });
+  if (wait !== null) await exec("/bin/sh", ["-c", wait]);
   try {
     return await currentStep.run(step, body);
   } catch (error) {
@@ -76,6 +78,13 @@ function onMachine(name: string, command: string, { cwd, env = {}, ...options }:
   return [program, args, { ...options, shell: false }] as const;
 }
 
+/** Makes the command wait at the gate. zx starts it at once, so this cannot be awaited. */
+function behindGate([program, args, options]: ReturnType<typeof onMachine>): ReturnType<typeof onMachine> {
+  return wait === null
+    ? [program, args, options]
+    : ["/bin/sh", ["-c", `${wait} exec "$@"`, "sh", program, ...args], options];
+}
+
 function shellOf(node: string, options: Partial<Options> = {}): Shell {
   return ((pieces: TemplateStringsArray | Partial<Options>, ...values: unknown[]) => {
     if (!("raw" in pieces)) return shellOf(node, { ...options, ...pieces });
@@ -83,7 +92,7 @@ function shellOf(node: string, options: Partial<Options> = {}): Shell {
     const command = $({
       ...{ env: {}, ...options, cwd: process.cwd(), sync: false },
       spawn: ((text: string, _: unknown, own: SpawnOptions) =>
-        spawn(...onMachine(node, text, { ...own, cwd: options.cwd }))) as typeof spawn,
+        spawn(...behindGate(onMachine(node, text, { ...own, cwd: options.cwd })))) as typeof spawn,
       log: (entry) => {
         if (entry.kind === "cmd")
           send({
@@ -169,7 +178,7 @@ try {
   const drill = ([exported].flat() as (DeclaredDrill | undefined)[]).find((one) => (one?.case ?? "") === caseName);
   const run = typeof exported === "function" ? exported : drill?.[part === "recovery" ? "code" : "backup"]?.run;
   if (run === undefined) throw new Error("expected a function as its default export");
-  process.on("message", (message: ToFunction) => ({ machines } = message));
+  process.on("message", (message: ToFunction) => ({ machines, wait } = message));
   process.on("disconnect", () => process.exit());
   process.on("uncaughtException", fail);
   process.once("message", () => {

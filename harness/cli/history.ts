@@ -34,7 +34,7 @@ export async function history({ out }: { readonly out: string }, { cwd, stderr, 
     if (recordedRunIds.has(runId) || !isFinished) continue;
     try {
       const { ledger, result } = await judgeStoredRun(resolve(cwd, out, runId));
-      if (result.control !== "none") continue;
+      if (result.control !== "none" || result.interruption) continue;
       const record = runRecord(result, { header: ledger.header });
       if (record.runId !== runId || !runId.includes(record.drillId))
         throw new Error(`its ledger is that of ${record.runId}.`);

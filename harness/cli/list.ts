@@ -28,7 +28,7 @@ export async function list(command: ListCommand, terminal: Terminal): Promise<nu
 /** Builds a drill's row for `list`. If its module failed to load, it has no description, only `loadError`. */
 function toListedDrill(drill: DrillSummary, runs: readonly RunRecord[]) {
   const drillId = drill.id;
-  const drillRuns = runs.filter((run) => run.drillId === drillId && run.control === "none");
+  const drillRuns = runs.filter((run) => run.drillId === drillId && run.control === "none" && !run.interruption);
   const asWrittenRuns = drillRuns.filter((run) => (run.runbook?.kind ?? "as-written") === "as-written");
   const correctedRuns = drillRuns.filter((run) => run.runbook?.kind === "corrected");
   const lastRun = asWrittenRuns.at(-1);

@@ -53,7 +53,9 @@ export function listOldRunFolders(outDir: string, cutoffTime: string): readonly 
   const runs = pastRuns(outDir);
   const latestRunIdPerDrill = (candidateRuns: readonly PastRun[]): Iterable<string> =>
     new Map(candidateRuns.map(({ drillId, runId }) => [drillId, runId])).values();
-  const nonControlRuns = runs.filter(({ control, outcome }) => control === "none" && outcome !== "skipped");
+  const nonControlRuns = runs.filter(
+    ({ control, interruption, outcome }) => control === "none" && !interruption && outcome !== "skipped",
+  );
   const runIdsToKeep = new Set([
     ...latestRunIdPerDrill(nonControlRuns),
     ...latestRunIdPerDrill(nonControlRuns.filter(({ outcome }) => outcome === "passed")),

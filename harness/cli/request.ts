@@ -41,6 +41,8 @@ export interface RunOptions {
   readonly control?: ControlKind;
   /** Also runs the drill's control experiments, which omit the fault or the runbook. */
   readonly controls?: boolean;
+  /** After a pass, stops the runbook after each of its steps in turn, and follows it again from the top. */
+  readonly interrupt?: boolean;
   /** The program versions to use, e.g. `{ etcd: "3.5.21" }`. */
   readonly with?: Readonly<Record<string, string>>;
   /** Builds the next minor version for the upgrade check if it is not cached. */
@@ -65,6 +67,8 @@ export interface RunRequest extends Omit<RunOptions, "control" | "seeds"> {
   /** Which control experiment to run (e.g. `no-fault`: the drill without its fault), or `none` for a normal run. */
   readonly control: ControlPlan["kind"];
   readonly runbookKind: WantedRunbook;
+  /** Stops the runbook after this block, top-level command, task or `step()`, and follows it again. */
+  readonly interruptAfter?: number | undefined;
   /** Generated data that replaces the drill's start data. */
   readonly gigabytes?: number;
   /** The drill's longest recovery in earlier runs, if any. A run that omits the runbook waits at least this long. */

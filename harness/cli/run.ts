@@ -30,7 +30,8 @@ export async function run(selectors: readonly string[], options: RunOptions, ter
   const contextOrExitCode = await probeKubeContext(drills, options, terminal);
   if (typeof contextOrExitCode === "number") return contextOrExitCode;
   using session = openSession({ ...options, kubeContext: contextOrExitCode }, seeds, terminal);
-  const suite = await runDrills(drills, session);
+  const runAll = options.interrupt ? (await import("./interrupt-runbook.ts")).runInterrupted : runDrills;
+  const suite = await runAll(drills, session);
   const runs = suite.drills.flatMap((drill) => drill.runs);
   if (runs.length > 0 && runs.every(({ outcome }) => outcome === "refused")) return EXIT_USAGE;
   // A single run needs no combined report in addition to its own.
@@ -108,8 +109,8 @@ async function selectDrillsToRun(
   options: RunOptions,
   { cwd }: Terminal,
 ): Promise<readonly CatalogueEntry[]> {
-  const { context, oneCase, runbook, shard } = options;
-  const canDeferLoadingDrills = (runbook ?? shard ?? context) === undefined && oneCase !== true;
+  const { context, interrupt, oneCase, runbook, shard } = options;
+  const canDeferLoadingDrills = (runbook ?? shard ?? context ?? interrupt) === undefined && oneCase !== true;
   return selectDrills(selectors, {
     known: availableDrills(cwd, options.scenariosDir),
     cwd,
@@ -128,8 +129,8 @@ function pickOneCasePerScenario(
   return [...Map.groupBy(drills, ({ file }) => file).values()].flatMap((cases) => cases[seed % cases.length] ?? []);
 }
 
-function rejectEmptyShard({ shard }: RunOptions, { length }: readonly CatalogueEntry[]): void {
-  if (shard === undefined || shard.of <= length) return;
+function rejectEmptyShard({ interrupt, shard }: RunOptions, { length }: readonly CatalogueEntry[]): void {
+  if (shard === undefined || interrupt || shard.of <= length) return;
   throw badInput(
     `--shard ${shard.index}/${shard.of}: ${length} drills were asked for, and some of ${shard.of} shards would have none.`,
   );

@@ -242,7 +242,13 @@ export async function merge(
   const shardSuites = paths.map((path, index) => readShardSuite(path, folders[index] ?? path));
   const [firstShard] = shardSuites;
   if (firstShard === undefined) throw badInput("No folder was given.");
-  const requestJsons = shardSuites.map((part) => JSON.stringify({ ...part.request, shard: part.request.shard?.of }));
+  // A shard whose first drill failed knows no places to interrupt.
+  const [fullest = firstShard] = shardSuites.toSorted(
+    (a, b) => (b.request.interruptions?.of ?? 0) - (a.request.interruptions?.of ?? 0),
+  );
+  const requestJsons = shardSuites.map(({ request }) =>
+    JSON.stringify({ ...request, shard: request.shard?.of, interruptions: request.interruptions && true }),
+  );
   const shardIndexes = shardSuites.map((part) => part.request.shard?.index);
   if (new Set(requestJsons).size > 1 || new Set(shardIndexes).size < shardSuites.length)
     throw badInput(
@@ -253,7 +259,7 @@ export async function merge(
   for (const path of paths) if (path !== outDir) copyRuns(path, outDir);
   const interrupted = shardSuites.some((part) => part.interrupted);
   const runs = shardSuites.flatMap(({ drills }) => drills.flatMap((drill) => drill.runs));
-  const suiteRequest = { ...firstShard.request, shard: null };
+  const suiteRequest = { ...fullest.request, shard: null };
   const suite = judgeSuite({ ...firstShard, suiteId: newSuiteId(), interrupted, request: suiteRequest }, runs);
   const mergedSuiteIds = shardSuites.map(({ suiteId }) => suiteId);
   await printAndWriteSuite(suite, outDir, terminal.stdout, terminal, mergedSuiteIds);

@@ -129,9 +129,12 @@ async function prepareStartPayload(
   const { control, drill, runId, seed } = request;
   const runKindText = control === "none" ? "drill" : `control ${control} of`;
   const runbookNote = loadedDrill.runbookKind === "corrected" ? ", with its corrected runbook" : "";
+  const stopNote = request.interruptAfter === undefined ? "" : `, interrupted after step ${request.interruptAfter}`;
   const versions = { ...loadedDrill.versions, ...request.with };
   const versionLabels = Object.entries(versions).map(([name, version]) => `, ${name} ${version}`);
-  progress.note(`${runKindText} ${drill.id}${runbookNote}, seed ${seed}${versionLabels.join("")}, run ${runId}`);
+  progress.note(
+    `${runKindText} ${drill.id}${runbookNote}${stopNote}, seed ${seed}${versionLabels.join("")}, run ${runId}`,
+  );
   const fetchOptions = { progress: progress.note, status: progress.status, signal };
   const options = { ...fetchOptions, versions, own: loadedDrill.ownPrograms, buildNext: request.upgrade === true };
   const programs = await resolvePrograms(loadedDrill.programs, options);

@@ -150,7 +150,7 @@ async function runWithLedger(prepared: PreparedRun, payload: StartPayload): Prom
   };
   // The environment may hold CI tokens, which must not reach the ledger.
   const secrets = secretFinder(process.env);
-  const plan = { settings, control, runbookKind, load, runbook };
+  const plan = { settings, control, runbookKind, load, runbook, interruptAfter: request.interruptAfter };
   const header = ledgerHeader(drill, {
     runId,
     seed,
@@ -160,7 +160,8 @@ async function runWithLedger(prepared: PreparedRun, payload: StartPayload): Prom
     secrets,
     environment: environmentRecord(payload, isolationInfo),
   });
-  const redact = (entry: LedgerEntry): LedgerEntry => withoutSecrets(hidesData ? withoutData(entry) : entry, secrets);
+  const redact = (entry: LedgerEntry): LedgerEntry =>
+    withoutSecrets(hidesData ? withoutData(entry, runbook?.text ?? "") : entry, secrets);
   using ledger = openRedactingLedger(redact, join(runDir, LEDGER_FILE), { ...header, ...(backup && { backup }) });
   await send({ kind: "began", baseInstantNs: String(baseInstantNs) });
   const isUpByNode = new Map<string, boolean | null>();

@@ -26,10 +26,15 @@ export interface PlanOptions {
   readonly runbookKind: RunbookKind;
   /** The user's k6 script, which runs during the drill. Default: none. */
   readonly load?: LoadScript | null;
+  /** Stops the runbook after this unit of steps, and follows it again. Default: no interruption. */
+  readonly interruptAfter?: number | undefined;
 }
 
 /** Returns the checks and thresholds by which a run of this drill is judged. */
-export function judgementPlan(drill: Drill, { settings, control, runbookKind, load }: PlanOptions): JudgementPlan {
+export function judgementPlan(
+  drill: Drill,
+  { settings, control, runbookKind, load, interruptAfter }: PlanOptions,
+): JudgementPlan {
   const { detection } = drill;
   const { unavailableForMs } = settings;
   const { rpo, rto } = drill.objectives;
@@ -39,7 +44,7 @@ export function judgementPlan(drill: Drill, { settings, control, runbookKind, lo
     variant: drill.variant ?? null,
     expected: expectedOutcome(drill, control),
     store: { unsupported: drill.system.unsupported },
-    checks: checksOf(drillSpecOf(drill, control, settings, load?.plan ?? null)),
+    checks: checksOf({ ...drillSpecOf(drill, control, settings, load?.plan ?? null), interruptAfter }),
     recoveryPoint: drill.recoveryPoint,
     electionTimeoutMs: drill.system.electionTimeoutMs,
     objectives: { rtoMs: millisecondsOf(rto), rpoMs: rpo === null ? null : millisecondsOf(rpo) },

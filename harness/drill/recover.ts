@@ -3,6 +3,7 @@ import { messageOf } from "../core/index.ts";
 import { alertRule } from "../measure/index.ts";
 import { followRunbook, stepsOf, type Runbook } from "../runbook/index.ts";
 import type { RoleBinding } from "../store/index.ts";
+import type { CopyWatcher } from "./copies.ts";
 import { diagnose, selectCluster } from "./diagnosis.ts";
 import { awaitEntry, enterPhase, nodeInfosOf, repeatInBackground, withWorkers, type Context } from "./stage.ts";
 
@@ -15,6 +16,7 @@ export async function runRecovery(
   ctx: Context,
   runbook: Runbook,
   preparationRoles: readonly RoleBinding[],
+  interruption?: CopyWatcher & { readonly afterUnit: number },
 ): Promise<AsyncDisposable | null> {
   enterPhase(ctx, "detection");
   if (!(await waitForAlert(ctx))) return null;
@@ -34,7 +36,9 @@ export async function runRecovery(
     findCluster,
     recorder: ledger,
     run,
+    ...(interruption && { interruption }),
   });
+  await interruption?.record();
   return null;
 }
 

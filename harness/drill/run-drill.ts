@@ -6,6 +6,7 @@ import type { Substrate } from "../machine/index.ts";
 import { startProbes, type Cluster, type ProvisionOptions } from "../store/index.ts";
 import { startLoad, startWatchers, startWorkload } from "../workload/index.ts";
 import { assertSteadyBeforeFault, awaitSteady } from "./convergence.ts";
+import { watchCopies } from "./copies.ts";
 import type { Drill } from "./drill.ts";
 import { chooseLeader, injectFault } from "./inject.ts";
 import { watchKubernetes, type KubernetesWatch } from "./kubernetes/watch.ts";
@@ -95,6 +96,8 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   const leftBySetup = new Set(listLeftRunning());
   enterPhase(ctx, "workload");
   secondCluster?.begin();
+  const afterUnit = options.interruptAfter;
+  const interruption = afterUnit === undefined ? undefined : { afterUnit, ...watchCopies(ctx) };
   using writeRateWatcher = watchWriteRate(ctx);
   const clientOptions = { cluster, run, recorder: ledger };
   await using watchers = startWatchers(clientOptions);
@@ -114,7 +117,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   using _stepWatcher = ledger.subscribe((entry) => {
     hasStepFailed ||= entry.kind === "step" && entry.status !== "not-chosen" && !hasSucceeded(entry);
   });
-  await using restartLoop = runbook === null ? null : await runRecovery(ctx, runbook, preparationRoles);
+  await using restartLoop = runbook === null ? null : await runRecovery(ctx, runbook, preparationRoles, interruption);
 
   enterPhase(ctx, "convergence");
   await fault.ended();

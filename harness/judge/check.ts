@@ -51,6 +51,8 @@ export interface DrillSpec {
   readonly kubernetesWithinMs?: number | undefined;
   /** The deadline for an open watch to deliver an acknowledged write. */
   readonly deliverWithinMs: number;
+  /** Set by `--interrupt`. */
+  readonly interruptAfter?: number | undefined;
   readonly triesUpgrade: boolean;
   readonly secondCluster: PlanOf<"second-cluster-unharmed"> | null;
   readonly load: Omit<PlanOf<"load-within-thresholds">, "id"> | null;

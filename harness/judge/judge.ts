@@ -19,6 +19,7 @@ import {
   type RunbookResult,
   type StepResult,
 } from "./result.ts";
+import { interruptionOf } from "./second-start.ts";
 import { unsupportedFeaturesOf } from "./unsupported-features.ts";
 
 /**
@@ -42,7 +43,9 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
   const gapsOf = (finding: Finding): readonly Gap[] => gapsByFinding.get(finding) ?? [];
   const stop = findStoppingStep(evidence);
   const load = loadStatsPerPhase(ledger.entries, timeline);
-  const cause = causeOf(evidence, findings);
+  const interruption = interruptionOf(evidence, findings, overallOutcome === "passed");
+  // The rules for causes expect each step once.
+  const cause = interruption ? undefined : causeOf(evidence, findings);
   const expected = asExpected(header.plan.expected, { findings, gapsOf, reasons, stop });
   return {
     schemaVersion: RESULT_SCHEMA_VERSION,
@@ -61,6 +64,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
     // If the drill expects a failure, a run that passes all checks counts as failed.
     outcome: overallOutcome === "passed" && expected !== null ? "failed" : overallOutcome,
     ...(cause && { cause }),
+    ...(interruption && { interruption }),
     expected,
     startedAt: header.startedAt,
     fault: { ...header.fault, injectedAtMs: timeline.injectedAtMs, proof: faultProof(evidence) },
@@ -81,7 +85,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
     roles: evidence.all("role").map(({ role, node, reason }) => ({ role, node, reason })),
     findings,
     notes: reasons.map(({ text }) => text),
-    objectives: objectivesOf(evidence),
+    objectives: interruption ? [] : objectivesOf(evidence),
     assumedReactionMs: header.plan.assumedReactionMs,
     environment: header.environment,
   };

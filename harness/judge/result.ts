@@ -129,6 +129,19 @@ const cause = z.strictObject({
 /** Why a runbook failed. */
 export type Cause = Infer<typeof cause>;
 
+/** The schema of an `Interruption`. */
+export const INTERRUPTION = z.strictObject({
+  /** After which block, top-level command, task or `step()` the runbook was stopped, counted from 1. */
+  unit: count,
+  /** Its place, e.g. `line 12`. */
+  after: text,
+  secondStart: z.enum(["recovers", "stops without harm", "loses data", "fails a check", "not known"]),
+  /** Where the second start stops, and which line does the damage. */
+  summary: text,
+});
+/** One run of `--interrupt`. */
+export type Interruption = Infer<typeof INTERRUPTION>;
+
 const objective = z.strictObject({
   id: z.enum(["rto", "rpo"]),
   /** The longest allowed time. For the RPO, null means that any data loss is allowed. */
@@ -165,6 +178,8 @@ const DRILL_RESULT_SCHEMA = z.strictObject({
   outcome,
   /** Why the run failed. Omitted unless the ledger proves a known mistake and its line. */
   cause: z.exactOptional(cause),
+  /** Omitted unless `--interrupt` stopped the runbook in this run. */
+  interruption: z.exactOptional(INTERRUPTION),
   /** The expected failure and whether the run matched it. Null if a pass is expected. */
   expected: expected.nullable(),
   startedAt: z.iso.datetime(),

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { OUTCOMES_WORST_FIRST, worstOutcome, type Outcome } from "../core/index.ts";
 import { CONTROLS, RUNBOOK_KINDS, type CheckId, type LedgerHeader } from "../ledger/index.ts";
-import type { DrillResult } from "./result.ts";
+import { INTERRUPTION, type DrillResult } from "./result.ts";
 
 const text = z.string();
 const ms = z.number();
@@ -35,7 +35,8 @@ export const RUN_RECORD = z.object({
   /** Null if the measurement is unreliable. */
   recoveryTimeMs: z.object({ low: ms.nullable(), high: ms.nullable(), censored: z.boolean() }).nullable(),
   lostWrites: z.object({ low: count, high: count }).nullable(),
-  /** These three are as in result.json. */
+  /** These four are as in result.json. */
+  interruption: INTERRUPTION.optional(),
   dataBytes: count.optional(),
   backupAgeMs: ms.optional(),
   startBackup: z.object({ file: text, ageMs: ms, timeSource: text }).optional(),
@@ -110,6 +111,7 @@ export function runRecord(
     ...(measurements.dataBytes !== undefined && { dataBytes: measurements.dataBytes }),
     ...(measurements.backupAgeMs !== undefined && { backupAgeMs: measurements.backupAgeMs }),
     ...(result.startBackup && { startBackup: result.startBackup }),
+    ...(result.interruption && { interruption: result.interruption }),
     ...alertAndRunbookMs(result),
     durationMs: Math.round(Object.values(measurements.timeSpentMs).reduce((sum, part) => sum + part)),
   };

@@ -41,6 +41,8 @@ const SUITE_REQUEST = z.strictObject({
   /** How many different seeds each drill is run with. */
   seeds: count,
   controls: z.boolean(),
+  /** With `--interrupt`: the units after which the runbook is stopped, of how many. The shards then share these. */
+  interruptions: z.strictObject({ units: z.array(count), of: count }).optional(),
 });
 
 const SUITE_SCHEMA = z.strictObject({
@@ -67,7 +69,7 @@ export function judgeSuite(
   const { shard } = request;
   const versions = request.versions.length === 0 ? [null] : request.versions;
   const drills = request.drills
-    .filter((_, index) => shard === null || isInShard(index, shard))
+    .filter((_, index) => shard === null || request.interruptions !== undefined || isInShard(index, shard))
     .flatMap((drillId) => versions.map((version) => ({ drillId, version })))
     .map((drill) => {
       const drillRuns = runs.filter((run) => run.drillId === drill.drillId && run.version === drill.version);
@@ -92,11 +94,14 @@ function judgeDrill(
 ): SuiteDrill {
   const reasons = [
     ...findMissingRuns(runs, request),
+    ...findMissingInterruptions(runs, request),
     ...runs.filter(isFailedControl).map(failedControlReason),
     ...findRunbookChange(runs),
   ];
   const runOutcomes = runs.flatMap((run) => (run.outcome === "skipped" ? [] : [run.outcome]));
-  const runsMeantToRecover = runs.filter((run) => run.control === "none" && !run.expectsFailure && run.runId !== null);
+  const runsMeantToRecover = runs.filter(
+    (run) => run.control === "none" && !run.expectsFailure && !run.interruption && run.runId !== null,
+  );
   const lossRanges = runsMeantToRecover.flatMap(({ lostWrites }) => lostWrites ?? []);
   return {
     ...drill,
@@ -138,6 +143,22 @@ function findMissingRuns(runs: readonly RunRecord[], { controls, seeds }: SuiteR
         `The control ${kind} was not run.`,
       ]);
     }),
+  ];
+}
+
+function findMissingInterruptions(
+  runs: readonly RunRecord[],
+  { interruptions, shard }: SuiteResult["request"],
+): readonly Reason[] {
+  const { units = [], of = 0 } = interruptions ?? {};
+  const missing = units
+    .filter((_, index) => shard === null || isInShard(index, shard))
+    .filter((unit) => runs.every(({ interruption }) => interruption?.unit !== unit));
+  return [
+    ...(missing.length === 0
+      ? []
+      : [["inconclusive", `It was not interrupted after step ${missing.join(", ")}.`] as const]),
+    ...(units.length < of ? [["passed", `It is interrupted at ${units.length} of ${of} places.`] as const] : []),
   ];
 }
 

@@ -337,6 +337,16 @@ export const ENTRY_SCHEMAS = {
       /** The number of recovery steps. */
       steps: id,
     },
+    /** With `--interrupt`, after the second start: which of the clients' writes the machines' files no longer hold. */
+    copies: {
+      /** How many writes a file held at some time since the interruption. */
+      found: id,
+      /** The ids of the operations that one search began to find at `seenAtMs`, and the next had not by `goneAtMs`. */
+      destroyed: z.array(z.strictObject({ seenAtMs: atMs, goneAtMs: atMs, operations: z.array(id) })),
+      /** Where the last search may have missed a copy, e.g. `n1 has a compressed or encrypted file`. */
+      unread: z.array(text),
+    },
+
     /** Processes that the runbook started outside systemd and left running, each as `NODE: PID COMMAND`. */
     "left-running": { processes: z.array(text) },
     /** What the recovery has deleted or left changed on the platform around the store, one sentence each. */
@@ -403,8 +413,10 @@ export const ENTRY_SCHEMAS = {
       file: text.exactOptional(),
       /** For code, where a line may run many times: its place among the steps of this part, by their start. */
       number: id.exactOptional(),
-      /** Counts the top-level commands, tasks or `step()` calls of code, from 1. Their steps share the number. */
+      /** Counts the blocks, top-level commands, tasks or `step()` calls, from 1. Those that run side by side are one. */
       unit: id.exactOptional(),
+      /** With `--interrupt`: set in the second start. */
+      again: z.literal(true).exactOptional(),
       /** The command that ran. */
       command: text.exactOptional(),
       /** The runbook's name for the machine that runs the step, e.g. `survivor`. */

@@ -53,6 +53,8 @@ const PARAMETERS = taggedSchemas("id")({
     KubernetesCheckId,
     { withinMs: typeof durationMs }
   >),
+  /** The `unit` of steps after which `--interrupt` stops the runbook and follows it again from the top. */
+  "second-start-harmless": { afterUnit: id },
   /** The names of the checks in the drill's `verify`. */
   "user-checks": { names: z.array(text) },
   /** The expected number of voters. Each member must also be listed with its node's peer URL. */

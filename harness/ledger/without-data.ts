@@ -1,5 +1,5 @@
 /** Keeps a real backup's keys and values out of the ledger: drops all text that a command or a member has printed. */
-import type { LedgerEntry } from "./entries.ts";
+import type { LedgerEntry, StepEntry } from "./entries.ts";
 
 const LEFT_OUT = "[left out, since it may quote your backup; --show-data keeps it]";
 
@@ -23,8 +23,20 @@ function hideLogLine(line: string): string {
   return `${/^\{"level":"\w+",(?:"\w+":"[^"]*",)*?"msg":"([a-zA-Z ;,]+)"/.exec(line)?.[1] ?? ""} ${LEFT_OUT}`.trim();
 }
 
-export function withoutData(entry: LedgerEntry): LedgerEntry {
-  if (entry.kind === "step") return { ...entry, outputTail: hide(entry.outputTail), outputFile: null };
+/** Code builds its commands and the names of its steps while it runs, perhaps from a key that it has just read. */
+function hideStep(step: StepEntry, source: string): StepEntry {
+  const { command, ...rest } = { ...step, outputTail: hide(step.outputTail), outputFile: null };
+  const isWritten = (text: string): boolean => step.number === undefined || source.includes(text);
+  return {
+    ...rest,
+    id: isWritten(step.id) ? step.id : `Line ${step.line}`,
+    ...(command !== undefined && isWritten(command) && { command }),
+  };
+}
+
+/** @param source the runbook's text, which the ledger has anyway. */
+export function withoutData(entry: LedgerEntry, source: string): LedgerEntry {
+  if (entry.kind === "step") return hideStep(entry, source);
   if (entry.kind === "log-line") return { ...entry, line: hideLogLine(entry.line) };
   if (entry.kind === "old-data") return { ...entry, refusals: entry.refusals.map(hideLogLine) };
   if (entry.kind === "load-ended") return { ...entry, stderrTail: hide(entry.stderrTail) };

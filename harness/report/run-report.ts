@@ -231,7 +231,8 @@ function revisionBumpHint(
   return `${fix}If all clients restart their watches, allow this with ${promise}.`;
 }
 
-function skippedUpgradeNote({ findings, outcome }: DrillResult): string | null {
+function skippedUpgradeNote({ findings, interruption, outcome }: DrillResult): string | null {
+  if (interruption) return null;
   const upgradeFinding = findings.find(({ checkId }) => checkId === "can-be-upgraded");
   return outcome === "passed" && upgradeFinding?.outcome === "skipped" ? upgradeFinding.summary : null;
 }
@@ -319,6 +320,9 @@ function explainOutcome(
   const hasForbiddenLoss = !notRecovered && lost !== null && lost.low > 0 && lostGuaranteed?.low !== 0;
   const facts = [describeRecovery(result), describeLoss(result)];
   const figures = hasForbiddenLoss ? facts.toReversed() : facts;
+  const cut = result.interruption;
+  if (cut && cut.secondStart !== "not known")
+    return { reasons: [`Interrupted after ${cut.after}. ${cut.summary}`], notes };
   if (outcome === "passed") return { reasons: figures, notes };
   if (failedStep !== null) {
     const { at, step } = failedStep;
@@ -372,7 +376,8 @@ function describeLoss({ findings, measurements: { writes } }: DrillResult): stri
 }
 
 /** Returns a warning if the recovery time may be unreliable. The extra runs of `--controls` never get one. */
-function unreliableTimeNote({ control, findings }: DrillResult): string {
+function unreliableTimeNote({ control, findings, interruption }: DrillResult): string {
+  if (interruption) return " (both starts, and Drillbook's searches for copies)";
   const isTrustworthy = findings.some(({ checkId, outcome }) => checkId === "timing-reliable" && outcome === "passed");
   return isTrustworthy || control !== "none" ? "" : " (unreliable: see timing-reliable)";
 }

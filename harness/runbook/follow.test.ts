@@ -163,6 +163,7 @@ test("a step's entry holds its line, its times, and its output", async () => {
       kind: "step",
       part: "recovery",
       atMs: 12,
+      unit: 1,
       id: "look",
       line: 2,
       command: "command 1",

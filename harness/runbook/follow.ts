@@ -14,6 +14,7 @@ import type { Cluster, RoleBinding } from "../store/index.ts";
 import type { OpenCode } from "./code/runner.ts";
 import { StepLog } from "./code/step-log.ts";
 import {
+  isInterruptedAt,
   NOT_SET_MESSAGE,
   runsInVariant,
   stepsOf,
@@ -44,6 +45,17 @@ export interface FollowOptions extends Target {
   readonly findCluster?: (name: string) => Promise<Target | null>;
   readonly recorder: Recorder;
   readonly run: RunContext;
+  /** Stops the runbook after this unit of steps, and follows it again from the top in new shells. */
+  readonly interruption?: {
+    readonly afterUnit: number;
+    /** Called at the interruption, and before each step of the second start. The runbook waits for it. Never throws. */
+    readonly look: () => Promise<void>;
+  };
+}
+
+/** The options of one start from the top. */
+export interface StartOptions extends FollowOptions {
+  readonly isSecondStart?: true;
 }
 
 /**
@@ -56,19 +68,27 @@ export interface FollowOptions extends Target {
 export async function followRunbook(options: FollowOptions): Promise<boolean> {
   const { runbook, part, recorder, run } = options;
   run.signal.throwIfAborted();
-  const countOf = (which: RunbookPart): number => runbook.runners?.[which]?.stepCount ?? stepsOf(runbook, which).length;
+  let firstStartCount = 0;
+  const countOf = (which: RunbookPart): number =>
+    runbook.runners?.[which]?.stepCount ?? stepsOf(runbook, which).length + (which === part ? firstStartCount : 0);
   const record = (event: "ended" | "started"): void => {
     const counts = { preparationSteps: countOf("preparation"), steps: countOf("recovery") };
     recorder.record({ kind: "runbook", atMs: run.clock.nowMs(), part, event, ...counts });
   };
   record("started");
   const runner = runbook.runners?.[part];
-  const isSuccess = await (runner === undefined ? followSteps(options) : followCode(runner, options));
+  const start = async (own: StartOptions): Promise<boolean> => (runner ? followCode(runner, own) : followSteps(own));
+  let isSuccess = await start(options);
+  if (isSuccess && options.interruption !== undefined) {
+    firstStartCount = stepsOf(runbook, part).filter(({ unit = 0 }) => !isInterruptedAt(unit, options)).length;
+    await options.interruption.look();
+    isSuccess = await start({ ...options, isSecondStart: true });
+  }
   record("ended");
   return isSuccess;
 }
 
-async function followCode(runner: OpenCode, options: FollowOptions): Promise<boolean> {
+async function followCode(runner: OpenCode, options: StartOptions): Promise<boolean> {
   const log = new StepLog(runner.code, options);
   const find = (name: string): NamedMachine | null => machineFor(name, options);
   const ending = await runner
@@ -77,9 +97,9 @@ async function followCode(runner: OpenCode, options: FollowOptions): Promise<boo
       await log.close(null);
       throw error;
     });
-  await log.close(ending);
-  runner.stepCount = log.count;
-  return ending.failed.length === 0;
+  await log.close(log.isInterrupted ? null : ending);
+  runner.stepCount += log.count;
+  return log.isInterrupted || ending.failed.length === 0;
 }
 
 /** The variables that describe the nodes and roles. */
@@ -88,23 +108,25 @@ function variablesOf({ bindings, cluster, variables }: Target): Readonly<Record<
   return { ...cluster.roleEnvironment([...nodeNamesAsRoles, ...bindings]), ...variables };
 }
 
-async function followSteps(options: FollowOptions): Promise<boolean> {
-  const { runbook, part, recorder, run } = options;
+async function followSteps(options: StartOptions): Promise<boolean> {
+  const { interruption, isSecondStart, runbook, part, recorder, run } = options;
+  const record = (entry: StepEntry): void => recorder.record({ ...entry, ...(isSecondStart && { again: true }) });
   await using shells = new MachineShells(options);
   let hasFailed = false;
   const follow = async (step: RunbookStep): Promise<void> => {
-    if (!runsInVariant(step, options.variant))
-      return recorder.record(notRunEntry(step, "not-chosen", run.clock.nowMs()));
+    if (!runsInVariant(step, options.variant)) return record(notRunEntry(step, "not-chosen", run.clock.nowMs()));
     const machine = hasFailed ? null : machineFor(step.role, shells.currentTarget);
+    if (machine !== null && isSecondStart) await interruption?.look();
     const entry =
       machine === null
         ? notRunEntry(step, "skipped", run.clock.nowMs())
         : await runStep(step, runbook.steps.indexOf(step) + 1, await shells.on(machine, step.isSnapshot), options);
-    recorder.record(entry);
+    record(entry);
     const lastLine = entry.outputTail.trimEnd().split("\n").at(-1) ?? "";
     if (!hasSucceeded(entry) || (step.namesCluster && !(await shells.findCluster(lastLine)))) hasFailed = true;
   };
   for (const steps of Map.groupBy(stepsOf(runbook, part), (step) => step.parallel ?? step).values()) {
+    if (!hasFailed && isInterruptedAt(steps[0]?.unit ?? 0, options)) break;
     const lanes = Map.groupBy(steps, ({ role }) => machineFor(role, shells.currentTarget)?.name);
     // Let every machine end its step before an error closes the shells.
     const results = await Promise.allSettled(
@@ -189,10 +211,10 @@ async function runStep(
   step: RunbookStep,
   stepNumber: number,
   { environment, name, session, secrets }: MachineShell,
-  { run, recorder }: FollowOptions,
+  { isSecondStart, run, recorder }: StartOptions,
 ): Promise<StepEntry> {
   run.signal.throwIfAborted();
-  const fileName = `${String(stepNumber).padStart(2, "0")}-line-${step.line}.txt`;
+  const fileName = `${isSecondStart ? "again-" : ""}${String(stepNumber).padStart(2, "0")}-line-${step.line}.txt`;
   const output = await openStepOutput(join(run.evidenceDir, "steps", fileName), secrets);
   const expandVariables = (text: string): string =>
     text.replaceAll(/\{\{([A-Z\d_]+)\}\}/g, (match, variable: string) => environment[variable] ?? match);

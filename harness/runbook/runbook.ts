@@ -17,7 +17,7 @@ export interface Runbook extends Omit<RunbookRecord, "redactions"> {
 /** One command on one machine. The ledger's `step` entry documents the fields that both have. */
 export interface RunbookStep extends Pick<
   StepEntry,
-  "expect" | "id" | "line" | "mutates" | "onlyIf" | "parallel" | "part" | "planLine" | "replaced" | "role"
+  "expect" | "id" | "line" | "mutates" | "onlyIf" | "parallel" | "part" | "planLine" | "replaced" | "role" | "unit"
 > {
   /** The command as `read` prints it. */
   readonly command: string;
@@ -46,4 +46,15 @@ export function stepsOf({ steps }: Pick<Runbook, "steps">, part: RunbookPart | n
 /** Whether a step runs: it has no `if`, or `variant` selects that value. */
 export function runsInVariant({ onlyIf }: Pick<RunbookStep, "onlyIf">, variant: Variant | null): boolean {
   return onlyIf === null || onlyIf.values.includes(variant?.[onlyIf.choice] ?? "");
+}
+
+/** Whether the first start of an interrupted runbook ends before this unit of steps. */
+export function isInterruptedAt(
+  unit: number,
+  {
+    interruption,
+    isSecondStart,
+  }: { readonly interruption?: { readonly afterUnit: number }; readonly isSecondStart?: true },
+): boolean {
+  return isSecondStart !== true && unit > (interruption?.afterUnit ?? Infinity);
 }

@@ -32,17 +32,19 @@ export function runbookFromPlan(source: RunbookSource, plan: Plan, env: RunEnv, 
   const { file, planFile, scripts, text } = source;
   const { names, quota, settings = [] } = source.plan.promises ?? {};
   const groups = groupsOf(plan.rows);
-  let parallel = 0;
+  let [parallel, unit] = [0, 0];
   const steps = groups.flatMap((rows, index) => {
     const [own, next] = [rows, groups[index + 1]].map((group) => group?.[0]?.entry.parallel);
     if (own !== "with previous") parallel++;
+    const isNewBlock = rows[0]?.path.join() !== groups[index - 1]?.[0]?.path.join();
+    if (rows[0]?.part === "recovery" && own !== "with previous" && isNewBlock) unit++;
     const machines = expandMachineNames(rows[0]?.on ?? "", env);
     const shared = own === undefined && next !== "with previous" ? {} : { parallel };
     const rowsByMachine =
       rows[0]?.entry.snapshot === undefined
         ? machines.flatMap((on) => rows.map((row) => ({ ...row, on })))
         : snapshotRows(rows[0], machines, env);
-    return rowsByMachine.map((row) => ({ ...stepOf(row, source, timeoutMs), ...shared }));
+    return rowsByMachine.map((row) => ({ ...stepOf(row, source, timeoutMs), ...shared, ...(unit > 0 && { unit }) }));
   });
   const { reviewed: _reviewed, ...decisions } = source.plan;
   return {

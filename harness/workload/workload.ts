@@ -168,3 +168,8 @@ function keyToRead(client: WorkloadClient, clients: readonly WorkloadClient[], r
 function uniqueValue(runId: string, operationId: number): string {
   return `${runId}/${operationId}/`.padEnd(VALUE_BYTES, ".");
 }
+
+/** An extended regular expression for the start of a value. It ends with `/OPERATION_ID/` and a dot. */
+export function valuePatternOf(runId: string): string {
+  return `${runId}/[0-9]+/[.]`;
+}

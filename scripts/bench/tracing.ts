@@ -9,7 +9,7 @@ import { median, resultRow } from "./figures.ts";
 /** A script that is sourced is traced, and a child is not. Killing the members first spares their hand-over. */
 const scriptOf = (rounds: number): string => `set -e
 time_it() {
-  for host in n1 n2 n3; do ssh $host 'systemctl kill --signal=KILL etcd || :'; done
+  for host in n1 n2 n3; do ssh $host 'systemctl kill --signal=KILL etcd; systemctl stop etcd; rm -rf /var/lib/etcd'; done
   start=$EPOCHREALTIME
   ("$@" <<<yes >/dev/null 2>&1)
   echo "took $1 $start $EPOCHREALTIME"

@@ -2,6 +2,7 @@ import type { CheckId, CheckPlan, StoreFeature, UnsupportedFeatures } from "../.
 import { broken, skipped, type Check, type Checks, type DrillSpec, type RunKind, type CheckResult } from "../check.ts";
 import { applyBlameRules } from "../blame.ts";
 import type { Evidence } from "../evidence.ts";
+import { secondStartStop } from "../second-start.ts";
 import { AFTER_RECOVERY_CHECKS } from "./after-recovery.ts";
 import { SECOND_CLUSTER_CHECKS } from "./second-cluster.ts";
 import { CONSISTENCY_CHECKS } from "./consistency.ts";
@@ -52,6 +53,8 @@ export function checksOf(settings: DrillSpec): readonly CheckPlan[] {
 export function applyCheck(plan: CheckPlan, evidence: Evidence): CheckResult {
   if (!Object.hasOwn(CHECKS, plan.id)) return broken(`There is no check "${plan.id}" in this version.`);
   const check: Check = CHECKS[plan.id];
+  if (!(plan.id in PRECONDITION_CHECKS) && plan.id !== "second-start-harmless" && secondStartStop(evidence))
+    return skipped("Not judged, since the second start stopped with an error.");
   const missingFeature = missingFeatureOfCheck(plan.id, evidence.unsupported);
   return missingFeature === null
     ? applyBlameRules(evidence, check.judge(evidence, plan, { apply: applyCheck, checks: CHECKS }))

@@ -11,6 +11,7 @@ import {
 import { checkCommands, statusOf, type CommandNote } from "../../measure/index.ts";
 import { broken, failed, inconclusive, passed, proven, skipped, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
+import { judgeSecondStart } from "../second-start.ts";
 
 export const RUNBOOK_CHECKS = {
   /** Compares the runbook's commands with each program's `--help`. Commands that cannot be parsed are only reported. */
@@ -115,7 +116,7 @@ export const RUNBOOK_CHECKS = {
       const recordedPrep = recordedSteps.filter((step) => step.part === "preparation").length;
       const ids = new Set(
         recordedSteps.map((step) =>
-          [step.id, step.line, step.role, step.command, step.number && step.part + step.number].join(),
+          [step.id, step.line, step.role, step.again, step.command, step.number && step.part + step.number].join(),
         ),
       );
       if (recordedSteps.length !== stepCount || recordedPrep !== preparationSteps || ids.size !== recordedSteps.length)
@@ -130,6 +131,17 @@ export const RUNBOOK_CHECKS = {
           : `; the ${ledger.header.runbook?.form ?? "plan"} tolerates the failure of ${tolerated.length}`;
       return passed(`All ${steps.length} steps ran${ending}${variantNote}.`, tolerated.map(describeStep));
     },
+  },
+
+  /** A second start may stop with an error. The checks of the cluster are then skipped. */
+  "second-start-harmless": {
+    proves:
+      "After an interruption, a second start from the top destroys the last copy of no write that an uninterrupted run must keep.",
+    reason:
+      "When a connection drops, the next person starts at the top, and may delete what the first start has saved.",
+    source: "docs/how-to/interrupt-a-runbook.md#what-counts-as-a-copy",
+    parameters: ({ interruptAfter }) => (interruptAfter === undefined ? null : { afterUnit: interruptAfter }),
+    judge: judgeSecondStart,
   },
 } satisfies Partial<Checks>;
 

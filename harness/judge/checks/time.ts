@@ -2,7 +2,7 @@
 import { formatMs } from "../../core/index.ts";
 import { alertRule, longestProbeGap, loopLag, type Span } from "../../measure/index.ts";
 import { describeOverload, MAX_CPU_WAIT_MS } from "../blame.ts";
-import { failed, inconclusive, passed, type Checks, type CheckResult } from "../check.ts";
+import { failed, inconclusive, passed, type Checks, type CheckResult, type DrillSpec } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 
 /** The most that the harness's own stalls may add to the recovery time. Measured: 10 to 120 ms, depending on load. */
@@ -18,6 +18,7 @@ export const TIME_CHECKS = {
     reason:
       "While the event loop of Node.js is blocked, timers and replies are delayed, so the measurement would include the harness.",
     source: "https://nodejs.org/en/docs/guides/dont-block-the-event-loop",
+    parameters: unlessInterrupted,
     judge: judgeTimeReliability,
   },
 
@@ -27,6 +28,7 @@ export const TIME_CHECKS = {
     reason:
       "A recovery time objective is the longest that a system may be in recovery before its mission is harmed; a measurement is an interval, and only the whole of it meets or misses the limit.",
     source: "https://csrc.nist.gov/glossary/term/recovery_time_objective",
+    parameters: unlessInterrupted,
     judge: (evidence) => {
       const { low, high, censored } = evidence.recovery.recoveryTimeMs;
       const rtoMs = evidence.plan.objectives.rtoMs;
@@ -44,6 +46,11 @@ export const TIME_CHECKS = {
     },
   },
 } satisfies Partial<Checks>;
+
+/** The time of an interrupted run includes Drillbook's searches for copies, and no objective covers it. */
+function unlessInterrupted({ interruptAfter }: DrillSpec): object | null {
+  return interruptAfter === undefined ? {} : null;
+}
 
 function judgeTimeReliability(evidence: Evidence): CheckResult {
   const { all, ledger, nodes, plan, recovery, timeline } = evidence;

@@ -69,3 +69,8 @@ test("of several runs they say the median, and what that proves", () => {
   expect(renderSuiteVerdict(suiteOf(["a"], runs, 2))).toContain(said);
   expect(renderSuiteVerdict(suiteOf(["a"], runs, 3))).toContain("no upper bound");
 });
+
+test("names the size of the data and the age of the backup", () => {
+  const record = { ...runRecord(sampleResult({ drillId: "a" }), run), dataBytes: 2e9, backupAgeMs: 7000 };
+  expect(renderSuiteVerdict(suiteOf(["a"], [record]))).toMatch(/; data 2(\.0+)? GB; the runbook's backup was 7/);
+});

@@ -2,7 +2,7 @@
 import { OUTCOMES_WORST_FIRST } from "../../core/index.ts";
 import type { SuiteDrill, SuiteResult, RunRecord } from "../../judge/index.ts";
 import { addTestCase, newJunitReport } from "../junit.ts";
-import { count, UNKNOWN_TEXT, formatRecoveryTime, seconds } from "../format.ts";
+import { count, describeData, UNKNOWN_TEXT, formatRecoveryTime, seconds } from "../format.ts";
 import { joinMarkdownBlocks, mdEscape, table } from "../summary.ts";
 import { escapeLine } from "../escape.ts";
 import { writeReport } from "../write.ts";
@@ -31,13 +31,14 @@ export function drillLabel({ drillId, version }: Pick<SuiteDrill, "drillId" | "v
 }
 
 /** Describes a run and its outcome in one line, e.g. "seed 7, control no-fault: passed". */
-export function describeRun({ control, expectsFailure, outcome, runbook, seed }: RunRecord): string {
+export function describeRun({ control, expectsFailure, interruption, outcome, runbook, seed }: RunRecord): string {
   const labels = [
     `seed ${seed}`,
     ...(control === "none" ? [] : [`control ${control}`]),
+    ...(interruption ? [`interrupted after ${interruption.after}`] : []),
     ...(runbook === null || runbook.kind === "as-written" ? [] : [`${runbook.kind} runbook`]),
   ];
-  return `${labels.join(", ")}: ${expectsFailure && outcome === "passed" ? "failed as expected" : outcome}`;
+  return `${labels.join(", ")}: ${expectsFailure && outcome === "passed" ? "failed as expected" : (interruption?.secondStart ?? outcome)}`;
 }
 
 /** Lists the reasons for a drill's outcome: the drill's own, then the messages and problems of each run. */
@@ -48,15 +49,28 @@ export function outcomeReasons({ reasons, runs }: SuiteDrill): readonly string[]
   return [...reasons, ...runReasons];
 }
 
-/** Formats a drill's recovery time. For several runs, gives the median and an upper bound. */
-export function describeRecoveryTime({ recovery: { bound, medianMs, runs } }: SuiteDrill): string {
+const INTERRUPTION_COLUMNS = ["step", "interrupted after", "a second start", "details"];
+
+/** The table of `--interrupt` with its header. Empty without such runs. */
+export function interruptionTable({ drills }: SuiteResult): readonly (readonly string[])[] {
+  const rows = drills
+    .flatMap(({ runs }) => runs.flatMap(({ interruption }) => interruption ?? []))
+    .sort((a, b) => a.unit - b.unit)
+    .map(({ after, secondStart, summary, unit }) => [String(unit), after, secondStart, summary]);
+  return rows.length === 0 ? [] : [INTERRUPTION_COLUMNS, ...rows];
+}
+
+/** Formats a drill's recovery time. For several runs, gives the median and an upper bound. Names the data. */
+export function describeRecoveryTime({ recovery: { bound, medianMs, runs }, runs: records }: SuiteDrill): string {
+  const sized = records.find(({ control, dataBytes }) => control === "none" && dataBytes !== undefined);
+  const data = sized === undefined ? "" : `; data ${describeData(sized)}`;
   const median = medianMs === null ? UNKNOWN_TEXT : formatRecoveryTime(medianMs);
-  if (runs <= 1) return median;
+  if (runs <= 1) return median + data;
   const boundText =
     bound === null
       ? "no upper bound"
       : `at least ${Math.floor(bound.share * 100)} of 100 recoveries take at most ${seconds(bound.atMostMs, "up")} (95 % confidence)`;
-  return `median ${median} of ${runs} runs; ${boundText}`;
+  return `median ${median} of ${runs} runs; ${boundText}${data}`;
 }
 
 /** Formats the number of acknowledged writes that the drill lost. */
@@ -67,12 +81,16 @@ export function lossText({ lostWrites }: SuiteDrill): string {
 /** Renders the result of several runs for a terminal: the overall verdict, then each drill with its reasons. */
 export function renderSuiteVerdict(suite: SuiteResult): string {
   const labelWidth = Math.max(...suite.drills.map((drill) => drillLabel(drill).length));
+  const rows = interruptionTable(suite);
+  const pad = (cell: string, column: number): string =>
+    cell.padEnd(Math.max(...rows.map((row) => row[column]?.length ?? 0)));
   return [
     `${suite.outcome.toUpperCase()}  ${suiteHeadline(suite)}`,
     ...sortWorstFirst(suite.drills).flatMap((drill) => [
       `  ${drillLabel(drill).padEnd(labelWidth)}  ${drill.outcome.padEnd(12)}  ${drill.outcome === "skipped" ? "" : describeRecoveryTime(drill)}`.trimEnd(),
       ...outcomeReasons(drill).map((reason) => `    ${reason}`),
     ]),
+    ...rows.map((row) => `  ${row.map(pad).join("  ").trimEnd()}`),
     "",
   ].join("\n");
 }
@@ -81,6 +99,7 @@ export function renderSuiteVerdict(suite: SuiteResult): string {
 export function renderSuiteSummary(suite: SuiteResult): string {
   const drills = sortWorstFirst(suite.drills);
   const rows = drills.map((drill) => [drillLabel(drill), drill.outcome, describeRecoveryTime(drill), lossText(drill)]);
+  const [columns, ...interruptions] = interruptionTable(suite);
   const formatReasons = (drill: SuiteDrill): string => {
     const reasons = outcomeReasons(drill).map((text) => `\n  - ${mdEscape(text)}`);
     return reasons.length === 0 ? "" : `- **${drill.outcome}** ${mdEscape(drillLabel(drill))}${reasons.join("")}`;
@@ -89,6 +108,7 @@ export function renderSuiteSummary(suite: SuiteResult): string {
     `## ${suite.outcome.toUpperCase()}: ${mdEscape(suiteHeadline(suite))}`,
     ...drills.filter(needsAttention).map(formatReasons),
     table(["drill", "outcome", "recovery time", "lost writes"], rows).join("\n"),
+    columns === undefined ? "" : table(columns, interruptions).join("\n"),
     ...drills.filter((drill) => !needsAttention(drill)).map(formatReasons),
   ]);
 }

@@ -5,10 +5,10 @@ import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test, type TestContext } from "vitest";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
 import { DrillError, seededRandom, systemClock } from "../../core/index.ts";
-import { ENTRY_SCHEMAS, hasSucceeded, type LedgerEntry, type StepEntry } from "../../ledger/index.ts";
-import { openProcessSubstrate, SYSTEM_PROGRAMS, type Substrate } from "../../machine/index.ts";
+import { ENTRY_SCHEMAS, hasSucceeded, withoutData, type LedgerEntry, type StepEntry } from "../../ledger/index.ts";
+import { openProcessSubstrate, runOn, SYSTEM_PROGRAMS, type Substrate } from "../../machine/index.ts";
 import type { ClusterNode } from "../../store/index.ts";
-import { followRunbook, type Target } from "../follow.ts";
+import { followRunbook, type FollowOptions, type Target } from "../follow.ts";
 import type { CodeCall } from "./api.ts";
 import { formOf, loadCode } from "./code.ts";
 import { openRunbook } from "./open.ts";
@@ -47,6 +47,7 @@ async function startMachines(context: TestContext): NonNullable<typeof started> 
 interface Case extends Partial<CodeCall> {
   readonly files?: Readonly<Record<string, string>>;
   readonly timeoutMs?: number;
+  readonly interruption?: NonNullable<FollowOptions["interruption"]>;
 }
 
 /** Follows the code. `ending` is `passed`, the place of the failure, or what the drill lacks. */
@@ -54,7 +55,7 @@ async function follow(
   context: TestContext,
   file: string,
   text: string,
-  { files, timeoutMs = 60_000, ...call }: Case = {},
+  { files, interruption, timeoutMs = 60_000, ...call }: Case = {},
 ) {
   const { cluster, programs } = await (started ??= startMachines(context));
   const [root, evidenceDir] = [mkdtempSync(join(folder, "code-")), mkdtempSync(join(folder, "evidence-"))];
@@ -74,7 +75,13 @@ async function follow(
   try {
     await using runbook = await openRunbook({ file, text, sha256: "", steps: [], unset: [], code: [bound] }, options);
     const bindings = [{ role: "survivor", node: "n1", reason: "" }];
-    const isSuccess = await followRunbook({ ...options, runbook, part: "recovery", bindings });
+    const isSuccess = await followRunbook({
+      ...options,
+      runbook,
+      part: "recovery",
+      bindings,
+      ...(interruption && { interruption }),
+    });
     const failed = steps.find((step) => !hasSucceeded(step));
     expect(isSuccess).toBe(failed === undefined);
     expect(steps).toHaveLength(runbook.runners?.recovery?.stepCount ?? -1);
@@ -264,4 +271,90 @@ describe("a function", () => {
     expect(ending).toBe("passed");
     expect(output).toContain("n1 /etc b c; d $ workstation dumb");
   });
+});
+
+/** The same commands in each form, on the workstation. */
+const FORMS: Readonly<Record<string, (commands: readonly string[]) => readonly [file: string, text: string]>> = {
+  bash: (commands) => ["a.sh", ["#!/bin/bash -eu", ...commands].join("\n")],
+  sh: (commands) => ["a.sh", ["#!/bin/sh -eu", ...commands].join("\n")],
+  playbook: (commands) => [
+    "a.yml",
+    `- hosts: localhost\n  gather_facts: false\n  tasks:\n${commands.map((one) => `    - shell: ${one}\n`).join("")}`,
+  ],
+  function: (commands) => [
+    "a.ts",
+    `export default async ({ step, workstation: { $ } }) => {\n${commands.map((one, index) => (index % 2 ? `await step("a", () => $\`${one}\`);\n` : `await $\`${one}\`;\n`)).join("")}}`,
+  ],
+};
+
+describe.for(Object.keys(FORMS))("an interrupted %s", (form) => {
+  /** @returns also what the commands had written to /root/log at each look. */
+  async function interrupt(context: TestContext, afterUnit: number, commands: readonly string[]) {
+    const { workstation } = (await (started ??= startMachines(context))).cluster;
+    const shell = async (command: string): Promise<string> =>
+      runOn(workstation, command, { signal, timeoutMs: 10_000 });
+    await shell(": >/root/log; touch /etc/saved");
+    const seen: string[] = [];
+    const look = async (): Promise<void> => void seen.push((await shell("cat /root/log")).replaceAll("\n", ""));
+    const [file = "", text = ""] = FORMS[form]?.(commands) ?? [];
+    const result = await follow(context, file, text, { interruption: { afterUnit, look } });
+    await look();
+    return { ...result, seen: [...new Set(seen)] };
+  }
+
+  test.for([1, 2, 3])("stops after unit %i, and waits before each step of the second start", async (unit, context) => {
+    const { ending, seen, steps } = await interrupt(
+      context,
+      unit,
+      ["a", "b", "c"].map((word) => `echo ${word} >>/root/log`),
+    );
+    expect([ending, seen]).toEqual(["passed", ["", "a", "ab", "abc"].map((again) => "abc".slice(0, unit) + again)]);
+    expect(steps.map((step) => `${step.again ? "again " : ""}${step.unit}`)).toEqual([
+      ...["1", "2", "3"].slice(0, unit),
+      "again 1",
+      "again 2",
+      "again 3",
+    ]);
+  });
+
+  test("fails at a second mv, and the drill lacks nothing", async (context) => {
+    expect((await interrupt(context, 1, ["mv /etc/saved /etc/old", "echo a"])).ending).toMatch(/^:\d 1$/);
+  });
+});
+
+test("an interrupted script runs its exit trap before the second start", async (context) => {
+  const text = "cat /root/trapped || :\ntrap 'echo cleaned up >/root/trapped' EXIT\necho end";
+  const { output } = await follow(context, "a.sh", text, { interruption: { afterUnit: 2, look: async () => {} } });
+  expect(output).toMatch(/No such file or directory\ncleaned up\nend\n$/);
+});
+
+test("steps that run side by side are one unit", async (context) => {
+  const text =
+    "export default async ({ workstation: { $ } }) => { await Promise.all([$`true`, $`true`]); await $`true`; }";
+  expect((await follow(context, "a.ts", text)).steps.map(({ unit }) => unit)).toEqual([1, 1, 2]);
+});
+
+test.for([
+  ["a.sh", `key=$(printf %s-%s hidden name)\neval "\n\necho $key"\nls $key`],
+  [
+    "a.yml",
+    `- hosts: localhost
+  gather_facts: false
+  tasks:
+    - { command: printf %s-%s hidden name, register: key }
+    - { name: "Remove {{ key.stdout }}", file: { path: "/{{ key.stdout }}", state: absent } }
+    - command: ls {{ key.stdout }}`,
+  ],
+  [
+    "a.ts",
+    `export default async ({ step, workstation: { $ } }) => {
+      const { stdout: key } = await $\`printf %s-%s hidden name\`;
+      await $\`echo \${key}\`;
+      await step("Remove " + key, () => { console.log(key); throw new Error(key); });
+    }`,
+  ],
+] as const)("with --data, no step of %s quotes what it has read", async ([file, text], context) => {
+  const { steps } = await follow(context, file, text);
+  expect(JSON.stringify(steps)).toContain("hidden-name");
+  expect(JSON.stringify(steps.map((step) => withoutData(step, text)))).not.toContain("hidden-name");
 });

@@ -14,6 +14,17 @@ def trace(**event):
         data = data[os.write(1, data):]
 
 
+def wait_at_gate():
+    """See gate.ts. Only --interrupt makes a gate."""
+    folder = os.path.dirname(__file__)
+    if not os.path.exists(folder + "/gate"):
+        return
+    with open(folder + "/gate", "rb", buffering=0) as gate:
+        gate.read(1)
+    if os.path.exists(folder + "/stop"):
+        os._exit(129)
+
+
 def output_of(result):
     lines = [result.get(key) for key in ("stdout", "stderr", "module_stdout", "module_stderr", "msg", "censored")]
     items = [output_of(item) for item in result.get("results", []) if isinstance(item, dict)]
@@ -31,6 +42,7 @@ class CallbackModule(CallbackBase):
     def v2_runner_on_start(self, host, task):
         asks = task.action.endswith("pause") and not {"seconds", "minutes"} & set(task.args)
         trace(kind="begin", task=task._uuid, host=host.name, name=task.get_name(), path=task.get_path(), asks=asks)
+        wait_at_gate()
 
     def end(self, result, exit_code, handled=False, ran=True):
         task, values = result._task, result._result

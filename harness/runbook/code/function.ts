@@ -1,17 +1,20 @@
 /** Runs a function in a process of its own (cli/function-worker.ts). Each of its commands is a step. */
-import { fork } from "node:child_process";
+import { fork, type ChildProcess } from "node:child_process";
 import { addAbortListener, once } from "node:events";
 import { dirname, extname, join, relative } from "node:path";
-import { DrillError, tryOr } from "../../core/index.ts";
+import { DrillError, privateFolder, tryOr, type RunContext } from "../../core/index.ts";
 import { atNormalPriority } from "../../machine/index.ts";
 import { kubeconfig } from "../../store/index.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 import type { RunbookMachine } from "./api.ts";
-import type { OpenRunner } from "./runner.ts";
+import { openGate, waitAtGate } from "./gate.ts";
+import type { BoundCode, OpenRunner } from "./runner.ts";
 import type { Ending, Step, StepStart } from "./step-log.ts";
 
 /** The machines, sent again and again since one may reboot. The first message starts the function. */
 export interface ToFunction {
+  /** With `--interrupt`: the shell command that waits after each `begin`, and fails if the step must not run. */
+  readonly wait: string | null;
   readonly machines: readonly (Omit<RunbookMachine, "$" | "kubeConfig"> & {
     readonly roles: readonly string[];
     readonly isMember: boolean;
@@ -33,20 +36,16 @@ const WORKER = new URL(`../../cli/function-worker${extname(import.meta.url)}`, i
 const UPDATE_EVERY_MS = 250;
 
 export const openFunction: OpenRunner = async (code, { run }, cleanup) => {
-  const args = [code.path, code.part, code.case ?? ""];
-  const child = atNormalPriority(() => fork(WORKER, args, { silent: true, detached: true, serialization: "advanced" }));
-  const kill = (): unknown => child.pid !== undefined && tryOr(() => process.kill(-(child.pid ?? 0), "SIGKILL"), null);
-  const exited = once(child, "exit");
-  cleanup.defer(() => void (child.exitCode ?? child.signalCode ?? kill()));
-  const [loaded] = (await Promise.race([once(child, "message", run), exited])) as [{ error?: string } | number | null];
-  if (typeof loaded !== "object" || loaded === null || loaded.error !== undefined)
-    throw new DrillError(
-      "environment",
-      "preflight",
-      `${code.file} cannot be loaded: ${Object(loaded).error ?? "it exits"}`,
-    );
-
-  return async ({ bindings, cluster, log, statuses = [], variables }) => {
+  let loadedChild: ChildProcess | null = await loadFunction(code, run, cleanup);
+  return async (options) => {
+    const { bindings, cluster, log, statuses = [], variables } = options;
+    // A second start shares no state with the first.
+    await using ownCleanup = new AsyncDisposableStack();
+    const child = loadedChild ?? (await loadFunction(code, run, ownCleanup));
+    loadedChild = null;
+    using folder = options.interruption && privateFolder();
+    await using gate = folder && (await openGate(folder.path, log));
+    const wait = folder ? waitAtGate(folder.path) : null;
     const workstation = { name: WORKSTATION_ROLE, machine: cluster.workstation, peerUrl: "", initialRole: "spare" };
     const machines = () =>
       [workstation, ...cluster.nodes].map(({ initialRole, machine, name, peerUrl }) => {
@@ -77,6 +76,9 @@ export const openFunction: OpenRunner = async (code, { run }, cleanup) => {
           file: join(dirname(code.file), relative(dirname(code.path), message.start.file ?? code.path)),
         };
         steps.set(message.key, log.begin(last));
+        gate?.release();
+        // The function gets no chance to clean up, as in a process that a dropped connection ends.
+        if (log.isInterrupted) resolve({ status: "ran", exitCode: null, failed: [] });
       } else if (message.kind === "output") steps.get(message.key)?.write(message.chunk);
       else if (message.kind === "end" && message.exitCode === undefined) steps.get(message.key)?.drop();
       else if (message.kind === "end") steps.get(message.key)?.end(message.exitCode ?? 1);
@@ -92,14 +94,33 @@ export const openFunction: OpenRunner = async (code, { run }, cleanup) => {
     child.on("message", onMessage).on("exit", onExit);
     for (const stream of [child.stdout, child.stderr])
       stream?.on("data", (chunk: Buffer) => log.running.at(-1)?.write(chunk));
-    const update = (): unknown => child.send({ machines: machines() } satisfies ToFunction, () => {});
+    const update = (): unknown => child.send({ machines: machines(), wait } satisfies ToFunction, () => {});
     update();
     ending.use(setInterval(update, UPDATE_EVERY_MS));
     ending.use(setTimeout(() => stop("timed-out"), code.timeoutMs));
     ending.use(addAbortListener(log.signal, () => reject(log.signal.reason)));
     const result = await promise;
     // After a failure, commands that ran side by side must not go on.
-    if (result.failed.length > 0) kill();
+    if (result.failed.length > 0 || log.isInterrupted) kill(child);
     return result;
   };
 };
+
+function kill({ pid }: ChildProcess): void {
+  if (pid !== undefined) tryOr(() => process.kill(-pid, "SIGKILL"), null);
+}
+
+async function loadFunction(code: BoundCode, run: RunContext, cleanup: AsyncDisposableStack): Promise<ChildProcess> {
+  const args = [code.path, code.part, code.case ?? ""];
+  const child = atNormalPriority(() => fork(WORKER, args, { silent: true, detached: true, serialization: "advanced" }));
+  const exited = once(child, "exit");
+  cleanup.defer(() => void (child.exitCode ?? child.signalCode ?? kill(child)));
+  const [loaded] = (await Promise.race([once(child, "message", run), exited])) as [{ error?: string } | number | null];
+  if (typeof loaded !== "object" || loaded === null || loaded.error !== undefined)
+    throw new DrillError(
+      "environment",
+      "preflight",
+      `${code.file} cannot be loaded: ${Object(loaded).error ?? "it exits"}`,
+    );
+  return child;
+}

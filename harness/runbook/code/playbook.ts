@@ -105,7 +105,11 @@ export const openPlaybook: OpenRunner = async (code, openOptions) => {
       ...["ansible-playbook", "--inventory", inventoryFile.replace(`${tempFolder}/files`, FOLDER)],
       ...["--extra-vars", `@${tempFolder}/vars.json`, isRole(code) ? `${tempFolder}/role.yml` : pathOnMachine(code)],
     ];
-    const program = { machine, tempFolder, command: words.map(shellQuote).join(" "), onTrace, onOutput: whole.write };
+    const [command, waitsAfter] = [
+      words.map(shellQuote).join(" "),
+      (text: string) => text.startsWith('{"kind": "begin"'),
+    ];
+    const program = { machine, tempFolder, command, onTrace, waitsAfter, onOutput: whole.write };
     const result = await runInTerminal(code, program, options);
     if (result.exitCode === 0) return { ...result, failed: [] };
     if (result.status !== "ran") failed.push(...running.values());

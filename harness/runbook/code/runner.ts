@@ -1,7 +1,7 @@
 /** What the three forms of code have in common: each is opened before the cluster starts, and followed later. */
 import { DrillError, type RunContext } from "../../core/index.ts";
 import type { RunbookPart } from "../../ledger/index.ts";
-import type { FollowOptions, NamedMachine } from "../follow.ts";
+import type { NamedMachine, StartOptions } from "../follow.ts";
 import type { Code } from "./code.ts";
 import type { Ending, StepLog } from "./step-log.ts";
 
@@ -21,7 +21,7 @@ export interface OpenOptions {
   readonly programs: Readonly<Record<string, string>>;
 }
 
-export interface RunOptions extends FollowOptions {
+export interface RunOptions extends StartOptions {
   readonly log: StepLog;
   /** Finds a machine by its name or role. Null if the role is not bound. */
   readonly find: (name: string) => NamedMachine | null;
@@ -29,7 +29,7 @@ export interface RunOptions extends FollowOptions {
   readonly variables: Readonly<Record<string, string>>;
 }
 
-/** Runs code once, and reports each step to `log`. It stops when `log.signal` aborts. */
+/** Runs code from the top, and reports each step to `log`. It stops when `log.signal` aborts. */
 export type Runner = (options: RunOptions) => Promise<Ending>;
 
 /** Code that is ready to run. `stepCount` is set once it has. */

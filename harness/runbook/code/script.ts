@@ -6,6 +6,7 @@ import { excerpt } from "../passages.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 import { shellQuote } from "../steps.ts";
 import { interpreterOf, linesOf, scriptLines, topLevelOf, type Code } from "./code.ts";
+import { waitAtGate } from "./gate.ts";
 import { requireMachine, type OpenRunner, type RunOptions } from "./runner.ts";
 import { TAIL_CHARACTERS } from "../step-output.ts";
 import { fileOf, newTempFolder, onEachMachine, pathOnMachine, runInTerminal } from "./terminal.ts";
@@ -14,15 +15,16 @@ import { fileOf, newTempFolder, onEachMachine, pathOnMachine, runInTerminal } fr
  * Before each command, prints the last exit code, the file, the lines of the call stack, the function, the depth of
  * subshells, whether the input is the terminal, and the command. In the script's own traps BASH_COMMAND stays the same, so they are not traced.
  */
-const BASH_TRACER = [
-  `unset BASH_ENV; trap '{ __drillbook=($? "$_" "\${__drillbook[2]-}" ""); [[ ! -t 0 ]] || __drillbook[3]=1;`,
-  `[[ $BASH_COMMAND == "\${__drillbook[2]}" ]] || printf "\\035trace %s\\t%s\\t%s\\t%s\\t%s\\t%s\\t%.200s\\035" "$__drillbook"`,
-  `"\${BASH_SOURCE-}" "$LINENO \${BASH_LINENO[*]-}" "\${FUNCNAME-}" $BASH_SUBSHELL "\${__drillbook[3]}" "$BASH_COMMAND" >/dev/tty || :;`,
-  `__drillbook[2]=$BASH_COMMAND; : "\${__drillbook[1]}"; } 2>/dev/null' DEBUG`,
-].join(" ");
+const bashTracer = (wait: string): string =>
+  [
+    `unset BASH_ENV; trap '{ __drillbook=($? "$_" "\${__drillbook[2]-}" ""); [[ ! -t 0 ]] || __drillbook[3]=1;`,
+    `[[ $BASH_COMMAND == "\${__drillbook[2]}" ]] || { printf "\\035trace %s\\t%s\\t%s\\t%s\\t%s\\t%s\\t%.200s\\035" "$__drillbook"`,
+    `"\${BASH_SOURCE-}" "$LINENO \${BASH_LINENO[*]-}" "\${FUNCNAME-}" $BASH_SUBSHELL "\${__drillbook[3]}" "$BASH_COMMAND" >/dev/tty && { ${wait} :; } || :; };`,
+    `__drillbook[2]=$BASH_COMMAND; : "\${__drillbook[1]}"; } 2>/dev/null' DEBUG`,
+  ].join(" ");
 
 /** sh has no such trap, so it gets the text with a call before each statement. Line numbers and `$?` stay the same. */
-function tracedText({ text }: Code): string {
+function tracedText({ text }: Code, wait: string): string {
   const starts: SyntaxNode[] = [];
   const visit = (node: SyntaxNode): void => {
     if (node.type === "Statement" && node.command.type !== "Function") starts.push(node);
@@ -30,7 +32,7 @@ function tracedText({ text }: Code): string {
   };
   const tree = parse(text);
   if (!tree.errors?.length) visit(tree);
-  const tracer = String.raw`__drillbook() { set -- $? "$@"; [ ! -t 0 ] || set -- "$@" 1; [ /dev/fd/1 -ef /proc/$$/fd/1 ] || return $1; printf '\035trace %s\t%s\t%s 0\t\t0\t%s\t%s\035' $1 "$0" $2 "${"$"}{4-}" "$3" >/dev/tty || :; return $1; }; `;
+  const tracer = String.raw`__drillbook() { set -- $? "$@"; [ ! -t 0 ] || set -- "$@" 1; [ /dev/fd/1 -ef /proc/$$/fd/1 ] || return $1; printf '\035trace %s\t%s\t%s 0\t\t0\t%s\t%s\035' $1 "$0" $2 "${"$"}{4-}" "$3" >/dev/tty && { ${wait} :; } || :; return $1; }; `;
   const callOf = (node: SyntaxNode): string =>
     `__drillbook ${linesOf(text, node).line} ${shellQuote(text.slice(node.pos, node.end).split("\n")[0] ?? "")} && :; `;
   return tracer + starts.reduceRight((all, node) => all.slice(0, node.pos) + callOf(node) + all.slice(node.pos), text);
@@ -43,12 +45,13 @@ export const openScript: OpenRunner = async (code) => async (options) => {
   const [{ log }, { machine, name: node }] = [options, requireMachine(options, code.on ?? WORKSTATION_ROLE)];
   const [tempFolder, path, interpreter] = [newTempFolder(), pathOnMachine(code), interpreterOf(code)];
   const [lines, topLevel] = [scriptLines(code.text), topLevelOf(code).map((item) => linesOf(code.text, item))];
+  const wait = options.interruption ? waitAtGate(tempFolder) : "";
   await addHosts(code, options);
   // Functions inherit the DEBUG trap only together with a RETURN trap, which would change what the script does.
   const inherit = /\btrap .* RETURN\b/.test(code.text) ? "" : "set -T; ";
-  await machine.writeFile(`${tempFolder.slice(1)}/trace`, inherit + BASH_TRACER);
+  await machine.writeFile(`${tempFolder.slice(1)}/trace`, inherit + bashTracer(wait));
   const words = /\b(?:da)?sh$/.test(interpreter[0])
-    ? [...interpreter, "-c", tracedText(code), path]
+    ? [...interpreter, "-c", tracedText(code, wait), path]
     : [...(topLevel.length > 0 ? [`BASH_ENV=${tempFolder}/trace`] : []), ...interpreter, path];
 
   let step = log.begin({ id: basename(path), line: 1, node, unit: "" });

@@ -2,7 +2,8 @@
 import { basename, join, posix } from "node:path";
 import { DrillError, secretFinder, type SecretFinder } from "../../core/index.ts";
 import type { StepEntry } from "../../ledger/index.ts";
-import type { FollowOptions } from "../follow.ts";
+import type { StartOptions } from "../follow.ts";
+import { isInterruptedAt } from "../runbook.ts";
 import { openStepOutput, TAIL_CHARACTERS, type StepOutput } from "../step-output.ts";
 import type { Code } from "./code.ts";
 
@@ -20,6 +21,7 @@ export interface Step {
   start: StepStart;
   /** The end of its output, one character for each byte. */
   tail: string;
+  startMs: number;
   exitCode?: number | null;
   endMs?: number;
   write(chunk: Uint8Array | string): void;
@@ -49,20 +51,26 @@ const MAX_REPEATS = 100;
 export class StepLog {
   /** The number of recorded steps. */
   count = 0;
+  /** Set once the code has reached the first unit that must not run. */
+  isInterrupted = false;
   /** Aborts when the run does, or when the drill lacks something. */
   readonly signal: AbortSignal;
   readonly #lack = new AbortController();
-  readonly #options: FollowOptions;
+  readonly #options: StartOptions;
   readonly #code: Code;
   readonly #secrets: SecretFinder;
   readonly #pending = new Map<Step, (status: Ending["status"], isFailure: boolean) => void>();
   readonly #repeats = new Map<string, number>();
   readonly #units = new Map([["", 0]]);
   #started = 0;
+  #lastUnit = 0;
+  /** The step that has begun since the last `reach`. */
+  #newStep: Step | undefined;
+  #looking: Promise<void> | undefined;
   #lastRepeat: Step | undefined;
   #recording: Promise<unknown> = Promise.resolve();
 
-  constructor(code: Code, options: FollowOptions) {
+  constructor(code: Code, options: StartOptions) {
     [this.#code, this.#options] = [code, options];
     this.signal = AbortSignal.any([options.run.signal, this.#lack.signal]);
     const given = Object.entries({ ...code.answers, ...code.vars, ...code.env }).map(([name, value]) => ({
@@ -77,11 +85,16 @@ export class StepLog {
   }
 
   begin(start: StepStart): Step {
-    const { part, recorder, run, runbook } = this.#options;
-    const [number, startMs, key] = [++this.#started, run.clock.nowMs(), `${start.file} ${start.line} ${start.node}`];
+    const { isSecondStart, part, recorder, run, runbook } = this.#options;
+    const [number, key] = [++this.#started, `${start.file} ${start.line} ${start.node}`];
     const isRepeat = (this.#repeats.set(key, (this.#repeats.get(key) ?? 0) + 1).get(key) ?? 0) > MAX_REPEATS;
-    const unit = this.#units.get(start.unit) ?? this.#units.set(start.unit, this.#units.size).size - 1;
-    const name = `${part}-${String(number).padStart(3, "0")}-line-${start.line}.txt`;
+    // What runs side by side cannot be interrupted in between.
+    const isAlone = this.running.every((other) => other.start.unit === "");
+    if (!this.#units.has(start.unit)) this.#units.set(start.unit, isAlone ? ++this.#lastUnit : this.#lastUnit);
+    const unit = this.#units.get(start.unit) ?? 0;
+    this.isInterrupted ||= isInterruptedAt(unit, this.#options);
+    if (this.isInterrupted) return { start, startMs: 0, tail: "", write: () => {}, end: () => {}, drop: () => {} };
+    const name = `${isSecondStart ? "again" : part}-${String(number).padStart(3, "0")}-line-${start.line}.txt`;
     let output: Promise<StepOutput> | undefined;
     const keep = (chunk: Uint8Array): unknown =>
       (output ??= openStepOutput(join(run.evidenceDir, "steps", name), this.#secrets)).then((to) => to.write(chunk));
@@ -90,7 +103,7 @@ export class StepLog {
       // A tail that was cut may begin inside a secret.
       if (isRepeat && step.tail.length < TAIL_CHARACTERS) keep(Buffer.from(step.tail, "latin1"));
       const { command, file = this.#code.file, id, line, node } = step.start;
-      const [endMs, exitCode] = [step.endMs ?? run.clock.nowMs(), step.exitCode ?? null];
+      const [startMs, endMs, exitCode] = [step.startMs, step.endMs ?? run.clock.nowMs(), step.exitCode ?? null];
       const role = this.#code.on ?? this.#options.bindings.find((binding) => binding.node === node)?.role ?? node;
       this.count++;
       this.#recording = this.#recording.then(async () => {
@@ -100,6 +113,7 @@ export class StepLog {
           ...{ id: this.#secrets.redact(id).text, status, exitCode, mutates: true, onlyIf: null },
           ...(command !== undefined && { command: this.#secrets.redact(command).text }),
           ...(file !== runbook.file && { file }),
+          ...(isSecondStart && { again: true }),
           ...(!isFailure && exitCode !== 0 && { expect: "handled" }),
           ...{ outputTail: tail, outputBytes: bytes, redactions },
           outputFile: error === null ? posix.join(basename(run.evidenceDir), "steps", name) : null,
@@ -108,6 +122,7 @@ export class StepLog {
     };
     const step: Step = {
       start,
+      startMs: run.clock.nowMs(),
       tail: "",
       write: (chunk) => {
         step.tail = (step.tail + Buffer.from(chunk).toString("latin1")).slice(-TAIL_CHARACTERS);
@@ -124,7 +139,21 @@ export class StepLog {
       drop: () => void (this.#pending.delete(step) && output?.then(async (to) => to.close())),
     };
     this.#pending.set(step, record);
+    this.#newStep = step;
     return step;
+  }
+
+  /** Call this while the code waits at its gate (gate.ts). @returns whether it may go on. */
+  async reach(): Promise<boolean> {
+    const [{ interruption, isSecondStart, run }, step, { isInterrupted }] = [this.#options, this.#newStep, this];
+    this.#newStep = undefined;
+    // The same task on a further host needs no search of its own.
+    const isFirstHost = this.running.filter(({ start }) => start.line === step?.start.line).length === 1;
+    if (isInterrupted) this.#looking ??= interruption?.look();
+    else if (isSecondStart && isFirstHost) this.#looking = interruption?.look();
+    await this.#looking;
+    if (step !== undefined) step.startMs = run.clock.nowMs();
+    return !isInterrupted;
   }
 
   /** Ends the run as broken, since the runbook is not to blame for what the drill lacks. */
@@ -137,7 +166,9 @@ export class StepLog {
   async close(ending: Ending | null): Promise<void> {
     for (const step of ending?.failed ?? []) {
       step.exitCode ??= ending?.exitCode ?? null;
-      for (const pattern of [LACKING, LACKING_AT_FAILURE]) this.#checkOutput(step, pattern);
+      this.#checkOutput(step, LACKING);
+      // What a second start misses, the first may have moved.
+      if (!this.#options.isSecondStart) this.#checkOutput(step, LACKING_AT_FAILURE);
     }
     for (const [step, record] of this.#options.run.signal.aborted ? [] : this.#pending) {
       const isFailure = ending !== null && ending.failed.includes(step) && !this.signal.aborted;

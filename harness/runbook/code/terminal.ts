@@ -6,6 +6,7 @@ import { exec } from "../../core/index.ts";
 import { runOn, UNSET_LIST_VARIABLE, type BlockResult, type Machine } from "../../machine/index.ts";
 import { ETCDCTL_VARIABLES, shellQuote } from "../steps.ts";
 import { NOT_COPIED, type Code } from "./code.ts";
+import { openGate } from "./gate.ts";
 import type { BoundCode, RunOptions } from "./runner.ts";
 import type { Step } from "./step-log.ts";
 
@@ -41,6 +42,8 @@ export interface Program {
   readonly command: string;
   /** Gets what the program prints between `\x1dtrace ` and `\x1d`. @returns the step, if it now reads a reply. */
   readonly onTrace: (text: string) => Step | undefined;
+  /** Whether, with `--interrupt`, the program waits at the gate in `tempFolder` after this trace. Default: always. */
+  readonly waitsAfter?: (text: string) => boolean;
   readonly onOutput: (chunk: Uint8Array) => void;
 }
 
@@ -60,6 +63,7 @@ export async function runInTerminal(code: BoundCode, program: Program, options: 
   await exec("mkfifo", [join(onHost, "keyboard")]);
   await using keyboard = await open(join(onHost, "keyboard"), "r+");
   using timers = new DisposableStack();
+  await using gate = options.interruption && (await openGate(onHost, log));
   let [held, screen] = ["", ""];
   let unanswered: NodeJS.Timeout | undefined;
   const lackAnswer = (step: Step | undefined): void =>
@@ -80,7 +84,10 @@ export async function runInTerminal(code: BoundCode, program: Program, options: 
       else {
         clearTimeout(unanswered);
         const step = program.onTrace(Buffer.from(part, "latin1").toString());
-        unanswered = step && timers.use(setTimeout(() => lackAnswer(step), UNANSWERED_AFTER_MS));
+        const waitForReply = (): void =>
+          void (unanswered = step && timers.use(setTimeout(() => lackAnswer(step), UNANSWERED_AFTER_MS)));
+        if (gate === undefined || program.waitsAfter?.(part) === false) waitForReply();
+        else gate.release(waitForReply);
       }
     }
     const start = rest.slice(rest.lastIndexOf(MARK) >>> 0);

@@ -7,14 +7,14 @@ hosts=(n1 n2 n3)
 peer_url() { echo "https://$(getent hosts "$1" | cut -d' ' -f1):2380"; }
 
 restore() {
-  ssh "$1" 'systemctl stop etcd && rm -rf /var/lib/etcd'
+  ssh "$1" 'test ! -e /var/lib/etcd/member && systemctl stop etcd'
   ssh "$1" etcdutl snapshot restore "$snapshot" --data-dir /var/lib/etcd \
     --name "$1" --initial-advertise-peer-urls "$(peer_url "$1")" --initial-cluster "$cluster" \
     --bump-revision 1000000000 --mark-compacted
   ssh "$1" chown -R etcd:etcd /var/lib/etcd
 }
 
-read -r -p "This replaces the data of all members. Type yes: " reply
+read -r -p "This restores all members. Type yes: " reply
 [ "$reply" = yes ]
 cluster="n1=$(peer_url n1),n2=$(peer_url n2),n3=$(peer_url n3)"
 for host in "${hosts[@]}"; do

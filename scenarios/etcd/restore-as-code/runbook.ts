@@ -5,7 +5,7 @@ export default async function restore({ members, step }: RunbookContext): Promis
   const cluster = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
   for (const { $, name, peerUrl } of members)
     await step("Restore the snapshot", async () => {
-      await $`systemctl stop etcd && rm -rf /var/lib/etcd`;
+      await $`test ! -e /var/lib/etcd/member && systemctl stop etcd`;
       await $`etcdutl snapshot restore /var/backups/etcd.db --data-dir /var/lib/etcd \
         --name ${name} --initial-advertise-peer-urls ${peerUrl} --initial-cluster ${cluster} \
         --bump-revision 1000000000 --mark-compacted`;

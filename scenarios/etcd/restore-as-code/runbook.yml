@@ -4,10 +4,10 @@
   vars:
     cluster: "{% for host in groups.etcd %}{{ host }}=https://{{ hostvars[host].ansible_default_ipv4.address }}:2380,{% endfor %}"
   tasks:
+    - name: Stop if the member has data
+      ansible.builtin.command: test ! -e /var/lib/etcd/member
     - name: Stop etcd
       ansible.builtin.systemd: { name: etcd, state: stopped }
-    - name: Remove the data
-      ansible.builtin.file: { path: /var/lib/etcd, state: absent }
     - name: Restore the snapshot
       ansible.builtin.command: >
         etcdutl snapshot restore {{ snapshot }} --data-dir /var/lib/etcd --name {{ inventory_hostname }}
