@@ -70,7 +70,8 @@ test.each([[["--help"]], [["help", "run"]], [["--version"]]])("%j exits with 0",
 
 test("a drill that passes exits with 0, and shows phases, verdict and seed", async () => {
   expect(await drillbook("run", "passes", "--seed", "7")).toBe(0);
-  for (const said of ["provision ...", "seed 7", "PASSED", "report.html"]) expect(terminal().out()).toContain(said);
+  for (const said of ["Starting the cluster ...", "seed 7", "PASSED", "report.html"])
+    expect(terminal().out()).toContain(said);
   expect(readdirSync(onlyRun())).toEqual(
     expect.arrayContaining(["ledger.ndjson.gz", "result.json", "report.html", "junit.xml", "summary.md"]),
   );
@@ -118,7 +119,7 @@ test.each([
 test("with --json stdout is result.json, byte for byte, and nothing else", async () => {
   expect(await drillbook("run", "passes", "--json")).toBe(0);
   expect(terminal().out()).toBe(readFileSync(join(onlyRun(), "result.json"), "utf8"));
-  expect(terminal().err()).toContain("provision ...");
+  expect(terminal().err()).toContain("Starting the cluster ...");
 });
 
 test("with --json several drills are one document, and what did not start is in it", async () => {
@@ -223,7 +224,7 @@ test("an --out that cannot be written is the environment's fault, and nothing is
   writeFileSync(join(terminal().cwd, "file"), "");
   expect(await drillbook("run", "passes", "--out", "file/reports")).toBe(3);
   expect(terminal().err()).toContain("--out");
-  expect(terminal().out()).not.toContain("provision");
+  expect(terminal().out()).not.toContain("Starting");
 });
 
 test("judging a stored run again gives the same bytes, also from another place and uncompressed", async () => {

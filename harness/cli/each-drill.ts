@@ -172,6 +172,7 @@ export async function runAndPrintDrill(
   try {
     const run = await runInWorker(request, { hostSupport: session.hostSupport(substrate), progress, interrupts });
     await progress[Symbol.asyncDispose]();
+    output.write("\n");
     const { showVerdict } = await import("./stored-run.ts");
     const verdict = stripVTControlCharacters(await showVerdict(run, run.runDir, output, terminal));
     session.finishedRuns.push({ result: run.result, runDir: run.runDir, verdict });

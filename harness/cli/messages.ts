@@ -1,7 +1,7 @@
 /** IPC messages between the CLI process (supervisor) and its child process that runs the drill (worker). */
 import { PROGRAM, type DrillErrorCode } from "../core/index.ts";
 import type { LedgerEntry, RunbookKind } from "../ledger/index.ts";
-import type { PinnedUrl } from "../runbook/index.ts";
+import type { PinnedUrl, StartedStep } from "../runbook/index.ts";
 import type { HostSetup } from "../machine/index.ts";
 import type { System } from "../store/index.ts";
 import type { OwnProgram, ResolvedProgram } from "../tools/index.ts";
@@ -41,7 +41,6 @@ export type MessageFromWorker =
       readonly runbookKind: RunbookKind;
       /** The k6 script to run during the drill, or null if there is none. */
       readonly load: LoadScriptFile | null;
-      readonly steps: readonly StepLocation[];
     }
   /** The run cannot begin; nothing has been started, no ledger exists. */
   | {
@@ -73,19 +72,27 @@ export interface LoadScriptFile {
   readonly displayPath: string;
 }
 
-/** A step of the runbook, for the progress display. */
-export interface StepLocation {
-  readonly id: string;
-  readonly line: number;
-}
+const SENT_KINDS = [
+  "phase",
+  "fault",
+  "detection",
+  "role",
+  "runbook",
+  "step",
+  "restart",
+  "old-data",
+  "upgrade",
+  "run-error",
+  "end",
+] as const;
 
-const SENT_KINDS = ["phase", "fault", "detection", "role", "runbook", "step", "restart", "run-error", "end"] as const;
-
-/** The ledger entries that the drill's child process forwards to the CLI process for the progress display. */
-export type ProgressEntry = Extract<LedgerEntry, { readonly kind: (typeof SENT_KINDS)[number] | "service-probe" }>;
+/** What the worker sends for the progress display: ledger entries, and the start of each step. */
+export type ProgressEntry =
+  | Extract<LedgerEntry, { readonly kind: (typeof SENT_KINDS)[number] | "service-probe" }>
+  | ({ readonly kind: "step-started" } & StartedStep);
 
 /** Whether this kind of ledger entry always goes to the progress display. Service probes go only when they change. */
-export function isAlwaysForwarded(entry: LedgerEntry): entry is ProgressEntry {
+export function isAlwaysForwarded(entry: LedgerEntry): entry is LedgerEntry & ProgressEntry {
   return (SENT_KINDS as readonly string[]).includes(entry.kind);
 }
 

@@ -74,46 +74,72 @@ async function shown(entries: readonly ProgressEntry[], live: boolean): Promise<
   const to = stream(live);
   {
     await using progress = openProgress(to.stream, { mode: live ? "live" : "lines" });
-    progress.begin(
-      [
-        { id: "stop", line: 12 },
-        { id: "start", line: 20 },
-      ],
-      () => 2600,
-    );
+    progress.begin(() => 2600);
     for (const entry of entries) progress.entry(entry);
   }
   return to.text();
 }
 
-test("each line begins with the time of day", async () => {
-  expect(await shown(DRILL, false)).toMatch(/^[\d:]{8} runbook \.\.\.\n[\d:]{8} {3}stop \(line 12, n1\) {2}400 ms$/m);
+/** What a terminal shows in the end: each line without what was drawn over. */
+const screen = (text: string): string => text.replaceAll(/[^\n]*\r.\[K/g, "");
+
+test("a log has one line for each phase and step, with the time of day", async () => {
+  expect((await shown(DRILL, false)).replaceAll(/^\d\d:\d\d:\d\d /gm, "T ").split("\n")).toEqual([
+    "T Starting the cluster ...",
+    "T Injecting the fault ...",
+    "T   the folder of n2",
+    "T Following the runbook ...",
+    "T   ✓ stop (line 12) on n1  400 ms",
+    "T   ✗ start (line 20) on n1  1.50 s, exit 3",
+    "T Removing the cluster ...",
+    "",
+  ]);
 });
 
-test("the blast radius stands before the injection", async () => {
-  const text = await shown(DRILL.slice(0, 3), false);
-  expect(text).toContain("majority-lost on n2, n3 (one)");
-  expect(text).toContain("the folder of n2");
+test("a terminal lists phases, and joins the successful commands under one heading", async () => {
+  const entries = DRILL.toSpliced(6, 0, step("stop", 13, { node: "n2", startMs: 900, endMs: 1000 }));
+  expect(screen(await shown(entries, true)).split("\n")).toEqual([
+    "• Starting the cluster  250 ms",
+    "• Injecting the fault",
+    "  the folder of n2",
+    "• Following the runbook",
+    "  ✓ stop (line 12)  500 ms",
+    "  ✗ start (line 20) on n1  1.50 s, exit 3",
+    "• Removing the cluster  100 ms",
+    "",
+  ]);
 });
 
-test("a step that failed shows it", async () => {
-  expect(await shown(DRILL, false)).toContain("start (line 20, n1)  1.50 s  FAILED, exit 3");
+test.for([false, true])("skipped phases and steps print nothing (terminal: %s)", async (live) => {
+  const text = await shown(
+    [
+      step("later", 30, { status: "skipped", node: null, exitCode: null, startMs: null, endMs: null }),
+      { kind: "phase", atMs: 0, phase: "rejoin" },
+      { kind: "old-data", atMs: 1, event: "none" } as ProgressEntry,
+      { kind: "phase", atMs: 2, phase: "upgrade" },
+      { kind: "upgrade", atMs: 3, skipReason: "not installed", members: [] },
+      { kind: "end", atMs: 4 },
+    ],
+    live,
+  );
+  expect(screen(text)).toBe("");
 });
 
 test.for([
-  ["lines", false, 60_000, "service down; about 40 s left"],
-  ["notes", true, 15_000, "service up on 1 of 1; 5 s longer than usual"],
-  ["live", false, undefined, "service down; 20 s so far"],
-] as const)("%s: the status names the step, the service and the time left", async ([mode, ok, typicalMs, status]) => {
+  ["lines", false, 60_000, "0 of 1 members up · about 40 s left"],
+  ["notes", true, 15_000, "1 of 1 members up · 5 s longer than usual"],
+  ["live", false, undefined, "0 of 1 members up · 20 s so far"],
+] as const)("%s: the status names the step, the members and the time left", async ([mode, ok, typicalMs, status]) => {
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
   onTestFinished(() => void vi.useRealTimers());
   const to = stream(mode === "live");
   await using progress = openProgress(to.stream, { mode, typicalMs });
-  progress.begin([step("stop", 12), step("start", 20)], () => 20_000);
+  progress.begin(() => 20_000);
   for (const entry of DRILL.slice(0, 6)) progress.entry(entry);
+  progress.entry({ kind: "step-started", id: "start", file: "docs/restore.md", line: 20, node: "n1" });
   progress.entry({ kind: "service-probe", atMs: 1, sentAtMs: 0, node: "n1", ok, reason: null });
   await vi.advanceTimersByTimeAsync(30_000);
-  expect(to.text()).toContain(`waiting for start (line 20); ${status}`);
+  expect(to.text()).toContain(`start (restore.md:20) on n1 · ${status}`);
 });
 
 const HOSTILE_DRILL: readonly ProgressEntry[] = [

@@ -1,8 +1,9 @@
-/** Shows progress: one line per event, plus a status line (redrawn on a terminal, repeated in a log). */
+/** Shows a run's phases and steps: as a live list in a terminal, and as one line each in a log. */
+import { basename } from "node:path";
 import { formatMs } from "../core/index.ts";
 import { hasSucceeded, type Phase, type StepEntry } from "../ledger/index.ts";
-import type { ProgressEntry, StepLocation } from "./messages.ts";
-import { printable, printableLines, type OutputStream } from "./terminal.ts";
+import type { ProgressEntry } from "./messages.ts";
+import { printable, printableLines, truncate, type OutputStream } from "./terminal.ts";
 
 /** The progress display of one run. Disposing it stops the status line and leaves the printed lines in place. */
 export interface Progress extends AsyncDisposable {
@@ -11,31 +12,35 @@ export interface Progress extends AsyncDisposable {
   /** Redraws the line that shows how long work is going. Prints nothing in a log. */
   status(text: string): void;
   /** Starts showing the status line. `nowMs` returns the time since the run began. */
-  begin(steps: readonly StepLocation[], nowMs: () => number): void;
+  begin(nowMs: () => number): void;
   entry(entry: ProgressEntry): void;
 }
 
-/** `live` redraws the status line, `lines` repeats it for a log, and `notes` (for parallel drills) omits events. */
+/** `live` redraws the last line, `lines` is for a log, and `notes` (for parallel drills) omits phases and steps. */
 export type ProgressMode = "live" | "lines" | "notes";
 
-const STATUS_INTERVAL_MS = { live: 200, lines: 10_000, notes: 30_000 };
+const REDRAW_EVERY_MS = 100;
+/** A log gets the status after this much silence, since CI systems end jobs that print nothing. */
+const MAX_SILENCE_MS = 30_000;
+const SPINNER = "⠋⠙⠹⠸⠼⠴⠦⠧⠇⠏";
 
-const WAITING_TEXT_BY_PHASE: Readonly<Record<Phase, string>> = {
-  preflight: "the check of the runbook's commands",
-  provision: "the machines to boot",
-  "steady-state": "a healthy cluster",
-  workload: "the workload to warm up",
-  preparation: "the preparation",
-  fault: "proof of the fault",
-  detection: "the alert",
-  runbook: "the runbook",
-  convergence: "the cluster to stay healthy",
-  "read-back": "every member's keys",
-  watches: "the watchers to catch up",
-  "rolling-restart": "each member to restart",
-  rejoin: "a lost member to be refused",
-  upgrade: "the next version to start",
-  teardown: "the machines to stop",
+/** A phase without a label is shown as part of the one before. */
+const LABEL_BY_PHASE: Readonly<Record<Phase, string | null>> = {
+  preflight: "Checking the runbook",
+  provision: "Starting the cluster",
+  "steady-state": null,
+  workload: "Starting the workload",
+  preparation: "Running the steps before the fault",
+  fault: "Injecting the fault",
+  detection: "Waiting for the alert",
+  runbook: "Following the runbook",
+  convergence: "Waiting for a healthy cluster",
+  "read-back": "Reading every member's data",
+  watches: null,
+  "rolling-restart": "Restarting each member",
+  rejoin: "Starting lost members on their old data",
+  upgrade: "Upgrading to the next version",
+  teardown: "Removing the cluster",
 };
 
 interface ProgressOptions {
@@ -45,111 +50,115 @@ interface ProgressOptions {
   readonly typicalMs?: number | undefined;
 }
 
-/** Opens a progress display on `stream`. Timestamps are in UTC, like run ids and members' logs. */
+/** Opens a progress display on `stream`. A log's timestamps are in UTC, like run ids and members' logs. */
 export function openProgress(stream: OutputStream, { drillId, mode, typicalMs }: ProgressOptions): Progress {
+  const isLive = mode === "live";
   const isUpByNode = new Map<string, boolean>();
-  let phase: Phase | undefined;
-  let remainingSteps: readonly StepLocation[] = [];
-  let inRunbook = false;
+  let phase: { readonly label: string; readonly startMs: number; isPrinted: boolean } | undefined;
+  let runningStep: string | undefined;
+  /** In a terminal, successful commands under one heading share a line. It is printed when the next line is. */
+  let group: StepEntry | undefined;
   let statusTimer: NodeJS.Timeout | undefined;
-  const ansiClearLine = mode === "live" ? "\r\u001b[K" : "";
-  const print = (line: string): void =>
-    void stream.write(`${ansiClearLine}${new Date().toISOString().slice(11, 19)} ${printable(line)}\n`);
-
-  const status = (text: string): void => {
-    if (mode === "live") stream.write(ansiClearLine + printable(text).slice(0, (stream.columns ?? 80) - 1));
+  let frame = 0;
+  const clearLine = isLive ? "\r\u001b[K" : "";
+  const print = (line: string): void => {
+    stream.write(`${isLive ? clearLine : `${new Date().toISOString().slice(11, 19)} `}${printable(line)}\n`);
+    if (!isLive) statusTimer?.refresh();
   };
-
+  /** A bullet and no tick, because a phase also ends when it has waited in vain. */
+  const printPhase = (endMs?: number): void => {
+    if (phase === undefined || phase.isPrinted || mode === "notes") return;
+    phase.isPrinted = true;
+    const duration = endMs === undefined ? "" : `  ${formatMs(endMs - phase.startMs)}`;
+    print(isLive ? `• ${phase.label}${duration}` : `${phase.label}${duration || " ..."}`);
+  };
+  const printDetails = (...lines: readonly string[]): void => {
+    for (const line of mode === "notes" ? [] : [...(group ? [stepLine(group)] : []), ...lines]) {
+      printPhase();
+      print(`  ${line}`);
+    }
+    group = undefined;
+  };
+  const status = (text: string): void => {
+    if (isLive) stream.write(clearLine + truncate(printable(text), (stream.columns ?? 80) - 1));
+  };
   const showStatus = (nowMs: number): void => {
     if (phase === undefined) return;
-    const step = inRunbook ? remainingSteps[0] : undefined;
-    const servingCount = [...isUpByNode.values()].filter(Boolean).length;
-    const parts = [`waiting for ${step ? `${step.id} (line ${step.line})` : WAITING_TEXT_BY_PHASE[phase]}`];
-    if (isUpByNode.size > 0)
-      parts.push(servingCount === 0 ? "service down" : `service up on ${servingCount} of ${isUpByNode.size}`);
+    const upCount = [...isUpByNode.values()].filter(Boolean).length;
+    const parts = [runningStep ?? phase.label];
+    if (isUpByNode.size > 0) parts.push(`${upCount} of ${isUpByNode.size} members up`);
     if (typicalMs === undefined) parts.push(`${Math.round(nowMs / 1000)} s so far`);
     else if (nowMs < typicalMs) parts.push(`about ${Math.ceil((typicalMs - nowMs) / 1000)} s left`);
     else parts.push(`${Math.ceil((nowMs - typicalMs) / 1000)} s longer than usual`);
-    if (mode === "live") status(parts.join("; "));
-    else print(`${mode === "notes" ? `${drillId}:` : " "} ${parts.join("; ")}`);
+    if (isLive) status(`${runningStep ? "  " : ""}${SPINNER[frame++ % SPINNER.length]} ${parts.join(" · ")}`);
+    else print(`${mode === "notes" ? `${drillId}:` : "  still running:"} ${parts.join(" · ")}`);
+  };
+  const enterPhase = (name: Phase | undefined, atMs: number): void => {
+    const label = name && LABEL_BY_PHASE[name];
+    if (label === null) return;
+    printDetails();
+    printPhase(atMs);
+    [phase, runningStep] = [label === undefined ? undefined : { label, startMs: atMs, isPrinted: false }, undefined];
+    // The members are not probed in these phases, and the first two may turn out to be skipped.
+    if (name === "rejoin" || name === "upgrade" || name === "teardown") isUpByNode.clear();
+    if (!isLive && name !== "rejoin" && name !== "upgrade") printPhase();
+  };
+  const endStep = (step: StepEntry): void => {
+    if (step.startMs === null) return;
+    const isPlain = isLive && step.exitCode === 0 && hasSucceeded(step);
+    if (isPlain && group?.id === step.id)
+      group = { ...group, endMs: step.endMs, node: group.node === step.node ? step.node : null };
+    else {
+      printDetails(...(isPlain ? [] : [stepLine(step)]));
+      if (isPlain) group = step;
+    }
   };
   return {
-    note: (text) => void stream.write(`${ansiClearLine}${printableLines(text)}\n`),
+    note: (text) => void stream.write(`${clearLine}${printableLines(text)}\n`),
     status,
-    begin: (steps, nowMs) => {
-      remainingSteps = steps;
-      statusTimer ??= setInterval(() => showStatus(nowMs()), STATUS_INTERVAL_MS[mode]).unref();
+    begin: (nowMs) => {
+      statusTimer ??= setInterval(() => showStatus(nowMs()), isLive ? REDRAW_EVERY_MS : MAX_SILENCE_MS).unref();
     },
     entry: (entry) => {
-      if (entry.kind === "phase") phase = entry.phase;
-      if (entry.kind === "end") phase = undefined;
-      if (entry.kind === "runbook") inRunbook = entry.event === "started";
-      if (entry.kind === "step") {
-        const done = remainingSteps.find(({ id, line }) => id === entry.id && line === entry.line);
-        remainingSteps = remainingSteps.filter((step) => step !== done);
-      }
-      if (entry.kind === "service-probe" && entry.ok !== null) isUpByNode.set(entry.node, entry.ok);
-      // The members are not probed in these phases, so their last up/down state is stale.
-      if (phase === "rejoin" || phase === "upgrade" || phase === "teardown") isUpByNode.clear();
-      if (mode !== "notes") for (const line of progressLines(entry)) print(entry.kind === "phase" ? line : `  ${line}`);
+      if (entry.kind === "phase") enterPhase(entry.phase, entry.atMs);
+      else if (entry.kind === "end") enterPhase(undefined, entry.atMs);
+      else if (entry.kind === "step") endStep(entry);
+      else if (entry.kind === "step-started") {
+        runningStep = stepLabel(entry);
+        printPhase();
+        if (group?.id !== entry.id) printDetails();
+      } else if (entry.kind === "runbook") runningStep = undefined;
+      else if (entry.kind === "service-probe" && entry.ok !== null) isUpByNode.set(entry.node, entry.ok);
+      else if (entry.kind === "old-data" && entry.event === "none") phase = undefined;
+      else if (entry.kind === "upgrade" && entry.skipReason !== null) phase = undefined;
+      else for (const line of detailsOf(entry)) printDetails(line);
     },
     [Symbol.asyncDispose]: async () => {
       clearInterval(statusTimer);
-      stream.write(ansiClearLine);
+      printDetails();
+      stream.write(clearLine);
     },
   };
 }
 
-function progressLines(entry: ProgressEntry): readonly string[] {
-  switch (entry.kind) {
-    case "phase":
-      return [`${entry.phase} ...`];
-    case "step":
-      return entry.status === "not-chosen" ? [] : [stepLine(entry)];
-    case "fault":
-      if (entry.event === "injecting" || entry.event === "lifting") return [];
-      if (entry.event !== "armed") return [`${entry.fault} ${entry.event}`];
-      return [
-        `${entry.fault} on ${entry.targets.join(", ")} (${entry.rationale})`,
-        ...entry.blastRadius.map((line) => `  ${line}`),
-      ];
-    case "detection":
-      return [entry.rule];
-    case "role":
-      return [`${entry.role} is ${entry.node ?? "nobody"}: ${entry.reason}`];
-    case "restart":
-      if (entry.event === "all-restarted" || entry.event === "steady-again") return [];
-      return [
-        `${entry.node ?? "the cluster"} ${entry.detail === "rebooted" ? "rebooted" : entry.event}${entry.event === "restarted" ? "" : `: ${entry.detail}`}`,
-      ];
-    case "run-error":
-      return [`${entry.outcome}: ${entry.message}`];
-    case "runbook":
-    case "service-probe":
-    case "end":
-      return [];
-  }
+function detailsOf(entry: ProgressEntry): readonly string[] {
+  if (entry.kind === "fault" && entry.event === "armed")
+    return entry.blastRadius.length > 0 ? entry.blastRadius : [`${entry.fault} on ${entry.targets.join(", ")}`];
+  if (entry.kind === "fault" && entry.event === "lifted") return ["the fault has ended"];
+  if (entry.kind === "detection") return [entry.rule];
+  if (entry.kind === "role") return [`${entry.role} is ${entry.node ?? "nobody"}: ${entry.reason}`];
+  if (entry.kind === "restart" && (entry.event === "failed" || entry.event === "not-steady"))
+    return [`✗ ${entry.node ?? "the cluster"}: ${entry.detail}`];
+  return entry.kind === "run-error" && entry.outcome === "broken" ? [`✗ ${entry.message}`] : [];
+}
+
+function stepLabel({ file, id, line, node }: Pick<StepEntry, "file" | "id" | "line" | "node">): string {
+  return `${id} (${file === undefined ? "line " : `${basename(file)}:`}${line})${node === null ? "" : ` on ${node}`}`;
 }
 
 function stepLine(step: StepEntry): string {
-  const { endMs, exitCode, file, id, line, node, startMs, status } = step;
-  const textByStatus = {
-    ran: hasSucceeded(step)
-      ? exitCode === 0
-        ? ""
-        : `exit ${exitCode}, tolerated`
-      : `FAILED, exit ${exitCode ?? "not known"}`,
-    "timed-out": "TIMED OUT",
-    "session-ended": "ENDED ITS SHELL",
-    skipped: status,
-    "not-chosen": status,
-  };
-  const durationText = startMs === null || endMs === null ? "" : formatMs(endMs - startMs);
-  return [
-    `${id} (${file === undefined ? "line " : `${file}:`}${line}${node === null ? "" : `, ${node}`})`,
-    durationText,
-    textByStatus[status],
-  ]
-    .filter(Boolean)
-    .join("  ");
+  const { endMs, exitCode, startMs, status } = step;
+  const ending = status === "timed-out" ? "timed out" : status === "ran" ? `exit ${exitCode}` : "its shell ended";
+  const note = !hasSucceeded(step) ? `, ${ending}` : exitCode === 0 ? "" : `, ${ending} (tolerated)`;
+  return `${hasSucceeded(step) ? "✓" : "✗"} ${stepLabel(step)}  ${formatMs((endMs ?? 0) - (startMs ?? 0))}${note}`;
 }

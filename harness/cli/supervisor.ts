@@ -98,7 +98,7 @@ export async function runInWorker(request: RunRequest, dependencies: SupervisorD
 
     await registerRun({ runId, workerPid: worker.child.pid ?? 0, engine, context: request.kubeContext });
     hasRunStarted = true;
-    progress.begin(ready.steps, worker.nowMs);
+    progress.begin(worker.nowMs);
     using cleanup = new DisposableStack();
     const stopGracefully = (): void => {
       progress.note("Stopping gracefully. Interrupt again to kill the run.");

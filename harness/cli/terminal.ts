@@ -57,3 +57,8 @@ export function printableLines(text: string): string {
 export function drillbookVersion(): string {
   return (createRequire(import.meta.url)("../../package.json") as { readonly version: string }).version;
 }
+
+/** Cuts text to `width` characters, the last of which is then an ellipsis. */
+export function truncate(text: string, width: number): string {
+  return text.length <= width ? text : `${text.slice(0, Math.max(0, width - 1)).toWellFormed()}…`;
+}

@@ -13,7 +13,7 @@ import {
   type LedgerEntry,
   type ProgramRecord,
 } from "../ledger/index.ts";
-import { runsInVariant, NotCachedError, stepsOf } from "../runbook/index.ts";
+import { NotCachedError, stepsOf, type StartedStep } from "../runbook/index.ts";
 import {
   capabilitiesOfCommands,
   privateEvidenceDirOf,
@@ -102,7 +102,6 @@ async function runWorker(): Promise<never> {
       // The user's own cluster pulls its images itself.
       images: request.kubeContext === undefined ? (drill.system.images ?? []) : [],
       runbookKind,
-      steps: steps.filter((step) => runsInVariant(step, drill.variant ?? null)).map(({ id, line }) => ({ id, line })),
     });
     const payload = await Promise.race([startMessage.promise, rejectOnAbort(stopController.signal)]);
     await runWithLedger(runInputs, payload).catch((error: unknown) => send({ kind: "failed", ...errorPayload(error) }));
@@ -171,7 +170,7 @@ async function runWithLedger(prepared: PreparedRun, payload: StartPayload): Prom
     if (hasProbeResultChanged || isAlwaysForwarded(entry))
       void send({
         kind: "entry",
-        entry: entry.kind === "step" ? { ...entry, outputTail: "" } : entry,
+        entry: entry.kind === "step" ? { file: runbook?.file ?? "", ...entry, outputTail: "" } : entry,
       });
   });
   abortOnUncaughtError((message) =>
@@ -196,6 +195,8 @@ async function runWithLedger(prepared: PreparedRun, payload: StartPayload): Prom
     await send({ kind: "kept", connectionInfo: { nodes, workstation: cluster.workstation.enter() } });
     await rejectOnAbort(stopController.signal).catch(() => {});
   };
+  const onStepStart = (step: StartedStep): void =>
+    void send({ kind: "entry", entry: { ...step, kind: "step-started", id: secrets.redact(step.id).text } });
   await runDrill(drill, {
     run,
     ledger,
@@ -210,6 +211,7 @@ async function runWithLedger(prepared: PreparedRun, payload: StartPayload): Prom
     programs: Object.fromEntries(programs.map(({ name, path }) => [name, path])),
     context: request.kubeContext,
     ...plan,
+    runbook: runbook && { ...runbook, onStepStart },
     keep: request.keep ? keepClusterRunning : null,
   });
   await closeLedger();

@@ -69,7 +69,7 @@ function describeFailedPrecondition(evidence: Evidence): string | null {
   const preFaultStatus = replayPreFaultProbes(evidence.ledger).status;
   if (evidence.timeline.injectedAtMs !== null && !preFaultStatus.steady && preFaultStatus.sawFailedProbe)
     return "the cluster was not steady when the fault was injected";
-  return faultProof(evidence) === "mismatch" ? "the probes contradict the injector" : null;
+  return faultProof(evidence) === "mismatch" ? "the fault's symptoms did not appear" : null;
 }
 
 export interface FaultConfirmation {

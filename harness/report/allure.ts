@@ -81,7 +81,7 @@ export function addRunToAllure(
 }
 
 /** Builds the Allure test of one run, without steps. As in junit.xml, the test's duration is the recovery time. */
-function allureTestOfRun({ advice, logs, problems, remarks, result, summary }: RunReport): TestResult {
+function allureTestOfRun({ advice, logs, problems, remarks, result, summary, tips }: RunReport): TestResult {
   const { environment, measurements, seed, system, timeline } = result;
   const startMs = timeline.injectedAtMs ?? 0;
   const { high } = measurements.recoveryTimeMs;
@@ -93,6 +93,7 @@ function allureTestOfRun({ advice, logs, problems, remarks, result, summary }: R
       ...advice,
       ...logs,
       ...remarks,
+      ...tips,
       ...problems.map((problem) => `check ${problem.checkId} ${problem.outcome}: ${problem.summary}`),
     ]),
     description: `${mdEscape(result.title)}. A pass proves ${mdEscape(result.proves)}.\n\n${mdEscape(summary)}`,

@@ -67,6 +67,13 @@ export function seconds(ms: number, rounding: Rounding = "nearest"): string {
   return `${unitlessSeconds(ms, rounding)} s`;
 }
 
+/** Formats an objective as a drill declares it, e.g. "90s" or "2m", without rounding. */
+export function formatLimit(ms: number): string {
+  const units = Object.entries({ h: 3_600_000, m: 60_000 });
+  const [unit, unitMs] = units.find(([, size]) => ms > 0 && ms % size === 0) ?? ["s", 1000];
+  return `${ms / unitMs}${unit}`;
+}
+
 /** Formats a time like `seconds`, but without the unit. */
 export function unitlessSeconds(ms: number, rounding: Rounding = "nearest"): string {
   // toFixed(6) removes floating-point error, which could otherwise round 1.10 up to 1.11.

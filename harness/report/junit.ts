@@ -8,7 +8,17 @@ import { ciOutcome, type RunReport } from "./run-report.ts";
 import { escapeControls, escapeLine } from "./escape.ts";
 
 /** Renders one run as JUnit XML. Characters that XML forbids are shown as `\u{…}`. */
-export function renderJunit({ advice, facts, failedStep, logs, remarks, result, source, summary }: RunReport): string {
+export function renderJunit({
+  advice,
+  facts,
+  failedStep,
+  logs,
+  remarks,
+  result,
+  source,
+  summary,
+  tips,
+}: RunReport): string {
   const report = newJunitReport();
   const { control, drillId, findings, measurements, runId, seed, startedAt } = result;
   const name = control === "none" ? drillId : `${drillId} (control ${control})`;
@@ -24,6 +34,7 @@ export function renderJunit({ advice, facts, failedStep, logs, remarks, result, 
     ...(failedStep === null ? [] : [failedStep.output]),
     ...logs,
     ...remarks,
+    ...tips,
   ];
   const verdict = { name: "verdict", outcome: ciOutcome(result, result), summary, details: [...details, result.title] };
   addTestCase(suite, name, verdict, recoveryMs);

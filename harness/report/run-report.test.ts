@@ -44,7 +44,7 @@ test("a pass says how long the recovery took and that nothing was lost", () => {
   expect(report().summary).toBe(
     "Recovered in 8.51 s; writes were possible after 4.60 s. No acknowledged write was lost.",
   );
-  expect(fact("full recovery")).toBe("8.00 to 8.51 s (RTO 60 s: met)");
+  expect(fact("full recovery")).toBe("8.00 to 8.51 s (RTO 1m: met)");
 });
 
 test("a write without a reply is never called lost", () => {
@@ -75,7 +75,7 @@ test("what is not known is never zero", () => {
     fact("acknowledged writes lost", withWrites({ lost: { low: 2, high: 2 }, lostGuaranteed: null, lostTimeMs: null })),
   ).toMatch(/^2 of 907; how many should have survived is not known/);
   const objectives = [{ id: "rto", limit: 1000, measured: null, met: null }] as const;
-  expect(fact("full recovery", { objectives })).toContain("RTO 1 s: not decided");
+  expect(fact("full recovery", { objectives })).toContain("RTO 1s: not decided");
 });
 
 test("the step that failed is the reason, with its place in the runbook and what it printed", () => {

@@ -23,11 +23,13 @@ import {
   UNKNOWN_TEXT,
   sinceFault,
   OUTCOME_MEANING,
+  formatLimit,
   formatRecoveryTime,
   seconds,
   toSentence,
 } from "./format.ts";
 import { limitsOfPass } from "./limits.ts";
+import { objectivesOf, type Objective } from "./objectives.ts";
 import { keepLastChars, escapeOutput } from "./escape.ts";
 
 /** The content of one run's report. All text is untrusted, so each output format must escape it. */
@@ -39,8 +41,11 @@ export interface RunReport {
   readonly summary: string;
   /** If the cause is known: the runbook's line with what it does, and the fix. */
   readonly advice: readonly string[];
-  /** Caveats and hints, e.g. that this run omitted the fault or the runbook on purpose (`--controls`). */
+  readonly objectives: readonly Objective[];
+  /** Caveats, e.g. that this run omitted the fault or the runbook on purpose (`--controls`). */
   readonly remarks: readonly string[];
+  /** What the reader could do next. */
+  readonly tips: readonly string[];
   /** The step at which the runbook stopped, or null. */
   readonly failedStep: FailedStep | null;
   /** A runbook excerpt with line numbers: the failed step, or the line that a failed check points to. */
@@ -80,7 +85,7 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
   const rootCauses = failedChecks.filter((finding) => !consequences.includes(finding));
   const problems = failedChecks.length === 0 && result.outcome === "inconclusive" ? undecidedChecks : rootCauses;
   const failedStep = result.outcome === "passed" ? null : failedStepOf(ledger);
-  const { reasons, notes } = explainOutcome(result, failedStep, problems);
+  const { reasons, notes } = explainOutcome(ledger, result, failedStep, problems);
   const { cause } = result;
   const allowedHarm = result.findings.flatMap(({ allowed }) => allowed ?? []);
   return {
@@ -91,7 +96,7 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
       ...reasons,
       ...allowedHarm,
       ...limitsOfPass(ledger, result),
-      ...describeStepCoverage(ledger),
+      ...(result.outcome === "interrupted" ? [] : describeStepCoverage(ledger)),
     ]
       .filter((text) => text !== "")
       .join(" "),
@@ -105,10 +110,13 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
       ...notes,
       harmfulStepNote(ledger, result),
       laterOutagesNote(ledger, result),
-      skippedUpgradeNote(result),
+    ].filter((note) => note !== null),
+    tips: [
       etcdStartTimeoutHint(failedStep),
       revisionBumpHint(ledger, result, failedChecks),
-    ].filter((note) => note !== null),
+      skippedUpgradeNote(result),
+    ].filter((tip) => tip !== null),
+    objectives: objectivesOf(result),
     failedStep,
     source: excerptOf(ledger, failedStep, problems, cause),
     logs: result.outcome === "passed" ? [] : lastMemberErrors(ledger, result),
@@ -190,19 +198,23 @@ function describeStepCoverage({ entries, header }: Ledger): readonly string[] {
   const recorded = entries.filter((entry) => entry.kind === "step");
   const steps = recorded.filter(({ status }) => status !== "not-chosen");
   if (plan === undefined || steps.length === 0) return [];
+  // A run that ends early has no entries for its remaining steps.
+  const { preparationSteps = 0, steps: recoverySteps = 0 } =
+    entries.findLast((entry) => entry.kind === "runbook") ?? {};
+  const total = steps.length + Math.max(0, preparationSteps + recoverySteps - recorded.length);
   const started = steps.filter(({ status }) => status !== "skipped");
   const skipped = plan.exceptions.filter(({ how }) => how === "skipped").length;
   const asWritten = started.filter(({ replaced }) => replaced === undefined).length;
   const departures = Object.entries({
     "from the plan": started.length - asWritten,
     skipped,
-    "never reached": steps.length - started.length,
+    "never reached": total - started.length,
     "failed and tolerated": started.filter((step) => hasSucceeded(step) && step.exitCode !== 0).length,
     "in parallel": started.filter(({ parallel }) => parallel !== undefined).length,
     [plan.skippedSections.length === 1 ? "section skipped" : "sections skipped"]: plan.skippedSections.length,
   }).flatMap(([what, number]) => (number === 0 ? [] : `${number} ${what}`));
   const note = departures.length === 0 ? "" : ` (${departures.join(", ")})`;
-  return [`${asWritten} of ${steps.length + skipped} steps ran as written${note}.`];
+  return [`${asWritten} of ${total + skipped} steps ran as written${note}.`];
 }
 
 function etcdStartTimeoutHint(failedStep: FailedStep | null): string | null {
@@ -310,6 +322,7 @@ function harmfulStepNote({ entries, header }: Ledger, { outcome, timeline }: Dri
 
 /** Returns the `reasons` for the outcome, failures first, and the result's `notes` that were not used as a reason. */
 function explainOutcome(
+  ledger: Ledger,
   result: DrillResult,
   failedStep: FailedStep | null,
   problems: readonly Finding[],
@@ -318,7 +331,8 @@ function explainOutcome(
   const { lost, lostGuaranteed } = measurements.writes;
   const notRecovered = measurements.recoveryTimeMs.censored;
   const hasForbiddenLoss = !notRecovered && lost !== null && lost.low > 0 && lostGuaranteed?.low !== 0;
-  const facts = [describeRecovery(result), describeLoss(result)];
+  const loss = describeLoss(result, ledger);
+  const facts = [describeRecovery(result), loss];
   const figures = hasForbiddenLoss ? facts.toReversed() : facts;
   const cut = result.interruption;
   if (cut && cut.secondStart !== "not known")
@@ -336,14 +350,28 @@ function explainOutcome(
     const lateLoss = problems.find(({ summary }) => summary.endsWith("but not the restart."));
     if (lateLoss !== undefined) return { reasons: [lateLoss.summary, describeRecovery(result)], notes };
     if (firstProblem === undefined || hasForbiddenLoss) return { reasons: figures, notes };
-    return { reasons: [toSentence(firstProblem.summary), ...(notRecovered ? [describeLoss(result)] : figures)], notes };
+    return { reasons: [toSentence(firstProblem.summary), ...(notRecovered ? [loss] : figures)], notes };
   }
+  if (outcome === "interrupted")
+    return {
+      reasons: [describeInterruption(ledger, notes), "This says nothing about the runbook.", ...figures],
+      notes: [],
+    };
   const [reason = problems[0]?.summary, ...otherNotes] = notes;
   const outcomeExplanation = outcome === "inconclusive" ? [] : [OUTCOME_MEANING[outcome]];
   return {
     reasons: [...(reason === undefined ? [] : [toSentence(reason)]), ...outcomeExplanation, ...figures],
     notes: otherNotes,
   };
+}
+
+/** Names the step that was running. If the run was killed, the ledger has only the last step that ended. */
+function describeInterruption(ledger: Ledger, notes: readonly string[]): string {
+  const reason = toSentence((notes[0] ?? "The run was interrupted").replace(/^run: /, ""));
+  const step = entriesOf(ledger, "step").findLast(({ startMs }) => startMs !== null);
+  if (step === undefined || reason.startsWith("Stopped at ") || entriesOf(ledger, "runbook").at(-1)?.event === "ended")
+    return reason;
+  return `Stopped after ${step.file ?? ledger.header.runbook?.file}:${step.line}. ${reason}`;
 }
 
 function describeRecovery(result: DrillResult): string {
@@ -362,7 +390,7 @@ function describeRecovery(result: DrillResult): string {
   return `Recovered in ${seconds(high, "up")}${selfHealingNote}${writes}${unreliableTimeNote(result)}.`;
 }
 
-function describeLoss({ findings, measurements: { writes } }: DrillResult): string {
+function describeLoss({ findings, measurements: { writes } }: DrillResult, { header }: Ledger): string {
   const { lost, lostGuaranteed } = writes;
   if (lost === null) return "";
   // Start data is no write of the workload. If it was lost, the summary says that already.
@@ -370,6 +398,8 @@ function describeLoss({ findings, measurements: { writes } }: DrillResult): stri
     ({ checkId, outcome }) => checkId === "acknowledged-writes-kept" && outcome === "failed",
   );
   if (lost.low === 0) return isKept ? "No acknowledged write was lost." : "";
+  if (lostGuaranteed?.low === 0 && header.plan.recoveryPoint.kind === "backup")
+    return `Lost ${count(lost.low)} ${lost.low === 1 ? "write" : "writes"} made after the backup.`;
   const nounAndVerb = lost.low === 1 ? "write was" : "writes were";
   const allowedLossNote = lostGuaranteed?.low === 0 ? ", as the recovery point allows" : "";
   return `${count(lost.low)} acknowledged ${nounAndVerb} lost${allowedLossNote}.`;
@@ -494,7 +524,7 @@ function objectiveNote({ objectives }: DrillResult, id: ObjectiveResult["id"]): 
   if (objective === undefined) return "";
   const { limit, met } = objective;
   const verdict = met === null ? "not decided" : met ? "met" : "missed";
-  return ` (${id.toUpperCase()} ${limit === null ? "none" : seconds(limit, "down").replace(".00 ", " ")}: ${verdict})`;
+  return ` (${id.toUpperCase()} ${limit === null ? "none" : formatLimit(limit)}: ${verdict})`;
 }
 
 function describeLostWriteCounts({ measurements: { writes } }: DrillResult): string {

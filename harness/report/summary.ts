@@ -36,7 +36,7 @@ export function renderSummary(report: RunReport): string {
     codeBlock(report.source?.lines),
     codeBlock(failedStep?.output.split("\n")),
     codeBlock(report.logs),
-    ...report.remarks.map((text) => `> ${mdEscape(text)}`),
+    ...[...report.remarks, ...report.tips].map((text) => `> ${mdEscape(text)}`),
     ...problems.map((item) => `- check ${mdEscape(item.checkId)} **${item.outcome}**: ${mdEscape(item.summary)}`),
     collapsedTable("Details", ["check", "detail"], details),
     table(["measurement", "value"], report.facts).join("\n"),

@@ -1,9 +1,11 @@
+import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { expect, test } from "vitest";
 import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { HOSTILE_STRINGS, withHostileText } from "../../fixtures/reports/hostile.ts";
 import { mapEntries, healthyLedger } from "../../fixtures/ledgers/build.ts";
 import type { DrillResult } from "../judge/index.ts";
+import { readLedger } from "../ledger/index.ts";
 import { runReport } from "./run-report.ts";
 import { renderVerdict, type RenderVerdictOptions } from "./verdict.ts";
 
@@ -14,15 +16,45 @@ const PLAIN = { color: false, reportFile: "reports/run/report.html" };
 const verdictOf = (result: DrillResult, options: RenderVerdictOptions = PLAIN, ledger = LEDGER): string =>
   renderVerdict(runReport(ledger, result), options);
 
-test("the verdict of a drill that passed fits a small screen and holds its numbers", () => {
-  const text = verdictOf(sampleResult());
-  expect(text.trimEnd().split("\n").length).toBeLessThanOrEqual(13);
-  expect(text).toMatch(
-    /^PASSED .*\nRecovered in 8\.51 s; writes were possible after 4\.60 s\. No acknowledged write was lost\.\n/,
+test("a pass shows its summary, the objectives, the report, and then tips", () => {
+  const findings = sampleResult().findings.map((one) =>
+    one.checkId === "can-be-upgraded" ? { ...one, outcome: "skipped" as const, summary: "Try --upgrade." } : one,
   );
-  expect(text).toContain("force-new-cluster (line 15) 1.70 s; replace-second (line 29) 1.10 s");
-  expect(text).toContain(`${CHECKED} of ${CHECKED} passed`);
-  expect(text).toContain("reports/run/report.html");
+  expect(verdictOf(sampleResult({ findings })).replace(`${CHECKED - 1} passed`, "N passed")).toMatchInlineSnapshot(`
+    "PASSED  etcd loses its quorum for good (etcd-quorum-loss, seed 7)
+    Recovered in 8.51 s; writes were possible after 4.60 s. No acknowledged write was lost.
+      Service was back for good 5.60 s after the fault. Writes had resumed earlier, but stopped again for 0.70 s in total.
+
+      ✓ recovery time  8.51 s (RTO 1m; machine time only)
+      ✓ data loss      0 of 907 writes (RPO 0s)
+      ✓ checks         N passed (1 skipped)
+        report         reports/run/report.html
+
+    Tip: Try --upgrade.
+    "
+  `);
+});
+
+test.for([
+  [true, "✓"],
+  [false, "✗"],
+  [null, "?"],
+] as const)("an objective that is met: %s has the sign %s", ([met, sign]) => {
+  const objectives = [{ id: "rto", limit: 90_000, measured: 8508, met }] as const;
+  expect(verdictOf(sampleResult({ objectives: [...objectives] }))).toContain(`${sign} recovery time  8.51 s (RTO 90s`);
+});
+
+test.for([
+  ["Ctrl-C", "run: stopped at restore.md:31 on n1", /^Stopped at restore\.md:31 on n1\. /m],
+  ["a kill", "run: The run was killed", /^Stopped after \S+\.md:\d+\. The run was killed\. /m],
+] as const)("after %s, names the line and counts no steps", async ([, note, says]) => {
+  const recorded = await readLedger(
+    join(import.meta.dirname, "../../fixtures/ledgers/recorded/etcd-quorum-loss.passed.ndjson.gz"),
+  );
+  const entries = recorded.entries.slice(0, recorded.entries.findIndex(({ kind }) => kind === "step") + 1);
+  const text = verdictOf(sampleResult({ outcome: "interrupted", notes: [note] }), PLAIN, { ...recorded, entries });
+  expect(text).toMatch(says);
+  expect(text).not.toContain("ran as written");
 });
 
 test("a failed drill names the failed checks and counts those that could not be decided", () => {
@@ -33,7 +65,7 @@ test("a failed drill names the failed checks and counts those that could not be 
   }));
   const text = verdictOf(sampleResult({ outcome: "failed", findings, notes: ["the record was cut"] }));
   expect(text).toContain("check every-step-ran failed");
-  expect(text).toContain("could not be decided: 1");
+  expect(text).toContain("✗ checks         1 failed (1 undecided, ");
   expect(text).not.toContain("no-interference");
   expect(text).toContain("the record was cut");
 });

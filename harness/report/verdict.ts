@@ -1,6 +1,7 @@
-/** The short verdict at the end of a run, for a terminal: what went wrong, then the numbers. */
+/** The short verdict at the end of a run, for a terminal: what happened, the objectives, the report, and tips. */
 import { styleText } from "node:util";
 import type { Outcome } from "../core/index.ts";
+import { SIGN_BY_OUTCOME } from "./objectives.ts";
 import type { RunReport } from "./run-report.ts";
 import { keepFirstItems, keepFirstChars, escapeLine } from "./escape.ts";
 
@@ -29,13 +30,16 @@ const TEXT_STYLE_BY_OUTCOME: Readonly<Record<Outcome | "skipped", Parameters<typ
 
 /** Renders the verdict with a trailing newline. */
 export function renderVerdict(report: RunReport, options: RenderVerdictOptions): string {
-  const { consequences, facts, failedStep, problems, result, source, undecided } = report;
+  const { consequences, failedStep, problems, result, source } = report;
   const colorize = (outcome: Outcome | "skipped", text: string): string =>
     options.color ? styleText(TEXT_STYLE_BY_OUTCOME[outcome], text, { validateStream: false }) : text;
   const indentLines = (lines: readonly string[] = []): readonly string[] =>
     lines.map((line) => `    ${toSafeLine(line)}`);
   const output = failedStep?.output.split("\n").filter((line) => line !== "");
   const omittedCount = problems.length - MAX_FINDINGS;
+  // The figures of --reaction, --load and --data. The report has all others.
+  const wasAskedFor = (label: string): boolean =>
+    /^(?:with people|load, )/.test(label) || (label === "data" && result.startBackup !== undefined);
   const lines = [
     `${colorize(result.outcome, report.verdict.toUpperCase())}  ${toSafeLine(result.title)} (${toSafeLine(result.drillId)}, seed ${result.seed})`,
     escapeLine(keepFirstChars(report.summary, 2 * MAX_TEXT_CHARS)),
@@ -53,15 +57,22 @@ export function renderVerdict(report: RunReport, options: RenderVerdictOptions):
     ...(consequences.length > 0
       ? [`  failed as a result: ${consequences.map(({ checkId }) => checkId).join(", ")}`]
       : []),
-    ...(undecided.length > 0 ? [`  checks that could not be decided: ${undecided.length}`] : []),
-    ...facts.map(([label, value]) => formatFact(label, toSafeLine(value))),
-    formatFact("report", options.reportFile === null ? "not written" : escapeLine(options.reportFile)),
+    "",
+    ...report.objectives.map(({ label, note, outcome, value }) =>
+      formatRow(colorize(outcome, SIGN_BY_OUTCOME[outcome]), label, note === "" ? value : `${value} (${note})`),
+    ),
+    ...report.facts
+      .filter(([label]) => wasAskedFor(label))
+      .map(([label, text]) => formatRow(" ", label, toSafeLine(text))),
+    formatRow(" ", "report", options.reportFile === null ? "not written" : escapeLine(options.reportFile)),
+    ...(report.tips.length > 0 ? [""] : []),
+    ...report.tips.map((tip) => `Tip: ${toSafeLine(tip)}`),
   ];
   return `${lines.join("\n")}\n`;
 }
 
-function formatFact(label: string, text: string): string {
-  return `  ${label.padEnd(25)} ${text}`;
+function formatRow(sign: string, label: string, text: string): string {
+  return `  ${sign} ${label.padEnd(14)} ${text}`;
 }
 
 /** Truncates untrusted text and escapes it, so that it prints as one line. */

@@ -298,7 +298,10 @@ describe("when the run is interrupted", () => {
       }),
     );
     await expect(following).rejects.toBe(reason);
-    expect(entries.map((entry) => entry.kind)).toEqual(["runbook"]);
+    expect(entries).toMatchObject([
+      { kind: "runbook", event: "started" },
+      { kind: "run-error", outcome: "interrupted", message: expect.stringMatching(/^stopped at .*:\d+ on n2$/) },
+    ]);
     expect(log.at(-1)).toBe("close n2");
   });
 

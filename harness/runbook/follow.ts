@@ -21,6 +21,7 @@ import {
   WORKSTATION_ROLE,
   type Runbook,
   type RunbookStep,
+  type StartedStep,
 } from "./runbook.ts";
 import { openStepOutput } from "./step-output.ts";
 
@@ -91,6 +92,11 @@ export async function followRunbook(options: FollowOptions): Promise<boolean> {
 async function followCode(runner: OpenCode, options: StartOptions): Promise<boolean> {
   const log = new StepLog(runner.code, options);
   const find = (name: string): NamedMachine | null => machineFor(name, options);
+  using onExit = new DisposableStack();
+  onExit.defer(() => {
+    const { start } = log.running.findLast((step) => step.start.unit !== "") ?? {};
+    if (start !== undefined) recordInterruption({ ...start, file: start.file ?? runner.code.file }, options);
+  });
   const ending = await runner
     .run({ ...options, log, find, variables: variablesOf(options) })
     .catch(async (error: unknown) => {
@@ -100,6 +106,13 @@ async function followCode(runner: OpenCode, options: StartOptions): Promise<bool
   await log.close(log.isInterrupted ? null : ending);
   runner.stepCount += log.count;
   return log.isInterrupted || ending.failed.length === 0;
+}
+
+/** If the run was interrupted, records where. The step itself is not recorded, since it would look like a failure. */
+function recordInterruption({ file, line, node }: StartedStep, { recorder, run }: FollowOptions): void {
+  const message = `stopped at ${file}:${line} on ${node}`;
+  if (run.signal.aborted)
+    recorder.record({ kind: "run-error", atMs: run.clock.nowMs(), outcome: "interrupted", phase: "run", message });
 }
 
 /** The variables that describe the nodes and roles. */
@@ -211,9 +224,12 @@ async function runStep(
   step: RunbookStep,
   stepNumber: number,
   { environment, name, session, secrets }: MachineShell,
-  { isSecondStart, run, recorder }: StartOptions,
+  options: StartOptions,
 ): Promise<StepEntry> {
+  const { isSecondStart, recorder, run, runbook } = options;
   run.signal.throwIfAborted();
+  const started = { file: runbook.file, id: step.id, line: step.line, node: name };
+  runbook.onStepStart?.(started);
   const fileName = `${isSecondStart ? "again-" : ""}${String(stepNumber).padStart(2, "0")}-line-${step.line}.txt`;
   const output = await openStepOutput(join(run.evidenceDir, "steps", fileName), secrets);
   const expandVariables = (text: string): string =>
@@ -229,11 +245,13 @@ async function runStep(
       output: output.write,
     });
     endMs = run.clock.nowMs();
+    if (result.status !== "ran" || result.exitCode !== 0) run.signal.throwIfAborted();
+  } catch (error) {
+    recordInterruption(started, options);
+    throw error;
   } finally {
     capturedOutput = await output.close();
   }
-  // Do not record an interrupted step: it would look like a runbook failure.
-  if (run.signal.aborted && !(result.status === "ran" && result.exitCode === 0)) run.signal.throwIfAborted();
   if (capturedOutput.error !== null) {
     const message = `the output of step "${step.id}" could not be kept in ${fileName}: ${capturedOutput.error}; free space there, or choose another folder with --out`;
     recorder.record({ kind: "run-error", atMs: run.clock.nowMs(), outcome: "broken", phase: "runbook", message });

@@ -21,5 +21,5 @@ export { codeQuestions } from "./code/questions.ts";
 export type { BoundCode } from "./code/runner.ts";
 export { followRunbook, type FollowOptions, type Target } from "./follow.ts";
 export { readCommands, readRunbookCommands } from "./commands/read.ts";
-export { runsInVariant, stepsOf, type Runbook, type RunbookStep } from "./runbook.ts";
+export { runsInVariant, stepsOf, type Runbook, type RunbookStep, type StartedStep } from "./runbook.ts";
 export { passagesOf, type Passage } from "./passages.ts";

@@ -12,7 +12,12 @@ export interface Runbook extends Omit<RunbookRecord, "redactions"> {
   readonly code?: readonly BoundCode[];
   /** Set by `openRunbook`. */
   readonly runners?: Partial<Record<RunbookPart, OpenCode>>;
+  /** For the progress display. The ledger has a step only once it has ended. */
+  readonly onStepStart?: (step: StartedStep) => void;
 }
+
+/** A step that is running. */
+export type StartedStep = Required<Pick<StepEntry, "file" | "id" | "line" | "node">>;
 
 /** One command on one machine. The ledger's `step` entry documents the fields that both have. */
 export interface RunbookStep extends Pick<

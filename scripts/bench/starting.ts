@@ -14,7 +14,7 @@ export async function benchStartup(folder: string, rounds: number): Promise<read
     const drill = execa(process.execPath, args, { reject: false });
     let firstPhaseMs = NaN;
     for await (const line of drill) {
-      if (line.endsWith("preflight ...")) firstPhaseMs = performance.now() - startedMs;
+      if (line.endsWith("Checking the runbook ...")) firstPhaseMs = performance.now() - startedMs;
       if (line.endsWith("workload ...")) drill.kill("SIGINT");
     }
     const [runName = ""] = readdirSync(outDir);

@@ -33,7 +33,7 @@ test("where forwarding is allowed, no rule is made", async () => {
   expect(calls.filter((call) => call.startsWith("iptables-nft")).join("\n")).not.toContain("-I");
 });
 
-test("where it is refused, one that lets pass what stays on one bridge", async () => {
+test("allows bridged traffic if forwarding is blocked", async () => {
   const { run, calls } = world({ "iptables-nft -w -S": "-P FORWARD DROP\n-A FORWARD -j DOCKER-USER\n" });
   await setUpNetwork(run);
   expect(calls).toContainEqual(expect.stringMatching(/^iptables-nft -w -I FORWARD .*--physdev-is-bridged/));

@@ -208,7 +208,7 @@ describe("a drill whose ground did not hold accuses no runbook", () => {
 
   test.each<readonly [string, (ledger: Ledger) => Ledger, RegExp]>([
     ["ill before the fault", ill, /not steady when the fault was injected/],
-    ["a fault that the witness contradicts", unreal, /probes contradict the injector/],
+    ["a fault that the witness contradicts", unreal, /symptoms did not appear/],
   ])("%s: broken, the accusations kept as words", (_what, spoil, why) => {
     const accused: readonly (readonly [Ledger, CheckId, RegExp])[] = [
       [stepFails, "every-step-ran", /The runbook stopped: .* exited with/],
@@ -236,7 +236,7 @@ describe("a drill whose ground did not hold accuses no runbook", () => {
     expect(result.findings.find((one) => one.checkId === "acknowledged-writes-kept")?.outcome).toBe("failed");
   });
 
-  test("a fault that nobody could see spoils no accusation: a missing witness is no contradiction", () => {
+  test("an unobserved fault does not excuse a failed runbook", () => {
     const unseen = mapEntries(stepFails, "witness", (one) => ({ ...one, seen: null }));
     expect(findingOf(unseen, "every-step-ran").outcome).toBe("failed");
   });

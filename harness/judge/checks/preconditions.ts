@@ -63,7 +63,7 @@ export const PRECONDITION_CHECKS = {
         );
       if (proof === "inconclusive")
         return inconclusive("The probes did not see enough to confirm the fault.", problems);
-      const summary = "The probes contradict the injector: the fault did not have its declared effect.";
+      const summary = "The fault was injected, but its symptoms did not appear.";
       return broken(summary, problems, spanBeforeFault(evidence));
     },
   },

@@ -27,7 +27,7 @@ export const WATCH_CHECKS = {
       const contradictions = records.flatMap((record) => describeCountMismatch(record) ?? []);
       if (contradictions.length > 0) return broken("The record of a watcher contradicts itself.", contradictions);
       if (evidence.audit.violations.length > 0)
-        return inconclusive("It is not known what the watchers had to receive.");
+        return inconclusive("Could not determine which events the watches should have delivered.");
       const requiredEvents = expectedEvents(evidence);
       const resetAtMs = mayGoBack ? (evidence.audit.rollbackEndMs ?? Infinity) : Infinity;
       const results = records.map((record) => judgeWatcher(record, requiredEvents, deliverWithinMs, resetAtMs));

@@ -35,7 +35,7 @@ export function renderPage(ledger: Ledger, result: DrillResult): string {
     main: [
       banner(result.outcome, report.verdict, result.title, [
         h("p.meaning", report.summary),
-        list("cautions", [...report.advice, ...report.remarks]),
+        list("cautions", [...report.advice, ...report.remarks, ...report.tips]),
         h("p.brand", `Drillbook · ${result.drillId} · seed ${result.seed} · ${result.startedAt}`),
       ]),
       failureSection(report),

@@ -95,6 +95,8 @@ export class StepLog {
     this.isInterrupted ||= isInterruptedAt(unit, this.#options);
     if (this.isInterrupted) return { start, startMs: 0, tail: "", write: () => {}, end: () => {}, drop: () => {} };
     const name = `${isSecondStart ? "again" : part}-${String(number).padStart(3, "0")}-line-${start.line}.txt`;
+    const place = { file: start.file ?? this.#code.file, line: start.line, node: start.node };
+    if (!isRepeat && start.unit !== "") runbook.onStepStart?.({ ...place, id: this.#secrets.redact(start.id).text });
     let output: Promise<StepOutput> | undefined;
     const keep = (chunk: Uint8Array): unknown =>
       (output ??= openStepOutput(join(run.evidenceDir, "steps", name), this.#secrets)).then((to) => to.write(chunk));

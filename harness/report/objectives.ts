@@ -1,0 +1,51 @@
+/** A run at a glance: its objectives and its checks, each met, missed or undecided. */
+import type { DrillResult, ObjectiveResult } from "../judge/index.ts";
+import { count, formatLimit, seconds, UNKNOWN_TEXT } from "./format.ts";
+
+export interface Objective {
+  readonly label: string;
+  readonly outcome: "passed" | "failed" | "inconclusive";
+  readonly value: string;
+  /** The limit, or the other counts. */
+  readonly note: string;
+}
+
+/** The sign of each outcome, so that colour is never the only difference. */
+export const SIGN_BY_OUTCOME = { passed: "✓", failed: "✗", inconclusive: "?" } as const;
+
+/** Control runs have no objectives, and a run that ended before the fault has measured none. */
+export function objectivesOf(result: DrillResult): readonly Objective[] {
+  const objectives = result.fault.injectedAtMs === null ? [] : result.objectives;
+  return [...objectives.map((objective) => describeObjective(objective, result)), describeChecks(result)];
+}
+
+function describeObjective({ id, limit, met }: ObjectiveResult, { measurements }: DrillResult): Objective {
+  const outcome = met === null ? "inconclusive" : met ? "passed" : "failed";
+  const note = limit === null ? `no ${id.toUpperCase()}` : `${id.toUpperCase()} ${formatLimit(limit)}`;
+  if (id === "rto") {
+    const { high, low } = measurements.recoveryTimeMs;
+    if (high !== null)
+      return { label: "recovery time", outcome, value: seconds(high, "up"), note: `${note}; machine time only` };
+    const value = low === null ? "not measured" : `not recovered after ${seconds(low, "down")}`;
+    return { label: "recovery time", outcome, value, note };
+  }
+  const { acknowledged, lost, lostTimeMs } = measurements.writes;
+  const value = lost === null ? UNKNOWN_TEXT : `${count(lost.low)} of ${count(acknowledged)} writes`;
+  const span = lost?.low && lostTimeMs !== null ? `${seconds(lostTimeMs, "up")} of data; ` : "";
+  return { label: "data loss", outcome, value, note: span + note };
+}
+
+function describeChecks({ findings }: DrillResult): Objective {
+  const countOf = (...outcomes: readonly string[]): number =>
+    findings.filter(({ outcome }) => outcomes.includes(outcome)).length;
+  const counts = {
+    failed: countOf("failed"),
+    undecided: countOf("broken", "inconclusive", "interrupted"),
+    passed: countOf("passed"),
+    skipped: countOf("skipped"),
+  };
+  const [value = "none ran", ...others] = Object.entries(counts).flatMap(([name, n]) => (n > 0 ? `${n} ${name}` : []));
+  const isDecided = counts.undecided === 0 && counts.passed > 0;
+  const outcome = counts.failed > 0 ? "failed" : isDecided ? "passed" : "inconclusive";
+  return { label: "checks", outcome, value, note: others.join(", ") };
+}
