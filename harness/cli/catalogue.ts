@@ -185,6 +185,6 @@ async function findByPattern(pattern: string, selection: SelectionContext): Prom
 
 function drillsHint({ known }: SelectionContext): string {
   return known.length === 0
-    ? "There are no drills in this package."
-    : `Drills: ${known.map((entry) => entry.id).join(", ")} (${PROGRAM} list says what each proves).`;
+    ? `There are no drills. To create one: ${PROGRAM} init`
+    : `To see the drills: ${PROGRAM} list`;
 }

@@ -54,7 +54,7 @@ describe("a wrong command line exits with 2, says what is near, and starts nothi
     [["judge", "reports/nothing"], "reports/nothing"],
     [["report", "reports/nothing"], "reports/nothing"],
     [["clean", "20261121T160501Z-passes-a1b2"], "20261121T160501Z-passes-a1b2"],
-    [["list", "too", "many"], "too many arguments"],
+    [["list", "pases"], "Did you mean passes?"],
   ])("%j", async (argv, said) => {
     expect(await drillbook(...argv)).toBe(2);
     expect(terminal().err()).toContain(said);
@@ -189,7 +189,7 @@ test("a scenario that cannot be loaded is in the list with its flaw, and the oth
   writeFileSync(join(dir, "torn", "drill.ts"), "export default {");
   const others = { workerModule: FAKE_WORKER, scenariosDir: dir };
   expect(await runCommandLine(["list"], terminal(), others)).toBe(3);
-  expect(terminal().out()).toMatch(/^passes .* nothing\ntorn .*BROKEN: .*torn\/drill\.ts:1/m);
+  expect(terminal().out()).toMatch(/^passes .*\ntorn +BROKEN: see below\n\n.*torn\/drill\.ts:1/m);
   expect(await runCommandLine(["run", "*", "--controls"], terminal(), others)).toBe(3);
   expect(terminal().out()).toMatch(/^PASSED .*\(passes, seed/m);
   expect(terminal().err()).toMatch(/torn: .*torn\/drill\.ts:1/);

@@ -222,13 +222,14 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
 
   program
     .command("list")
-    .summary("list the drills and what each proves")
-    .description("Lists the drills with what each proves, its median duration and its last outcome.")
+    .summary("list your drills")
+    .description("Lists your drills with their last outcome and title. If you have none, lists the built-in ones.")
+    .argument("[drill...]", "names or patterns; '*' is your drills and the built-in ones, with all cases")
     .option("--out <dir>", "folder of earlier runs", "reports")
-    .option("--json", "print one JSON array", false)
-    .action(async (flags: { out: string; json: boolean }) => {
+    .option("--json", "print one JSON array with all details; without names, of all drills", false)
+    .action(async (selectors: string[], flags: { out: string; json: boolean }) => {
       const { list } = await import("./list.ts");
-      exitWith(await list({ ...flags, ...options }, terminal));
+      exitWith(await list(selectors, { ...flags, ...options }, terminal));
     });
 
   program
@@ -397,7 +398,7 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
     .description(
       "Checks the required programs and Linux namespaces, and looks for leftovers of crashed runs. Exits with 0 when drills can run here, else with 3. Changes nothing.",
     )
-    .option("--json", "print one JSON object", false)
+    .option("--json", "print one JSON object, with every source and version of each program", false)
     .action(async (flags: { json: boolean }) => {
       const { doctor } = await import("./doctor.ts");
       exitWith(await doctor(flags, terminal));

@@ -1,5 +1,5 @@
 /** `doctor` checks the prerequisites and suggests fixes; it boots one machine. `install` fetches programs. */
-import { DrillError, exitCodeOf, messageOf, PROGRAM } from "../core/index.ts";
+import { DrillError, exitCodeOf, messageOf } from "../core/index.ts";
 import { capabilitiesNotInNamespaces, leftovers, bootTestMachine } from "../machine/index.ts";
 import {
   findEngine,
@@ -30,19 +30,19 @@ export async function doctor({ json }: { readonly json: boolean }, terminal: Ter
   const [drillbook, node] = [drillbookVersion(), process.versions.node];
   const ready = bootResult.error === null && tools.every((tool) => tool.isOptional || tool.state !== "missing");
   const machines = { ...bootResult, absentCapabilities: capabilitiesNotInNamespaces() };
+  const rows: readonly Row[] = [
+    machines.error === null
+      ? ["✓", "machines", `one booted in ${machines.bootMs} ms`]
+      : ["✗", "machines", machines.error],
+    dockerRow(docker, machines.absentCapabilities.map(({ capability }) => capability).join(", ")),
+    ...tools.map(toolRow),
+    ...leftoverRuns.map((leftover): Row => ["!", "leftover", describeLeftover(leftover)]),
+  ];
+  const width = Math.max(...rows.map(([, name]) => name.length));
   const lines = [
-    `drillbook ${drillbook}, Node ${node}`,
-    ...tools.flatMap(toolLines),
+    `${readinessLine(ready, tools)} (Drillbook ${drillbook}, Node ${node})`,
     "",
-    ...dockerLines(docker),
-    "",
-    `machines without Docker: ${machines.error ?? `ready, one booted in ${machines.bootMs} ms`}`,
-    ...machines.absentCapabilities.map(({ capability, reason }) => `  cannot: ${capability} (${reason})`),
-    "",
-    leftoverRuns.length === 0 ? "leftovers: none" : "leftovers:",
-    ...leftoverRuns.map((leftover) => `  ${describeLeftover(leftover)}`),
-    "",
-    readinessLine(ready, tools),
+    ...rows.map(([sign, name, text]) => `  ${sign} ${name.padEnd(width)}  ${text}`),
   ];
   const jsonReport = { drillbook, node, ready, tools, docker, machines, leftovers: leftoverRuns };
   await writeText(terminal.stdout, `${json ? JSON.stringify(jsonReport, null, 2) : lines.map(printable).join("\n")}\n`);
@@ -75,52 +75,21 @@ export async function images({ kind }: { readonly kind: boolean }, { stdout }: T
 }
 
 function readinessLine(ready: boolean, tools: readonly ToolReport[]): string {
-  if (!ready) return "Drills cannot run here: see what is missing above.";
+  if (!ready) return "Drills cannot run here.";
   const missingTools = tools.filter(({ state }) => state === "missing").map(({ family }) => family);
-  return missingTools.length === 0
-    ? "Drills can run here."
-    : `Drills can run here, except those of ${missingTools.join(" and ")}: see what is missing above.`;
+  return `Drills can run here${missingTools.length === 0 ? "" : `, except those that need ${missingTools.join(" or ")}`}.`;
 }
 
-function toolLines(tool: ToolReport): readonly string[] {
-  const stateLabels = {
-    ready: "ready",
-    obtainable: "will be installed by the next run that needs it",
-    missing: "MISSING",
-  };
-  const usedSource = tool.sources.find(({ source, state }) =>
-    tool.state === "ready" ? source === tool.resolved[0]?.source : state !== "absent",
-  );
-  return [
-    "",
-    `${tool.family} (${tool.programs.join(", ")}): ${stateLabels[tool.state]}`,
-    ...tool.sources.flatMap((toolSource, index) => [
-      `  ${index + 1}. ${toolSource.title}: ${toolSource.state}${toolSource === usedSource ? ", used" : ""}`,
-      `     ${toolSource.detail}`,
-      ...(toolSource.remedy === null ? [] : [`     to install it: ${toolSource.remedy}`]),
-      `     why this priority: ${toolSource.reason}`,
-    ]),
-    ...versionLines(tool),
-  ];
+type Row = readonly [sign: string, name: string, text: string];
+
+function toolRow({ family, resolved: [program], sources, state }: ToolReport): Row {
+  if (state === "obtainable") return ["-", family, "installed by the first drill that needs it"];
+  if (program === undefined)
+    return ["✗", family, `missing: ${sources.flatMap(({ remedy }) => remedy ?? []).join("; or ")}`];
+  return ["✓", family, `${program.version}, ${sources.find(({ source }) => source === program.source)?.title}`];
 }
 
-function versionLines(tool: ToolReport): readonly string[] {
-  if (tool.versions.length === 0) return [];
-  return [
-    `  versions for --with: ${tool.versions.map(({ version, built }) => `${version}${built ? "" : " (installed when asked for)"}`).join(", ")}${tool.buildsUnpinned ? "; any other published one is installed when asked for" : ""}`,
-  ];
-}
-
-function dockerLines({ client, engine, error, base }: DockerReport): readonly string[] {
-  const labelByOrigin = {
-    named: "named by DOCKER_HOST",
-    default: "the client's own",
-    private: "private, of npm run docker-engine",
-  };
-  return [
-    `docker: ${engine === null ? "no engine answers" : `engine ${engine.version} (${labelByOrigin[engine.origin]})`}`,
-    `  client: ${client ?? "none"}${engine === null ? "" : ` ${engine.clientVersion}`}`,
-    ...(error === null ? [] : [`  reason: ${error.reason}`, `  to get one: ${error.remedy}`]),
-    `  base image ${base.reference}: ${base.id ?? `pulled by the first run that needs it; where no registry answers, \`${PROGRAM} images\` builds it`}`,
-  ];
+function dockerRow({ engine, error }: DockerReport, neededFor: string): Row {
+  if (engine !== null) return ["✓", "docker", engine.version];
+  return ["-", "docker", `needed for ${neededFor}. No engine answers (${error?.reason}): ${error?.remedy}`];
 }

@@ -34,12 +34,12 @@ test("a runbook that fails as expected is green only with its corrected runbook,
   expect(xmlOf("suite-")).not.toContain("<skipped");
   expect(xmlOf(verdict().runs[0]?.runId ?? "none")).toContain("<skipped");
 
-  // `list` shows both outcomes.
+  // `list` says so, too.
   using other = capturedTerminal();
   const scenariosDir = terminal().scenarios(EXPECTED_FAILURE_DRILLS);
   await runCommandLine(["list", "--out", join(terminal().cwd, "reports")], other, { scenariosDir });
   expect(other.err()).toBe("");
-  expect(other.out()).toMatch(/fails-as-expected .*failed as expected; corrected runbook passed/);
+  expect(other.out()).toMatch(/^fails-as-expected +failed as expected /m);
 
   // Each stored run keeps its true outcome.
   const [asWritten = "none", corrected = "none"] = verdict().runs.map(({ runId }) => runId ?? "none");

@@ -178,7 +178,7 @@ export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
   return refuse(lines);
 }
 
-function runbookFileOf({ file }: CatalogueEntry, { code, runbook }: Drill): string {
+export function runbookFileOf({ file }: CatalogueEntry, { code, runbook }: Drill): string {
   return code?.run !== undefined && runbook === code.file ? file : resolve(dirname(file), runbook ?? "");
 }
 

@@ -3,7 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import { parentPort } from "node:worker_threads";
 import { drillName } from "../drill/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
-import { loadScenario } from "./load-scenario.ts";
+import { loadScenario, runbookFileOf } from "./load-scenario.ts";
 import type { DrillSummary } from "./read-scenarios.ts";
 import { needsOf } from "./skipped-run.ts";
 
@@ -16,6 +16,7 @@ async function loadAndReply(scenario: CatalogueEntry): Promise<void> {
     title: drill.title,
     system: drill.system.id,
     proves: drill.proves,
+    runbook: drill.runbook === null ? undefined : runbookFileOf(scenario, drill),
     needs: needsOf(drill),
     expected: drill.expected.kind,
   }));

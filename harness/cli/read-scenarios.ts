@@ -10,6 +10,8 @@ export interface DrillSummary extends CatalogueEntry {
   readonly title?: string;
   readonly system?: string;
   readonly proves?: string;
+  /** The absolute path of the runbook, if there is one. For an inline function, that of the drill. */
+  readonly runbook?: string | undefined;
   /** What the drill needs from the host. */
   readonly needs?: readonly string[];
   readonly expected?: "passed" | "failed";

@@ -120,8 +120,9 @@ test("init overwrites nothing, leaves nothing open, and its drill is listed and 
   writeFileSync(at("drillbook.config.json"), '{ "scenarios": "mine" }');
   expect(await drillbook("init")).toBe(0);
   expect(await drillbook("read", "mine/quorum-loss/runbook.md")).toBe(0);
+  Object.assign(terminal().stdout, { columns: 30 });
   expect(await drillbook("list")).toBe(0);
-  expect(terminal().out()).toMatch(/^kept +drillbook.config.json[^]*^quorum-loss +etcd/m);
+  expect(terminal().out()).toMatch(/^kept +drillbook.config.json[^]*^DRILL +TITLE\nquorum-loss {2}Two of three mem…$/m);
   expect(await drillbook("run", "quorum-los")).toBe(2);
   expect(terminal().err()).toContain("Did you mean quorum-loss?");
 });

@@ -59,10 +59,10 @@ test("one scenario alone is not loaded here where that can wait", async () => {
   expect(await selecting(["etcd-bad-snapshot", "etcd-quorum-loss"], false)).toHaveLength(3);
 });
 
-test("an unknown name is refused with the nearest one and the list", async () => {
+test("an unknown name is refused with the nearest one", async () => {
   const message = await usageOf(async () => select("etcd-qourum-loss"));
   expect(message).toContain("Did you mean etcd-quorum-loss?");
-  expect(message).toContain("etcd-bad-snapshot");
+  expect(message).toContain("drillbook list");
 });
 
 test("one unknown name among known ones refuses them all", async () => {
@@ -71,7 +71,7 @@ test("one unknown name among known ones refuses them all", async () => {
 
 test("a pattern that fits nothing, no name at all, and a path to nothing are refused", async () => {
   expect(await usageOf(async () => select("rke-*"))).toContain("rke-*");
-  expect(await usageOf(async () => select())).toContain("etcd-quorum-loss");
+  expect(await usageOf(async () => select())).toContain("Which drill?");
   expect(await usageOf(async () => select("./nothing/drill.ts"))).toContain("./nothing/drill.ts");
 });
 
