@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { AT, mapEntries, healthyLedger, without } from "../../fixtures/ledgers/build.ts";
@@ -178,4 +179,11 @@ test.for([
 ] as const)("%s has a second outage: %s", async ([name, hasOne]) => {
   const ledger = await readLedger(`${import.meta.dirname}/../../fixtures/ledgers/recorded/${name}.ndjson`);
   expect(runReport(ledger, judge(ledger)).remarks.join().includes("stopped again")).toBe(hasOne);
+});
+
+test("the excerpt has three lines before and after the failure", async () => {
+  const ledger = await readLedger(join(import.meta.dirname, "../../fixtures/verdicts/ledgers/no-bump.ndjson.gz"));
+  const { after = [], before = [], lines = [] } = runReport(ledger, judge(ledger)).source ?? {};
+  const numbers = [before, lines, after].map((part) => part.map((line) => parseInt(line)));
+  expect(numbers).toEqual([[12, 13, 14], [15], [16, 17, 18]]);
 });

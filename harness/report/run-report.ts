@@ -49,7 +49,7 @@ export interface RunReport {
   /** The step at which the runbook stopped, or null. */
   readonly failedStep: FailedStep | null;
   /** A runbook excerpt with line numbers: the failed step, or the line that a failed check points to. */
-  readonly source: { readonly at: string; readonly lines: readonly string[] } | null;
+  readonly source: Excerpt | null;
   /** Each member's last error, unless the member accepted a write afterwards. Empty if the run passed. */
   readonly logs: readonly string[];
   readonly facts: readonly (readonly [label: string, value: string])[];
@@ -61,6 +61,16 @@ export interface RunReport {
   readonly undecided: readonly Finding[];
   readonly skipped: readonly Finding[];
 }
+
+interface Excerpt {
+  readonly at: string;
+  readonly lines: readonly string[];
+  /** The surrounding lines, if the ledger has the file. */
+  readonly before?: readonly string[];
+  readonly after?: readonly string[];
+}
+
+const CONTEXT_LINES = 3;
 
 /** A failed step and the tail of its output. */
 export interface FailedStep {
@@ -182,14 +192,23 @@ function excerptOf(
   if (failure !== null && (failure.step.planLine ?? failure.step.file) !== undefined)
     return { at: failure.at, lines: failure.step.command?.split("\n") ?? [] };
   if (firstLine === undefined || (failure === null && cause?.file !== undefined)) return null;
-  const remainingLines = text.split(/\r?\n/).slice(firstLine - 1);
+  const allLines = text.trimEnd().split(/\r?\n/);
+  const remainingLines = allLines.slice(firstLine - 1);
   // The command of a task or a function has its values filled in, and is not what the line says.
   const isExpanded = failure?.step.number !== undefined && header.runbook.form !== "script";
   const fenceEndIndex = remainingLines.findIndex((line, index) => index > 0 && /^\s*(`{3,}|~{3,})\s*$/.test(line));
   const lines =
     (isExpanded ? remainingLines.slice(0, 1) : failure?.step.command?.split("\n")) ??
     remainingLines.slice(0, failure === null ? 1 : Math.max(1, fenceEndIndex));
-  return { at: `${file}:${firstLine}`, lines: lines.map((line, index) => `${firstLine + index} | ${line}`) };
+  const [start, end] = [Math.max(0, firstLine - 1 - CONTEXT_LINES), firstLine - 1 + lines.length];
+  const numbered = (from: number, texts: readonly string[]): readonly string[] =>
+    texts.map((line, index) => `${from + index} | ${line}`);
+  return {
+    at: `${file}:${firstLine}`,
+    lines: numbered(firstLine, lines),
+    before: numbered(start + 1, allLines.slice(start, firstLine - 1)),
+    after: numbered(end + 1, allLines.slice(end, end + CONTEXT_LINES)),
+  };
 }
 
 /** Counts where the run departed from the runbook, because those parts were not tested. */

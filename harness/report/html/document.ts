@@ -96,8 +96,15 @@ summary h2 { display: inline-block; margin: .6rem 0 0 .3rem; border: 0; color: v
 .verdict.inconclusive, .verdict.interrupted { --tone: var(--unsure); }
 .brand { color: var(--soft); font-size: .85rem; margin: 0; overflow-wrap: anywhere; }
 .outcome { color: var(--tone); text-transform: uppercase; letter-spacing: .03em; margin-right: .35rem; }
-.meaning { font-size: 1.05rem; font-weight: 600; }
-.cautions { padding: .6rem 1rem .6rem 2rem; border-radius: .4rem; background: var(--unsure-paper); overflow-wrap: anywhere; }
+.meaning { font-size: 1.05rem; }
+.objectives { display: grid; grid-template-columns: repeat(auto-fit, minmax(13rem, 1fr)); gap: .5rem; margin: .6rem 0; padding: 0; }
+.objectives li { display: grid; align-content: start; padding: .35rem .7rem; border: 1px solid var(--line); border-radius: .4rem; background: var(--paper); color: var(--soft); font-size: .82rem; line-height: 1.35; }
+.objectives strong { font-size: 1.1rem; color: var(--unsure); } .objectives .passed strong { color: var(--passed); } .objectives .failed strong { color: var(--failed); }
+.remarks, .tips { margin: .5rem 0; padding: 0; list-style: none; color: var(--soft); font-size: .9rem; }
+.source code > * { display: block; padding: 0 .4rem; border-left: .25rem solid transparent; color: var(--soft); }
+.output.source { max-height: none; } .source code > span { white-space: pre; overflow: hidden; text-overflow: ellipsis; }
+.source code > mark { border-color: var(--failed); background: var(--failed-paper); color: var(--ink); }
+.cautions { margin: .8rem 0 .5rem; padding: .5rem 1rem; list-style: none; border-radius: .4rem; background: var(--unsure-paper); overflow-wrap: anywhere; }
 .finding { padding: .25rem .7rem; border-left: .25rem solid var(--line); margin: .6rem 0; overflow-wrap: anywhere; }
 .finding > p { margin: 0; } .finding strong { font-weight: 600; margin: 0 .3rem; }
 .finding.failed { border-color: var(--failed); background: var(--failed-paper); }
@@ -119,6 +126,11 @@ summary h2 { display: inline-block; margin: .6rem 0 0 .3rem; border: 0; color: v
 .key { display: inline-block; width: .65rem; height: .65rem; border-radius: 2px; background: currentColor; }
 .legend { display: flex; flex-wrap: wrap; gap: 0 .8rem; width: fit-content; margin: .6rem 0 .2rem; color: var(--soft); background: var(--paper); }
 .legend h3 { min-width: calc(var(--names) - .8rem); margin: 0; font-size: inherit; color: var(--ink); }
+a { color: var(--step); }
+.overview td { vertical-align: middle; } .overview td:not(:first-child) { white-space: nowrap; } .overview svg { margin-right: .5rem; vertical-align: middle; }
+.plot { margin: .5rem .6rem 0 3.2rem; } .plot svg { display: block; width: 100%; overflow: visible; font-size: .75rem; }
+.plot text { fill: currentColor; } .plot line, .overview polyline { stroke: currentColor; fill: none; } .plot circle { fill: currentColor; }
+.plot .axis { color: var(--soft); } .plot .axis line { color: var(--line); }
 .runbook { border: 1px solid var(--line); border-radius: .5rem; padding: .4rem 1.25rem 1rem; }
 .runbook h1 { font-size: 1.4rem; margin-top: .8rem; } .runbook h2 { font-size: 1.15rem; border: 0; margin: 1.6rem 0 .3rem; } .runbook p { overflow-wrap: anywhere; }
 .block { display: grid; grid-template-columns: minmax(0, 1fr) minmax(0, 1fr); border: 1px solid var(--line); border-radius: .4rem; margin: .7rem 0; overflow: hidden; }
@@ -135,6 +147,10 @@ pre { margin: 0 0 .5rem; white-space: pre-wrap; } pre code { font-size: .95em; }
   .tracks { --names: 0rem; --values: 0rem; margin: 0 .6rem; }
   .track { grid-template-columns: 1fr auto; } .track svg { grid-area: 2 / 1 / 3 / 3; }
   .block { grid-template-columns: minmax(0, 1fr); } .result { border-left: 0; border-top: 1px solid var(--line); }
+  .objectives { gap: .3rem; } .objectives li { display: flex; flex-wrap: wrap; align-items: baseline; gap: 0 .5rem; }
+  .overview thead, .overview td:last-child { display: none; }
+  .overview tr { display: flex; flex-wrap: wrap; align-items: center; padding: .4rem 0; border-bottom: 1px solid var(--line); }
+  .overview td { border: 0; padding-block: .1rem; } .overview td:first-child { width: 100%; } .overview td:nth-child(3)::before { content: "since "; }
   .terms { grid-template-columns: 1fr; gap: 0; } .terms dd { margin-bottom: .5rem; }
 }
 @media print {

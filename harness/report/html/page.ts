@@ -6,6 +6,7 @@ import type { Ledger } from "../../ledger/index.ts";
 import { toMemberEvent, runReport, type RunReport } from "../run-report.ts";
 import { keepFirstItems } from "../escape.ts";
 import { sinceFault, formatTimeSpent } from "../format.ts";
+import { SIGN_BY_OUTCOME, type Objective } from "../objectives.ts";
 import { renderDocument } from "./document.ts";
 import {
   banner,
@@ -35,10 +36,23 @@ export function renderPage(ledger: Ledger, result: DrillResult): string {
     main: [
       banner(result.outcome, report.verdict, result.title, [
         h("p.meaning", report.summary),
-        list("cautions", [...report.advice, ...report.remarks, ...report.tips]),
-        h("p.brand", `Drillbook · ${result.drillId} · seed ${result.seed} · ${result.startedAt}`),
+        h("ul.objectives", report.objectives.map(renderObjective)),
+        list("remarks", report.remarks),
+        h(
+          "p.brand",
+          `Drillbook · ${result.drillId} · seed ${result.seed} · ${result.startedAt.slice(0, 16).replace("T", " ")} UTC`,
+        ),
       ]),
       failureSection(report),
+      list(
+        "tips",
+        report.tips.map((tip) =>
+          h(
+            "span",
+            `Tip: ${tip}`.split("`").map((part, index) => (index % 2 ? h("code", part) : part)),
+          ),
+        ),
+      ),
       timelineSection(ledger, result),
       section("measurements", "Measurements", [terms(report.facts)]),
       otherChecksSection(report),
@@ -51,10 +65,24 @@ export function renderPage(ledger: Ledger, result: DrillResult): string {
   });
 }
 
-function failureSection({ failedStep, logs, problems, source }: RunReport): Element | null {
+function renderObjective({ label, note: limit, outcome, value }: Objective): Element {
+  return h(`li.${outcome}`, [h("span", label), h("strong", `${SIGN_BY_OUTCOME[outcome]} ${value}`), h("span", limit)]);
+}
+
+function renderSource({ after = [], at, before = [], lines }: NonNullable<RunReport["source"]>): Element {
+  const context = (texts: readonly string[]): Element | null =>
+    texts.length === 0 ? null : h("span", texts.join("\n"));
+  return h("div", [
+    note(at),
+    h("pre.output.source", h("code", [context(before), h("mark", lines.join("\n")), context(after)])),
+  ]);
+}
+
+function failureSection({ advice, failedStep, logs, problems, source }: RunReport): Element | null {
   const excerpt = (caption: string, text: string): Element => h("div", [note(caption), preformatted(text)]);
   const parts = [
-    source === null ? null : excerpt(source.at, source.lines.join("\n")),
+    list("cautions", advice),
+    source === null ? null : renderSource(source),
     failedStep === null ? null : h(".error", excerpt(`Output of ${failedStep.step.id}`, failedStep.output || "(none)")),
     logs.length === 0 ? null : h(".error", excerpt("Last errors of the members", logs.join("\n"))),
     ...problems.map(renderFinding),

@@ -159,12 +159,15 @@ function runbookRowGroup({ runbook, timeline }: DrillResult, axis: TimeAxis): Ro
     atMs === null
       ? []
       : [{ label, value: `at ${sinceFault(atMs, timeline)}`, bars: [{ fromMs: atMs, toMs: atMs, tone: "warn" }] }];
-  const stepRows = (runbook?.steps ?? []).flatMap((step): readonly Row[] => {
-    const { endMs: toMs, id, node, startMs: fromMs } = step;
-    if (fromMs === null || toMs === null || toMs < axis.fromMs) return [];
-    const { ok, text } = stepOutcome(step);
-    const value = `${ok ? "" : `${text}, `}${seconds(toMs - fromMs)}`;
-    return [{ label: `${id} · ${node}`, value, bars: [{ fromMs, toMs, tone: ok ? "info" : "bad" }] }];
+  const shownSteps = (runbook?.steps ?? []).flatMap(({ endMs: toMs, startMs: fromMs, ...step }) =>
+    fromMs === null || toMs === null || toMs < axis.fromMs ? [] : { ...step, ...stepOutcome(step), fromMs, toMs },
+  );
+  // The commands under one heading, or the rounds of a loop, share a row.
+  const stepRows = [...Map.groupBy(shownSteps, ({ id, node }) => `${id} · ${node}`)].map(([label, steps]): Row => {
+    const failure = steps.find(({ ok }) => !ok);
+    const total = seconds(steps.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0));
+    const bars = steps.map(({ fromMs, ok, toMs }): Bar => ({ fromMs, toMs, tone: ok ? "info" : "bad" }));
+    return { label, value: failure === undefined ? total : `${failure.text}, ${total}`, bars };
   });
   const rows = [
     ...milestoneRows("alert fired", timeline.detectedAtMs),
