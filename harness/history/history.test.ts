@@ -1,10 +1,12 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { sixtyNights } from "../../fixtures/reports/nights.ts";
 import { seededRandom, type Outcome } from "../core/index.ts";
 import { judge, runRecord, type DrillResult, type RunRecord } from "../judge/index.ts";
 import { readLedger } from "../ledger/index.ts";
 import { compareRuns, type RunPair } from "./compare.ts";
 import { ALARM, findRecoveryTimeShifts, trendsOf } from "./history.ts";
+import { renderHistoryPage } from "./page.ts";
 import { renderHistory, renderMetrics } from "./render.ts";
 import { decideRto, runsNeeded } from "./rto.ts";
 import { binomialCdf, medianWithCi, mannWhitneyPValue } from "./statistics.ts";
@@ -71,6 +73,33 @@ describe("history", () => {
       );
     expect(shown(slowFrom(34))).toMatch(/slower +from 1.00 s to 2.00 s, flagged on 2026-02-04/);
     expect(shown(slowFrom(28))).not.toContain("slower");
+  });
+
+  test.for([
+    ["an upgrade continues the history", ["3.5", "3.5", "3.6"], 1],
+    ["versions that alternate have a history each", ["3.5", "3.6", "3.5"], 2],
+  ] as const)("%s", ([, versions, count]) => {
+    expect(trendsOf(versions.map((programs, day) => night(day, { programs })))).toHaveLength(count);
+  });
+
+  test("a version that passes does not hide one that failed in the same night", () => {
+    const trends = trendsOf([night(0, { programs: "3.5", outcome: "failed" }), night(0, { programs: "3.6" })]);
+    expect(trends.map(({ last }) => last.outcome)).toEqual(["failed", "passed"]);
+  });
+
+  test("the page opens with each drill's state, and marks changes, the RTO and runs without a time", () => {
+    const page = renderHistoryPage(trendsOf(sixtyNights()), new Date("2026-11-30"));
+    const text = page.replaceAll(/<[^>]+>/g, " ").replaceAll(/ +/g, " ");
+    expect(text).toMatch(/restore failed 2026-11-25 not recovered \(RTO 1m\).* quorum-loss passed .*% slower.* Oct 1 /);
+    expect(text).toContain("2026-11-10: etcd 3.5.21 became etcd 3.6.14");
+    expect(text).toContain("2026-11-25: the runbook was edited");
+    expect(page).toMatch(/<title>2026-10-13: inconclusive, not measured<\/title><text[^>]*>\?<\/text><\/g>/);
+    expect(page).not.toMatch(/NaN|Infinity|<script/);
+  });
+
+  test("the page shows a single run without a time", () => {
+    const trends = trendsOf([night(0, { outcome: "broken", recoveryTimeMs: null, rtoMs: undefined })]);
+    expect(renderHistoryPage(trends, new Date())).not.toMatch(/NaN|Infinity|undefined/);
   });
 
   test("metrics escape labels, omit what is unknown, and drop a retired version", () => {

@@ -40,7 +40,7 @@ export function findRecoveryTimeShifts(mediansMs: readonly number[]): readonly R
   return changes;
 }
 
-/** The history of one drill in one configuration: the same version, runbook and kind of machines. */
+/** The history of one drill with one runbook on one kind of machines, and with one version at a time. */
 export interface Trend {
   /** The drill's runs, oldest first. */
   readonly runs: readonly RunRecord[];
@@ -59,13 +59,22 @@ export interface Trend {
 export function trendsOf(records: readonly RunRecord[]): readonly Trend[] {
   const runsByConfiguration = Map.groupBy(
     records.toSorted((a, b) => a.startedAt.localeCompare(b.startedAt)),
-    (run) => [run.drillId, run.programs, run.substrate, run.runbook?.file, run.expectsFailure].join("\n"),
+    (run) => [run.drillId, run.substrate, run.runbook?.file, run.expectsFailure].join("\n"),
   );
   const severityRank = ({ failingSince, last }: Trend): number =>
     OUTCOMES_WORST_FIRST.findIndex((outcome) => outcome === (failingSince ?? last).outcome);
   return [...runsByConfiguration.values()]
+    .flatMap(splitConcurrentVersions)
     .map(trendOf)
     .sort((a, b) => severityRank(a) - severityRank(b) || a.last.drillId.localeCompare(b.last.drillId));
+}
+
+/** An upgrade continues a drill's history. Versions that run side by side, as with `--matrix`, each have their own. */
+function splitConcurrentVersions(runs: readonly RunRecord[]): readonly (readonly RunRecord[])[] {
+  const versions = [...Map.groupBy(runs, ({ programs }) => programs).values()];
+  const days = versions.map((versionRuns) => versionRuns.map(dayOf));
+  const isSequence = days.every(([first = ""], index) => first > (days[index - 1]?.at(-1) ?? ""));
+  return isSequence ? [runs] : versions;
 }
 
 function trendOf(runs: readonly RunRecord[]): Trend {
@@ -73,7 +82,9 @@ function trendOf(runs: readonly RunRecord[]): Trend {
   const rerunChangedVerdict = validRuns
     .slice(1)
     .flatMap((run, index) =>
-      isDeepStrictEqual(run.runbook, validRuns[index]?.runbook) ? [run.outcome !== validRuns[index]?.outcome] : [],
+      isDeepStrictEqual(run.runbook, validRuns[index]?.runbook) && run.programs === validRuns[index]?.programs
+        ? [run.outcome !== validRuns[index]?.outcome]
+        : [],
     );
   // Use one median per night, because runs of the same night share a host and are not independent.
   const timedRuns = validRuns.filter((run) => recoveryMsOf(run) !== null);

@@ -2,6 +2,7 @@
 export { compareRuns, bothHaveVerdict, renderComparison, type RunPair } from "./compare.ts";
 export { auditRecord, MANIFEST_SCHEMA, statementOf, type Manifest } from "./evidence.ts";
 export { trendsOf } from "./history.ts";
-export { renderHistory, renderHistoryPage, renderMetrics } from "./render.ts";
+export { renderHistoryPage } from "./page.ts";
+export { renderHistory, renderMetrics } from "./render.ts";
 export { decideRto, renderRtoPage, runsNeeded } from "./rto.ts";
 export { renderSizes, type SizeSample } from "./sizes.ts";

@@ -1,36 +1,35 @@
-/** Renders the history of runs as terminal text, as a static HTML page, and as Prometheus metrics. */
-import type { Element } from "hast";
-import { h, s } from "hastscript";
+/** Renders the history of runs as terminal text and as Prometheus metrics. */
 import { OUTCOMES_WORST_FIRST } from "../core/index.ts";
 import { recoveryMsOf, type RunRecord } from "../judge/index.ts";
-import { count, describeData, html, renderDocument, seconds } from "../report/index.ts";
+import { count, describeData, seconds } from "../report/index.ts";
 import { ALARM, dayOf, type Trend } from "./history.ts";
 
-const CHANGE_DETECTION_NOTE = `Changes: the last ${ALARM.recentNights} nights are tested against the ${ALARM.recentNights} to ${ALARM.baselineNights} before, with at most 1 false alarm in ${count(1 / ALARM.falseAlarmRate)} nights per drill.`;
+export const CHANGE_DETECTION_NOTE: string = `Changes: the last ${ALARM.recentNights} nights are tested against the ${ALARM.recentNights} to ${ALARM.baselineNights} before, with at most 1 false alarm in ${count(1 / ALARM.falseAlarmRate)} nights per drill.`;
 
-/** How many runs the page shows per drill: three months of nightly runs. */
-const RUNS_SHOWN = 90;
-
-function nameOf({ drillId, programs, runbook, substrate }: RunRecord): string {
+export function nameOf({ drillId, programs, runbook, substrate }: RunRecord): string {
   return `${drillId} (${[programs, substrate, runbook?.file].filter(Boolean).join(", ")})`;
 }
 
-function verdictOf({ expectsFailure, outcome }: RunRecord): string {
+export function verdictOf({ expectsFailure, outcome }: RunRecord): string {
   return expectsFailure && outcome === "passed" ? "failed as expected" : outcome;
 }
 
-function recoveryText(run: RunRecord): string {
+export function recoveryText(run: RunRecord): string {
   const recoveryMs = recoveryMsOf(run);
+  if (run.recoveryTimeMs?.censored === true) return "not recovered";
   return recoveryMs === null
     ? "not measured"
     : `${seconds(recoveryMs.low, "down")} to ${seconds(recoveryMs.high, "up")}`;
 }
 
-function lossText({ lostWrites }: RunRecord): string {
+export function lossText({ lostWrites }: RunRecord): string {
   return count(lostWrites?.low ?? null);
 }
 
-function factRows({ change, failingSince, flaky, last, lastValid, recoveryMs }: Trend, now: Date): [string, string][] {
+export function factRows(
+  { change, failingSince, flaky, last, lastValid, recoveryMs }: Trend,
+  now: Date,
+): [string, string][] {
   const { high, low, median } = recoveryMs;
   const ageDays = Math.floor((now.getTime() - Date.parse(lastValid?.startedAt ?? "")) / 86_400_000);
   const confidenceText = high === Infinity ? "an interval needs 6 nights" : `95 %: ${seconds(low)} to ${seconds(high)}`;
@@ -38,7 +37,7 @@ function factRows({ change, failingSince, flaky, last, lastValid, recoveryMs }: 
     "failing since": failingSince && `${dayOf(failingSince)}; ${lastValid?.messages[0]}`,
     [change && change.newMs < change.oldMs ? "faster" : "slower"]:
       change && `from ${seconds(change.oldMs)} to ${seconds(change.newMs)}, flagged on ${change.day}`,
-    "last run": `${verdictOf(last)} on ${dayOf(last)}; recovery ${recoveryText(last)}; lost writes: ${lossText(last)}`,
+    "last run": `${verdictOf(last)} on ${dayOf(last)}; recovery time: ${recoveryText(last)}; lost writes: ${lossText(last)}`,
     "time by part":
       typeof last.runbookMs === "number"
         ? `Drillbook's wait for the alert ${seconds(last.alertWaitMs ?? 0)}; runbook ${seconds(last.runbookMs)}`
@@ -62,46 +61,6 @@ export function renderHistory(trends: readonly Trend[], now: Date): string {
     [nameOf(trend.last), ...factRows(trend, now).map(([label, value]) => `  ${label.padEnd(17)}${value}`)].join("\n"),
   );
   return `${[...blocks, CHANGE_DETECTION_NOTE].join("\n\n")}\n`;
-}
-
-/** Renders the trends of all drills as one self-contained HTML page. */
-export function renderHistoryPage(trends: readonly Trend[], now: Date): string {
-  const sections = trends.map((trend) => {
-    const runs = trend.runs.slice(-RUNS_SHOWN);
-    const rows = runs
-      .toReversed()
-      .map((run) => [run.runId ?? "", verdictOf(run), recoveryText(run), lossText(run), describeData(run)]);
-    return h("section", [
-      h("h2", [html.outcomeChip((trend.failingSince ?? trend.last).outcome), " ", nameOf(trend.last)]),
-      html.terms(factRows(trend, now)),
-      ...drawChart(runs),
-      html.folded("Runs", [html.table(["run", "outcome", "recovery time", "lost writes", "data"], rows)]),
-    ]);
-  });
-  const title = `Drill history: ${trends.filter(({ failingSince }) => failingSince).length} of ${trends.length} failing`;
-  return renderDocument({
-    title,
-    main: [h("h1", title), ...sections],
-    footer: `As of ${now.toISOString()}. ${CHANGE_DETECTION_NOTE}`,
-  });
-}
-
-function drawChart(runs: readonly RunRecord[]): readonly Element[] {
-  const longestMs = Math.max(1, ...runs.map((run) => recoveryMsOf(run)?.high ?? 0));
-  const bars = runs.map((run, x) => {
-    const height = (recoveryMsOf(run)?.high ?? longestMs) / longestMs;
-    const style = `fill: var(--${run.outcome}, var(--unsure)); opacity: ${recoveryMsOf(run) === null ? 0.3 : 1}`;
-    return s(
-      "rect",
-      { x, y: 1 - height, width: 0.8, height, style },
-      s("title", `${dayOf(run)}: ${verdictOf(run)}, ${recoveryText(run)}`),
-    );
-  });
-  const viewBox = `0 0 ${Math.max(runs.length, ALARM.baselineNights)} 1`;
-  return [
-    s("svg", { viewBox, width: "100%", height: 64, preserveAspectRatio: "none" }, bars),
-    html.note(`Recovery time of each run, oldest first, from 0 to ${seconds(longestMs)}. Pale: not measured.`),
-  ];
 }
 
 type MetricSample = readonly [value: number | null | undefined, labels?: Record<string, string>];

@@ -34,6 +34,8 @@ export const RUN_RECORD = z.object({
   runbook: z.object({ kind: z.enum(RUNBOOK_KINDS), file: text, sha256: text, planSha256: text }).nullable(),
   /** Null if the measurement is unreliable. */
   recoveryTimeMs: z.object({ low: ms.nullable(), high: ms.nullable(), censored: z.boolean() }).nullable(),
+  /** The recovery time objective. */
+  rtoMs: ms.nullish(),
   lostWrites: z.object({ low: count, high: count }).nullable(),
   /** These four are as in result.json. */
   interruption: INTERRUPTION.optional(),
@@ -107,6 +109,7 @@ export function runRecord(
       planSha256: header?.runbook?.plan?.sha256 ?? "",
     },
     recoveryTimeMs: isRunValid && TIMING_PRECONDITIONS.every(hasPassed) ? measurements.recoveryTimeMs : null,
+    rtoMs: result.objectives.find(({ id }) => id === "rto")?.limit ?? null,
     lostWrites: measurements.writes.lost,
     ...(measurements.dataBytes !== undefined && { dataBytes: measurements.dataBytes }),
     ...(measurements.backupAgeMs !== undefined && { backupAgeMs: measurements.backupAgeMs }),

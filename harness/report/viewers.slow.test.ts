@@ -1,5 +1,5 @@
 /** Opens the reports in programs that we did not write: Chromium and Allure. */
-import { mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -7,6 +7,8 @@ import { execa } from "execa";
 import { chromium, type Browser, type Page } from "playwright-core";
 import { afterAll, expect, test, type TestContext } from "vitest";
 import { longLedger } from "../../fixtures/ledgers/long.ts";
+import { sixtyNights } from "../../fixtures/reports/nights.ts";
+import { renderHistoryPage, trendsOf } from "../history/index.ts";
 import { judge, judgeSuite, runRecord, type DrillResult } from "../judge/index.ts";
 import { readLedger } from "../ledger/index.ts";
 import { writeReports, writeSuiteReports } from "./index.ts";
@@ -119,6 +121,14 @@ test("the report of 100,000 operations stays under 2 MB", async (context) => {
   const { page, noise } = await open(context, runId);
   const loadMs = await page.evaluate<number>(`performance.getEntriesByType("navigation")[0].duration`);
   await context.annotate(`${size} bytes, loaded in ${Math.round(loadMs)} ms`);
+  await expectReadable(page);
+  expect(noise).toEqual([]);
+});
+
+test("a history of 60 nights opens offline, on paper, in the dark and on a phone", async (context) => {
+  await mkdir(join(root, "history"));
+  await writeFile(join(root, "history/report.html"), renderHistoryPage(trendsOf(sixtyNights()), new Date()));
+  const { page, noise } = await open(context, "history");
   await expectReadable(page);
   expect(noise).toEqual([]);
 });
