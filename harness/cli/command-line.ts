@@ -244,19 +244,23 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
   addRunOptions(program.command("compare"))
     .summary("compare two versions of a runbook")
     .description(
-      "Runs both versions with the same fault and seeds. Prints a Markdown comment for the pull request to stdout.",
+      "Runs both versions once with the same fault and seed, to see whether the runbook still works. Prints a Markdown comment for the pull request to stdout.",
     )
     .argument("[drill]", "the drill to run (default: the one that uses the runbook)")
-    .requiredOption("--runbook <file>", "the runbook, or its NAME.plan.yaml")
+    .option("--runbook <file>", "the runbook in any form, or its NAME.plan.yaml (default: the drill's)")
     .requiredOption("--base <ref>", "git ref of the old version")
     .option("--head <ref>", "git ref of the new version (default: the working tree)")
     .option(
       "--pairs <n>",
-      "number of runs per version; 9 or more tolerate one outlier",
+      "also judge time and loss, with this many runs per version: at least 6; 9 tolerate one outlier",
       integerParser("a number of pairs", 6, MAX_REPEATS),
-      6,
     )
-    .addOption(new Option("--fail-on <verdict>", "exit with 1 if worse, and with 4 if inconclusive").choices(["worse"]))
+    .addOption(
+      new Option(
+        "--fail-on <verdict>",
+        "exit with 1 if worse, and with 4 if inconclusive or both versions fail",
+      ).choices(["worse"]),
+    )
     .action(async (drill: string | undefined, flags: CompareCommand) => {
       const { compare } = await import("./experiments.ts");
       exitWith(await compare(drill, { ...flags, ...options, keep: false }, terminal));

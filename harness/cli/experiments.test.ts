@@ -17,7 +17,9 @@ beforeEach(() => {
 beforeEach(skipWithoutMachines);
 
 test("compare finds the runbook's drill, and runs each seed with both versions", async () => {
-  expect(await drillbook("compare", "--base=HEAD", "--runbook", RUNBOOK, "--seed=1", "--fail-on=worse")).toBe(0);
+  expect(
+    await drillbook("compare", "--base=HEAD", "--runbook", RUNBOOK, "--seed=1", "--pairs=6", "--fail-on=worse"),
+  ).toBe(0);
   expect(terminal().out()).toMatch(/^### .*: no difference\n/);
   const runs = [
     ...terminal()
@@ -26,6 +28,16 @@ test("compare finds the runbook's drill, and runs each seed with both versions",
   ].map(([, side, seed]) => `${side} ${seed}`);
   expect([runs.length, ...runs.slice(0, 4)]).toEqual([12, "head 1", "base 1", "base 2", "head 2"]);
   expect(await drillbook("history")).toBe(2);
+});
+
+test("compare runs one pair of the drill's own runbook by default", async () => {
+  expect(await drillbook("compare", "passes", "--base=HEAD", "--fail-on=worse")).toBe(0);
+  expect(terminal().out()).toMatch(/^### scenarios\/passes\/runbook.md: still works\n/);
+  expect(
+    terminal()
+      .err()
+      .match(/^Pair .*/gm),
+  ).toEqual(["Pair 1 of 1: head", "Pair 1 of 1: base"]);
 });
 
 test("rto stops when the objective is refuted, and writes the statement", async () => {
@@ -37,7 +49,8 @@ test("rto stops when the objective is refuted, and writes the statement", async 
 
 test.for([
   [`compare --base=nowhere --runbook=${RUNBOOK}`, "git cannot read nowhere"],
-  ["compare --base=HEAD --runbook=new.md", "There is no new.md in HEAD"],
+  ["compare passes --base=HEAD --runbook=new.md", "There is no new.md in HEAD"],
+  ["compare --base=HEAD", "Name a drill"],
   ["rto passes --objective=5m --runs=58", "It takes 59"],
   ["rto * --objective=5m", "Name one of these drills: fails, passes"],
 ] as const)("%s is refused", async ([command, message]) => {

@@ -1,11 +1,12 @@
 /** `compare` and `rto`: repeat one drill for a statistical test. Progress goes to stderr, the result to stdout. */
 import { randomInt } from "node:crypto";
-import { existsSync, mkdtempDisposableSync } from "node:fs";
+import { existsSync, mkdtempDisposableSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, relative, resolve } from "node:path";
+import { dirname, join, relative, resolve } from "node:path";
 import { execaSync } from "execa";
 import { badInput, DrillError, exitCodeOf } from "../core/index.ts";
 import {
+  compareOutcomes,
   compareRuns,
   decideRto,
   bothHaveVerdict,
@@ -19,11 +20,11 @@ import {
 import type { DrillResult } from "../judge/index.ts";
 import { entriesOf } from "../ledger/index.ts";
 import { runReport } from "../report/index.ts";
-import { availableDrills, selectDrills, type CatalogueEntry } from "./catalogue.ts";
+import { availableDrills, selectDrills } from "./catalogue.ts";
 import { timeOneCopy } from "./disks.ts";
 import { runAndPrintDrill, type RunSession } from "./each-drill.ts";
 import { drillUsesRunbook } from "./load-scenario.ts";
-import { readScenarios } from "./read-scenarios.ts";
+import { readScenarios, type DrillSummary } from "./read-scenarios.ts";
 import type { RunOptions, RunRequest } from "./request.ts";
 import { makeRunFolder, newRunId, writeAtomically } from "./run-folder.ts";
 import { openSession } from "./run.ts";
@@ -32,10 +33,10 @@ import { printableLines, pathForDisplay, type Terminal } from "./terminal.ts";
 
 /** The arguments of `compare`. Without `head`, the new version of the runbook is the one in the working tree. */
 export interface CompareCommand extends RunOptions {
-  readonly runbook: string;
   readonly base: string;
   readonly head?: string;
-  readonly pairs: number;
+  /** Without it, one pair shows whether the runbook still works. */
+  readonly pairs?: number;
   readonly failOn?: "worse";
 }
 
@@ -45,31 +46,43 @@ export interface CompareCommand extends RunOptions {
  * @returns 0, except with `failOn`: then 1 if the new version is worse, and 4 if the comparison is inconclusive.
  */
 export async function compare(name: string | undefined, command: CompareCommand, terminal: Terminal): Promise<number> {
-  const { base, head, runbook, seed = randomInt(2 ** 31) } = command;
+  const { base, head, pairs: pairCount = 1, seed = randomInt(2 ** 31) } = command;
   const { cwd } = terminal;
+  if ((name ?? command.runbook) === undefined) throw badInput("Name a drill, or its runbook with --runbook.");
+  const drill = await selectOneDrill(name, command, terminal);
+  if (drill.loadError !== undefined) throw badInput(drill.loadError);
+  if (drill.runbook === undefined) throw badInput(`${drill.id} has no runbook to compare.`);
+  const runbook = relative(cwd, resolve(cwd, command.runbook ?? drill.runbook));
   using checkoutsDir = mkdtempDisposableSync(join(tmpdir(), "drillbook-compare-"));
   const runbookPathBySide = {
     base: checkOutRunbook(base, runbook, join(checkoutsDir.path, "base"), cwd),
     head: checkOutRunbook(head, runbook, join(checkoutsDir.path, "head"), cwd),
   };
-  const drill = await selectOneDrill(name, command, terminal);
   // These runs go into a subfolder, so that `history` does not record runs of draft runbooks.
   const out = makeRunFolder(resolve(cwd, command.out), `compare-${newRunId(drill.id)}`).runDir;
   using session = openSession({ ...command, out, json: true }, [], terminal);
   const runOnce = createDrillRunner(session);
   const pairs: RunPair[] = [];
   const runSideOfPair = async (side: keyof RunPair): Promise<RunPair["base"]> => {
-    session.output.write(`\nPair ${pairs.filter(bothHaveVerdict).length + 1} of ${command.pairs}: ${side}\n`);
+    session.output.write(`\nPair ${pairs.filter(bothHaveVerdict).length + 1} of ${pairCount}: ${side}\n`);
     const { ledger, result } = await runOnce({ drill, seed: seed + pairs.length, runbook: runbookPathBySide[side] });
-    const summary = runReport(ledger, result).summary.replaceAll(relative(cwd, runbookPathBySide[side]), runbook);
-    return { result, summary, runbook: ledger.header.runbook?.text ?? "" };
+    // The comment names files as the repository does, not as the temporary checkout does.
+    const checkout = `${relative(cwd, join(checkoutsDir.path, side))}/`;
+    const inRepository = (text: string): string => text.replaceAll(checkout, "");
+    const { advice, summary } = runReport(ledger, result);
+    return {
+      result,
+      summary: inRepository(summary),
+      advice: advice.map(inRepository),
+      runbook: ledger.header.runbook?.text ?? "",
+    };
   };
-  while (pairs.filter(bothHaveVerdict).length < command.pairs && pairs.length < 2 * command.pairs) {
+  while (pairs.filter(bothHaveVerdict).length < pairCount && pairs.length < 2 * pairCount) {
     // Alternate the order, so that a gradual change in the host's speed favours neither version.
     if (pairs.length % 2 === 0) pairs.push({ head: await runSideOfPair("head"), base: await runSideOfPair("base") });
     else pairs.push({ base: await runSideOfPair("base"), head: await runSideOfPair("head") });
   }
-  const comparison = compareRuns(pairs);
+  const comparison = pairCount === 1 ? compareOutcomes(pairs) : compareRuns(pairs);
   const comment = renderComparison(comparison, { runbook, base, head: head ?? "working tree" });
   terminal.stdout.write(comment);
   writeAtomically(join(out, "comment.md"), comment);
@@ -88,6 +101,11 @@ function checkOutRunbook(ref: string | undefined, runbook: string, folder: strin
       git("read-tree", "--end-of-options", ref);
       git("-C", repoRoot, "checkout-index", "--all", `--prefix=${folder}/`);
       file = join(folder, relative(repoRoot, file));
+      // A function imports its packages from the project.
+      for (const modules of [repoRoot, cwd].map((dir) => join(dir, "node_modules"))) {
+        const link = join(folder, relative(repoRoot, modules));
+        if (existsSync(modules) && existsSync(dirname(link)) && !existsSync(link)) symlinkSync(modules, link);
+      }
     } catch (error) {
       const { message, stderr = message } = error as Error & { stderr?: string };
       throw badInput(`git cannot read ${ref}: ${stderr}\nIn a shallow clone, fetch it first.`);
@@ -166,9 +184,9 @@ async function selectOneDrill(
   name: string | undefined,
   { runbook = "", scenariosDir }: RunOptions,
   { cwd }: Terminal,
-): Promise<CatalogueEntry> {
+): Promise<DrillSummary> {
   const selection = { known: availableDrills(cwd, scenariosDir), cwd, expandCases: true, loadDrills: readScenarios };
-  const candidates: CatalogueEntry[] = [];
+  const candidates: DrillSummary[] = [];
   for (const entry of await selectDrills([name ?? "*"], selection))
     if (name !== undefined || (await drillUsesRunbook(entry, resolve(cwd, runbook)))) candidates.push(entry);
   if (candidates[0] === undefined)

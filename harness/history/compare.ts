@@ -1,6 +1,6 @@
 /** Compares two versions of a runbook from pairs of runs with the same seed. */
-import { recoveryMsOf, runRecord, type DrillResult, type StepResult } from "../judge/index.ts";
-import { count, mdEscape, markdownTable, seconds } from "../report/index.ts";
+import { recoveryMsOf, runRecord, type DrillResult } from "../judge/index.ts";
+import { count, formatRecoveryTime, mdEscape, markdownTable, seconds } from "../report/index.ts";
 import { hasVerdict } from "./history.ts";
 import { ALPHA, binomialCdf, medianWithCi, type MedianWithCi } from "./statistics.ts";
 
@@ -10,6 +10,8 @@ interface ComparedRun {
   readonly runbook: string;
   /** The first line of the run's verdict. */
   readonly summary: string;
+  /** The line that is at fault and its fix, if they are known. */
+  readonly advice?: readonly string[];
 }
 
 /** One run of each runbook version, with the same fault and seed. */
@@ -33,6 +35,8 @@ interface MetricChange {
 
 interface Comparison {
   readonly verdict: Verdict;
+  /** The verdict in the comment's heading. */
+  readonly answer: string;
   readonly reasons: readonly string[];
   readonly rows: readonly (readonly string[])[];
   readonly methodNote: string;
@@ -93,6 +97,7 @@ export function compareRuns(allPairs: readonly RunPair[]): Comparison {
   const { drillId, seed } = allPairs[0]?.head.result ?? {};
   return {
     verdict,
+    answer: verdict,
     reasons,
     rows: [
       [
@@ -105,6 +110,45 @@ export function compareRuns(allPairs: readonly RunPair[]): Comparison {
       ["lost writes", ...differenceCells(lossDiff, count)],
     ],
     methodNote: `${drillId}, ${pairs.length} valid pairs of ${allPairs.length}, seeds from ${seed}. Figures are medians. A difference counts if its whole interval lies beyond ${100 * MIN_RELATIVE_DIFFERENCE} % of the base.`,
+  };
+}
+
+const ANSWER_BY_OUTCOMES: Readonly<Record<string, readonly [Verdict, string]>> = {
+  "passed passed": ["no difference", "still works"],
+  "passed failed": ["worse", "no longer works"],
+  "failed passed": ["better", "works again"],
+  "failed failed": ["inconclusive", "still fails"],
+};
+
+/** Answers "does it still work?" from one pair: the last, unless the head has failed before. Judges no time. */
+export function compareOutcomes(pairs: readonly RunPair[]): Comparison {
+  const pair = pairs.reduce((chosen, next) =>
+    chosen.head.result.outcome === "failed" && next.head.result.outcome !== "failed" ? chosen : next,
+  );
+  const { base, head } = pair;
+  const caveats = head.result.outcome === "passed" ? findCaveats([pair]) : [];
+  const known = caveats.length === 0 ? ANSWER_BY_OUTCOMES[`${base.result.outcome} ${head.result.outcome}`] : undefined;
+  const [verdict, answer] = known ?? ["inconclusive", "inconclusive"];
+  const row = (label: string, cell: (result: DrillResult) => string): string[] => [
+    label,
+    cell(base.result),
+    cell(head.result),
+  ];
+  return {
+    verdict,
+    answer,
+    reasons: [
+      `Head: ${head.summary}`,
+      ...(head.advice ?? []),
+      ...(base.result.outcome === "passed" ? [] : [`Base: ${base.summary}`]),
+      ...caveats,
+    ],
+    rows: [
+      row("outcome", ({ outcome }) => outcome),
+      row("recovery time", ({ measurements }) => formatRecoveryTime(measurements.recoveryTimeMs)),
+      row("lost writes", ({ measurements }) => count(measurements.writes.lost?.low ?? null)),
+    ],
+    methodNote: `${head.result.drillId}, seed ${head.result.seed}. One run of each version cannot show a difference in time or loss; --pairs 6 can.`,
   };
 }
 
@@ -153,15 +197,20 @@ function describeContributingSteps(differenceMs: number, pairs: readonly RunPair
 function stepDurationsOf({
   result,
   runbook,
-}: ComparedRun): (Pick<StepResult, "id" | "line"> & { text: string | undefined; ms: number })[] {
+}: ComparedRun): { id: string; place: string; text: string | undefined; ms: number }[] {
   const lines = runbook.split("\n");
   const steps = result.runbook?.steps.filter(({ part }) => part === "recovery") ?? [];
-  return [...Map.groupBy(steps, ({ line }) => line)].map(([line, runs]) => ({
-    id: runs[0]?.id ?? "",
-    line,
-    text: lines[line - 1]?.trim(),
-    ms: runs.reduce((sum, { endMs, startMs }) => sum + (endMs === null || startMs === null ? 0 : endMs - startMs), 0),
-  }));
+  return [...Map.groupBy(steps, ({ file, line }) => `${file}:${line}`).values()].map((runs) => {
+    const { file, id = "", line = 0 } = runs[0] ?? {};
+    const name = file?.split("/").at(-1);
+    return {
+      id,
+      // The ledger has only the runbook's own text, not that of a role or a sourced file.
+      place: file === undefined ? `line ${line}` : `line ${line} of ${name}`,
+      text: file === undefined ? lines[line - 1]?.trim() : `${name}: ${id}`,
+      ms: runs.reduce((sum, { endMs, startMs }) => sum + (endMs === null || startMs === null ? 0 : endMs - startMs), 0),
+    };
+  });
 }
 
 /** Returns how each step's duration changed. Pairs steps by text first, since several steps share a name. */
@@ -174,21 +223,22 @@ function stepDifferences({ base, head }: RunPair): readonly { name: string; ms: 
       if (baseStep === undefined) continue;
       removedSteps.delete(baseStep);
       addedSteps.delete(step);
-      differences.push({ name: `Step ${step.id} on line ${step.line}`, ms: step.ms - baseStep.ms });
+      differences.push({ name: `Step ${step.id} on ${step.place}`, ms: step.ms - baseStep.ms });
     }
   }
   return [
     ...differences,
-    ...addedSteps.values().map(({ id, line, ms }) => ({ name: `The new step ${id} on line ${line}`, ms })),
-    ...removedSteps.values().map(({ id, line, ms }) => ({ name: `Removing ${id} from line ${line}`, ms: -ms })),
+    ...addedSteps.values().map(({ id, ms, place }) => ({ name: `The new step ${id} on ${place}`, ms })),
+    ...removedSteps.values().map(({ id, ms, place }) => ({ name: `Removing ${id} from ${place}`, ms: -ms })),
   ];
 }
 
 /** Renders the comparison as a Markdown comment for a pull request. */
 export function renderComparison(
-  { methodNote, reasons, rows, verdict }: Comparison,
+  { answer, methodNote, reasons, rows }: Comparison,
   names: Record<"runbook" | keyof RunPair, string>,
 ): string {
-  const table = markdownTable(["", `base: ${names.base}`, `head: ${names.head}`, "difference", "95 % interval"], rows);
-  return `${[`### ${mdEscape(names.runbook)}: ${verdict}`, ...reasons.map(mdEscape), table.join("\n"), mdEscape(methodNote)].join("\n\n")}\n`;
+  const columns = ["", `base: ${names.base}`, `head: ${names.head}`, "difference", "95 % interval"];
+  const table = markdownTable(columns.slice(0, rows[0]?.length), rows);
+  return `${[`### ${mdEscape(names.runbook)}: ${answer}`, ...reasons.map(mdEscape), table.join("\n"), mdEscape(methodNote)].join("\n\n")}\n`;
 }

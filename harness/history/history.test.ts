@@ -4,7 +4,7 @@ import { sixtyNights } from "../../fixtures/reports/nights.ts";
 import { seededRandom, type Outcome } from "../core/index.ts";
 import { judge, runRecord, type DrillResult, type RunRecord } from "../judge/index.ts";
 import { readLedger } from "../ledger/index.ts";
-import { compareRuns, type RunPair } from "./compare.ts";
+import { compareOutcomes, compareRuns, type RunPair } from "./compare.ts";
 import { ALARM, findRecoveryTimeShifts, trendsOf } from "./history.ts";
 import { renderHistoryPage } from "./page.ts";
 import { renderHistory, renderMetrics } from "./render.ts";
@@ -160,6 +160,23 @@ describe("compare", () => {
     ["starved", "inconclusive", () => ({ base: run(100), head: run(900, "inconclusive") })],
   ])("a head that is %s: %s", ([, verdict, pair]) => {
     expect(compareRuns(times(6, pair)).verdict).toBe(verdict);
+  });
+
+  test.for([
+    ["passed passed", "no difference", "still works"],
+    ["passed failed", "worse", "no longer works"],
+    ["failed passed", "better", "works again"],
+    ["failed failed", "inconclusive", "still fails"],
+    ["passed broken, passed inconclusive", "inconclusive", "inconclusive"],
+    ["passed broken, passed passed", "no difference", "still works"],
+    ["broken failed, passed failed", "worse", "no longer works"],
+    ["broken failed, passed passed", "inconclusive", "inconclusive"],
+  ] as const)("without --pairs, base and head %s: %s", ([outcomes, verdict, answer]) => {
+    const pairs = outcomes.split(", ").map((pair) => {
+      const [base, head] = pair.split(" ") as Outcome[];
+      return { base: run(100, base), head: run(900, head) };
+    });
+    expect(compareOutcomes(pairs)).toMatchObject({ verdict, answer });
   });
 
   test("an inserted step is named, although it takes the id of another", () => {

@@ -6,4 +6,4 @@ export { writeReports, writeSkippedReports, type WriteReportsOptions } from "./w
 export { renderDocument } from "./html/document.ts";
 export * as html from "./html/parts.ts";
 export { mdEscape, table as markdownTable } from "./summary.ts";
-export { count, describeData, formatLimit, RECOVERY_TIME_CAVEAT, seconds } from "./format.ts";
+export { count, describeData, formatLimit, formatRecoveryTime, RECOVERY_TIME_CAVEAT, seconds } from "./format.ts";

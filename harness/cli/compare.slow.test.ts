@@ -1,0 +1,69 @@
+/** `compare` with real drills, for each form of runbook. */
+import { mkdirSync, mkdtempDisposableSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { execa } from "execa";
+import { test } from "vitest";
+import { startDrillbook } from "../../fixtures/live/drillbook-process.ts";
+import { programsOrSkip } from "../../fixtures/live/programs.ts";
+
+const drillWith = (
+  runbook: string,
+): string => `import { commands, defineDrill, etcd, playbook, script } from "drillbook";
+const fault = commands({ effect: "is stopped", targets: "all", run: "pkill -9 -x etcd; systemctl stop etcd", symptom: "! pidof etcd" });
+export default defineDrill({ title: "etcd is stopped", cluster: etcd({ members: 1 }), fault, runbook: ${runbook} });`;
+const FUNCTION = "async ({ members }) => {\n  await members[0].$`COMMAND`;\n}";
+
+/** The files of a drill, and the place of COMMAND in them. */
+const FORMS: Readonly<Record<string, readonly [Record<string, string>, string]>> = {
+  Markdown: [
+    {
+      "drill.ts": drillWith('"r.md"'),
+      "r.md": "```sh\nCOMMAND\n```\n",
+      "r.plan.yaml": "runbook: r.md\nsteps: [{ block: systemctl start, on: n1 }]\nreviewed: { (top): 75544d }",
+    },
+    "r.md:2",
+  ],
+  "a script and the file beside it": [
+    { "drill.ts": drillWith('script("r.sh", { on: "n1" })'), "r.sh": "source ./lib.sh\n", "lib.sh": "true\nCOMMAND\n" },
+    "lib.sh:2",
+  ],
+  "a playbook": [
+    {
+      "drill.ts": drillWith('playbook("r.yml")'),
+      "r.yml": "- hosts: all\n  gather_facts: false\n  tasks:\n    - shell: COMMAND\n",
+    },
+    "r.yml:4",
+  ],
+  "a function that imports a package": [
+    { "drill.ts": drillWith('"r.ts"'), "r.ts": `import "yaml";\nexport default ${FUNCTION};` },
+    "r.ts:3",
+  ],
+  "a function in the drill": [{ "drill.ts": drillWith(FUNCTION) }, "drill.ts:4"],
+};
+
+test.concurrent.for(Object.entries(FORMS))(
+  "compare names the broken line of %s",
+  async ([, [files, place]], context) => {
+    await programsOrSkip(context, "etcd", "ansible-playbook");
+    using project = mkdtempDisposableSync(join(tmpdir(), "drillbook-compare-test-"));
+    const cwd = project.path;
+    const write = (command: string): void => {
+      for (const [name, text] of Object.entries(files))
+        writeFileSync(join(cwd, "stopped", name), text.replace("COMMAND", command));
+    };
+    const commit = "git add stopped && git -c user.name=test -c user.email=test@localhost commit -qm runbook";
+    mkdirSync(join(cwd, "stopped"));
+    symlinkSync(join(import.meta.dirname, "../../node_modules"), join(cwd, "node_modules"));
+    write("systemctl start etcd");
+    await execa("sh", ["-c", `git init -q && ${commit}`], { cwd });
+    write("systemctl start --wrong etcd");
+    await execa("sh", ["-c", commit], { cwd });
+    const args = ["compare", "./stopped", "--base=HEAD~", "--head=HEAD", "--rate=20", "--fail-on=worse"];
+    await using run = startDrillbook(args, { cwd, stateDir: join(cwd, "state") });
+    context.expect((await run.ended).exitCode, run.err()).toBe(1);
+    context
+      .expect(run.out())
+      .toMatch(new RegExp(`^### stopped/.*: no longer works\\n\\nHead: .*\\(stopped/${place}\\\\\\)`));
+  },
+);
