@@ -23,9 +23,12 @@ const read = (file: string): unknown =>
     .at(-1)
     ?.toJS();
 
-/** Leaves out the step that installs system packages. */
+/** Leaves out the step that installs system packages, and Allure where Java is missing. */
 async function job(lines: readonly (string | undefined)[], env: object): ReturnType<typeof shell> {
-  const script = lines.join("\n").replace(/^.*nightly.sh system$/m, "");
+  const script = lines
+    .join("\n")
+    .replace(/^.*nightly.sh system$/m, "")
+    .replace(/^.*nightly.sh site$/m, "if command -v java; then $& && ls reports/site/{.,allure}/index.html; fi");
   return shell(script, mkdtempSync(join(ci, "job-")), { ...env, XDG_CACHE_HOME: mkdtempSync(join(ci, "cache-")) });
 }
 
@@ -68,6 +71,23 @@ test("GitHub: a green night fills the job summary", async (context) => {
   if (isUndecided(all)) context.skip(all.slice(-1000));
   expect(exitCode, all).toBe(0);
   expect(readFileSync(join(ci, "summary.md"), "utf8")).toMatch(/PASSED[^]*first[^]*second[^]*History/);
+});
+
+test("GitHub: a pull request that breaks a runbook is red, and its comment names the line", async (context) => {
+  type Workflow = { jobs: { drill: { steps: { run?: string }[] } } };
+  const steps = (read(".github/workflows/runbooks.yml") as Workflow).jobs.drill.steps.map(({ run }) => run);
+  const change = `sed -i 's/start etcd/&\\nfalse/' drills/second/runbook.md; ${COMMIT}`;
+  const prepare = [
+    `git clone -q file://${project} .`,
+    change,
+    restoreCache(".drillbook-cache"),
+    "trap 'cat comment.md' EXIT",
+  ];
+  const { all, exitCode } = await job([...prepare, ...steps], {});
+  if (isUndecided(all)) context.skip(all.slice(-1000));
+  expect(exitCode, all).toBe(1);
+  expect(all.match(/^### .*/gm)).toEqual(["### drills/second/runbook.md: no longer works"]);
+  expect(all).toMatch(/^Head: .*drills\/second\/runbook\.md:3/m);
 });
 
 test("GitLab: a red night is added to the history branch", async (context) => {

@@ -105,11 +105,10 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
     .option("--platform <name>", "etcd, kind, microk8s or rke (default: guessed from the runbook)")
     .option("--fault <name>", "restore, quorum-loss, one-member or full-quota (default: guessed from the runbook)")
     .addOption(
-      new Option("--ci <system>", "also write a nightly job for your drills").choices([
-        "github",
-        "gitlab",
-        "kubernetes",
-      ]),
+      new Option(
+        "--ci <system>",
+        "also write a nightly job for your drills; for github, also one for pull requests",
+      ).choices(["github", "gitlab", "kubernetes"]),
     )
     .action(async (runbook: string | undefined, flags: InitFlags) =>
       exitWith(await (await import("./init.ts")).init(runbook, flags, terminal)),
@@ -130,7 +129,11 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
     .option("--write", "draft NAME.plan.yaml, or add what it lacks", false)
     .option("--accept", "confirm the plan for the runbook's text as it stands", false)
     .option("--base <ref>", "print the commands and paragraphs that changed since this git revision")
-    .addOption(new Option("--format <format>", "output format").choices(["text", "json", "sarif"]).default("text"))
+    .addOption(
+      new Option("--format <format>", "output format; github is annotations for GitHub Actions")
+        .choices(["text", "json", "sarif", "github"])
+        .default("text"),
+    )
     .addOption(
       new Option("--fail-on <level>", "exit with 1 on a mistake of this level or worse").choices(["error", "note"]),
     )

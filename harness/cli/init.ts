@@ -82,6 +82,7 @@ export async function init(runbook: string | undefined, flags: InitFlags, termin
       .replaceAll("__DRILLS__", relative(cwd, dirname(scenarioDir)) || ".");
   addFile(join(dirname(scenarioDir), "nightly.sh"), renderTemplate("nightly.sh"));
   addFile(join(cwd, CI_JOB_BY_SYSTEM[ci].file), renderTemplate(`${ci}.yml`));
+  if (ci === "github") addFile(join(cwd, ".github/workflows/runbooks.yml"), renderTemplate("github-pull-request.yml"));
   stdout.write(
     `\nCommit these with package.json, package-lock.json and drillbook-*.tgz, but not reports/ or drill-history/.\n${CI_JOB_BY_SYSTEM[ci].next}\n`,
   );

@@ -74,3 +74,19 @@ export function toSarif(file: string, findings: readonly Lint[]): object {
   const rules = [...new Set(findings.map(({ rule }) => rule))].map((id) => ({ id }));
   return { version: "2.1.0", runs: [{ tool: { driver: { name: "Drillbook", rules } }, results }] };
 }
+
+/**
+ * Converts findings, and questions of the form `FILE:LINE: message`, to workflow commands of GitHub Actions
+ * (https://docs.github.com/actions/reference/workflows-and-actions/workflow-commands).
+ */
+export function toAnnotations(file: string, findings: readonly Lint[], questions: readonly string[]): string {
+  const escape = (text: string): string => text.replaceAll(/[%\r\n]/g, encodeURIComponent);
+  const annotate = (level: string, text: string): string => {
+    const [, path = file, line = "1", message = text] = /^ *(.+?):(\d+): ([^]*)/.exec(text) ?? [];
+    return `::${level} file=${escape(path).replaceAll(/[:,]/g, encodeURIComponent)},line=${line}::${escape(message)}`;
+  };
+  return [
+    ...findings.map((finding) => annotate(finding.level === "note" ? "notice" : "error", formatFinding(file, finding))),
+    ...questions.map((question) => annotate("error", question)),
+  ].join("\n");
+}

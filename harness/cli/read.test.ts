@@ -26,6 +26,14 @@ test("--write adds what the plan lacks, keeps answers and comments, and --accept
   expect(terminal().out()).toMatch(/3 +workstation +chmod 0700 a/);
 });
 
+test("--format github annotates mistakes and unconfirmed text", async () => {
+  writeFileSync(at("r.md"), `First.\n${sh("oc a\netcdutl snapshot restore a.db --skip-hash-check")}`);
+  writeFileSync(at("r.plan.yaml"), PLAN);
+  expect(await drillbook("read", "r.md", "--format=github")).toBe(3);
+  expect(terminal().out()).toMatch(/^(?:::(?:error|notice) file=r\.md,line=\d+::.+\n)+$/);
+  expect(terminal().out()).toMatch(/line=4::[^]*line=1::Not confirmed/);
+});
+
 test("a changed command needs no confirmation, and changed prose does", async () => {
   writeFileSync(at("r.md"), `First.\n${sh("oc a")}`);
   writeFileSync(at("r.plan.yaml"), PLAN);

@@ -21,7 +21,15 @@ import {
 } from "../runbook/index.ts";
 import { availableDrills, SCENARIOS_DIR, selectDrills, type CatalogueEntry } from "./catalogue.ts";
 import { drillUsesRunbook, loadDrill } from "./load-scenario.ts";
-import { diffItems, findMistakes, formatFinding, hasFindings, toSarif, type Numbered } from "./read-findings.ts";
+import {
+  diffItems,
+  findMistakes,
+  formatFinding,
+  hasFindings,
+  toAnnotations,
+  toSarif,
+  type Numbered,
+} from "./read-findings.ts";
 import { readScenarios } from "./read-scenarios.ts";
 import { printableLines, writeText, type Terminal } from "./terminal.ts";
 
@@ -32,7 +40,7 @@ export interface ReadArguments {
   /** A git revision with an earlier version of the runbook and its plan. */
   readonly base?: string;
   readonly drill?: string;
-  readonly format: "text" | "json" | "sarif";
+  readonly format: "text" | "json" | "sarif" | "github";
   /** Exit with 1 if a lint finding has this level or a worse one. */
   readonly failOn?: Lint["level"];
   readonly write: boolean;
@@ -123,10 +131,19 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
       ? toSarif(source.file, findings)
       : { runbook: source.file, ...plan, changes, findings, checkedWith };
   const text = paragraphs.flatMap((lines) => (lines.length === 0 ? [] : lines.join("\n"))).join("\n\n");
-  await writeText(
-    terminal.stdout,
-    `${command.format === "text" ? printableLines(text) : JSON.stringify(json, null, 2)}\n`,
+  const open = [
+    ...questions,
+    ...unreviewed.map(({ line }) => ({
+      line,
+      message: `Not confirmed. If this text asks for no further step: ${again} --accept`,
+    })),
+  ];
+  const github = toAnnotations(
+    source.file,
+    findings,
+    open.map((question) => formatQuestion(question, source)),
   );
+  await print(command, { text, github, json }, terminal);
   if (hasFindings(findings, command.failOn)) return EXIT_LINT_FINDINGS;
   // A runbook without a plan can be linted.
   if (!hasPlan) return command.failOn === undefined || command.accept === true ? EXIT_OPEN_QUESTIONS : 0;
@@ -135,11 +152,8 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
 }
 
 /** Code needs no plan: lists the commands that its text shows, their mistakes, and what the drill lacks. */
-async function readCode(
-  command: ReadArguments,
-  entry: CatalogueEntry | null,
-  { cwd, stdout }: Terminal,
-): Promise<number> {
+async function readCode(command: ReadArguments, entry: CatalogueEntry | null, terminal: Terminal): Promise<number> {
+  const { cwd } = terminal;
   const { base, file, format, old } = command;
   if (command.write || command.accept === true) throw badInput(`${file} is code, which runs as it is and has no plan.`);
   const [code, drill] = [loadCode(resolve(cwd, file), file), entry && (await loadDrill(entry))];
@@ -169,8 +183,17 @@ async function readCode(
   const text = paragraphs.flatMap((lines) => (lines.length === 0 ? [] : lines.join("\n"))).join("\n\n");
   const json =
     format === "sarif" ? toSarif(file, findings) : { runbook: file, rows, questions, changes, findings, checkedWith };
-  await writeText(stdout, `${format === "text" ? printableLines(text) : JSON.stringify(json, null, 2)}\n`);
+  await print(command, { text, github: toAnnotations(file, findings, questions), json }, terminal);
   return hasFindings(findings, command.failOn) ? EXIT_LINT_FINDINGS : questions.length > 0 ? EXIT_OPEN_QUESTIONS : 0;
+}
+
+async function print(
+  { format }: ReadArguments,
+  output: { text: string; github: string; json: object },
+  { stdout }: Terminal,
+): Promise<void> {
+  const isText = format === "text" || format === "github";
+  await writeText(stdout, `${isText ? printableLines(output[format]) : JSON.stringify(output.json, null, 2)}\n`);
 }
 
 /** @throws DrillError `usage` if the file is missing, is in another markup, or is for a platform that Drillbook lacks. */
