@@ -103,15 +103,20 @@ test("GitLab: a red night is added to the history branch", async (context) => {
   expect(all).toMatch(/^ {4}second .*\s+failing since/m);
 });
 
-test("Kubernetes: the volume keeps history, metrics and evidence", async (context) => {
-  await shell(`rm -r drills/second; ${COMMIT}`);
-  type CronJob = { spec: { jobTemplate: { spec: { template: { spec: { containers: [{ args: string[] }] } } } } } };
+test("Kubernetes: a shard that dies makes the night red, and the volume keeps the other's results", async (context) => {
+  type CronJob = { spec: { jobTemplate: { spec: { template: { spec: { containers: [{ args: [string] }] } } } } } };
   const [{ args }] = (read("drills.cronjob.yml") as CronJob).spec.jobTemplate.spec.template.spec.containers;
-  const env = { REPOSITORY: `file://${project}`, DATA: join(ci, "volume") };
-  const { all, exitCode } = await job([restoreCache("$DATA/.drillbook-cache"), ...args], env);
-  if (isUndecided(all)) context.skip(all.slice(-1000));
-  expect(exitCode, all).toBe(0);
-  const check =
-    "ls $DATA/{drill-history/first,reports/metrics.prom}; npx --no-install drillbook verify $DATA/evidence-*";
+  // As in the image, drillbook is on PATH.
+  const PATH = `${project}/node_modules/.bin:${process.env["PATH"]}`;
+  const env = { REPOSITORY: `file://${project}`, DATA: join(ci, "volume"), NIGHT: "drills-1", SHARDS: "2", PATH };
+  const pod = async (index: number, ...lines: string[]) =>
+    job([...lines, ...args], { ...env, JOB_COMPLETION_INDEX: index });
+  const first = await pod(0, restoreCache("$DATA/.drillbook-cache"));
+  if (isUndecided(first.all)) context.skip(first.all.slice(-1000));
+  await pod(1, "drillbook() { kill -KILL $$; }; export -f drillbook");
+  const { all, exitCode } = await pod(2);
+  expect(exitCode, first.all + all).toBe(4);
+  expect(all).toMatch(/second +inconclusive.*\n +Shard 2\/2 died[^]*first +passed/);
+  const check = "ls $DATA/{drill-history/first,reports/metrics.prom}; drillbook verify $DATA/evidence-*";
   expect(await shell(check, project, env)).toEqual({ exitCode: 0, all: expect.stringContaining("1 of 1 verdicts") });
 });

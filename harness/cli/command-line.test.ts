@@ -170,7 +170,7 @@ test("shards that ran apart become one, and one that is missing leaves it open",
   const all = ["passes", "heals-by-itself"];
   expect(await drillbook("run", ...all, "--shard", "1/2", "--out", "first")).toBe(0);
   expect(await drillbook("merge", "first", "--out", "half")).toBe(4);
-  expect(terminal().out()).toMatch(/heals-by-itself +inconclusive .*\n +It was not run/);
+  expect(terminal().out()).toMatch(/heals-by-itself +inconclusive .*\n +Shard 2\/2 died or never started/);
   expect(await drillbook("merge", "first", "first", "--out", "twice")).toBe(2);
   expect(await drillbook("run", ...all, "--shard", "2/2", "--jobs", "2", "--out", "second")).toBe(0);
   expect(await drillbook("merge", "first", "second", "--out", "whole")).toBe(0);

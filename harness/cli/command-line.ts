@@ -329,13 +329,13 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
     .command("merge")
     .summary("combine the results of --shard into one report")
     .description(
-      "Copies the runs of all folders into one and judges them together. A missing shard makes the result inconclusive. Exits with the verdict's code.",
+      "Copies the runs of all folders into one and judges them together. A shard that died or is missing is named, and keeps the result from passing. Exits with the verdict's code.",
     )
     .argument("<folder...>", "the --out folder of each shard")
     .requiredOption("--out <dir>", "folder for the merged results")
     .addHelpText("after", EXIT_CODES_HELP)
     .action(async (folders: string[], { out }: { out: string }) => {
-      const { merge } = await import("./stored-run.ts");
+      const { merge } = await import("./merge.ts");
       exitWith(await merge({ folders, out }, terminal));
     });
 

@@ -15,7 +15,7 @@ const TEMPLATE_DIR = fileURLToPath(new URL("templates", import.meta.url));
 const CI_JOB_BY_SYSTEM = {
   github: { file: ".github/workflows/drills.yml", next: "Then start the workflow Drills once by hand." },
   gitlab: { file: ".gitlab/drills.yml", next: "Then follow the three steps at the top of .gitlab/drills.yml." },
-  kubernetes: { file: "drills.cronjob.yml", next: "Then follow the two steps at the top of drills.cronjob.yml." },
+  kubernetes: { file: "drills.cronjob.yml", next: "Then follow the three steps at the top of drills.cronjob.yml." },
 } as const;
 /** The options of `init`. */
 export interface InitFlags {
@@ -79,6 +79,8 @@ export async function init(runbook: string | undefined, flags: InitFlags, termin
   const renderTemplate = (file: string): string =>
     readTemplate(file)
       .replaceAll("__SHARDS__", shardNumbers.join(", "))
+      .replaceAll("__SHARD_COUNT__", String(shardNumbers.length))
+      .replaceAll("__POD_COUNT__", String(shardNumbers.length + 1))
       .replaceAll("__DRILLS__", relative(cwd, dirname(scenarioDir)) || ".");
   addFile(join(dirname(scenarioDir), "nightly.sh"), renderTemplate("nightly.sh"));
   addFile(join(cwd, CI_JOB_BY_SYSTEM[ci].file), renderTemplate(`${ci}.yml`));

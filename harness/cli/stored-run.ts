@@ -1,5 +1,5 @@
-/** `judge`, `report` and `merge`: judge stored runs and suites (groups of runs) by their ledgers; write reports. */
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+/** `judge` and `report`: judge stored runs and suites (groups of runs) by their ledgers; write reports. */
+import { existsSync, readFileSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { badInput, didYouMean, DrillError, exitCodeOf, messageOf } from "../core/index.ts";
 import {
@@ -21,8 +21,6 @@ import {
   LEDGER_FILE,
   LOST_KEYS_FILE,
   makeRunFolder,
-  namesIn,
-  newSuiteId,
   RECORD_FILE,
   RESULT_FILE,
   SUITE_FILE,
@@ -228,67 +226,11 @@ async function judgeStoredSuite(suiteDir: string, onRunJudged?: typeof writeRunF
   return judgeSuite(storedSuite, runs);
 }
 
-/**
- * `merge`: copies the runs of all folders into `out` and judges them together.
- * @returns the exit code of the verdict; the verdict is inconclusive if a shard is missing.
- * @throws DrillError `usage` unless each folder has one shard of the same command; `environment` if a ledger was modified.
- * Nothing is written then.
- */
-export async function merge(
-  { folders, out }: { readonly folders: readonly string[]; readonly out: string },
-  terminal: Terminal,
-): Promise<number> {
-  const paths = folders.map((folder) => resolve(terminal.cwd, folder));
-  const shardSuites = paths.map((path, index) => readShardSuite(path, folders[index] ?? path));
-  const [firstShard] = shardSuites;
-  if (firstShard === undefined) throw badInput("No folder was given.");
-  // A shard whose first drill failed knows no places to interrupt.
-  const [fullest = firstShard] = shardSuites.toSorted(
-    (a, b) => (b.request.interruptions?.of ?? 0) - (a.request.interruptions?.of ?? 0),
-  );
-  const requestJsons = shardSuites.map(({ request }) =>
-    JSON.stringify({ ...request, shard: request.shard?.of, interruptions: request.interruptions && true }),
-  );
-  const shardIndexes = shardSuites.map((part) => part.request.shard?.index);
-  if (new Set(requestJsons).size > 1 || new Set(shardIndexes).size < shardSuites.length)
-    throw badInput(
-      "These are not the shards of one command: expected the same drills and options, and each shard once.",
-    );
-  for (const path of paths) for (const name of readdirSync(path)) await assertLedgerUnchanged(join(path, name));
-  const outDir = resolve(terminal.cwd, out);
-  for (const path of paths) if (path !== outDir) copyRuns(path, outDir);
-  const interrupted = shardSuites.some((part) => part.interrupted);
-  const runs = shardSuites.flatMap(({ drills }) => drills.flatMap((drill) => drill.runs));
-  const suiteRequest = { ...fullest.request, shard: null };
-  const suite = judgeSuite({ ...firstShard, suiteId: newSuiteId(), interrupted, request: suiteRequest }, runs);
-  const mergedSuiteIds = shardSuites.map(({ suiteId }) => suiteId);
-  await printAndWriteSuite(suite, outDir, terminal.stdout, terminal, mergedSuiteIds);
-  return exitCodeOf(suite.outcome);
-}
-
-function readShardSuite(path: string, folder: string): SuiteResult {
-  const suiteNames = namesIn(path).filter((name) => existsSync(join(path, name, SUITE_FILE)));
-  const [name, ...otherSuiteNames] = suiteNames;
-  if (name !== undefined && otherSuiteNames.length === 0) return readSuite(join(path, name, SUITE_FILE));
-  const contentsText = name === undefined ? "no suite" : `${suiteNames.length} suites (${suiteNames.join(", ")})`;
-  throw badInput(`${folder} holds ${contentsText}: expected the folder that --out of one sharded \`run\` wrote into.`);
-}
-
-function readSuite(file: string): SuiteResult {
+/** Reads a suite.json. @throws DrillError `usage` if it is damaged. */
+export function readSuite(file: string): SuiteResult {
   try {
     return parseSuite(readFileSync(file, "utf8"));
   } catch (error) {
     throw badInput(`${file} cannot be read: ${messageOf(error)}`);
-  }
-}
-
-/** Copies run folders. Their names are unique across shards, so nothing is overwritten. */
-function copyRuns(sourceDir: string, targetDir: string): void {
-  for (const entry of readdirSync(sourceDir, { withFileTypes: true })) {
-    const { name } = entry;
-    if (!entry.isDirectory()) continue;
-    if (existsSync(join(targetDir, name)))
-      throw badInput(`${join(targetDir, name)} already exists: choose another --out.`);
-    cpSync(join(sourceDir, name), makeRunFolder(targetDir, name).runDir, { recursive: true });
   }
 }

@@ -1,0 +1,37 @@
+import { globSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { beforeEach, expect, test } from "vitest";
+import { parseAllDocuments } from "yaml";
+import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
+import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
+
+const { drillbook, terminal } = setUpCommandLine(["passes", "heals-by-itself", "fails"]);
+const at = (path: string): string => join(terminal().cwd, path);
+
+beforeEach(skipWithoutMachines);
+
+test.for([
+  ["before its drill ended", "heals-by-itself", "*", 4],
+  ["after its drill passed", "heals-by-itself", "suite-*", 4],
+  ["after its drill failed", "fails", "suite-*", 1],
+] as const)("a shard that dies %s makes the night red, and is named", async ([, drill, lost, exitCode]) => {
+  for (const shard of ["1", "2"]) await drillbook("run", "passes", drill, "--shard", `${shard}/2`, "--out", shard);
+  for (const path of globSync(at(`2/${lost}`))) rmSync(path, { recursive: true });
+  expect(await drillbook("merge", "1", "2", "--out", "night")).toBe(exitCode);
+  const suite =
+    globSync(at("night/suite-*/summary.md")).find((file) => !readFileSync(file, "utf8").includes("shard 1/2")) ?? "";
+  expect(readFileSync(suite, "utf8")).toContain("Shard 2/2 died or never started");
+  expect(await drillbook("judge", join(suite, ".."))).toBe(exitCode);
+});
+
+test("merge refuses a missing folder, and folders in which no shard has finished", async () => {
+  mkdirSync(at("dead"));
+  for (const folder of ["dead", "typo"]) expect(await drillbook("merge", folder, "--out", "night")).toBe(2);
+});
+
+test("the Kubernetes Job has one pod for each drill, and one for the merge", async () => {
+  expect(await drillbook("init", "--ci=kubernetes")).toBe(0);
+  const { spec } = parseAllDocuments(readFileSync(at("drills.cronjob.yml"), "utf8"))[1]?.toJS().spec.jobTemplate ?? {};
+  expect(spec).toMatchObject({ completionMode: "Indexed", completions: 2, parallelism: 1, backoffLimitPerIndex: 0 });
+  expect(spec.template.spec.containers[0].env).toContainEqual({ name: "SHARDS", value: "1" });
+});
