@@ -76,7 +76,7 @@ test.for(fitted)("%s: its runbook leaves nothing open", ([, drill, file], { skip
 
 test.each(stories)("the expected failure of %s has its story: %s", (_drill, docsHeading) => {
   const findings = readFileSync(new URL("../docs/explanation/findings.md", import.meta.url), "utf8");
-  expect(findings.split("\n")).toContain(`## ${docsHeading}`);
+  expect(findings.split("\n")).toContain(`### ${docsHeading}`);
 });
 
 test.for(stops)(

@@ -1,6 +1,6 @@
 /**
  * `npm run bench`: benchmarks the harness against its performance targets, which no test asserts. `--write` updates
- * docs/explanation/track-record.md.
+ * docs/reference/benchmarks.md.
  */
 import { mkdtempDisposable } from "node:fs/promises";
 import { cpus, tmpdir } from "node:os";
@@ -11,7 +11,7 @@ import { benchAppend, benchK6 } from "./bench/puts.ts";
 import { benchRecovery } from "./bench/recovering.ts";
 import { benchStartup } from "./bench/starting.ts";
 import { benchTracing } from "./bench/tracing.ts";
-import { writeTrackRecordSection } from "./record/track-record.ts";
+import { publishFigures } from "./bench/publish.ts";
 import { parseScriptOptions } from "./script-options.ts";
 
 const BENCHMARKS: Readonly<Record<string, (folder: string, rounds: number) => Promise<readonly string[]>>> = {
@@ -29,10 +29,9 @@ const MIN_ROUNDS = 5;
 const USAGE = `Usage: npm run bench -- [--only ${Object.keys(BENCHMARKS).join(",")}] [--rounds 10] [--write]`;
 const options = parseScriptOptions(USAGE, { rounds: "10", only: Object.keys(BENCHMARKS).join(",") }, ["write"]);
 const rounds = Math.max(1, Math.floor(Number(options.rounds)));
-const updatesTrackRecord = options.write;
+const publishes = options.write;
 if (!Number.isFinite(rounds)) throw new Error("--rounds needs a number");
-if (updatesTrackRecord && rounds < MIN_ROUNDS)
-  throw new Error(`medians of fewer than ${MIN_ROUNDS} rounds are not published`);
+if (publishes && rounds < MIN_ROUNDS) throw new Error(`medians of fewer than ${MIN_ROUNDS} rounds are not published`);
 
 for (const name of options.only.split(",")) {
   const benchmark = BENCHMARKS[name];
@@ -43,5 +42,5 @@ for (const name of options.only.split(",")) {
   const rows = await benchmark(folder.path, rounds);
   const text = [caption, "", "| figure | measured | aim | |", "|---|---|---|---|", ...rows].join("\n");
   console.log(`\n${text}\n`);
-  if (updatesTrackRecord) await writeTrackRecordSection(`bench-${name}`, text);
+  if (publishes) await publishFigures(`bench-${name}`, text);
 }

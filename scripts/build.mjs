@@ -2,7 +2,7 @@
  * Bundles the CLI, its subprocess scripts and the drills, in the repository's layout so that paths work. The argument
  * is a new folder for the result. Default: dist/, which is replaced.
  */
-import { cpSync, globSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, globSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { execa } from "execa";
 import { build } from "rolldown";
@@ -25,7 +25,7 @@ const ASSETS = [
   "harness/cli/drillbook.js",
   "harness/runbook/code/*.py",
   "scenarios/**/*.{md,sh,yaml,yml}",
-  "docs/**/*.{md,json,yml}",
+  "docs/**/*.{md,json,png,yml}",
   "harness/{platforms,cli/templates,tools/images,tools/programs}/**",
   "scenarios/*/commands/*",
 ];
@@ -119,7 +119,16 @@ for (const path of globSync(ASSETS, { cwd: root }))
   if (!path.endsWith(".ts") && statSync(join(root, path)).isFile()) cpSync(join(root, path), join(dist, path));
 // A runbook that is a function stays as it is, since reports show its lines.
 for (const path of globSync("scenarios/*/*/runbook.ts", { cwd: root })) cpSync(join(root, path), join(dist, path));
-for (const file of ["README.md", "CHANGELOG.md", "SECURITY.md"]) cpSync(join(root, file), join(dist, file));
+for (const file of ["README.md", "CHANGELOG.md", "SECURITY.md", "LICENSE"]) cpSync(join(root, file), join(dist, file));
+// The package has no sources and no tests, so a link to one becomes its path.
+for (const page of globSync(["*.md", "docs/**/*.md"], { cwd: dist })) {
+  const unlink = (link, text, target) => {
+    const path = join(dirname(page), target);
+    return existsSync(join(dist, path)) || !existsSync(join(root, path)) ? link : `${text} (\`${path}\` in a clone)`;
+  };
+  const markdown = readFileSync(join(dist, page), "utf8");
+  writeFileSync(join(dist, page), markdown.replaceAll(/\[([^[\]]+)\]\(([^#:)]+)(?:#[^)]*)?\)/g, unlink));
+}
 const { bin, description, license, name, type, version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
 const entryOf = (file) => ({ types: `./harness/${file}.d.ts`, default: `./harness/${file}.js` });
 const exports = { ".": entryOf("index"), "./vitest": entryOf("vitest") };

@@ -1,50 +1,100 @@
-/** Follows the README in an empty folder, with the packed package. */
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+/** Follows the README and the tutorials in an empty folder, with the packed package. */
+import { globSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
-import { installPackage, isUndecided, project, README_EXAMPLES, ROOT, shell } from "../fixtures/live/user-project.ts";
+import {
+  examplesOf,
+  installPackage,
+  isUndecided,
+  project,
+  ROOT,
+  sampleLinesOf,
+  shell,
+} from "../fixtures/live/user-project.ts";
+import { GENERATED_PAGES } from "./record.ts";
+import { deadLinks } from "./record/links.ts";
 
+const TUTORIAL = "docs/tutorials/etcd.md";
+const [, init, accept = "", run = "", breakAndRun = "", ...untested] = examplesOf(TUTORIAL, "sh");
+const [drill = ""] = examplesOf(TUTORIAL, "ts");
 const drillFile = join(project, "drills/restore/drill.ts");
-const [inClone, , plan = "", drill = "", run = "", kubeadmDrill = "", ...untested] = README_EXAMPLES;
+const tsc = `${ROOT}/node_modules/.bin/tsc --noEmit --strict --module nodenext`;
 
 let installed: Awaited<ReturnType<typeof shell>>;
 beforeAll(async () => void (installed = await installPackage()));
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
-test("the README has no other examples than these, and the two commands that CI runs", () => {
-  expect([inClone?.match(/^npm \w+/gm), untested]).toEqual([["npm start", "npm test"], []]);
+test("the README's commands are those of CI and of the tutorial, and all of these are tested", () => {
+  const commands = examplesOf("README.md", "sh").flatMap((block) => block.replaceAll(/ +#.*/g, "").split("\n"));
+  expect(commands).toEqual(["npm start", "npm test", init?.split("\n").at(-1), accept, run]);
+  expect(untested).toEqual([]);
 });
 
-test("init drafts the README's plan, which is unconfirmed", async () => {
+test("no link in the package is dead", () => {
+  expect(deadLinks(join(project, "node_modules/drillbook"))).toEqual([]);
+});
+
+test("init writes the tutorial's drill and plan, and read confirms the plan", async () => {
   expect(installed).toEqual({ exitCode: 0, all: expect.stringContaining("Nobody has confirmed the plan") });
+  expect(readFileSync(drillFile, "utf8").trim()).toBe(drill);
+  const [plan = ""] = examplesOf(TUTORIAL, "yaml");
   expect(parse(readFileSync(join(project, "restore.plan.yaml"), "utf8"))).toEqual(parse(plan));
   expect((await shell("npx --no-install drillbook read restore.md")).exitCode).toBe(3);
+  expect(await shell(accept)).toMatchObject({ exitCode: 0 });
 });
 
 test.for([
   ["objectives:", "objective:", "Did you mean objectives?"],
   ["loseMajority }", "loseMajorty as loseMajority }", "Did you mean loseMajority?"],
-  ["election-timeout", "election-timout", "--election-timeout"],
-] as const)("a misspelled %s is refused", async ([right, wrong, hint]) => {
+  ["members: 3", 'flags: ["--election-timout=1500"]', "--election-timeout"],
+] as const)("a mistake in place of %s is refused", async ([right, wrong, hint], { onTestFinished }) => {
   writeFileSync(drillFile, drill.replace(right, wrong));
+  onTestFinished(() => writeFileSync(drillFile, drill));
   expect(await shell(run)).toEqual({ exitCode: 2, all: expect.stringContaining(hint) });
 });
 
-test("an editor accepts the drill, and marks a wrong option", async () => {
-  const tsc = `${ROOT}/node_modules/.bin/tsc --noEmit --strict --module nodenext ${drillFile}`;
+test("an editor needs no other package to accept the drill, and marks a wrong option", async () => {
   writeFileSync(drillFile, drill.replace('"leader"', '"leeder"'));
-  expect((await shell(tsc)).all).toContain(`Did you mean '"leader"'?`);
-  for (const example of [kubeadmDrill, drill]) {
-    writeFileSync(drillFile, example);
-    expect(await shell(tsc)).toEqual({ exitCode: 0, all: "" });
-  }
+  expect((await shell(`${tsc} ${drillFile}`)).all).toMatch(/^.*Did you mean '"leader"'\?$/);
+  writeFileSync(drillFile, drill);
 });
 
-test("the drill recovers the cluster", async (context) => {
-  const { all } = await shell(run);
+test("the drill passes", async (context) => {
+  const { all, exitCode } = await shell(run);
   if (isUndecided(all)) context.skip(all.slice(-1000));
-  expect(all).toMatch(
-    /^PASSED .*\n.*No acknowledged write was lost\. 12 of 12 steps ran as written \(3 in parallel\)\.$/m,
-  );
+  expect({ all, exitCode }).toEqual({ all: expect.stringMatching(/^PASSED /m), exitCode: 0 });
+  expect(all).toContain("15 of 15 steps ran as written (3 in parallel).");
+});
+
+test("without chown it fails, and names the fix", async (context) => {
+  const { all, exitCode } = await shell(breakAndRun);
+  if (isUndecided(all)) context.skip(all.slice(-1000));
+  for (const line of sampleLinesOf(TUTORIAL)) expect(all).toContain(line);
+  expect(exitCode).toBe(1);
+});
+
+test("the kubeadm tutorial gets as far as it can without Docker", async () => {
+  const [prepare = ""] = examplesOf("docs/tutorials/kubeadm.md", "sh");
+  expect(await shell(prepare)).toEqual({
+    exitCode: 0,
+    all: expect.stringMatching(/Platform: kind[^]*no-revision-bump/),
+  });
+});
+
+test("every TypeScript example type-checks", async () => {
+  const folder = join(project, "examples");
+  const generated = Object.keys(GENERATED_PAGES).map((name) => `docs/reference/${name}.md`);
+  for (const page of globSync(["*.md", "docs/**/*.md"], { cwd: ROOT, exclude: generated }))
+    for (const [index, example] of examplesOf(page, "ts").entries()) {
+      // An example that others import names its file in its first line.
+      const file = join(folder, page, /^\/\/ (\S+\.ts)\n/.exec(example)?.[1] ?? `${index + 1}.ts`);
+      mkdirSync(dirname(file), { recursive: true });
+      writeFileSync(file, example);
+    }
+  writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
+  for (const name of ["vitest", "@types"])
+    symlinkSync(join(ROOT, "node_modules", name), join(project, "node_modules", name));
+  const flags = "--allowImportingTsExtensions --types node --skipLibCheck";
+  expect(await shell(`${tsc} ${flags} $(find examples -name '*.ts')`)).toEqual({ exitCode: 0, all: "" });
 });

@@ -78,7 +78,8 @@ export async function runCommandLine(
   }
 }
 
-function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (code: number) => void): Command {
+/** Declares all commands. `exitWith` receives the exit code of the one that ran. */
+export function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (code: number) => void): Command {
   const program = new Command("drillbook")
     .description(
       "Tests a disaster-recovery runbook. Breaks a real cluster, follows the runbook, and reports how long the recovery took and what data it lost.",
@@ -384,7 +385,7 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
       "the version that must start on it, e.g. etcd=3.5.21 (repeatable)",
       parseVersion,
     )
-    .option("--json", "print one JSON object (docs/how-to/check-a-backup.md)", false)
+    .option("--json", "print one JSON object", false)
     .addHelpText("after", INSPECT_EXIT_CODES_HELP)
     .action(async (paths: string[], flags: InspectFlags) => {
       const file = paths.find((path) => tryOr(() => statSync(resolve(terminal.cwd, path)).isFile(), false));

@@ -1,4 +1,4 @@
-/** Builds the manifest and the in-toto statement of a folder of runs for an audit. See docs/how-to/run-every-night.md. */
+/** Builds the manifest and the in-toto statement of a folder of runs for an audit. See docs/how-to/collect-evidence.md. */
 import { z } from "zod";
 import type { DrillResult } from "../judge/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";

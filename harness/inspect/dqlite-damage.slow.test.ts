@@ -1,5 +1,5 @@
 /**
- * What dqlite itself does at its start with a damaged file, and what `inspect` says of the folder before: the table of docs/how-to/check-a-backup.md.
+ * What dqlite itself does at its start with a damaged file, and what `inspect` says of the folder before: the table of docs/reference/data-folders.md.
  * One member, with closed segments, a snapshot, and a last segment that is open; every write of it was acknowledged.
  */
 import { execFileSync } from "node:child_process";

@@ -77,7 +77,7 @@ const SECTOR_BYTES = 512;
 
 /**
  * A record of the WAL that lies within one sector, as no unfinished write does, with ten behind it. What etcd makes of a byte that is wrong depends on where in its
- * record it is (docs/how-to/check-a-backup.md): byte 7 is the end of its length, byte 20 is in its data, the last one fills it up.
+ * record it is (docs/reference/data-folders.md): byte 7 is the end of its length, byte 20 is in its data, the last one fills it up.
  */
 function inRecord(byte: number): (bytes: Buffer) => number {
   return (bytes) => {

@@ -33,26 +33,34 @@ const timeout = DURATION_SCHEMA.refine(
 
 const ENTRY = z
   .strictObject({
-    block: text.describe("A few words of a code block. Entries follow the order of the blocks."),
-    command: text.describe("A few words of one command in the block above, or of the comment over it."),
+    block: text.describe("A few words of a code block. Each block of a followed section has an entry, in order."),
+    command: text.describe(
+      "A few words of one command in the block above, or of the comment over it. Its `on` holds for the rest of the block.",
+    ),
     text: text.describe("A few words of a paragraph that is a step."),
-    snapshot: text.describe("In `before`: the path at which Drillbook saves a snapshot."),
-    on: text.describe("The machines, separated by commas, or `same shell`."),
-    run: text.describe("The command that runs instead. In `before`, it may stand alone."),
+    snapshot: text.describe("In `before`: where Drillbook saves a snapshot. Its start is the recovery point."),
+    on: text.describe(
+      "The machines, separated by commas, or `same shell` to go on where the last command left off, e.g. inside `ssh`.",
+    ),
+    run: text.describe(
+      "The command that runs instead. `./name` is a script beside the plan. A block of settings is its input. In `before`, it may stand alone.",
+    ),
     skip: text.describe("Why it does not run."),
     repeat: text.describe("For `text`: a heading or list item above, whose steps run again."),
-    with: z.record(text, text).describe("For `repeat`: words to exchange."),
+    with: z.record(text, text).describe("For `repeat`: words to exchange, e.g. `{ etcd-2: etcd-3 }`."),
     parallel: z
       .enum(["machines", "with previous"])
       .describe("Runs on all machines at once, or beside the entry above."),
-    expect: z.enum(["failure", "success"]).describe("`success`: if `run` fails, the runbook is to blame."),
-    mayFail: flag.describe("The drill goes on after a failure."),
+    expect: z
+      .enum(["failure", "success"])
+      .describe("`failure`: the block's last command must fail. `success`: if `run` fails, the runbook is to blame."),
+    mayFail: flag.describe("The drill goes on after a failure, unless the command could not run or was killed."),
     readOnly: flag.describe("It only looks, so the recovery may be complete before it ends."),
     backup: flag.describe("In `before`: its start is the recovery point."),
     timeout: timeout.describe("For each command. Default: the RTO, and at least a minute."),
     if: text
       .regex(/^[\w-]+:[\w|-]+$/, "expected CHOICE:VALUE or CHOICE:A|B.")
-      .describe("The variants in which it runs."),
+      .describe("The variants in which it runs: `CHOICE:VALUE` or `CHOICE:A|B`."),
     name: text.describe("The name of its steps. Default: the list item or the heading."),
     namesCluster: flag.describe("Its last line of output names the cluster that later steps run on."),
   })
@@ -72,19 +80,21 @@ const ENTRY = z
 export type Entry = z.infer<typeof ENTRY>;
 
 const PROMISES = z.strictObject({
-  "cluster-id": z.enum(["new", "kept"]),
-  deletes: z.array(text).describe("Prefixes of keys that the runbook deletes on purpose."),
-  names: z.literal("new"),
-  quota: z.literal("raised"),
-  revisions: z.literal("may-go-back").describe("Allows a restore after which open watches miss writes."),
+  "cluster-id": z.enum(["new", "kept"]).describe("Without it, the id is only reported."),
+  deletes: z.array(text).describe("Prefixes of keys that the runbook deletes on purpose. The verdict counts them."),
+  names: z.literal("new").describe("Members may have other names afterwards."),
+  quota: z.literal("raised").describe("The runbook raises etcd's quota."),
+  revisions: z
+    .literal("may-go-back")
+    .describe("Allows a restore after which open watches miss writes. The verdict counts them."),
   settings: z
     .array(text)
     .describe(
       "What may differ afterwards, as the verdict names it: a flag, a unit, a key's path, a new user of etcd...",
     ),
   members: z.coerce.number().int().positive().describe("The number of members afterwards."),
-  rto: DURATION_SCHEMA,
-  rpo: DURATION_SCHEMA,
+  rto: DURATION_SCHEMA.describe("Replaces the drill's recovery time objective."),
+  rpo: DURATION_SCHEMA.describe("Replaces the drill's recovery point objective."),
 });
 
 const PLAN = z

@@ -1,21 +1,22 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <testsuites tests="36" failures="0" errors="0" skipped="1">
-  <testsuite name="etcd-quorum-loss" timestamp="2026-12-26T15:51:48.573Z" time="33.44167899999999" tests="36" failures="0" errors="0" skipped="1">
+  <testsuite name="etcd-quorum-loss" timestamp="2026-12-27T00:07:00.073Z" time="26.637383000000003" tests="36" failures="0" errors="0" skipped="1">
     <properties>
-      <property name="run" value="20261226T155145Z-etcd-quorum-loss-fb98"/>
-      <property name="seed" value="1821750157"/>
-      <property name="writes possible again" value="8.90 s"/>
-      <property name="full redundancy" value="33.30 to 33.45 s (RTO 120 s: met)"/>
-      <property name="time by phase" value="fault to first error 0.00 s + detection 3.16 s + wait for first step 0.02 s + runbook 30.25 s + settling 0.00 s"/>
+      <property name="run" value="20261227T000658Z-etcd-quorum-loss-d489"/>
+      <property name="seed" value="427741820"/>
+      <property name="writes possible again" value="8.66 s"/>
+      <property name="full recovery" value="26.43 to 26.64 s (RTO 120 s: met)"/>
+      <property name="time by phase" value="fault to first error 0.00 s + Drillbook's wait for the alert 3.18 s + wait for first step 0.02 s + runbook 23.44 s + settling 0.00 s"/>
       <property name="not included" value="the time that people need to react"/>
-      <property name="acknowledged writes lost" value="0 of 5,677 (RPO 0 s: met)"/>
-      <property name="other writes" value="3,919 refused; 1,615 got no reply, of which 75 took effect. These never count as lost"/>
-      <property name="slowest steps" value="7. Add the second replacement (line 192) 7.36 s; 4. Take the flag out again (line 108) 7.29 s; 6. Add the first replacement (line 158) 7.25 s"/>
+      <property name="data" value="475 kB"/>
+      <property name="acknowledged writes lost" value="0 of 4,427 (RPO 0 s: met)"/>
+      <property name="other writes" value="3,831 refused; 1,100 got no reply, of which 38 took effect. These never count as lost"/>
+      <property name="slowest steps" value="4. Take the flag out again (line 108) 7.41 s; 6. Add the first replacement (line 158) 7.22 s; 1. Confirm that this is the disaster (line 49) 2.03 s"/>
       <property name="checks" value="34 of 35 passed, 1 skipped"/>
     </properties>
-    <testcase classname="etcd-quorum-loss" name="verdict" time="33.44167899999999">
-      <system-out><![CDATA[passed: Recovered in 33.45 s; writes were possible after 8.90 s. No acknowledged write was lost. 58 of 58 steps ran as written.
-Service was back for good 16.50 s after the fault. Writes had resumed earlier, but stopped again for 7.30 s in total.
+    <testcase classname="etcd-quorum-loss" name="verdict" time="26.637383000000003">
+      <system-out><![CDATA[passed: Recovered in 26.64 s; writes were possible after 8.66 s. No acknowledged write was lost. 58 of 58 steps ran as written.
+Service was back for good 16.39 s after the fault. Writes had resumed earlier, but stopped again for 7.51 s in total.
 Upgrade not checked: the next minor version is not here. `npx --no-install drillbook run etcd-quorum-loss --upgrade` gets it, once for all drills.
 etcd loses its majority for good and is recovered from the one survivor]]></system-out>
     </testcase>
@@ -23,7 +24,7 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
       <system-out><![CDATA[passed: The cluster had been steady for 5.00 s or more before the injection.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="workload-adequate">
-      <system-out><![CDATA[passed: 992 of 1000 writes planned in the 5.00 s before the injection were acknowledged, the last one 1 ms before it.]]></system-out>
+      <system-out><![CDATA[passed: 996 of 1000 writes planned in the 5.00 s before the injection were acknowledged, the last one 1 ms before it.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="fault-confirmed">
       <system-out><![CDATA[passed: The probes saw all 4 symptoms of the fault after the injection, and none before.]]></system-out>
@@ -38,7 +39,7 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
       <system-out><![CDATA[passed: All 21 commands match their program's --help.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="roles-bound">
-      <system-out><![CDATA[passed: survivor is n2, replacement-1 is n1, replacement-2 is n3.]]></system-out>
+      <system-out><![CDATA[passed: survivor is n1, replacement-1 is n2, replacement-2 is n3.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="every-step-ran">
       <system-out><![CDATA[passed: All 58 steps ran and exited with 0.]]></system-out>
@@ -50,31 +51,31 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
       <system-out><![CDATA[passed: Each of 3 members acknowledged writes after the recovery and after the restart.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="timing-reliable">
-      <system-out><![CDATA[passed: The harness's event loop stalled for at most 45 ms. The probes paused for at most 12 ms beyond their period.]]></system-out>
+      <system-out><![CDATA[passed: The harness's event loop stalled for at most 46 ms. The probes paused for at most 21 ms beyond their period.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="recovery-time-within-objective">
-      <system-out><![CDATA[passed: The recovery took between 33.30 s and 33.45 s; the objective is 120.00 s.]]></system-out>
+      <system-out><![CDATA[passed: The recovery took between 26.43 s and 26.64 s; the objective is 120.00 s.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="read-back-complete">
       <system-out><![CDATA[passed: All 3 members were read back twice.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="acknowledged-writes-kept">
-      <system-out><![CDATA[passed: All 5677 acknowledged writes are present on every member.]]></system-out>
+      <system-out><![CDATA[passed: All 4427 acknowledged writes are present on every member. So are the 15 items from before the drill.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="no-stale-values">
-      <system-out><![CDATA[passed: No member holds a replaced, deleted or foreign value. 75 of 1615 writes without a reply were applied, which is allowed.]]></system-out>
+      <system-out><![CDATA[passed: No member holds a replaced, deleted or foreign value. 38 of 1100 writes without a reply were applied, which is allowed.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="no-duplicate-writes">
       <system-out><![CDATA[passed: Every acknowledged put is stored at its original revision, and no put was applied twice.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="transactions-atomic">
-      <system-out><![CDATA[passed: All 515 acknowledged transactions over several keys are atomic.]]></system-out>
+      <system-out><![CDATA[passed: All 406 acknowledged transactions over several keys are atomic.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="loss-within-objective">
       <system-out><![CDATA[passed: 0 acknowledged writes are lost (0 ms of data); the RPO is 0 ms.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="linearizable">
-      <system-out><![CDATA[passed: The reads of 629 keys are linearizable, per key and per transaction; the order across unrelated keys was not checked.]]></system-out>
+      <system-out><![CDATA[passed: The reads of 597 keys are linearizable, per key and per transaction; the order across unrelated keys was not checked.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="members-agree">
       <system-out><![CDATA[passed: All 3 members have the same data, key by key and by their own hashes.]]></system-out>
@@ -83,7 +84,7 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
       <system-out><![CDATA[passed: All 3 members kept their data over the restart, key by key.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="revision-monotonic">
-      <system-out><![CDATA[passed: All 4888 revisions are in order; the 3415 after the runbook began are above the previous maximum, 2829.]]></system-out>
+      <system-out><![CDATA[passed: All 3811 revisions are in order; the 2521 after the runbook began are above the previous maximum, 2826.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="membership-as-promised">
       <system-out><![CDATA[passed: Every member lists 3 voters with their nodes' addresses.]]></system-out>
@@ -110,16 +111,16 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
       <system-out><![CDATA[passed: Every member has the settings from before the fault.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="survives-rolling-restart">
-      <system-out><![CDATA[passed: All 3 members were restarted in turn; the same members in the same cluster were steady again.]]></system-out>
+      <system-out><![CDATA[passed: All 3 members were rebooted in turn; the same members in the same cluster were steady again.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="watches-complete">
-      <system-out><![CDATA[passed: 3 watchers received 16506 changes in order, each once and none left out. watcher-n2 lost its connection 2 times, was refused 8 times and went on. watcher-n3 lost its connection 1 time, was refused 103 times and went on. watcher-n1 lost its connection 1 time, was refused 71 times and went on.]]></system-out>
+      <system-out><![CDATA[passed: 3 watchers received 12918 changes in order, each once and none left out. watcher-n3 lost its connection 1 time, was refused 101 times and went on. watcher-n1 lost its connection 2 times, was refused 9 times and went on. watcher-n2 lost its connection 1 time, was refused 70 times and went on.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="no-fatal-log-line">
       <system-out><![CDATA[passed: No fatal line or panic in the logs of 3 members after the recovery.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="old-data-cannot-rejoin">
-      <system-out><![CDATA[passed: The old data of n1 was refused, as its log shows. The other members were not affected.]]></system-out>
+      <system-out><![CDATA[passed: The old data of n2 was refused, as its log shows. The other members were not affected.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="can-be-upgraded">
       <skipped/>

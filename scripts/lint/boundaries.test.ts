@@ -12,7 +12,7 @@ import { ALLOWED_IMPORTS } from "./allowed-imports.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
-// The architecture's own words (docs/explanation/architecture.md), not the table that the rule reads: both must say the same.
+// The layers are written out here, not taken from the table that the rule reads: both must say the same.
 const LIVE = [
   ["core"],
   ["ledger"],

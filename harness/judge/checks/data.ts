@@ -25,7 +25,7 @@ export const DATA_CHECKS = {
     proves:
       "Every key of every member was read at the revision at which it holds the marker write, after convergence and again after the restart.",
     reason: "A missing key proves nothing unless the member was read completely.",
-    source: "docs/explanation/architecture.md#the-account-of-writes",
+    source: "docs/explanation/verdicts.md#lost-writes",
     appliesTo: FULL_RUNS,
     judge: ({ audit: { readBacks }, nodes }) => {
       const describeReadBack = ({ node, pass, reason }: MemberReadBack): string => `${node} ${pass}: ${reason}`;

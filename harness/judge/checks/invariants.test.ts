@@ -1,14 +1,8 @@
-/** The published table of invariants is that of the code, and every invariant says what it rests on. */
+/** The ledger knows every check, and every check names its source. */
 import { existsSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { invariantsDocument } from "../../../scripts/record/invariants.ts";
 import { CHECKS } from "./index.ts";
-
-// `npx vitest run harness/judge/checks/invariants.test.ts -u` writes it anew after a wanted change.
-test("docs/reference/checks.md is that of the code", async () => {
-  await expect(invariantsDocument()).toMatchFileSnapshot("../../../docs/reference/checks.md");
-});
 
 test("the ledger knows the id of every check", async () => {
   const source = [

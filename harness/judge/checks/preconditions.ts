@@ -7,7 +7,7 @@ import { broken, ALL_RUN_KINDS, inconclusive, passed, skipped, type Checks, type
 import type { Evidence } from "../evidence.ts";
 import { describeMissingOperations } from "../key-histories.ts";
 
-const VERDICT_RULES_URL = "docs/explanation/architecture.md#the-laws-that-keep-a-verdict-true";
+const VERDICT_RULES_URL = "docs/explanation/verdicts.md#the-rules";
 
 export const PRECONDITION_CHECKS = {
   "steady-before-fault": {

@@ -56,7 +56,7 @@ export const RUNBOOK_CHECKS = {
   "roles-bound": {
     proves: "Every role that the runbook names was bound to one node from the members' own status.",
     reason: "On-call engineers see only member status, so that alone must identify one node per role.",
-    source: "docs/explanation/architecture.md#the-laws-that-keep-a-verdict-true",
+    source: "docs/explanation/verdicts.md#the-rules",
     parameters: ({ hasRunbook }) => (hasRunbook ? {} : null),
     judge: (evidence) => {
       const roles = [...rolesOf("preparation", evidence), ...rolesOf("recovery", evidence)];
@@ -77,7 +77,7 @@ export const RUNBOOK_CHECKS = {
     proves:
       "Every step of the plan, of the preparation too, ran and ended as the plan expects, but for those of another variant.",
     reason: "A step that fails or is never reached leaves part of the runbook untested.",
-    source: "docs/explanation/architecture.md#the-laws-that-keep-a-verdict-true",
+    source: "docs/explanation/verdicts.md#the-rules",
     parameters: ({ hasRunbook }) => (hasRunbook ? {} : null),
     causes: [
       "converged",

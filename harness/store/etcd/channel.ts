@@ -1,5 +1,5 @@
 /**
- * Calls one member over gRPC, without retries (docs/explanation/decisions/etcd-client.md). etcd serves HTTP on the same port
+ * Calls one member over gRPC, without retries (docs/explanation/decisions/clients.md). etcd serves HTTP on the same port
  * (server/embed/serve.go, grpcHandlerFunc).
  */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http2";

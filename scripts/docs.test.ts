@@ -1,0 +1,28 @@
+/** The docs agree with the code. readme.package.test.ts runs and type-checks their examples. */
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { expect, test } from "vitest";
+import * as api from "../harness/index.ts";
+import { GENERATED_PAGES, render } from "./record.ts";
+import { deadLinks } from "./record/links.ts";
+
+test.for(Object.entries(GENERATED_PAGES))("%s.md is up to date (npm run docs)", async ([name, page]) => {
+  await expect(await render(page)).toMatchFileSnapshot(`../docs/reference/${name}.md`);
+});
+
+test("the API reference has every export", async () => {
+  const page = await render(GENERATED_PAGES.api);
+  expect(Object.keys(api).filter((name) => !RegExp(`^(function|const|class) ${name}\\b`, "m").test(page))).toEqual([]);
+});
+
+test("no link is dead", () => {
+  expect(deadLinks(dirname(import.meta.dirname))).toEqual([]);
+});
+
+test("finds links to missing files, pictures and headings", () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-links-"));
+  const links = "[a](a.md#a-b-c) [b](b.md) ![c](c.png) [d](#d) [e](https://example.invalid) `[f](f.md)`";
+  writeFileSync(join(folder.path, "a.md"), `# A, \`b\` c\n\n${links}`);
+  expect(deadLinks(folder.path)).toEqual(["a.md: b.md", "a.md: c.png", "a.md: #d"]);
+});
