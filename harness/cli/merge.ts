@@ -27,7 +27,11 @@ export async function merge(
   // A shard whose first drill failed knows no places to interrupt.
   const [first] = suites.toSorted((a, b) => (b.request.interruptions?.of ?? 0) - (a.request.interruptions?.of ?? 0));
   if (first === undefined) throw badInput(`No shard has finished: there is no suite in ${folders.join(", ")}.`);
-  const requests = new Set(suites.map(({ request }) => JSON.stringify({ ...request, shard: request.shard?.of, interruptions: request.interruptions && true })));
+  const requests = new Set(
+    suites.map(({ request }) =>
+      JSON.stringify({ ...request, shard: request.shard?.of, interruptions: request.interruptions && true }),
+    ),
+  );
   const indexes = new Set(suites.map(({ request }) => request.shard?.index));
   if (requests.size > 1 || indexes.size < suites.length || shards.length > (first.request.shard?.of ?? 1))
     throw badInput(
