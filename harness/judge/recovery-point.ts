@@ -1,5 +1,5 @@
 import { memoize } from "../core/index.ts";
-import { entriesOf, type StoredKey, type Ledger, type RecoveryPointEntry } from "../ledger/index.ts";
+import { entriesOf, type StoredKey, type Ledger, type OperationEntry, type RecoveryPointEntry } from "../ledger/index.ts";
 import type { Timeline } from "../measure/index.ts";
 import type { Facts } from "./analyze-keys.ts";
 import { explainKey, isApplied, type WriteHistories, type WriteEntry } from "./key-histories.ts";
@@ -20,22 +20,39 @@ export interface RecoveryPoint {
 
 /**
  * From when on no write may be lost; null if the runbook did not start. That is its start, unless it restores a backup:
- * a cluster that serves on, as after a deletion, takes writes until the runbook has stopped every member.
+ * a cluster that serves on, as after a deletion, takes writes until the runbook has stopped every member. So does one
+ * that has lost its data and is started empty, as by a kubelet.
  */
-export function rollbackEndMs(ledger: Ledger, { runbookEndedAtMs, runbookStartedAtMs }: Timeline): number | null {
+export function rollbackEndMs(ledger: Ledger, timeline: Timeline): number | null {
   const { control, recoveryPoint } = ledger.header.plan;
+  const { injectedAtMs, runbookEndedAtMs, runbookStartedAtMs } = timeline;
   if (runbookStartedAtMs === null || recoveryPoint.kind !== "backup" || control.kind !== "none")
     return runbookStartedAtMs;
   const members = new Set(entriesOf(ledger, "log-scan").map(({ node, process }) => `${node}/${process}`));
-  const running = new Set<string>();
+  const [running, allStoppedAtMs] = [new Set<string>(), [] as number[]];
+  let firstStartMs = Infinity;
   for (const { atMs, event, node, process } of entriesOf(ledger, "process")) {
     const member = `${node}/${process}`;
-    if (!members.has(member) || event === "signalled") continue;
-    if (atMs > (runbookEndedAtMs ?? Infinity) || (event === "started" && atMs > runbookStartedAtMs)) break;
+    if (!members.has(member) || event === "signalled" || atMs > (runbookEndedAtMs ?? Infinity)) continue;
+    if (event === "started" && atMs > runbookStartedAtMs) firstStartMs = Math.min(firstStartMs, atMs);
     running[event === "started" ? "add" : "delete"](member);
-    if (running.size === 0) return Math.max(atMs, runbookStartedAtMs);
+    if (running.size === 0) allStoppedAtMs.push(atMs);
   }
-  return runbookStartedAtMs;
+  const backupRevision = revisionOf(minBackupRevision(ledger, recoveryPoint.step) ?? "0");
+  const { atMs: emptyAtMs = Infinity } =
+    acknowledgedWrites(ledger).find(
+      ({ revision, sentAtMs }) => sentAtMs > (injectedAtMs ?? Infinity) && revisionOf(revision) < backupRevision,
+    ) ?? {};
+  const stoppedAtMs =
+    allStoppedAtMs.find((atMs) => atMs > emptyAtMs) ?? allStoppedAtMs.find((atMs) => atMs <= firstStartMs);
+  return Math.max(stoppedAtMs ?? 0, runbookStartedAtMs);
+}
+
+function acknowledgedWrites(ledger: Ledger): readonly (OperationEntry & { readonly revision: string })[] {
+  return entriesOf(ledger, "operation").filter(
+    (entry): entry is OperationEntry & { readonly revision: string } =>
+      entry.op !== "get" && entry.outcome === "acknowledged" && entry.revision !== null,
+  );
 }
 
 export function pointOf(ledger: Ledger, timeline: Timeline, histories: WriteHistories): RecoveryPoint {
@@ -50,12 +67,15 @@ export function pointOf(ledger: Ledger, timeline: Timeline, histories: WriteHist
   const entry =
     recordedPoint === undefined || recoveryPoint.kind !== "backup"
       ? recordedPoint
-      : { ...recordedPoint, revision: minBackupRevision(ledger, recoveryPoint.step, histories) };
+      : { ...recordedPoint, revision: minBackupRevision(ledger, recoveryPoint.step) };
   const revision = entry?.revision;
   const isPastRecoveryPoint = entry === undefined ? null : afterRecoveryPointPredicate(ledger, entry, histories);
   if (entry === undefined || isPastRecoveryPoint === null || endMs === null)
     return { revision, isKnown: false, ...allMustSurvive(endMs !== null) };
-  const isAfter = (write: WriteEntry): boolean => write.atMs < endMs && isPastRecoveryPoint(write);
+  // A backup is older than the fault. What an emptied store has taken since then has low revisions.
+  const faultAtMs = recoveryPoint.kind === "backup" ? (timeline.injectedAtMs ?? Infinity) : Infinity;
+  const isAfter = (write: WriteEntry): boolean =>
+    write.atMs < endMs && (isPastRecoveryPoint(write) || (write.revision !== null && write.sentAtMs > faultAtMs));
   // Find the earliest time at which the store had certainly moved past the state that the recovery must keep.
   let pastPointAtMs = entry.atMs;
   for (const write of histories.writes)
@@ -75,13 +95,13 @@ export function pointOf(ledger: Ledger, timeline: Timeline, histories: WriteHist
  * Returns the lowest revision that the backup must contain. It covers all writes acknowledged at least one election
  * timeout before the backup began, since those have reached every healthy member.
  */
-function minBackupRevision(ledger: Ledger, step: string, { writes }: WriteHistories): string | null {
+function minBackupRevision(ledger: Ledger, step: string): string | null {
   const backupStartMs = backupStartOf(ledger, step);
   if (backupStartMs === null) return null;
   const cutoffMs = backupStartMs - ledger.header.plan.electionTimeoutMs;
   let maxRevision: Revision = 0;
-  for (const { atMs, outcome, revision } of writes) {
-    if (outcome !== "acknowledged" || revision === null || atMs >= cutoffMs) continue;
+  for (const { atMs, revision } of acknowledgedWrites(ledger)) {
+    if (atMs >= cutoffMs) continue;
     const writeRevision = revisionOf(revision);
     if (writeRevision > maxRevision) maxRevision = writeRevision;
   }
@@ -155,7 +175,9 @@ export function createRollbackChecks(
   });
   const findLaterPut = (storedKeys: MemberReadBack["stored"], write: WriteEntry): WriteEntry | null => {
     const put = findNewestSurvivingPut(storedKeys);
-    return put !== null && sortKey(put, "sentAtMs") > sortKey(write, "atMs") ? put : null;
+    // An emptied store gives low revisions to later writes.
+    const isLater = put !== null && put.atMs > write.sentAtMs && sortKey(put, "sentAtMs") > sortKey(write, "atMs");
+    return isLater ? put : null;
   };
   return {
     whyNotRolledBack: (write, missingOn) => {

@@ -159,7 +159,11 @@ export const CONSISTENCY_CHECKS = {
       const { timeline, all } = evidence;
       const recoveryStartMs = evidence.audit.rollbackEndMs ?? timeline.injectedAtMs;
       if (recoveryStartMs === null) return inconclusive("No fault was injected.");
-      const acks = acknowledgedRevisions(evidence);
+      const { isUndone, recoveryPointRevision } = evidence.audit;
+      // A store that the fault has emptied counts from 1, which is not the runbook's doing.
+      const acks = acknowledgedRevisions(evidence).filter(
+        ({ by, revision }) => !isUndone(by.atMs) || revision > revisionOf(recoveryPointRevision ?? "0"),
+      );
       const acksBefore = acks.filter(({ by }) => by.atMs < recoveryStartMs);
       const acksAfter = acks.filter((ack) => sentAt(ack) >= recoveryStartMs);
       const maxBefore = acksBefore.reduce<Revision | null>((a, { revision: b }) => (a === null || b > a ? b : a), null);

@@ -273,6 +273,7 @@ function expectedEvents({ audit, all, plan }: Evidence): readonly ExpectedEvent[
       if (put.atMs < runbookStartMs && revisionOf(put.revision) > lastKeptRevision) continue;
     }
     const revision = revisionOf(write.revision);
+    if (audit.isUndone(write.atMs)) continue;
     if (write.atMs >= runbookStartMs || revision <= lastKeptRevision) events.push({ write, revision });
   }
   return events;
