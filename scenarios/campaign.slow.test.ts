@@ -30,9 +30,11 @@ test.concurrent.for(JUDGED_RUNBOOKS)("$file is $outcome", async ({ drillId, file
   expect(run.verdict.split("\n")[1]).toMatch(message);
 });
 
-const ENDINGS = ["SIGINT", "SIGKILL", "SIGKILL of every process"].flatMap((how) =>
-  [0, 30_000].map((fromMs) => ({ how, afterMs: fromMs + randomInt(500, 30_000) })),
-);
+/** Before a release, set ENDINGS=100. */
+const ENDINGS = Array.from({ length: Number(process.env["ENDINGS"] ?? 6) }, (_, index) => ({
+  how: ["SIGINT", "SIGKILL", "SIGKILL of every process"][index % 3] ?? "",
+  afterMs: (index % 2) * 30_000 + randomInt(500, 30_000),
+}));
 
 test.concurrent.for(ENDINGS)("$how after $afterMs ms blames nobody and leaves nothing", async (ending, context) => {
   const cwd = await folderFor(context);

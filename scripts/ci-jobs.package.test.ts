@@ -1,21 +1,20 @@
 /** Runs the nightly jobs that `init --ci` writes, with the packed package. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { installPackage, isUndecided, project, shell } from "../fixtures/live/user-project.ts";
+import {
+  COMMIT,
+  installPackage,
+  isUndecided,
+  project,
+  shell,
+  writeQuickDrills,
+} from "../fixtures/live/user-project.ts";
 import { ownFolder } from "../harness/core/index.ts";
 
 const ci = mkdtempSync(join(tmpdir(), "drillbook-ci-"));
-const COMMIT = "git add . && git -c user.name=test -c user.email=test@localhost commit -qm drills";
-const QUICK = {
-  "drill.ts": `import { commands, defineDrill, etcd } from "drillbook";
-    const fault = commands({ effect: "is stopped", targets: "all", run: "pkill -9 -x etcd; systemctl stop etcd", symptom: "! pidof etcd" });
-    export default defineDrill({ title: "etcd is stopped", cluster: etcd({ members: 1 }), fault });`,
-  "runbook.md": "```sh\nsystemctl start etcd\n```\n",
-  "runbook.plan.yaml": "runbook: runbook.md\nsteps: [{ block: systemctl start, on: n1 }]\nreviewed: { (top): 75544d }",
-};
 const restoreCache = (to: string): string =>
   `mkdir -p ${to} && find ${ownFolder("cache")} -maxdepth 1 -regex '.*/\\(etcd-3.6\\|openssh\\|sudo\\)[^/]*' -exec cp -r -t ${to} {} +`;
 const read = (file: string): unknown =>
@@ -52,10 +51,7 @@ async function pipeline(
 beforeAll(async () => {
   expect(await installPackage()).toMatchObject({ exitCode: 0 });
   rmSync(join(project, "drills"), { recursive: true });
-  for (const name of ["first", "second"]) {
-    mkdirSync(join(project, "drills", name), { recursive: true });
-    for (const [file, text] of Object.entries(QUICK)) writeFileSync(join(project, "drills", name, file), text);
-  }
+  writeQuickDrills();
   const inits = "for ci in github gitlab kubernetes; do npx --no-install drillbook init --ci $ci; done";
   expect(await shell(`${inits}; git init -q; ${COMMIT}`)).toMatchObject({ exitCode: 0 });
 });
