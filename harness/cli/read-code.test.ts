@@ -37,6 +37,7 @@ test.each([
   ["true\nvendor-tool restore", "{}", 'r.sh:2: The drill\'s machines have no program "vendor-tool".'],
   ["true\nssh 10.0.0.7 true", "{}", "r.sh:2: No machine has the address 10.0.0.7."],
   ["true\nread -p Sure? a", "{}", "r.sh:2: It waits for a person."],
+  ["a=${1:?} b=${2:?usage}", '{ args: ["a"] }', "r.sh:1: It needs argument 2."],
   ["source ../lib.sh", "{}", "r.sh:1: ../lib.sh is not in the folder that is copied."],
   ["etcdutl snapshot restore /a.db", "{}", "r.sh:1: Nothing saves this snapshot."],
   ["true", '{ on: "survior" }', "Did you mean survivor?"],
@@ -65,6 +66,14 @@ test.each([
   writeFileSync(at("r.yml"), `- hosts: all\n  tasks:\n${tasks.map((text) => `    - ${text}\n`).join("")}`);
   await drillbook("read", "r.yml");
   expect(terminal().out().includes("[no-wait-for-etcd]")).toBe(isNoted);
+});
+
+test("init finds the group of a play that has only roles, and asks for a prompt's reply", async () => {
+  writeFileSync(at("r.yml"), "- hosts: lost\n  vars_prompt: [{ name: pin, prompt: PIN }]\n  roles: [rejoin]\n");
+  await drillbook("init", "r.yml");
+  expect(readFileSync(at("drills/r/drill.ts"), "utf8")).toContain('"lost": "each member"');
+  expect(await drillbook("read", "r.yml")).toBe(3);
+  expect(terminal().out()).toContain('r.yml:1: It asks "PIN".');
 });
 
 test("read prints the lines that differ between two versions", async () => {

@@ -33,6 +33,7 @@ const SECRETS: readonly (readonly [kind: string, text: string])[] = [
   ["OpenShift's token", `oc login -t «sha·256~${HEX.slice(0, 43)}» x`],
   ["a pull secret", '{"auths":{"quay.io":{"auth":"«cm9vdDpodW50ZXIy»"}}}'],
   ["a new Secret", "kubectl create secret generic s --from-literal=password=«hunter2» -n a"],
+  ["a new Secret with any key", "kubectl create secret generic s --from-literal=dsn=«hunter2» -n a"],
   ["etcdctl's user", "etcdctl --user root:«hunter2» get a"],
   ["etcd's new user", "etcdctl user add root:«hunter2»\n"],
 

@@ -56,6 +56,11 @@ const SECRET_PATTERNS: readonly { readonly name: string; readonly pattern: RegEx
       "i",
     ],
 
+    [
+      "named a secret",
+      String.raw`secret generic [^\n|;&]{0,256}?--from-literal[= ]["']?[\w.-]{1,64}=((?!${NOT_A_SECRET})\S{1,4096}(?: --from-literal[= ]\S{1,4096}){0,4})`,
+    ],
+
     // This pattern also matches a private key whose END line is missing.
     ["private key", `-----BEGIN ${PEM_KEY_LABEL}(?:.{0,16384}?-----END ${PEM_KEY_LABEL}|.{0,16384})`, "s"],
     // A base64-encoded PEM block, as in a kubeconfig, unless it is a certificate or a public key.
@@ -133,7 +138,8 @@ const SECRETLINT_SCANNERS = (rules as readonly SecretlintRule[])
 
 /** Creates a finder for common secret formats and for the values of variables with names such as `*_TOKEN`. */
 export function secretFinder(...environments: readonly Environment[]): SecretFinder {
-  const values = environments.flatMap(secretValues);
+  // A Kubernetes Secret shows its values in base64.
+  const values = environments.flatMap(secretValues).flatMap((value) => [value, Buffer.from(value).toString("base64")]);
   const buildPatterns = (knownSecrets: readonly string[]): typeof SECRET_PATTERNS =>
     knownSecrets.length === 0
       ? SECRET_PATTERNS
@@ -153,6 +159,18 @@ export function secretFinder(...environments: readonly Environment[]): SecretFin
       ...SECRETLINT_SCANNERS.flatMap((scanText) => scanText(text)),
     ]);
   return { find, redact: (text, encoding) => replaceSpans(text, find(text, encoding)) };
+}
+
+/**
+ * The secrets that a runbook's text assigns, as variables for `secretFinder`, since a step may print them without their
+ * names. Plain words are left out: `token: required` must not hide every "required".
+ */
+export function secretsIn(text: string): Environment {
+  const values = secretFinder()
+    .find(text)
+    .map(({ end, start }) => text.slice(start, end).replace(/^(["'])(.*)\1$/, "$2"))
+    .filter((value) => /^\S*\d\S*$/.test(value));
+  return Object.fromEntries(values.map((value, index) => [`${index}_SECRET`, value]));
 }
 
 /** Replaces each span of the text with its placeholder. The spans must be sorted and must not overlap. */

@@ -167,7 +167,10 @@ export function stepDurationMs({ endMs, startMs }: Pick<StepEntry, "endMs" | "st
 }
 
 function failedStepOf({ entries, header }: Ledger): FailedStep | null {
-  const step = entries.find((entry): entry is StepEntry => entry.kind === "step" && !stepOutcome(entry).ok);
+  const step = entries.find(
+    // When the drill lacks something, the step that is cut off has not failed.
+    (entry): entry is StepEntry => entry.kind === "step" && entry.expect !== "handled" && !stepOutcome(entry).ok,
+  );
   if (step === undefined) return null;
   const output = keepLastChars(escapeOutput(step.outputTail), MAX_OUTPUT_CHARS).replaceAll("\t", "  ").trimEnd();
   const at =

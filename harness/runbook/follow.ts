@@ -209,7 +209,7 @@ class MachineShells implements AsyncDisposable {
     };
     const session = this.#stack.use(await machine.openSession(environment));
     // The shell does not inherit the harness's environment. Redact the secrets in it anyway, in case they get printed.
-    const secrets = secretFinder(process.env, machine.environment, environment);
+    const secrets = secretFinder(process.env, machine.environment, environment, this.#options.runbook.secrets ?? {});
     const shell = { name, session, secrets, environment };
     this.#open.set(key, shell);
     return shell;

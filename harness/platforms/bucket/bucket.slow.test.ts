@@ -5,22 +5,22 @@ import { expect, test } from "vitest";
 import { startDrillbook } from "../../../fixtures/live/drillbook-process.ts";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
 
-const DRILL = `import { defineDrill, etcd, loseMachines, noRoles, withBucket } from "drillbook";
+const DRILL = `import { defineDrill, etcd, loseDisks, noRoles, withBucket } from "drillbook";
 export default defineDrill({
-  title: "the only machine is deleted",
+  title: "the only member loses its data",
   cluster: withBucket(etcd({ members: 1 }), { aws: true }),
-  fault: loseMachines({ targets: "all" }),
+  fault: loseDisks({ targets: "all" }),
   roles: noRoles,
   objectives: { rto: "2m", rpo: "1m" },
-  backup: ({ machine }) => machine("n1").$\`etcdctl snapshot save a.db && aws s3 cp a.db s3://backups/\`,
+  backup: ({ machine }) => machine("n1").$\`etcdctl snapshot save a.db && aws s3 cp a.db s3://backups/ && rm a.db\`,
   runbook: ({ members: [{ $, peerUrl }] }) => $\`set -e
     mc cp s3/backups/a.db b.db; rclone copyto s3:backups/a.db c.db; cmp b.db c.db; rm -rf /var/lib/etcd
     etcdutl snapshot restore b.db --data-dir /var/lib/etcd --name n1 --initial-cluster n1=\${peerUrl} \\\\
       --initial-advertise-peer-urls \${peerUrl} --bump-revision 1000000000 --mark-compacted
-    chown -R etcd:etcd /var/lib/etcd; systemctl enable --now etcd\`,
+    chown -R etcd:etcd /var/lib/etcd; systemctl start etcd\`,
 });`;
 
-test("a backup that aws has stored outlives its machine, and mc and rclone read it", async (context) => {
+test("mc and rclone read the backup that aws has stored", async (context) => {
   await programsOrSkip(context, "etcd", "etcdctl", "etcdutl", "aws", "mc", "rclone");
   using dir = mkdtempDisposableSync(join(tmpdir(), "drillbook-bucket-"));
   mkdirSync(join(dir.path, "bucket"));

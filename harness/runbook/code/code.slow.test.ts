@@ -155,6 +155,20 @@ test("a script's secrets are redacted in commands, output and files", async (con
   expect(JSON.stringify([steps, stored])).not.toContain("-value");
 });
 
+test.for([
+  ["a.sh", ". ./lib.sh\nAPI_TOKEN='value-1'\nread -s -p Word: w\necho $API_TOKEN $DB_PASSWORD $w; printf $w | base64"],
+  [
+    "a.yml",
+    "- hosts: db\n  vars_prompt: [{ name: w, prompt: Word }]\n  tasks: [command: 'echo {{ db_password }} {{ w }}']",
+  ],
+  ["a.ts", 'const API_TOKEN = "value-1";\nexport default ({ survivor }: any) => survivor.$`echo ${API_TOKEN}`;'],
+] as const)("%s prints no secret of its text, its files or a hidden prompt", async ([file, text], context) => {
+  const files = { "lib.sh": "DB_PASSWORD=value-2", "group_vars/all.yml": "db_password: value-3" };
+  const { ending, output, steps, stored } = await follow(context, file, text, { files, answers: { Word: "value-4" } });
+  expect([ending, output]).toEqual(["passed", expect.stringContaining("secret left out")]);
+  expect(JSON.stringify([steps, stored])).not.toMatch(/value-\d|dmFsdWUt/);
+});
+
 test("a loop of many turns is recorded in part, with its last step", async (context) => {
   const { steps } = await follow(context, "a.sh", "for i in $(seq 2000); do\n  echo $i\ndone");
   expect(steps).toHaveLength(201);

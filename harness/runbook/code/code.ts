@@ -99,21 +99,34 @@ export function topLevelOf(code: Code): ReturnType<typeof parse>["commands"] {
 const TASK_KEYWORD =
   /^(?:name|when|tags|vars|args|register|environment|notify|listen|until|retries|delay|timeout|async|poll|throttle|diff|connection|collections|(?:become|with_|loop|ignore_|delegate_|changed_|failed_|run_once|no_log|check_mode|any_errors|remote_user)\w*)$/;
 
-/** The tasks in a playbook's own file, each as a command and with its play's `hosts`. */
-export function tasksOf({ text }: Pick<Code, "text">): readonly (Lines & { readonly hosts: string })[] {
-  const visit = (list: unknown, hosts: string): ReturnType<typeof tasksOf> =>
+/** The tasks in a playbook's own file, each as a command. */
+function tasksOf({ text }: Code): readonly Lines[] {
+  const visit = (list: unknown): readonly Lines[] =>
     (isSeq(list) ? list.items.filter((item) => isMap(item)) : []).flatMap((item: YAMLMap) => {
       const fields = item.toJSON() as Record<string, string>;
       const lists = Object.keys(fields).filter((key) =>
         /^(?:(?:pre_|post_)?tasks|roles|block|rescue|always)$/.test(key),
       );
-      if (lists.length > 0) return lists.flatMap((key) => visit(item.get(key), [fields["hosts"] ?? hosts].join()));
+      if (lists.length > 0) return lists.flatMap((key) => visit(item.get(key)));
       const action = Object.keys(fields).find((key) => !TASK_KEYWORD.test(key)) ?? "";
       const [pos = 0, end = 0] = item.range ?? [];
       const until = fields["until"] === undefined ? "" : ` # until ${fields["until"]}`;
-      return { ...linesOf(text, { pos, end }), hosts, text: commandOfTask(action, fields[action]) + until };
+      return { ...linesOf(text, { pos, end }), text: commandOfTask(action, fields[action]) + until };
     });
-  return visit(parseDocument(text).contents, "all");
+  return visit(parseDocument(text).contents);
+}
+
+/** The plays in a playbook's own file, with the prompts of their `vars_prompt`. */
+export function playsOf({ form, text }: Code): readonly { line: number; hosts: string; prompts: readonly string[] }[] {
+  const { contents } = parseDocument(form === "playbook" ? text : "");
+  return (isSeq(contents) ? contents.items.filter((item) => isMap(item)) : []).flatMap((item: YAMLMap) => {
+    const play = item.toJSON() as { hosts?: string; vars_prompt?: { name?: string; prompt?: string }[] };
+    const [pos = 0, end = 0] = item.range ?? [];
+    const prompts = [play.vars_prompt ?? []].flat().map(({ name, prompt }) => prompt ?? name ?? "");
+    return play.hosts === undefined
+      ? []
+      : { line: linesOf(text, { pos, end }).line, hosts: [play.hosts].join(), prompts };
+  });
 }
 
 /** A task as one line: the command of `command` and `shell`, or else the module with its arguments. */

@@ -6,7 +6,7 @@ import type { RunbookPart } from "../../ledger/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../../store/index.ts";
 import { programsIn } from "../commands/read.ts";
 import { expandMachineNames, machineNames, OWN_VARIABLE, type RunEnv } from "../values.ts";
-import { interpreterOf, isTooLarge, linesOf, passageOf, tasksOf, topLevelOf, type Code } from "./code.ts";
+import { interpreterOf, isTooLarge, linesOf, passageOf, playsOf, topLevelOf, type Code } from "./code.ts";
 
 /** An address of a single host, other than loopback or a mask. */
 const ADDRESS = /(?<![\w.])(?!0\.|127\.|255\.)\d{1,3}(?:\.\d{1,3}){3}(?![\w.]|\/\d)/g;
@@ -36,9 +36,13 @@ export function codeQuestions(code: Code, part: RunbookPart, env: RunEnv, hasBac
       ask(line, 'Nothing saves this snapshot. Give the drill a "backup".');
   }
   const known = new Set(["all", "localhost", "127.0.0.1", ...Object.keys({ ...groups, ...hosts }), ...env.nodes]);
-  for (const { hosts: pattern, line } of code.form === "playbook" ? tasksOf(code) : [])
+  for (const { hosts: pattern, line, prompts } of playsOf(code)) {
     if (/^[\w.-]+$/.test(pattern) && !known.has(pattern))
       ask(line, `Which machines are "${pattern}"? Answer in playbook(FILE, { groups }).`);
+    // An extra variable takes the place of a prompt.
+    if (prompts.length > 0 && Object.keys({ ...answers, ...vars }).length === 0)
+      ask(line, `It asks "${prompts.join('" and "')}". Give the reply in "answers".`);
+  }
   const lacks = (program: string): boolean => env.hasProgram?.(basename(program)) === false;
   const [interpreter] = interpreterOf(code);
   if (code.form === "script" && lacks(interpreter)) ask(1, `The drill's machines have no ${interpreter}.`);
@@ -46,6 +50,8 @@ export function codeQuestions(code: Code, part: RunbookPart, env: RunEnv, hasBac
   let mayAddPrograms = false;
   for (const statement of topLevelOf(code).filter(({ command }) => /^(?:Command|Pipeline|For)$/.test(command.type))) {
     const { line, text: command } = linesOf(text, statement);
+    for (const [, number] of command.matchAll(/\$\{(\d):?\?/g))
+      if (Number(number) > (args?.length ?? 0)) ask(line, `It needs argument ${number}. Give it in "args".`);
     const sourced = /^(?:source|\.) +["']?(\.\.?\/[\w./-]+)["']?$/.exec(command)?.[1];
     if (
       sourced !== undefined &&

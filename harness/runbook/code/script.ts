@@ -2,7 +2,6 @@
 import { isIP } from "node:net";
 import { basename } from "node:path";
 import { forEachChild, parse, type SyntaxNode } from "unbash";
-import { excerpt } from "../passages.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 import { shellQuote } from "../steps.ts";
 import { interpreterOf, linesOf, scriptLines, topLevelOf, type Code } from "./code.ts";
@@ -74,7 +73,8 @@ export const openScript: OpenRunner = async (code) => async (options) => {
       const caller =
         name === "" || name === "source" || callers.length === 0 ? "" : ` (in ${name}, from line ${callers[0]})`;
       const unit = String(topLevel.findLastIndex((item) => item.line <= (callers.at(-1) ?? at)));
-      step = log.begin({ id: excerpt(text) + caller, line, file, command: text, node, unit });
+      const excerpt = text.replaceAll(/(?:\\\n|\s)+/g, " ").replace(/^(.{60}\S*).*/, "$1");
+      step = log.begin({ id: excerpt + caller, line, file, command: text, node, unit });
     }
     return isTerminal === "1" && PROMPT.test(command) ? step : undefined;
   };

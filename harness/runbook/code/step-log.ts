@@ -45,6 +45,10 @@ const LACKING =
 const LACKING_AT_FAILURE =
   /\/(?:etc|opt|usr|root\/runbook)\/[\w./-]+'?: [Nn]o such file or directory|(?<=line \d+: )\.\.?\/\S+: No such file or directory|Unit \S+ not (?:found|loaded)|Could not find the requested service \S+|'\w+' is undefined|(?<=(?:line|sh:) \d+: )(?:\$?\d: .+|[A-Z_]+: (?:unbound variable|parameter n.+))|couldn't resolve module\/action '.*?'|the role '.*?' was not found|Could not find or access '.*?'/;
 
+const SECRET_PROMPT = /pass|secret|token|key|\bpin\b/i;
+/** Code that hides what is typed. Ansible does so by default. */
+const HIDDEN_INPUT = /\bread\b[^\n;]* -\w*s|vars_prompt:/;
+
 /** A line in a loop is recorded this often. After that, only if it stops the code or is its last step. */
 const MAX_REPEATS = 100;
 
@@ -73,10 +77,12 @@ export class StepLog {
   constructor(code: Code, options: StartOptions) {
     [this.#code, this.#options] = [code, options];
     this.signal = AbortSignal.any([options.run.signal, this.#lack.signal]);
-    const given = Object.entries({ ...code.answers, ...code.vars, ...code.env }).map(([name, value]) => ({
-      [name.replace(/\W+$/, "")]: String(value),
-    }));
-    this.#secrets = secretFinder(process.env, options.cluster.workstation.environment, ...given);
+    const given = Object.entries({ ...code.vars, ...code.env }).map(([name, value]) => ({ [name]: String(value) }));
+    const typed = Object.entries(code.answers ?? {}).flatMap(([prompt, reply]) =>
+      SECRET_PROMPT.test(prompt) || HIDDEN_INPUT.test(code.text) ? { SECRET: reply } : [],
+    );
+    const known = [options.cluster.workstation.environment, options.runbook.secrets ?? {}, ...given, ...typed];
+    this.#secrets = secretFinder(process.env, ...known);
   }
 
   /** The steps that have not ended, oldest first. */
@@ -160,7 +166,7 @@ export class StepLog {
 
   /** Ends the run as broken, since the runbook is not to blame for what the drill lacks. */
   lacks({ file = this.#code.file, line, node }: StepStart, what: string): void {
-    const message = `${file}:${line} needs what the drill does not give it on ${node}: ${what}. See docs/how-to/drill-a-script.md`;
+    const message = `${file}:${line} needs what the drill does not give it on ${node}: ${what}.${what.includes("resolve host") ? ' Map the name in "hosts".' : ""} See docs/how-to/drill-a-script.md`;
     this.#lack.abort(new DrillError("environment", "runbook", message));
   }
 

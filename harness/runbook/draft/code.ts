@@ -1,6 +1,6 @@
 /** Guesses how a drill calls a script or a playbook. */
 import { unique } from "../../core/index.ts";
-import { tasksOf, type Code } from "../code/code.ts";
+import { playsOf, type Code } from "../code/code.ts";
 import type { PLATFORMS } from "./detect.ts";
 
 const SNAPSHOT = "/var/backups/etcd.db";
@@ -15,9 +15,7 @@ export function draftCodeFields(
   const peers = [...text.matchAll(/([a-z][a-z\d.-]*)=https:\/\/(\d+\.\d+\.\d+\.\d+):2380/g)];
   const hosts = platform === "etcd" && peers.length > 0 ? Object.fromEntries(peers.map((peer) => peer.slice(1))) : null;
   const on = platform === "kind" ? "master-0" : (Object.keys(hosts ?? {})[0] ?? "n1");
-  const groups = unique(form === "playbook" ? tasksOf(code).map((task) => task.hosts) : []).filter((name) =>
-    /^(?!localhost$)[\w-]+$/.test(name),
-  );
+  const groups = unique(playsOf(code).map((play) => play.hosts)).filter((name) => /^(?!localhost$)[\w-]+$/.test(name));
   const options =
     form === "script"
       ? `{ on: "${on}"${needsBackup && /\$\{?1\b/.test(text) ? `, args: ["${SNAPSHOT}"]` : ""} }`
