@@ -10,6 +10,10 @@ for unit in $units; do [ "$(readlink "/etc/systemd/system/$unit")" = /dev/null ]
 pid=$(systemctl show --value -p MainPID ${service})
 [ "$pid" = 0 ] || stat -c 'user %U' "/proc/$pid" || true
 [ "$(systemctl show --value -p Restart ${service})" = no ] || echo restarted
+systemctl show -p RuntimeMaxUSec -p RestartPreventExitStatus ${service} | sed -E '/=(infinity)?$/d; s/^/limit /'
+find /etc /usr/local -xdev ! -type l -perm -o+w ! -perm -1000 -printf 'writable %p\n' 2>/dev/null || true
+find /etc/etcd /etc/kubernetes /etc/ssl/etcd -type f -name '*ca.*' -exec grep -Hc 'BEGIN CERTIFICATE' {} + 2>/dev/null | sed 's/^/ca /' || true
+find /etc/systemd/system /etc/cron* /var/spool/cron /etc/sudoers.d /root/.ssh/authorized_keys -type f -exec cksum {} + 2>/dev/null | sed 's/^/file /' || true
 systemctl list-units --type=timer --state=active --plain --no-legend | sed 's/ .*//; s/^/timer /'
 database=$(readlink /proc/$pid/fd/* | grep -m1 '/snap/db$' || true)
 [ -z "$database" ] || namei -m "$database" | tail -n +2 | grep -qvE '^ *(d.{8}[xt]|-.{6}r)' || echo public
@@ -29,7 +33,14 @@ export async function recordMachineState(ctx: Context, when: "before" | "after")
     const keys = [...output.matchAll(/^key (\d+) (.+)/gm)].map(([, mode = "", path = ""]) => [path, mode] as const);
     const user = /^user (.+)/m.exec(output)?.[1] ?? null;
     const activeTimers = output.match(/(?<=^timer ).+/gm);
+    const [limits, writableFiles] = [output.match(/(?<=^limit ).+/gm), output.match(/(?<=^writable ).+/gm)];
+    const cas = [...output.matchAll(/^ca (.+):(\d+)$/gm)].map(([, path = "", count]) => [path, Number(count)] as const);
+    const files = [...output.matchAll(/^file (\d+) \d+ (.+)/gm)].map(([, sum = "", path = ""]) => [path, sum] as const);
     const state = {
+      ...(limits && { limits: [...limits] }),
+      ...(writableFiles && { writableFiles: [...writableFiles] }),
+      caCounts: Object.fromEntries(cas),
+      checksums: Object.fromEntries(files),
       user,
       enabledUnits,
       keyModes: Object.fromEntries(keys),

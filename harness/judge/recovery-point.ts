@@ -1,5 +1,11 @@
 import { memoize } from "../core/index.ts";
-import { entriesOf, type StoredKey, type Ledger, type OperationEntry, type RecoveryPointEntry } from "../ledger/index.ts";
+import {
+  entriesOf,
+  type StoredKey,
+  type Ledger,
+  type OperationEntry,
+  type RecoveryPointEntry,
+} from "../ledger/index.ts";
 import type { Timeline } from "../measure/index.ts";
 import type { Facts } from "./analyze-keys.ts";
 import { explainKey, isApplied, type WriteHistories, type WriteEntry } from "./key-histories.ts";

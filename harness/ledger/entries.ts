@@ -364,6 +364,14 @@ export const ENTRY_SCHEMAS = {
       isRestarted: z.literal(true).exactOptional(),
       /** Set if every user of the machine can read etcd's database file. */
       isDatabasePublic: z.literal(true).exactOptional(),
+      /** The settings of the member's unit that end it or keep it from restarting, as `NAME=VALUE`. */
+      limits: z.array(text).exactOptional(),
+      /** The settings and programs that every user can change. */
+      writableFiles: z.array(text).exactOptional(),
+      /** The number of certificates in each CA file, by path. */
+      caCounts: z.record(text, id).exactOptional(),
+      /** The checksum of each unit, cron job, sudo rule and list of SSH keys, by path. */
+      checksums: z.record(text, text).exactOptional(),
       /** The octal mode of each file that holds a private key, by path. */
       keyModes: z.record(text, z.string().regex(/^[0-7]+$/)),
     },

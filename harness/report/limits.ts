@@ -1,4 +1,5 @@
 /** What a pass does not cover. It stands in the verdict's first lines. */
+import { unique } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../ledger/index.ts";
 
@@ -8,6 +9,7 @@ export function limitsOfPass(ledger: Ledger, { control, environment, outcome, ru
   return [
     ...fixedNamesNote(ledger),
     ...newTimersNote(ledger),
+    ...changedFilesNote(ledger),
     ...(oneUser ? [`File ownership was not checked: ${oneUser.reason}.`] : []),
   ];
 }
@@ -21,6 +23,17 @@ function newTimersNote(ledger: Ledger): string[] {
   return added.length === 0
     ? []
     : [`The runbook has started ${added.join(" and ")}; what that does later was not tested.`];
+}
+
+/** A unit, a cron job or a login rule may act long after the drill. */
+function changedFilesNote(ledger: Ledger): string[] {
+  const { after = [], before = [] } = Object.groupBy(entriesOf(ledger, "machine-state"), ({ when }) => when);
+  const paths = after.flatMap(({ checksums = {} }) =>
+    Object.keys(checksums).filter((path) => before.every((old) => old.checksums?.[path] !== checksums[path])),
+  );
+  return paths.length === 0
+    ? []
+    : [`The runbook has written ${unique(paths).join(" and ")}; what that does later was not tested.`];
 }
 
 /** A command that singles out a member by name may work only because the seed let the fault hit the right ones. */

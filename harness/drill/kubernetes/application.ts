@@ -18,6 +18,7 @@ export interface KubeObject {
     readonly nodeName?: string;
     readonly renewTime?: string;
     readonly template?: object;
+    readonly unschedulable?: boolean;
   };
   readonly status?: { readonly containerStatuses?: readonly { readonly state: { readonly running?: object } }[] };
 }

@@ -48,7 +48,7 @@ const flatMapAsync = async <T>(items: readonly T[], look: (item: T) => Promise<r
   (await Promise.all(items.map(look))).flat();
 
 export const OBSERVERS: Readonly<Record<KubernetesCheckId, Observer>> = {
-  "new-pods-run": async ({ nodes, pods, runningOn }) => {
+  "new-pods-run": async ({ call, nodes, pods, runningOn }) => {
     const [listed, running] = await Promise.all([pods(), Promise.all(nodes.map(runningOn))]);
     const isOf = ({ name }: App, pod: string): boolean => pod.includes(`${name}-`);
     const problems = nodes.flatMap(({ name: node }, index) => {
@@ -57,7 +57,10 @@ export const OBSERVERS: Readonly<Record<KubernetesCheckId, Observer>> = {
       return isScheduled ? `${node} starts no pods` : `no new pod is scheduled to ${node}`;
     });
     const hasScaled = running.some((own) => own.values().some((pod) => isOf(SCALED, pod)));
-    return [...problems, ...(hasScaled ? [] : ["a Deployment does not scale"])];
+    if (hasScaled) return problems;
+    const cordoned = (await list(call, "/api/v1/nodes")).filter(({ spec }) => spec?.unschedulable === true);
+    const reasons = cordoned.map(({ metadata }) => `, and ${metadata.name} is cordoned`);
+    return [...problems, `a Deployment does not scale${reasons.join("")}`];
   },
 
   "services-routed": async ({ addresses, call, nodes, required }) => {

@@ -12,46 +12,70 @@ export interface SettingChange {
 /** The bits that let a file's group and all others read it. */
 const READABLE_BY_OTHERS = 0o044;
 
-/** Lists units and timers that are off, secrets that more users can read, and a member that has lost a safeguard. */
+/** Lists units and timers that are off, secrets that more users can read, files that all can change, new CAs, and a member that has lost a safeguard. */
 export function machineChanges(evidence: Evidence): readonly SettingChange[] {
   const { after = [], before = [] } = Object.groupBy(evidence.all("machine-state"), ({ when }) => when);
-  return after.flatMap(({ activeTimers = [], enabledUnits, isDatabasePublic, isRestarted, keyModes, node, user }) => {
-    const own = before.find((state) => state.node === node);
-    // A spare machine had no member before, so it is held to what the members had.
-    const models = [...(own ? [own] : []), ...before];
-    const change = (setting: string, text: string, command: RegExp): SettingChange => ({
-      setting,
-      isHarmful: true,
-      text: `${node}: ${text}${citeLast(command, node, evidence)}`,
-    });
-    const units = (own?.enabledUnits ?? [])
-      .filter((unit) => !enabledUnits.includes(unit))
-      .map((unit) => change(unit, `${unit} no longer starts at boot`, disabling(unit)));
-    const keys = Object.entries(keyModes).flatMap(([path, mode]) => {
-      const oldMode = models.find((state) => path in state.keyModes)?.keyModes[path] ?? mode;
-      const isOpened = (parseInt(mode, 8) & ~parseInt(oldMode, 8) & READABLE_BY_OTHERS) !== 0;
-      return isOpened ? change(path, `the private key ${path} had mode ${oldMode} and has ${mode}`, chmodOf(path)) : [];
-    });
-    const timers = (own?.activeTimers ?? [])
-      .filter((timer) => !activeTimers.includes(timer) && units.every(({ setting }) => setting !== timer))
-      .map((timer) =>
-        change(timer, `${timer} is left stopped`, new RegExp(`systemctl .*stop .*${RegExp.escape(timer)}`)),
-      );
-    const old = models.find((state) => state.user !== null);
-    const safeguards = [
-      user === "root" &&
-        old !== undefined &&
-        old.user !== "root" &&
-        change("user", `the member ran as ${old.user} and runs as root`, /User=/),
-      old?.isRestarted &&
-        !isRestarted &&
-        change("Restart", "systemd no longer restarts the member after a crash", /Restart=no/),
-      isDatabasePublic &&
-        !old?.isDatabasePublic &&
-        change("database-mode", "every user can now read the database", /chmod (?:-R|--recursive) |chmod .*\/db\b/),
-    ];
-    return [...units, ...timers, ...keys, ...safeguards.filter((found) => found !== false && found !== undefined)];
-  });
+  return after.flatMap(
+    ({ activeTimers = [], enabledUnits, isDatabasePublic, isRestarted, keyModes, node, user, ...now }) => {
+      const own = before.find((state) => state.node === node);
+      // A spare machine had no member before, so it is held to what the members had.
+      const models = [...(own ? [own] : []), ...before];
+      const change = (setting: string, text: string, command: RegExp): SettingChange => ({
+        setting,
+        isHarmful: true,
+        text: `${node}: ${text}${citeLast(command, node, evidence)}`,
+      });
+      const units = (own?.enabledUnits ?? [])
+        .filter((unit) => !enabledUnits.includes(unit))
+        .map((unit) => change(unit, `${unit} no longer starts at boot`, disabling(unit)));
+      const keys = Object.entries(keyModes).flatMap(([path, mode]) => {
+        const oldMode = models.find((state) => path in state.keyModes)?.keyModes[path] ?? mode;
+        const isOpened = (parseInt(mode, 8) & ~parseInt(oldMode, 8) & READABLE_BY_OTHERS) !== 0;
+        return isOpened
+          ? change(path, `the private key ${path} had mode ${oldMode} and has ${mode}`, chmodOf(path))
+          : [];
+      });
+      const timers = (own?.activeTimers ?? [])
+        .filter((timer) => !activeTimers.includes(timer) && units.every(({ setting }) => setting !== timer))
+        .map((timer) =>
+          change(timer, `${timer} is left stopped`, new RegExp(`systemctl .*stop .*${RegExp.escape(timer)}`)),
+        );
+      const old = models.find((state) => state.user !== null);
+      const safeguards = [
+        user === "root" &&
+          old !== undefined &&
+          old.user !== "root" &&
+          change("user", `the member ran as ${old.user} and runs as root`, /User=/),
+        old?.isRestarted &&
+          !isRestarted &&
+          change("Restart", "systemd no longer restarts the member after a crash", /Restart=no/),
+        isDatabasePublic &&
+          !old?.isDatabasePublic &&
+          change("database-mode", "every user can now read the database", /chmod (?:-R|--recursive) |chmod .*\/db\b/),
+      ];
+      const isNew = (field: "limits" | "writableFiles") => (item: string) =>
+        !models.some((state) => state[field]?.includes(item));
+      const limits = (now.limits ?? []).filter(isNew("limits")).map((limit) => {
+        const [name = "", value] = limit.replace("USec", "Sec").split("=");
+        return change(name, `the member's unit now has ${name}=${value}`, new RegExp(name));
+      });
+      const writable = (now.writableFiles ?? [])
+        .filter(isNew("writableFiles"))
+        .map((path) => change(path, `every user can now change ${path}`, chmodOf(path)));
+      const cas = Object.entries(now.caCounts ?? {})
+        .filter(([path, count]) => count > (models.find((state) => state.caCounts?.[path])?.caCounts?.[path] ?? count))
+        .map(([path]) => change(path, `${path} trusts a further CA`, new RegExp(RegExp.escape(path))));
+      return [
+        ...units,
+        ...timers,
+        ...keys,
+        ...limits,
+        ...writable,
+        ...cas,
+        ...safeguards.filter((found) => found !== false && found !== undefined),
+      ];
+    },
+  );
 }
 
 /** Lists the users that the recovery has added to etcd. */

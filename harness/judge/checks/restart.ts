@@ -13,7 +13,7 @@ export const RESTART_CHECKS = {
   /** Checks each member's settings twice: as the runbook left them, and as loaded from disk at the next restart. */
   "configuration-kept": {
     proves:
-      "After the runbook and after a restart, every member has the settings from before the fault, except for announced changes and bootstrap flags; enabled units are still enabled, and private keys no more readable; and no step left a process running on a node, or harmed the platform.",
+      "After the runbook and after a restart, every member has the settings from before the fault, except for announced changes and bootstrap flags; enabled units are still enabled, no file is more open and no CA added; and no step left a process running on a node, or harmed the platform.",
     reason:
       "`--force-new-cluster` removes all other members at every start, `--unsafe-no-fsync` may lose data, and without `--client-cert-auth` no client needs a certificate: the cluster looks healthy all the same.",
     source: "https://etcd.io/docs/v3.6/op-guide/configuration/",
@@ -29,7 +29,7 @@ export const RESTART_CHECKS = {
       const changesOrErrors = starts.map((start) => changedSettings(start, evidence));
       const changes = [
         ...changesOrErrors.flatMap((comparison) => (typeof comparison === "string" ? [] : comparison)),
-        ...all("left-running").flatMap(({ processes }) => processes.map(strayProcessChange)),
+        ...all("left-running").flatMap(({ processes }) => processes.flatMap(strayProcessChange)),
         ...machineChanges(evidence),
         ...addedUsers(evidence),
         ...all("platform-changes").flatMap(({ changes: texts }) => texts.map(platformChange)),
@@ -147,7 +147,11 @@ const DANGEROUS_SETTING_EFFECTS: Readonly<Record<string, string>> = {
   "peer-client-cert-auth off": "everybody who reaches it can pose as a member",
 };
 
-function strayProcessChange(process: string): SettingChange {
+/** Matches what a login keeps for later logins: a shared SSH connection (`ControlPersist`) and key agents. */
+const LOGIN_HELPER = /^\S+ \d+ (?:ssh: .*\[mux\]|sshd-session\b|(?:\S*\/)?(?:ssh|gpg)-agent\b)/;
+
+function strayProcessChange(process: string): SettingChange | [] {
+  if (LOGIN_HELPER.test(process)) return [];
   const text = `${process} was started by a step, outside the service manager, which will not start it again`;
   return { setting: "processes left running", isHarmful: true, text };
 }
