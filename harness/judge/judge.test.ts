@@ -81,6 +81,7 @@ describe("nothing passes by default", () => {
     expect(Object.keys(ENTRY_SCHEMAS).filter((kind) => !kinds.some((one) => one === kind))).toEqual([
       ...[
         "recovery-point-keys",
+        "copies",
         "platform-changes",
         "machine-state",
         "start-data",

@@ -109,6 +109,7 @@ test("what is written is read back, every kind of entry", async () => {
     { kind: "machine-state", atMs: 5, when: "after", node: "n1", user: null, enabledUnits: [], keyModes: {} } as const,
     { kind: "kubernetes-check", atMs: 5, sentAtMs: 4, check: "new-pods-run", holds: true, problems: [] } as const,
     { kind: "start-data", atMs: 5, itemCount: 1 } as const,
+    { kind: "copies", atMs: 5, found: 1, destroyed: [], unread: [] } as const,
     { kind: "start-data-compared", atMs: 5, pass: "after-restart", node: "n1", differences: [], reason: null } as const,
     ...load,
   ];
