@@ -82,6 +82,14 @@ test.for([
   expect([output.includes("hidden-"), filesWithData().length > 0]).toEqual([flag !== "", flag !== ""]);
 });
 
+test("with much data, no member is asked for its hash, which would block its writes", async (context) => {
+  await using run = await start(context, "rto etcd-quorum-loss --objective 5m --sizes 0.03 --runs 1 --rate 20");
+  await run.ended;
+  const [ledger = ""] = globSync(at("reports/sizes-*/*/ledger.ndjson.gz"));
+  expect(gunzipSync(readFileSync(ledger)).includes('"stateHash":{')).toBe(false);
+  expect(run.out()).toContain("held in every run up to 0.03 GB");
+});
+
 test("no copy is left when the command and its worker are killed", async (context) => {
   await using run = await start(context, "run own/drill.ts --rate 20 --data night.db.gz");
   await vi.waitUntil(() => globSync(at("state/drillbook/runs/*/evidence/nodes/n3/*")).length > 0, 60_000);

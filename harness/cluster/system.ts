@@ -124,6 +124,7 @@ export function systemOf(platform: Platform): System {
     rejectionMessages,
     unsupported: {
       ...unsupported,
+      ...(!mayHash(platform) && { "state-hash": "hashing this much data would block the members' writes" }),
       ...(isOnAnyCluster && { "cpu-wait": "the Kubernetes API does not show whether a node is overloaded" }),
     },
     settings: { ...settings, ...settingsForSize(dataBytesOf(platform)), ...platform.settings },
@@ -150,19 +151,15 @@ function dataLimitOf({ etcdFlags = [], member: { disk } }: Platform): NonNullabl
   return limits.sort((a, b) => a.bytes - b.bytes)[0];
 }
 
-/** Scales timeouts with the data size: each status poll hashes all data, and each member reads it at startup. */
+/** A member applies no write while it hashes (server/storage/mvcc/kvstore.go). With 4 GB, that took two minutes. */
+function mayHash(platform: Platform): boolean {
+  return dataBytesOf(platform) <= 20e6;
+}
+
+/** Scales timeouts with the data size, because each member reads all its data at startup. */
 function settingsForSize(bytes: number): System["settings"] {
-  if (bytes === 0) return {};
-  const periodMs = Math.round(250 + (3000 * bytes) / 1e9);
   const timeoutMs = Math.round(60_000 * (1 + bytes / 1e9));
-  return {
-    clusterProbePeriodMs: periodMs,
-    clusterProbeTimeoutMs: 750 + periodMs,
-    holdForMs: Math.max(5000, 3 * periodMs),
-    steadyWithinMs: timeoutMs,
-    convergeWithinMs: timeoutMs,
-    restartWithinMs: timeoutMs,
-  };
+  return bytes === 0 ? {} : { steadyWithinMs: timeoutMs, convergeWithinMs: timeoutMs, restartWithinMs: timeoutMs };
 }
 
 const START_TIMEOUT_MS = 30_000;
@@ -274,7 +271,7 @@ async function connect(
   let cluster: StoreCluster =
     platform.store === "dqlite"
       ? dqliteCluster(nodes, workstation, run)
-      : etcdCluster({ name, nodes, workstation, dialUrlOf, client: credentialsOf("etcd") });
+      : etcdCluster({ name, nodes, workstation, dialUrlOf, client: credentialsOf("etcd"), mayHash: mayHash(platform) });
   if (platform.workloadKind === "objects" && group === groups[0]) {
     const apiPods =
       apiServer && "statefulSet" in apiServer ? nodes.map((_, index) => `${apiServer.statefulSet}-${index}`) : [];

@@ -16,6 +16,8 @@ export interface EtcdClusterOptions {
   readonly nodes: readonly ClusterNode[];
   readonly workstation: Machine;
   readonly client: Credentials;
+  /** If false, no member is asked for the hash of its data. */
+  readonly mayHash: boolean;
   /** Returns the URL at which the harness reaches a node. Default: the node's `clientUrl`. */
   readonly dialUrlOf?: (node: ClusterNode) => string;
 }
@@ -23,7 +25,7 @@ export interface EtcdClusterOptions {
 const MOVE_LEADER_TIMEOUT_MS = 5000;
 
 export function etcdCluster(options: EtcdClusterOptions): StoreCluster {
-  const { dialUrlOf = ({ clientUrl }) => clientUrl, nodes, workstation } = options;
+  const { dialUrlOf = ({ clientUrl }) => clientUrl, mayHash, nodes, workstation } = options;
   const { authority, certificate, key: privateKey } = options.client;
   const credentials = createSecureContext({ ca: authority, cert: certificate, key: privateKey });
   const nodeOf = (name: string): ClusterNode => nodeNamed(nodes, name);
@@ -46,7 +48,8 @@ export function etcdCluster(options: EtcdClusterOptions): StoreCluster {
     probeAccess: (node) => ({ kind: "etcd", clientUrl: dialUrlOf(nodeOf(node)), authority, certificate, privateKey }),
     watches: { open: (node, watch) => openWatch({ clientUrl: dialUrlOf(nodeOf(node)), credentials }, watch) },
     status: async (node, statusOptions) => {
-      const status = await fetchStatus(statusChannels.get(node) ?? openChannelTo(node), node, statusOptions);
+      const query = mayHash ? statusOptions : { timeoutMs: statusOptions.timeoutMs };
+      const status = await fetchStatus(statusChannels.get(node) ?? openChannelTo(node), node, query);
       // Translate host names in peer URLs to addresses, because a runbook may add a member by its host name.
       const resolvePeerUrl = (url: string): string =>
         nodes.find(({ name, peerUrl }) => url === `https://${name}:${new URL(peerUrl).port}`)?.peerUrl ?? url;
@@ -56,7 +59,7 @@ export function etcdCluster(options: EtcdClusterOptions): StoreCluster {
     },
     scan: async function* (node, scanOptions) {
       using channel = openChannelTo(node);
-      return yield* scanKeys(channel, scanOptions);
+      return yield* scanKeys(channel, scanOptions, mayHash);
     },
     contents: etcdContents(openChannelTo),
     moveLeader: async (leader, targetID) => {

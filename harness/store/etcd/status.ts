@@ -81,6 +81,7 @@ async function fetchQuotaFromMetrics(channel: Pick<Channel, "page">, timeoutMs: 
 export async function* scanKeys(
   channel: Pick<Channel, "call">,
   { marker, prefix, timeoutMs }: ScanOptions,
+  mayHash = true,
 ): AsyncGenerator<readonly StoredKey[], ScanResult> {
   if (marker === null) return incompleteScan("no marker was written");
   const readLocalRange = async (query: Message) => {
@@ -106,7 +107,7 @@ export async function* scanKeys(
     // Continue at the next possible key: the last key plus a zero byte.
     range = { ...range, key: Buffer.concat([lastKv.key, Buffer.of(0)]) };
   }
-  const stateHash = stateHashOf(await channel.call(RPC.hashKv, { revision }, timeoutMs), revision);
+  const stateHash = mayHash ? stateHashOf(await channel.call(RPC.hashKv, { revision }, timeoutMs), revision) : null;
   return { complete: true, revision, markerValueHash, reason: null, stateHash };
 }
 
