@@ -45,7 +45,7 @@ test.concurrent.for(ENDINGS)("$how after $afterMs ms blames nobody and leaves no
   run.kill(ending.how === "SIGINT" ? "SIGINT" : "SIGKILL");
   if (ending.how.includes("every")) for (const { pid } of labelledProcesses(runId())) sendSignal(pid, "SIGKILL");
   await run.ended;
-  await expect.poll(() => labelledProcesses(runId()), { timeout: 120_000 }).toEqual([]);
+  await context.expect.poll(() => labelledProcesses(runId()), { timeout: 120_000 }).toEqual([]);
   const env = { ...process.env, XDG_STATE_HOME: stateDir };
   await $({ cwd, env, quiet: true })`${process.execPath} ${ROOT}/harness/cli/drillbook.js clean`;
 

@@ -144,6 +144,7 @@ pre { margin: 0 0 .5rem; white-space: pre-wrap; } pre code { font-size: .95em; }
 @media screen and (max-width: 46rem) {
   main, footer { padding: .7rem .8rem; }
   h1 { font-size: 1.15rem; } .verdict { padding: .6rem .8rem; }
+  .overview td:not(:first-child) { white-space: normal; }
   .tracks { --names: 0rem; --values: 0rem; margin: 0 .6rem; }
   .track { grid-template-columns: 1fr auto; } .track svg { grid-area: 2 / 1 / 3 / 3; }
   .block { grid-template-columns: minmax(0, 1fr); } .result { border-left: 0; border-top: 1px solid var(--line); }
