@@ -129,6 +129,7 @@ export function systemOf(platform: Platform): System {
     },
     settings: { ...settings, ...settingsForSize(dataBytesOf(platform)), ...platform.settings },
     ...(platform.data && {
+      dataBytes: dataBytesOf(platform),
       data: { ...platform.data, machines: members.length + spares.length, limit: dataLimitOf(platform) },
       withData: (data) => systemOf({ ...platform, data }),
     }),

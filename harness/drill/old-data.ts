@@ -10,6 +10,8 @@ import { enterPhase, statusesOf, type Context } from "./stage.ts";
 
 /** A member restarted on old data is watched for two election timeouts plus this. If rejected, it exits in 2 s. */
 const OBSERVE_MARGIN_MS = 6000;
+/** A member reads its WAL and its database before it meets its peers. */
+const START_MS_PER_BYTE = 30_000 / 1e9;
 const POLL_EVERY_MS = 500;
 const OPERATION_TIMEOUT_MS = 1000;
 const MAX_REJECTION_LOG_LINES = 3;
@@ -108,7 +110,8 @@ async function startLostMember(ctx: Context, node: ClusterNode): Promise<Revived
 /** Records how members restarted on pre-fault data behave, until each has exited or accepted a write, or time is up. */
 async function observeOldMembers(ctx: Context, nodes: readonly ClusterNode[]): Promise<void> {
   const { drill, ledger, run } = ctx;
-  const deadlineMs = run.clock.nowMs() + 2 * drill.system.electionTimeoutMs + OBSERVE_MARGIN_MS;
+  const { dataBytes = 0, electionTimeoutMs } = drill.system;
+  const deadlineMs = run.clock.nowMs() + dataBytes * START_MS_PER_BYTE + 2 * electionTimeoutMs + OBSERVE_MARGIN_MS;
   for (let keepWatching = nodes.length > 0; keepWatching && run.clock.nowMs() < deadlineMs;) {
     await run.clock.sleep(POLL_EVERY_MS, run.signal);
     const runningNodes = nodes.filter(({ machine, process }) => machine.isRunning(process));

@@ -16,6 +16,16 @@ function sample(gigabytes: number, seconds: readonly (number | null)[], steps: r
   return { gigabytes, copyMs: 1000 * gigabytes, runs };
 }
 
+test("names the check that fails a run which recovered in time", () => {
+  const findings = [
+    { checkId: "loss-within-objective", outcome: "failed", summary: "Too much.", details: [] },
+  ] as const;
+  const runs = [{ result: sampleResult({ outcome: "failed", findings }), steps: [] }];
+  expect(renderSizes([{ gigabytes: 1, copyMs: 1, runs }], 60_000).markdown).toContain(
+    "At 1 GB, check loss-within-objective failed: Too much.",
+  );
+});
+
 const SLEEP = { line: 30, command: "sleep 5", status: "ran", exitCode: 0, startMs: 0, endMs: 5000 };
 const HEALTH = { ...SLEEP, line: 31, command: "etcdctl endpoint health", exitCode: 1 };
 

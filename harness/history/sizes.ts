@@ -130,11 +130,14 @@ function conclusionOf(points: readonly Point[], objectiveMs: number): readonly s
   ];
 }
 
-/** Names the step that fails at this size although a smaller one recovers, and a fixed wait in it or just before it. */
+/** Names the check or step that fails at this size. If a smaller size recovers, also a fixed wait at that step. */
 function breaksAt({ gigabytes, runs }: Point, points: readonly Point[]): readonly string[] {
   const steps = runs.find((run) => run.steps.some(hasFailed))?.steps.filter(({ startMs }) => startMs !== null) ?? [];
   const step = steps.find(hasFailed);
-  if (step === undefined) return [];
+  if (step === undefined) {
+    const failure = runs.flatMap(({ result }) => result.findings).find(({ outcome }) => outcome === "failed");
+    return failure ? [`At ${gigabytes} GB, check ${failure.checkId} failed: ${failure.summary}`] : [];
+  }
   const place = `At ${gigabytes} GB, line ${step.line}`;
   if (step.status === "timed-out")
     return [

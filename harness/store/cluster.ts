@@ -78,6 +78,8 @@ export interface System {
   readonly data?:
     | (StartData & { readonly machines: number; readonly limit?: { bytes: number; setting: string } | undefined })
     | undefined;
+  /** The size of the start data. Default: 0. */
+  readonly dataBytes?: number;
   /** Returns the same system with other start data. Undefined if the platform takes none. */
   readonly withData?: ((data: StartData) => System) | undefined;
   /** Creates the nodes and starts a member on each. Does not wait until the cluster is healthy. */
