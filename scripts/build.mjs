@@ -25,7 +25,7 @@ const ASSETS = [
   "harness/cli/drillbook.js",
   "harness/runbook/code/*.py",
   "scenarios/**/*.{md,sh,yaml,yml}",
-  "docs/**/*.{md,json,png,yml}",
+  "docs/**/*.{md,json,png,svg,yml}",
   "harness/{platforms,cli/templates,tools/images,tools/programs}/**",
   "scenarios/*/commands/*",
 ];

@@ -5,7 +5,7 @@ test("a disk that is too small for the data is refused", async () => {
   await expect(checkStartData({ gigabytes: 1e6, machines: 3 }, undefined, new DisposableStack())).rejects.toMatchObject(
     {
       code: "environment",
-      message: expect.stringMatching(/12 copies of 1000000 GB.*XDG_STATE_HOME/) as string,
+      message: expect.stringMatching(/15 copies of 1000000 GB.*XDG_STATE_HOME/) as string,
     },
   );
 });

@@ -10,8 +10,11 @@ import { openBackup } from "./open-backup.ts";
 /** The data for the drill's process: a snapshot is unpacked, and `backup` describes it for the ledger. */
 export interface CheckedData extends StartData, Pick<LedgerHeader, "backup"> {}
 
-/** A machine holds the data as its database, in its WAL, as a snapshot file, and restored beside the old folder. */
-const COPIES_PER_MACHINE = 4;
+/**
+ * A machine holds the data as its database, in its WAL, as a snapshot file, and restored beside the old folder.
+ * A database takes a fifth more than its values.
+ */
+const COPIES_PER_MACHINE = 5;
 
 /**
  * @param cleanup gets the unpacked backup.
