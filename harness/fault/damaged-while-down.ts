@@ -109,9 +109,10 @@ const MIN_WORKLOAD_WRITES = 40;
  * At a snapshot, the leader closes its segment one entry before the followers. That is the best chance for file names
  * that differ, and it lasts for one segment (about 290 writes). So the fault writes up to dqlite's first snapshot (1024
  * entries), then checks in small rounds. Later snapshots help less: once the leader takes one an entry late, all members
- * close the same segments from then on.
+ * close the same segments from then on. A damaged snapshot must be the newest of all members', which is a matter of
+ * chance at each snapshot. Seven were once too few; 250 rounds give 25.
  */
-const ROUNDS = { firstWrites: 1024, laterWrites: 100, max: 50 } as const;
+const ROUNDS = { firstWrites: 1024, laterWrites: 100, max: 250 } as const;
 
 /** Writes data until a copy of a peer's data folder could no longer repair the damage. Leaves the members paused. */
 async function writeUntilCopyCannotRepair(

@@ -1,22 +1,22 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <testsuites tests="36" failures="0" errors="0" skipped="1">
-  <testsuite name="etcd-quorum-loss" timestamp="2026-12-27T00:07:00.073Z" time="26.637383000000003" tests="36" failures="0" errors="0" skipped="1">
+  <testsuite name="etcd-quorum-loss" timestamp="2026-12-27T06:28:23.167Z" time="24.737011" tests="36" failures="0" errors="0" skipped="1">
     <properties>
-      <property name="run" value="20261227T000658Z-etcd-quorum-loss-d489"/>
-      <property name="seed" value="427741820"/>
-      <property name="writes possible again" value="8.66 s"/>
-      <property name="full recovery" value="26.43 to 26.64 s (RTO 120 s: met)"/>
-      <property name="time by phase" value="fault to first error 0.00 s + Drillbook's wait for the alert 3.18 s + wait for first step 0.02 s + runbook 23.44 s + settling 0.00 s"/>
+      <property name="run" value="20261227T062821Z-etcd-quorum-loss-1625"/>
+      <property name="seed" value="1519606944"/>
+      <property name="writes possible again" value="8.04 s"/>
+      <property name="full recovery" value="24.61 to 24.74 s (RTO 2m: met)"/>
+      <property name="time by phase" value="fault to first error 0.01 s + Drillbook's wait for the alert 3.16 s + wait for first step 0.02 s + runbook 21.55 s + settling 0.00 s"/>
       <property name="not included" value="the time that people need to react"/>
-      <property name="data" value="475 kB"/>
-      <property name="acknowledged writes lost" value="0 of 4,427 (RPO 0 s: met)"/>
-      <property name="other writes" value="3,831 refused; 1,100 got no reply, of which 38 took effect. These never count as lost"/>
-      <property name="slowest steps" value="4. Take the flag out again (line 108) 7.41 s; 6. Add the first replacement (line 158) 7.22 s; 1. Confirm that this is the disaster (line 49) 2.03 s"/>
+      <property name="data" value="487 kB"/>
+      <property name="acknowledged writes lost" value="0 of 4,848 (RPO 0s: met)"/>
+      <property name="other writes" value="3,584 refused; 559 got no reply, of which 18 took effect. These never count as lost"/>
+      <property name="slowest steps" value="4. Take the flag out again (line 108) 7.47 s; 7. Add the second replacement (line 178) 4.97 s; 1. Confirm that this is the disaster (line 49) 2.04 s"/>
       <property name="checks" value="34 of 35 passed, 1 skipped"/>
     </properties>
-    <testcase classname="etcd-quorum-loss" name="verdict" time="26.637383000000003">
-      <system-out><![CDATA[passed: Recovered in 26.64 s; writes were possible after 8.66 s. No acknowledged write was lost. 58 of 58 steps ran as written.
-Service was back for good 16.39 s after the fault. Writes had resumed earlier, but stopped again for 7.51 s in total.
+    <testcase classname="etcd-quorum-loss" name="verdict" time="24.737011">
+      <system-out><![CDATA[passed: Recovered in 24.74 s; writes were possible after 8.04 s. No acknowledged write was lost. 58 of 58 steps ran as written.
+Service was back for good 15.76 s after the fault. Writes had resumed earlier, but stopped again for 7.47 s in total.
 Upgrade not checked: the next minor version is not here. `npx --no-install drillbook run etcd-quorum-loss --upgrade` gets it, once for all drills.
 etcd loses its majority for good and is recovered from the one survivor]]></system-out>
     </testcase>
@@ -24,7 +24,7 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
       <system-out><![CDATA[passed: The cluster had been steady for 5.00 s or more before the injection.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="workload-adequate">
-      <system-out><![CDATA[passed: 996 of 1000 writes planned in the 5.00 s before the injection were acknowledged, the last one 1 ms before it.]]></system-out>
+      <system-out><![CDATA[passed: 991 of 1000 writes planned in the 5.00 s before the injection were acknowledged, the last one 4 ms before it.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="fault-confirmed">
       <system-out><![CDATA[passed: The probes saw all 4 symptoms of the fault after the injection, and none before.]]></system-out>
@@ -51,31 +51,31 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
       <system-out><![CDATA[passed: Each of 3 members acknowledged writes after the recovery and after the restart.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="timing-reliable">
-      <system-out><![CDATA[passed: The harness's event loop stalled for at most 46 ms. The probes paused for at most 21 ms beyond their period.]]></system-out>
+      <system-out><![CDATA[passed: The harness's event loop stalled for at most 53 ms. The probes paused for at most 23 ms beyond their period.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="recovery-time-within-objective">
-      <system-out><![CDATA[passed: The recovery took between 26.43 s and 26.64 s; the objective is 120.00 s.]]></system-out>
+      <system-out><![CDATA[passed: The recovery took between 24.61 s and 24.74 s; the objective is 120.00 s.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="read-back-complete">
       <system-out><![CDATA[passed: All 3 members were read back twice.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="acknowledged-writes-kept">
-      <system-out><![CDATA[passed: All 4427 acknowledged writes are present on every member. So are the 15 items from before the drill.]]></system-out>
+      <system-out><![CDATA[passed: All 4848 acknowledged writes are present on every member. So are the 15 items from before the drill.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="no-stale-values">
-      <system-out><![CDATA[passed: No member holds a replaced, deleted or foreign value. 38 of 1100 writes without a reply were applied, which is allowed.]]></system-out>
+      <system-out><![CDATA[passed: No member holds a replaced, deleted or foreign value. 18 of 559 writes without a reply were applied, which is allowed.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="no-duplicate-writes">
       <system-out><![CDATA[passed: Every acknowledged put is stored at its original revision, and no put was applied twice.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="transactions-atomic">
-      <system-out><![CDATA[passed: All 406 acknowledged transactions over several keys are atomic.]]></system-out>
+      <system-out><![CDATA[passed: All 408 acknowledged transactions over several keys are atomic.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="loss-within-objective">
       <system-out><![CDATA[passed: 0 acknowledged writes are lost (0 ms of data); the RPO is 0 ms.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="linearizable">
-      <system-out><![CDATA[passed: The reads of 597 keys are linearizable, per key and per transaction; the order across unrelated keys was not checked.]]></system-out>
+      <system-out><![CDATA[passed: The reads of 630 keys are linearizable, per key and per transaction; the order across unrelated keys was not checked.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="members-agree">
       <system-out><![CDATA[passed: All 3 members have the same data, key by key and by their own hashes.]]></system-out>
@@ -84,7 +84,7 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
       <system-out><![CDATA[passed: All 3 members kept their data over the restart, key by key.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="revision-monotonic">
-      <system-out><![CDATA[passed: All 3811 revisions are in order; the 2521 after the runbook began are above the previous maximum, 2826.]]></system-out>
+      <system-out><![CDATA[passed: All 4241 revisions are in order; the 2753 after the runbook began are above the previous maximum, 2924.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="membership-as-promised">
       <system-out><![CDATA[passed: Every member lists 3 voters with their nodes' addresses.]]></system-out>
@@ -114,7 +114,7 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
       <system-out><![CDATA[passed: All 3 members were rebooted in turn; the same members in the same cluster were steady again.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="watches-complete">
-      <system-out><![CDATA[passed: 3 watchers received 12918 changes in order, each once and none left out. watcher-n3 lost its connection 1 time, was refused 101 times and went on. watcher-n1 lost its connection 2 times, was refused 9 times and went on. watcher-n2 lost its connection 1 time, was refused 70 times and went on.]]></system-out>
+      <system-out><![CDATA[passed: 3 watchers received 14133 changes in order, each once and none left out. watcher-n1 lost its connection 2 times, was refused 13 times and went on. watcher-n3 lost its connection 1 time, was refused 88 times and went on. watcher-n2 lost its connection 1 time, was refused 64 times and went on.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="no-fatal-log-line">
       <system-out><![CDATA[passed: No fatal line or panic in the logs of 3 members after the recovery.]]></system-out>

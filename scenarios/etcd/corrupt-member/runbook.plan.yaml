@@ -1,5 +1,5 @@
 runbook: runbook.md
-variables: [ ETCDCTL_*, FAILED_*, HEALTHY_*, PEER_URL ]
+variables: [ETCDCTL_*, FAILED_*, HEALTHY_*, PEER_URL]
 steps:
   - { block: etcdctl member list, on: healthy, readOnly: true }
   - { block: etcdctl endpoint hashkv, on: healthy, readOnly: true, timeout: 30s, name: confirm-failed }
