@@ -1,9 +1,8 @@
 /** Joins a platform with its store: what a drill needs to know before the start, and the start itself. */
 import { randomBytes } from "node:crypto";
-import { statSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { DrillError, formatMs, waitUntil, type RunContext } from "../core/index.ts";
-import { recorderOfSecondCluster } from "../ledger/index.ts";
+import { recorderOfSecondCluster, TOO_LARGE_TO_HASH } from "../ledger/index.ts";
 import { kindNodeImage, LOAD_BALANCER_IMAGE, type OwnProgram } from "../tools/index.ts";
 import {
   dqliteCluster,
@@ -12,6 +11,7 @@ import {
   ownKeys,
   recordNode,
   roleEnvironment,
+  startDataBytes,
   stopMember,
   storeDefaults,
   STORES,
@@ -124,22 +124,17 @@ export function systemOf(platform: Platform): System {
     rejectionMessages,
     unsupported: {
       ...unsupported,
-      ...(!mayHash(platform) && { "state-hash": "hashing this much data would block the members' writes" }),
+      ...(!mayHash(platform) && { "state-hash": TOO_LARGE_TO_HASH }),
       ...(isOnAnyCluster && { "cpu-wait": "the Kubernetes API does not show whether a node is overloaded" }),
     },
-    settings: { ...settings, ...settingsForSize(dataBytesOf(platform)), ...platform.settings },
+    settings: { ...settings, ...settingsForSize(startDataBytes(platform.data)), ...platform.settings },
     ...(platform.data && {
-      dataBytes: dataBytesOf(platform),
       data: { ...platform.data, machines: members.length + spares.length, limit: dataLimitOf(platform) },
       withData: (data) => systemOf({ ...platform, data }),
     }),
     provision: async (options) => provision(platform, system.settings.steadyWithinMs ?? START_TIMEOUT_MS, options),
   };
   return system;
-}
-
-function dataBytesOf({ data: { gigabytes = 0, snapshot } = {} }: Platform): number {
-  return gigabytes * 1e9 + (snapshot === undefined ? 0 : (statSync(snapshot, { throwIfNoEntry: false })?.size ?? 0));
 }
 
 function dataLimitOf({ etcdFlags = [], member: { disk } }: Platform): NonNullable<System["data"]>["limit"] {
@@ -154,7 +149,7 @@ function dataLimitOf({ etcdFlags = [], member: { disk } }: Platform): NonNullabl
 
 /** A member applies no write while it hashes (server/storage/mvcc/kvstore.go). With 4 GB, that took two minutes. */
 function mayHash(platform: Platform): boolean {
-  return dataBytesOf(platform) <= 20e6;
+  return startDataBytes(platform.data) <= 20e6;
 }
 
 /** Scales timeouts with the data size, because each member reads all its data at startup. */
@@ -213,7 +208,7 @@ function siteOf({ machines, workstation, ...nodes }: Nodes, { platform, programs
     runId: run.runId,
     programs,
     snapshot: platform.data?.snapshot,
-    dataBytes: dataBytesOf(platform),
+    dataBytes: startDataBytes(platform.data),
     nodes: hosts,
     node: (name) => hosts.find((host) => host.name === name) ?? refuse(`site.node: there is no machine ${name}`),
     workstation: hostOf(workstation, run),

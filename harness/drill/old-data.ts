@@ -5,7 +5,7 @@
 import { messageOf } from "../core/index.ts";
 import type { OldData, SetAsideData } from "../fault/index.ts";
 import type { OldDataAttempt, OldDataEntry } from "../ledger/index.ts";
-import { readProcessLog, stopMember, type ClusterNode } from "../store/index.ts";
+import { readProcessLog, startDataBytes, stopMember, type ClusterNode } from "../store/index.ts";
 import { enterPhase, statusesOf, type Context } from "./stage.ts";
 
 /** A member restarted on old data is watched for two election timeouts plus this. If rejected, it exits in 2 s. */
@@ -110,8 +110,9 @@ async function startLostMember(ctx: Context, node: ClusterNode): Promise<Revived
 /** Records how members restarted on pre-fault data behave, until each has exited or accepted a write, or time is up. */
 async function observeOldMembers(ctx: Context, nodes: readonly ClusterNode[]): Promise<void> {
   const { drill, ledger, run } = ctx;
-  const { dataBytes = 0, electionTimeoutMs } = drill.system;
-  const deadlineMs = run.clock.nowMs() + dataBytes * START_MS_PER_BYTE + 2 * electionTimeoutMs + OBSERVE_MARGIN_MS;
+  const { data, electionTimeoutMs } = drill.system;
+  const deadlineMs =
+    run.clock.nowMs() + startDataBytes(data) * START_MS_PER_BYTE + 2 * electionTimeoutMs + OBSERVE_MARGIN_MS;
   for (let keepWatching = nodes.length > 0; keepWatching && run.clock.nowMs() < deadlineMs;) {
     await run.clock.sleep(POLL_EVERY_MS, run.signal);
     const runningNodes = nodes.filter(({ machine, process }) => machine.isRunning(process));

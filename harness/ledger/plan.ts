@@ -225,6 +225,8 @@ export const store = z.strictObject({ unsupported: z.partialRecord(z.enum(STORE_
 export type StorePlan = Infer<typeof store>;
 /** Each unsupported feature, with a one-sentence reason for the report. */
 export type UnsupportedFeatures = StorePlan["unsupported"];
+/** Why `state-hash` is off in a store that has it. */
+export const TOO_LARGE_TO_HASH = "hashing this much data would block the members' writes";
 
 const recoveryPoint = z.union([
   z.strictObject({

@@ -1,7 +1,7 @@
 /** What a pass does not cover. It stands in the verdict's first lines. */
 import { unique } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
-import { entriesOf, type Ledger } from "../ledger/index.ts";
+import { entriesOf, TOO_LARGE_TO_HASH, type Ledger } from "../ledger/index.ts";
 
 export function limitsOfPass(ledger: Ledger, { control, environment, outcome, runbook }: DrillResult): string[] {
   if (outcome !== "passed" || control !== "none" || runbook === null) return [];
@@ -11,6 +11,9 @@ export function limitsOfPass(ledger: Ledger, { control, environment, outcome, ru
     ...newTimersNote(ledger),
     ...changedFilesNote(ledger),
     ...(oneUser ? [`File ownership was not checked: ${oneUser.reason}.`] : []),
+    ...(ledger.header.plan.store.unsupported["state-hash"] === TOO_LARGE_TO_HASH
+      ? [`The members were compared key by key, not by hash: ${TOO_LARGE_TO_HASH}.`]
+      : []),
   ];
 }
 

@@ -5,7 +5,7 @@ import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { HOSTILE_STRINGS, withHostileText } from "../../fixtures/reports/hostile.ts";
 import { mapEntries, healthyLedger } from "../../fixtures/ledgers/build.ts";
 import type { DrillResult } from "../judge/index.ts";
-import { readLedger } from "../ledger/index.ts";
+import { readLedger, TOO_LARGE_TO_HASH } from "../ledger/index.ts";
 import { runReport } from "./run-report.ts";
 import { renderVerdict, type RenderVerdictOptions } from "./verdict.ts";
 
@@ -55,6 +55,16 @@ test.for([
   const text = verdictOf(sampleResult({ outcome: "interrupted", notes: [note] }), PLAIN, { ...recorded, entries });
   expect(text).toMatch(says);
   expect(text).not.toContain("ran as written");
+});
+
+test.for([
+  [TOO_LARGE_TO_HASH, true],
+  ["no dqlite member hashes its data", false],
+] as const)("a pass without hashes, because %s, says so: %s", ([reason, says]) => {
+  const { header } = LEDGER;
+  const plan = { ...header.plan, store: { unsupported: { "state-hash": reason } } };
+  const [, summary = ""] = verdictOf(sampleResult(), PLAIN, { ...LEDGER, header: { ...header, plan } }).split("\n");
+  expect(summary.includes("The members were compared key by key, not by hash")).toBe(says);
 });
 
 test("a failed drill names the failed checks and counts those that could not be decided", () => {

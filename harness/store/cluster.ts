@@ -1,4 +1,5 @@
 /** The interface of a cluster under test. Methods never retry, and never throw for an unreachable member. */
+import { statSync } from "node:fs";
 import type { RunContext } from "../core/index.ts";
 import type {
   CommandLineStyle,
@@ -78,8 +79,6 @@ export interface System {
   readonly data?:
     | (StartData & { readonly machines: number; readonly limit?: { bytes: number; setting: string } | undefined })
     | undefined;
-  /** The size of the start data. Default: 0. */
-  readonly dataBytes?: number;
   /** Returns the same system with other start data. Undefined if the platform takes none. */
   readonly withData?: ((data: StartData) => System) | undefined;
   /** Creates the nodes and starts a member on each. Does not wait until the cluster is healthy. */
@@ -92,6 +91,11 @@ export interface StartData {
   readonly snapshot?: string | undefined;
   /** How much random data Drillbook writes after the start. */
   readonly gigabytes?: number | undefined;
+}
+
+/** The size of the start data. A missing backup counts as empty. */
+export function startDataBytes({ gigabytes = 0, snapshot }: StartData = {}): number {
+  return gigabytes * 1e9 + (snapshot === undefined ? 0 : (statSync(snapshot, { throwIfNoEntry: false })?.size ?? 0));
 }
 
 /** The drill settings whose defaults depend on the kind of cluster (etcd, dqlite, ...). */
