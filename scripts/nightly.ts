@@ -17,23 +17,23 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, relative } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { execa } from "execa";
 import picomatch from "picomatch";
 import type { JsonTestResults } from "vitest/node";
 import { ownFolder, tryOr, unknownName } from "../harness/core/index.ts";
 import { parseSuite } from "../harness/judge/index.ts";
 import { outcomeReasons } from "../harness/report/index.ts";
-import { NUMBERED_SLICES, slicesOf, type Job, type ListedCase, type Slice } from "./nightly/slices.ts";
+import { NUMBERED_SLICES, singleCasesOf, slicesOf, type Job, type ListedCase, type Slice } from "./nightly/slices.ts";
 import { formatTable, parseTable, stalestFirst, type Table } from "./nightly/table.ts";
 import { parseScriptOptions } from "./script-options.ts";
 
 const USAGE = `Usage: npm run nightly -- [--only '3,deckhouse-*'] [--slices N] [--seed N] [--list]
-  --only     names or patterns of slices
+  --only     names or patterns of slices, or names of cases
   --slices   stop after this many
   --seed     repeat a run (default: a new seed for each slice)
   --list     print the slices, the stalest first`;
-const options = parseScriptOptions(USAGE, { only: "*", slices: "", seed: "" }, ["list", "of-this-commit"]);
+const options = parseScriptOptions(USAGE, { only: "**", slices: "", seed: "" }, ["list", "of-this-commit"]);
 if (!/^\d*$/.test(options.slices + options.seed)) exitWithUsage("--slices and --seed take a number.");
 
 const ROOT = dirname(import.meta.dirname);
@@ -99,7 +99,7 @@ async function main(): Promise<number> {
     if (obstacle !== null) results.push(...slice.rows.map((row) => ({ row, ...obstacle })));
     for (const job of obstacle === null ? slice.jobs : []) {
       if (isInterrupted) break;
-      const jobResults = job.kind === "drills" ? await runDrills(job, seed) : await runTests(job.project);
+      const jobResults = job.kind === "drills" ? await runDrills(job, seed) : await runTests(job.file);
       results.push(...jobResults);
       record(jobResults, allSlices);
     }
@@ -125,16 +125,12 @@ async function installHead(): Promise<void> {
 
 function selectedSlices(slices: readonly Slice[]): readonly Slice[] {
   const patterns = options.only.split(",");
-  const unmatched = patterns.find((pattern) => !slices.some(({ name }) => picomatch.isMatch(name, pattern)));
-  if (unmatched !== undefined)
-    console.error(
-      `--only: ${unknownName(
-        "slice",
-        unmatched,
-        slices.map(({ name }) => name),
-      )}`,
-    );
-  const selected = unmatched === undefined ? slices.filter(({ name }) => picomatch.isMatch(name, patterns)) : [];
+  // A pattern finds no single cases, or the default would run each of them twice.
+  const known = [...slices, ...singleCasesOf(slices).filter(({ name }) => patterns.includes(name))];
+  const unmatched = patterns.find((pattern) => !known.some(({ name }) => picomatch.isMatch(name, pattern)));
+  const names = slices.flatMap(({ name, rows }) => [name, ...rows]);
+  if (unmatched !== undefined) console.error(`--only: ${unknownName("slice", unmatched, [...new Set(names)])}`);
+  const selected = unmatched === undefined ? known.filter(({ name }) => picomatch.isMatch(name, patterns)) : [];
   return stalestFirst(selected, readTable()).slice(0, options.slices === "" ? undefined : Number(options.slices));
 }
 
@@ -206,33 +202,23 @@ async function runDrills(
   });
 }
 
-async function runTests(name: string): Promise<readonly Result[]> {
-  const reportFile = join(scratch.path, `${name}.json`);
+async function runTests(file: string): Promise<readonly Result[]> {
+  const reportFile = join(scratch.path, `${basename(file)}.json`);
   const reporters = [
     "--reporter=default",
     "--reporter=./fixtures/live/skip-reporter.ts",
     "--reporter=json",
     `--outputFile.json=${reportFile}`,
   ];
-  const { failed } = await node(["node_modules/vitest/vitest.mjs", "run", "--project", name, ...reporters], checkout);
-  const files = tryOr(() => (JSON.parse(readFileSync(reportFile, "utf8")) as JsonTestResults).testResults, []);
-  const results = files.map(({ assertionResults: tests, name: file, status }): Result => {
-    const skipped = tests.filter((test) => test.status !== "passed" && test.status !== "failed").length;
-    const outcome = isInterrupted
-      ? "interrupted"
-      : status === "passed" && skipped === tests.length
-        ? "skipped"
-        : status;
-    return {
-      row: relative(checkout, file),
-      outcome,
-      note: skipped === 0 ? "" : `${skipped} of ${tests.length} skipped`,
-    };
-  });
-  const isUnexplained = failed && results.every(({ outcome }) => outcome !== "failed");
-  return isUnexplained
-    ? [{ row: `${name}-tests`, outcome: "broken", note: "Vitest failed outside any test" }]
-    : results;
+  const { failed } = await node(["node_modules/vitest/vitest.mjs", "run", file, ...reporters], checkout);
+  const report = tryOr(() => JSON.parse(readFileSync(reportFile, "utf8")) as JsonTestResults, null);
+  const { assertionResults: tests = [], status } = report?.testResults[0] ?? {};
+  if (isInterrupted) return [{ row: file, outcome: "interrupted", note: "" }];
+  if (status === undefined || (failed && status !== "failed"))
+    return [{ row: file, outcome: "broken", note: "Vitest failed outside any test" }];
+  const skipped = tests.filter((test) => test.status !== "passed" && test.status !== "failed").length;
+  const outcome = status === "passed" && skipped === tests.length ? "skipped" : status;
+  return [{ row: file, outcome, note: skipped === 0 ? "" : `${skipped} of ${tests.length} skipped` }];
 }
 
 function record(results: readonly Result[], slices: readonly Slice[]): void {

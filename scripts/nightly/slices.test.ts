@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { listScenariosIn, selectDrills } from "../../harness/cli/catalogue.ts";
 import { readScenarios } from "../../harness/cli/read-scenarios.ts";
 import { isInShard } from "../../harness/ledger/index.ts";
-import { slicesOf, type Job } from "./slices.ts";
+import { singleCasesOf, slicesOf, type Job } from "./slices.ts";
 import { formatTable, parseTable, stalestFirst, type Table } from "./table.ts";
 
 const drills = await readScenarios(listScenariosIn());
@@ -11,7 +11,7 @@ const slices = slicesOf(cases, (project) => [`one.${project}.test.ts`]);
 
 /** The cases that `drillbook run` picks for a job. */
 async function casesRunBy(job: Job): Promise<readonly string[]> {
-  if (job.kind === "tests") return [`one.${job.project}.test.ts`];
+  if (job.kind === "tests") return [job.file];
   const selectors = job.args.slice(
     0,
     job.args.findIndex((arg) => arg.startsWith("--")),
@@ -50,7 +50,13 @@ test("the ten numbered slices have every case that needs no Docker", () => {
 });
 
 test("each slice runs the cases of its rows", async () => {
-  for (const { jobs, rows } of slices) expect((await Promise.all(jobs.map(casesRunBy))).flat()).toEqual(rows);
+  for (const { jobs, rows } of [...slices, ...singleCasesOf(slices)])
+    expect((await Promise.all(jobs.map(casesRunBy))).flat()).toEqual(rows);
+});
+
+test("each row can run alone", () => {
+  const alone = [...slices, ...singleCasesOf(slices)].filter(({ name, rows }) => name === rows.join());
+  expect(alone.map(({ name }) => name).toSorted()).toEqual(slices.flatMap(({ rows }) => rows).toSorted());
 });
 
 const TABLE: Table = new Map([

@@ -12,7 +12,7 @@ export interface ListedCase {
 /** One call of `drillbook run`, or of Vitest. */
 export type Job =
   | { readonly kind: "drills"; readonly args: readonly string[]; readonly rowSuffix?: string }
-  | { readonly kind: "tests"; readonly project: string };
+  | { readonly kind: "tests"; readonly file: string };
 
 export interface Slice {
   readonly name: string;
@@ -37,17 +37,19 @@ export function slicesOf(cases: readonly ListedCase[], testFiles: (project: stri
   const plainCases = cases.filter((drill) => !needsDocker(drill));
   return [
     ...Array.from({ length: NUMBERED_SLICES }, (_, index) => numberedSlice(index + 1, plainCases)),
-    ...ALSO_IN_DOCKER.map((id) => dockerSlice(id, "docker", "@docker")),
+    ...ALSO_IN_DOCKER.map((id) => caseSlice(id, "docker", "@docker")),
     ...cases
       .filter(needsDocker)
-      .map(({ drillId, needs }) => dockerSlice(drillId, needs.includes("containers") ? "kind" : "docker")),
-    ...Object.entries(TEST_PROJECTS).map(([project, needs]): Slice => ({
-      name: `${project}-tests`,
-      rows: testFiles(project),
-      needs,
-      jobs: [{ kind: "tests", project }],
-    })),
+      .map(({ drillId, needs }) => caseSlice(drillId, needs.includes("containers") ? "kind" : "docker")),
+    ...Object.entries(TEST_PROJECTS).flatMap(([project, needs]) =>
+      testFiles(project).map((file): Slice => ({ name: file, rows: [file], needs, jobs: [{ kind: "tests", file }] })),
+    ),
   ];
+}
+
+/** A slice for each case of the numbered slices, so that one of them can run again alone. */
+export function singleCasesOf(slices: readonly Slice[]): Slice[] {
+  return slices.flatMap(({ name, rows }) => (rows.includes(name) ? [] : rows.map((id) => caseSlice(id, "nothing"))));
 }
 
 /** Two etcd clusters fit on two cores at this rate, a quarter of their own. */
@@ -75,8 +77,9 @@ function numberedSlice(index: number, cases: readonly ListedCase[]): Slice {
   };
 }
 
-function dockerSlice(id: string, needs: Slice["needs"], rowSuffix = ""): Slice {
+function caseSlice(id: string, needs: Slice["needs"], rowSuffix = ""): Slice {
+  const substrate = needs === "nothing" ? [] : ["--substrate", "docker"];
   // With `--shard`, even one run gives a suite.json.
-  const args = [id, "--substrate", "docker", "--shard", "1/1", ...MAX_RATE];
+  const args = [id, ...substrate, "--shard", "1/1", ...MAX_RATE];
   return { name: id + rowSuffix, rows: [id + rowSuffix], needs, jobs: [{ kind: "drills", args, rowSuffix }] };
 }
