@@ -123,11 +123,11 @@ const KINDS: readonly (readonly [kind: string, make: string, unpack: string, say
   ],
   ["compacted after a deletion", "cp compacted.db backup", "cat", /PASSED/],
   ["cut, with the size of a hash left over", "head -c -4096 good.db >backup", "cat", /SHA-256/],
-  ["cut at a page", "head -c -4128 good.db >backup", "cat", /is truncated/],
+  ["cut at a page", "head -c -4128 good.db >backup", "cat", /: it is truncated/],
   ["cut in half", "head -c 100001 good.db >backup", "cat", /is truncated/],
   ["a zeroed hash", "{ head -c -32 good.db; head -c 32 /dev/zero; } >backup", "cat", /SHA-256/],
   ["no hash", "head -c -32 good.db >backup", "cat", /--skip-hash-check/],
-  ["a newline after the hash", "{ cat good.db; echo; } >backup", "cat", /--skip-hash-check/],
+  ["a newline after the hash", "{ cat good.db; echo; } >backup", "cat", /cut or extended.*--skip-hash-check/],
   ["a hot copy", "cp good-copy.db backup", "cat", /--skip-hash-check/],
   ["a changed byte", "cp byte.db backup", "cat", /SHA-256/],
   ["a zeroed page under a right hash", "cp page.db backup", "cat", /page \d+ has the id 0/],
@@ -167,6 +167,29 @@ test.for(KINDS)("agrees with etcd on a backup: %s", async ([, make, unpack, says
   if (code === 0) expect(out).toContain(`200 keys at revision ${real.revision}`);
   else if (code === 4) expect(await restoreForReal(etcd, "--skip-hash-check")).toMatchObject({ does: "serves" });
   else expect(code).toBe(1);
+});
+
+test.for(["cp aged.gz backup", "tar -cf backup aged.gz"])(
+  "takes the age from gzip's header: %s",
+  async (make, context) => {
+    await setUp(context);
+    await sh(`cp good.db aged; touch -d '10 days ago' aged; gzip -f aged; touch aged.gz; ${make}`);
+    const { code, out } = await inspect("backup", "--max-age=26h");
+    expect([code, out]).toEqual([1, expect.stringMatching(/older than .* in the archive/)]);
+  },
+);
+
+test.for([
+  ["xz", 'python3 -c \'import lzma; lzma.open("backup", "wb").__enter__().write(open("good.db", "rb").read())\''],
+  ["bzip2", 'python3 -c \'import bz2; bz2.open("inner", "wb").__enter__().write(b"a")\'; tar -czf backup inner'],
+  ["openssl", "openssl enc -aes256 -pbkdf2 -k a <good.db >backup"],
+] as const)("does not call a backup damaged that is packed with %s", async ([program, make], context) => {
+  await setUp(context);
+  await sh(make);
+  expect(await inspect("backup")).toEqual({
+    code: 2,
+    out: expect.stringContaining(`packed with ${program}`) as string,
+  });
 });
 
 test(

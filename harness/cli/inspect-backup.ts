@@ -50,7 +50,7 @@ export async function inspectBackup(file: string, flags: InspectFlags, terminal:
 }
 
 /** Says what a restore with this version of etcd would do. Without one, any new enough version is assumed. */
-export function findingsOf({ contents, damage }: Backup, etcdVersion: string | undefined): BackupFinding[] {
+export function findingsOf({ contents, damage, sizeBytes }: Backup, etcdVersion: string | undefined): BackupFinding[] {
   const failed = (text: string): BackupFinding => ({ outcome: "failed", text });
   if (contents === null || damage.length > 0)
     return damage.slice(0, MAX_DAMAGE_LINES).map((text) => failed(`The backup cannot be restored: ${text}.`));
@@ -72,8 +72,9 @@ export function findingsOf({ contents, damage }: Backup, etcdVersion: string | u
   if (!contents.hasHash)
     findings.push({
       outcome: "inconclusive",
-      text: "It has no hash, like a copy of member/snap/db. A restore needs --skip-hash-check, and a changed value would go unnoticed. Take backups with `etcdctl snapshot save`.",
+      text: `It has no hash, ${sizeBytes % 512 === 0 ? "like a copy of member/snap/db" : "and its size shows that it was cut or extended"}. A restore needs --skip-hash-check, and a changed value would go unnoticed. Take backups with \`etcdctl snapshot save\`.`,
     });
+  if (contents.keys === 0) findings.push({ outcome: "passed", text: "It holds no key. Is it of the right cluster?" });
   return findings;
 }
 

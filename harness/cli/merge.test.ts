@@ -24,6 +24,13 @@ test.for([
   expect(await drillbook("judge", join(suite, ".."))).toBe(exitCode);
 });
 
+test("merge refuses a pass whose run is missing", async () => {
+  await drillbook("run", "passes", "--shard", "1/1", "--out", "1");
+  for (const path of globSync(at("1/*-passes-*"))) rmSync(path, { recursive: true });
+  expect(await drillbook("merge", "1", "--out", "night")).toBe(3);
+  expect(terminal().err()).toMatch(/1\/\S+-passes-\S+ has no ledger/);
+});
+
 test("merge refuses a missing folder, and folders in which no shard has finished", async () => {
   mkdirSync(at("dead"));
   for (const folder of ["dead", "typo"]) expect(await drillbook("merge", folder, "--out", "night")).toBe(2);

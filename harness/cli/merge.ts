@@ -1,19 +1,19 @@
 /** `merge`: combines the shards of one command into one verdict. */
 import { cpSync, existsSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { badInput, exitCodeOf } from "../core/index.ts";
+import { badInput, DrillError, exitCodeOf } from "../core/index.ts";
 import { judgeSuite, unstartedRun, type RunRecord, type SuiteResult } from "../judge/index.ts";
-import { isInShard } from "../ledger/index.ts";
+import { isInShard, resolveLedgerFile } from "../ledger/index.ts";
 import { pastRuns } from "./past-runs.ts";
-import { makeRunFolder, namesIn, newSuiteId, SUITE_FILE } from "./run-folder.ts";
+import { LEDGER_FILE, makeRunFolder, namesIn, newSuiteId, SUITE_FILE } from "./run-folder.ts";
 import { assertLedgerUnchanged, printAndWriteSuite, readSuite } from "./stored-run.ts";
 import type { Terminal } from "./terminal.ts";
 
 /**
  * Copies the runs of all folders into `out` and judges them together. A shard that died has a folder without a suite.
  * @returns the exit code of the verdict, which is no pass if a shard died or is missing.
- * @throws DrillError `usage` unless each folder has one shard of the same command; `environment` if a ledger was modified.
- * Nothing is written then.
+ * @throws DrillError `usage` unless each folder has one shard of the same command; `environment` if a ledger was modified
+ * or is missing. Nothing is written then.
  */
 export async function merge(
   { folders, out }: { readonly folders: readonly string[]; readonly out: string },
@@ -38,6 +38,7 @@ export async function merge(
       "These are not the shards of one command: expected the same drills and options, and each shard once.",
     );
   for (const { path } of shards) for (const name of readdirSync(path)) await assertLedgerUnchanged(join(path, name));
+  for (const { path, suite } of shards) assertPassesHaveLedgers(path, suite);
   // What a shard finished before it died still counts, so that its death cannot hide a failure.
   const runs = shards.flatMap(
     ({ path, suite }): readonly RunRecord[] => suite?.drills.flatMap((drill) => drill.runs) ?? pastRuns(path),
@@ -70,6 +71,14 @@ function runsOfLostShards({ request, startedAt }: SuiteResult, suites: readonly 
       .filter((_, index) => isInShard(index, shard))
       .flatMap((drillId) => versions.map((version) => unstartedRun({ ...run, drillId, version }, reason)));
   });
+}
+
+function assertPassesHaveLedgers(path: string, suite: SuiteResult | null): void {
+  for (const { outcome, runId } of suite?.drills.flatMap(({ runs }) => runs) ?? []) {
+    const runDir = join(path, runId ?? "");
+    if (outcome === "passed" && !existsSync(resolveLedgerFile(join(runDir, LEDGER_FILE))))
+      throw new DrillError("environment", "merge", `${runDir} has no ledger. Copy the shard's whole folder.`);
+  }
 }
 
 function readShardSuite(path: string, folder: string): SuiteResult | null {

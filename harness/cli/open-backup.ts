@@ -27,6 +27,22 @@ const HEAD_BYTES = 512;
 /** Enough for a compressed snapshot in a compressed tar file. */
 const MAX_LAYERS = 3;
 
+/** Formats that may hold a sound backup, but that Drillbook does not open; each with its first bytes. */
+const OTHER_FORMATS = {
+  xz: "\xfd7zXZ\0",
+  zstd: "\x28\xb5\x2f\xfd",
+  bzip2: "BZh",
+  lz4: "\x04\x22\x4d\x18",
+  age: "age-encryption.org/",
+  openssl: "Salted__",
+};
+
+function refuseOtherFormat(heads: readonly Buffer[], label: string): void {
+  for (const [program, magic] of Object.entries(OTHER_FORMATS))
+    if (heads.some((head) => head.toString("latin1").startsWith(magic)))
+      throw badInput(`${label} is packed with ${program}, which Drillbook does not open. Unpack it first.`);
+}
+
 function formatOf(head: Buffer): "bbolt" | "gzip" | "zip" | "tar" | null {
   const hasAt = (offset: number, magic: string): boolean => head.toString("latin1", offset).startsWith(magic);
   if (hasAt(16, "\xed\xda\x0c\xed")) return "bbolt";
@@ -36,14 +52,17 @@ function formatOf(head: Buffer): "bbolt" | "gzip" | "zip" | "tar" | null {
 
 /**
  * Reads the backup at `file`. Messages use `label`, the path as the user typed it.
- * @throws DrillError `usage` if it is missing or holds several databases; `environment` if it cannot be read or unpacked.
+ * @throws DrillError `usage` if it is missing, is in another format or holds several databases; `environment` if it cannot
+ * be read or unpacked.
  */
 export async function openBackup(file: string, label: string): Promise<Backup> {
   const stats = tryOr(() => statSync(file), null);
   if (stats?.isFile() !== true) throw badInput(`There is no backup file ${label}.`);
   using cleanup = new DisposableStack();
   try {
-    const format = formatOf(viewOf(file, cleanup).read("", 0, HEAD_BYTES));
+    const head = viewOf(file, cleanup).read("", 0, HEAD_BYTES);
+    const format = formatOf(head);
+    if (format === null) refuseOtherFormat([head], label);
     const isArchive = format !== null && format !== "bbolt";
     const path = isArchive ? join(cleanup.use(privateFolder()).path, "snapshot.db") : file;
     const { problem = null, modifiedAt = null } = isArchive ? await unpack(file, format === "zip", path, label) : {};
@@ -98,7 +117,7 @@ async function unpack(
   target: string,
   label: string,
 ): Promise<{ readonly problem?: string; readonly modifiedAt?: Date | null }> {
-  const times: (Date | null)[] = [];
+  const [times, otherHeads]: [(Date | null)[], Buffer[]] = [[], []];
   const visit = async (source: AsyncIterable<Buffer>, modifiedAt: Date | null, layer: number): Promise<void> => {
     const [head, chunks] = await peek(source);
     const format = formatOf(head);
@@ -107,14 +126,20 @@ async function unpack(
       await pipeline(chunks, createWriteStream(target, { mode: 0o600 }));
     } else if (format === "gzip" && layer < MAX_LAYERS) {
       const unzipped = createGunzip();
-      await Promise.all([pipeline(chunks, unzipped), visit(unzipped, modifiedAt, layer + 1)]);
+      // gzip keeps the time of the file that it packed, or 0 (RFC 1952, MTIME).
+      const seconds = head.length < 8 ? 0 : head.readUInt32LE(4);
+      const packedAt = seconds === 0 ? modifiedAt : new Date(seconds * 1000);
+      await Promise.all([pipeline(chunks, unzipped), visit(unzipped, packedAt, layer + 1)]);
     } else if (format === "tar" && layer < MAX_LAYERS) {
       const entries = (await import("tar-stream")).extract();
       const visitEntries = async (): Promise<void> => {
         for await (const entry of entries) await visit(entry as AsyncIterable<Buffer>, entry.header.mtime, layer + 1);
       };
       await Promise.all([pipeline(chunks, entries as unknown as NodeJS.WritableStream), visitEntries()]);
-    } else await chunks.forEach(() => {});
+    } else {
+      otherHeads.push(Buffer.from(head.subarray(0, 32)));
+      await chunks.forEach(() => {});
+    }
   };
   try {
     if (isZip) for await (const [content, modifiedAt] of zipEntries(file)) await visit(content, modifiedAt, 1);
@@ -123,6 +148,7 @@ async function unpack(
     if (error instanceof DrillError || isSystemError(error)) throw error;
     return { problem: `the archive cannot be unpacked (${messageOf(error)})` };
   }
+  if (times.length === 0) refuseOtherFormat(otherHeads, label);
   return times[0] === undefined ? { problem: "the archive holds no snapshot of etcd" } : { modifiedAt: times[0] };
 }
 

@@ -49,6 +49,20 @@ test("a changed command needs no confirmation, and changed prose does", async ()
   expect(terminal().out()).toContain("r.md:1: On all nodes:");
 });
 
+test.each([
+  ["On each member:", true],
+  ["On all nodes:", true],
+  ["On the good node:", true],
+  ["On the bad node:", false],
+  ["Then:", false],
+])("%j above a block that runs on the bad node gets a note: %s", async (leadIn, hasNote) => {
+  writeFileSync(at("r.md"), `${leadIn}\n${sh("oc a")}`);
+  const machines = "machines: { the bad node: n1, the good node: n2 }";
+  writeFileSync(at("r.plan.yaml"), `${PLAN.replace("workstation", "the bad node")}${machines}`);
+  await drillbook("read", "r.md", "--accept");
+  expect(/r\.md:1: note: .* runs the block on n1\. \[other-machine]/.test(terminal().out())).toBe(hasNote);
+});
+
 test.each(["machine: {}", "skip: { gone: why }", "a: [", "before: [{ block: a, mayfail: true }]"])(
   "a plan with %s is refused at its line",
   async (line) => {

@@ -3,7 +3,14 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
 import { badInput, exec, EXIT_USAGE, messageOf, PROGRAM } from "../core/index.ts";
 import { drillPlan, loadDrillCode, runEnvOf } from "../drill/index.ts";
-import { acceptPlan, answerQuestions, draftPlan, whyNotDrillable, type Lint } from "../runbook/draft/index.ts";
+import {
+  acceptPlan,
+  answerQuestions,
+  draftPlan,
+  lintMachines,
+  whyNotDrillable,
+  type Lint,
+} from "../runbook/draft/index.ts";
 import {
   download,
   formatQuestion,
@@ -86,7 +93,8 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
   const old = await loadOldSource(command, source, cwd);
   const changes = old && diffItems(contentOf(old, planOf(old)), contentOf(source, plan));
   const version = drill?.system.versions["etcd"];
-  const { checkedWith, findings } = await findMistakes(source, version);
+  const { checkedWith, findings: mistakes } = await findMistakes(source, version);
+  const findings = [...mistakes, ...lintMachines(source, plan)];
   const { questions, unreviewed } = plan;
   const isOwnDrill = entry !== null && (await drillUsesRunbook(entry, resolve(cwd, command.file)));
   const name = command.drill ?? entry?.id;
@@ -100,7 +108,11 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
       [isOpen, `If the plan in ${source.planFile} does all that the text says, confirm it: ${again} --accept`],
     ].find(([applies]) => applies)?.[1] ?? `Nothing is open.${run}`;
   const paragraphs = [
-    changes === null ? [source.file, ...table(plan.rows)] : changes.length === 0 ? ["Nothing has changed."] : changes,
+    changes === null
+      ? [source.file, ...table(plan.rows)]
+      : changes.length === 0
+        ? ["No command and no paragraph has changed."]
+        : changes,
     [
       planSummary(plan, source),
       entry === null

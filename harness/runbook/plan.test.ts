@@ -84,6 +84,16 @@ test.each([
 );
 
 test.each([
+  ["sudo rm -rf /a", true],
+  ["etcdctl --endpoints a del --prefix /", true],
+  ["kubectl -n a delete pod b", true],
+  ["etcdctl get a | grep del", false],
+])("%j in a read-only block is asked about: %s", (command, isAsked) => {
+  const source = sourceOf(sh(`ls\n${command}`), "steps: [{ block: ls, on: n1, readOnly: true }]");
+  expect(open(source).includes('deletes something, but the plan says "readOnly"')).toBe(isAsked);
+});
+
+test.each([
   ["{ block: rm, on: surviver }", "Did you mean survivor?"],
   ["{ block: rm }", 'Say with "on"'],
   ["{ block: mv, on: n1 }", 'No block has "mv"'],

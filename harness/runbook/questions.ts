@@ -23,6 +23,7 @@ const ENDLESS_COMMAND =
   /^(?:sudo )?(?:watch |etcd (?![^]*(?:&$|--version|--help)))|\b(?:get\b.*\s(?:-w|--watch)(?![ =](?:table|json|fields|simple))|(?:tail|logs|journalctl)\b[^|;]*\s(?:-[a-z]*[fF][a-z]*|--follow))(?:\s|$)|\betcdctl\b.* watch /;
 const INTERACTIVE_COMMAND =
   /^(?:sudo )?(?:vim?|nano|emacs|sudoedit|\$EDITOR|h?top|read(?!.*<)|(?:kubectl|oc|talosctl|systemctl)\b.* edit)(?: |$)/;
+const DELETING_COMMAND = /\brm -\w*r|\betcdctl\b[^|;&]* (?:del|member remove) |\b(?:kubectl|oc)\b[^|;&]* delete /;
 /** The variables that every bash has. */
 const SHELL_VARIABLE = /^(?:HOME|PATH|USER|HOSTNAME|(?:OLD)?PWD|RANDOM|SECONDS|E?UID|IFS|REPLY|PIPESTATUS|BASH\w*|_)$/;
 const HOST_IN_COMMAND_PATTERN =
@@ -144,6 +145,8 @@ function checkShell({ ask, earlier, row, source, written }: Check, env: RunEnv |
   if (ENDLESS_COMMAND.test(command) && !/\btimeout /.test(command))
     askCommand(`never ends. Say with "run" what a person waits for.`);
   if (INTERACTIVE_COMMAND.test(command)) askCommand(`waits for a person. Say with "run" what it changes.`);
+  if (row.entry.readOnly === true && DELETING_COMMAND.test(command))
+    ask("answer", written, `"${excerpt(written)}" deletes something, but the plan says "readOnly". Remove that.`);
   if (/^(?:alias |(?:function )?(?:etcd[cu]tl|kubectl|systemctl) ?\(\))/.test(command))
     askCommand("does not last beyond its step. Skip it, and give the name a value.");
 }

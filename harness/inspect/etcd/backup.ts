@@ -57,7 +57,9 @@ export function readBackup(view: FolderView, file: ViewedFile): BackupContents {
     else if (bucket === "meta" && String(key) === "scheduledCompactRev" && value.length >= 8)
       compactedRevision = value.readBigUInt64BE(0);
   });
-  const damage = folder.findings.filter(({ kind }) => kind === "damage").map(({ what }) => what);
+  const damage = folder.findings
+    .filter(({ kind }) => kind === "damage")
+    .map(({ what }) => what.replace(/^(?=is )/, "it "));
   if (undecodableCount > 0) damage.push(`${undecodableCount} of its revisions cannot be decoded`);
   if (damage.length === 0 && backend?.appliedIndex === null) damage.push("it is a bbolt database, but not etcd's");
   const lastRevision = backend?.revision ?? 0n;

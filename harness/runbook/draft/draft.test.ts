@@ -42,6 +42,13 @@ test.each([
   ["1. [Stop the members](#stop)", undefined],
 ])("the paragraph %j runs %j", (words, run) => expect(draft(sh("ls") + words).steps?.[1]?.run).toBe(run));
 
+test.each([
+  ["etcd-join --peer <PEER_URL>", "$PEER_URL"],
+  ["etcdctl member add a \\\n  --peer-urls=<PEER_URL>", "?"],
+])("<PEER_URL> in %j is drafted as %s", (command, value) =>
+  expect(draft(sh(command)).values?.["<PEER_URL>"]).toBe(value),
+);
+
 test("output is skipped, a tab is asked about, and a rollback is set aside", () => {
   const tab = (name: string): string => `{{< tab header="${name}" lang="bash" >}}\nrm ${name}\n{{< /tab >}}\n`;
   const { skip, steps } = draft(
@@ -90,6 +97,8 @@ const RESTORE = "etcdutl snapshot restore a.db --initial-cluster a=b --bump-revi
 test.each([
   ["NODE=ncn-mxxx", ["example-value"]],
   ["etcdctl –w table", ["typographic-dash"]],
+  ["systemctl\u00a0stop etcd", ["invisible-character"]],
+  ["echo 'a\u00a0b'", []],
   [String.raw`sed '/--name/a\ \ --x\ \\' a`, []],
   [RESTORE, []],
   ["etcdutl snapshot restore a.db --skip-hash-check", ["no-revision-bump", "no-member-flags", "skip-hash-check"]],

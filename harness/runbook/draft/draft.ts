@@ -200,6 +200,9 @@ function answer({ about, after = [], line, message, subject = "" }: Question, dr
     // Whether a real shell has such a variable, only a person knows.
     const isUnknown =
       OWN_VARIABLE.test(subject) ||
+      // `member add` usually runs on one machine and names another.
+      (OWN_VARIABLE.test(suggestion?.slice(1) ?? "") &&
+        block?.commands.some(({ text }) => text.includes("member add") && text.includes(subject)) === true) ||
       (suggestion === "$FAILED_MEMBER_ID" && env?.roles.recovery.includes("failed") === false);
     if (own === "root" && source.text.includes(`/home/${subject}`))
       setNew(document, ["values", `/home/${subject}`], "/root");

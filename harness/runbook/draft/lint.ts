@@ -1,7 +1,10 @@
 /** Finds mistakes in a runbook without running it. Each rule is based on a mistake in a published runbook. */
 import { distance } from "fastest-levenshtein";
 import { PLACEHOLDER, type Command } from "../commands/split.ts";
-import { passagesOf, type Passage } from "../passages.ts";
+import { passagesOf, sentencesOf, type Passage } from "../passages.ts";
+import type { RunbookSource } from "../plan-file.ts";
+import { followedPassages, type Plan } from "../plan.ts";
+import { findMachine } from "./machines.ts";
 import { restoreMistakes } from "./restores.ts";
 
 /** A likely mistake in a runbook. A finding of level `note` may be a false positive. */
@@ -37,6 +40,12 @@ const ERROR_RULES: Readonly<Record<string, LintRule>> = {
     ...findHits(maskQuotesAndComments(commands), /(?<=\s)[–—]-?[a-z][\w-]*/g, wrongDashMessage),
     ...findHits(lines, /(?<=^|[\s`])[–—][a-z]+(?:-[a-z]+)+(?![\w–—-])/g, wrongDashMessage),
   ],
+  "invisible-character": ({ commands }) =>
+    findHits(
+      maskQuotesAndComments(commands),
+      /(?<=\S)[\u00a0\u200b\u202f]/g,
+      () => "The command has a no-break or zero-width space, which the shell takes as part of a word.",
+    ),
   "blank-in-selector": ({ commands }) =>
     findHits(
       commands,
@@ -163,6 +172,26 @@ export function lint(
     })),
   );
   return [...findings, ...restoreMistakes(passages)];
+}
+
+/** Finds blocks that the plan runs on other machines than the paragraph before them names. */
+export function lintMachines(source: RunbookSource, { rows }: Plan): readonly Lint[] {
+  const [passages, machines] = [followedPassages(source), source.plan.machines ?? {}];
+  return passages.flatMap(({ kind, line, text }, index): Lint[] => {
+    const next = passages[index + 1];
+    const blockRows = kind === "text" && next?.kind === "code" ? rows.filter(({ block }) => block === next.line) : [];
+    const words = findMachine(sentencesOf(text).slice(-1)) ?? "";
+    const meant = machines[words] ?? (/^(?:all|each|every) (?:members?|nodes)$/i.test(words) ? "each " : undefined);
+    const on = blockRows[0]?.on ?? null;
+    // A command may reach the machine by itself, through ssh or kubectl.
+    if (meant === undefined || on === null || on === "workstation") return [];
+    if (
+      blockRows.some((row) => row.on?.includes(meant) === true || (meant.startsWith("each ") && row.on?.includes(",")))
+    )
+      return [];
+    const message = `The text says "${words}", but the plan runs the block on ${on}.`;
+    return [{ line, rule: "other-machine", level: "note", message }];
+  });
 }
 
 /** Lists commands to check against etcd's `--help`. Mistakes in containers or in prose are notes, not errors. */
