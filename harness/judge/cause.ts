@@ -96,9 +96,23 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
   "started-empty": (facts) => {
     const summary = startedEmpty(facts);
     const [first] = [...facts.starts.values()].sort((a, b) => a.atMs - b.atMs);
-    return (
-      summary !== false && first && [summary, stepThatStarted(first, facts), "starts etcd on an empty data folder."]
+    if (summary === false || first === undefined) return false;
+    const dataDir = configOf(first, first.node, facts).get("data-dir");
+    const restore = facts.restores.findLast(({ folder, node }) => node === first.node && folder === dataDir);
+    const isMoved = facts.steps.some(
+      ({ atMs, command = "", node }) =>
+        atMs > (restore?.step.atMs ?? 0) &&
+        (node === first.node || /\bssh /.test(command)) &&
+        /\b(?:rm|mv) /.test(command) &&
+        command.includes(dataDir ?? ""),
     );
+    // The restored data was in place, so the snapshot was empty.
+    if (restore !== undefined && !isMoved) return false;
+    const action =
+      facts.restores.length === 0
+        ? "starts etcd on an empty data folder."
+        : "starts etcd without data: the restored folder is not in place, or the snapshot is empty.";
+    return [summary, stepThatStarted(first, facts), action];
   },
 
   "no-member-flags": ({ hasFailed, inRecovery, restores }) => {
