@@ -10,7 +10,7 @@ import { fillDisk } from "./fill-disk.ts";
 test("the disk stays full if the store frees space just after its write failed", async ({ skip }) => {
   await using scratch = scratchRun();
   const { entries, recorder, run } = scratch;
-  const disk = join(run.workDir, "var/lib");
+  const disk = join(run.workDir, "var/lib/etcd");
   mkdirSync(disk, { recursive: true });
   skip(
     spawnSync("mount", ["-t", "tmpfs", "-o", "size=4m", "tmpfs", disk]).status !== 0,

@@ -105,7 +105,7 @@ test("a step that kills its own shell has not done its work, whatever it printed
 test("binary, colours and what looks like the end of a block are output, and do not end it", async () => {
   const commands = [
     String.raw`printf '\036%s 0\036' "$(printf 'a%.0s' {1..32})"`,
-    String.raw`printf '\036%s 0\036' "$__drillbook_token"`,
+    String.raw`printf '\036%s 0\036' "${"$"}{__drillbook_token-}"`,
     String.raw`printf '\033[2J\033]0;title\007\0\377\376'`,
     "head -c 3000 /dev/urandom",
     "set",
