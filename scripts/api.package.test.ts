@@ -78,7 +78,9 @@ test("in Vitest a drill passes, and the user's check fails a careless runbook", 
     "NO_COLOR=1 npx --no-install node node_modules/vitest/vitest.mjs run config-lost careless",
   );
   if (isUndecided(all)) context.skip(all.slice(-1000));
-  expect(all).toMatch(/check user-checks failed: Your check "the settings are not world-writable" no longer holds/);
+  const check =
+    /^Verdict: FAILED .*careless(?:.*\n){2,5} +check user-checks failed: Your check "the settings are not wor/m;
+  expect(all).toMatch(check);
   expect(all).toMatch(/Tests +1 failed \| 1 passed/);
 });
 

@@ -217,7 +217,9 @@ async function runTests(file: string): Promise<readonly Result[]> {
   if (status === undefined || (failed && status !== "failed"))
     return [{ row: file, outcome: "broken", note: "Vitest failed outside any test" }];
   const skipped = tests.filter((test) => test.status !== "passed" && test.status !== "failed").length;
-  const outcome = status === "passed" && skipped === tests.length ? "skipped" : status;
+  const failures = tests.filter((test) => test.status === "failed").map(({ title }) => `"${title}"`);
+  if (status === "failed") return [{ row: file, outcome: status, note: failures.join(", ") || "no test ran" }];
+  const outcome = skipped === tests.length ? "skipped" : status;
   return [{ row: file, outcome, note: skipped === 0 ? "" : `${skipped} of ${tests.length} skipped` }];
 }
 

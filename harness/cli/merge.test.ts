@@ -21,6 +21,7 @@ test.for([
   const suite =
     globSync(at("night/suite-*/summary.md")).find((file) => !readFileSync(file, "utf8").includes("shard 1/2")) ?? "";
   expect(readFileSync(suite, "utf8")).toContain("Shard 2/2 died or never started");
+  expect(terminal().out()).not.toMatch(/seed 0\b/);
   expect(await drillbook("judge", join(suite, ".."))).toBe(exitCode);
 });
 

@@ -38,11 +38,12 @@ export async function merge(
       "These are not the shards of one command: expected the same drills and options, and each shard once.",
     );
   for (const { path } of shards) for (const name of readdirSync(path)) await assertLedgerUnchanged(join(path, name));
-  for (const { path, suite } of shards) assertPassesHaveLedgers(path, suite);
   // What a shard finished before it died still counts, so that its death cannot hide a failure.
-  const runs = shards.flatMap(
-    ({ path, suite }): readonly RunRecord[] => suite?.drills.flatMap((drill) => drill.runs) ?? pastRuns(path),
-  );
+  const runs = shards.flatMap(({ path, suite }) => {
+    const finished: readonly RunRecord[] = suite?.drills.flatMap((drill) => drill.runs) ?? pastRuns(path);
+    assertPassesHaveLedgers(path, finished);
+    return finished;
+  });
   const outDir = resolve(terminal.cwd, out);
   for (const { path } of shards) if (path !== outDir) copyRuns(path, outDir);
   const interrupted = suites.some((part) => part.interrupted);
@@ -73,8 +74,8 @@ function runsOfLostShards({ request, startedAt }: SuiteResult, suites: readonly 
   });
 }
 
-function assertPassesHaveLedgers(path: string, suite: SuiteResult | null): void {
-  for (const { outcome, runId } of suite?.drills.flatMap(({ runs }) => runs) ?? []) {
+function assertPassesHaveLedgers(path: string, runs: readonly RunRecord[]): void {
+  for (const { outcome, runId } of runs) {
     const runDir = join(path, runId ?? "");
     if (outcome === "passed" && !existsSync(resolveLedgerFile(join(runDir, LEDGER_FILE))))
       throw new DrillError("environment", "merge", `${runDir} has no ledger. Copy the shard's whole folder.`);

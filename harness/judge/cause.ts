@@ -98,21 +98,27 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     const [first] = [...facts.starts.values()].sort((a, b) => a.atMs - b.atMs);
     if (summary === false || first === undefined) return false;
     const dataDir = configOf(first, first.node, facts).get("data-dir");
-    const restore = facts.restores.findLast(({ folder, node }) => node === first.node && folder === dataDir);
+    const restore = facts.restores.findLast(({ folder }) => folder === dataDir) ?? facts.restores[0];
+    // A restore may hide its output.
+    if (restore === undefined)
+      return (
+        !facts.steps.some(({ command }) => command?.includes("snapshot restore")) && [
+          summary,
+          stepThatStarted(first, facts),
+          "starts etcd on an empty data folder.",
+        ]
+      );
     const isMoved = facts.steps.some(
       ({ atMs, command = "", node }) =>
-        atMs > (restore?.step.atMs ?? 0) &&
+        atMs > restore.step.atMs &&
         (node === first.node || /\bssh /.test(command)) &&
         /\b(?:rm|mv) /.test(command) &&
         command.includes(dataDir ?? ""),
     );
     // The restored data was in place, so the snapshot was empty.
-    if (restore !== undefined && !isMoved) return false;
-    const action =
-      facts.restores.length === 0
-        ? "starts etcd on an empty data folder."
-        : "starts etcd without data: the restored folder is not in place, or the snapshot is empty.";
-    return [summary, stepThatStarted(first, facts), action];
+    if (restore.folder === dataDir && !isMoved) return false;
+    const action = `restores into ${restore.folder}. That data is not in ${dataDir} when etcd starts, or the snapshot is empty.`;
+    return dataDir !== undefined && [summary, restore.step, action];
   },
 
   "no-member-flags": ({ hasFailed, inRecovery, restores }) => {

@@ -159,7 +159,7 @@ test("Allure reads the JUnit XML of a run and of a suite", async (context) => {
     "rke-image-store-lost": "broken",
   });
   expect(await read(`data/test-cases/${cases.find(({ name }) => name === "verdict")?.uid}.json`)).toMatchObject({
-    statusMessage: expect.stringContaining("never-copies-the-snapshot.md:69"),
+    statusMessage: expect.stringContaining("never-copies-the-snapshot.md:72"),
     statusTrace: expect.stringContaining("no such file or directory"),
   });
 });
