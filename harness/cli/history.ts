@@ -9,6 +9,9 @@ import { judgeStoredRun } from "./stored-run.ts";
 import { isRunId, LEDGER_FILE, namesIn, RESULT_FILE, writeAtomically } from "./run-folder.ts";
 import { printableLines, writeText, type Terminal } from "./terminal.ts";
 
+/** A run without a result was killed if its ledger has been silent for this long. It may have run on another host. */
+const SILENCE_MS = 15 * 60_000;
+
 /** Reads the record of every run in the project's history. @throws DrillError `usage` if a record is damaged. */
 export function readHistory(cwd: string): RunRecord[] {
   const dir = historyDir(cwd);
@@ -30,11 +33,16 @@ export async function history({ out }: { readonly out: string }, { cwd, stderr, 
   const recordedRunIds = new Set(records.map(({ runId }) => runId));
   let exitCode = 0;
   for (const runId of namesIn(resolve(cwd, out)).filter(isRunId)) {
-    const isFinished = [RESULT_FILE, `${LEDGER_FILE}.gz`].some((file) => existsSync(resolve(cwd, out, runId, file)));
-    if (recordedRunIds.has(runId) || !isFinished) continue;
+    const has = (file: string): boolean => existsSync(resolve(cwd, out, runId, file));
+    const isFinished = has(RESULT_FILE) || has(`${LEDGER_FILE}.gz`);
+    if (recordedRunIds.has(runId) || !(isFinished || has(LEDGER_FILE))) continue;
     try {
       const { ledger, result } = await judgeStoredRun(resolve(cwd, out, runId));
       if (result.control !== "none" || result.interruption) continue;
+      if (!isFinished && Date.now() - Date.parse(result.startedAt) - (ledger.entries.at(-1)?.atMs ?? 0) < SILENCE_MS) {
+        stderr.write(`${runId} has no result yet. If it was killed, run: ${PROGRAM} judge ${join(out, runId)}\n`);
+        continue;
+      }
       const record = runRecord(result, { header: ledger.header });
       if (record.runId !== runId || !runId.includes(record.drillId))
         throw new Error(`its ledger is that of ${record.runId}.`);
@@ -42,7 +50,8 @@ export async function history({ out }: { readonly out: string }, { cwd, stderr, 
       records.push(record);
     } catch (error) {
       stderr.write(printableLines(`drillbook: ${runId} was not added: ${messageOf(error)}\n`));
-      exitCode = 3;
+      // A run that has just started may have no header yet.
+      if (isFinished) exitCode = 3;
     }
   }
   if (records.length === 0)

@@ -1,4 +1,4 @@
-import { globSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
@@ -30,6 +30,27 @@ test("merge refuses a pass whose run is missing", async () => {
   for (const path of globSync(at("1/*-passes-*"))) rmSync(path, { recursive: true });
   expect(await drillbook("merge", "1", "--out", "night")).toBe(3);
   expect(terminal().err()).toMatch(/1\/\S+-passes-\S+ has no ledger/);
+});
+
+test("merge refuses an earlier suite in the folder of a shard that died", async () => {
+  await drillbook("run", "passes", "--shard", "1/1", "--out", "1");
+  mkdirSync(at("1/20991231T000000Z-passes-a1b2"));
+  expect(await drillbook("merge", "1", "--out", "night")).toBe(2);
+  expect(terminal().err()).toContain("20991231T000000Z-passes-a1b2 started after its suite");
+});
+
+test("merge refuses a shard of another night, and finds a runbook that differs between shards", async () => {
+  for (const shard of ["1", "2"]) await drillbook("run", "passes", "fails", "--shard", `${shard}/2`, "--out", shard);
+  const edit = (shard: string, from: RegExp, to: string): void =>
+    globSync(at(`${shard}/suite-*/suite.json`)).forEach((file) =>
+      writeFileSync(file, readFileSync(file, "utf8").replace(from, to)),
+    );
+  for (const shard of ["1", "2"]) edit(shard, /"file": ".*",\s+"sha256": ".*"/, `"file": "r.md", "sha256": "${shard}"`);
+  await drillbook("merge", "1", "2", "--out", "night");
+  expect(terminal().out()).toMatch(/passes +broken.*\n +The runbook was changed/);
+  edit("1", /"startedAt": "\d+/, '"startedAt": "2001');
+  expect(await drillbook("merge", "1", "2", "--out", "other")).toBe(2);
+  expect(terminal().err()).toContain("not the shards of one night");
 });
 
 test("merge refuses a missing folder, and folders in which no shard has finished", async () => {

@@ -5,14 +5,17 @@ import { badInput, DrillError, exitCodeOf } from "../core/index.ts";
 import { judgeSuite, unstartedRun, type RunRecord, type SuiteResult } from "../judge/index.ts";
 import { isInShard, resolveLedgerFile } from "../ledger/index.ts";
 import { pastRuns } from "./past-runs.ts";
-import { LEDGER_FILE, makeRunFolder, namesIn, newSuiteId, SUITE_FILE } from "./run-folder.ts";
+import { isRunId, LEDGER_FILE, makeRunFolder, namesIn, newSuiteId, SUITE_FILE, suiteTimestamp } from "./run-folder.ts";
 import { assertLedgerUnchanged, printAndWriteSuite, readSuite } from "./stored-run.ts";
 import type { Terminal } from "./terminal.ts";
+
+/** Less than a day, so that last night's shard cannot stand in for one that never started. */
+const ONE_NIGHT_MS = 18 * 3_600_000;
 
 /**
  * Copies the runs of all folders into `out` and judges them together. A shard that died has a folder without a suite.
  * @returns the exit code of the verdict, which is no pass if a shard died or is missing.
- * @throws DrillError `usage` unless each folder has one shard of the same command; `environment` if a ledger was modified
+ * @throws DrillError `usage` unless each folder has one shard of the same command and night; `environment` if a ledger was modified
  * or is missing. Nothing is written then.
  */
 export async function merge(
@@ -37,6 +40,9 @@ export async function merge(
     throw badInput(
       "These are not the shards of one command: expected the same drills and options, and each shard once.",
     );
+  const starts = suites.map(({ startedAt }) => startedAt).sort();
+  if (Date.parse(starts.at(-1) ?? "") - Date.parse(starts[0] ?? "") > ONE_NIGHT_MS)
+    throw badInput(`These are not the shards of one night: they started at ${starts.join(", ")}. Run them all again.`);
   for (const { path } of shards) for (const name of readdirSync(path)) await assertLedgerUnchanged(join(path, name));
   // What a shard finished before it died still counts, so that its death cannot hide a failure.
   const runs = shards.flatMap(({ path, suite }) => {
@@ -85,6 +91,10 @@ function assertPassesHaveLedgers(path: string, runs: readonly RunRecord[]): void
 function readShardSuite(path: string, folder: string): SuiteResult | null {
   if (!existsSync(path)) throw badInput(`There is no folder ${folder}.`);
   const names = namesIn(path).filter((name) => existsSync(join(path, name, SUITE_FILE)));
+  const ended = suiteTimestamp(names[0] ?? "");
+  const later = namesIn(path).find((name) => ended && isRunId(name) && name.slice(0, ended.length) > ended);
+  if (names.length === 1 && later !== undefined)
+    throw badInput(`In ${folder}, the run ${later} started after its suite. Give each shard an empty --out folder.`);
   if (names.length <= 1) return names[0] === undefined ? null : readSuite(join(path, names[0], SUITE_FILE));
   throw badInput(
     `${folder} holds ${names.length} suites (${names.join(", ")}): expected the folder that --out of one sharded \`run\` wrote into.`,

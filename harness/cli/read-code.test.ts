@@ -1,8 +1,9 @@
 /** `init` and `read` of a script, a playbook and a function. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
+import { digestOf, loadCode } from "../runbook/index.ts";
 
 const { drillbook, terminal } = setUpCommandLine([]);
 const at = (name: string): string => join(terminal().cwd, name);
@@ -81,4 +82,22 @@ test("read prints the lines that differ between two versions", async () => {
   writeFileSync(at("new.sh"), "true\necho b\n");
   expect(await drillbook("read", "old.sh", "new.sh")).toBe(0);
   expect(terminal().out()).toMatch(/^- line 2, echo a\n\+ line 2, echo b\n/);
+});
+
+test.each([
+  ["r.sh", "source ./lib.sh", "lib.sh"],
+  ["r.sh", "./first.sh", "lib/last.sh"],
+  ["r.yml", "- hosts: all\n  roles: [rejoin]", "roles/rejoin/tasks/main.yml"],
+  ["r.yml", "- hosts: all", "group_vars/all.yml"],
+  ["r.ts", 'import "./lib.ts";', "lib.ts"],
+])("%s with %j has changed if %s has", async (file, text, part) => {
+  for (const version of ["old", "new"]) {
+    mkdirSync(dirname(at(`${version}/${part}`)), { recursive: true });
+    const files = { [file]: text, "first.sh": "lib/last.sh", [part]: `# ${version}`, "unused.sh": `# ${version}` };
+    for (const [name, content] of Object.entries(files)) writeFileSync(at(`${version}/${name}`), content);
+  }
+  await drillbook("read", `old/${file}`, `new/${file}`);
+  expect(terminal().out()).toContain(`${part}:\n- line 1, # old\n+ line 1, # new\n`);
+  expect(terminal().out()).not.toContain("unused.sh");
+  expect(digestOf(loadCode(at(`old/${file}`), file))).not.toBe(digestOf(loadCode(at(`new/${file}`), file)));
 });

@@ -16,6 +16,7 @@ import {
   formatQuestion,
   NotCachedError,
   parsePlan,
+  partsOf,
   passagesOf,
   formOf,
   loadCode,
@@ -174,10 +175,18 @@ async function readCode(command: ReadArguments, entry: CatalogueEntry | null, te
   const questions = drill && env ? loadDrillCode(drill, code.path, env, places).questions : [];
   const passage = passageOf(code);
   const { checkedWith, findings } = await findMistakes(code, drill?.system.versions["etcd"], [passage]);
-  const oldText = old ? loadCode(resolve(cwd, old), old).text : base && ((await textsAt(base, [file], cwd))[0] ?? "");
+  const [parts, oldCode] = [partsOf(code), old && loadCode(resolve(cwd, old), old)];
+  const [names, texts] = [[...parts.keys()], [code.text, ...parts.values()]];
+  const oldTexts = oldCode
+    ? [oldCode.text, ...names.map((name) => partsOf(oldCode).get(name))]
+    : base && (await textsAt(base, [file, ...names.map((name) => resolve(code.root, name))], cwd));
   const linesOf = (text: string): Numbered[] =>
     text.split("\n").map((line, index) => ({ line: index + 1, text: line }));
-  const changes = oldText === undefined ? null : diffItems(linesOf(oldText), linesOf(code.text));
+  const changesOf = (text: string, index: number): readonly string[] => {
+    const lines = diffItems(linesOf(oldTexts?.[index] ?? ""), linesOf(text));
+    return index === 0 || lines.length === 0 ? lines : [`${names[index - 1]}:`, ...lines];
+  };
+  const changes = oldTexts ? texts.flatMap(changesOf) : null;
   const rows = passage.commands.map(({ line, text }) => ({ line, command: text }));
   const list = rows.map((row) => `${String(row.line).padStart(5)}  ${row.command.replaceAll("\n", "\n       ")}`);
   const flag = command.drill === undefined ? "" : ` --runbook ${file}`;

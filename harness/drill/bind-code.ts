@@ -1,11 +1,11 @@
 /** Fits a runbook or a backup that is code to its drill. */
-import { hash } from "node:crypto";
 import { dirname, resolve } from "node:path";
 import { millisecondsOf } from "../core/index.ts";
 import type { RunbookPart } from "../ledger/index.ts";
 import { DOCKER_ONLY } from "../machine/index.ts";
 import {
   codeQuestions,
+  digestOf,
   expandMachineNames,
   formOf,
   loadCode,
@@ -62,7 +62,7 @@ export function bindCode(
 ): { readonly drill: Drill; readonly runbook: Runbook } {
   const [backup, own] = [code.find(({ part }) => part === "preparation"), code.at(-1)];
   const { file = "", form = "script", text = "" } = own ?? {};
-  const runbook = markdown ?? { file, form, text, sha256: hash("sha256", text), steps: [], unset: [] };
+  const runbook = markdown ?? { file, form, text, sha256: own ? digestOf(own) : "", steps: [], unset: [] };
   const mentions = [
     JSON.stringify(drill.backup),
     drill.backup?.run ?? (backup?.form === "function" && backup.text),

@@ -73,7 +73,7 @@ export function judgeSuite(
     .flatMap((drillId) => versions.map((version) => ({ drillId, version })))
     .map((drill) => {
       const drillRuns = runs.filter((run) => run.drillId === drill.drillId && run.version === drill.version);
-      return judgeDrill(drill, drillRuns, request);
+      return judgeDrill(drill, drillRuns, request, runs);
     });
   const outcomes = drills.flatMap((drill) => (drill.outcome === "skipped" ? [] : [drill.outcome]));
   return {
@@ -91,12 +91,13 @@ function judgeDrill(
   drill: Pick<SuiteDrill, "drillId" | "version">,
   runs: RunRecord[],
   request: SuiteResult["request"],
+  allRuns: readonly RunRecord[],
 ): SuiteDrill {
   const reasons = [
     ...findMissingRuns(runs, request),
     ...findMissingInterruptions(runs, request),
     ...runs.filter(isFailedControl).map(failedControlReason),
-    ...findRunbookChange(runs),
+    ...findRunbookChange(runs, allRuns),
   ];
   const runOutcomes = runs.flatMap((run) => (run.outcome === "skipped" ? [] : [run.outcome]));
   const runsMeantToRecover = runs.filter(
@@ -173,12 +174,17 @@ function failedControlReason({ control }: RunRecord): Reason {
   ];
 }
 
-function findRunbookChange(runs: readonly RunRecord[]): readonly Reason[] {
-  const runbooksByKind = Map.groupBy(
-    runs.flatMap(({ runbook }) => runbook ?? []),
-    ({ kind }) => kind,
+/** Another drill, in another shard perhaps, may have followed another version of the same file. */
+function findRunbookChange(runs: readonly RunRecord[], allRuns: readonly RunRecord[]): readonly Reason[] {
+  const wasEdited = runs.some(({ drillId, runbook }) =>
+    allRuns.some(
+      ({ drillId: otherId, runbook: other }) =>
+        runbook &&
+        other &&
+        other.sha256 !== runbook.sha256 &&
+        (otherId === drillId ? other.kind === runbook.kind : other.file === runbook.file),
+    ),
   );
-  const wasEdited = [...runbooksByKind.values()].some((group) => new Set(group.map(({ sha256 }) => sha256)).size > 1);
   return wasEdited
     ? [["broken", "The runbook was changed between the runs, so their results cannot be combined."]]
     : [];

@@ -329,7 +329,7 @@ const runbook = z.strictObject({
   form: codeForm.exactOptional(),
   /** The runbook's path, relative to the project or the working directory. */
   file: text,
-  /** Digest of the runbook before redaction. */
+  /** Digest of the runbook before redaction. For code, it also covers the files that the code names. */
   sha256: text,
   /** The runbook with secrets redacted. Line numbers are preserved. */
   text,

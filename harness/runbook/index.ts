@@ -14,7 +14,7 @@ export { dataDirsIn, resolvePlan } from "./questions.ts";
 export { ETCDCTL_VARIABLES, runbookFromPlan } from "./steps.ts";
 export { expandMachineNames, type RunEnv } from "./values.ts";
 export * from "./code/api.ts";
-export { formOf, loadCode, passageOf, type Code } from "./code/code.ts";
+export { digestOf, formOf, loadCode, partsOf, passageOf, type Code } from "./code/code.ts";
 export type { FromFunction, ToFunction } from "./code/function.ts";
 export { openRunbook } from "./code/open.ts";
 export { codeQuestions } from "./code/questions.ts";

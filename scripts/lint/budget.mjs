@@ -3,8 +3,8 @@ import { globSync, readFileSync } from "node:fs";
 import process from "node:process";
 
 const BUDGET = [
-  { folders: ["harness"], lines: 47_200, files: 370 },
-  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 60_300, files: 570 },
+  { folders: ["harness"], lines: 47_300, files: 370 },
+  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 60_400, files: 570 },
 ];
 
 for (const { files: maxFiles, folders, lines: maxLines } of BUDGET) {

@@ -1,6 +1,7 @@
 /** Loads a script, a playbook or a function, and lists its commands as far as its text shows them. */
-import { readdirSync, readFileSync, statSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { hash } from "node:crypto";
+import { globSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { basename, dirname, join, relative, resolve } from "node:path";
 import { parse, type SyntaxNode } from "unbash";
 import { isMap, isSeq, parseDocument, type YAMLMap } from "yaml";
 import { badInput, tryOr } from "../../core/index.ts";
@@ -53,6 +54,31 @@ export function isTooLarge(folder: string, left = { files: 20_000, bytes: 1e9 })
     if (entry.isDirectory()) return !NOT_COPIED.test(entry.name) && isTooLarge(join(folder, entry.name), left);
     return --left.files < 0 || (left.bytes -= entry.isFile() ? statSync(join(folder, entry.name)).size : 0) < 0;
   });
+}
+
+/**
+ * The texts of the files that the code names, directly or through each other, by their path below its root: sourced files,
+ * child scripts, modules, task files and roles. A playbook also has its `group_vars` and `host_vars`.
+ */
+export function partsOf({ form, path, root, text }: Code): ReadonlyMap<string, string> {
+  const exclude = (name: string): boolean => NOT_COPIED.test(basename(name));
+  const names = globSync("**/*.{sh,bash,env,py,yml,yaml,j2,ts,js}", { cwd: root, exclude }).sort();
+  const parts = new Map<string, string>();
+  const texts = [`${relative(root, path)}\n${form === "playbook" ? "group_vars host_vars" : ""}\n${text}`];
+  for (const source of texts)
+    for (const name of names) {
+      const [, role, vars] = /([^/]+)\/(?:tasks|handlers|vars|defaults|templates|meta)\/|(\w+_vars)\//.exec(name) ?? [];
+      if (parts.has(name) || join(root, name) === path || !source.includes(role ?? vars ?? basename(name))) continue;
+      const part = tryOr(() => readFileSync(join(root, name), "utf8"), "");
+      parts.set(name, part);
+      texts.push(part);
+    }
+  return parts;
+}
+
+/** The SHA-256 of the code's text and its parts together. */
+export function digestOf(code: Code): string {
+  return hash("sha256", [code.text, ...partsOf(code).values()].join(""));
 }
 
 /** Whole lines of a file. */
