@@ -55,6 +55,15 @@ test("that a cluster stays down on an overloaded machine does not credit the run
   expect(findingOf(overloaded(noRecoveryLedger()), "did-not-converge").outcome).toBe("inconclusive");
 });
 
+test.each(["membership-as-promised", "no-learner"] as const)(
+  "%s does not blame a runbook that an overload may have stopped halfway",
+  (id) => {
+    const stopped = MUTANTS["every-step-ran"].plant(MUTANTS[id].plant(baselineLedger(id)));
+    expect(findingOf(stopped, id).outcome).toBe("failed");
+    expect(findingOf(overloaded(stopped), id).outcome).toBe("inconclusive");
+  },
+);
+
 test("a run in which no member was found has no measured wait, and its time is not trusted", () => {
   const unseen = mapEntries(healthyLedger(), "processor-wait", (one) => ({ ...one, waitedMs: 0, timeslices: 0 }));
   expect(findingOf(unseen, "timing-reliable").outcome).toBe("inconclusive");

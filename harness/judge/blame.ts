@@ -21,7 +21,12 @@ export function applyBlameRules(evidence: Evidence, { period, isProven, ...resul
   const whyNotBlamed = result.outcome === "failed" && isProven !== true ? describeFailedPrecondition(evidence) : null;
   if (whyNotBlamed !== null) return asInconclusive(`This does not count against the runbook: ${whyNotBlamed}`);
   const overloadReason = period === undefined ? null : describeOverload(evidence, period, blameLimitMs(evidence));
-  return overloadReason === null ? result : asInconclusive(`That proves nothing: ${overloadReason}`);
+  if (overloadReason !== null) return asInconclusive(`That proves nothing: ${overloadReason}`);
+  // What a runbook leaves undone proves no more than the step that stopped it.
+  const stop = result.outcome === "failed" && isProven !== true ? evidence.all("step").find(isFailedStep) : undefined;
+  const span = stop && { fromMs: stop.startMs ?? stop.atMs, untilMs: stop.atMs };
+  const stopReason = span && describeOverload(evidence, span, blameLimitMs(evidence));
+  return stopReason ? asInconclusive(`That proves nothing, since a step failed while ${stopReason}`) : result;
 }
 
 /**
