@@ -52,9 +52,10 @@ test.concurrent.for(ENDINGS)("$how after $afterMs ms blames nobody and leaves no
   const file = resolveLedgerFile(join(cwd, runId(), "ledger.ndjson"));
   if (!existsSync(file)) return;
   const ledger = await readLedger(file);
-  const { findings, outcome } = judge(ledger);
+  const { findings, notes, outcome } = judge(ledger);
+  const broken = findings.filter((one) => one.outcome === "broken");
   // The `residue` entry follows the teardown, so the drill may have finished before the signal.
   const isFinished = ledger.entries.some(({ kind }) => kind === "residue");
-  expect(outcome).toBeOneOf(isFinished ? ["interrupted", "passed"] : ["interrupted"]);
-  expect(findings.filter((one) => one.outcome === "broken" && one.checkId !== "steady-before-fault")).toEqual([]);
+  expect(outcome, JSON.stringify([notes, broken])).toBeOneOf(isFinished ? ["interrupted", "passed"] : ["interrupted"]);
+  expect(broken.filter(({ checkId }) => checkId !== "steady-before-fault")).toEqual([]);
 });
