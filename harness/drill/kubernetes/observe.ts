@@ -57,7 +57,14 @@ export const OBSERVERS: Readonly<Record<KubernetesCheckId, Observer>> = {
       return isScheduled ? `${node} starts no pods` : `no new pod is scheduled to ${node}`;
     });
     const hasScaled = running.some((own) => own.values().some((pod) => isOf(SCALED, pod)));
-    if (hasScaled) return problems;
+    // A node that has left the control plane is not observed, but may still get pods. A new pod's status is not stale.
+    const runsElsewhere = listed.some(
+      ({ metadata, spec, status }) =>
+        isOf(SCALED, metadata.name) &&
+        nodes.every(({ name }) => name !== spec?.nodeName) &&
+        status?.containerStatuses?.some(({ state }) => state.running),
+    );
+    if (hasScaled || runsElsewhere) return problems;
     const cordoned = (await list(call, "/api/v1/nodes")).filter(({ spec }) => spec?.unschedulable === true);
     const reasons = cordoned.map(({ metadata }) => `, and ${metadata.name} is cordoned`);
     return [...problems, `a Deployment does not scale${reasons.join("")}`];
