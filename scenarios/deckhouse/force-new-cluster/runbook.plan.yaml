@@ -1,12 +1,12 @@
 runbook: runbook.md
-variables: [ ETCDCTL_*, REPLACEMENT_* ]
+variables: [ETCDCTL_*, REPLACEMENT_*]
 steps:
   - { block: etcdctl endpoint status, on: survivor, readOnly: true, timeout: 30s, name: confirm-no-leader }
   - { block: rm /etc/kubernetes/manifests/, on: "replacement-1, replacement-2", if: "others:present" }
   - { block: etcdctl endpoint health, on: survivor, timeout: 3m }
   - { block: etcdctl endpoint health, on: survivor, timeout: 3m }
-  - { block: until d8 k, on: survivor, readOnly: true, timeout: 3m }
-  - { block: d8 k delete node, on: survivor }
+  - { block: get nodes, on: survivor, readOnly: true, timeout: 3m }
+  - { block: d8 k delete node, on: survivor, timeout: 3m }
 reviewed:
   "Deckhouse: etcd has lost its quorum": 8acfa0 e90aec
   1. Confirm that the quorum is lost: 5ed2b1 b9705d 75544d
@@ -14,4 +14,4 @@ reviewed:
   3. Start the survivor as a new cluster: a625fc 1dadb6 b9705d 75544d
   4. Remove the flag: 3a3d21 023972 b9705d 75544d
   5. Check the API: 27a5cc b9705d 75544d
-  6. Delete the nodes of the other masters: 57b56a 29539d b9705d 75544d
+  6. Delete the nodes of the other masters: 57b56a 591793 b9705d 75544d
