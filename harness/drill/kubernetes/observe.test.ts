@@ -1,22 +1,30 @@
 import { expect, test } from "vitest";
-import { SCALED } from "./application.ts";
+import { FRESH, SCALED } from "./application.ts";
 import { OBSERVERS, type Scene } from "./observe.ts";
 
 test.each([
-  ["runs on a node that has left the control plane", "master-0", true, []],
-  ["does not start there", "master-0", false, ["a Deployment does not scale"]],
-  ["runs only according to the API, on a node that is observed", "master-2", true, ["a Deployment does not scale"]],
-])("new-pods-run when the Deployment's pod %s", async (_, nodeName, isRunning, problems) => {
+  ["runs on a node that has left the control plane", "former", { api: true, node: true }, false],
+  ["runs there only according to the API", "former", { api: true, node: false }, true],
+  ["does not start there", "former", { api: false, node: false }, true],
+  ["runs on a member only according to the API", "member", { api: true, node: false }, true],
+])("new-pods-run when the Deployment's pod %s", async (_, nodeName, runs, fails) => {
   const pod = {
     metadata: { name: `${SCALED.name}-1` },
     spec: { nodeName },
-    status: { containerStatuses: [{ state: isRunning ? { running: {} } : {} }] },
+    status: { containerStatuses: [{ state: runs.api ? { running: {} } : {} }] },
   };
   const scene = {
-    nodes: [{ name: "master-2" }],
+    nodes: [{ name: "member" }],
+    formerMembers: [{ name: "former" }, { name: "deleted" }],
     pods: async () => [pod],
-    runningOn: async () => new Map([["uid", "default/drillbook-new-1"]]),
+    runningOn: async ({ name }: { name: string }) => {
+      if (name === "deleted") throw new Error("no such machine");
+      const apps = name === nodeName && runs.node ? [FRESH, SCALED] : [FRESH];
+      return new Map(apps.map((app) => [app.name, `default/${app.name}-1`]));
+    },
     call: async () => ({ status: 200, body: { items: [] } }),
   };
-  expect(await OBSERVERS["new-pods-run"](scene as unknown as Scene)).toEqual(problems);
+  expect(await OBSERVERS["new-pods-run"](scene as unknown as Scene)).toEqual(
+    fails ? [`a Deployment does not scale, and its pod does not run on ${nodeName}`] : [],
+  );
 });

@@ -26,6 +26,8 @@ export interface Scene {
   /** The members' nodes, and the workers. */
   readonly nodes: readonly ClusterNode[];
   readonly members: readonly ClusterNode[];
+  /** The nodes that have left the control plane. They may be gone, or may still get pods. */
+  readonly formerMembers: readonly ClusterNode[];
   /** Calls any API server that answers. */
   readonly call: Call;
   callOn(node: ClusterNode): Call;
@@ -48,7 +50,7 @@ const flatMapAsync = async <T>(items: readonly T[], look: (item: T) => Promise<r
   (await Promise.all(items.map(look))).flat();
 
 export const OBSERVERS: Readonly<Record<KubernetesCheckId, Observer>> = {
-  "new-pods-run": async ({ call, nodes, pods, runningOn }) => {
+  "new-pods-run": async ({ call, formerMembers, nodes, pods, runningOn }) => {
     const [listed, running] = await Promise.all([pods(), Promise.all(nodes.map(runningOn))]);
     const isOf = ({ name }: App, pod: string): boolean => pod.includes(`${name}-`);
     const problems = nodes.flatMap(({ name: node }, index) => {
@@ -56,17 +58,16 @@ export const OBSERVERS: Readonly<Record<KubernetesCheckId, Observer>> = {
       const isScheduled = listed.some(({ metadata, spec }) => isOf(FRESH, metadata.name) && spec?.nodeName === node);
       return isScheduled ? `${node} starts no pods` : `no new pod is scheduled to ${node}`;
     });
-    const hasScaled = running.some((own) => own.values().some((pod) => isOf(SCALED, pod)));
-    // A node that has left the control plane is not observed, but may still get pods. A new pod's status is not stale.
-    const runsElsewhere = listed.some(
-      ({ metadata, spec, status }) =>
-        isOf(SCALED, metadata.name) &&
-        nodes.every(({ name }) => name !== spec?.nodeName) &&
-        status?.containerStatuses?.some(({ state }) => state.running),
-    );
-    if (hasScaled || runsElsewhere) return problems;
+    const scaled = listed.filter(({ metadata }) => isOf(SCALED, metadata.name));
+    const started = scaled.filter(({ status }) => status?.containerStatuses?.some(({ state }) => state.running));
+    const others = formerMembers.filter(({ name }) => started.some(({ spec }) => spec?.nodeName === name));
+    running.push(...(await Promise.all(others.map(runningOn))));
+    if (running.some((own) => own.values().some((pod) => isOf(SCALED, pod)))) return problems;
     const cordoned = (await list(call, "/api/v1/nodes")).filter(({ spec }) => spec?.unschedulable === true);
-    const reasons = cordoned.map(({ metadata }) => `, and ${metadata.name} is cordoned`);
+    const reasons = [
+      ...scaled.flatMap(({ spec }) => (spec?.nodeName ? `, and its pod does not run on ${spec.nodeName}` : [])),
+      ...cordoned.map(({ metadata }) => `, and ${metadata.name} is cordoned`),
+    ];
     return [...problems, `a Deployment does not scale${reasons.join("")}`];
   },
 

@@ -78,6 +78,7 @@ export async function watchKubernetes(ctx: Context): Promise<KubernetesWatch | n
     return {
       ...lasting,
       members,
+      formerMembers: cluster.nodes.filter((node) => !members.includes(node)),
       nodes: [...members, ...workers],
       required,
       call: callAny,
