@@ -41,6 +41,10 @@ const config: ViteUserConfig = defineConfig({
     reporters: ["default", "./fixtures/live/skip-reporter.ts"],
     projects: [
       {
+        // Vite, not the CLI's hook, resolves the imports of a drill that a test writes to a temporary folder.
+        resolve: {
+          alias: [{ find: /^drillbook$/, replacement: fileURLToPath(new URL("harness/index.ts", import.meta.url)) }],
+        },
         test: {
           name: "unit",
           // The default leaves one core idle, which is half of a two-core host.

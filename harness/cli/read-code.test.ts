@@ -1,5 +1,6 @@
 /** `init` and `read` of a script, a playbook and a function. */
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { execSync } from "node:child_process";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
@@ -100,4 +101,27 @@ test.each([
   expect(terminal().out()).toContain(`${part}:\n- line 1, # old\n+ line 1, # new\n`);
   expect(terminal().out()).not.toContain("unused.sh");
   expect(digestOf(loadCode(at(`old/${file}`), file))).not.toBe(digestOf(loadCode(at(`new/${file}`), file)));
+});
+
+test("read shows a deleted file of a role, in the folder that the drill copies", async () => {
+  const files = {
+    "plays/r.yml": "- hosts: all\n  roles: [rejoin]\n",
+    "roles/rejoin/tasks/main.yml": "[]\n",
+    "roles/rejoin/defaults/main.yml": "wipe: false",
+  };
+  const drill = `import { defineDrill, etcd, loseMajority, playbook } from "drillbook";
+export default defineDrill({ title: "t", cluster: etcd(), fault: loseMajority({ survivor: "leader" }), runbook: playbook("../../new/plays/r.yml", { cwd: ".." }) });`;
+  const write = (name: string, text: string): void => {
+    mkdirSync(dirname(at(name)), { recursive: true });
+    writeFileSync(at(name), text);
+  };
+  write("drills/d/drill.ts", drill);
+  for (const version of ["old", "new"])
+    for (const [name, text] of Object.entries(files)) write(`${version}/${name}`, text);
+  const git = "git init -q && git add . && git -c user.name=t -c user.email=t@example.com commit -qm t";
+  execSync(git, { cwd: terminal().cwd });
+  rmSync(at("new/roles/rejoin/defaults"), { recursive: true });
+  await drillbook("read", "new/plays/r.yml", "--base", "HEAD", "--drill", "drills/d");
+  await drillbook("read", "old/plays/r.yml", "new/plays/r.yml", "--drill", "drills/d");
+  expect(terminal().out().split("roles/rejoin/defaults/main.yml:\n- line 1, wipe: false\n")).toHaveLength(3);
 });

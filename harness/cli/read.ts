@@ -169,16 +169,19 @@ async function readCode(command: ReadArguments, entry: CatalogueEntry | null, te
   const { cwd } = terminal;
   const { base, file, format, old } = command;
   if (command.write || command.accept === true) throw badInput(`${file} is code, which runs as it is and has no plan.`);
-  const [code, drill] = [loadCode(resolve(cwd, file), file), entry && (await loadDrill(entry))];
+  const drill = entry && (await loadDrill(entry));
+  const code = loadCode(resolve(cwd, file), file, drill?.code);
   const places = { drillFile: entry?.file ?? "", formatPath: (path: string) => relative(cwd, path) };
   const env = drill && runEnvOf(drill, process.platform === "linux");
   const questions = drill && env ? loadDrillCode(drill, code.path, env, places).questions : [];
   const passage = passageOf(code);
   const { checkedWith, findings } = await findMistakes(code, drill?.system.versions["etcd"], [passage]);
-  const [parts, oldCode] = [partsOf(code), old && loadCode(resolve(cwd, old), old)];
+  const oldCode = old === undefined ? null : loadCode(resolve(cwd, old), old, drill?.code);
+  const oldParts = oldCode && partsOf(oldCode);
+  const parts = partsOf(code, oldParts?.keys().toArray() ?? (base ? await deletedSince(base, code.root) : []));
   const [names, texts] = [[...parts.keys()], [code.text, ...parts.values()]];
   const oldTexts = oldCode
-    ? [oldCode.text, ...names.map((name) => partsOf(oldCode).get(name))]
+    ? [oldCode.text, ...names.map((name) => oldParts?.get(name))]
     : base && (await textsAt(base, [file, ...names.map((name) => resolve(code.root, name))], cwd));
   const linesOf = (text: string): Numbered[] =>
     text.split("\n").map((line, index) => ({ line: index + 1, text: line }));
@@ -242,20 +245,25 @@ async function loadOldSource(
     return version.planText === null ? { ...source, text: version.text } : version;
   }
   if (base === undefined) return null;
-  const [text, planText] = await textsAt(base, [source.file, source.planFile], cwd);
+  const [planText, text] = await textsAt(base, [source.planFile, source.file], cwd);
   return { ...source, text: text ?? "", ...(planText && parsePlan(source.planFile, planText)) };
 }
 
-/** The content of each file in a git revision, or null where it has none. */
+/** The content of each file in a git revision, or null where it has none. The first file decides the repository. */
 async function textsAt(base: string, files: readonly string[], cwd: string): Promise<(string | null)[]> {
-  const git = async (file: string, ...args: string[]): Promise<string> =>
-    exec("git", ["-C", dirname(resolve(cwd, file)), ...args]);
-  await git(files.at(-1) ?? "", "rev-parse", "--verify", "--end-of-options", `${base}^{commit}`).catch(
-    (error: unknown) => {
-      throw badInput(`--base ${base} is no revision of this repository. Fetch it first. ${messageOf(error)}`);
-    },
-  );
-  return Promise.all(files.map(async (file) => git(file, "show", `${base}:./${basename(file)}`).catch(() => null)));
+  const folder = dirname(resolve(cwd, files[0] ?? ""));
+  const git = async (...args: string[]): Promise<string> => exec("git", ["-C", folder, ...args]);
+  await git("rev-parse", "--verify", "--end-of-options", `${base}^{commit}`).catch((error: unknown) => {
+    throw badInput(`--base ${base} is no revision of this repository. Fetch it first. ${messageOf(error)}`);
+  });
+  const paths = files.map((file) => relative(folder, resolve(cwd, file)));
+  return Promise.all(paths.map(async (path) => git("show", `${base}:./${path}`).catch(() => null)));
+}
+
+/** The paths below a folder that a git revision has, and the folder no longer has. */
+async function deletedSince(base: string, folder: string): Promise<string[]> {
+  const args = ["diff", "-z", "--name-only", "--no-renames", "--diff-filter=D", "--relative", "--end-of-options", base];
+  return (await exec("git", ["-C", folder, ...args, "--"]).catch(() => "")).split("\0");
 }
 
 async function findDrill(name: string, cwd: string): Promise<CatalogueEntry> {

@@ -1,7 +1,7 @@
 /** Loads a script, a playbook or a function, and lists its commands as far as its text shows them. */
 import { hash } from "node:crypto";
 import { globSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { basename, dirname, join, relative, resolve } from "node:path";
+import { basename, dirname, join, matchesGlob, relative, resolve } from "node:path";
 import { parse, type SyntaxNode } from "unbash";
 import { isMap, isSeq, parseDocument, type YAMLMap } from "yaml";
 import { badInput, tryOr } from "../../core/index.ts";
@@ -56,13 +56,19 @@ export function isTooLarge(folder: string, left = { files: 20_000, bytes: 1e9 })
   });
 }
 
+const PARTS = "**/*.{sh,bash,env,py,yml,yaml,j2,ts,js}";
+
 /**
  * The texts of the files that the code names, directly or through each other, by their path below its root: sourced files,
  * child scripts, modules, task files and roles. A playbook also has its `group_vars` and `host_vars`.
+ * @param former Paths that an earlier version had. The text of one that is gone is empty.
  */
-export function partsOf({ form, path, root, text }: Code): ReadonlyMap<string, string> {
+export function partsOf({ form, path, root, text }: Code, former: readonly string[] = []): ReadonlyMap<string, string> {
   const exclude = (name: string): boolean => NOT_COPIED.test(basename(name));
-  const names = globSync("**/*.{sh,bash,env,py,yml,yaml,j2,ts,js}", { cwd: root, exclude }).sort();
+  const names = [
+    ...globSync(PARTS, { cwd: root, exclude }),
+    ...former.filter((name) => matchesGlob(name, PARTS)),
+  ].sort();
   const parts = new Map<string, string>();
   const texts = [`${relative(root, path)}\n${form === "playbook" ? "group_vars host_vars" : ""}\n${text}`];
   for (const source of texts)
