@@ -41,7 +41,7 @@ test.concurrent("a step that fails in an entered shell is named, with the member
   });
   expect(verdict).toContain('Step "Wipe" failed on workstation: exit 1 (runbook.md:5).');
   expect(verdict).toMatch(/etcd on n\d exited: .*has already been bootstrapped/);
-  expect(verdict).toMatch(/The runbook made it worse: .*"Wipe" \(runbook.md:3\)|^INCONCLUSIVE/m);
+  expect(verdict).toMatch(/The cluster took writes until step .*"Wipe" \(runbook.md:3\)|^INCONCLUSIVE/m);
 });
 
 test.concurrent.for(["kill", "pause"])("a cluster heals after %s of a whole machine", async (name, context) => {

@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
@@ -6,11 +6,10 @@ import { readLedger } from "../ledger/index.ts";
 
 const { drillbook, terminal } = setUpCommandLine([]);
 const at = (path: string): string => join(terminal().cwd, path);
+const RECORDED = join(import.meta.dirname, "../../fixtures/ledgers/recorded/etcd-two-to-one.passed.ndjson");
 
 test("history adds a run that was killed, once its ledger is too old for it to be running", async () => {
-  const ledger = await readLedger(
-    join(import.meta.dirname, "../../fixtures/ledgers/recorded/etcd-two-to-one.passed.ndjson"),
-  );
+  const ledger = await readLedger(RECORDED);
   const write = (startedAt: string): void => {
     const lines = [{ ...ledger.header, startedAt }, ...ledger.entries.slice(0, 50)].map((line) => JSON.stringify(line));
     mkdirSync(at(`reports/${ledger.header.runId}`), { recursive: true, mode: 0o700 });
@@ -22,4 +21,18 @@ test("history adds a run that was killed, once its ledger is too old for it to b
   write("2001-01-01T00:00:00.000Z");
   expect(await drillbook("history"), terminal().err()).toBe(0);
   expect(terminal().out()).toContain("interrupted");
+});
+
+test("history fails for a killed run whose ledger it cannot read, but not for one that has just started", async () => {
+  const { entries, header } = await readLedger(RECORDED);
+  const [good, bad] = [header.runId, header.runId.replace(/^\d{4}/, "2001")];
+  const lines = [{ ...header, startedAt: "2001-01-01T00:00:00.000Z" }, ...entries].map((line) => JSON.stringify(line));
+  for (const [runId, text] of Object.entries({ [good]: `${lines.join("\n")}\n`, [bad]: "" })) {
+    mkdirSync(at(`reports/${runId}`), { recursive: true, mode: 0o700 });
+    writeFileSync(at(`reports/${runId}/ledger.ndjson`), text);
+  }
+  expect(await drillbook("history"), terminal().err()).toBe(0);
+  utimesSync(at(`reports/${bad}/ledger.ndjson`), 0, 0);
+  expect(await drillbook("history")).toBe(3);
+  expect(terminal().err()).toContain(`${bad} was not added`);
 });

@@ -1,5 +1,5 @@
 /** `history`: appends new runs to the history and shows each drill's trend. */
-import { existsSync, globSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { badInput, messageOf, PROGRAM } from "../core/index.ts";
 import { renderHistory, renderHistoryPage, renderMetrics, trendsOf } from "../history/index.ts";
@@ -51,7 +51,7 @@ export async function history({ out }: { readonly out: string }, { cwd, stderr, 
     } catch (error) {
       stderr.write(printableLines(`drillbook: ${runId} was not added: ${messageOf(error)}\n`));
       // A run that has just started may have no header yet.
-      if (isFinished) exitCode = 3;
+      if (isFinished || Date.now() - statSync(resolve(cwd, out, runId, LEDGER_FILE)).mtimeMs > SILENCE_MS) exitCode = 3;
     }
   }
   if (records.length === 0)

@@ -72,7 +72,7 @@ function runsOfLostShards({ request, startedAt }: SuiteResult, suites: readonly 
     const suite = suites.find((one) => one.request.shard?.index === shard.index);
     if (suite?.interrupted === false) return [];
     const reason = `Shard ${shard.index}/${of} ${suite ? "was interrupted" : "died or never started"}. See its log.`;
-    const run = { control: "none", outcome: "inconclusive", seed: 0, startedAt } as const;
+    const run = { control: "none", outcome: "inconclusive", seed: null, startedAt } as const;
     const versions = request.versions.length === 0 ? [null] : request.versions;
     return request.drills
       .filter((_, index) => isInShard(index, shard))

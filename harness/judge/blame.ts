@@ -2,7 +2,7 @@
 import { formatMs } from "../core/index.ts";
 import { replayPreFaultProbes, type Span } from "../measure/index.ts";
 import type { CheckResult } from "./check.ts";
-import { isFailedStep, type Evidence } from "./evidence.ts";
+import { isFailedStep, spanOfStep, type Evidence } from "./evidence.ts";
 import type { FaultProof } from "./result.ts";
 
 /**
@@ -24,8 +24,7 @@ export function applyBlameRules(evidence: Evidence, { period, isProven, ...resul
   if (overloadReason !== null) return asInconclusive(`That proves nothing: ${overloadReason}`);
   // What a runbook leaves undone proves no more than the step that stopped it.
   const stop = result.outcome === "failed" && isProven !== true ? evidence.all("step").find(isFailedStep) : undefined;
-  const span = stop && { fromMs: stop.startMs ?? stop.atMs, untilMs: stop.atMs };
-  const stopReason = span && describeOverload(evidence, span, blameLimitMs(evidence));
+  const stopReason = stop && describeOverload(evidence, spanOfStep(stop), blameLimitMs(evidence));
   return stopReason ? asInconclusive(`That proves nothing, since a step failed while ${stopReason}`) : result;
 }
 

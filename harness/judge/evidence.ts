@@ -19,6 +19,7 @@ import {
   startingNodes,
   type NodeInfo,
   type Recovery,
+  type Span,
   type Timeline,
 } from "../measure/index.ts";
 import { auditWrites, type WriteAudit } from "./write-audit.ts";
@@ -95,6 +96,10 @@ export function couldNotRun({ exitCode, status }: StepEntry): boolean {
 
 export function isFailedStep(step: StepEntry): boolean {
   return step.status !== "not-chosen" && !hasSucceeded(step);
+}
+
+export function spanOfStep({ atMs, startMs }: StepEntry): Span {
+  return { fromMs: startMs ?? atMs, untilMs: atMs };
 }
 
 export function describeLoss({ write, missingOn, afterRecoveryPoint, rollbackProblem }: LostWrite): string {

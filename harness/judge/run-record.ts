@@ -14,7 +14,8 @@ export const RUN_RECORD = z.object({
   runId: text.nullable(),
   drillId: text,
   startedAt: z.iso.datetime(),
-  seed: z.int(),
+  /** Null for a run of a shard that died. */
+  seed: z.int().nullable(),
   /** Which of the extra runs of `--controls` this is, or `none` for a normal run. */
   control: z.enum(["none", ...CONTROLS]),
   /** The program version set by `--matrix`, such as `etcd 3.5.21`. Null for the default version. */

@@ -339,7 +339,7 @@ function harmfulStepNote({ entries, header }: Ledger, { outcome, timeline }: Dri
   const stepNames = suspectSteps
     .map(({ file, id, line }) => `"${id}" (${file ?? header.runbook?.file}:${line})`)
     .join(" or ");
-  return `The runbook made it worse: the cluster took writes until step ${stepNames}, and none after it.`;
+  return `The cluster took writes until step ${stepNames}, and none after it.`;
 }
 
 /** Returns the `reasons` for the outcome, failures first, and the result's `notes` that were not used as a reason. */

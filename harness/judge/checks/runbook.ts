@@ -10,7 +10,7 @@ import {
 } from "../../ledger/index.ts";
 import { checkCommands, statusOf, type CommandNote } from "../../measure/index.ts";
 import { broken, failed, inconclusive, passed, proven, skipped, type Checks, type CheckResult } from "../check.ts";
-import type { Evidence } from "../evidence.ts";
+import { spanOfStep, type Evidence } from "../evidence.ts";
 import { judgeSecondStart } from "../second-start.ts";
 
 export const RUNBOOK_CHECKS = {
@@ -100,10 +100,11 @@ export const RUNBOOK_CHECKS = {
       const failedSteps = steps.filter((step) => !hasSucceeded(step));
       const [failedStep] = failedSteps;
       if (failedStep !== undefined)
-        return failed(`The runbook stopped: ${describeStep(failedStep)}.`, failedSteps.map(describeStep), {
-          fromMs: failedStep.startMs ?? failedStep.atMs,
-          untilMs: failedStep.atMs,
-        });
+        return failed(
+          `The runbook stopped: ${describeStep(failedStep)}.`,
+          failedSteps.map(describeStep),
+          spanOfStep(failedStep),
+        );
       const runbookEnd = all("runbook").find((entry) => entry.part === "recovery" && entry.event === "ended");
       if (runbookEnd === undefined) {
         const hasStarted = all("runbook").some((entry) => entry.part === "recovery");

@@ -31,18 +31,9 @@ export function drillLabel({ drillId, version }: Pick<SuiteDrill, "drillId" | "v
 }
 
 /** Describes a run and its outcome in one line, e.g. "seed 7, control no-fault: passed". */
-export function describeRun({
-  control,
-  expectsFailure,
-  interruption,
-  outcome,
-  runbook,
-  runId,
-  seed,
-}: RunRecord): string {
+export function describeRun({ control, expectsFailure, interruption, outcome, runbook, seed }: RunRecord): string {
   const labels = [
-    // `merge` does not know the seed of a shard that died.
-    runId === null && seed === 0 ? "no result" : `seed ${seed}`,
+    seed === null ? "no result" : `seed ${seed}`,
     ...(control === "none" ? [] : [`control ${control}`]),
     ...(interruption ? [`interrupted after ${interruption.after}`] : []),
     ...(runbook === null || runbook.kind === "as-written" ? [] : [`${runbook.kind} runbook`]),
