@@ -1,11 +1,11 @@
 /** Each fault on Kubernetes is a mismatch when its injector does nothing. The first then acts, as a control. */
 import { expect, test } from "vitest";
 import { injectInIsolatedWorker } from "../fixtures/live/isolated-fault.ts";
+import { systemProgramsOrSkip } from "../fixtures/live/programs.ts";
 import { listScenariosIn } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
 import { drillName } from "../harness/drill/index.ts";
 import { SUBSTRATES } from "../harness/machine/index.ts";
-import { resolvePrograms } from "../harness/tools/index.ts";
 
 const allDrills = await Promise.all(
   listScenariosIn().map(async (entry) =>
@@ -16,12 +16,11 @@ const drillsOnKind = allDrills.flat().filter(({ system }) => system.programs.inc
 /** Drills of the same size share a cluster, because one takes minutes to start. */
 const groups = Map.groupBy(drillsOnKind, ({ system }) => `${system.id} with ${system.memberNames.length}`);
 
-test.for([...groups])("the faults of %s", async ([, drills]) => {
+test.for([...groups])("the faults of %s", async ([, drills], context) => {
   const faults = [...new Map(drills.map((drill) => [drill.fault.effect, drill])).values()];
   const { entry, system } = faults[0] ?? expect.unreachable();
   const options = { progress: console.error, signal: new AbortController().signal };
-  const resolved = await resolvePrograms(["sshd", ...system.programs], { ...options, versions: system.versions });
-  const programs = Object.fromEntries(resolved.map(({ name, path }) => [name, path]));
+  const programs = await systemProgramsOrSkip(context, system);
   const { engine, isolation, prepare } = await SUBSTRATES.docker.find();
   const { image } = await prepare({ ...options, nestedDocker: false, images: system.images ?? [] });
   const idleDrills = faults.map((drill) => drill.entry);
