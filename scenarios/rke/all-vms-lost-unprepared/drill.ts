@@ -34,6 +34,8 @@ const CASES: readonly Case[] = [
     expected: {
       kind: "failed",
       findings: ["every-step-ran", "converged", "every-member-writes"],
+      // These fail too if the script waits for its one start with `--force-new-cluster` until the step times out.
+      mayAlsoFail: ["recovery-time-within-objective", "configuration-kept"],
       stopsAt: ["restore-snapshot"],
       reason: "the runbook puts the certificates in a folder that no container mounts, so etcd cannot start",
       docsHeading: "One letter in a path",
