@@ -4,16 +4,17 @@ import type { Span } from "../measure/index.ts";
 
 /**
  * Why evidence is missing. `member-unwell`: before any restart, a member accepted no writes or never caught up.
- * `unexplained`: the harness or its host may be at fault.
+ * `corrupt`: a member's database cannot be read. `unexplained`: the harness or its host may be at fault.
  */
-export type Gap = "never-steady-again" | "never-restarted" | "restart-not-survived" | "member-unwell" | "unexplained";
+export type Gap = RestartGap | "never-steady-again" | "member-unwell" | "corrupt";
+type RestartGap = "never-restarted" | "restart-not-survived" | "unexplained";
 
 export interface DataGap {
   readonly description: string;
   readonly gap: Gap;
 }
 
-export function restartGapReason(ledger: Ledger): Gap {
+export function restartGapReason(ledger: Ledger): RestartGap {
   const events = entriesOf(ledger, "restart").map(({ event }) => event);
   const didRestartBegin =
     events.length > 0 ||
@@ -36,10 +37,15 @@ export function memberGapCause(ledger: Ledger, pass: ReadBackPass, isUnhealthy: 
 }
 
 /** Whether the node failed all its write probes in this period. False if there are no usable probes. */
-export function allWritesFailed(ledger: Ledger, node: string, { fromMs, untilMs }: Span): boolean {
+export function allWritesFailed(ledger: Ledger, node: string, span: Span): boolean {
+  const results = writeResults(ledger, node, span);
+  return results.includes(false) && !results.includes(true);
+}
+
+/** Whether each write probe of the node in this period was acknowledged. Null stands for an unknown result. */
+export function writeResults(ledger: Ledger, node: string, { fromMs, untilMs }: Span): readonly (boolean | null)[] {
   const { periodMs, timeoutMs } = ledger.header.plan.serviceProbe;
-  const probes = entriesOf(ledger, "service-probe").filter(
-    (probe) => probe.node === node && probe.sentAtMs >= fromMs - (periodMs + timeoutMs) && probe.sentAtMs <= untilMs,
-  );
-  return probes.some(({ ok }) => ok === false) && !probes.some(({ ok }) => ok);
+  return entriesOf(ledger, "service-probe")
+    .filter((probe) => probe.node === node && probe.sentAtMs >= fromMs - (periodMs + timeoutMs))
+    .flatMap(({ ok, sentAtMs }) => (sentAtMs <= untilMs ? [ok] : []));
 }

@@ -22,7 +22,14 @@ import {
 } from "../../fixtures/ledgers/expected-failures.ts";
 import { AT } from "../../fixtures/ledgers/world.ts";
 import { MUTANTS } from "../../fixtures/mutants/index.ts";
-import { HARNESS_STALLED, type CheckId, type Ledger, type MemberStatus, type ReadBackPass } from "../ledger/index.ts";
+import {
+  DATABASE_CORRUPT,
+  HARNESS_STALLED,
+  type CheckId,
+  type Ledger,
+  type MemberStatus,
+  type ReadBackPass,
+} from "../ledger/index.ts";
 import { KUBERNETES_CHECK_IDS } from "../ledger/parts.ts";
 import { explainsAllGaps } from "./as-expected.ts";
 import type { Gap } from "./gaps.ts";
@@ -89,6 +96,19 @@ describe("stays as expected", () => {
 
   test("nobody takes a write any more, so that there is no marker and nothing is read back", () => {
     const { asExpected, details: why } = expectedOf(noMemberWritesLedger());
+    expect([asExpected, why]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
+  });
+
+  test("every member refuses the marker and its probes, though a probe gets through now and then", () => {
+    const ledger = mapEntries(noMemberWritesLedger(), "service-probe", (probe, index) =>
+      probe.node === "n1" && probe.sentAtMs > 20_000 && index % 2 === 0 ? { ...probe, ok: true, reason: null } : probe,
+    );
+    expect(expectedOf(ledger).undecidedChecks).toContain("read-back-complete");
+  });
+
+  test("a member takes writes, and cannot be read because its database is corrupt", () => {
+    const corrupt = withFailedReadBack(healthyLedger(), "n2", "after-convergence", DATABASE_CORRUPT);
+    const { asExpected, details: why } = expectedOf(withExpectedFailures(corrupt, "read-back-complete"));
     expect([asExpected, why]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
   });
 
@@ -300,16 +320,21 @@ test("each failure explains its own gaps, and no other check explains any", () =
     "never-restarted",
     "restart-not-survived",
     "member-unwell",
+    "corrupt",
     "unexplained",
   ];
   const explained = (checkId: CheckId): readonly Gap[] =>
     gaps.filter((gap) => explainsAllGaps([{ checkId, outcome: "failed", summary: "", details: [] }], [gap]));
   expect(explained("converged")).toEqual(["never-steady-again", "never-restarted", "member-unwell"]);
   expect(explained("survives-rolling-restart")).toEqual(["restart-not-survived"]);
-  const others = (Object.keys(CHECKS) as CheckId[]).filter(
-    (id) =>
-      id !== "converged" && id !== "survives-rolling-restart" && !KUBERNETES_CHECK_IDS.some((other) => other === id),
-  );
+  expect(explained("read-back-complete")).toEqual(["corrupt"]);
+  const explaining = new Set<CheckId>([
+    "converged",
+    "survives-rolling-restart",
+    "read-back-complete",
+    ...KUBERNETES_CHECK_IDS,
+  ]);
+  const others = (Object.keys(CHECKS) as CheckId[]).filter((id) => !explaining.has(id));
   for (const id of KUBERNETES_CHECK_IDS) expect(explained(id)).toEqual(["never-steady-again", "never-restarted"]);
   expect(others.flatMap(explained)).toEqual([]);
 });

@@ -1,6 +1,7 @@
 /** Collects the keys that were read back from each member, and decides whether each list is complete. */
 import { isDeepStrictEqual } from "node:util";
 import {
+  DATABASE_CORRUPT,
   entriesOf,
   MARKER_MISSING,
   type EntryOf,
@@ -10,7 +11,7 @@ import {
   type StateHash,
 } from "../ledger/index.ts";
 import { statusOf, type Span } from "../measure/index.ts";
-import { memberGapCause, readBackGap, allWritesFailed, type Gap } from "./gaps.ts";
+import { memberGapCause, readBackGap, allWritesFailed, writeResults, type Gap } from "./gaps.ts";
 import { hasRevisions } from "./unsupported-features.ts";
 
 export const READ_BACK_PASSES: readonly ReadBackPass[] = ["after-convergence", "after-restart"];
@@ -67,9 +68,11 @@ export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly Me
     /** Explains an incomplete read-back. If the member was healthy, the harness may be at fault. */
     const explainGap = (): Gap => {
       if (marker === undefined) return readBackGap(ledger, pass);
+      if (reason === DATABASE_CORRUPT) return "corrupt";
+      // If every member refused the marker, a failed probe of each confirms it. A locked dqlite takes a few writes.
       const isMemberUnhealthy = marker.acknowledged
         ? lacksMarker || hasCaughtUp === false || allWritesFailed(ledger, node, span)
-        : nodes.every((name) => allWritesFailed(ledger, name, span));
+        : nodes.every((name) => writeResults(ledger, name, span).includes(false));
       return isContradictory ? "unexplained" : memberGapCause(ledger, pass, isMemberUnhealthy);
     };
     return {

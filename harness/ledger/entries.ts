@@ -43,6 +43,8 @@ export const COMPARE_FAILED = "compare-failed";
 export const KEY_NOT_FOUND = "not-there";
 /** The `reason` when a member's keys are not read back because the member lacks the workload's final write. */
 export const MARKER_MISSING = "it does not hold the marker";
+/** The `reason` when a member's keys are not read back because its storage engine reports corruption. */
+export const DATABASE_CORRUPT = "its database is corrupt";
 /** The names of the k6 metrics that reports show, in the syntax of k6 thresholds. */
 export const K6_FAIL_METRIC = "http_req_failed";
 export const K6_SUCCESS_DURATION_METRIC = "http_req_duration{expected_response:true}";

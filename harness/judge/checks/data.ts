@@ -3,6 +3,7 @@ import { formatMs, plural } from "../../core/index.ts";
 import { countUniqueKeys, type WriteAudit, type InvalidRead } from "../write-audit.ts";
 import {
   broken,
+  failed,
   inconclusive,
   notRecoveredResult,
   passed,
@@ -20,25 +21,29 @@ import type { MemberReadBack } from "../read-backs.ts";
 const ETCD_GUARANTEES_URL = "https://etcd.io/docs/v3.6/learning/api_guarantees/";
 
 export const DATA_CHECKS = {
-  /** Checks that all keys were read from every member. Inconclusive if not; contradictory records are a harness bug. */
+  /** Fails if a member's database is corrupt. Other gaps are inconclusive; contradictory records are a harness bug. */
   "read-back-complete": {
     proves:
       "Every key of every member was read at the revision at which it holds the marker write, after convergence and again after the restart.",
     reason: "A missing key proves nothing unless the member was read completely.",
     source: "docs/explanation/verdicts.md#lost-writes",
     appliesTo: FULL_RUNS,
+    causes: ["every-member-writes", "survives-rolling-restart"],
+    explainsGaps: ["corrupt"],
     judge: ({ audit: { readBacks }, nodes }) => {
       const describeReadBack = ({ node, pass, reason }: MemberReadBack): string => `${node} ${pass}: ${reason}`;
       const contradictoryReadBacks = readBacks.filter((readBack) => readBack.isContradictory);
       if (contradictoryReadBacks.length > 0)
         return broken("The read-back contradicts itself.", contradictoryReadBacks.map(describeReadBack));
       const incompleteReadBacks = readBacks.filter((readBack) => !readBack.complete);
+      const details = incompleteReadBacks.map(describeReadBack);
+      const corruptNodes = [...new Set(readBacks.flatMap(({ gap, node }) => (gap === "corrupt" ? [node] : [])))];
+      if (corruptNodes.length > 0) return failed(`The database is corrupt on ${corruptNodes.join(", ")}.`, details);
       if (nodes.length === 0) return inconclusive("No node is recorded.");
       const gaps = incompleteReadBacks.flatMap(({ gap }) => gap ?? []);
       const summary = `${incompleteReadBacks.length} of ${readBacks.length} read-backs are not complete.`;
-      return incompleteReadBacks.length > 0
-        ? inconclusive(summary, incompleteReadBacks.map(describeReadBack), gaps)
-        : passed(`All ${nodes.length} members were read back twice.`);
+      if (incompleteReadBacks.length > 0) return inconclusive(summary, details, gaps);
+      return passed(`All ${nodes.length} members were read back twice.`);
     },
   },
 
@@ -55,7 +60,7 @@ export const DATA_CHECKS = {
       const { audit, plan } = evidence;
       const { acknowledged } = audit.totals;
       const lostWrites = audit.lost.filter((loss) => !loss.afterRecoveryPoint);
-      const missedPutMessages = badReads(audit, "absent").map(describeAnomaly);
+      const missedPuts = badReads(audit, "absent").map(describeAnomaly);
       if (lostWrites.length > 0) {
         const missingFromBackupCount = lostWrites.filter(
           ({ rollbackProblem, write }) => rollbackProblem === null && write.atMs < (audit.rollbackEndMs ?? 0),
@@ -69,10 +74,10 @@ export const DATA_CHECKS = {
             ? ` The backup lacks ${missingFromBackupCount} that were acknowledged before it began, or they were not restored from it.`
             : "";
         const summary = `${lostWrites.length} of ${acknowledged} acknowledged writes are lost but should have survived.${backupNote}`;
-        return proven(summary, [...lostWrites.map(describeLoss), ...missedPutMessages]);
+        return proven(summary, [...lostWrites.map(describeLoss), ...missedPuts]);
       }
-      if (missedPutMessages.length > 0)
-        return proven(`${missedPutMessages.length} linearizable reads missed an acknowledged put.`, missedPutMessages);
+      if (missedPuts.length > 0)
+        return proven(`${plural(missedPuts.length, "linearizable read")} missed an acknowledged put.`, missedPuts);
       const startData = judgeStartData(evidence);
       if (startData.outcome === "failed") return startData;
       if (acknowledged === 0) return inconclusive("No write was acknowledged: nothing could be lost.");

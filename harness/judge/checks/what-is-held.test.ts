@@ -12,7 +12,13 @@ import {
 import { withStoredKeys, omitKey, withValue, type KeysTransform } from "../../../fixtures/ledgers/edit.ts";
 import { registerPlantedBugTests, type PlantedBugCase } from "../../../fixtures/ledgers/planted.ts";
 import { MUTANTS } from "../../../fixtures/mutants/index.ts";
-import { MARKER_MISSING, type StoredKey, type Ledger, type OperationEntry } from "../../ledger/index.ts";
+import {
+  DATABASE_CORRUPT,
+  MARKER_MISSING,
+  type StoredKey,
+  type Ledger,
+  type OperationEntry,
+} from "../../ledger/index.ts";
 import { judge } from "../index.ts";
 
 const healthy = healthyLedger();
@@ -81,6 +87,15 @@ const planted: readonly PlantedBugCase[] = [
     ),
     "inconclusive",
     /n2 after-convergence: deadline/,
+  ],
+  [
+    "read-back-complete",
+    "the database of one member is corrupt",
+    mapEntries(healthy, "read-back-end", (one) =>
+      one.node === "n2" ? { ...one, complete: false, reason: DATABASE_CORRUPT } : one,
+    ),
+    "failed",
+    /^The database is corrupt on n2\./,
   ],
   [
     "read-back-complete",

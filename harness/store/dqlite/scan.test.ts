@@ -10,7 +10,7 @@ import type { StoredKey } from "../../ledger/index.ts";
 import type { ScanResult } from "../cluster.ts";
 import { hashValue } from "../members.ts";
 import { scanKeys, readLocal, type DumpTarget } from "./scan.ts";
-import type { WireMessage } from "./wire.ts";
+import { encodeWord, parseDump, type WireMessage } from "./wire.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "drillbook-dqlite-held-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -19,12 +19,13 @@ const MARKER = { key: "drillbook/marker/1", value: "run", revision: null };
 const DUMP = 15;
 
 /** A dump as a member hands it out: a database, and a WAL that holds its latest changes. */
-function dumped(rows: Readonly<Record<string, string>>): WireMessage {
+function dumped(rows: Readonly<Record<string, string>>, isCheckpointed = false): WireMessage {
   const own = mkdtempSync(join(folder, "made-"));
   const database = new DatabaseSync(join(own, "demo"));
   database.exec("PRAGMA journal_mode = WAL; CREATE TABLE model (key TEXT, value TEXT, UNIQUE(key))");
   const insert = database.prepare("INSERT OR REPLACE INTO model(key, value) VALUES(?, ?)");
   for (const [key, value] of Object.entries(rows)) insert.run(key, value);
+  if (isCheckpointed) database.exec("PRAGMA wal_checkpoint");
   const files = ["demo", "demo-wal"].map((name) => {
     const bytes = readFileSync(join(own, name));
     return [name, Buffer.concat([bytes, Buffer.alloc((8 - (bytes.length % 8)) % 8)])] as const;
@@ -107,6 +108,19 @@ describe("a member", () => {
       revision: null,
       markerValueHash: null,
     });
+  });
+
+  test("says that its database is corrupt, or hands out one that is", async () => {
+    const { body, type } = DQLITE_REPLIES.failure(11n, "failed to dump database");
+    const database = Buffer.from(parseDump(dumped({ "w/1": "a" }, true).body)?.[0]?.bytes ?? []).fill(7, 4096);
+    for (const reply of [
+      { type, body },
+      { type, body: Buffer.concat([encodeWord(2n), body]) },
+      DQLITE_REPLIES.dump([["demo", database]]),
+    ]) {
+      await using node = await fakeDqliteNode({ [DUMP]: reply });
+      expect((await readAllKeys(node, 1000)).end).toMatchObject({ complete: false, reason: "its database is corrupt" });
+    }
   });
 
   test("is read for one key", async () => {

@@ -6,11 +6,11 @@ import { mkdir, mkdtempDisposable, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { codeOf, type RunContext } from "../../core/index.ts";
-import { MARKER_MISSING, type StoredKey } from "../../ledger/index.ts";
+import { DATABASE_CORRUPT, MARKER_MISSING, type StoredKey } from "../../ledger/index.ts";
 import type { Attempt, ScanResult, ScanOptions } from "../cluster.ts";
 import { hashValue, incompleteScan, PAGE_SIZE } from "../members.ts";
 import { acknowledged, notAcknowledged, type Failure } from "../outcomes.ts";
-import { dumpRequest, sendRequests, parseDump, classifyWireFailure } from "./wire.ts";
+import { dumpRequest, sendRequests, parseDump, classifyWireFailure, SQLITE_CORRUPT } from "./wire.ts";
 
 export interface DumpTarget {
   readonly host: string;
@@ -73,7 +73,8 @@ async function dumpTable(target: DumpTarget, timeoutMs: number): Promise<DumpedT
     const rows = database.prepare("SELECT key, value FROM model").all();
     return { rows: rows.map(({ key, value }) => ({ key: String(key), value: String(value) })) };
   } catch (error) {
-    if (codeOf(error) === "ERR_SQLITE_ERROR") return { outcome: "unknown", reason: "the dump is not a valid database" };
-    throw error;
+    if (codeOf(error) !== "ERR_SQLITE_ERROR") throw error;
+    const isCorrupt = (error as { errcode: number }).errcode === SQLITE_CORRUPT;
+    return { outcome: "unknown", reason: isCorrupt ? DATABASE_CORRUPT : "the dump is not a valid database" };
   }
 }

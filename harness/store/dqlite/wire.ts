@@ -1,6 +1,7 @@
 /** A client for dqlite's wire protocol. It sends only requests that a node can answer without a leader. */
 import { connect } from "node:net";
 import { codeOf, tryOr } from "../../core/index.ts";
+import { DATABASE_CORRUPT } from "../../ledger/index.ts";
 import { classify, TRANSPORT_FAILURES, type CallStage, type Failure, type TransportFailure } from "../outcomes.ts";
 
 /**
@@ -59,6 +60,14 @@ const PROTOCOL_VERSION = 1n;
 const HEADER_BYTES = 8;
 
 const FAILURE_RESPONSE_TYPE = 0;
+export const SQLITE_CORRUPT = 11;
+
+/** dqlite 1.11 starts a failed dump with the number of files, before the code (`handle_dump` in src/gateway.c). */
+function parseFailure(body: Buffer): WireReply {
+  const start = body.indexOf("failed to dump") === 2 * WORD_BYTES ? WORD_BYTES : 0;
+  const message = body.toString("utf8", start + WORD_BYTES).split("\0")[0] ?? "";
+  return { kind: "error", message: body[start] === SQLITE_CORRUPT ? DATABASE_CORRUPT : message };
+}
 
 /** Sends the requests in order over one new connection, with a shared deadline. Never throws or retries. */
 export async function sendRequests(
@@ -94,8 +103,7 @@ export async function sendRequests(
     if (receivedBytes < messageBytes) return;
     const body = Buffer.concat(chunks.splice(0)).subarray(HEADER_BYTES, messageBytes);
     receivedBytes = 0;
-    if (header[4] === FAILURE_RESPONSE_TYPE)
-      return resolve({ kind: "error", message: body.toString("utf8", WORD_BYTES).split("\0")[0] ?? "" });
+    if (header[4] === FAILURE_RESPONSE_TYPE) return resolve(parseFailure(body));
     bodies.push(body);
     sendNext();
   });

@@ -81,8 +81,16 @@ function expectedOutcomeOf(variant: StaleNodeVariant): DeclaredDrill["expected"]
     return {
       ...EXPECTED_DATA_LOSS,
       findings: ["acknowledged-writes-kept", "no-stale-values"],
-      // These checks fail in about half of the runs, when the database stays locked and cannot be read completely.
-      mayAlsoFail: ["every-step-ran", "converged", "every-member-writes", "loss-within-objective", "linearizable"],
+      // The stale pages can corrupt the database. It then locks, during the runbook or seconds after it looks healthy.
+      mayAlsoFail: [
+        "every-step-ran",
+        "converged",
+        "every-member-writes",
+        "loss-within-objective",
+        "linearizable",
+        "read-back-complete",
+        "survives-rolling-restart",
+      ],
       // Any step that waits for a node after quorum returns can hit the locked database.
       stopsAt: ["start-behind-second", "start-other", "verify-good", "verify-other", "verify-behind"],
       reason:
