@@ -69,7 +69,7 @@ export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly Me
     const explainGap = (): Gap => {
       if (marker === undefined) return readBackGap(ledger, pass);
       if (reason === DATABASE_CORRUPT) return "corrupt";
-      // If every member refused the marker, a failed probe of each confirms it. A locked dqlite takes a few writes.
+      // A locked dqlite still acknowledges some writes, so one failed probe per member confirms a refused marker.
       const isMemberUnhealthy = marker.acknowledged
         ? lacksMarker || hasCaughtUp === false || allWritesFailed(ledger, node, span)
         : nodes.every((name) => writeResults(ledger, name, span).includes(false));

@@ -62,7 +62,7 @@ const HEADER_BYTES = 8;
 const FAILURE_RESPONSE_TYPE = 0;
 export const SQLITE_CORRUPT = 11;
 
-/** dqlite 1.11 starts a failed dump with the number of files, before the code (`handle_dump` in src/gateway.c). */
+/** If a dump fails, dqlite 1.11 sends one extra word before the error code (`handle_dump` in src/gateway.c). */
 function parseFailure(body: Buffer): WireReply {
   const start = body.indexOf("failed to dump") === 2 * WORD_BYTES ? WORD_BYTES : 0;
   const message = body.toString("utf8", start + WORD_BYTES).split("\0")[0] ?? "";
