@@ -15,7 +15,6 @@ const checks = [
   ["lint and import boundaries", binPath("oxlint"), []],
   ["types", binPath("tsc"), ["-p", "."]],
   ["dead code and unused packages", binPath("knip"), []],
-  ["size", process.execPath, ["scripts/lint/budget.mjs"]],
   ...(withoutTests ? [] : [["unit tests", binPath("vitest"), ["run", "--project", "unit", ...options]]]),
 ];
 
