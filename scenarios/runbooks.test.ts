@@ -98,9 +98,7 @@ test.for(stops)(
 test.for(backups)("the backup of %s is a step of its runbook's preparation", ([, drill, file], { skip }) => {
   const [source, env] = [cachedSource(file) ?? skip(NOT_DOWNLOADED), runEnvOf(drill, false)];
   const bound = bindRunbook(drill, source, drillPlan(drill, source, env), env);
-  const { recoveryPoint } = bound.drill;
-  const ids = stepsOf(bound.runbook, "preparation").map((step) => step.id);
-  expect(ids).toContain(recoveryPoint.kind === "backup" && recoveryPoint.step);
+  expect(stepsOf(bound.runbook, "preparation")).toContainEqual(expect.objectContaining({ backup: true }));
 });
 
 test.for(backups)("%s asks for a backup if the runbook takes none", ([, drill]) => {

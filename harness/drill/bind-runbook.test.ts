@@ -19,3 +19,19 @@ test.for<readonly [string, boolean, RunbookSource["plan"]["promises"], boolean]>
   const bound = bindRunbook(drill, source, drillPlan(drill, source, env), env).drill;
   expect([bound.recoveryPoint.kind, bound.membership.revisionMayGoBack]).toEqual(["backup", expected]);
 });
+
+test("asks which entry takes the backup if the drill needs one and none is marked", () => {
+  const definition = defineDrill({
+    title: "own",
+    cluster: etcd(),
+    fault: loseMajority({ survivor: "leader" }),
+    recoveryPoint: { kind: "backup", description: "the nightly backup" },
+    objectives: { rpo: "1h" },
+  });
+  const drill = { id: "own", ...definition };
+  const source = sourceOf(TEXT, { before: [{ block: "save", on: "n1" }], steps: [{ block: "start", on: "n1" }] });
+
+  const { questions } = drillPlan(drill, source, runEnvOf(drill, false));
+
+  expect(questions).toContainEqual({ line: ["before"], message: expect.stringContaining("backup: true") });
+});

@@ -7,6 +7,7 @@ import {
   resolvePlan,
   runbookFromPlan,
   stepsOf,
+  takesBackup,
   type Plan,
   type Question,
   type Runbook,
@@ -63,16 +64,20 @@ function placeholderStatus(node: string, answered: boolean): MemberStatus {
 export function drillPlan(drill: Drill, source: RunbookSource, env: RunEnv): Plan {
   const plan = resolvePlan(source, env);
   const questions: Question[] = plan.questions.filter(({ about }) => about !== "backup" || drill.backup === undefined);
-  const hasOwnBackup = plan.rows.some(({ part }) => part === "preparation");
-  if (drill.backup !== undefined && hasOwnBackup)
+  const hasPreparation = plan.rows.some(({ part }) => part === "preparation");
+  const marksBackup = plan.rows.some(takesBackup);
+  if (drill.backup !== undefined && hasPreparation)
     questions.push({ line: ["before"], message: 'The drill has a "backup" too. Remove one of them.' });
-  if (drill.recoveryPoint.kind === "backup" && drill.backup === undefined && !hasOwnBackup)
+  if (drill.recoveryPoint.kind === "backup" && drill.backup === undefined && !hasPreparation)
     questions.push({
       line: ["steps"],
       message: 'The drill needs a backup. Add its block or a snapshot under "before".',
       about: "backup",
     });
-  if (backupOf(plan) !== undefined && source.plan.promises?.rpo === undefined && drill.objectives.rpo === "0s") {
+  if (drill.recoveryPoint.kind === "backup" && drill.backup === undefined && hasPreparation && !marksBackup) {
+    questions.push({ line: ["before"], message: 'Which entry takes the backup? Add "backup: true" to it.' });
+  }
+  if (marksBackup && source.plan.promises?.rpo === undefined && drill.objectives.rpo === "0s") {
     const message =
       "Writes after the backup are lost, and the drill allows no loss. Add promises: { rpo: 1h }, or your own RPO.";
     questions.push({ line: ["before"], message, about: "rpo" });
@@ -100,7 +105,6 @@ export function bindRunbook(
   const predictedRoles = env.roles.preparation.some((role) => usesRole(backupSteps, role))
     ? drill.fault.predictedRoles
     : null;
-  const step = backupOf(plan)?.name;
   return {
     runbook,
     drill: {
@@ -109,9 +113,7 @@ export function bindRunbook(
       preparation: drill.preparation ?? predictedRoles ?? null,
       objectives: { rto, rpo },
       ...(promises.deletes && { mayDelete: promises.deletes }),
-      ...(step !== undefined && {
-        recoveryPoint: { kind: "backup", step, description: "the start of the runbook's backup" },
-      }),
+      recoveryPoint: recoveryPointOf(drill, plan),
       membership: {
         ...drill.membership,
         voters: members,
@@ -123,7 +125,11 @@ export function bindRunbook(
   };
 }
 
-/** The command whose start is the recovery point. */
-function backupOf({ rows }: Plan): Plan["rows"][number] | undefined {
-  return rows.find(({ entry, how }) => how !== "skipped" && (entry.backup === true || entry.snapshot !== undefined));
+/** A plan that takes a backup moves the recovery point there. */
+function recoveryPointOf({ recoveryPoint }: Drill, plan: Plan): Drill["recoveryPoint"] {
+  if (recoveryPoint.kind === "backup" || !plan.rows.some(takesBackup)) {
+    return recoveryPoint;
+  }
+
+  return { kind: "backup", description: "the start of the runbook's backup" };
 }

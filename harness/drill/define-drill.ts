@@ -98,7 +98,6 @@ const FIELD_SCHEMAS = {
   detection: z.strictObject({ kind: z.enum(["no-member-serves", "not-steady", "none"]), reason: text.optional() }),
   recoveryPoint: z.strictObject({
     kind: z.enum(["everything", "survivor-commit", "backup", "nothing"]),
-    step: text.optional(),
     description: text,
   }),
   objectives: z.strictObject({ rto: DURATION_SCHEMA, rpo: DURATION_SCHEMA.nullable() }).partial(),
@@ -168,7 +167,7 @@ export function defineDrill(definition: DrillDefinition): DeclaredDrill {
     ...fields.fault.drillDefaults,
     ...(backup !== undefined && {
       backup: callOf(backup),
-      recoveryPoint: { kind: "backup", step: "backup", description: "the start of the backup" },
+      recoveryPoint: { kind: "backup", description: "the start of the backup" },
     }),
     ...fields,
     fault,

@@ -102,7 +102,7 @@ function dataBytesOf({ all, timeline }: Evidence): { dataBytes?: number } {
 function backupAgeOf({ ledger, plan: { recoveryPoint }, timeline: { injectedAtMs } }: Evidence): {
   backupAgeMs?: number;
 } {
-  const startMs = recoveryPoint.kind === "backup" ? backupStartOf(ledger, recoveryPoint.step) : null;
+  const startMs = recoveryPoint.kind === "backup" ? backupStartOf(ledger) : null;
   return startMs === null || injectedAtMs === null ? {} : { backupAgeMs: Math.round(injectedAtMs - startMs) };
 }
 

@@ -11,7 +11,7 @@ const MUST_HOLD_UNTIL_MS = BEGAN_AT_MS - healthy.header.plan.electionTimeoutMs;
 
 const stepOf = (id: string, startMs: number): StepEntry => ({
   ...(entriesOf(healthy, "step")[0] as StepEntry),
-  ...{ id, startMs, part: "preparation", atMs: startMs + 50, endMs: startMs + 50 },
+  ...{ id, startMs, part: "preparation", backup: true, atMs: startMs + 50, endMs: startMs + 50 },
 });
 
 /** Restored from a backup that ends with the last write acknowledged before an instant; any number may be lost. */
@@ -21,7 +21,7 @@ function restoredTo(untilMs: number, steps: readonly StepEntry[] = [stepOf("save
     .map(({ revision }) => BigInt(revision ?? 0));
   const last = revisions.reduce((a, b) => (b > a ? b : a), 0n);
   return withPlan(withEntries(withRollbackTo(healthy, String(last)), steps), {
-    recoveryPoint: { kind: "backup", step: "save", description: "what the backup holds" },
+    recoveryPoint: { kind: "backup", description: "what the backup holds" },
     objectives: { rtoMs: 60_000, rpoMs: 60_000 },
   });
 }
@@ -62,10 +62,18 @@ describe("a backup", () => {
       expect(find(restoredTo(untilMs, [stepOf("save", 9900)]), "transactions-atomic").outcome).toBe("passed");
   });
 
-  test("of a runbook without a step of that name began with its preparation", () => {
-    const steps = [stepOf("make-folder", BEGAN_AT_MS), stepOf("dump", BEGAN_AT_MS + 1500)];
+  test("starts at the marked step, even if an earlier step has the same name", () => {
+    const { backup: _mark, ...earlierStep } = stepOf("save", BEGAN_AT_MS - 1500);
+    const steps = [earlierStep, stepOf("save", BEGAN_AT_MS)];
+
     expect(outcomes(restoredTo(MUST_HOLD_UNTIL_MS, steps))).toEqual(["passed", "passed"]);
     expect(outcomes(restoredTo(MUST_HOLD_UNTIL_MS - 500, steps))).toEqual(["failed", "failed"]);
+  });
+
+  test("excuses no loss if no step is marked", () => {
+    const { backup: _mark, ...unmarkedStep } = stepOf("save", BEGAN_AT_MS);
+
+    expect(outcomes(restoredTo(MUST_HOLD_UNTIL_MS, [unmarkedStep]))).toEqual(["failed", "failed"]);
   });
 
   test("that was never begun excuses no loss", () => {

@@ -44,7 +44,7 @@ export function rollbackEndMs(ledger: Ledger, timeline: Timeline): number | null
     running[event === "started" ? "add" : "delete"](member);
     if (running.size === 0) allStoppedAtMs.push(atMs);
   }
-  const backupRevision = revisionOf(minBackupRevision(ledger, recoveryPoint.step) ?? "0");
+  const backupRevision = revisionOf(minBackupRevision(ledger) ?? "0");
   const { atMs: emptyAtMs = Infinity } =
     acknowledgedWrites(ledger).find(
       ({ revision, sentAtMs }) => sentAtMs > (injectedAtMs ?? Infinity) && revisionOf(revision) < backupRevision,
@@ -73,7 +73,7 @@ export function pointOf(ledger: Ledger, timeline: Timeline, histories: WriteHist
   const entry =
     recordedPoint === undefined || recoveryPoint.kind !== "backup"
       ? recordedPoint
-      : { ...recordedPoint, revision: minBackupRevision(ledger, recoveryPoint.step) };
+      : { ...recordedPoint, revision: minBackupRevision(ledger) };
   const revision = entry?.revision;
   const isPastRecoveryPoint = entry === undefined ? null : afterRecoveryPointPredicate(ledger, entry, histories);
   if (entry === undefined || isPastRecoveryPoint === null || endMs === null)
@@ -101,8 +101,8 @@ export function pointOf(ledger: Ledger, timeline: Timeline, histories: WriteHist
  * Returns the lowest revision that the backup must contain. It covers all writes acknowledged at least one election
  * timeout before the backup began, since those have reached every healthy member.
  */
-function minBackupRevision(ledger: Ledger, step: string): string | null {
-  const backupStartMs = backupStartOf(ledger, step);
+function minBackupRevision(ledger: Ledger): string | null {
+  const backupStartMs = backupStartOf(ledger);
   if (backupStartMs === null) return null;
   const cutoffMs = backupStartMs - ledger.header.plan.electionTimeoutMs;
   let maxRevision: Revision = 0;
@@ -209,8 +209,12 @@ function describeWhyLater({ revision }: WriteEntry): string {
   return revision === null ? "which was sent after its answer" : `at the later revision ${revision}`;
 }
 
-/** When the backup's step began, or else the first step before the fault. */
-export function backupStartOf(ledger: Ledger, step: string): number | null {
-  const steps = entriesOf(ledger, "step").filter(({ part, startMs }) => part === "preparation" && startMs !== null);
-  return (steps.find(({ id }) => id === step) ?? steps[0])?.startMs ?? null;
+/** When the first step that is marked as the backup began. Null if none ran. */
+export function backupStartOf(ledger: Ledger): number | null {
+  const startsMs = entriesOf(ledger, "step")
+    .filter((step) => step.backup === true)
+    .flatMap((step) => step.startMs ?? []);
+
+  // Steps are recorded as they end, so the first entry need not be the first to start.
+  return startsMs.length === 0 ? null : Math.min(...startsMs);
 }

@@ -433,6 +433,8 @@ export const ENTRY_SCHEMAS = {
       role: text,
       /** The node (or `workstation`) that the step ran on. Null if the step was skipped. */
       node: text.nullable(),
+      /** Set if the step takes the backup. The start of the first such step is the recovery point. */
+      backup: z.literal(true).exactOptional(),
       /** Set if the plan has replaced the runbook's command. */
       replaced: z.literal(true).exactOptional(),
       /** The line in the plan, if the command is the plan's own. Its failure then is not the runbook's. */

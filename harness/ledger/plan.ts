@@ -228,21 +228,18 @@ export type UnsupportedFeatures = StorePlan["unsupported"];
 /** Why `state-hash` is off in a store that has it. */
 export const TOO_LARGE_TO_HASH = "hashing this much data would block the members' writes";
 
-const recoveryPoint = z.union([
-  z.strictObject({
-    kind: z.enum(["everything", "survivor-commit", "nothing"]),
+const recoveryPoint = z.strictObject({
+    kind: z.enum(["everything", "survivor-commit", "backup", "nothing"]),
     /** One sentence for the report that says which writes must survive the recovery. */
     description: text,
-  }),
-  z.strictObject({ kind: z.literal("backup"), step: text.min(1), description: text }),
-]);
+  });
 /**
  * Which writes must survive the recovery.
  * - `survivor-commit`: what the surviving member had committed (or, without revisions, stored) before the runbook.
  * - `everything`: all acknowledged writes, since quorum was never lost permanently.
  * - `nothing`: none. Losses are still counted.
- * - `backup`: writes acknowledged more than one election timeout before the step `step` began, whatever the
- * backup contains. If no step has this name, the start of the preparation counts.
+ * - `backup`: writes acknowledged more than one election timeout before the first step with `backup` began,
+ * whatever the backup contains.
  */
 export type RecoveryPointPlan = Infer<typeof recoveryPoint>;
 

@@ -11,7 +11,7 @@ export {
 } from "./plan-file.ts";
 export { formatQuestion, type Plan, type Question, type Row } from "./plan.ts";
 export { dataDirsIn, resolvePlan } from "./questions.ts";
-export { ETCDCTL_VARIABLES, runbookFromPlan } from "./steps.ts";
+export { ETCDCTL_VARIABLES, runbookFromPlan, takesBackup } from "./steps.ts";
 export { expandMachineNames, type RunEnv } from "./values.ts";
 export * from "./code/api.ts";
 export { digestOf, formOf, loadCode, partsOf, passageOf, type Code } from "./code/code.ts";

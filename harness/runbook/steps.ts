@@ -24,6 +24,11 @@ export function conditionOf(entry: Entry): StepCondition | null {
   return values === undefined ? null : { choice, values: values.split("|") };
 }
 
+/** Whether the plan says that this command takes the backup. */
+export function takesBackup({ entry, how }: Row): boolean {
+  return how !== "skipped" && (entry.backup === true || entry.snapshot !== undefined);
+}
+
 /**
  * Converts a plan without open questions into a runbook that can be followed.
  * @param timeoutMs the timeout of a step whose entry has none.
@@ -127,6 +132,7 @@ function stepOf(row: Row, { lineOf, scripts }: RunbookSource, timeoutMs: number)
     variablesLine: lineOf(["variables"]),
     onlyIf: conditionOf(entry),
     ...(expect !== undefined && { expect }),
+    ...(takesBackup(row) && { backup: true }),
     ...(how === "replaced" && { replaced: true }),
     ...(planLine !== undefined && { planLine }),
   };

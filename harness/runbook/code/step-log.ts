@@ -121,6 +121,7 @@ export class StepLog {
           ...{ id: this.#secrets.redact(id).text, status, exitCode, mutates: true, onlyIf: null },
           ...(command !== undefined && { command: this.#secrets.redact(command).text }),
           ...(file !== runbook.file && { file }),
+          ...(part === "preparation" && { backup: true }),
           ...(isSecondStart && { again: true }),
           ...(!isFailure && exitCode !== 0 && { expect: "handled" }),
           ...{ outputTail: tail, outputBytes: bytes, redactions },

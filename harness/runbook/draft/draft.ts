@@ -54,7 +54,7 @@ export function draftPlan(
       source.planText === null &&
       env?.files === undefined &&
       /snapshot restore/.test(code) &&
-      !/snapshot save|snap\/db/.test(code)
+      !COPIES_DATA.test(code)
     )
       answer({ about: "backup", line: 1, message: "", subject: code }, draft);
     if (format(document) === current.planText) break;
@@ -109,6 +109,8 @@ function parse(planText: string): Document {
   return parseDocument(planText, { schema: "failsafe" });
 }
 
+const COPIES_DATA = /snapshot save|snap\/db/;
+
 const ORDER = ["runbook", "machines", "values", "variables", "before", "steps", "skip", "promises", "reviewed"];
 
 function format(document: Document): string {
@@ -123,7 +125,11 @@ function newPlan(source: RunbookSource, runbook: string, env: RunEnv | null): Do
   const [before = [], steps = []] = [true, false].map((isBackup) =>
     guesses.flatMap(([{ headings }, entries]) => (headings.includes(backup ?? "\n") === isBackup ? entries : [])),
   );
-  const first = before.findIndex(({ block, skip: reason }) => block !== undefined && reason === undefined);
+  const blocks = before.filter(({ block, skip: reason }) => block !== undefined && reason === undefined);
+  const copyingEntries = guesses.flatMap(([passage, entries]) => (COPIES_DATA.test(passage.text) ? entries : []));
+  // A mark that stands too early would excuse the loss of writes from before the backup.
+  const backupEntry = blocks.find((entry) => copyingEntries.includes(entry)) ?? blocks[0];
+  const first = before.findIndex((entry) => entry === backupEntry);
   const document = new Document({
     runbook,
     ...(first >= 0 && { before: before.with(first, { ...before[first], backup: true }) }),

@@ -7,7 +7,7 @@ export default defineCases(
     runbook: "upstream.plan.yaml",
     roles: noRoles,
     detection: { kind: "no-member-serves" },
-    recoveryPoint: { kind: "backup", step: "before", description: "the full snapshot from before the fault" },
+    recoveryPoint: { kind: "backup", description: "the full snapshot from before the fault" },
     // The restore does not bump the revision, and the runbook does not claim to.
     membership: { clusterId: "changed", revisionMayGoBack: true },
     objectives: { rto: "5m", rpo: "2m" },

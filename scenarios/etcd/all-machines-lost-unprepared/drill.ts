@@ -5,7 +5,7 @@ import { ALL_MACHINES_LOST } from "../../shared.ts";
 const SHARED: Partial<DrillDefinition> = {
   ...ALL_MACHINES_LOST,
   preparation: memberAndSpareRoles,
-  recoveryPoint: { kind: "backup", step: "save-snapshot", description: "the snapshot from before the fault" },
+  recoveryPoint: { kind: "backup", description: "the snapshot from before the fault" },
   // The RTO is several times the recovery time measured on two cores, with the replacement machines ready.
   objectives: { rto: "1m", rpo: "1m" },
   membership: { voters: 3, clusterId: "changed", revisionMayGoBack: true },

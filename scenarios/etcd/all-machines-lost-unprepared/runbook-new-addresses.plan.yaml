@@ -3,7 +3,7 @@ variables: [ETCDCTL_*, MEMBER_*, NEW_*, CLIENT_URL, PEER_URL]
 before:
   - { block: umask 077, on: workstation }
   - { block: test, on: workstation, readOnly: true }
-  - { block: etcdctl snapshot save, on: workstation, timeout: 60s, name: save-snapshot }
+  - { block: etcdctl snapshot save, on: workstation, timeout: 60s, name: save-snapshot, backup: true }
 steps:
   - { block: answers, on: workstation, readOnly: true, timeout: 60s, name: confirm-nobody-answers }
   - { block: umask 077, on: workstation }

@@ -6,7 +6,7 @@ const SHARED: Partial<DrillDefinition> = {
   cluster: etcd({ members: 3, spares: 3 }),
   ...ALL_MACHINES_LOST,
   preparation: backedUpAndNewRoles,
-  recoveryPoint: { kind: "backup", step: "copy-machine", description: "one machine's backup from before the fault" },
+  recoveryPoint: { kind: "backup", description: "one machine's backup from before the fault" },
   // The RTO is four times the recovery time measured on two cores, including 3 member joins and 4 graceful stops.
   objectives: { rto: "4m", rpo: "1m" },
   membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },

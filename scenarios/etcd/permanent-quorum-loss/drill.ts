@@ -24,7 +24,7 @@ const RECREATED_EMPTY: Partial<DrillDefinition> = {
 /** Fields for the cases that restore a backup on the first member before it starts, as the vendor's sidecar does. */
 const RESTORED_FROM_BACKUP: Partial<DrillDefinition> = {
   runbook: "runbook-with-backup.md",
-  recoveryPoint: { kind: "backup", step: "save-backup", description: "the backup from before the fault" },
+  recoveryPoint: { kind: "backup", description: "the backup from before the fault" },
   objectives: { rto: RTO, rpo: "1m" },
 };
 

@@ -1,7 +1,7 @@
 runbook: runbook-with-backup.md
 variables: [ETCDCTL_*, PEER_URL, NODE_*]
 before:
-  - { block: etcdctl snapshot save, on: workstation, timeout: 60s, name: save-backup }
+  - { block: etcdctl snapshot save, on: workstation, timeout: 60s, name: save-backup, backup: true }
 steps:
   - { block: statuses, on: workstation, readOnly: true, timeout: 60s, name: confirm-no-leader }
   - { block: systemctl stop etcd, on: "node-1, node-2, node-3" }

@@ -18,7 +18,7 @@ const SURVIVOR_RESTORE_FIELDS: Partial<DrillDefinition> = {
 
 /** Fields for the cases that restore an earlier backup. Writes made after that backup are lost by design. */
 const RESTORED_FROM_BACKUP: Partial<DrillDefinition> = {
-  recoveryPoint: { kind: "backup", step: "save-snapshot", description: "the snapshot from before the fault" },
+  recoveryPoint: { kind: "backup", description: "the snapshot from before the fault" },
   objectives: { rto: RTO, rpo: "1m" },
 };
 

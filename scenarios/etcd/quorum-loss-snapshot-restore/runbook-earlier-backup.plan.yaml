@@ -1,7 +1,7 @@
 runbook: runbook-earlier-backup.md
 variables: [ETCDCTL_*, SURVIVOR_*, REPLACEMENT_*, PEER_URL]
 before:
-  - { block: etcdctl snapshot save, on: workstation, timeout: 60s, name: save-snapshot }
+  - { block: etcdctl snapshot save, on: workstation, timeout: 60s, name: save-snapshot, backup: true }
 steps:
   - { block: etcdctl endpoint status, on: survivor, readOnly: true, timeout: 30s, name: confirm-no-leader }
   - { block: etcdutl snapshot status, on: workstation, readOnly: true }

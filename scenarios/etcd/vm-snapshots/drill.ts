@@ -21,12 +21,10 @@ const SHARED: Partial<DrillDefinition> = {
 /** The snapshots are taken in the order of the node names, so node-1 has the oldest snapshot. */
 const OLDEST_SNAPSHOT_RECOVERY_POINT = {
   kind: "backup",
-  step: "snapshot-node-1",
   description: "what the oldest snapshot holds",
 } as const;
 const NEWEST_SNAPSHOT_RECOVERY_POINT = {
   kind: "backup",
-  step: "snapshot-node-3",
   description: "what the newest snapshot holds",
 } as const;
 

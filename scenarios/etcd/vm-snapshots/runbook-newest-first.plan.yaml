@@ -8,7 +8,7 @@ before:
   - { block: systemctl kill --signal, on: node-2 }
   - { block: etcdctl endpoint status, on: workstation, if: "leader:changes" }
   - { block: etcdctl endpoint status, on: node-3, readOnly: true }
-  - { block: systemctl kill --signal, on: node-3, timeout: 60s, name: snapshot-node-3 }
+  - { block: systemctl kill --signal, on: node-3, timeout: 60s, name: snapshot-node-3, backup: true }
 steps:
   - { block: answers, on: workstation, readOnly: true, timeout: 60s, name: confirm-nobody-answers }
   - { block: systemctl daemon-reload, on: workstation, timeout: 5m }

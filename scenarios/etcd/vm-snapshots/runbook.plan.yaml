@@ -3,7 +3,7 @@ variables: [ETCDCTL_*, NODE_*]
 before:
   - { block: mkdir -p snapshots, on: workstation }
   - { block: etcdctl member list, on: workstation }
-  - { block: systemctl kill --signal, on: node-1, timeout: 60s, name: snapshot-node-1 }
+  - { block: systemctl kill --signal, on: node-1, timeout: 60s, name: snapshot-node-1, backup: true }
   - { block: etcdctl endpoint status, on: node-2, readOnly: true }
   - { block: systemctl kill --signal, on: node-2 }
   - { block: etcdctl endpoint status, on: workstation, if: "leader:changes" }

@@ -1,7 +1,7 @@
 runbook: as-written.md
 variables: [ETCDCTL_*, CLUSTERS, CLUSTER, CLUSTER_ENDPOINTS, PEER_URL, NODE_*]
 before:
-  - { block: etcdctl snapshot save, on: workstation, timeout: 60s, name: save-backups }
+  - { block: etcdctl snapshot save, on: workstation, timeout: 60s, name: save-backups, backup: true }
 steps:
   - { block: echo, on: workstation, readOnly: true, timeout: 60s, name: identify }
   - { block: systemctl stop etcd, on: "node-1, node-2, node-3" }

@@ -11,7 +11,7 @@ const SHARED: Partial<DrillDefinition> = {
   // The operator suspects the healthy cluster. A runbook that first identifies the broken one is not misled.
   suspectedCluster: "events",
   detection: { kind: "no-member-serves" },
-  recoveryPoint: { kind: "backup", step: "save-backups", description: "the backup of main from before the fault" },
+  recoveryPoint: { kind: "backup", description: "the backup of main from before the fault" },
   // The RTO is the same as in etcd-permanent-quorum-loss, whose recovery has the same steps.
   objectives: { rto: "160s", rpo: "1m" },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "identify" } },

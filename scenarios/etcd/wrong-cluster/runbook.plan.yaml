@@ -1,7 +1,7 @@
 runbook: runbook.md
 variables: [ETCDCTL_*, CLUSTERS, PEER_URL, CLUSTER, NODE_*, CLUSTER_ENDPOINTS]
 before:
-  - { block: etcdctl snapshot save, on: workstation, timeout: 60s, name: save-backups }
+  - { block: etcdctl snapshot save, on: workstation, timeout: 60s, name: save-backups, backup: true }
 steps:
   - { block: ill, on: workstation, readOnly: true, namesCluster: true, timeout: 60s, name: identify }
   - { block: systemctl stop etcd, on: "node-1, node-2, node-3" }

@@ -53,7 +53,7 @@ export default CASES.map(({ workloadKind, folders, ...fields }) =>
     variant: { folders },
     ...ALL_MACHINES_LOST,
     preparation: memberAndSpareRoles,
-    recoveryPoint: { kind: "backup", step: "save-snapshot", description: "the snapshot from before the fault" },
+    recoveryPoint: { kind: "backup", description: "the snapshot from before the fault" },
     objectives: { rto: "5m", rpo: "1m" },
     membership: { voters: 3, clusterId: "changed", revisionMayGoBack: true },
   }),

@@ -3,7 +3,7 @@ variables: [ETCDCTL_*, MEMBER_*, PREFIX, NODE_*, NEW_*, CLIENT_URL, PEER_URL]
 before:
   - { block: api, on: workstation, timeout: 2m }
   - { block: umask 077, on: member-1 }
-  - { block: etcdctl snapshot save, on: workstation, timeout: 60s, name: save-snapshot }
+  - { block: etcdctl snapshot save, on: workstation, timeout: 60s, name: save-snapshot, backup: true }
 steps:
   - { block: answers, on: workstation, readOnly: true, timeout: 60s, name: confirm-nobody-answers }
   - { block: scp backup/cluster.spec backup/snapshot.db, on: workstation, timeout: 2m }

@@ -70,7 +70,7 @@ export default CASES.map(({ workloadKind, variant, ...fields }) =>
     variant,
     ...ALL_MACHINES_LOST,
     preparation: backedUpAndNewRoles,
-    recoveryPoint: { kind: "backup", step: "save-folders", description: "one host's backup from before the fault" },
+    recoveryPoint: { kind: "backup", description: "one host's backup from before the fault" },
     objectives: { rto: "5m", rpo: "1m" },
     membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },
   }),

@@ -3,7 +3,7 @@ variables: [ETCDCTL_*, BACKED_UP_*, PREFIX, PEER_URL, CLIENT_URL, NODE_*, NEW_*]
 before:
   - { block: api, on: workstation, timeout: 2m }
   - { block: docker run, on: backed-up }
-  - { block: copy, on: backed-up, timeout: 2m, name: save-folders }
+  - { block: copy, on: backed-up, timeout: 2m, name: save-folders, backup: true }
   - { block: etcdutl snapshot status, on: workstation, timeout: 2m }
   - { block: etcdctl snapshot save, on: workstation, timeout: 60s, name: save-snapshot }
 steps:
