@@ -23,7 +23,7 @@ const ENTRY_POINTS = [
 /** Files read at run time. */
 const ASSETS = [
   "harness/cli/drillbook.js",
-  "harness/runbook/code/*.py",
+  "harness/**/*.{py,sh,pl}",
   "scenarios/**/*.{md,sh,yaml,yml}",
   "docs/**/*.{md,json,png,svg,yml}",
   "harness/{platforms,cli/templates,tools/images,tools/programs}/**",

@@ -2,7 +2,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { badInput, didYouMean, DrillError, exitCodeOf, messageOf, PROGRAM } from "../core/index.ts";
-import { cleanRun, leftovers, type Leftover } from "../machine/index.ts";
+import { cleanRun, leftovers, removeAbandonedCopies, type Leftover } from "../machine/index.ts";
 import { listOldRunFolders } from "./past-runs.ts";
 import { printable, printableLines, type Terminal } from "./terminal.ts";
 import { runIdTimestampAgo } from "./run-folder.ts";
@@ -28,7 +28,18 @@ export async function clean(runIds: readonly string[], terminal: Terminal): Prom
       failures.push(`${runId}: ${messageOf(error)}`);
     }
   }
-  if (runsToClean.length === 0) terminal.stdout.write("No crashed run left anything behind.\n");
+
+  const copies = await removeAbandonedCopies().catch((error: unknown) => {
+    failures.push(`a copy of a backup: ${messageOf(error)}`);
+    return [];
+  });
+  for (const path of copies) {
+    terminal.stdout.write(`removed a copy of a backup: ${printable(path)}\n`);
+  }
+
+  if (runsToClean.length + copies.length + failures.length === 0) {
+    terminal.stdout.write("No crashed run left anything behind.\n");
+  }
   for (const leftover of allLeftovers)
     if (leftover.state !== "crashed" && !runsToClean.includes(leftover))
       terminal.stdout.write(`${printable(describeLeftover(leftover))}\n`);

@@ -3,8 +3,8 @@ import { randomBytes } from "node:crypto";
 import { accessSync, constants, createReadStream, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { DrillError, formatBytes, messageOf, privateFolder, PROGRAM } from "../core/index.ts";
-import { stateFolder } from "../machine/index.ts";
+import { DrillError, formatBytes, messageOf, PROGRAM } from "../core/index.ts";
+import { privateFolder, stateFolder } from "../machine/index.ts";
 
 /**
  * The free disk space that a run needs. Reports take 3 MB; a cluster of 2 to 5 etcd machines takes 350 to 750 MB.

@@ -1,6 +1,6 @@
 /** `doctor` checks the prerequisites and suggests fixes; it boots one machine. `install` fetches programs. */
-import { DrillError, exitCodeOf, messageOf } from "../core/index.ts";
-import { capabilitiesNotInNamespaces, leftovers, bootTestMachine } from "../machine/index.ts";
+import { DrillError, exitCodeOf, messageOf, PROGRAM } from "../core/index.ts";
+import { abandonedCopies, capabilitiesNotInNamespaces, leftovers, bootTestMachine } from "../machine/index.ts";
 import {
   findEngine,
   inspectDocker,
@@ -30,6 +30,7 @@ export async function doctor({ json }: { readonly json: boolean }, terminal: Ter
   const [drillbook, node] = [drillbookVersion(), process.versions.node];
   const ready = bootResult.error === null && tools.every((tool) => tool.isOptional || tool.state !== "missing");
   const machines = { ...bootResult, absentCapabilities: capabilitiesNotInNamespaces() };
+  const backupCopies = abandonedCopies();
   const rows: readonly Row[] = [
     machines.error === null
       ? ["✓", "machines", `one booted in ${machines.bootMs} ms`]
@@ -37,6 +38,11 @@ export async function doctor({ json }: { readonly json: boolean }, terminal: Ter
     dockerRow(docker, machines.absentCapabilities.map(({ capability }) => capability).join(", ")),
     ...tools.map(toolRow),
     ...leftoverRuns.map((leftover): Row => ["!", "leftover", describeLeftover(leftover)]),
+    ...backupCopies.map((path): Row => [
+      "!",
+      "leftover",
+      `${path}: a copy of a backup. To remove it: ${PROGRAM} clean`,
+    ]),
   ];
   const width = Math.max(...rows.map(([, name]) => name.length));
   const lines = [
@@ -44,7 +50,7 @@ export async function doctor({ json }: { readonly json: boolean }, terminal: Ter
     "",
     ...rows.map(([sign, name, text]) => `  ${sign} ${name.padEnd(width)}  ${text}`),
   ];
-  const jsonReport = { drillbook, node, ready, tools, docker, machines, leftovers: leftoverRuns };
+  const jsonReport = { drillbook, node, ready, tools, docker, machines, leftovers: leftoverRuns, backupCopies };
   await writeText(terminal.stdout, `${json ? JSON.stringify(jsonReport, null, 2) : lines.map(printable).join("\n")}\n`);
   return ready ? 0 : exitCodeOf("broken");
 }

@@ -166,6 +166,7 @@ export async function runAndPrintDrill(
   const { drill, seed, control, substrate } = request;
   const typicalMs = usualDurationMs(drill.id, options.out, historyDir(terminal.cwd));
   await using progress = openProgress(output, { mode: progressMode(session), drillId: drill.id, typicalMs });
+  await removeCopiesOfKilledRuns(progress);
   if (isFirst) void warnAboutLeftovers(progress);
   // This module is slow to load, so import it only after the arguments are validated.
   const { runInWorker } = await import("./supervisor.ts");
@@ -195,6 +196,18 @@ export async function runAndPrintDrill(
 function progressMode({ options, output, terminal }: RunSession): ProgressMode {
   if ((options.jobs ?? 1) > 1) return "notes";
   return canRedrawLines(output, terminal.environment) ? "live" : "lines";
+}
+
+async function removeCopiesOfKilledRuns(progress: Progress): Promise<void> {
+  const { removeAbandonedCopies } = await import("../machine/index.ts");
+
+  try {
+    for (const path of await removeAbandonedCopies()) {
+      progress.note(`Removed a copy of a backup that a killed run left: ${path}`);
+    }
+  } catch (error) {
+    progress.note(`Could not clean up copies of backups after killed runs: ${messageOf(error)}`);
+  }
 }
 
 async function warnAboutLeftovers(progress: Progress): Promise<void> {

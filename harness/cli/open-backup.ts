@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { crc32, createGunzip } from "node:zlib";
-import { badInput, codeOf, DrillError, messageOf, privateFolder, tryOr } from "../core/index.ts";
+import { badInput, codeOf, DrillError, messageOf, tryOr } from "../core/index.ts";
+import { privateFolder } from "../machine/index.ts";
 import { readBackup, type BackupContents } from "../inspect/index.ts";
 
 /** A backup that was read. Disposing it removes the unpacked copy. */

@@ -2,7 +2,7 @@
 import { addAbortListener } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { fileHash, DrillError, formatMs, messageOf, removeOnClose, secretFinder, type Clock } from "../core/index.ts";
+import { fileHash, DrillError, formatMs, messageOf, secretFinder, type Clock } from "../core/index.ts";
 import {
   appendToLedger,
   compressLedger,
@@ -11,6 +11,7 @@ import {
   type RunErrorEntry,
 } from "../ledger/index.ts";
 import {
+  removeOnClose,
   findResidue,
   redactLogs,
   cleanRun,

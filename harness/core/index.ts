@@ -6,7 +6,6 @@ export * from "./exec.ts";
 export * from "./input.ts";
 export * from "./outcome.ts";
 export * from "./own-folder.ts";
-export * from "./private-folder.ts";
 export * from "./run-context.ts";
 export * from "./secrets.ts";
 

@@ -31,6 +31,7 @@ export { isolationCommand, type WorkerIsolation } from "./process/isolation.ts";
 export { bootTestMachine } from "./process/try-machine.ts";
 export { serviceCgroupSuffix } from "./namespaces/group.ts";
 export { atNormalPriority, raiseHarnessPriority, inNewSession } from "./process/own-session.ts";
+export * from "./process/private-folder.ts";
 export * from "./process/registry.ts";
 export { privateEvidenceDirOf, stateFolder, workDirOf } from "./process/paths.ts";
 export { UNSET_LIST_VARIABLE } from "./shell-driver.ts";

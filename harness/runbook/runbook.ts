@@ -24,7 +24,18 @@ export type StartedStep = Required<Pick<StepEntry, "file" | "id" | "line" | "nod
 /** One command on one machine. The ledger's `step` entry documents the fields that both have. */
 export interface RunbookStep extends Pick<
   StepEntry,
-  "backup" | "expect" | "id" | "line" | "mutates" | "onlyIf" | "parallel" | "part" | "planLine" | "replaced" | "role" | "unit"
+  | "backup"
+  | "expect"
+  | "id"
+  | "line"
+  | "mutates"
+  | "onlyIf"
+  | "parallel"
+  | "part"
+  | "planLine"
+  | "replaced"
+  | "role"
+  | "unit"
 > {
   /** The command as `read` prints it. */
   readonly command: string;

@@ -1,5 +1,6 @@
 /** Finds a run's processes by a run id variable in their environment. No other process is ever signalled. */
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { hostname } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import { RUN_LABEL_VARIABLE, tryOr } from "../../core/index.ts";
 
@@ -30,6 +31,11 @@ function hasRunLabel(pid: number, runId: string): boolean {
 export function identityOf(pid: number): ProcessIdentity | null {
   const { 0: state, 19: startTime } = statFields(pid);
   return startTime === undefined || state === "Z" || state === "X" ? null : { pid, startTime };
+}
+
+/** Identifies this host and pid namespace. A stored pid is meaningless anywhere else. */
+export function hostIdentity(): string {
+  return [hostname(), process.platform === "linux" ? readlinkSync("/proc/self/ns/pid") : ""].join(" ");
 }
 
 export function isAlive(identity: ProcessIdentity): boolean {

@@ -1,7 +1,6 @@
 /** Registers runs, so that `clean` can find the leftovers of a crash. */
-import { existsSync, lstatSync, readlinkSync } from "node:fs";
+import { existsSync, lstatSync } from "node:fs";
 import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
-import { hostname } from "node:os";
 import { join } from "node:path";
 import { z } from "zod";
 import { DrillError, messageOf, tryOr } from "../../core/index.ts";
@@ -16,6 +15,7 @@ import {
 import { cgroupsOfRun, removeCgroup } from "../namespaces/group.ts";
 import {
   childrenOf,
+  hostIdentity,
   identityOf,
   isAlive,
   killProcessesOfRun,
@@ -126,11 +126,6 @@ function runStateOf(entry: RegistryEntry | null): Leftover["state"] | "going on"
   if (entry.machine !== hostIdentity()) return "elsewhere";
   if (isAlive(entry.owner)) return "going on";
   return entry.kept && entry.worker !== null && isAlive(entry.worker) ? "kept" : "crashed";
-}
-
-/** Identifies this host and pid namespace. A stored pid is meaningless anywhere else. */
-function hostIdentity(): string {
-  return [hostname(), process.platform === "linux" ? readlinkSync("/proc/self/ns/pid") : ""].join(" ");
 }
 
 /** Removes all that a run left, except reports, and returns the removed items. After an error, it can be retried. */

@@ -1,8 +1,10 @@
 /** Runs a function in a process of its own (cli/function-worker.ts). Each of its commands is a step. */
+import { mkdtempDisposableSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { fork, type ChildProcess } from "node:child_process";
 import { addAbortListener, once } from "node:events";
 import { dirname, extname, join, relative } from "node:path";
-import { DrillError, privateFolder, tryOr, type RunContext } from "../../core/index.ts";
+import { DrillError, tryOr, type RunContext } from "../../core/index.ts";
 import { atNormalPriority } from "../../machine/index.ts";
 import { kubeconfig } from "../../store/index.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
@@ -43,7 +45,7 @@ export const openFunction: OpenRunner = async (code, { run }, cleanup) => {
     await using ownCleanup = new AsyncDisposableStack();
     const child = loadedChild ?? (await loadFunction(code, run, ownCleanup));
     loadedChild = null;
-    using folder = options.interruption && privateFolder();
+    using folder = options.interruption && mkdtempDisposableSync(join(tmpdir(), "drillbook-gate-"));
     await using gate = folder && (await openGate(folder.path, log));
     const wait = folder ? waitAtGate(folder.path) : null;
     const workstation = { name: WORKSTATION_ROLE, machine: cluster.workstation, peerUrl: "", initialRole: "spare" };

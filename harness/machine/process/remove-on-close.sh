@@ -1,0 +1,19 @@
+#!/bin/sh
+# Usage: remove-on-close.sh RECORD PATH...
+# Removes the paths once stdin is closed. The record stays if they do, so that `drillbook clean` finds them.
+record=$1
+shift
+read -r _
+
+remove() {
+  rm -rf -- "$@" && return
+
+  # A dying process may still have been writing there.
+  sleep 1
+  rm -rf -- "$@" && return
+
+  # Only root of a user namespace may remove the files of a machine's users.
+  unshare --map-root-user --map-auto rm -rf -- "$@"
+}
+
+remove "$@" && rm -f -- "$record"
