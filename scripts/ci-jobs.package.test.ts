@@ -31,21 +31,28 @@ async function job(lines: readonly (string | undefined)[], env: object): ReturnT
   return shell(script, mkdtempSync(join(ci, "job-")), { ...env, XDG_CACHE_HOME: mkdtempSync(join(ci, "cache-")) });
 }
 
-/** Runs the shards side by side and then the report, each in a fresh clone. */
+/** Runs the shards side by side, then the report, then the push of the history, each in a fresh clone. */
 async function pipeline(
   shards: readonly object[],
   drills: readonly string[],
   report: readonly string[],
+  history: readonly string[],
 ): ReturnType<typeof shell> {
   const [artifacts, checkout] = [mkdtempSync(join(ci, "artifacts-")), `git clone -q --depth 1 file://${project} .`];
   const upload = `trap 'cp -r shards/* ${artifacts}' EXIT`;
   const logs = await Promise.all(
     shards.map(async (env) => job([checkout, restoreCache(".drillbook-cache"), upload, ...drills], env)),
   );
-  const last = await job([checkout, `cp -r ${artifacts} shards`, ...report], {
+
+  const uploadHistory = `trap 'cp -r history ${artifacts}' EXIT`;
+  const last = await job([checkout, `cp -r ${artifacts} shards`, uploadHistory, ...report], {
     GITHUB_STEP_SUMMARY: join(ci, "summary.md"),
   });
-  return { ...last, all: [...logs, last].map(({ all }) => all).join("\n") };
+
+  const push = await job([checkout, `cp -r ${artifacts}/history .`, "CI_PROJECT_DIR=$PWD", ...history], {
+    DRILL_HISTORY_URL: `file://${project}`,
+  });
+  return { ...(last.exitCode === 0 ? push : last), all: [...logs, last, push].map(({ all }) => all).join("\n") };
 }
 
 beforeAll(async () => {
@@ -59,11 +66,11 @@ afterAll(() => [ci, project].forEach((folder) => rmSync(folder, { recursive: tru
 
 test("GitHub: a green night fills the job summary", async (context) => {
   type Job = { steps: { run?: string }[]; strategy: { matrix: { shard: number[] } } };
-  const { jobs } = read(".github/workflows/drills.yml") as { jobs: Record<"drill" | "report", Job> };
+  const { jobs } = read(".github/workflows/drills.yml") as { jobs: Record<"drill" | "report" | "history", Job> };
   const steps = (one: Job): string[] =>
     one.steps.flatMap((step) => step.run?.replace(/\{\{ \S+\W(\w+) \}\}/g, "$1") ?? []);
   const shards = jobs.drill.strategy.matrix.shard.map((shard, _, all) => ({ shard, total: all.length }));
-  const { all, exitCode } = await pipeline(shards, steps(jobs.drill), steps(jobs.report));
+  const { all, exitCode } = await pipeline(shards, steps(jobs.drill), steps(jobs.report), steps(jobs.history));
   if (isUndecided(all)) context.skip(all.slice(-1000));
   expect(exitCode, all).toBe(0);
   expect(readFileSync(join(ci, "summary.md"), "utf8")).toMatch(/PASSED[^]*first[^]*second[^]*History/);
@@ -91,9 +98,14 @@ test("GitLab: a red night is added to the history branch", async (context) => {
   const before = await records();
   await shell(`sed -i 's/start etcd/&\\nfalse/' drills/second/runbook.md; ${COMMIT}`);
   type Job = { script: string[]; parallel: { matrix: [{ SHARD: number[] }] } };
-  const jobs = read(".gitlab/drills.yml") as Record<"drill" | "drill-report", Job>;
+  const jobs = read(".gitlab/drills.yml") as Record<"drill" | "drill-report" | "drill-history", Job>;
   const shards = jobs.drill.parallel.matrix[0].SHARD.map((SHARD, _, all) => ({ SHARD, CI_NODE_TOTAL: all.length }));
-  const { all, exitCode } = await pipeline(shards, jobs.drill.script, jobs["drill-report"].script);
+  const { all, exitCode } = await pipeline(
+    shards,
+    jobs.drill.script,
+    jobs["drill-report"].script,
+    jobs["drill-history"].script,
+  );
   if (exitCode !== 1 && isUndecided(all)) context.skip(all.slice(-1000));
   expect([exitCode, await records()], all).toEqual([1, before + 2]);
   expect(all).toMatch(/^ {4}second .*\s+failing since/m);

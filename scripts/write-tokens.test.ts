@@ -1,0 +1,48 @@
+/** A package's install script must never run beside a token that can write. */
+import { globSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { expect, test } from "vitest";
+import { parse } from "yaml";
+
+const ROOT = dirname(import.meta.dirname);
+const WORKFLOWS = globSync([".github/workflows/*.yml", "harness/cli/templates/github*.yml"], { cwd: ROOT });
+
+const PUSH_HISTORY = "bash __DRILLS__/nightly.sh push-history";
+
+/** All that a job with a write token may do. None of it installs a package, or runs what another job has made. */
+const TRUSTED_STEPS = [
+  "actions/checkout",
+  "actions/download-artifact",
+  "actions/deploy-pages",
+  'gh pr comment "$NUMBER" --body-file comment.md --edit-last --create-if-none',
+  PUSH_HISTORY,
+];
+
+interface GitHubJob {
+  readonly permissions?: unknown;
+  readonly steps: readonly { readonly uses?: string; readonly run?: string }[];
+}
+
+function readYaml(file: string): unknown {
+  return parse(readFileSync(join(ROOT, file), "utf8"));
+}
+
+test.for(WORKFLOWS)("%s gives a write token only to jobs that install nothing", (file) => {
+  const workflow = readYaml(file) as { permissions: unknown; jobs: Record<string, GitHubJob> };
+  const writingJobs = Object.values(workflow.jobs).filter((job) => JSON.stringify([job.permissions]).includes("write"));
+  const steps = writingJobs.flatMap((job) => job.steps).map((step) => step.run ?? step.uses?.split("@")[0] ?? "");
+
+  expect(workflow.permissions).toEqual({ contents: "read" });
+  expect(steps.filter((step) => !TRUSTED_STEPS.includes(step))).toEqual([]);
+});
+
+test("GitLab gives the token's environment only to a job that installs nothing", () => {
+  const jobs = readYaml("harness/cli/templates/gitlab.yml") as Record<string, { environment?: unknown }>;
+  const writingJobs = Object.values(jobs).filter((job) => job.environment !== undefined);
+
+  expect(writingJobs).toMatchObject([{ inherit: { default: ["tags"] }, variables: { GIT_STRATEGY: "none" } }]);
+  // An artifact can overwrite any file of the checkout, so the job runs no script from there.
+  expect(writingJobs).toMatchObject([
+    { script: expect.toSatisfy((lines: string[]) => lines.every((line) => /^(cd|git) /.test(line))) },
+  ]);
+});
