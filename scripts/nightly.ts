@@ -95,17 +95,32 @@ async function main(): Promise<number> {
     console.log(
       `\n=== Slice ${slice.name} at ${commit}. To repeat it: npm run nightly -- --only ${slice.name} --seed ${seed}`,
     );
-    const obstacle = await prepare(slice);
-    if (obstacle !== null) results.push(...slice.rows.map((row) => ({ row, ...obstacle })));
-    for (const job of obstacle === null ? slice.jobs : []) {
-      if (isInterrupted) break;
-      const jobResults = job.kind === "drills" ? await runDrills(job, seed) : await runTests(job.file);
-      results.push(...jobResults);
-      record(jobResults, allSlices);
-    }
+    results.push(...(await runSlice(slice, seed, allSlices)));
   }
   if (!isInterrupted && existsSync(REPORTS_DIR)) await node([cli, "history", "--out", REPORTS_DIR], ROOT);
   return slices.length === 0 ? 2 : summarize(results);
+}
+
+/** Runs the slice's jobs, and updates the table after each. */
+async function runSlice(slice: Slice, seed: string, allSlices: readonly Slice[]): Promise<readonly Result[]> {
+  const results: Result[] = [];
+  const obstacle = await prepare(slice);
+
+  for (const job of obstacle === null ? slice.jobs : []) {
+    if (isInterrupted) break;
+    const jobResults = job.kind === "drills" ? await runDrills(job, seed) : await runTests(job.file);
+    results.push(...jobResults);
+    record(jobResults, allSlices);
+  }
+  if (isInterrupted) return results;
+
+  // Neither an obstacle nor a job that died may leave an old pass in the table.
+  const reason = obstacle ?? { outcome: "broken", note: "its job left no result" };
+  const rowsWithoutResult = slice.rows.filter((row) => !results.some((result) => result.row === row));
+  const missingResults = rowsWithoutResult.map((row) => ({ row, ...reason }));
+  record(missingResults, allSlices);
+
+  return [...results, ...missingResults];
 }
 
 /** Copies HEAD to `checkout`, packs it, and installs the package in `project`. */
@@ -139,7 +154,8 @@ async function slicesOfThisCommit(slices: readonly Slice[]): Promise<readonly Sl
   const names = [String((Number(await git("rev-list", "--count", "HEAD")) % NUMBERED_SLICES) + 1)];
   const table = readTable();
   const kindRuns = slices.flatMap(({ name, needs }) => (needs === "kind" ? (table.get(name) ?? []) : []));
-  const lastCommit = kindRuns.toSorted((a, b) => a.time.localeCompare(b.time)).at(-1)?.commit ?? "none";
+  const passes = kindRuns.filter(({ outcome }) => outcome === "passed");
+  const lastCommit = passes.toSorted((a, b) => a.time.localeCompare(b.time)).at(-1)?.commit ?? "none";
   // git also fails for a commit that it does not know, which then counts as a change.
   const { failed } = await execa("git", ["diff", "--quiet", lastCommit, "HEAD", "--", ...KUBERNETES_CODE], {
     cwd: ROOT,
@@ -196,7 +212,7 @@ async function runDrills(
     return [{ row: args[0] ?? "", outcome: "broken", note: `\`drillbook run\` exited with ${exitCode} and no result` }];
   return parseSuite(stdout).drills.map((drill) => {
     const note = [`seed ${seed}`, ...(drill.outcome === "passed" ? [] : outcomeReasons(drill))].join("; ");
-    // A busy host says nothing about the commit. The case stays stale in the table, so it runs first next time.
+    // A busy host says nothing about the commit. The case runs first next time.
     const lackedCpu = drill.outcome === "inconclusive" && note.includes("the host was overloaded");
     return { row: drill.drillId + rowSuffix, outcome: lackedCpu ? "skipped" : drill.outcome, note };
   });
@@ -226,7 +242,7 @@ async function runTests(file: string): Promise<readonly Result[]> {
 function record(results: readonly Result[], slices: readonly Slice[]): void {
   const time = `${new Date().toISOString().slice(0, 16)}Z`;
   const table = new Map(readTable());
-  for (const { note, outcome, row } of results) if (outcome === "passed") table.set(row, { commit, time, note });
+  for (const { note, outcome, row } of results) table.set(row, { outcome, commit, time, note });
   writeFileSync(
     TABLE_FILE,
     formatTable(

@@ -60,14 +60,14 @@ test("each row can run alone", () => {
 });
 
 const TABLE: Table = new Map([
-  ["a", { commit: "0a1b2c3d", time: "2026-12-03T10:00Z", note: "seed 7" }],
-  ["b", { commit: "0a1b2c3d", time: "2026-12-01T10:00Z", note: "" }],
-  ["c", { commit: "4e5f6a7b", time: "2026-12-02T10:00Z", note: "1 of 5 skipped" }],
+  ["a", { outcome: "passed", commit: "0a1b2c3d", time: "2026-12-03T10:00Z", note: "seed 7" }],
+  ["b", { outcome: "passed", commit: "0a1b2c3d", time: "2026-12-01T10:00Z", note: "" }],
+  ["c", { outcome: "passed", commit: "4e5f6a7b", time: "2026-12-02T10:00Z", note: "1 of 5 skipped" }],
 ]);
 
 test("the table lists a new case as never run, and forgets a deleted one", () => {
   const text = formatTable(["new", "c", "b"], TABLE);
-  expect(text).toContain("| `new` | never |");
+  expect(text).toContain("| `new` | never ran |");
   expect([...parseTable(text)]).toEqual([...TABLE].slice(1));
 });
 
@@ -77,4 +77,12 @@ test("the slice with the oldest row runs first, after those with a case that nev
     TABLE,
   );
   expect(order.map(({ rows }) => rows.join())).toEqual(["a,new", "a,b", "c"]);
+});
+
+test("keeps a failure in the table, and runs its slice first", () => {
+  const failure = { outcome: "failed", commit: "8c9d0e1f", time: "2026-12-04T10:00Z", note: "a | b\nin /home/me/x" };
+  const table = parseTable(formatTable(["a", "b"], new Map([...TABLE, ["a", failure]])));
+
+  expect(table.get("a")).toEqual({ ...failure, note: "a b in PATH" });
+  expect(stalestFirst([{ rows: ["b"] }, { rows: ["a"] }], table)).toEqual([{ rows: ["a"] }, { rows: ["b"] }]);
 });

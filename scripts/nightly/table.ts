@@ -1,11 +1,13 @@
-/** docs/last-runs.md: the commit at which each case and each slow test file last came out as it should. */
+/** docs/last-runs.md: the last outcome of each case and each slow test file. */
 
-/** The last good run of a case or a test file. */
+/** The last run of a case or a test file. */
 export interface LastRun {
+  /** E.g. `passed`, `failed` or `skipped`. A case that fails as it declares has passed. */
+  readonly outcome: string;
   readonly commit: string;
   /** When it ended, in UTC, e.g. `2026-12-26T12:30Z`. */
   readonly time: string;
-  /** The drill's seed, or how many of the file's tests were skipped. */
+  /** The drill's seed, or how many of the file's tests were skipped; and why it did not pass. */
   readonly note: string;
 }
 
@@ -13,29 +15,55 @@ export type Table = ReadonlyMap<string, LastRun>;
 
 const HEADER = `# Last runs
 
-When each case and each slow test file last came out as it should. \`npm run nightly\` writes this table and starts with
-the oldest rows. See [CONTRIBUTING.md](../CONTRIBUTING.md#the-nightly-run).
+The last outcome of each case and each slow test file. A case that fails as it declares has passed.
+\`npm run nightly\` writes this table. It starts with the rows that did not pass, and then the oldest.
+See [CONTRIBUTING.md](../CONTRIBUTING.md#the-nightly-run).
 
-| case or test file | commit | time | note |
-|---|---|---|---|
+| case or test file | outcome | commit | time | note |
+|---|---|---|---|---|
 `;
 
+const NEVER_RAN: LastRun = { outcome: "never ran", commit: "", time: "", note: "" };
+
+/** Reads the rows that have run. */
 export function parseTable(text: string): Table {
-  const rows = text.matchAll(/^\| `([^`]+)` \| ([0-9a-f]+) \| (\S+) \| (.*?) ?\|$/gm);
-  return new Map([...rows].map(([, id = "", commit = "", time = "", note = ""]) => [id, { commit, time, note }]));
+  const table = new Map<string, LastRun>();
+
+  for (const row of text.split("\n").filter((line) => line.startsWith("| `"))) {
+    const [, id = "", outcome = "", commit = "", time = "", note = ""] = row.split("|").map((cell) => cell.trim());
+    if (commit !== "") {
+      table.set(id.replaceAll("`", ""), { outcome, commit, time, note });
+    }
+  }
+
+  return table;
 }
 
-/** Lists exactly `ids`, so that a new case shows as `never` and a deleted one disappears. */
+/** Lists exactly `ids`, so that a new case shows and a deleted one disappears. */
 export function formatTable(ids: readonly string[], table: Table): string {
   const rows = ids.toSorted().map((id) => {
-    const { commit = "never", time = "", note = "" } = table.get(id) ?? {};
-    return `| \`${id}\` | ${commit} | ${time} | ${note} |\n`;
+    const { outcome, commit, time, note } = table.get(id) ?? NEVER_RAN;
+    return `| \`${id}\` | ${outcome} | ${commit} | ${time} | ${asCell(note)} |\n`;
   });
+
   return HEADER + rows.join("");
 }
 
-/** Sorts by each item's oldest row. A row without a good run is the oldest. Ties keep their order. */
+/** The table is committed, so a reason must not carry the host's paths or the addresses of its mirrors. */
+function asCell(note: string): string {
+  return note
+    .replaceAll(/\w+:\/\/\S+/g, "ADDRESS")
+    .replaceAll(/(?<![\w.])\/\S+/g, "PATH")
+    .replaceAll(/[\s|]+/g, " ");
+}
+
+/** Sorts by each item's oldest row. A row that did not pass is the oldest. Ties keep their order. */
 export function stalestFirst<T extends { readonly rows: readonly string[] }>(items: readonly T[], table: Table): T[] {
-  const oldest = ({ rows }: T): string => rows.map((id) => table.get(id)?.time ?? "").toSorted()[0] ?? "";
+  const passedAt = (id: string): string => {
+    const run = table.get(id);
+    return run?.outcome === "passed" ? run.time : "";
+  };
+  const oldest = ({ rows }: T): string => rows.map(passedAt).toSorted()[0] ?? "";
+
   return items.toSorted((a, b) => oldest(a).localeCompare(oldest(b)));
 }
