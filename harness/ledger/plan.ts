@@ -229,10 +229,10 @@ export type UnsupportedFeatures = StorePlan["unsupported"];
 export const TOO_LARGE_TO_HASH = "hashing this much data would block the members' writes";
 
 const recoveryPoint = z.strictObject({
-    kind: z.enum(["everything", "survivor-commit", "backup", "nothing"]),
-    /** One sentence for the report that says which writes must survive the recovery. */
-    description: text,
-  });
+  kind: z.enum(["everything", "survivor-commit", "backup", "nothing"]),
+  /** One sentence for the report that says which writes must survive the recovery. */
+  description: text,
+});
 /**
  * Which writes must survive the recovery.
  * - `survivor-commit`: what the surviving member had committed (or, without revisions, stored) before the runbook.

@@ -1,7 +1,13 @@
 runbook: runbook.md
 variables: [ETCDCTL_*, BACKED_UP_*, PEER_URL, CLIENT_URL, NEW_*]
 before:
-  - { block: mkdir -p backup/machine/etc/systemd/system, on: workstation, timeout: 5m, name: copy-machine, backup: true }
+  - {
+      block: mkdir -p backup/machine/etc/systemd/system,
+      on: workstation,
+      timeout: 5m,
+      name: copy-machine,
+      backup: true,
+    }
   - { block: etcdutl snapshot status, on: workstation, readOnly: true }
 steps:
   - { block: answers, on: workstation, readOnly: true, timeout: 60s, name: confirm-nobody-answers }

@@ -1,5 +1,5 @@
 runbook: corrected.md
-variables: [DB_*, GOOD_*]
+variables: [ DB_*, GOOD_* ]
 steps:
   - { block: microk8s stop, on: good, timeout: 90s }
   - { block: cp -a /var/snap/microk8s/current/var/kubernetes/backend, on: good }
@@ -11,7 +11,7 @@ steps:
   - { block: microk8s status, on: good, readOnly: true, timeout: 60s, name: verify-good }
   - { block: microk8s status, on: "new-1, new-2", readOnly: true }
 reviewed:
-  Recover a MicroK8s cluster of which one node is left, by making it the only member first: bbb92b 704524 aee9dc 15a71a 4e9f5b
+  Recover a MicroK8s cluster of which one node is left, by making it the only member first: bbb92b 985ef7 aee9dc 15a71a 4e9f5b
   Stop it: 24f03c 11e3dd f88205 75544d
   Make it the only member: 3f809e 6d010f f88205 75544d f3bf07 f88205 75544d f88205 75544d
   Install the new machines, with empty stores: 21fc33 92fd48 321290 75544d

@@ -1,5 +1,5 @@
 runbook: runbook.md
-variables: [DB_*, GOOD_*, NEW_*]
+variables: [ DB_*, GOOD_*, NEW_* ]
 before:
   - { block: cd /var/snap/microk8s/current/var/kubernetes/backend, on: "node-1, node-2, node-3", if: "files:kept" }
 steps:
@@ -17,7 +17,7 @@ steps:
   - { block: microk8s status, on: good, readOnly: true, timeout: 60s, name: verify-good }
   - { block: microk8s status, on: "new-1, new-2", readOnly: true }
 reviewed:
-  Recover a MicroK8s cluster of which one node is left: 5d7b0a fc5ce0 0876e3
+  Recover a MicroK8s cluster of which one node is left: 5d7b0a b0400d 0876e3
   "Before: keep what is each node's own": b4fd00 94f5bf 604a39 75544d
   The one with good data: 3308fd e572ff f88205 75544d
   Stop it: 24f03c 11e3dd f88205 75544d

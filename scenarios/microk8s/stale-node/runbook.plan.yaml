@@ -1,5 +1,5 @@
 runbook: runbook.md
-variables: [BEHIND_*]
+variables: [ BEHIND_* ]
 steps:
   - { block: ls -l /var/snap/microk8s/current/var/kubernetes/backend, on: "good, other, behind", readOnly: true }
   - { block: microk8s stop, on: "behind, other, good", timeout: 90s }
@@ -10,12 +10,7 @@ steps:
   - { block: tar zxfv, on: behind }
   - { block: cd /var/snap/microk8s/current/var/kubernetes/backend, on: behind, if: "leftovers:removed" }
   - { block: cd /var/snap/microk8s/current/var/kubernetes/backend, on: behind, readOnly: true }
-  - {
-      block: cd /var/snap/microk8s/current/var/kubernetes/backend,
-      on: behind,
-      readOnly: true,
-      if: "leftovers:removed|emptied",
-    }
+  - { block: cd /var/snap/microk8s/current/var/kubernetes/backend, on: behind, readOnly: true, if: "leftovers:removed|emptied" }
   - { block: microk8s start, on: good }
   - { block: microk8s start, on: behind, if: "order:second", timeout: 60s, name: start-behind-second }
   - { block: microk8s start, on: other, timeout: 60s, name: start-other }
@@ -24,7 +19,7 @@ steps:
   - { block: microk8s status, on: other, readOnly: true, timeout: 60s, name: verify-other }
   - { block: microk8s status, on: behind, readOnly: true, timeout: 60s, name: verify-behind }
 reviewed:
-  Recover a MicroK8s cluster whose store has failed, from one good node: c856d2 35365b 794078 553079 a04174 2b5386 dadf6e 019b6b bf0234 d9ced8
+  Recover a MicroK8s cluster whose store has failed, from one good node: c856d2 35365b efb233 553079 a04174 2b5386 dadf6e 019b6b bf0234 d9ced8
   Find the node with good data: 780224 a4d48b 10c3f3 75544d
   Stop all nodes: 5f06d2 ad52cf 10c3f3 75544d
   Archive the good store: 7ac260 d4162e f88205 75544d dd9ca9 f88205 75544d

@@ -1,5 +1,5 @@
 runbook: runbook.md
-variables: [BEHIND_*, OTHER_*]
+variables: [ BEHIND_*, OTHER_* ]
 steps:
   - { block: microk8s stop, on: "behind, other, good", timeout: 90s }
   - { block: tar -c -v, on: good }
@@ -16,7 +16,7 @@ steps:
   - { block: microk8s status, on: other, readOnly: true, timeout: 60s, name: verify-other }
   - { block: microk8s status, on: behind, readOnly: true, timeout: 60s, name: verify-behind }
 reviewed:
-  Recover a MicroK8s cluster whose store has failed, by an operator who takes the wrong node for the good one: cc1a25 bc4393
+  Recover a MicroK8s cluster whose store has failed, by an operator who takes the wrong node for the good one: cc1a25 506726
   Stop all nodes: 5f06d2 10c3f3 75544d
   Archive the store that is taken for the good one: 507545 f88205 75544d
   Copy it to both others: 1ef39c f88205 75544d 837412 75544d 16c9c2 75544d 08891c 75544d e0c6b0 75544d
