@@ -10,13 +10,13 @@ const WORKFLOWS = globSync([".github/workflows/*.yml", "harness/cli/templates/gi
 const PUSH_HISTORY = "bash __DRILLS__/nightly.sh push-history";
 
 /** All that a job with a write token may do. None of it installs a package, or runs what another job has made. */
-const TRUSTED_STEPS = [
+const TRUSTED_STEPS = new Set([
   "actions/checkout",
   "actions/download-artifact",
   "actions/deploy-pages",
   'gh pr comment "$NUMBER" --body-file comment.md --edit-last --create-if-none',
   PUSH_HISTORY,
-];
+]);
 
 interface GitHubJob {
   readonly permissions?: unknown;
@@ -33,7 +33,7 @@ test.for(WORKFLOWS)("%s gives a write token only to jobs that install nothing", 
   const steps = writingJobs.flatMap((job) => job.steps).map((step) => step.run ?? step.uses?.split("@")[0] ?? "");
 
   expect(workflow.permissions).toEqual({ contents: "read" });
-  expect(steps.filter((step) => !TRUSTED_STEPS.includes(step))).toEqual([]);
+  expect(steps.filter((step) => !TRUSTED_STEPS.has(step))).toEqual([]);
 });
 
 test("GitLab gives the token's environment only to a job that installs nothing", () => {

@@ -4,7 +4,7 @@ import { parsePlan, UNANSWERED, type Entry, type PlanPath, type RunbookSource } 
 import { followedPassages, SAME_SHELL, type Plan, type Question } from "../plan.ts";
 import { passagesOf, type Passage } from "../passages.ts";
 import { machineNames, OWN_VARIABLE, type RunEnv } from "../values.ts";
-import { chooseSections, guessEntries, quoteOf } from "./entries.ts";
+import { chooseSections, COPIES_DATA, guessEntries, quoteOf } from "./entries.ts";
 import { suggestMachine } from "./machines.ts";
 
 /** Common values of runbooks, each with what stands for it on a drill's machines. */
@@ -109,8 +109,6 @@ function parse(planText: string): Document {
   return parseDocument(planText, { schema: "failsafe" });
 }
 
-const COPIES_DATA = /snapshot save|snap\/db/;
-
 const ORDER = ["runbook", "machines", "values", "variables", "before", "steps", "skip", "promises", "reviewed"];
 
 function format(document: Document): string {
@@ -126,9 +124,11 @@ function newPlan(source: RunbookSource, runbook: string, env: RunEnv | null): Do
     guesses.flatMap(([{ headings }, entries]) => (headings.includes(backup ?? "\n") === isBackup ? entries : [])),
   );
   const blocks = before.filter(({ block, skip: reason }) => block !== undefined && reason === undefined);
-  const copyingEntries = guesses.flatMap(([passage, entries]) => (COPIES_DATA.test(passage.text) ? entries : []));
+  const copyingEntries = new Set(
+    guesses.flatMap(([passage, entries]) => (COPIES_DATA.test(passage.text) ? entries : [])),
+  );
   // A mark that stands too early would excuse the loss of writes from before the backup.
-  const backupEntry = blocks.find((entry) => copyingEntries.includes(entry)) ?? blocks[0];
+  const backupEntry = blocks.find((entry) => copyingEntries.has(entry)) ?? blocks[0];
   const first = before.findIndex((entry) => entry === backupEntry);
   const document = new Document({
     runbook,

@@ -21,6 +21,9 @@ const QUERY = /^(?:sudo )?(?:systemctl status|pgrep|pidof|journalctl)\b[^;&]*$/;
 const READ_ONLY =
   /^(?:\w+=\S* |sudo (?:-E )?)*(?:source|export|ls|df|du|cat|journalctl|systemctl (?:status|is-\w+)|kubectl\b.* (?:get|describe|logs)|etcd[cu]tl\b.* (?:endpoint \w+|member list|alarm list|snapshot status))\b[^;&>]*$/s;
 
+/** A command that saves a snapshot, or copies the database file. */
+export const COPIES_DATA: RegExp = /snapshot save|snap\/db/;
+
 /** Chooses the sections to skip, with the reasons, and the one that takes the backup. */
 export function chooseSections(
   passages: readonly Passage[],
@@ -33,7 +36,7 @@ export function chooseSections(
   const isBackup = (passage: Passage): boolean =>
     pathOf(passage).some((name) => BACKUP.test(name) && !/^\W*(?:step )?\d/i.test(name)) &&
     !pathOf(passage).some((name) => RECOVERY.test(name) && !/^backup/i.test(name));
-  const saves = blocks.filter((block) => isBackup(block) && block.text.includes("snapshot save"));
+  const saves = blocks.filter((block) => isBackup(block) && COPIES_DATA.test(block.text));
   const [backup, ...otherBackups] = new Set(saves.map((block) => pathOf(block).at(-1)));
   const isSingle = env?.members.length === 1;
   const topologies = [/\bsingle|\bone[- ](?:node|member)/i, /\bHA\b|multi|high.avail/i];

@@ -1,5 +1,5 @@
 runbook: runbook.md
-variables: [ BEHIND_* ]
+variables: [BEHIND_*]
 steps:
   - { block: ls -l /var/snap/microk8s/current/var/kubernetes/backend, on: "good, other, behind", readOnly: true }
   - { block: microk8s stop, on: "behind, other, good", timeout: 90s }
@@ -10,7 +10,12 @@ steps:
   - { block: tar zxfv, on: behind }
   - { block: cd /var/snap/microk8s/current/var/kubernetes/backend, on: behind, if: "leftovers:removed" }
   - { block: cd /var/snap/microk8s/current/var/kubernetes/backend, on: behind, readOnly: true }
-  - { block: cd /var/snap/microk8s/current/var/kubernetes/backend, on: behind, readOnly: true, if: "leftovers:removed|emptied" }
+  - {
+      block: cd /var/snap/microk8s/current/var/kubernetes/backend,
+      on: behind,
+      readOnly: true,
+      if: "leftovers:removed|emptied",
+    }
   - { block: microk8s start, on: good }
   - { block: microk8s start, on: behind, if: "order:second", timeout: 60s, name: start-behind-second }
   - { block: microk8s start, on: other, timeout: 60s, name: start-other }
