@@ -7,6 +7,7 @@ import { drillProgramsOrSkip, injectInIsolatedWorker, EXPECTED_OBSERVATIONS } fr
 import { listScenariosIn, type CatalogueEntry } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
 import { drillName, type Drill } from "../harness/drill/index.ts";
+import { FAULT_TYPES } from "../harness/fault/fault-type.ts";
 
 const survivesCopy = ({ fault }: Drill): boolean => fault.effect.includes("a copy of another member's");
 
@@ -25,14 +26,15 @@ const drills = [
       .toSorted((a, b) => Number(survivesCopy(b.drill)) - Number(survivesCopy(a.drill)))
       .map(({ entry, drill }) => {
         const system = drill.system.id;
-        return [`${system} ${drill.fault.id}`, { ...entry, id: drillName(drill), system }];
+        return [`${system} ${drill.fault.id}`, { ...entry, id: drillName(drill), system, faultName: drill.fault.name }];
       }),
   ).values(),
 ];
 
+const host = { substrate: "process", engine: null, image: null } as const;
+
 async function provesItself(context: TestContext, drill: CatalogueEntry): Promise<void> {
   const programs = await drillProgramsOrSkip(context, drill);
-  const host = { substrate: "process", engine: null, image: null } as const;
   expect(await injectInIsolatedWorker({ drill, programs, host })).toEqual(EXPECTED_OBSERVATIONS);
 }
 
@@ -45,3 +47,25 @@ test.for(drills.filter(({ system }) => system !== "etcd"))(TITLE, async (drill, 
 test.concurrent.for(drills.filter(({ system }) => system === "etcd"))(TITLE, async (drill, context) =>
   provesItself(context, drill),
 );
+
+const drillsWithoutDocker = drills.filter(({ system }) =>
+  ["etcd", "dqlite", "microk8s", "microk8s-dqlite"].includes(system),
+);
+
+test.for(drillsWithoutDocker)(
+  "the fault of $id hits data behind links, and leaves the host unchanged",
+  async (drill, context) => {
+    const programs = await drillProgramsOrSkip(context, drill);
+    expect(await injectInIsolatedWorker({ drill, programs, host, hasLinks: true, idleDrills: [] })).toEqual([
+      "confirmed",
+    ]);
+  },
+);
+
+test("tries every built-in fault behind links, unless it needs Kubernetes", () => {
+  const tried = new Set(drillsWithoutDocker.map(({ faultName }) => faultName));
+  const untried = [...FAULT_TYPES.keys()].filter((name) => !tried.has(name));
+
+  // Of these, only crashLoop touches files. See crash-loop.test.ts.
+  expect(untried.toSorted()).toEqual(["crashLoop", "deleteNamespace", "kill({ machine: true })"]);
+});

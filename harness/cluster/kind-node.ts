@@ -1,6 +1,5 @@
 /** Makes a node of kind like a server of a kubeadm cluster: with etcd's tools, sudo and SSH. */
 import { existsSync } from "node:fs";
-import { copyFile, cp, readFile, symlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { UNSET_LIST_VARIABLE, type Machine } from "../machine/index.ts";
 import type { ClusterNode } from "../store/index.ts";
@@ -9,8 +8,8 @@ import type { Host } from "./platform.ts";
 
 /** With the workstation's files, root reaches every other machine. */
 const SSH_FILES = [
-  ...["ssh_config", "sshd_config", "ssh_host_ed25519_key", "ssh_known_hosts"].map((name) => `etc/ssh/${name}`),
-  ...["id_ed25519", "authorized_keys"].map((name) => `root/.ssh/${name}`),
+  ...["ssh_config", "sshd_config", "ssh_host_ed25519_key", "ssh_known_hosts"].map((name) => `/etc/ssh/${name}`),
+  ...["id_ed25519", "authorized_keys"].map((name) => `/root/.ssh/${name}`),
 ];
 
 /** Installs what a base image would have. Runs on each node, and on each replacement. */
@@ -21,17 +20,20 @@ export async function installNode(
 ): Promise<void> {
   const { machine } = node;
   for (const name of new Set([...Object.keys(platform.programs), "crictl"])) {
-    const [path, target] = [programs[name] ?? name, join(machine.disk, "usr/local/bin", name)];
+    const path = programs[name] ?? name;
+    const target = `/usr/local/bin/${name}`;
     if (existsSync(join(dirname(path), "libraries"))) {
-      await cp(dirname(path), join(machine.disk, "usr/local/lib", name), { recursive: true });
-      await symlink(`../lib/${name}/${basename(path)}`, target);
-    } else await copyFile(path, target);
+      await machine.disk.copyIn(dirname(path), `/usr/local/lib/${name}`);
+      await machine.disk.symlink(`../lib/${name}/${basename(path)}`, target);
+    } else {
+      await machine.disk.copyIn(path, target);
+    }
   }
-  for (const path of SSH_FILES)
-    await machine.writeFile(path, await readFile(join(workstation.disk, path), "utf8"), 0o600);
+
+  for (const path of SSH_FILES) await machine.disk.write(path, workstation.disk.readText(path), 0o600);
   await machine.export(ownVariablesOf(node));
-  await machine.writeFile(
-    "etc/sudoers.d/drillbook",
+  await machine.disk.write(
+    "/etc/sudoers.d/drillbook",
     `Defaults env_keep += "ETCDCTL_* ${UNSET_LIST_VARIABLE}"\n`,
     0o440,
   );

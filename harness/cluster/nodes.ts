@@ -1,6 +1,5 @@
 /** What the ways to run a member have in common. Each has a file `on-*.ts`. */
-import { cp } from "node:fs/promises";
-import { join, normalize } from "node:path";
+import { fileURLToPath } from "node:url";
 import { millisecondsOf, type RunContext } from "../core/index.ts";
 import type { Recorder } from "../ledger/index.ts";
 import { runOn, type Machine, type Node } from "../machine/index.ts";
@@ -47,9 +46,8 @@ export function hostOf(machine: Machine, { signal }: Pick<RunContext, "signal">)
     address: machine.address,
     run,
     read: async (path) => run(`cat -- '${path.replaceAll("'", String.raw`'\''`)}'`),
-    write: async (path, content, mode) => machine.writeFile(normalize(path).slice(1), content, mode),
-    copy: async (source, path) =>
-      cp(source, join(machine.disk, normalize(path)), { recursive: true, dereference: true }),
+    write: async (path, content, mode) => machine.disk.write(path, content, mode),
+    copy: async (source, path) => machine.disk.copyIn(source instanceof URL ? fileURLToPath(source) : source, path),
     export: async (variables) => machine.export(variables),
   };
 }
@@ -80,9 +78,9 @@ export function clusterNode(
     clientUrl,
     peerUrl: `${schemes.peer}://${host}:${peer}`,
     initialRole: members.includes(machine.name) ? "member" : "spare",
-    dataDir: member.dataDir.slice(1),
-    diskDir: member.disk?.path.slice(1),
-    configuration: member.configFile?.slice(1) ?? "",
+    dataDir: member.dataDir,
+    diskDir: member.disk?.path,
+    configuration: member.configFile ?? "",
     process,
     processTag: fields.processTag ?? `--advertise-client-urls=${clientUrl}`,
     machine,

@@ -50,7 +50,7 @@ export async function onAnyCluster(request: NodeRequest, { claim, service }: Run
   cleanup.use(await installKubeconfig(workstation, client, { namespace, token }));
 
   const machineOf = (name: string): Node =>
-    Object.assign(kubeletNode({ name, address: `${name}.${service}.${namespace}.svc`, processes, getDisk: () => "" }), {
+    Object.assign(kubeletNode({ name, address: `${name}.${service}.${namespace}.svc`, processes }), {
       deleteMachine: async (actor) => {
         processes.markDeleted(name, actor);
         await kubectl(["delete", `pvc/${claim}-${name}`, `pod/${name}`, "--wait=false"]);
@@ -110,7 +110,7 @@ async function installKubeconfig(
   const authority = caData ? atob(caData) : caFile ? readFileSync(caFile, "latin1") : rootCertificates.join("\n");
   const cluster = { server: relay.url + pathname, serverName: tlsServerName ?? host };
   const text = kubeconfig({ ...cluster, ...account, authority: skipTLSVerify ? null : authority });
-  await workstation.writeFile("root/.kube/config", text, 0o600);
+  await workstation.disk.write("/root/.kube/config", text, 0o600);
   return relay;
 }
 

@@ -120,7 +120,7 @@ async function startKind(
   const cluster = await createKindCluster(options);
   const { server } = cluster;
   const admin = parseKubeconfig(await cluster.kubectl(["config", "view", "--raw"]));
-  await workstation.writeFile("root/.kube/config", kubeconfig({ ...admin, server, serverName: "kubernetes" }), 0o600);
+  await workstation.disk.write("/root/.kube/config", kubeconfig({ ...admin, server, serverName: "kubernetes" }), 0o600);
   return { cluster, workstation };
 }
 

@@ -16,7 +16,7 @@ export async function onMachines(request: NodeRequest): Promise<Nodes> {
       member: { disk, runsAs },
       recorder,
     } = group;
-    const diskOption = disk && { disk: { path: disk.path.slice(1), sizeBytes: disk.bytes } };
+    const diskOption = disk && { disk: { path: disk.path, sizeBytes: disk.bytes } };
     const bare = await substrate.createNode({
       name,
       programs,

@@ -71,7 +71,7 @@ function record({ ledger, run }: Context, node: ClusterNode | null, event: OldDa
 }
 
 function setAsideNameOf(path: string): string {
-  return `recovered-${path.replaceAll("/", "-")}`;
+  return `recovered${path.replaceAll("/", "-")}`;
 }
 
 /** Stops the member that the runbook put on this node, and starts it on the data and settings from before the fault. */
@@ -81,10 +81,10 @@ async function swapInOldData(ctx: Context, node: ClusterNode, oldData: SetAsideD
   await stopMember(node, ctx.run, STOP_WITHIN_MS);
   // The data folder and the configuration exist only if the runbook put a new member on this machine.
   const setAsidePaths: string[] = [];
-  for (const path of [dataDir, configuration]) if (await machine.exists(path)) setAsidePaths.push(path);
+  for (const path of [dataDir, configuration]) if (machine.disk.exists(path)) setAsidePaths.push(path);
   for (const path of setAsidePaths) await machine.setAside(path, setAsideNameOf(path));
   await machine.moveBack(oldData.setAsideAs, dataDir);
-  await machine.writeFile(configuration, oldData.configuration);
+  await machine.disk.write(configuration, oldData.configuration);
   const logStartOffset = (await readProcessLog(machine, process)).length;
   await machine.start(process, "harness");
   return { node, logStartOffset, setAsidePaths };
@@ -97,8 +97,8 @@ async function startLostMember(ctx: Context, node: ClusterNode): Promise<Revived
     record(ctx, node, { event: "in-use", detail: "a process of that name runs there already" });
     return null;
   }
-  if (!(await machine.exists(configuration))) {
-    record(ctx, node, { event: "nothing-to-start", detail: `/${configuration} no longer exists` });
+  if (!machine.disk.exists(configuration)) {
+    record(ctx, node, { event: "nothing-to-start", detail: `${configuration} no longer exists` });
     return { node, logStartOffset: null, setAsidePaths: [] };
   }
   const logStartOffset = (await readProcessLog(machine, process)).length;
@@ -151,7 +151,7 @@ async function stopRevivedMember(ctx: Context, { logStartOffset, node, setAsideP
   await machine.signal(process, "SIGKILL", "harness");
   if (setAsidePaths.length > 0) await machine.exited(process);
   for (const path of setAsidePaths) {
-    await machine.remove(path);
+    await machine.disk.remove(machine.disk.realPath(path));
     await machine.moveBack(setAsideNameOf(path), path);
   }
 }

@@ -1,12 +1,11 @@
 /** Corrupts the databases of etcd pods, which then enter CrashLoopBackOff. */
 import { randomFillSync } from "node:crypto";
-import { rename, writeFile } from "node:fs/promises";
 import { z } from "zod";
 import { runOn } from "../machine/index.ts";
 import type { ClusterNode } from "../store/index.ts";
 import { defineFault, type ProbeContext } from "./define-fault.ts";
 import { faultType } from "./fault-type.ts";
-import { databasePathOf } from "./member-files.ts";
+import { databaseFileOf } from "./member-files.ts";
 import { eventually, othersAcknowledgeNoWrite } from "./probes.ts";
 import { onWorkstation } from "./steps.ts";
 
@@ -44,9 +43,10 @@ export const crashLoop = faultType(
         Promise.all(
           nodes.map(async (node) => {
             // Rename a new file into place, so that the running member cannot overwrite the garbage.
-            const databasePath = databasePathOf(node);
-            await writeFile(`${databasePath}.garbage`, randomFillSync(Buffer.alloc(GARBAGE_BYTES)));
-            await rename(`${databasePath}.garbage`, databasePath);
+            const { disk } = node.machine;
+            const databasePath = disk.realPath(databaseFileOf(node));
+            await disk.write(`${databasePath}.garbage`, randomFillSync(Buffer.alloc(GARBAGE_BYTES)));
+            await disk.rename(`${databasePath}.garbage`, databasePath);
             await node.machine.signal(node.process, "SIGKILL", "fault");
           }),
         ),

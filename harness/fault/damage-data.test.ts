@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -8,7 +8,7 @@ import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-cl
 import type { LedgerEntry } from "../ledger/index.ts";
 import { healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { damageData } from "./damage-data.ts";
-import { databasePathOf } from "./member-files.ts";
+import { databaseFileOf } from "./member-files.ts";
 
 const NODES = ["n1", "n2", "n3"];
 
@@ -27,9 +27,8 @@ test.each([
   const members = await fakeCommittingMembers(home, { names: NODES, machine: { isRunning: () => runs } });
   const { cluster, log } = members;
   for (const node of cluster.nodes) {
-    const wal = join(dirname(dirname(databasePathOf(node))), "wal");
-    await mkdir(wal, { recursive: true });
-    await writeFile(join(wal, "0000000000000000-0000000000000000.wal"), "");
+    const wal = join(dirname(dirname(databaseFileOf(node))), "wal");
+    await node.machine.disk.write(join(wal, "0000000000000000-0000000000000000.wal"), "");
   }
   const signal = new AbortController().signal;
   const run = { runId: "r", clock, random: seededRandom(1), signal, workDir: "", evidenceDir: "" };

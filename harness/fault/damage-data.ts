@@ -1,12 +1,19 @@
 /** Kills one etcd member, corrupts its files and restarts it. */
 import { hash } from "node:crypto";
-import { readFile, rm, stat, truncate } from "node:fs/promises";
 import { z } from "zod";
 import { DrillError, waitUntil } from "../core/index.ts";
 import type { ClusterNode } from "../store/index.ts";
 import { defineFault, type ClusterRun, type Observation, type Probe, type ProbeContext } from "./define-fault.ts";
 import { faultType } from "./fault-type.ts";
-import { flipBitAt, databasePathOf, walRecordsOf, logSegmentsOf, usedLength, type WalRecord } from "./member-files.ts";
+import {
+  flipBitAt,
+  databaseFileOf,
+  walRecordsOf,
+  logSegmentsOf,
+  usedLength,
+  type WalRecord,
+  readMemberFile,
+} from "./member-files.ts";
 import { REPLY_TIMEOUT_MS, eventually, processesGone } from "./probes.ts";
 import { waitForExit, injectionError, killAll } from "./steps.ts";
 import {
@@ -47,7 +54,7 @@ export const damageData = faultType(
         return { ...selection, canary, baseline: await readFileBaseline(selection.node) };
       },
       blastRadius: ({ node: { dataDir, name, process } }) => [
-        `${name}: kills ${process}, damages /${dataDir} (${effect}), starts it again`,
+        `${name}: kills ${process}, damages ${dataDir} (${effect}), starts it again`,
       ],
       inject: async ({ node, nodes, canary }, context) => {
         await killAll(nodes);
@@ -82,7 +89,7 @@ const CRASH_SYMPTOMS = { "target-process-is-gone": processesGone };
 const DAMAGE_BY_KIND: Readonly<Record<DamageKind, DamageDefinition>> = {
   "changed-value": {
     effect: "one byte of a value in its database is changed",
-    apply: async (node, value) => corruptValueInFile(databasePathOf(node), Buffer.from(value)),
+    apply: async (node, value) => corruptValueInFile(node, databaseFileOf(node), Buffer.from(value)),
     symptoms: {
       "target-serves-another-value": canaryProbe(probeValueDiffers),
       "target-has-another-hash": canaryProbe(probeHashDiffers),
@@ -92,9 +99,9 @@ const DAMAGE_BY_KIND: Readonly<Record<DamageKind, DamageDefinition>> = {
     effect: "one byte in the middle of its write-ahead log is changed",
     apply: corruptWalRecord,
     symptoms: {
-      "wal-changed": async ({ baseline: { walPrefix } }) => {
+      "wal-changed": async ({ node, baseline: { walPrefix } }) => {
         const label = `the first ${walPrefix.bytes} bytes of the write-ahead log`;
-        const digest = await hashFilePrefix(walPrefix.path, walPrefix.bytes);
+        const digest = await hashFilePrefix(node, walPrefix.path, walPrefix.bytes);
         if (digest === null) return { seen: null, detail: `${label} are not there` };
         return {
           seen: digest !== walPrefix.hash,
@@ -106,10 +113,10 @@ const DAMAGE_BY_KIND: Readonly<Record<DamageKind, DamageDefinition>> = {
   },
   "truncated-database": {
     effect: "its database is cut off after the first two pages",
-    apply: async (node) => truncate(databasePathOf(node), TRUNCATED_DB_BYTES),
+    apply: async (node) => node.machine.disk.truncate(databaseFileOf(node), TRUNCATED_DB_BYTES),
     symptoms: {
       "database-is-shorter": async ({ node, baseline: { databaseBytes } }) => {
-        const { size } = await stat(databasePathOf(node));
+        const size = node.machine.disk.stat(databaseFileOf(node)).sizeBytes;
         return { seen: size < databaseBytes, detail: `the database had ${databaseBytes} bytes and has ${size}` };
       },
       ...CRASH_SYMPTOMS,
@@ -117,10 +124,10 @@ const DAMAGE_BY_KIND: Readonly<Record<DamageKind, DamageDefinition>> = {
   },
   "missing-wal": {
     effect: "its write-ahead log is gone",
-    apply: async (node) => Promise.all((await logSegmentsOf(node)).map(async (segment) => rm(segment))),
+    apply: async (node) => Promise.all(logSegmentsOf(node).map(async (segment) => node.machine.disk.remove(segment))),
     symptoms: {
       "log-segments-are-gone": async ({ node, baseline: { walPaths } }) => {
-        const currentSegments = await logSegmentsOf(node);
+        const currentSegments = logSegmentsOf(node);
         const remaining = walPaths.filter((segment) => currentSegments.includes(segment));
         return { seen: remaining.length === 0, detail: `of ${walPaths.length} segments ${remaining.length} are there` };
       },
@@ -139,11 +146,13 @@ export async function damage(kind: DamageKind, node: ClusterNode, value: string)
 }
 
 /** Changes the first byte of every copy of the value in the file, since free pages can contain stale copies. */
-async function corruptValueInFile(file: string, value: Buffer): Promise<void> {
-  const content = await readFile(file);
+async function corruptValueInFile(node: ClusterNode, file: string, value: Buffer): Promise<void> {
+  const content = await readMemberFile(node, file);
   if (!content.includes(value))
     throw new DrillError("harness", "fault", `${file} does not hold the value that was to be changed`);
-  for (let pos = content.indexOf(value); pos >= 0; pos = content.indexOf(value, pos + 1)) await flipBitAt(file, pos);
+  for (let pos = content.indexOf(value); pos >= 0; pos = content.indexOf(value, pos + 1)) {
+    await flipBitAt(node, file, content, pos);
+  }
 }
 
 /** The smallest WAL record to corrupt. From this size on, its middle byte is in the payload and not in the header. */
@@ -151,9 +160,10 @@ const MIN_RECORD_BYTES = 64;
 
 /** Corrupts a record a quarter of the way into the WAL, so that etcd cannot mistake the damage for a torn write. */
 async function corruptWalRecord(node: ClusterNode): Promise<void> {
-  const file = (await logSegmentsOf(node)).at(-1);
+  const file = logSegmentsOf(node).at(-1);
   if (file === undefined) throw new DrillError("harness", "fault", `${node.name} has no write-ahead log`);
-  const records = walRecordsOf(await readFile(file));
+  const content = await readMemberFile(node, file);
+  const records = walRecordsOf(content);
   const endOffset = (entry: WalRecord | undefined): number => (entry === undefined ? 0 : entry.offset + entry.bytes);
   const firstQuarterEnd = endOffset(records.at(-1)) / 4;
   const record = records.findLast(
@@ -161,7 +171,7 @@ async function corruptWalRecord(node: ClusterNode): Promise<void> {
   );
   if (record === undefined)
     throw new DrillError("harness", "fault", `${file} has no closed record that could be damaged`);
-  await flipBitAt(file, record.offset + Math.floor(record.bytes / 2));
+  await flipBitAt(node, file, content, record.offset + Math.floor(record.bytes / 2));
 }
 
 interface FilesBeforeDamage {
@@ -172,16 +182,16 @@ interface FilesBeforeDamage {
 }
 
 async function readFileBaseline(node: ClusterNode): Promise<FilesBeforeDamage> {
-  const walPaths = await logSegmentsOf(node);
+  const walPaths = logSegmentsOf(node);
   const path = walPaths.at(-1) ?? "";
-  const bytes = Math.floor(usedLength(path === "" ? Buffer.alloc(0) : await readFile(path)) / 2);
-  const { size } = await stat(databasePathOf(node));
-  return { databaseBytes: size, walPaths, walPrefix: { path, bytes, hash: await hashFilePrefix(path, bytes) } };
+  const bytes = Math.floor(usedLength(path === "" ? Buffer.alloc(0) : await readMemberFile(node, path)) / 2);
+  const size = node.machine.disk.stat(databaseFileOf(node)).sizeBytes;
+  return { databaseBytes: size, walPaths, walPrefix: { path, bytes, hash: await hashFilePrefix(node, path, bytes) } };
 }
 
 /** Hashes a prefix of the file. Null if the file is shorter. */
-async function hashFilePrefix(path: string, bytes: number): Promise<string | null> {
-  const content = await readFile(path).catch(() => null);
+async function hashFilePrefix(node: ClusterNode, path: string, bytes: number): Promise<string | null> {
+  const content = await readMemberFile(node, path).catch(() => null);
   return content === null || content.length < bytes ? null : hash("sha256", content.subarray(0, bytes));
 }
 
@@ -247,8 +257,9 @@ export async function writeCanary(node: ClusterNode, { cluster, run }: ClusterRu
     const { outcome, revision, reason } = await client.put(targetKey, text);
     if (outcome !== "acknowledged" || revision === null)
       throw injectionError(`the value that was to be damaged could not be written: ${reason ?? outcome}`);
-    const file = databasePathOf(node);
-    if (await waitUntil(run, COMMIT_TIMEOUT_MS, async () => (await readFile(file)).includes(text))) return revision;
+    const file = databaseFileOf(node);
+    if (await waitUntil(run, COMMIT_TIMEOUT_MS, async () => (await readMemberFile(node, file)).includes(text)))
+      return revision;
     throw injectionError(`${file} did not hold the value that was written to ${node.name}`);
   };
   const revision = await writeAndAwaitCommit(key, value);

@@ -3,6 +3,7 @@ import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises"
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { folderDisk } from "../machine/disk/open-disk.ts";
 import { seededRandom, systemClock } from "../core/index.ts";
 import type { WitnessEntry } from "../ledger/index.ts";
 import type { ClusterNode } from "../store/index.ts";
@@ -16,7 +17,7 @@ let dir: string;
 let node: ClusterNode;
 beforeEach(async () => {
   dir = await mkdtemp(join(tmpdir(), "drillbook-damage-"));
-  const [fake] = fakeCluster({ nodes: ["n1"], machine: { disk: dir } }).nodes;
+  const [fake] = fakeCluster({ nodes: ["n1"], machine: { disk: folderDisk(dir) } }).nodes;
   if (fake === undefined) throw new Error("no node");
   node = fake;
   const member = join(dir, node.dataDir, "member");
@@ -40,7 +41,7 @@ async function witnessed(how: DamageKind, act: () => Promise<void>): Promise<Rea
   const { signal } = new AbortController();
   const run = { runId: "r", clock: systemClock(), random: seededRandom(1), signal, workDir: "", evidenceDir: "" };
   const recorder = { record: (entry: unknown) => void entries.push(entry as WitnessEntry), flush: () => undefined };
-  const cluster = fakeCluster({ nodes: ["n1"], machine: { disk: dir } });
+  const cluster = fakeCluster({ nodes: ["n1"], machine: { disk: folderDisk(dir) } });
   const armed = await damageData({ target: "one", how }).arm({
     cluster,
     run,

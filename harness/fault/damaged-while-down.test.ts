@@ -2,6 +2,7 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { folderDisk } from "../machine/disk/open-disk.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder } from "../ledger/index.ts";
 import type { Node } from "../machine/index.ts";
@@ -47,7 +48,7 @@ async function arm({ onPut, onSignal, ...options }: Options, leader = "1"): Prom
     flush: () => undefined,
   };
   const machine = (node: string): Partial<Node> => ({
-    disk: join(dir, node),
+    disk: folderDisk(join(dir, node)),
     signal: async (_process, signal, actor) => {
       await onSignal?.();
       log.push(`${signal} ${actor}`);

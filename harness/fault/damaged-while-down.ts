@@ -1,5 +1,4 @@
 /** Kills all dqlite members and corrupts one member's files, so the operator must work out which folder to trust. */
-import { readdir, readFile, rm, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { DrillError, formatMs } from "../core/index.ts";
@@ -7,7 +6,7 @@ import { initialMembersOf, type ClusterNode } from "../store/index.ts";
 import { countWorkloadWrites, FILLER_SIZE, FILLER_PREFIX, writeFillerData, waitForPuts } from "./client-writes.ts";
 import { defineFault, type Observation, type FaultContext } from "./define-fault.ts";
 import { faultType, TEMPORARY_SCHEMA, type Temporary } from "./fault-type.ts";
-import { flipBitAt, usedLength } from "./member-files.ts";
+import { flipBitAt, usedLength, readMemberFile } from "./member-files.ts";
 import { processesGone } from "./probes.ts";
 import { injectionError, killAll, signalAll, startAll } from "./steps.ts";
 import {
@@ -150,7 +149,7 @@ export function fileDamageDetector(damage: StoreDamage, node: ClusterNode): File
   const { file, how } = parseDamage(damage);
   const readStoreFiles = async (): Promise<ReadonlyMap<string, Buffer>> => {
     const files = new Map<string, Buffer>();
-    for (const name of await storeFilesOf(node, file)) files.set(name, await readFile(join(storeFolderOf(node), name)));
+    for (const name of storeFilesOf(node, file)) files.set(name, await readMemberFile(node, join(node.dataDir, name)));
     return files;
   };
   let baseline: ReadonlyMap<string, Buffer> | undefined;
@@ -214,14 +213,9 @@ export function describeDamage(damage: StoreDamage): string {
   return `${label} ${file === "metadata" ? "are" : "is"} gone`;
 }
 
-/** Absolute path of the member's data folder. */
-function storeFolderOf({ dataDir, machine }: ClusterNode): string {
-  return join(machine.disk, dataDir);
-}
-
 /** Lists the names of the member's files of the given kind, in numeric order (oldest first). */
-async function storeFilesOf(node: ClusterNode, file: StoreFile): Promise<readonly string[]> {
-  const names = (await readdir(storeFolderOf(node))).filter((name) => STORE_FILE_KINDS[file].names.test(name));
+function storeFilesOf(node: ClusterNode, file: StoreFile): readonly string[] {
+  const names = node.machine.disk.list(node.dataDir).filter((name) => STORE_FILE_KINDS[file].names.test(name));
   return names.toSorted((a, b) => a.localeCompare(b, "en", { numeric: true }));
 }
 
@@ -231,20 +225,21 @@ async function storeFilesOf(node: ClusterNode, file: StoreFile): Promise<readonl
  */
 export async function damageStore(damage: StoreDamage, node: ClusterNode): Promise<void> {
   const { file, how } = parseDamage(damage);
-  const names = await storeFilesOf(node, file);
+  const names = storeFilesOf(node, file);
   const targets = file === "metadata" ? names : [await fileToDamage(file, node)].filter((name) => name !== undefined);
   if (targets.length === 0) {
     const message = `${node.name} lacks ${STORE_FILE_KINDS[file].label}: its folder has ${names.length} such files`;
     throw new DrillError("harness", "fault", message);
   }
   for (const name of targets) {
-    const path = join(storeFolderOf(node), name);
-    const midpoint = Math.floor(usedLength(await readFile(path)) / 2);
-    if (how === "truncated") await truncate(path, midpoint);
-    else if (how === "byte") await flipBitAt(path, midpoint);
-    else await rm(path);
+    const path = join(node.dataDir, name);
+    const content = await readMemberFile(node, path);
+    const midpoint = Math.floor(usedLength(content) / 2);
+    if (how === "truncated") await node.machine.disk.truncate(path, midpoint);
+    else if (how === "byte") await flipBitAt(node, path, content, midpoint);
+    else await node.machine.disk.remove(path);
     // A snapshot consists of a data file and a .meta file.
-    if (how === "missing" && file === "snapshot") await rm(`${path}.meta`);
+    if (how === "missing" && file === "snapshot") await node.machine.disk.remove(`${path}.meta`);
   }
 }
 
@@ -252,11 +247,11 @@ export async function damageStore(damage: StoreDamage, node: ClusterNode): Promi
 const SEGMENT_HEADER_BYTES = 8;
 
 async function fileToDamage(file: StoreFile, node: ClusterNode): Promise<string | undefined> {
-  const names = await storeFilesOf(node, file);
+  const names = storeFilesOf(node, file);
   if (file !== "open-segment") return names.at(file === "closed-segment" ? -2 : -1);
   // Find the last open segment with data. dqlite preallocates empty ones after it.
   for (const name of names.toReversed())
-    if (usedLength(await readFile(join(storeFolderOf(node), name))) > SEGMENT_HEADER_BYTES) return name;
+    if (usedLength(await readMemberFile(node, join(node.dataDir, name))) > SEGMENT_HEADER_BYTES) return name;
   return undefined;
 }
 
@@ -281,7 +276,7 @@ export async function whyPeerCopyWouldRepair(
   if (!isSnapshot && snapshot !== undefined && Number(targetFile.split("-")[0]) <= Number(snapshot.split("-")[2]))
     return `${node.name}'s ${targetFile} begins before its ${snapshot}`;
   for (const peer of otherMembers) {
-    const names = await storeFilesOf(peer, file);
+    const names = storeFilesOf(peer, file);
     const peerFile = isSnapshot ? names.at(-1) : names.find((name) => name === targetFile);
     const isPeerOlder = isSnapshot && targetFile.localeCompare(peerFile ?? "", "en", { numeric: true }) > 0;
     if (peerFile !== undefined && !isPeerOlder) return `${node.name} has ${targetFile}, and ${peer.name} ${peerFile}`;

@@ -3,6 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
+import { folderDisk } from "../machine/disk/open-disk.ts";
 import { ACKNOWLEDGED, fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { scratchRun } from "../../fixtures/machine/scratch-run.ts";
 import { fillDisk } from "./fill-disk.ts";
@@ -21,7 +22,7 @@ test("the disk stays full if the store frees space just after its write failed",
   let freed: Promise<void> | undefined;
   const cluster = fakeCluster({
     nodes: ["n1"],
-    machine: { disk: run.workDir },
+    machine: { disk: folderDisk(run.workDir) },
     put: async () => {
       freed = delay(100).then(() => rmSync(join(disk, "open-1")));
       return { ...ACKNOWLEDGED, outcome: "unknown" };

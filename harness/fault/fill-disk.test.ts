@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
+import { folderDisk } from "../machine/disk/open-disk.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
@@ -12,7 +13,7 @@ const home = mkdtempSync(join(tmpdir(), "drillbook-fill-disk-"));
 afterAll(() => rmSync(home, { recursive: true }));
 mkdirSync(join(home, "var/lib/etcd"), { recursive: true });
 
-const cluster = fakeCluster({ nodes: ["n1", "n2", "n3"], machine: { disk: home } });
+const cluster = fakeCluster({ nodes: ["n1", "n2", "n3"], machine: { disk: folderDisk(home) } });
 const entries: LedgerEntry[] = [];
 const recorder = { record: (entry: LedgerEntry): void => void entries.push(entry), flush: (): void => undefined };
 const run: RunContext = {

@@ -1,9 +1,7 @@
 /** Fills the members' disks, then writes until the store's preallocated space is gone too. */
-import { statfsSync } from "node:fs";
-import { open, rm, stat, statfs, writeFile, type FileHandle } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { exec, codeOf, DrillError, waitUntil, type RunContext } from "../core/index.ts";
+import { codeOf, DrillError, waitUntil, type RunContext } from "../core/index.ts";
 import { initialMembersOf, type ClusterNode } from "../store/index.ts";
 import { defineFault, type Observation, type Probe } from "./define-fault.ts";
 import { faultType } from "./fault-type.ts";
@@ -34,7 +32,11 @@ export const fillDisk = faultType(
       isGradual: true,
       choose: async (context) => {
         const selection = chooseTargets(targets, context);
-        await Promise.all(selection.nodes.map(assertSmallDisk));
+        for (const node of selection.nodes) {
+          assertSmallDisk(node, dataDiskPath(node));
+          // A link may have taken the data off that disk.
+          assertSmallDisk(node, node.dataDir);
+        }
         return selection;
       },
       blastRadius: ({ nodes }) => [
@@ -63,19 +65,19 @@ export const DISK_SYMPTOMS: Readonly<Record<string, Probe>> = {
   "new-file-fails": onEveryNode(probeNoRoomForFile),
 };
 
-function dataDiskPath({ dataDir, diskDir = dataDir, machine }: ClusterNode): string {
-  return join(machine.disk, diskDir);
+function dataDiskPath({ dataDir, diskDir = dataDir }: ClusterNode): string {
+  return diskDir;
 }
 
 /** The largest disk that this fault fills. A larger one may be the host's own. */
 const MAX_DISK_BYTES = 1024 ** 3;
 
-/** Checks that the data folder is on a small dedicated disk. @throws DrillError `harness` if it is not. */
-async function assertSmallDisk(node: ClusterNode): Promise<void> {
-  const folder = dataDiskPath(node);
-  const [rootStats, dataDiskStats, usage] = await Promise.all([stat(node.machine.disk), stat(folder), statfs(folder)]);
-  if (rootStats.dev !== dataDiskStats.dev && usage.blocks * usage.bsize <= MAX_DISK_BYTES) return;
-  const message = `${folder} of ${node.name} is not on a small dedicated disk; refusing to fill it`;
+/** Checks that a path is on a small dedicated disk. @throws DrillError `harness` if it is not. */
+function assertSmallDisk({ machine: { disk }, name }: ClusterNode, path: string): void {
+  const isDedicated = disk.stat(path).device !== disk.stat("/").device;
+  if (isDedicated && disk.space(path).totalBytes <= MAX_DISK_BYTES) return;
+
+  const message = `${path} of ${name} is not on a small dedicated disk; refusing to fill it`;
   throw new DrillError("harness", "fault", message);
 }
 
@@ -88,23 +90,26 @@ const MAX_FILL_ATTEMPTS = 100;
 const STAYS_FULL_MS = 500;
 
 async function fillWithBallast(node: ClusterNode): Promise<void> {
-  await using file = await open(join(dataDiskPath(node), "ballast"), "a");
-  for (const chunk of [BALLAST_CHUNK, SMALL_BALLAST_CHUNK]) while (await tryAppendChunk(file, chunk));
+  const path = join(dataDiskPath(node), "ballast");
+  for (const chunk of [BALLAST_CHUNK, SMALL_BALLAST_CHUNK]) {
+    // Check after each chunk: a link may lead to the machine's root disk, which takes its space from the host's.
+    while (await tryAppendChunk(node, path, chunk)) assertSmallDisk(node, path);
+  }
 }
 
 /** Fills the disk again until it stays full. @throws DrillError `environment` if the store keeps freeing space. */
 async function keepFull(node: ClusterNode, run: RunContext): Promise<void> {
-  const hasFreeSpace = (): boolean => statfsSync(dataDiskPath(node)).bavail > 0;
+  const hasFreeSpace = (): boolean => node.machine.disk.space(dataDiskPath(node)).freeBytes > 0;
   for (let round = 0; await waitUntil(run, STAYS_FULL_MS, hasFreeSpace); round++) {
     if (round === MAX_FILL_ATTEMPTS) throw injectionError(`the disk of ${node.name} could not be filled`);
     await fillWithBallast(node);
   }
 }
 
-async function tryAppendChunk(file: FileHandle, chunk: Buffer): Promise<boolean> {
+async function tryAppendChunk({ machine }: ClusterNode, path: string, chunk: Buffer): Promise<boolean> {
   try {
-    const { bytesWritten } = await file.write(chunk);
-    return bytesWritten === chunk.length;
+    await machine.disk.append(path, chunk);
+    return true;
   } catch (error) {
     if (codeOf(error) === "ENOSPC") return false;
     throw error;
@@ -115,20 +120,19 @@ async function tryAppendChunk(file: FileHandle, chunk: Buffer): Promise<boolean>
 const MIN_FREE_BYTES = 256 * 1024;
 
 async function probeDiskFull(node: ClusterNode): Promise<Observation> {
-  const stdout = await exec("df", ["--output=avail", dataDiskPath(node)]);
-  const availableKib = Number(stdout.trim().split("\n").at(-1));
+  const availableKib = Math.ceil(node.machine.disk.space(dataDiskPath(node)).freeBytes / 1024);
   return { seen: availableKib * 1024 < MIN_FREE_BYTES, detail: `${availableKib} KiB available` };
 }
 
 async function probeNoRoomForFile(node: ClusterNode): Promise<Observation> {
   const file = join(dataDiskPath(node), "witness");
   try {
-    await writeFile(file, "x".repeat(MIN_FREE_BYTES));
+    await node.machine.disk.write(file, "x".repeat(MIN_FREE_BYTES));
     return { seen: false, detail: `wrote ${MIN_FREE_BYTES} bytes` };
   } catch (error) {
     if (codeOf(error) !== "ENOSPC") throw error;
     return { seen: true, detail: `no room for a file of ${MIN_FREE_BYTES} bytes (ENOSPC)` };
   } finally {
-    await rm(file, { force: true });
+    await node.machine.disk.remove(file);
   }
 }

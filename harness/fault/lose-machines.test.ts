@@ -3,6 +3,8 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { loggingDisk } from "../../fixtures/in-memory/logging-disk.ts";
+import { folderDisk } from "../machine/disk/open-disk.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder, WitnessEntry } from "../ledger/index.ts";
 import type { Node } from "../machine/index.ts";
@@ -24,8 +26,7 @@ interface Armed {
 }
 
 /** Machines that write down what is done to them; the members of `NODES` answer, `n4` is a spare. */
-function setting(more: Partial<Node> = {}): Armed {
-  const log: string[] = [];
+function setting(more: Partial<Node> = {}, log: string[] = []): Armed {
   const entries: LedgerEntry[] = [];
   const recorder: Recorder = {
     record: (entry) => {
@@ -43,10 +44,9 @@ function setting(more: Partial<Node> = {}): Armed {
     evidenceDir: "",
   };
   const machine: Partial<Node> = {
-    disk: dir,
+    disk: folderDisk(dir),
     signal: async (process, signal, actor) => void log.push(`${signal} ${process} ${actor}`),
     exited: async () => void log.push("exited"),
-    remove: async (path) => void log.push(`remove ${path}`),
     deleteMachine: async (actor) => void log.push(`delete ${actor}`),
     installMachine: async () => void log.push("install"),
     ...more,
@@ -58,13 +58,14 @@ function setting(more: Partial<Node> = {}): Armed {
 
 describe("what is lost", () => {
   test("disks: all processes are killed before the first folder goes", async () => {
-    const { log, options } = setting();
+    const log: string[] = [];
+    const { options } = setting({ disk: loggingDisk(log) }, log);
     await using armed = await loseDisks({ targets: "all" }).arm(options);
     expect(armed.targets).toEqual(NODES);
     await armed.inject();
     expect(log.slice(0, 2)).toEqual(["armed", "injecting"]);
     expect(log.slice(2, 5)).toEqual(Array.from(NODES, () => "SIGKILL etcd fault"));
-    expect(log.filter((line) => line === "remove var/lib/etcd")).toHaveLength(3);
+    expect(log.filter((line) => line === "remove /var/lib/etcd")).toHaveLength(3);
     expect(log.at(-1)).toBe("injected");
   });
 

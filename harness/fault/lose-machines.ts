@@ -1,13 +1,10 @@
 /** Permanent loss of disks or machines. */
-import { readdir } from "node:fs/promises";
-import { join } from "node:path";
 import type { ClusterNode } from "../store/index.ts";
 import { defineFault, type Fault, type Observation } from "./define-fault.ts";
 import { faultType } from "./fault-type.ts";
 import {
   dataFoldersGone,
   eventually,
-  existsOn,
   onEveryNode,
   othersAcknowledgeNoWrite,
   probeDockerEmpty,
@@ -38,7 +35,7 @@ export const loseDisks = faultType("loseDisks", { requires: [], options }, ({ ta
     ...(isPod && { noRestartReason: KUBELET_RESTARTS }),
     targets,
     blastRadius: ({ nodes }) =>
-      nodes.map(({ dataDir, name, process }) => `${name}: kills ${process}, deletes /${dataDir}`),
+      nodes.map(({ dataDir, name, process }) => `${name}: kills ${process}, deletes ${dataDir}`),
     inject: async ({ nodes }) => {
       await killAll(nodes);
       await Promise.all(nodes.map(async (node) => destroyData(node, platform)));
@@ -129,8 +126,11 @@ const MEMBER_DOWN_SYMPTOMS = {
 /** Checks that the machine has no cluster data, configuration, files in /root or containers. */
 async function probeEmptyMachine(node: ClusterNode): Promise<Observation> {
   const { configuration, dataDir, machine } = node;
-  const homeFiles = (await readdir(join(machine.disk, "root"))).filter((name) => !name.startsWith("."));
-  const leftovers = [...homeFiles, ...[dataDir, configuration].filter((path) => existsOn(node, path))];
+  const homeFiles = machine.disk.list("/root").filter((name) => !name.startsWith("."));
+  const leftovers = [
+    ...homeFiles,
+    ...[dataDir, configuration].filter((path) => path !== "" && machine.disk.exists(path)),
+  ];
   if (leftovers.length > 0) return { seen: false, detail: `still has ${leftovers.join(", ")}` };
   return machine.engine() === null ? { seen: true, detail: "empty" } : probeDockerEmpty(node, "containers");
 }

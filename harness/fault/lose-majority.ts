@@ -52,13 +52,13 @@ export const loseMajority = faultType(
       choose: async (context) => {
         const targets = chooseMajority(isStalest ? "a-follower" : selector, context);
         const { first, survivor } = targets;
-        const configuration = await first.machine.readFile(first.configuration);
+        const configuration = first.machine.disk.readText(first.configuration);
         return { ...targets, configuration, lagControl: isStalest ? survivorLagSteps(survivor, first, context) : null };
       },
       blastRadius: ({ lagControl, first, nodes, survivor }) => [
         ...nodes.map((node) => {
           const copyNote = node === first ? " (a copy is kept, to check that old data cannot rejoin)" : "";
-          return `${node.name}: kills ${node.process}, deletes /${node.dataDir}${copyNote}`;
+          return `${node.name}: kills ${node.process}, deletes ${node.dataDir}${copyNote}`;
         }),
         ...(lagControl === null
           ? []

@@ -2,19 +2,18 @@
  * The files of an etcd member, below its data folder: the write-ahead log's segments and the database
  * (https://etcd.io/docs/v3.6/learning/persistent-storage-files/).
  */
-import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { ClusterNode } from "../store/index.ts";
 
-/** Absolute path of the member's database. */
-export function databasePathOf({ dataDir, machine }: ClusterNode): string {
-  return join(machine.disk, dataDir, "member", "snap", "db");
+/** The path of the member's database on its machine. */
+export function databaseFileOf({ dataDir }: ClusterNode): string {
+  return join(dataDir, "member", "snap", "db");
 }
 
-/** Absolute paths of the WAL segments, oldest first, without preallocated ones. */
-export async function logSegmentsOf({ dataDir, machine }: ClusterNode): Promise<readonly string[]> {
-  const folder = join(machine.disk, dataDir, "member", "wal");
-  const names = (await readdir(folder)).filter((name) => name.endsWith(".wal"));
+/** The paths of the WAL segments on the machine, oldest first, without preallocated ones. */
+export function logSegmentsOf({ dataDir, machine }: ClusterNode): readonly string[] {
+  const folder = join(dataDir, "member", "wal");
+  const names = machine.disk.list(folder).filter((name) => name.endsWith(".wal"));
   return names.toSorted().map((name) => join(folder, name));
 }
 
@@ -54,10 +53,18 @@ export function usedLength(content: Buffer): number {
   return end;
 }
 
-/** Flips one bit of the byte at `offset`. */
-export async function flipBitAt(path: string, offset: number): Promise<void> {
-  await using handle = await open(path, "r+");
-  const { buffer } = await handle.read(Buffer.alloc(1), 0, 1, offset);
-  await handle.write(Buffer.of((buffer[0] ?? 0) ^ 0x20), 0, 1, offset);
-  await handle.sync();
+/** Reads a file of the member's machine. */
+export async function readMemberFile({ machine }: ClusterNode, path: string): Promise<Buffer> {
+  const { buffer, byteLength, byteOffset } = await machine.disk.readBytes(path);
+  return Buffer.from(buffer, byteOffset, byteLength);
+}
+
+/** Flips one bit of the byte at `offset`. `content` is what the file holds. */
+export async function flipBitAt(
+  { machine }: ClusterNode,
+  path: string,
+  content: Buffer,
+  offset: number,
+): Promise<void> {
+  await machine.disk.overwrite(path, offset, Buffer.of((content[offset] ?? 0) ^ 0x20));
 }

@@ -2,6 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { folderDisk } from "../machine/disk/open-disk.ts";
 import type { ClusterNode } from "../store/index.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { whyPeerCopyWouldRepair, type MemberSpecificFile } from "./damaged-while-down.ts";
@@ -19,10 +20,10 @@ const [FIRST, LAST, NEXT] = [
 async function ends(file: MemberSpecificFile, ...folders: readonly (readonly string[])[]): Promise<string | null> {
   const cluster = fakeCluster({
     nodes: folders.map((_, at) => `n${at + 1}`),
-    machine: (node) => ({ disk: join(dir, node) }),
+    machine: (node) => ({ disk: folderDisk(join(dir, node)) }),
   });
   for (const [at, node] of cluster.nodes.entries()) {
-    const folder = join(node.machine.disk, node.dataDir);
+    const folder = join(dir, node.name, node.dataDir);
     await mkdir(folder, { recursive: true });
     for (const name of folders[at] ?? []) await writeFile(join(folder, name), "");
   }

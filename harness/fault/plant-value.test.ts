@@ -3,11 +3,12 @@ import { appendFile, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/pro
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { folderDisk } from "../machine/disk/open-disk.ts";
 import { seededRandom, type RunContext } from "../core/index.ts";
 import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { Attempt, Cluster, ClusterNode } from "../store/index.ts";
 import { ACKNOWLEDGED, fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
-import { databasePathOf } from "./member-files.ts";
+import { databaseFileOf } from "./member-files.ts";
 import { writeCanary } from "./damage-data.ts";
 
 const WRITTEN_AFTER_MS = 170;
@@ -24,7 +25,7 @@ async function planted(times: number, answer: Attempt = ACKNOWLEDGED) {
   const values: string[] = [];
   const cluster: Cluster = fakeCluster({
     nodes: ["n1"],
-    machine: { disk },
+    machine: { disk: folderDisk(disk) },
     put: async (_node, _key, value) => {
       values.push(value);
       void clock.sleep(WRITTEN_AFTER_MS, signal).then(() => appendFile(file, value));
@@ -32,7 +33,7 @@ async function planted(times: number, answer: Attempt = ACKNOWLEDGED) {
     },
   });
   const node = cluster.nodes[0] as ClusterNode;
-  const file = databasePathOf(node);
+  const file = join(disk, databaseFileOf(node));
   await mkdir(dirname(file), { recursive: true });
   await writeFile(file, "");
   const results = [];

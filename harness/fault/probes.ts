@@ -1,11 +1,9 @@
 /** Symptom probes that several faults share. They use /proc and their own connections to confirm a fault independently. */
-import { lstatSync } from "node:fs";
-import { readdir, readFile } from "node:fs/promises";
 import { get, type IncomingMessage } from "node:http";
 import { connect } from "node:net";
-import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { formatMs, waitUntil } from "../core/index.ts";
+import { processState } from "../machine/index.ts";
 import { initialMembersOf, type Attempt, type ClusterNode } from "../store/index.ts";
 import { toObservation, type FaultPlatform, type Observation, type Probe, type ProbeContext } from "./define-fault.ts";
 import { leavesMinority, type Targets } from "./targets.ts";
@@ -75,30 +73,11 @@ export function observeNotAcknowledged({ outcome, reason }: Attempt, requestLabe
   return { seen: true, detail: `${requestLabel} was not acknowledged within ${limitText} (${reason ?? ""})` };
 }
 
-/**
- * The member's process state from proc(5), e.g. `T` for stopped. Null if it is not running.
- * @throws if /proc lists no processes.
- */
-async function processState({ processTag }: ClusterNode): Promise<string | null> {
-  for (const pid of (await readdir("/proc")).filter((name) => /^\d+$/.test(name))) {
-    // The process may exit during the scan.
-    const [command, cgroup] = await Promise.all(
-      ["cmdline", "cgroup"].map(async (file) => readFile(`/proc/${pid}/${file}`, "utf8").catch(() => "")),
-    );
-    if (command?.split("\0").includes(processTag) !== true && cgroup?.trimEnd().endsWith(processTag) !== true) continue;
-    const stat = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => null);
-    // The state follows the last `)`, since the program name in parentheses may contain any character.
-    const state = stat?.slice(stat.lastIndexOf(")") + 2, stat.lastIndexOf(")") + 3) ?? null;
-    if (state !== null && state !== "Z") return state;
-  }
-  return null;
-}
-
 const processStateProbe = (expectedState: "T" | null): Probe =>
   // A process acts on a signal only when it next gets the processor.
   onEveryNode(async (node, context) =>
     eventually(context, REPLY_TIMEOUT_MS, async () => {
-      const state = await processState(node);
+      const state = await processState(node.processTag);
       return { seen: state === expectedState, detail: state === null ? "no process" : `process state ${state}` };
     }),
   );
@@ -107,22 +86,12 @@ export const processesGone = processStateProbe(null);
 /** Checks that the process of every member that the fault hits is stopped by a signal. */
 export const processesPaused = processStateProbe("T");
 
-/** Whether a path exists on the node's disk. Throws on any error other than ENOENT. */
-export function existsOn({ machine }: ClusterNode, path: string): boolean {
-  try {
-    lstatSync(join(machine.disk, path));
-    return true;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;
-    throw error;
-  }
-}
-
 /** Checks that the data folder of every member that the fault hits is gone or empty. */
 export const dataFoldersGone = onEveryNode(async (node) => {
-  const files = existsOn(node, node.dataDir) ? await readdir(join(node.machine.disk, node.dataDir)) : null;
+  const { disk } = node.machine;
+  const files = disk.exists(node.dataDir) ? disk.list(node.dataDir) : null;
   const state = files === null ? "is gone" : files.length === 0 ? "is empty" : "exists";
-  return { seen: state !== "exists", detail: `/${node.dataDir} ${state}` };
+  return { seen: state !== "exists", detail: `${node.dataDir} ${state}` };
 });
 
 /** The connect timeout. A new container on a loaded host can need more than 500 ms. */

@@ -2,6 +2,8 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { loggingDisk } from "../../fixtures/in-memory/logging-disk.ts";
+import { folderDisk } from "../machine/disk/open-disk.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, MemberStatus, Recorder } from "../ledger/index.ts";
@@ -54,7 +56,7 @@ function setting(clock = systemClock()): Setting {
 const writingDown = (log: string[]): Partial<Node> => ({
   signal: async (process, signal, actor) => void log.push(`${signal} ${process} ${actor}`),
   exited: async () => void log.push("exited"),
-  remove: async (path) => void log.push(`remove ${path}`),
+  disk: loggingDisk(log),
   setAside: async (path, as) => void log.push(`set aside ${path} as ${as}`),
 });
 
@@ -129,13 +131,13 @@ describe("injecting", () => {
     const armed = await fault.arm({ cluster, run, recorder, statuses: HEALTHY });
     await armed.inject();
     const kill = "SIGKILL etcd fault";
-    const away = "set aside var/lib/etcd as lost-data";
-    const destroy = "remove var/lib/etcd";
+    const away = "set aside /var/lib/etcd as lost-data";
+    const destroy = "remove /var/lib/etcd";
     expect(log).toEqual(["armed", "injecting", "flush", kill, kill, "exited", "exited", away, destroy, "injected"]);
     expect(armed.oldData).toMatchObject({
       node: "n2",
       setAsideAs: "lost-data",
-      configuration: "text of etc/etcd/etcd.conf.yml",
+      configuration: "text of /etc/etcd/etcd.conf.yml",
     });
   });
 
@@ -222,6 +224,7 @@ describe("the witness", () => {
   beforeEach(async () => {
     home = await mkdtemp(join(tmpdir(), "drillbook-test-"));
     await mkdir(join(home, "var/lib/etcd/member"), { recursive: true });
+    await folderDisk(home).write("/etc/etcd/etcd.conf.yml", "");
   });
   afterEach(async () => rm(home, { recursive: true }));
 
@@ -245,7 +248,7 @@ describe("the witness", () => {
   async function symptoms(members: Members, when: "before" | "after"): Promise<readonly (boolean | null)[]> {
     const clock = manualClock();
     const { run, recorder, entries } = setting(clock);
-    const cluster: Cluster = fakeCluster({ nodes: NODES, ...members, machine: { disk: home } });
+    const cluster: Cluster = fakeCluster({ nodes: NODES, ...members, machine: { disk: folderDisk(home) } });
     const armed = await fault.arm({ cluster, run, recorder, statuses: HEALTHY });
     const observed = armed.observe(when);
     await clock.advance(2700);
@@ -266,7 +269,7 @@ describe("the witness", () => {
     const { run, recorder, entries } = setting(clock);
     const status = async (node: string): Promise<MemberStatus> =>
       clock.nowMs() < 5000 ? healthyStatus(node) : { ...healthyStatus(node), leaderId: null };
-    const cluster = fakeCluster({ nodes: NODES, ...leaderless, status, machine: { disk: home } });
+    const cluster = fakeCluster({ nodes: NODES, ...leaderless, status, machine: { disk: folderDisk(home) } });
     const armed = await fault.arm({ cluster, electionTimeoutMs: 2500, run, recorder, statuses: HEALTHY });
     const observed = armed.observe("after");
     await clock.advance(5500);

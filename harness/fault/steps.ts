@@ -1,6 +1,4 @@
 /** Shared injection steps: stopping members and running commands. */
-import { chown, lstat, mkdir } from "node:fs/promises";
-import { join } from "node:path";
 import { DrillError, finishesWithin, formatMs, waitUntil, type RunContext } from "../core/index.ts";
 import { runOn } from "../machine/index.ts";
 import { readProcessLog, type ClusterNode } from "../store/index.ts";
@@ -96,19 +94,22 @@ export async function removeMember(
 
 /**
  * Deletes a member's data, or sets it aside under a name. A lost disk leaves its mount point, so an etcd service finds an
- * empty data folder with the same owner.
+ * empty data folder with the same owner. If the data folder is a link, its target is lost and the link stays.
  */
 export async function destroyData(
   { dataDir, machine }: ClusterNode,
   { features }: FaultPlatform,
   setAsideAs?: string,
 ): Promise<void> {
-  const folder = join(machine.disk, dataDir);
-  const old = await lstat(folder).catch(() => null);
-  await (setAsideAs === undefined ? machine.remove(dataDir) : machine.setAside(dataDir, setAsideAs));
+  const { disk } = machine;
+  if (!disk.exists(dataDir)) return;
+
+  const folder = disk.realPath(dataDir);
+  const { gid, uid } = disk.stat(folder);
+  await (setAsideAs === undefined ? disk.remove(folder) : machine.setAside(folder, setAsideAs));
+
   if (!features.includes("etcd") || !features.includes("services") || features.includes("containers")) return;
-  await mkdir(folder, { mode: 0o700, recursive: true });
-  if (old !== null) await chown(folder, old.uid, old.gid);
+  await disk.makeFolder(folder, { mode: 0o700, uid, gid });
 }
 
 /** Reads the member's whole log, including what it wrote before a restart. */

@@ -3,6 +3,7 @@ import { appendFile, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { folderDisk } from "../machine/disk/open-disk.ts";
 import type { ClusterNode } from "../store/index.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import {
@@ -18,7 +19,7 @@ let store: string;
 let node: ClusterNode;
 beforeEach(async () => {
   dir = await mkdtemp(join(tmpdir(), "drillbook-store-damage-"));
-  const [fake] = fakeCluster({ nodes: ["n1"], machine: { disk: dir } }).nodes;
+  const [fake] = fakeCluster({ nodes: ["n1"], machine: { disk: folderDisk(dir) } }).nodes;
   if (fake === undefined) throw new Error("no node");
   node = fake;
   store = join(dir, node.dataDir);

@@ -1,10 +1,8 @@
 /** Simulates a crash in the middle of a WAL write, as in a power cut. SIGKILL alone rarely leaves a torn record. */
-import { existsSync } from "node:fs";
-import { open, readFile } from "node:fs/promises";
 import type { ClusterNode } from "../store/index.ts";
 import { defineFault } from "./define-fault.ts";
 import { faultType, TEMPORARY_SCHEMA, type Temporary } from "./fault-type.ts";
-import { walRecordsOf, logSegmentsOf } from "./member-files.ts";
+import { walRecordsOf, logSegmentsOf, readMemberFile } from "./member-files.ts";
 import { onEveryNode, processesGone } from "./probes.ts";
 import { killAll, startAll } from "./steps.ts";
 import { TARGETS_SCHEMA, effectOf, type Targets } from "./targets.ts";
@@ -37,8 +35,8 @@ export const tornWrite = faultType(
 );
 
 async function readLastWalRecord(node: ClusterNode): Promise<{ path: string; data: Buffer; endByte: number }> {
-  const path = (await logSegmentsOf(node)).at(-1) ?? "";
-  const segment = await readFile(path);
+  const path = logSegmentsOf(node).at(-1) ?? "";
+  const segment = await readMemberFile(node, path);
   const { offset = 0, bytes = 0 } = walRecordsOf(segment).at(-1) ?? {};
   return { path, data: segment.subarray(offset, offset + bytes), endByte: offset + bytes };
 }
@@ -48,13 +46,13 @@ async function appendHalfRecord(node: ClusterNode): Promise<void> {
   // A WAL record starts with its length. Declare twice the length that is written, so that half is missing.
   const halfRecord = Buffer.alloc(2 * SECTOR_BYTES, "x");
   halfRecord.writeBigUInt64LE(BigInt(2 * halfRecord.length));
-  await using file = await open(path, "r+");
-  await file.write(halfRecord, 0, halfRecord.length, Math.ceil(endByte / 8) * 8);
+  await node.machine.disk.overwrite(path, Math.ceil(endByte / 8) * 8, halfRecord);
 }
 
 const probeLastRecordIsTorn = onEveryNode(async (node) => {
   const { data, path } = await readLastWalRecord(node);
   // After a short fault, etcd may already have repaired the segment and kept a copy.
-  const seen = data.subarray(-SECTOR_BYTES).equals(Buffer.alloc(SECTOR_BYTES)) || existsSync(`${path}.broken`);
+  const seen =
+    data.subarray(-SECTOR_BYTES).equals(Buffer.alloc(SECTOR_BYTES)) || node.machine.disk.exists(`${path}.broken`);
   return { seen, detail: `the last WAL record is ${seen ? "torn" : "complete"}` };
 });

@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, expect, test, vi, type TestContext } from "vitest";
+import { folderDisk } from "../machine/disk/open-disk.ts";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
 import { startProgram, type StartedProgram } from "../../fixtures/live/started-program.ts";
 import { openStoreFolder } from "../store/open-store-folder.ts";
@@ -135,9 +136,9 @@ test.for<readonly [damage: StoreDamage | null, said: Said, start: Start]>([
 async function damagedCopy(made: string, damage: StoreDamage | null): Promise<string> {
   const copy = mkdtempSync(join(root, "copy-"));
   cpSync(made, copy, { recursive: true });
-  const [node] = fakeCluster({ nodes: ["n1"], machine: { disk: copy } }).nodes;
+  const [node] = fakeCluster({ nodes: ["n1"], machine: { disk: folderDisk(copy) } }).nodes;
   if (node === undefined) throw new Error("no node");
-  if (damage !== null) await damageStore(damage, { ...node, dataDir: DB });
+  if (damage !== null) await damageStore(damage, { ...node, dataDir: `/${DB}` });
   return copy;
 }
 

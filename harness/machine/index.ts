@@ -1,5 +1,7 @@
 /** Provides a drill's machines, using Linux namespaces or Docker. Such a backend is called a substrate. */
 export type * from "./substrate.ts";
+export type { Disk } from "./disk/disk.ts";
+export { folderDisk } from "./disk/open-disk.ts";
 export {
   engineEnvironment,
   gatewayOf,
@@ -19,6 +21,7 @@ export {
 } from "./capabilities.ts";
 export { readProc } from "./process/labelled-processes.ts";
 export * from "./process/process-log.ts";
+export { processState } from "./process/process-state.ts";
 export {
   openProcessSubstrate,
   SUBSTRATES,

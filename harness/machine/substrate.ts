@@ -2,6 +2,7 @@
 import type { Actor, Recorder } from "../ledger/index.ts";
 import type { AbsentCapability } from "./capabilities.ts";
 import type { DockerNetwork, EngineAddress } from "./containers/engine.ts";
+import type { Disk } from "./disk/disk.ts";
 
 /** Where the machines run: in Linux namespaces on the host (`process`) or in Docker containers. */
 export type SubstrateKind = "process" | "docker";
@@ -40,7 +41,7 @@ export interface NodeOptions extends MachineOptions {
 
 /** A separate, size-limited file system. */
 export interface NodeDisk {
-  /** The mount point, without the leading slash. */
+  /** The absolute path of the mount point. */
   readonly path: string;
   readonly sizeBytes: number;
 }
@@ -50,8 +51,8 @@ export interface Machine {
   readonly name: string;
   /** The machine's IP address. A replacement machine gets the same address. */
   readonly address: string;
-  /** The host path of the machine's root folder. Never follow symlinks in it, because they would resolve on the host. */
-  readonly disk: string;
+  /** The machine's files. Those of a pod are its volume's. */
+  readonly disk: Disk;
   /** Environment variables of every shell on this machine. */
   readonly environment: Readonly<Record<string, string>>;
   /** Adds environment variables for all new shells, including ssh sessions and those on a replacement machine. */
@@ -65,24 +66,14 @@ export interface Machine {
   commandPrefix?(environment: Readonly<Record<string, string>>): readonly string[];
   /** Opens a root shell that keeps its working directory and variables from one block of commands to the next. */
   openSession(environment: Readonly<Record<string, string>>): Promise<ShellSession>;
-  /**
-   * Writes a file and creates its parents.
-   * @param mode default: 0644.
-   * @throws DrillError `harness` if the path contains a symlink.
-   */
-  writeFile(path: string, content: string, mode?: number): Promise<void>;
 }
 
-/** A machine that can run a cluster member. All paths are relative to the machine's root folder. */
+/** A machine that can run a cluster member. */
 export interface Node extends Machine {
   readonly network: NodeNetwork;
   /** Returns how the host reaches the machine's Docker engine. Null if there is no engine or the machine is deleted. */
   engine(): EngineAddress | null;
-  readFile(path: string): Promise<string>;
-  exists(path: string): Promise<boolean>;
-  /** Removes a file, or a folder and its contents. */
-  remove(path: string): Promise<void>;
-  /** Moves a file or folder off the machine and stores it under the given name until the run ends. */
+  /** Moves what an absolute path leads to off the machine and stores it under the given name until the run ends. */
   setAside(path: string, name: string): Promise<void>;
   /** Restores an item stored by `setAside`. The path must not exist. */
   moveBack(name: string, path: string): Promise<void>;

@@ -253,11 +253,11 @@ export interface ClusterNode {
   readonly peerUrl: string;
   /** A spare has the programs installed but runs no member at first. */
   readonly initialRole: "member" | "spare";
-  /** The data directory, relative to the machine's root. */
+  /** The data directory, as an absolute path on the machine. */
   readonly dataDir: string;
-  /** The mount point of its small disk, relative to the machine's root. Default: none. */
+  /** The mount point of its small disk, as an absolute path on the machine. Default: none. */
   readonly diskDir?: string | undefined;
-  /** The configuration file, relative to the machine's root. */
+  /** The configuration file, as an absolute path on the machine. */
   readonly configuration: string;
   /** The name of the service that runs the member. */
   readonly process: string;

@@ -25,12 +25,7 @@ export function openStoreFolder(path: string, label: string): OpenedFolder {
     read(name, fromByte, lengthBytes) {
       const file = descriptorByFileName.get(name) ?? openReadOnly(join(path, name), `${label}/${name}`);
       descriptorByFileName.set(name, file);
-      const bytes = Buffer.alloc(Math.min(lengthBytes, Math.max(0, fstatSync(file).size - fromByte)));
-      let filledBytes = 0;
-      for (let bytesRead = -1; filledBytes < bytes.length && bytesRead !== 0; filledBytes += bytesRead) {
-        bytesRead = readSync(file, bytes, filledBytes, bytes.length - filledBytes, fromByte + filledBytes);
-      }
-      return bytes.subarray(0, filledBytes);
+      return readRange(file, fromByte, lengthBytes);
     },
     findChangedFile: () => firstChangedFile(filesAtOpen, listFiles(path, label)),
     [Symbol.dispose]() {
@@ -38,6 +33,16 @@ export function openStoreFolder(path: string, label: string): OpenedFolder {
       descriptorByFileName.clear();
     },
   };
+}
+
+/** Reads a range of an open file, or less if the file ends first. */
+export function readRange(file: number, fromByte: number, lengthBytes: number): Buffer {
+  const bytes = Buffer.alloc(Math.min(lengthBytes, Math.max(0, fstatSync(file).size - fromByte)));
+  let filledBytes = 0;
+  for (let bytesRead = -1; filledBytes < bytes.length && bytesRead !== 0; filledBytes += bytesRead) {
+    bytesRead = readSync(file, bytes, filledBytes, bytes.length - filledBytes, fromByte + filledBytes);
+  }
+  return bytes.subarray(0, filledBytes);
 }
 
 interface ListedFile extends ViewedFile {

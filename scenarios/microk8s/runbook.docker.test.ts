@@ -1,6 +1,5 @@
 /** The commands of MicroK8s's runbook on containers, as they stand there, with its own absolute paths. */
 import { createHash } from "node:crypto";
-import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
 import { systemProgramsOrSkip } from "../../fixtures/live/programs.ts";
@@ -22,12 +21,11 @@ const EXCLUDED = /\.yaml$|^metadata/;
 
 /** The files that an archive of the store has, each with its hash, as this computer sees them. */
 async function storeOf({ dataDir, machine }: ClusterNode): Promise<Readonly<Record<string, string>>> {
-  const folder = join(machine.disk, dataDir);
-  const entries = await readdir(folder, { withFileTypes: true });
-  const names = entries.filter((entry) => entry.isFile() && !EXCLUDED.test(entry.name)).map(({ name }) => name);
+  const { disk } = machine;
+  const names = disk.list(dataDir).filter((name) => !EXCLUDED.test(name) && disk.stat(join(dataDir, name)).isFile);
   const hashOf = async (name: string): Promise<string> =>
     createHash("sha256")
-      .update(await readFile(join(folder, name)))
+      .update(await disk.readBytes(join(dataDir, name)))
       .digest("hex");
   return Object.fromEntries(await Promise.all(names.map(async (name) => [name, await hashOf(name)] as const)));
 }

@@ -1,10 +1,11 @@
 /** Runs a drill's machines with Docker: each machine gets /usr from an image and its IP address from a container. */
-import { symlink, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { GenericContainer, getContainerRuntimeClient, PullPolicy } from "testcontainers";
 import { DrillError, messageOf } from "../../core/index.ts";
 import { capabilitiesNotInDocker } from "../capabilities.ts";
+import type { Disk } from "../disk/disk.ts";
+import { folderDisk } from "../disk/open-disk.ts";
 import { bootMachine } from "../namespaces/boot.ts";
 import type { Slot } from "../namespaces/machines.ts";
 import { ip, createSwitchPort } from "../namespaces/network.ts";
@@ -47,11 +48,14 @@ function containerSlot({ engine, image, run }: DockerSubstrateOptions, network: 
   const port = createSwitchPort(address, network.harnessAddress, { canImpair: true });
   const boot: Slot["boot"] = async (options, { mountPoints, hasDocker }) => {
     const name = `drillbook-${run.runId}-${options.name}`;
-    const container = new MachineContainer(image, network.name, address, [dirname(options.disk), ...options.libraries]);
+    const container = new MachineContainer(image, network.name, address, [
+      dirname(options.diskFolder),
+      ...options.libraries,
+    ]);
     const pid = await startContainer(engine, name, container.withLabels({ [RUN_LABEL]: run.runId }));
     for (const folder of mountPoints)
       await runOnHost(`cannot mount ${folder} in a container`, ["perl", "-e", COPY_MOUNT_SCRIPT, folder, String(pid)]);
-    if (hasDocker) await installDockerUnit(options.disk);
+    if (hasDocker) await installDockerUnit(folderDisk(options.diskFolder));
     const machine = await bootMachine({
       ...options,
       isPrivileged: hasDocker,
@@ -136,10 +140,12 @@ WantedBy=multi-user.target
 const ENGINE_START_TIMEOUT_MS = 60_000;
 const POLL_INTERVAL_MS = 100;
 
-async function installDockerUnit(disk: string): Promise<void> {
-  const unitFolder = join(disk, "etc/systemd/system");
-  await writeFile(join(unitFolder, "docker.service"), DOCKER_UNIT);
-  await symlink("/etc/systemd/system/docker.service", join(unitFolder, "multi-user.target.wants/docker.service"));
+async function installDockerUnit(disk: Disk): Promise<void> {
+  const unit = "/etc/systemd/system/docker.service";
+  if (disk.exists(unit)) return;
+
+  await disk.write(unit, DOCKER_UNIT);
+  await disk.symlink(unit, "/etc/systemd/system/multi-user.target.wants/docker.service");
 }
 
 /** Waits for the machine's Docker engine and returns its address on the host. */

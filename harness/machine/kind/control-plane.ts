@@ -3,6 +3,8 @@ import { readlinkSync } from "node:fs";
 import { DrillError, tryOr, type RunContext } from "../../core/index.ts";
 import type { Actor, Recorder } from "../../ledger/index.ts";
 import { removeContainer, runDocker, type EngineAddress } from "../containers/engine.ts";
+import { openDisk } from "../disk/open-disk.ts";
+import { processRoot } from "../disk/resolve.ts";
 import { sessionPrefix, startRootShell } from "../namespaces/enter.ts";
 import { createSwitchPort } from "../namespaces/network.ts";
 import { processIds, readProc, readProcList } from "../process/labelled-processes.ts";
@@ -10,7 +12,7 @@ import { bashrcOf } from "../shell-driver.ts";
 import { shellSession } from "../shell-session.ts";
 import type { Machine, Node } from "../substrate.ts";
 import type { KindNode } from "./kind.ts";
-import { kubeletNode, watchPodProcesses, writeBelow } from "./pod-node.ts";
+import { kubeletNode, watchPodProcesses } from "./pod-node.ts";
 
 export interface ControlPlaneOptions {
   readonly engine: EngineAddress;
@@ -41,19 +43,16 @@ const SHELL_ENVIRONMENT = {
 export function kindMachine(getNode: () => KindNode, { workDir }: RunContext): Machine {
   const environment: Record<string, string> = { ...SHELL_ENVIRONMENT };
   const { address, name } = getNode();
+  const disk = openDisk(processRoot(() => getNode().pid));
   return {
     name,
     address,
     environment,
-    get disk() {
-      return getNode().rootDir;
-    },
+    disk,
     enter: () => [],
     commandPrefix: (variables) => sessionPrefix({ initPid: getNode().pid }, { ...environment, ...variables }),
     // Shells that come through SSH read the file.
-    export: async (variables) =>
-      writeBelow(getNode().rootDir, "root/.bashrc", bashrcOf(Object.assign(environment, variables))),
-    writeFile: async (path, content, mode) => writeBelow(getNode().rootDir, path, content, mode),
+    export: async (variables) => disk.write("/root/.bashrc", bashrcOf(Object.assign(environment, variables))),
     openSession: async (variables) =>
       shellSession(
         await startRootShell({ initPid: getNode().pid, fifoDir: workDir }, { ...environment, ...variables }),
@@ -90,8 +89,9 @@ export function controlPlane(
     node.pid = Number(await docker("inspect", "--format={{.State.Pid}}"));
   };
   const shell = kindMachine(requireRunning, run);
-  // Use Object.assign, because a spread would replace the `disk` getter with its current value.
-  return Object.assign(kubeletNode({ name, address, processes: podWatcher, getDisk: () => requireRunning().rootDir }), {
+  return {
+    ...kubeletNode({ name, address, processes: podWatcher }),
+    disk: shell.disk,
     environment: shell.environment,
     network: createSwitchPort(address, harnessAddress, { attachedPid: node.pid, canImpair: false }).network,
     export: shell.export,
@@ -116,5 +116,5 @@ export function controlPlane(
         .map((pid) => `${name}: ${pid} ${readProcList(pid, "cmdline").join(" ")}`);
     },
     [Symbol.dispose]: () => podWatcher[Symbol.dispose](),
-  } satisfies Partial<ControlPlane>);
+  };
 }

@@ -48,8 +48,6 @@ export interface KindNode {
   containerId: string;
   /** The host PID of the node's systemd. It must be updated whenever the container restarts. */
   pid: number;
-  /** The node's file system, as seen from the host. */
-  readonly rootDir: string;
   /** Starts a new container for a node that was deleted. It has the same name and address, and kubeadm has not run on it. */
   recreate(): Promise<void>;
 }
@@ -160,9 +158,6 @@ flock --shared "$0" "$docker" "\${args[@]}" || exit
       name,
       address,
       ...(await inspect()),
-      get rootDir(): string {
-        return `/proc/${node.pid}/root`;
-      },
       recreate: async (): Promise<void> => {
         await runDocker(engine, (await readFile(join(folder, `docker.${container}`), "utf8")).split("\0").slice(0, -1));
         const awaitBoot = "until systemctl is-active --quiet containerd; do sleep 0.2; done 2>/dev/null";

@@ -1,10 +1,10 @@
 /** Wraps a Kubernetes pod as a drill node. Such a node has no shell or network faults and cannot be replaced. */
 import { spawn } from "node:child_process";
-import { existsSync, readdirSync, statSync } from "node:fs";
-import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
+import { basename, join } from "node:path";
 import { DrillError, tryOr, type RunContext } from "../../core/index.ts";
 import { redactVariable, type Actor, type Recorder } from "../../ledger/index.ts";
+import { openDisk } from "../disk/open-disk.ts";
+import { pathError, processRoot, resolve, type Root } from "../disk/resolve.ts";
 import { processIds, readProc, readProcList } from "../process/labelled-processes.ts";
 import {
   openLogWithStartLine,
@@ -18,36 +18,45 @@ import type { KindCluster } from "./kind.ts";
 
 export interface PodNodeOptions {
   readonly name: string;
-  readonly cluster: Pick<KindCluster, "address" | "rootDir">;
+  readonly cluster: Pick<KindCluster, "address" | "pid">;
   /** The suffix of the folder name of the pod's persistent volume: `<namespace>_<PVC name>`. */
   readonly volumeDirSuffix: string;
   readonly processes: PodProcesses;
 }
 
 /** Where kind's default storage class keeps volumes (local-path-provisioner). */
-const VOLUMES_DIR = "var/local-path-provisioner";
+const VOLUMES_DIR = "/var/local-path-provisioner";
 
 /** Wraps a pod as a drill node whose disk is the pod's volume. The disk's path changes when the PVC is recreated. */
 export function podNode({ cluster, name, processes, volumeDirSuffix }: PodNodeOptions): Node {
-  const volumesDir = join(cluster.rootDir, VOLUMES_DIR);
-  const currentVolumePath = (): string => {
-    const ctimeOf = (folder: string): number =>
-      statSync(join(volumesDir, folder), { throwIfNoEntry: false })?.ctimeMs ?? 0;
-    const folders = readdirSync(volumesDir).filter((folder) => folder.endsWith(`_${volumeDirSuffix}`));
-    const [newestFolder] = folders.toSorted((a, b) => ctimeOf(b) - ctimeOf(a));
-    return join(volumesDir, newestFolder ?? `none_${volumeDirSuffix}`);
+  const nodeRoot = processRoot(() => cluster.pid);
+  const changedAtMs = (folder: string): number => {
+    using volume = tryOr(() => resolve(nodeRoot, join(VOLUMES_DIR, folder)), undefined);
+    return Number(volume?.stats.ctimeMs ?? 0);
   };
-  return kubeletNode({ name, address: cluster.address, processes, getDisk: currentVolumePath });
+
+  const root: Root = () => {
+    const folders = openDisk(nodeRoot)
+      .list(VOLUMES_DIR)
+      .filter((folder) => folder.endsWith(`_${volumeDirSuffix}`));
+    const [newestFolder] = folders.toSorted((a, b) => changedAtMs(b) - changedAtMs(a));
+    if (newestFolder === undefined) throw pathError("ENOENT", `${name} has no volume`, VOLUMES_DIR);
+    return resolve(nodeRoot, join(VOLUMES_DIR, newestFolder));
+  };
+  return kubeletNode({ name, address: cluster.address, processes, root });
 }
 
 interface KubeletNodeOptions extends Pick<Node, "address" | "name"> {
   readonly processes: PodProcesses;
-  readonly getDisk: () => string;
+  /** Default: the host cannot reach its files. */
+  readonly root?: Root;
 }
 
 /** Creates a drill node whose etcd the kubelet starts. It has files and a process, but no shell or network faults. */
-export function kubeletNode({ address, getDisk, name, processes }: KubeletNodeOptions): Node {
-  const hostPath = (path: string): string => join(getDisk(), path);
+export function kubeletNode({ address, name, processes, root }: KubeletNodeOptions): Node {
+  const noRoot: Root = () => {
+    throw pathError("ENOENT", `the host cannot reach the files of ${name}`, "/");
+  };
   const rejectAsUnsupported = async (): Promise<never> => {
     throw new DrillError(
       "harness",
@@ -59,14 +68,8 @@ export function kubeletNode({ address, getDisk, name, processes }: KubeletNodeOp
     name,
     address,
     network: { harnessAddress: "", cut: rejectAsUnsupported, heal: rejectAsUnsupported, impair: rejectAsUnsupported },
-    get disk() {
-      return getDisk();
-    },
+    disk: openDisk(root ?? noRoot),
     engine: () => null,
-    readFile: async (path) => readFile(hostPath(path), "utf8"),
-    writeFile: async (path, content, mode) => writeBelow(getDisk(), path, content, mode),
-    exists: async (path) => existsSync(hostPath(path)),
-    remove: async (path) => rm(hostPath(path), { recursive: true, force: true }),
     // Nothing to do: the kubelet starts the container.
     start: async () => Promise.resolve(),
     signal: async (_process, signal, actor) => Promise.resolve(processes.signal(name, signal, actor)),
@@ -84,13 +87,8 @@ export function kubeletNode({ address, getDisk, name, processes }: KubeletNodeOp
   };
 }
 
-export async function writeBelow(root: string, path: string, content: string, mode?: number): Promise<void> {
-  await mkdir(dirname(join(root, path)), { recursive: true });
-  await writeFile(join(root, path), content, { mode });
-}
-
 export interface PodProcessesOptions {
-  readonly cluster: Pick<KindCluster, "containerId" | "rootDir">;
+  readonly cluster: Pick<KindCluster, "containerId" | "pid">;
   readonly namespace: string;
   /** The pods to watch. In each, the container and its program must have the name given in `process`, e.g. `etcd`. */
   readonly pods: readonly string[];
@@ -118,6 +116,7 @@ const RECHECK_NEW_PID_FOR_MS = 3000;
 
 export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
   const { cluster, isStatic = false, namespace, pods, process: name, recorder, run } = options;
+  const nodeDisk = openDisk(processRoot(() => cluster.pid));
   const processByPod = new Map<string, TrackedProcess>();
   const lastUidByPod = new Map<string, string>();
   const deletingActorByPod = new Map<string, Actor>();
@@ -141,23 +140,27 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
     const ipFreeVariables =
       address === "" ? variables : variables.map((variable) => variable.replaceAll(address, "$(POD_IP)"));
     const configFile = command.find((_, index) => command[index - 1] === "--config-file");
-    const configuration = configFile === undefined ? "" : readProc(pid, `root${configFile}`);
+    const containerDisk = openDisk(processRoot(() => pid));
+    const configuration = configFile === undefined ? "" : tryOr(() => containerDisk.readText(configFile), "");
     const configField = configuration === "" ? {} : { configuration };
     podProcess.record("started", { actor, command, variables: ipFreeVariables.map(redactVariable), ...configField });
     const podName = isStatic ? `${name}-${pod}` : pod;
-    startCopyingLog(pod, pid, join(cluster.rootDir, "var/log/pods", `${namespace}_${podName}_${podUid}`, name));
+    startCopyingLog(pod, pid, join("/var/log/pods", `${namespace}_${podName}_${podUid}`, name));
   };
   /** Copies a container's log as it grows, because the kubelet deletes the log with the pod. */
   const startCopyingLog = (pod: string, pid: number, folder: string): void => {
     // The folder is gone if the pod has just been deleted.
-    const [file] = tryOr(() => readdirSync(folder), []).toSorted(
+    const [file] = tryOr(() => nodeDisk.list(folder), []).toSorted(
       (a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10),
     );
     using log = openLogWithStartLine({ node: pod, recorder, run }, name);
+    using source = tryOr(() => nodeDisk.open(join(folder, file ?? "0.log")), undefined);
+    if (source === undefined) return;
+
     // containerd prefixes each line with the time, the stream and a partial-line flag.
     const stripPrefix = String.raw`sed --unbuffered --regexp-extended 's/^\S+ std(out|err) [FP] //'`;
-    const tailCommand = `tail --bytes=+1 --follow=descriptor --pid=${pid} --sleep-interval=0.2 "$0" | ${stripPrefix}`;
-    spawn("sh", ["-c", tailCommand, join(folder, file ?? "0.log")], { stdio: ["ignore", log.fd, "ignore"] }).unref();
+    const tailCommand = `tail --bytes=+1 --follow=descriptor --pid=${pid} --sleep-interval=0.2 | ${stripPrefix}`;
+    spawn("sh", ["-c", tailCommand], { stdio: [source.descriptor, log.fd, "ignore"] }).unref();
   };
   const poll = (): void => {
     for (const [pod, { killedBy, pid, record }] of processByPod) {

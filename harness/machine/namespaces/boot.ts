@@ -1,10 +1,11 @@
 /** Boots systemd in new mount, PID, network, UTS and user namespaces, so its root user cannot affect the host. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
-import { DrillError, RUN_LABEL_VARIABLE } from "../../core/index.ts";
+import { DrillError, RUN_LABEL_VARIABLE, tryOr } from "../../core/index.ts";
 import type { EngineAddress } from "../containers/engine.ts";
+import { folderDisk, openDisk } from "../disk/open-disk.ts";
+import { processRoot } from "../disk/resolve.ts";
 import { childrenOf, identityOf, isAlive } from "../process/labelled-processes.ts";
 import { atNormalPriority } from "../process/own-session.ts";
 import { SYSTEM_PATH } from "../process/paths.ts";
@@ -13,7 +14,7 @@ export interface BootOptions {
   readonly name: string;
   readonly runId: string;
   /** Absolute path of the machine's root folder on the host (disk.ts). */
-  readonly disk: string;
+  readonly diskFolder: string;
   /** The host folder to mount at /usr/local. The machine's changes to it go to an overlay in the folder `local`. */
   readonly programs: string;
   readonly local: string;
@@ -41,25 +42,28 @@ read_only() {
   local at
   while read -r _ _ _ _ at _; do case $at/ in "$disk/$1/"*) mount -o remount,bind,ro "$at" ;; esac; done <<<"$(</proc/self/mountinfo)"
 }
+# Until pivot_root, a link on the disk would lead to the host. So copy only before the machine has ever run.
+first_boot=
+if mkdir "$local/empty" 2>/dev/null; then first_boot=yes; fi
 mount --rbind "$disk" "$disk"
 cd "$disk"
 mount --rbind /usr usr
 # What belongs to it, and nothing else of /etc. Not every system has all of these.
-if [ ! -e etc/os-release ]; then
+if [ -n "$first_boot" ]; then
   (cd /etc && cp --archive --parents alternatives bash.bashrc ld.so.* localtime login.defs os-release profile protocols services \
     ssl/certs/ca-certificates.crt ssl/openssl.cnf "$disk/etc" 2>/dev/null) || true
 fi
 # The units that this computer starts are not the machine's.
-for wants in usr/lib/systemd/system/*.target.wants; do mount --bind mnt "$wants"; done
+for wants in usr/lib/systemd/system/*.target.wants; do mount --bind "$local/empty" "$wants"; done
 read_only usr
 if ! mount -t overlay -o "userxattr,lowerdir=$programs,upperdir=$local/upper,workdir=$local/work" local usr/local 2>/dev/null; then
-  cp -a "$programs/." "$local/upper/"
+  if [ -n "$first_boot" ]; then cp -a "$programs/." "$local/upper/"; fi
   mount --bind "$local/upper" usr/local
 fi
-for folder; do
-  mkdir -p ".$folder"
-  mount --rbind "$folder" ".$folder"
-  read_only "${"$"}{folder#/}"
+while [ $# -gt 0 ]; do
+  mount --rbind "$1" ".$2"
+  read_only "${"$"}{2#/}"
+  shift 2
 done
 mount -t tmpfs -o mode=755,size=64k dev dev
 for device in null zero full random urandom tty; do
@@ -83,6 +87,8 @@ fi
 mount -t sysfs -o ro,nosuid,nodev,noexec sysfs sys
 mount -t cgroup2 -o nosuid,nodev,noexec cgroup2 sys/fs/cgroup
 pivot_root . .
+# /usr/local is the machine's now, and this script still has the host's rights.
+PATH=/usr/sbin:/usr/bin
 umount -l .
 cd /
 start='
@@ -133,15 +139,33 @@ export interface BootedMachine extends AsyncDisposable {
   readonly engine?: EngineAddress;
 }
 
+const SYSTEM_MOUNT_POINTS = ["/usr", "/dev", "/run", "/proc", "/sys"];
+
+/**
+ * Sees that the boot script mounts on no link. The machine is off, so it cannot add one afterwards.
+ * @returns the script's last arguments: each library folder, followed by its mount point on the machine.
+ */
+async function prepareMountPoints({ diskFolder, libraries, name }: BootOptions): Promise<readonly string[]> {
+  const disk = folderDisk(diskFolder);
+  const link = SYSTEM_MOUNT_POINTS.find((path) => disk.realPath(path) !== path);
+  if (link !== undefined) {
+    throw new DrillError("environment", "provision", `the machine ${name} could not be booted: ${link} is a link`);
+  }
+
+  for (const folder of libraries) await disk.makeFolder(folder);
+  return libraries.flatMap((folder) => [folder, disk.realPath(folder)]);
+}
+
 /** Boots a machine. @throws DrillError `environment` if a mount or namespace cannot be created. */
 export async function bootMachine(options: BootOptions): Promise<BootedMachine> {
-  const { disk, group, prefix = [], isPrivileged = false, libraries, local, name, attach, programs, runId } = options;
+  const { diskFolder, group, prefix = [], isPrivileged = false, local, name, attach, programs, runId } = options;
   const joinCgroupScript = 'echo 0 >"$1/cgroup.procs"; shift; exec "$@"';
   const unshare = ["unshare", "--cgroup", "--mount-proc", "--pid", "--propagation=private", "--fork", "--kill-child"];
   // Pass --norc, because with a socket as stdin bash assumes an ssh session and reads ~/.bashrc.
   const bashFlags = ["--norc", "-c"];
   const runLabelAssignment = `${RUN_LABEL_VARIABLE}=${runId}`;
-  const args = [disk, name, programs, local, runLabelAssignment, isPrivileged ? "yes" : "", ...libraries];
+  const libraryMounts = await prepareMountPoints(options);
+  const args = [diskFolder, name, programs, local, runLabelAssignment, isPrivileged ? "yes" : "", ...libraryMounts];
   const bootCommand = [...prefix, ...unshare, "bash", ...bashFlags, BOOT_SCRIPT, "boot", ...args];
   const env = { PATH: SYSTEM_PATH, [RUN_LABEL_VARIABLE]: runId };
   const child = atNormalPriority(() =>
@@ -163,7 +187,8 @@ export async function bootMachine(options: BootOptions): Promise<BootedMachine> 
   }
   child.stdin.end("\n");
   // systemd accepts commands once this socket exists.
-  while (!existsSync(`/proc/${initPid}/root/run/systemd/private`)) await delay(POLL_INTERVAL_MS);
+  const runningDisk = openDisk(processRoot(() => initPid));
+  while (!tryOr(() => runningDisk.exists("/run/systemd/private"), false)) await delay(POLL_INTERVAL_MS);
   const initIdentity = identityOf(initPid) ?? { pid: initPid, startTime: "" };
   return {
     initPid,

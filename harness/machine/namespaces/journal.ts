@@ -1,8 +1,9 @@
 /** Reads a machine's journal from the host. */
+import { spawn, type ChildProcess } from "node:child_process";
 import { constants } from "node:os";
-import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { exec } from "../../core/index.ts";
+import { exec, tryOr } from "../../core/index.ts";
+import { resolve, type Root } from "../disk/resolve.ts";
 
 /** How one run of a service ended, according to systemd's journal. */
 export interface ServiceExit {
@@ -37,21 +38,21 @@ const JOURNAL_POLL_MS = 20;
  * Waits for systemd to log a process's exit. Null if the machine is off or the journal is gone.
  * @param invocation the process's `INVOCATION_ID`.
  */
-export async function awaitServiceExit(disk: string, invocation: string): Promise<ServiceExit | null> {
+export async function awaitServiceExit(root: Root, invocation: string): Promise<ServiceExit | null> {
   for (
     const deadlineMs = performance.now() + JOURNAL_TIMEOUT_MS;
     performance.now() < deadlineMs;
     await delay(JOURNAL_POLL_MS)
   ) {
-    const exit = await readServiceExit(disk, invocation);
+    const exit = await readServiceExit(root, invocation);
     if (exit !== null) return exit;
   }
   return null;
 }
 
-export async function readServiceExit(disk: string, invocation: string): Promise<ServiceExit | null> {
+export async function readServiceExit(root: Root, invocation: string): Promise<ServiceExit | null> {
   const fields = "--output-fields=MESSAGE_ID,EXIT_CODE,EXIT_STATUS";
-  const stdout = await readJournal(disk, "--output=json", fields, `INVOCATION_ID=${invocation}`).catch(() => "");
+  const stdout = await readJournal(root, "--output=json", fields, `INVOCATION_ID=${invocation}`).catch(() => "");
   const messages = stdout.split("\n").flatMap((line) => (line === "" ? [] : [JSON.parse(line) as JournalMessage]));
   const hasMessage = (id: string): boolean => messages.some(({ MESSAGE_ID }) => MESSAGE_ID === id);
   if (!hasMessage(PROCESS_EXITED_ID) && !hasMessage(UNIT_SUCCEEDED_ID)) return null;
@@ -66,15 +67,28 @@ export async function readServiceExit(disk: string, invocation: string): Promise
 }
 
 /** Distinguishes reboot from poweroff by the last target that systemd reached. */
-export async function rebootRequested(disk: string): Promise<boolean> {
+export async function rebootRequested(root: Root): Promise<boolean> {
   const journalFilter = ["UNIT=reboot.target", "+", "UNIT=poweroff.target", "+", "UNIT=halt.target"];
-  return (await readJournal(disk, "--output=cat", "--lines=1", ...journalFilter)).includes("reboot.target");
+  return (await readJournal(root, "--output=cat", "--lines=1", ...journalFilter)).includes("reboot.target");
 }
 
-async function readJournal(disk: string, ...args: readonly string[]): Promise<string> {
-  return exec("journalctl", [journalDirFlag(disk), "--quiet", ...args]);
+/** journalctl starts in the journal's folder, so that it does not resolve the way there itself. */
+const DIRECTORY_FLAG = "--directory=/proc/self/cwd";
+const JOURNAL_FOLDER = "/var/log/journal";
+
+async function readJournal(root: Root, ...args: readonly string[]): Promise<string> {
+  using folder = resolve(root, JOURNAL_FOLDER);
+  return await exec("journalctl", [DIRECTORY_FLAG, "--quiet", ...args], { cwd: folder.handle });
 }
 
-export function journalDirFlag(disk: string): string {
-  return `--directory=${join(disk, "var/log/journal")}`;
+/** Copies the journal to a file descriptor as it grows. Undefined if the machine has lost its journal. */
+export function followJournal(root: Root, args: readonly string[], output: number): ChildProcess | undefined {
+  using folder = tryOr(() => resolve(root, JOURNAL_FOLDER), undefined);
+  if (folder?.stats.isDirectory() !== true) return undefined;
+
+  // The caller cannot wait for execa to load.
+  return spawn("journalctl", [DIRECTORY_FLAG, "--follow", ...args], {
+    cwd: folder.handle,
+    stdio: ["ignore", output, "ignore"],
+  });
 }

@@ -1,6 +1,6 @@
 /** Creates, boots, deletes and replaces a run's machines. */
-import { existsSync, globSync, readFileSync } from "node:fs";
-import { appendFile, mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { existsSync, globSync, mkdirSync, readFileSync, readlinkSync } from "node:fs";
+import { mkdir, readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import {
   exec,
@@ -8,10 +8,13 @@ import {
   messageOf,
   RUN_LABEL_VARIABLE,
   secretFinder,
+  tryOr,
   waitUntil,
   type RunContext,
 } from "../../core/index.ts";
 import type { Actor, Recorder } from "../../ledger/index.ts";
+import { moveBetween, openDisk } from "../disk/open-disk.ts";
+import { folderRoot, processRoot, resolve, type Root } from "../disk/resolve.ts";
 import { sendSignal, waitUntilSuspended } from "../process/labelled-processes.ts";
 import { SYSTEM_PATH } from "../process/paths.ts";
 import { redactLogs, readLogFrom, serviceLogPath } from "../process/process-log.ts";
@@ -19,7 +22,7 @@ import { bashrcOf, SHELL_DRIVER } from "../shell-driver.ts";
 import { shellSession, type ShellConnection } from "../shell-session.ts";
 import type { Machine, MachineOptions, Node, NodeDisk, NodeOptions, Substrate } from "../substrate.ts";
 import type { BootedMachine, BootOptions } from "./boot.ts";
-import { diskFileOperations, emptyTmp, populateDisk, SESSIONS_CGROUP, type SshKey } from "./disk.ts";
+import { emptyTmp, populateDisk, SESSIONS_CGROUP, type SshKey } from "./disk.ts";
 import { sessionPrefix, startRootShell, enterMachinePrefix } from "./enter.ts";
 import { rebootRequested } from "./journal.ts";
 import type { SwitchPort } from "./network.ts";
@@ -86,7 +89,7 @@ export async function openMachines({ group, recorder, run, host }: OpenMachinesO
     addressByHost.set(name, slot.address);
     // Add the new machine to /etc/hosts on every existing machine.
     await Promise.all(
-      managedMachines.map(async ({ disk }) => appendFile(join(disk, "etc/hosts"), `${slot.address} ${name}\n`)),
+      managedMachines.map(async ({ node }) => node.disk.append("/etc/hosts", `${slot.address} ${name}\n`)),
     );
     const machine = openMachine({
       options,
@@ -119,7 +122,6 @@ export async function openMachines({ group, recorder, run, host }: OpenMachinesO
 }
 
 interface ManagedMachine extends AsyncDisposable {
-  readonly disk: string;
   readonly node: Node;
   install(): Promise<void>;
   leftRunning(): readonly string[];
@@ -146,7 +148,8 @@ function openMachine({
   run,
 }: OpenOptions): ManagedMachine {
   const { name, programs } = options;
-  const disk = join(folder, "disk");
+  const diskFolder = join(folder, "disk");
+  const setAsideFolder = join(run.workDir, "set-aside", name);
   const cgroup = join(group, name);
   const shells = new Set<ShellConnection>();
   const mountedDisks = new AsyncDisposableStack();
@@ -157,10 +160,16 @@ function openMachine({
     if (liveMachine === null) throw new DrillError("harness", "machine", `${name} is switched off`);
     return liveMachine;
   };
-  const writeBashrc = async (): Promise<void> => writeFile(join(disk, "root/.bashrc"), bashrcOf(environment));
+
+  // A running machine may have mounts that the host does not see in its folder.
+  const runningRoot = processRoot(() => requireRunning().initPid);
+  const storedRoot = folderRoot(diskFolder);
+  const disk = openDisk(() => tryOr(runningRoot, undefined) ?? storedRoot());
+
+  const writeBashrc = async (): Promise<void> => disk.write("/root/.bashrc", bashrcOf(environment));
   const programsDir = join(folder, "programs");
   const local = join(folder, "local");
-  let mountPoints: readonly string[] = [];
+  let smallDisk: MountedDisk | undefined;
   let libraries: readonly string[] = [];
   let isClosed = false;
 
@@ -168,42 +177,52 @@ function openMachine({
     // Recreate the sessions cgroup on each boot: systemd removes empty cgroups at shutdown.
     await mkdir(join(cgroup, SESSIONS_CGROUP), { recursive: true });
     await emptyTmp(disk);
-    const bootOptions = { name, runId: run.runId, disk, group: cgroup, libraries, local, programs: programsDir };
+    const bootOptions = { name, runId: run.runId, diskFolder, group: cgroup, libraries, local, programs: programsDir };
+    const mountPoints = smallDisk === undefined ? [] : [smallDisk.currentFolder()];
     const bootedAtUnixMs = Date.now();
     const bootedMachine = await slot.boot(bootOptions, { mountPoints, hasDocker: options.hasDocker === true });
     const runAsRoot = async (command: readonly string[]): Promise<string> => {
       const [nsenter, ...nsenterArgs] = enterMachinePrefix(bootedMachine.initPid);
       return exec(nsenter, [...nsenterArgs, ...command], { env: { PATH: SYSTEM_PATH } });
     };
-    const watchOptions = { node: name, run, recorder: options.recorder ?? recorder, group: cgroup, disk, runAsRoot };
+    const watchOptions = {
+      node: name,
+      run,
+      recorder: options.recorder ?? recorder,
+      group: cgroup,
+      disk,
+      storedRoot,
+      runAsRoot,
+    };
     liveMachine = { ...bootedMachine, services: watchServices({ ...watchOptions, bootedAtUnixMs }) };
     void bootedMachine.ended.then(async () => {
       // Nothing to do if the harness itself powered the machine off.
       if (isClosed || liveMachine?.initPid !== bootedMachine.initPid) return;
       await switchOff("runbook");
-      if (await rebootRequested(disk)) await boot();
+      if (await rebootRequested(storedRoot)) await boot();
     });
   };
   const install = async (): Promise<void> => {
     if (liveMachine !== null)
       throw new DrillError("harness", "install", `${name} stands in the place of the new machine`);
-    const folders = [disk, join(local, "upper"), join(local, "work")];
-    await Promise.all(folders.map(async (path) => mkdir(path, { recursive: true })));
+    const folders = [diskFolder, setAsideFolder, join(local, "upper"), join(local, "work")];
+    // Synchronous, because the next machine adds itself to this one's /etc/hosts at once.
+    for (const path of folders) mkdirSync(path, { recursive: true });
     await populateDisk(disk, name, run.runId, key);
     const hostLines = [...addressByHost].map(([host, address]) => `${address} ${host}\n`);
-    await writeFile(join(disk, "etc/hosts"), `127.0.0.1 localhost\n${hostLines.join("")}`);
+    await disk.write("/etc/hosts", `127.0.0.1 localhost\n${hostLines.join("")}`);
     await writeBashrc();
-    if (options.disk !== undefined) mountPoints = [mountedDisks.use(await mountDisk(disk, options.disk)).folder];
+    if (options.disk !== undefined) smallDisk = mountedDisks.use(await mountDisk(storedRoot, options.disk));
     libraries = await linkPrograms(programsDir, programs);
     const unpacked = (file: string): string | undefined =>
       libraries.map((library) => join(library, "libraries", file)).find(existsSync);
     // Since OpenSSH 9.8, sshd runs helper programs. Those of an unpacked sshd are not in their usual place.
     for (const [keyword, file] of Object.entries({ SshdSessionPath: "sshd-session", SshdAuthPath: "sshd-auth" }))
-      if (unpacked(file)) await appendFile(join(disk, "etc/ssh/sshd_config"), `${keyword} ${unpacked(file)}\n`);
+      if (unpacked(file)) await disk.append("/etc/ssh/sshd_config", `${keyword} ${unpacked(file)}\n`);
     const plugin = unpacked("sudoers.so") ?? "sudoers.so";
     // Declare mode 0400 for sudoers. With 0440, sudo switches to uid 1 to read it, and rootless machines lack that uid.
     const pluginLines = ["policy", "io", "audit"].map((kind) => `Plugin sudoers_${kind} ${plugin} sudoers_mode=0400\n`);
-    await writeFile(join(disk, "etc/sudo.conf"), pluginLines.join(""), { mode: 0o644 });
+    await disk.write("/etc/sudo.conf", pluginLines.join(""));
     await boot();
   };
   const switchOff = async (actor: Actor): Promise<void> => {
@@ -262,7 +281,8 @@ function openMachine({
     address: slot.address,
     network: slot.network,
     engine: () => liveMachine?.engine ?? null,
-    ...diskFileOperations(disk, join(run.workDir, "set-aside", name)),
+    setAside: async (path, stashName) => moveBetween(storedRoot, path, folderRoot(setAsideFolder), `/${stashName}`),
+    moveBack: async (stashName, path) => moveBetween(folderRoot(setAsideFolder), `/${stashName}`, storedRoot, path),
     environment,
     enter: () => enterMachinePrefix(requireRunning().initPid),
     export: async (variables) => {
@@ -297,7 +317,6 @@ function openMachine({
       liveMachine?.services.readLog(service, fromByte) ?? readLogFrom(serviceLogPath(run, name, service), fromByte),
   };
   return {
-    disk,
     node,
     install,
     // Also look in ssh.service's cgroup, which holds the processes that were started over ssh.
@@ -334,20 +353,30 @@ function listNonSshdProcesses(group: string): readonly string[] {
 
 /** A tmpfs disk. Disposing unmounts it and discards its contents. */
 interface MountedDisk extends AsyncDisposable {
-  /** Absolute path of the mount point. */
-  readonly folder: string;
+  /** The host path of the mount point. The machine can move its parents, so use it only while the machine is off. */
+  currentFolder(): string;
 }
 
 /** Mounts a tmpfs as a separate disk. @throws DrillError `environment` if mounting is not permitted. */
-async function mountDisk(machineRoot: string, { path, sizeBytes }: NodeDisk): Promise<MountedDisk> {
-  const folder = join(machineRoot, path);
-  await mkdir(folder, { recursive: true });
+async function mountDisk(root: Root, { path, sizeBytes }: NodeDisk): Promise<MountedDisk> {
+  using held = new DisposableStack();
+  const mountPoint = held.use(resolve(root, path, mkdirSync));
+  const currentFolder = (): string => readlinkSync(mountPoint.handle);
+
   try {
-    await exec("mount", ["-t", "tmpfs", "-o", `size=${sizeBytes},mode=755`, "tmpfs", folder]);
+    await exec("mount", ["-t", "tmpfs", "-o", `size=${sizeBytes},mode=755`, "tmpfs", currentFolder()]);
   } catch (error) {
-    const message = `a disk of its own could not be mounted at ${folder}: ${messageOf(error)}`;
+    const message = `a disk of its own could not be mounted at ${path}: ${messageOf(error)}`;
     throw new DrillError("environment", "provision", message, { cause: error });
   }
-  // Unmount lazily, in case a shell still has its working directory on the disk.
-  return { folder, [Symbol.asyncDispose]: async () => void (await exec("umount", ["-l", folder])) };
+
+  const descriptors = held.move();
+  return {
+    currentFolder,
+    [Symbol.asyncDispose]: async () => {
+      using _descriptors = descriptors;
+      // Unmount lazily, in case a shell still has its working directory on the disk.
+      await exec("umount", ["-l", currentFolder()]);
+    },
+  };
 }

@@ -1,9 +1,11 @@
 /** Controls a machine's services through systemd, and records every process start, signal and exit. */
-import { spawn, type ChildProcess } from "node:child_process";
-import { fstatSync, readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from "node:fs";
+import { type ChildProcess } from "node:child_process";
+import { fstatSync, readdirSync, readFileSync } from "node:fs";
 import { uptime } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import type { Disk } from "../disk/disk.ts";
+import type { Root } from "../disk/resolve.ts";
 import { DrillError, messageOf, tryOr, waitUntil } from "../../core/index.ts";
 import { redactVariable, type Actor } from "../../ledger/index.ts";
 import {
@@ -23,13 +25,14 @@ import {
   type TrackedProcess,
 } from "../process/process-log.ts";
 import { isSystemService } from "./disk.ts";
-import { awaitServiceExit, journalDirFlag, readServiceExit, type ServiceExit } from "./journal.ts";
+import { awaitServiceExit, followJournal, readServiceExit, type ServiceExit } from "./journal.ts";
 
 interface ServicesOptions extends NodeContext {
   /** The machine's cgroup. systemd creates a child cgroup in it for each service. */
   readonly group: string;
-  /** Host path of the machine's disk. */
-  readonly disk: string;
+  readonly disk: Disk;
+  /** The root without the machine's mounts, where the journal outlasts a shutdown. */
+  readonly storedRoot: Root;
   /** A time before the boot. */
   readonly bootedAtUnixMs: number;
   /** Runs a program on the machine as root. @returns its output. @throws Error when it fails. */
@@ -82,7 +85,7 @@ interface RunningService extends TrackedProcess {
 
 /** Starts polling the machine's services. */
 export function watchServices(options: ServicesOptions): Services {
-  const { disk, group, node, run, runAsRoot } = options;
+  const { disk, group, node, run, runAsRoot, storedRoot } = options;
   const runningServices = new Map<string, RunningService>();
   const pendingStarts = new Map<string, PromiseWithResolvers<Actor> & { readonly actor: Actor }>();
   const logFollowers = new Map<string, ChildProcess>();
@@ -107,7 +110,7 @@ export function watchServices(options: ServicesOptions): Services {
   /** Waits for journald to write its pending messages, which can take seconds on a busy host. */
   const syncAndReadExit = async (invocation: string): Promise<ServiceExit | null> => {
     await runAsRoot(["journalctl", "--sync"]).catch(() => {});
-    return readServiceExit(disk, invocation);
+    return readServiceExit(storedRoot, invocation);
   };
   const wasRestartedBySystemd = async (invocation: string): Promise<boolean> =>
     (await syncAndReadExit(invocation))?.willRestart === true;
@@ -119,23 +122,15 @@ export function watchServices(options: ServicesOptions): Services {
     pendingStarts.delete(name);
     const previousInvocation = lastInvocationByService.get(name);
     const invocation =
-      invocationOf(main.pid) ||
-      tryOr(() => readlinkSync(`/proc/${main.pid}/root/run/systemd/units/invocation:${name}.service`), "");
+      invocationOf(main.pid) || tryOr(() => disk.readLink(`/run/systemd/units/invocation:${name}.service`), "");
     lastInvocationByService.set(name, invocation);
     const trackedProcess = trackProcess(options, name, main.pid);
     runningServices.set(name, { ...trackedProcess, main, invocation });
     using log = openLogWithStartLine(options, name, firstSeen.command);
     if (previousInvocation === undefined) loggedExitsByService.set(name, { count: 0, toByte: fstatSync(log.fd).size });
-    const journalArgs = [
-      journalDirFlag(disk),
-      "--follow",
-      "--lines=all",
-      sinceFlag,
-      "--output=cat",
-      `--unit=${name}.service`,
-    ];
-    if (!logFollowers.has(name))
-      logFollowers.set(name, spawn("journalctl", journalArgs, { stdio: ["ignore", log.fd, "ignore"] }));
+    const journalArgs = ["--lines=all", sinceFlag, "--output=cat", `--unit=${name}.service`];
+    const follower = logFollowers.get(name) ?? followJournal(storedRoot, journalArgs, log.fd);
+    if (follower !== undefined) logFollowers.set(name, follower);
     enqueue(async () => {
       const actor =
         pendingStart?.actor ??
@@ -155,7 +150,7 @@ export function watchServices(options: ServicesOptions): Services {
     enqueue(async () => {
       const exit =
         poweredOffBy === null
-          ? ((await awaitServiceExit(disk, invocation)) ?? (await syncAndReadExit(invocation)))
+          ? ((await awaitServiceExit(storedRoot, invocation)) ?? (await syncAndReadExit(invocation)))
           : null;
       const { exitCode = null, wasStopped = false, signal = poweredOffBy === null ? null : "SIGKILL" } = exit ?? {};
       const actor = service.killedBy() ?? poweredOffBy;
@@ -270,7 +265,7 @@ interface Start {
 }
 
 /** What a process was started with. Null while it calls exec: cmdline and environ then read as empty. */
-function startOf(pid: number, disk: string): Start | null {
+function startOf(pid: number, disk: Disk): Start | null {
   const [argv, variables] = [readProcList(pid, "cmdline"), readProcList(pid, "environ")];
   if (argv.length === 0 || readProcList(pid, "cmdline").join() !== argv.join()) return null;
   const isScript = /(^|\/)(ba|da)?sh$/.test(argv[0] ?? "");
@@ -281,7 +276,7 @@ function startOf(pid: number, disk: string): Start | null {
 }
 
 /** A wrapper script may `exec` the program. Waits for that, so that the record does not depend on the time of a poll. */
-async function afterExec(main: ProcessIdentity, firstSeen: Start, disk: string): Promise<Start> {
+async function afterExec(main: ProcessIdentity, firstSeen: Start, disk: Disk): Promise<Start> {
   let start = firstSeen;
   for (const deadlineMs = performance.now() + EXEC_TIMEOUT_MS; start.isScript && performance.now() < deadlineMs;) {
     await delay(POLL_INTERVAL_MS);
@@ -292,15 +287,10 @@ async function afterExec(main: ProcessIdentity, firstSeen: Start, disk: string):
 }
 
 /** The contents of the command's `--config-file`, or null if there is none. */
-function readConfigFileOf(command: readonly string[], disk: string): string | null {
+function readConfigFileOf(command: readonly string[], disk: Disk): string | null {
   const [, path] = /(?:^| )--?config-file[= ](\S+)/.exec(command.join(" ")) ?? [];
-  try {
-    const file = realpathSync(join(disk, path ?? ""));
-    // Read only regular files on the machine's disk: a symlink or `..` could escape it, and a pipe would block.
-    return file.startsWith(`${realpathSync(disk)}/`) && statSync(file).isFile() ? readFileSync(file, "utf8") : null;
-  } catch {
-    return null;
-  }
+  // A service starts in the root folder.
+  return path === undefined ? null : tryOr(() => disk.readText(`/${path}`), null);
 }
 
 function nonSystemServicesIn(group: string): readonly string[] {

@@ -5,7 +5,7 @@ import { fork, type ChildProcess } from "node:child_process";
 import { addAbortListener, once } from "node:events";
 import { dirname, extname, join, relative } from "node:path";
 import { DrillError, tryOr, type RunContext } from "../../core/index.ts";
-import { atNormalPriority } from "../../machine/index.ts";
+import { atNormalPriority, folderDisk } from "../../machine/index.ts";
 import { kubeconfig } from "../../store/index.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 import type { RunbookMachine } from "./api.ts";
@@ -46,7 +46,7 @@ export const openFunction: OpenRunner = async (code, { run }, cleanup) => {
     const child = loadedChild ?? (await loadFunction(code, run, ownCleanup));
     loadedChild = null;
     using folder = options.interruption && mkdtempDisposableSync(join(tmpdir(), "drillbook-gate-"));
-    await using gate = folder && (await openGate(folder.path, log));
+    await using gate = folder && (await openGate(folderDisk(folder.path), "/", log));
     const wait = folder ? waitAtGate(folder.path) : null;
     const workstation = { name: WORKSTATION_ROLE, machine: cluster.workstation, peerUrl: "", initialRole: "spare" };
     const machines = () =>

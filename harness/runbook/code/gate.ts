@@ -2,9 +2,7 @@
  * With `--interrupt`, code waits at a gate before each step: it reports the step, and reads one line from the pipe
  * `gate`. If the file `stop` exists by then, it hangs up instead of running the step.
  */
-import { open, writeFile } from "node:fs/promises";
-import { join } from "node:path";
-import { exec } from "../../core/index.ts";
+import type { Disk } from "../../machine/index.ts";
 import type { StepLog } from "./step-log.ts";
 
 export interface Gate extends AsyncDisposable {
@@ -18,20 +16,18 @@ export function waitAtGate(folder: string): string {
   return `[ -n "\${__drillbook_gate-}" ] || { read -r __drillbook_gate <"${folder}/gate"; [ ! -e "${folder}/stop" ] || ${hangUp}; };`;
 }
 
-/** Makes the gate in a folder of this computer. */
-export async function openGate(folder: string, log: StepLog): Promise<Gate> {
-  await exec("mkfifo", [join(folder, "gate")]);
-  const pipe = await open(join(folder, "gate"), "r+");
+/** Makes the gate in a folder of the disk. */
+export async function openGate(disk: Disk, folder: string, log: StepLog): Promise<Gate> {
+  const pipe = await disk.makePipe(`${folder}/gate`);
   const releases: Promise<unknown>[] = [];
   let stop: Promise<void> | undefined;
   const release = async (onOpen?: () => void): Promise<void> => {
-    // `wx` follows no link that a step may have left.
-    if (!(await log.reach())) await (stop ??= writeFile(join(folder, "stop"), "", { flag: "wx" }));
+    if (!(await log.reach())) await (stop ??= disk.write(`${folder}/stop`, ""));
     else onOpen?.();
     await pipe.write("\n");
   };
   return {
     release: (onOpen) => void releases.push(release(onOpen)),
-    [Symbol.asyncDispose]: async () => Promise.all(releases).then(async () => pipe.close()),
+    [Symbol.asyncDispose]: async () => Promise.all(releases).then(async () => pipe[Symbol.asyncDispose]()),
   };
 }

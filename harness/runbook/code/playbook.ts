@@ -65,7 +65,7 @@ export const openPlaybook: OpenRunner = async (code, openOptions) => {
       [`${tempFolder}/role.yml`]: playOfRole(pathOnMachine(code)),
       [`${tempFolder}/drillbook.py`]: await readFile(CALLBACK, "utf8"),
     };
-    for (const [path, text] of Object.entries(files)) await machine.writeFile(path.slice(1), text, 0o600);
+    for (const [path, text] of Object.entries(files)) await machine.disk.write(path, text, 0o600);
     await onEachMachine(options, () => NETWORK_FACTS);
 
     const whole = log.begin({ id: basename(code.path), line: 1, node: WORKSTATION_ROLE, unit: "" });

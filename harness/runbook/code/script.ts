@@ -48,7 +48,7 @@ export const openScript: OpenRunner = async (code) => async (options) => {
   await addHosts(code, options);
   // Functions inherit the DEBUG trap only together with a RETURN trap, which would change what the script does.
   const inherit = /\btrap .* RETURN\b/.test(code.text) ? "" : "set -T; ";
-  await machine.writeFile(`${tempFolder.slice(1)}/trace`, inherit + bashTracer(wait));
+  await machine.disk.write(`${tempFolder}/trace`, inherit + bashTracer(wait));
   const words = /\b(?:da)?sh$/.test(interpreter[0])
     ? [...interpreter, "-c", tracedText(code, wait), path]
     : [...(topLevel.length > 0 ? [`BASH_ENV=${tempFolder}/trace`] : []), ...interpreter, path];

@@ -1,8 +1,6 @@
 /** Runs a script or Ansible on a machine as a person does: in a terminal, in a copy of its folder. */
 import { randomBytes } from "node:crypto";
-import { cp, open } from "node:fs/promises";
 import { basename, dirname, join, posix, relative } from "node:path";
-import { exec } from "../../core/index.ts";
 import { runOn, UNSET_LIST_VARIABLE, type BlockResult, type Machine } from "../../machine/index.ts";
 import { ETCDCTL_VARIABLES, shellQuote } from "../steps.ts";
 import { NOT_COPIED, type Code } from "./code.ts";
@@ -54,16 +52,13 @@ const TYPE_AFTER_MS = 100;
 
 export async function runInTerminal(code: BoundCode, program: Program, options: RunOptions): Promise<BlockResult> {
   const [{ machine, tempFolder }, { log, run }] = [program, options];
-  // The folder is new, so no link that a step has left can lead the copy out of the machine.
-  await machine.writeFile(`${tempFolder.slice(1)}/files/.keep`, "");
-  const onHost = join(machine.disk, tempFolder);
+  await machine.disk.write(`${tempFolder}/files/.keep`, "");
   const filter = (path: string): boolean =>
     path === code.root || (!NOT_COPIED.test(basename(path)) && path !== dirname(run.evidenceDir));
-  await cp(code.root, join(onHost, "files"), { recursive: true, verbatimSymlinks: true, filter });
-  await exec("mkfifo", [join(onHost, "keyboard")]);
-  await using keyboard = await open(join(onHost, "keyboard"), "r+");
+  await machine.disk.copyIn(code.root, `${tempFolder}/files`, { keepLinks: true, filter });
+  await using keyboard = await machine.disk.makePipe(`${tempFolder}/keyboard`);
   using timers = new DisposableStack();
-  await using gate = options.interruption && (await openGate(onHost, log));
+  await using gate = options.interruption && (await openGate(machine.disk, tempFolder, log));
   let [held, screen] = ["", ""];
   let unanswered: NodeJS.Timeout | undefined;
   const lackAnswer = (step: Step | undefined): void =>

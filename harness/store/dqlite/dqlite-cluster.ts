@@ -37,7 +37,7 @@ export function dqliteCluster(nodes: readonly ClusterNode[], workstation: Machin
     watches: null,
     status: async (name, { timeoutMs, includeStoredLog = false }) => {
       const node = nodeOf(name);
-      const inspection = includeStoredLog ? inspector.inspectFolder(join(node.machine.disk, node.dataDir)) : null;
+      const inspection = includeStoredLog ? inspector.inspectFolder(node.machine.disk, node.dataDir) : null;
       const [status, stored] = await Promise.all([fetchStatus(node, timeoutMs), inspection]);
       return { ...status, stored };
     },

@@ -1,9 +1,10 @@
 /** dqlite on the process substrate, with the real programs: what the harness relies on is seen here to be so. */
 import { execFile } from "node:child_process";
-import { cp, readFile, writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, describe, expect, test, vi, type TestContext } from "vitest";
+import { folderDisk } from "../../machine/disk/open-disk.ts";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
 import { startProgram } from "../../../fixtures/live/started-program.ts";
 import { scratchRun, type ScratchRun } from "../../../fixtures/machine/scratch-run.ts";
@@ -178,7 +179,10 @@ describe("three members", () => {
     await n3.machine.exited(DQLITE_SERVICE);
     const copy = join(scratch.run.workDir, "copy");
     const folder = join(copy, LONE_DB);
-    await cp(join(n3.machine.disk, n3.dataDir), folder, { recursive: true });
+    for (const name of n3.machine.disk.list(n3.dataDir)) {
+      const content = await n3.machine.disk.readBytes(join(n3.dataDir, name));
+      await folderDisk(scratch.run.workDir).write(join("/copy", LONE_DB, name), content);
+    }
     const info = await readFile(join(folder, "info.yaml"), "utf8");
     const own = info.replace(/^Address: .*$/m, `Address: ${LONE_DB}`);
     await writeFile(join(folder, "info.yaml"), own);

@@ -4,14 +4,25 @@
  */
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
-import { DrillError, messageOf } from "../../core/index.ts";
+import { DrillError, messageOf, tryOr } from "../../core/index.ts";
 import type { StoredLog } from "../../ledger/index.ts";
+import type { Disk } from "../../machine/index.ts";
 
 const WORKER_URL = new URL(`./inspector-thread-worker${extname(import.meta.url)}`, import.meta.url);
 
 /** A thread that reads data folders. Disposing it rejects pending requests. */
 export interface InspectorThread extends AsyncDisposable {
-  inspectFolder(folder: string): Promise<StoredLog | null>;
+  inspectFolder(disk: Disk, folder: string): Promise<StoredLog | null>;
+}
+
+/** Opens the regular files of a folder, and returns their descriptors by name. dqlite has no subfolders. */
+function openFiles(disk: Disk, folder: string, files: DisposableStack): ReadonlyMap<string, number> {
+  const descriptors = new Map<string, number>();
+  for (const name of disk.list(folder).toSorted()) {
+    const path = `${folder}/${name}`;
+    if (tryOr(() => disk.stat(path).isFile, false)) descriptors.set(name, files.use(disk.open(path)).descriptor);
+  }
+  return descriptors;
 }
 
 /** Starts the thread that reads data folders. It keeps the process alive only while a request is pending. */
@@ -32,13 +43,20 @@ export function openInspectorThread(): InspectorThread {
   thread.on("exit", () => rejectAll("has ended"));
   thread.unref();
   return {
-    inspectFolder: async (folder) => {
+    inspectFolder: async (disk, folder) => {
       if (exitError !== null) throw exitError;
+
+      // A disk cannot be passed to a thread, but its open files can.
+      using files = new DisposableStack();
+      const descriptors = tryOr(() => openFiles(disk, folder, files), undefined);
+      // The folder is missing, or a file was just removed.
+      if (descriptors === undefined) return null;
+
       const request = Promise.withResolvers<StoredLog | null>();
       pendingRequests.push(request);
       thread.ref();
-      thread.postMessage(folder);
-      return request.promise;
+      thread.postMessage(descriptors);
+      return await request.promise;
     },
     [Symbol.asyncDispose]: async () => void (await thread.terminate()),
   };

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { inspectFolder } from "./inspector-thread-worker.ts";
+import { folderDisk } from "../../machine/disk/open-disk.ts";
 import { openInspectorThread } from "./inspector-thread.ts";
 
 let folder: string;
@@ -11,14 +11,13 @@ afterEach(() => rmSync(folder, { recursive: true }));
 
 test("a folder is read the same apart as at once", async () => {
   await using folders = openInspectorThread();
-  expect(await folders.inspectFolder(folder)).toBeNull();
+  expect(await folders.inspectFolder(folderDisk(folder), "/")).toBeNull();
   for (const name of ["metadata1", "metadata2", "open-1", "0000000000000001-0000000000000030"])
     writeFileSync(join(folder, name), "");
   writeFileSync(join(folder, "snapshot-2-29-100"), "");
   const inAnHour = Math.ceil(Date.now() / 1000) + 3600;
   utimesSync(join(folder, "open-1"), inAnHour, inAnHour);
-  const stored = inspectFolder(folder);
+  const stored = await folders.inspectFolder(folderDisk(folder), "/");
   expect(stored).toMatchObject({ fileNameIndex: "30", writtenAtUnixMs: inAnHour * 1000 });
   expect(stored?.flaws).not.toEqual([]);
-  expect(await folders.inspectFolder(folder)).toEqual(stored);
 });

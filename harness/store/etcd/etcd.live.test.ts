@@ -1,6 +1,4 @@
 /** etcd on the process substrate, with the real programs: what the harness relies on is seen here to be so. */
-import { readFile, stat } from "node:fs/promises";
-import { join } from "node:path";
 import { createSecureContext } from "node:tls";
 import { afterAll, describe, expect, test, vi, type TestContext } from "vitest";
 import {
@@ -202,9 +200,9 @@ describe("a healthy cluster", () => {
       [node?.machine, "etc/etcd/pki/client.key"],
       [stage.cluster.workstation, "etc/etcd/pki/client.key"],
     ] as const) {
-      expect((await stat(join(machine?.disk ?? "", file))).mode & 0o777).toBe(0o600);
+      expect(machine?.disk.stat(`/${file}`).mode).toBe(0o600);
     }
-    const authority = await readFile(join(stage.cluster.workstation.disk, "etc/etcd/pki/ca.crt"), "utf8");
+    const authority = stage.cluster.workstation.disk.readText("/etc/etcd/pki/ca.crt");
     const stranger = openChannel({
       clientUrl: node?.clientUrl ?? "",
       credentials: createSecureContext({ ca: authority }),
@@ -322,7 +320,7 @@ describe("a healthy cluster", () => {
     await expect.poll(async () => (await client.put("next", "")).outcome, { timeout: 60_000 }).toBe("acknowledged");
     expect((await cluster.status(name, { timeoutMs: 2000 })).memberId).toBe(before.memberId);
 
-    await machine.remove(`${dataDir}/member/wal`);
+    await machine.disk.remove(`${dataDir}/member/wal`);
     const { length } = await readProcessLog(machine, "etcd");
     await machine.signal("etcd", "SIGKILL", "harness");
     await machine.exited("etcd");

@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -9,7 +9,7 @@ import { runToCompletion, manualClock } from "../../../fixtures/in-memory/manual
 import type { LedgerEntry } from "../../../harness/ledger/index.ts";
 import { healthyStatus, unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
 import type { FaultContext } from "../../../harness/fault/define-fault.ts";
-import { databasePathOf } from "../../../harness/fault/member-files.ts";
+import { databaseFileOf } from "../../../harness/fault/member-files.ts";
 import { removedThenRestarted } from "./fault.ts";
 
 const NODES = ["n1", "n2", "n3"];
@@ -36,7 +36,8 @@ function arming({ cluster, log }: CommittingMembers, clock = manualClock()): Fau
 
 /** Both members that are left take a snapshot of their raft log. */
 async function takeSnapshots({ cluster }: CommittingMembers, name: string): Promise<void> {
-  for (const node of cluster.nodes) await writeFile(join(dirname(databasePathOf(node)), `${name}.snap`), "");
+  for (const node of cluster.nodes)
+    await node.machine.disk.write(join(dirname(databaseFileOf(node)), `${name}.snap`), "");
 }
 
 test("is refused where the member to be removed is not there", async () => {

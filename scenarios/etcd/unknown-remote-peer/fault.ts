@@ -2,8 +2,7 @@
  * Removes a member, then kills and restarts the others. Some etcd versions panic when they replay the removal
  * (etcd-io/etcd#13466).
  */
-import { copyFile, readdir, rm, stat } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import {
   defineFault,
   probes,
@@ -103,7 +102,7 @@ async function waitForNextSnapshots(nodes: readonly ClusterNode[], { run }: Faul
 
 /** Finds each member's newest snapshot. Names are term and index in hex (server/etcdserver/api/snap/snapshotter.go). */
 async function newestSnapshotNames(nodes: readonly ClusterNode[]): Promise<readonly (string | undefined)[]> {
-  const folderListings = await Promise.all(nodes.map(async (node) => readdir(dirname(steps.databasePathOf(node)))));
+  const folderListings = nodes.map((node) => node.machine.disk.list(dirname(steps.databaseFileOf(node))));
   return folderListings.map((names) => names.toSorted().findLast((name) => name.endsWith(".snap")));
 }
 
@@ -278,8 +277,7 @@ async function drainBacklog(members: readonly ClusterNode[], { cluster, run }: C
  * server/storage/backend/backend.go).
  */
 async function dbMtimeNs(node: ClusterNode): Promise<bigint> {
-  const { mtimeNs } = await stat(steps.databasePathOf(node), { bigint: true });
-  return mtimeNs;
+  return node.machine.disk.stat(steps.databaseFileOf(node)).modifiedAtUnixNs;
 }
 
 /** The timeout for reading the database's revision, which takes about a second on a busy host. */
@@ -290,15 +288,15 @@ const READ_TIMEOUT_MS = 30_000;
  * @throws DrillError `environment` if it cannot be read.
  */
 async function revisionOnDisk(node: ClusterNode, options: ClusterRun): Promise<bigint> {
-  const name = `database-of-${node.name}`;
-  const copyPath = join(options.cluster.workstation.disk, name);
-  await copyFile(steps.databasePathOf(node), copyPath);
+  const { workstation } = options.cluster;
+  const copyPath = `/database-of-${node.name}`;
+  await workstation.disk.write(copyPath, await node.machine.disk.readBytes(steps.databaseFileOf(node)));
   const output = await steps.onWorkstation(
     options,
-    `etcdutl snapshot status /${name} --write-out=json`,
+    `etcdutl snapshot status ${copyPath} --write-out=json`,
     READ_TIMEOUT_MS,
   );
-  await rm(copyPath);
+  await workstation.disk.remove(copyPath);
   // Avoid JSON.parse, because a revision may exceed 2^53.
   const revision = /"revision":\s*(\d+)/.exec(output)?.[1];
   if (revision !== undefined) return BigInt(revision);

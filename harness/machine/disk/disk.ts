@@ -1,0 +1,69 @@
+/**
+ * A machine's files, and the only way to them from the host.
+ *
+ * Paths are absolute, as the machine sees them. Links resolve as they do there: an absolute one starts at the machine's
+ * root, and `..` ends at it. Only regular files are read and written, never a FIFO, a device, /proc or /sys. Errors have
+ * a `code` like those of `node:fs`, e.g. `ENOENT`.
+ */
+export interface Disk {
+  /** False for a dangling link. Throws on any error other than ENOENT. */
+  exists(path: string): boolean;
+  stat(path: string): FileStats;
+  /** The names in a folder. */
+  list(path: string): string[];
+  /** Where a path leads, without links. Its last name need not exist. */
+  realPath(path: string): string;
+  /** The target of a link, as it is written. */
+  readLink(path: string): string;
+  /** The size of the file system that holds the path. */
+  space(path: string): { readonly totalBytes: number; readonly freeBytes: number };
+  /** Reads a small UTF-8 file. */
+  readText(path: string): string;
+  readBytes(path: string): Promise<Uint8Array>;
+  /** Opens a file for reading, to pass it to a thread or a program. */
+  open(path: string): Disposable & { readonly descriptor: number };
+  /** Writes a file and creates its parents. @param mode of a new file. Default: 0644. */
+  write(path: string, content: string | Uint8Array, mode?: number): Promise<void>;
+  /** Like `write`, but keeps what the file holds. */
+  append(path: string, content: string | Uint8Array): Promise<void>;
+  /** Replaces bytes of an existing file, and syncs it. */
+  overwrite(path: string, offset: number, bytes: Uint8Array): Promise<void>;
+  truncate(path: string, sizeBytes: number): Promise<void>;
+  /** Creates a folder and its parents. The given mode and owner also apply if it exists. */
+  makeFolder(path: string, options?: Partial<Pick<FileStats, "gid" | "mode" | "uid">>): Promise<void>;
+  /** Creates a link at `path`, and its parents. */
+  symlink(target: string, path: string): Promise<void>;
+  /** Creates a FIFO from which the machine can read. */
+  makePipe(path: string): Promise<Pipe>;
+  /** Like `mv`, this moves or replaces a link, and not its target. */
+  rename(from: string, to: string): Promise<void>;
+  /** Like `rm -rf`, this removes a link, and not its target. A mount point is emptied. Refuses `/`. */
+  remove(path: string): Promise<void>;
+  /** Copies a file or folder of the host to the machine, with its modes. */
+  copyIn(source: string, path: string, options?: CopyOptions): Promise<void>;
+}
+
+export interface FileStats {
+  /** Whether it is a regular file. */
+  readonly isFile: boolean;
+  readonly isFolder: boolean;
+  readonly sizeBytes: number;
+  /** The permission bits. */
+  readonly mode: number;
+  readonly uid: number;
+  readonly gid: number;
+  readonly modifiedAtUnixNs: bigint;
+  /** Identifies the file system. */
+  readonly device: bigint;
+}
+
+export interface Pipe extends AsyncDisposable {
+  write(text: string): Promise<unknown>;
+}
+
+export interface CopyOptions {
+  /** Copies the links in the source folder as they are. Default: copies what they lead to on the host. */
+  readonly keepLinks?: boolean;
+  /** Gets the host path of each entry in the source folder. Default: copies all. */
+  readonly filter?: (source: string) => boolean;
+}
