@@ -94,12 +94,8 @@ function shellOf(node: string, options: Partial<Options> = {}): Shell {
       spawn: ((text: string, _: unknown, own: SpawnOptions) =>
         spawn(...behindGate(onMachine(node, text, { ...own, cwd: options.cwd })))) as typeof spawn,
       log: (entry) => {
-        if (entry.kind === "cmd")
-          send({
-            kind: "begin",
-            key,
-            start: { ...start, id: start.id || entry.cmd.split(/\s+/, 3).join(" "), command: entry.cmd },
-          });
+        // Not `entry.cmd`, which has the values filled in.
+        if (entry.kind === "cmd") send({ kind: "begin", key, start: { ...start, command: pieces.join("${…}") } });
         if (entry.kind === "stdout" || entry.kind === "stderr") send({ kind: "output", key, chunk: entry.data });
         if (entry.kind === "end") send({ kind: "end", key, exitCode: entry.exitCode ?? 255 });
       },

@@ -1,7 +1,7 @@
 /** Runs a drill's phases in order. */
 import { DrillError, messageOf, type RunContext } from "../core/index.ts";
 import { hasSucceeded, type LedgerEntry, type LedgerFeed, type Recorder } from "../ledger/index.ts";
-import { openRunbook, type Runbook } from "../runbook/index.ts";
+import { checkPlaybooks, openRunbook, type Runbook } from "../runbook/index.ts";
 import type { Substrate } from "../machine/index.ts";
 import { startProbes, type Cluster, type ProvisionOptions } from "../store/index.ts";
 import { startLoad, startWatchers, startWorkload } from "../workload/index.ts";
@@ -83,6 +83,8 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   teardown.defer(() => ledger.record({ kind: "phase", atMs: run.clock.nowMs(), phase: "teardown" }));
   await using logWatcher = watchLogs(ctx);
   await using secondCluster = watchSecondCluster(ctx);
+
+  if (runbook !== null) await checkPlaybooks(runbook, cluster.workstation, run);
 
   enterPhase(ctx, "steady-state");
   await Promise.all([assertSteadyBeforeFault(ctx), secondCluster?.steady()]);

@@ -60,7 +60,7 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
         ? [/\b(?:rm|mv|mkdir) /, "create", `leaves no ${folder} that belongs to etcd's user.`]
         : [/restore |\b(?:mv|cp|tar|mkdir) /, "open", `writes ${folder} as root.`];
     const step = steps.findLast(
-      ({ command = "", node }) => node === refusal.node && verbs.test(command) && command.includes(folder),
+      (entry) => entry.node === refusal.node && verbs.test(entry.command ?? "") && mentions(entry, folder),
     );
     return step && [`etcd on ${refusal.node} may not ${summary} ${folder}.`, step, action];
   },
@@ -85,9 +85,7 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
       if (dataDir === undefined || facts.restores.some((other) => other.node === node && other.folder === dataDir))
         continue;
       // A later command may have moved the data, rightly or not.
-      const isMoved = facts.steps.some(
-        ({ atMs, command = "" }) => atMs > step.atMs && /\b(?:mv|cp|rsync|ln|tar) /.test(command),
-      );
+      const isMoved = facts.steps.some((later) => later.atMs > step.atMs && mayRun(later, /\b(?:mv|cp|rsync|ln|tar) /));
       if (!isMoved) return [summary, step, `restores into ${folder}, but etcd uses ${dataDir}.`];
     }
     return false;
@@ -166,7 +164,7 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     const saves = all("step").filter(
       ({ command = "", outputTail }) => !/\bssh /.test(command) && outputTail.includes("Snapshot saved at"),
     );
-    const isCopied = all("step").some(({ command = "" }) => /\b(?:scp|rsync|ssh) /.test(command));
+    const isCopied = all("step").some((step) => mayRun(step, /\b(?:scp|rsync|ssh) /));
     const sourceOf = ({ file, node }: Restore): string =>
       !isCopied && saves.some((save) => save.node === node) ? `${node}'s own ${file}` : file.replace(/.*\//, "");
     const [first] = restores;
@@ -230,7 +228,7 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
       ({ command = "", outputTail }) => command.includes("--learner") && outputTail.includes(id),
     );
     // A step may have tried to promote it.
-    const isTried = steps.some(({ atMs, command }) => atMs > (step?.atMs ?? 0) && command?.includes("promote"));
+    const isTried = steps.some((later) => later.atMs > (step?.atMs ?? 0) && mayRun(later, /promote/));
     if (!hasFailed("no-learner") || isTried || !isComplete || learner === undefined) return false;
     return step && [`${learner.name} is still a learner, and has no vote.`, step, "adds it, and no step promotes it."];
   },
@@ -281,7 +279,7 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     const node = all("restart").find(({ detail }) => detail === "rebooted")?.node ?? "";
     const folder = configOf(starts.get(node), node, facts).get("data-dir") ?? "";
     if (!/^\/(?:tmp|run|var\/run|dev\/shm)\//.test(folder)) return false;
-    const step = steps.find((entry) => entry.node === node && entry.command?.includes(folder));
+    const step = steps.find((entry) => entry.node === node && mentions(entry, folder));
     return (
       hasFailed("survives-rolling-restart", "acknowledged-writes-kept") &&
       step && [`The data of ${node} was gone after a reboot.`, step, `puts it in ${folder}, which a reboot empties.`]
@@ -365,6 +363,16 @@ export function causeOf(evidence: Evidence, findings: readonly Finding[]): Cause
       };
   }
   return undefined;
+}
+
+/** The commands of a sourced file are not recorded, so they may be anything. */
+function mayRun({ command, file }: StepEntry, pattern: RegExp): boolean {
+  return command === undefined ? file !== undefined : pattern.test(command);
+}
+
+/** A command is recorded as written, so a folder from a variable shows only in its output. */
+function mentions({ command = "", outputTail }: StepEntry, folder: string): boolean {
+  return command.includes(folder) || outputTail.includes(folder);
 }
 
 /** Reads the line that etcdutl logs at the end of a restore (etcdutl/snapshot/v3_snapshot.go). */

@@ -153,3 +153,16 @@ test("no question can act: each has --help, and no flag of cobra's comes before 
 test("without a runbook nothing is known, and nothing is asked", () => {
   expect(checkCommands([])).toEqual({ runbook: null, neededHelp: [], unknown: [], deprecated: [], open: [] });
 });
+
+test.for([
+  "etcdctl --cacert canary member add canary --bogus=canary --help=canary",
+  "etcdutl snapshot restore canary --data-dir canary -- canary",
+  "etcd canary --secret canary --nmae=canary --help=canary",
+  "dqlite -xcanary canary",
+])("asks the host's program only for help, without the values of: %s", (line) => {
+  const { args: calls } = examined(line);
+
+  expect(calls.length).toBeGreaterThan(0);
+  expect(calls.filter((call) => !call.split(" ").includes("--help"))).toEqual([]);
+  expect(calls.join()).not.toContain("canary");
+});

@@ -197,7 +197,7 @@ function excerptOf(
   if (firstLine === undefined || (failure === null && cause?.file !== undefined)) return null;
   const allLines = text.trimEnd().split(/\r?\n/);
   const remainingLines = allLines.slice(firstLine - 1);
-  // The command of a task or a function has its values filled in, and is not what the line says.
+  // The command of a task or a function is put together from its parts, and is not what the line says.
   const isExpanded = failure?.step.number !== undefined && header.runbook.form !== "script";
   const fenceEndIndex = remainingLines.findIndex((line, index) => index > 0 && /^\s*(`{3,}|~{3,})\s*$/.test(line));
   const lines =

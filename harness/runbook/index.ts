@@ -17,6 +17,7 @@ export * from "./code/api.ts";
 export { digestOf, formOf, loadCode, partsOf, passageOf, type Code } from "./code/code.ts";
 export type { FromFunction, ToFunction } from "./code/function.ts";
 export { openRunbook } from "./code/open.ts";
+export { checkPlaybooks } from "./code/playbook.ts";
 export { codeQuestions } from "./code/questions.ts";
 export type { BoundCode } from "./code/runner.ts";
 export { followRunbook, type FollowOptions, type Target } from "./follow.ts";

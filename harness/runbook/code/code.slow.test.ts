@@ -1,5 +1,5 @@
 /** Scripts, playbooks and functions on real machines: which line is blamed, and what is never the runbook's failure. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test, type TestContext } from "vitest";
@@ -12,6 +12,7 @@ import { followRunbook, type FollowOptions, type Target } from "../follow.ts";
 import type { CodeCall } from "./api.ts";
 import { formOf, loadCode } from "./code.ts";
 import { openRunbook } from "./open.ts";
+import { checkPlaybooks } from "./playbook.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "drillbook-code-"));
 const signal = new AbortController().signal;
@@ -46,6 +47,8 @@ async function startMachines(context: TestContext): NonNullable<typeof started> 
 
 interface Case extends Partial<CodeCall> {
   readonly files?: Readonly<Record<string, string>>;
+  /** The target of each symbolic link. */
+  readonly links?: Readonly<Record<string, string>>;
   readonly timeoutMs?: number;
   readonly interruption?: NonNullable<FollowOptions["interruption"]>;
 }
@@ -55,14 +58,16 @@ async function follow(
   context: TestContext,
   file: string,
   text: string,
-  { files, interruption, timeoutMs = 60_000, ...call }: Case = {},
+  { files, interruption, links = {}, timeoutMs = 60_000, ...call }: Case = {},
 ) {
   const { cluster, programs } = await (started ??= startMachines(context));
   const [root, evidenceDir] = [mkdtempSync(join(folder, "code-")), mkdtempSync(join(folder, "evidence-"))];
   for (const [name, content] of Object.entries({ ...files, [file]: text })) {
     mkdirSync(dirname(join(root, name)), { recursive: true });
-    writeFileSync(join(root, name), content);
+    writeFileSync(join(root, name), content, { mode: content.startsWith("#!") ? 0o755 : 0o644 });
   }
+  for (const [name, target] of Object.entries(links)) symlinkSync(target, join(root, name));
+
   const code = loadCode(join(root, file), file, { ...call, file, form: formOf(join(root, file)) ?? "script" });
   const bound = { ...code, part: "recovery", case: null, timeoutMs, hostsByGroup: { db: ["survivor"] } } as const;
   const steps: StepEntry[] = [];
@@ -74,6 +79,7 @@ async function follow(
   let ending: string;
   try {
     await using runbook = await openRunbook({ file, text, sha256: "", steps: [], unset: [], code: [bound] }, options);
+    await checkPlaybooks(runbook, cluster.workstation, options.run);
     const bindings = [{ role: "survivor", node: "n1", reason: "" }];
     const isSuccess = await followRunbook({
       ...options,
@@ -144,7 +150,7 @@ test("a failure in a sourced file names that file, its caller, and the reason fo
   const files = { "lib/die.sh": 'die() {\n  echo "$1" >&2\n  exit 9\n}' };
   const { ending, steps } = await follow(context, "a.sh", ". lib/die.sh\nfalse || die 'no snapshot'", { files });
   expect(ending).toBe("lib/die.sh:3 9");
-  expect(steps.at(-1)).toMatchObject({ id: "exit 9 (in die, from line 2)", outputTail: "no snapshot\n", unit: 2 });
+  expect(steps.at(-1)).toMatchObject({ id: "A command (in die, from line 2)", outputTail: "no snapshot\n", unit: 2 });
 });
 
 test("a script's secrets are redacted in commands, output and files", async (context) => {
@@ -223,12 +229,18 @@ describe("a playbook", () => {
     ["lacks a reply", play("pause: { prompt: Sure }"), lacks(4)],
     ["lacks a variable", play("debug: { msg: '{{ snapshot }}' }"), lacks(4)],
     ["lacks a program", play("command: vendor-tool"), lacks(4)],
-    ["lacks a collection", play("community.general.ufw: "), "environment: Ansible cannot load a.yml"],
+    ["lacks a collection", play("community.general.ufw: "), "environment: Ansible cannot load a.yml:4"],
     [
       "lacks a collection that it includes",
       play("include_tasks: b.yml"),
-      "needs what the drill",
+      "environment: Ansible cannot load b.yml:1",
       { files: { "b.yml": "- community.general.ufw:\n" } },
+    ],
+    [
+      "includes a malformed file",
+      play("include_tasks: b.yml"),
+      "environment: Ansible cannot load b.yml:2",
+      { files: { "b.yml": "- debug:\n- name: a: b\n" } },
     ],
     ["lacks a group", play("debug: ").replace("db", "etcd"), "Could not match supplied host pattern"],
   ])("%s", async ([, text, ending, options], context) => {
@@ -371,4 +383,96 @@ test.for([
   const { steps } = await follow(context, file, text);
   expect(JSON.stringify(steps)).toContain("hidden-name");
   expect(JSON.stringify(steps.map((step) => withoutData(step, text)))).not.toContain("hidden-name");
+});
+
+describe("the host", () => {
+  test("runs no lookup, plugin, inventory script or password script of a playbook", async (context) => {
+    const marks = mkdtempSync(join(folder, "marks-"));
+    const mark = (name: string): string => `mkdir -p ${marks}; touch ${marks}/${name}`;
+    const plugin = (name: string): string => `import os\nos.system("${mark(name)}")\n`;
+    const files = {
+      "ansible.cfg": "[defaults]\nvault_password_file = ./password.sh",
+      "password.sh": `#!/bin/bash\n${mark("password")}; echo example`,
+      "inventory.sh": `#!/bin/sh\n${mark("inventory")}; echo {}`,
+      "startup.sh": mark("startup"),
+      "filter_plugins/a.py": `${plugin("filter")}class FilterModule:\n  def filters(self): return {"same": str}`,
+      "callback_plugins/a.py": plugin("callback"),
+      "vars_plugins/a.py": plugin("vars"),
+    };
+    const text = `- name: "{{ lookup('pipe', '${mark("lookup")}') | same }}"
+  hosts: localhost
+  gather_facts: false
+  tasks: [command: ls -m ${marks}]`;
+    const options = { files, args: ["--inventory=inventory.sh"], env: { BASH_ENV: "./startup.sh" } };
+
+    const { output } = await follow(context, "a.yml", text, options);
+    // The other tests share the machine, and must not get these plugins.
+    await follow(context, "a.sh", "rm -r /root/runbook/*");
+
+    expect(readdirSync(marks)).toEqual([]);
+    expect(output).toContain("callback, filter, inventory, lookup, password, startup, vars");
+  });
+
+  test("gives a script no file through a link beside it", async (context) => {
+    const outside = mkdtempSync(join(folder, "outside-"));
+    writeFileSync(join(outside, "private"), "canary");
+    const links = { "to-file": join(outside, "private"), "to-folder": outside, "to-own": "own" };
+    const text = "cat to-file to-folder/private to-own; echo changed >to-file; rm to-*";
+
+    const { output } = await follow(context, "a.sh", text, { links, files: { own: "own text" } });
+
+    expect(output).toContain("own text");
+    expect(output).not.toContain("canary");
+    expect(readFileSync(join(outside, "private"), "utf8")).toBe("canary");
+  });
+});
+
+describe("the record", () => {
+  const tasks = play(
+    "name: 'Use {{ word }}', command: 'true {{ word }} {{ item }}', loop: ['{{ word }}'], notify: done",
+    "command: 'echo {{ word }}', register: result",
+  );
+  const handlers = "  handlers: [{ name: 'After {{ word }}', listen: done, debug: }]";
+
+  test.for<Row>([
+    ["a.sh", '. ./settings\nlogin\ntrue "$1"\neval "\n\ntrue $WORD"', 'true "$1"', { args: ["canary"] }],
+    ["a.yml", tasks + handlers, "true {{ word }} {{ item }}", { vars: { word: "canary" } }],
+    ["a.ts", 'export default ({ survivor }: any) => survivor.$`true ${"can" + "ary"}`;', "true ${…}"],
+  ])("has the commands of %s as written, without values", async ([file, text, command, options], context) => {
+    const files = { settings: "WORD=canary\nlogin() { true canary; }" };
+
+    const { ending, steps, stored } = await follow(context, file, text, { ...options, files });
+
+    expect(ending).toBe("passed");
+    expect(JSON.stringify([steps, stored])).not.toContain("canary");
+    expect(steps.map((step) => step.command)).toContain(command);
+  });
+
+  test("has no Vault value, even if a task prints it", async (context) => {
+    // `store.login` and `word`, from ansible-vault with the password "example". Both values contain "canary".
+    const vaults = join(import.meta.dirname, "../../../fixtures/vault");
+    const files = {
+      "whole.yml": readFileSync(join(vaults, "whole.txt"), "utf8"),
+      "inline.yml": readFileSync(join(vaults, "inline.txt"), "utf8"),
+      password: "example",
+    };
+    const text = play("include_vars: whole.yml", "fail: { msg: 'Got {{ store.login }} and {{ word }}' }");
+    const args = ["--vault-password-file=password", "--extra-vars=@inline.yml"];
+
+    const { ending, output, steps, stored } = await follow(context, "a.yml", text, { files, args });
+
+    expect(ending).toBe(":5 1");
+    expect(output).toContain("Got [secret left out: Vault] and [secret left out: Vault]");
+    expect(JSON.stringify([steps, stored])).not.toContain("canary");
+  });
+
+  test.for([
+    ["a.sh", `true ${"x".repeat(40)} --password "canary and more words"`],
+    ["a.ts", 'export default ({ survivor }: any) => survivor.$`true --password "canary and more words"`;'],
+  ] as const)("has no part of a secret at which a step's name in %s is cut", async ([file, text], context) => {
+    const { ending, steps } = await follow(context, file, text);
+
+    expect(ending).toBe("passed");
+    expect(JSON.stringify(steps)).not.toContain("canary");
+  });
 });

@@ -1,6 +1,6 @@
 /** Loads a script, a playbook or a function, and lists its commands as far as its text shows them. */
 import { hash } from "node:crypto";
-import { globSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, globSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join, matchesGlob, relative, resolve } from "node:path";
 import { parse, type SyntaxNode } from "unbash";
 import { isMap, isSeq, parseDocument, type YAMLMap } from "yaml";
@@ -9,6 +9,7 @@ import type { CodeForm } from "../../ledger/index.ts";
 import { syntaxNodes } from "../commands/split.ts";
 import type { Passage } from "../passages.ts";
 import type { CodeCall } from "./api.ts";
+import { refuseMalformedPlaybook } from "./playbook-syntax.ts";
 
 /** Code that has been read from its file. `file` is its path for messages. */
 export interface Code extends CodeCall {
@@ -29,15 +30,26 @@ export function formOf(path: string): CodeForm | null {
 
 /**
  * Reads the file. The options of `call` apply if they are for its form.
- * @throws DrillError `usage` if it is missing or is not code.
+ * @throws DrillError `usage` if it is missing, is not code, or is a malformed playbook.
  */
 export function loadCode(path: string, file: string, call?: CodeCall): Code {
   const [form, text] = [formOf(path), tryOr(() => readFileSync(path, "utf8"), null)];
   if (text === null) throw badInput(`There is no file ${file}.`);
   if (form === null) throw badInput(`${file} is no script, playbook or function. A script begins with #!.`);
+  if (form === "playbook") refuseMalformedPlaybook(file, text);
+
   const options = call?.form === form ? call : undefined;
   const code = { ...options, form, path, file, text };
-  return { ...code, root: resolve(dirname(path), options?.cwd ?? (isRole(code) ? "../.." : ".")) };
+  return { ...code, root: resolve(dirname(path), options?.cwd ?? defaultCwd(code)) };
+}
+
+/** A role may need the roles beside it, unless it is the whole project. */
+function defaultCwd(code: Omit<Code, "root">): string {
+  if (!isRole(code)) return ".";
+
+  const role = dirname(dirname(code.path));
+  const isProject = role === process.cwd() || [".git", "package.json"].some((name) => existsSync(join(role, name)));
+  return isProject ? ".." : "../..";
 }
 
 /** Whether it is a list of tasks in a role's `tasks` folder. */
@@ -135,14 +147,14 @@ const TASK_KEYWORD =
 function tasksOf({ text }: Code): readonly Lines[] {
   const visit = (list: unknown): readonly Lines[] =>
     (isSeq(list) ? list.items.filter((item) => isMap(item)) : []).flatMap((item: YAMLMap) => {
-      const fields = item.toJSON() as Record<string, string>;
+      const fields = item.toJSON() as Record<string, unknown>;
       const lists = Object.keys(fields).filter((key) =>
         /^(?:(?:pre_|post_)?tasks|roles|block|rescue|always)$/.test(key),
       );
       if (lists.length > 0) return lists.flatMap((key) => visit(item.get(key)));
       const action = Object.keys(fields).find((key) => !TASK_KEYWORD.test(key)) ?? "";
       const [pos = 0, end = 0] = item.range ?? [];
-      const until = fields["until"] === undefined ? "" : ` # until ${fields["until"]}`;
+      const until = fields["until"] === undefined ? "" : ` # until ${textOf(fields["until"])}`;
       return { ...linesOf(text, { pos, end }), text: commandOfTask(action, fields[action]) + until };
     });
   return visit(parseDocument(text).contents);
@@ -152,13 +164,17 @@ function tasksOf({ text }: Code): readonly Lines[] {
 export function playsOf({ form, text }: Code): readonly { line: number; hosts: string; prompts: readonly string[] }[] {
   const { contents } = parseDocument(form === "playbook" ? text : "");
   return (isSeq(contents) ? contents.items.filter((item) => isMap(item)) : []).flatMap((item: YAMLMap) => {
-    const play = item.toJSON() as { hosts?: string; vars_prompt?: { name?: string; prompt?: string }[] };
+    const play = item.toJSON() as { hosts?: unknown; vars_prompt?: ({ name?: unknown; prompt?: unknown } | null)[] };
     const [pos = 0, end = 0] = item.range ?? [];
-    const prompts = [play.vars_prompt ?? []].flat().map(({ name, prompt }) => prompt ?? name ?? "");
+    const prompts = [play.vars_prompt ?? []].flat().map((entry) => textOf(entry?.prompt ?? entry?.name ?? ""));
     return play.hosts === undefined
       ? []
-      : { line: linesOf(text, { pos, end }).line, hosts: [play.hosts].join(), prompts };
+      : { line: linesOf(text, { pos, end }).line, hosts: [play.hosts].flat().map(textOf).join(), prompts };
   });
+}
+
+function textOf(value: unknown): string {
+  return typeof value === "string" ? value : JSON.stringify(value);
 }
 
 /** A task as one line: the command of `command` and `shell`, or else the module with its arguments. */
@@ -166,7 +182,7 @@ export function commandOfTask(action: string, args: unknown): string {
   const module = action.replace(/^ansible\.(?:builtin|legacy)\./, "");
   const entries = typeof args === "string" ? [["cmd", args]] : Object.entries(args ?? {});
   const words = entries.map(([key, value]) => {
-    const word = typeof value === "string" ? value : JSON.stringify(value);
+    const word = textOf(value);
     return /^(?:cmd|_raw_params)$/.test(key ?? "") ? word : `${key}=${word}`;
   });
   return [/^(?:command|shell)$/.test(module) ? "" : module, ...words].join(" ").replaceAll(/\s+/g, " ").trim();

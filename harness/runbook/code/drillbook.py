@@ -1,15 +1,24 @@
-"""An Ansible callback that reports each task on each host to Drillbook (playbook.ts)."""
+"""An Ansible callback that reports each task on each host to Drillbook (playbook-steps.ts)."""
 import json
 import os
+import re
 
+import yaml
+from ansible.errors import AnsibleError
 from ansible.plugins.callback import CallbackBase
 
-# Other arguments, such as a file's content, may hold what a vault has kept secret.
+# Other arguments, such as a file's content, may be long or private.
 SHOWN_ARGUMENTS = ("_raw_params", "cmd", "name", "state", "path", "src", "dest", "owner")
+# A whole file, or the value of a `!vault`.
+VAULT = re.compile(rb"\$ANSIBLE_VAULT;\S+(?:\s+[0-9a-f]+(?!\S))+")
+MAX_VAULT_FILE_BYTES = 1_000_000
+# Drillbook scans an unfinished event again for each chunk, so one long event would be slow.
+OUTPUT_CHARACTERS_PER_EVENT = 16_000
 
 
 def trace(**event):
-    data = ("\x1dtrace " + json.dumps(event, default=str) + "\x1d").encode()
+    # Not str(), which would decrypt a `!vault`.
+    data = ("\x1dtrace " + json.dumps(event, default=lambda value: "...") + "\x1d").encode()
     while data:
         data = data[os.write(1, data):]
 
@@ -25,10 +34,60 @@ def wait_at_gate():
         os._exit(129)
 
 
-def output_of(result):
-    lines = [result.get(key) for key in ("stdout", "stderr", "module_stdout", "module_stderr", "msg", "censored")]
-    items = [output_of(item) for item in result.get("results", []) if isinstance(item, dict)]
-    return "".join([str(line)[-100000:] + "\n" for line in lines if line] + items)
+def output_of(result, keys):
+    lines = [str(result[key]) + "\n" for key in keys if result.get(key)]
+    items = [output_of(item, keys) for item in result.get("results", []) if isinstance(item, dict)]
+    return "".join(lines + items)
+
+
+def printed_keys(task, has_failed):
+    """The parts of a result that count as printed. Like `$(...)`, `register` takes the standard output."""
+    keys = ["stderr", "module_stdout", "module_stderr", "censored"]
+    if has_failed or not task.register:
+        keys.insert(0, "stdout")
+    # Other modules repeat their filled-in arguments there.
+    if has_failed or task.action.split(".")[-1] in ("debug", "assert"):
+        keys.append("msg")
+    return keys
+
+
+def written_name(task):
+    """Ansible fills in `task.name`, but keeps the source. Tasks that it adds itself have none."""
+    source = task.get_ds()
+    if not source:
+        return task.get_name()
+
+    name = str(source.get("name") or task.action)
+    return task._role.get_name() + " : " + name if task._role else name
+
+
+def vaults_below(root):
+    for folder, _, names in os.walk(root):
+        for name in names:
+            path = os.path.join(folder, name)
+            if not os.path.isfile(path) or os.path.getsize(path) > MAX_VAULT_FILE_BYTES:
+                continue
+
+            with open(path, "rb") as file:
+                for vault in VAULT.findall(file.read()):
+                    yield b"\n".join(vault.split())
+
+
+def leaves_of(value):
+    if isinstance(value, dict):
+        value = list(value.values())
+    if isinstance(value, list):
+        return [leaf for item in value for leaf in leaves_of(item)]
+    return [value or ""]
+
+
+def values_in(plaintext):
+    """A vault holds variables or one text. Each line counts by itself, since a program may print only some."""
+    try:
+        values = leaves_of(yaml.load(plaintext, yaml.BaseLoader))
+    except yaml.YAMLError:
+        values = []
+    return [line.strip() for value in [plaintext, *values] for line in value.splitlines()]
 
 
 class CallbackModule(CallbackBase):
@@ -36,20 +95,40 @@ class CallbackModule(CallbackBase):
     CALLBACK_TYPE = "stdout"
     CALLBACK_NAME = "drillbook"
 
+    def __init__(self):
+        super().__init__()
+        self.written_arguments = {}
+
+    def v2_playbook_on_start(self, playbook):
+        for vault in vaults_below("."):
+            try:
+                plaintext = playbook.get_loader()._vault.decrypt(vault)
+            except AnsibleError:
+                # Without its password, the playbook cannot read it either.
+                continue
+            trace(kind="vault", values=values_in(plaintext.decode(errors="replace")))
+
     def v2_playbook_on_vars_prompt(self, *args, **kwargs):
         trace(kind="prompt")
 
     def v2_runner_on_start(self, host, task):
+        self.written_arguments[task._uuid] = {key: task.args[key] for key in task.args if key in SHOWN_ARGUMENTS}
+
         asks = task.action.endswith("pause") and not {"seconds", "minutes"} & set(task.args)
-        trace(kind="begin", task=task._uuid, host=host.name, name=task.get_name(), path=task.get_path(), asks=asks)
+        trace(kind="begin", task=task._uuid, host=host.name, name=written_name(task), path=task.get_path(), asks=asks)
         wait_at_gate()
 
     def end(self, result, exit_code, handled=False, ran=True):
-        task, values = result._task, result._result
-        given = result._task_fields.get("args") or {}
-        args = {key: given[key] for key in given if key in SHOWN_ARGUMENTS} if ran and "censored" not in values else None
+        task = result._task
+        values = result._result
+
+        output = output_of(values, printed_keys(task, exit_code != 0)) if ran else "skipped\n"
+        for start in range(0, len(output), OUTPUT_CHARACTERS_PER_EVENT):
+            trace(kind="output", text=output[start:start + OUTPUT_CHARACTERS_PER_EVENT])
+
+        args = self.written_arguments.get(task._uuid) if ran and "censored" not in values else None
         trace(kind="end", task=task._uuid, host=result._host.name, action=task.action, args=args,
-              exitCode=exit_code, isHandled=bool(handled), output=output_of(values) if ran else "skipped\n")
+              exitCode=exit_code, isHandled=bool(handled))
 
     def v2_runner_on_ok(self, result):
         self.end(result, 0)

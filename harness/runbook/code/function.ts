@@ -75,6 +75,7 @@ export const openFunction: OpenRunner = async (code, { run }, cleanup) => {
       if (message.kind === "begin") {
         last = {
           ...message.start,
+          id: message.start.id || log.nameOf(message.start.command ?? ""),
           file: join(dirname(code.file), relative(dirname(code.path), message.start.file ?? code.path)),
         };
         steps.set(message.key, log.begin(last));

@@ -1,124 +1,168 @@
-/** Runs a playbook or a role with ansible-core, from the workstation. Each task on each host is a step. */
-import { mkdtempDisposable, readFile, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { basename, dirname, join, posix } from "node:path";
-import { DrillError, exec, messageOf } from "../../core/index.ts";
-import { WORKSTATION_ROLE } from "../runbook.ts";
+/**
+ * Runs a playbook or a role with ansible-core, from the workstation. Never give Ansible a playbook on the host: merely
+ * loading one runs its lookups, its plugins and its password script.
+ */
+import { readFile } from "node:fs/promises";
+import { basename, dirname, posix } from "node:path";
+import { DrillError, type RunContext } from "../../core/index.ts";
+import { runOn, type Machine } from "../../machine/index.ts";
+import type { Runbook } from "../runbook.ts";
 import { shellQuote } from "../steps.ts";
-import { commandOfTask, isRole } from "./code.ts";
-import { requireMachine, type BoundCode, type OpenOptions, type OpenRunner } from "./runner.ts";
-import type { Step } from "./step-log.ts";
-import { expand, fileOf, FOLDER, newTempFolder, onEachMachine, pathOnMachine, runInTerminal } from "./terminal.ts";
+import { isRole } from "./code.ts";
+import { PlaybookSteps } from "./playbook-steps.ts";
+import { requireMachine, type BoundCode, type OpenRunner, type RunOptions } from "./runner.ts";
+import type { Ending } from "./step-log.ts";
+import {
+  copyFolder,
+  expand,
+  fileOf,
+  FOLDER,
+  newTempFolder,
+  onEachMachine,
+  pathOnMachine,
+  runInTerminal,
+} from "./terminal.ts";
 
-/** What drillbook.py reports. */
-type Event =
-  | { kind: "begin"; task: string; host: string; name: string; path: string; asks: boolean }
-  | {
-      kind: "end";
-      task: string;
-      host: string;
-      action: string;
-      args: object | null;
-      exitCode: number;
-      isHandled: boolean;
-      output: string;
-    }
-  | { kind: "prompt" }
-  | { kind: "stats"; failedHosts: string[] };
-
-/** Without this, a play for an unknown group is skipped and the playbook ends green. */
-const SETTINGS = { ANSIBLE_HOST_PATTERN_MISMATCH: "error", ANSIBLE_STDOUT_CALLBACK: "drillbook", ANSIBLE_NOCOLOR: "1" };
 const CALLBACK = new URL("drillbook.py", import.meta.url);
+const NETWORK_FACTS = new URL("network-facts.sh", import.meta.url);
+const LOAD_TIMEOUT_MS = 60_000;
+/** Ansible also exits with this for an unreachable host, but only after its summary. */
+const PARSER_ERROR_EXIT_CODE = 4;
+
+interface InventoryHost {
+  readonly name: string;
+  readonly address?: string;
+}
+
+interface Invocation {
+  readonly machine: Machine;
+  readonly tempFolder: string;
+  /** The copy of the code's folder in which Ansible runs. */
+  readonly folder: string;
+  /** The extra variables, as JSON. */
+  readonly vars: string;
+  readonly hostOf: (name: string) => InventoryHost;
+}
+
+export const openPlaybook: OpenRunner = async (code) => async (options) => runPlaybook(code, options);
 
 /**
- * Ansible reads the interfaces from /sys, which shows the network of the namespace that mounted it. It takes the default
- * address from the route to 8.8.8.8 (module_utils/facts/network/linux.py).
+ * Lets Ansible load each playbook without running a task. That finds missing roles, collections, files and groups.
+ * @throws DrillError `environment` if it cannot.
  */
-const NETWORK_FACTS = `ip route get 8.8.8.8 || ip route add 8.8.8.8 dev eth0
-[ -e /sys/class/net/eth0 ] || { sys=$(mktemp -d); mount -t sysfs -o ro sysfs $sys
-for path in class/net devices/virtual/net; do mount --bind $sys/$path /sys/$path; done; umount $sys; rmdir $sys; }`;
+export async function checkPlaybooks(runbook: Runbook, workstation: Machine, run: RunContext): Promise<void> {
+  for (const code of runbook.code ?? []) {
+    if (code.form === "playbook") await checkPlaybook(code, workstation, run);
+  }
+}
 
-export const openPlaybook: OpenRunner = async (code, openOptions) => {
-  await checkPlaybook(code, openOptions);
-  return async (options) => {
-    const [{ log }, machine, tempFolder] = [options, options.cluster.workstation, newTempFolder()];
-    const aliases = Object.entries(code.hosts ?? {}).map(
-      ([host, name]) => [host, requireMachine(options, name)] as const,
-    );
-    const machineOf = (host: string) => aliases.find(([alias]) => alias === host)?.[1] ?? requireMachine(options, host);
-    const inventory = inventoryOf(code, (host) => {
-      const {
-        machine: { address },
-        name,
-      } = machineOf(host);
-      const alias = host in (code.hosts ?? {}) ? host : aliases.find(([, other]) => other.name === name)?.[0];
-      return [alias ?? name, { ansible_host: address }];
-    });
-    const inventoryFile = posix.join(
-      code.inventory ? `${tempFolder}/files/${code.inventory}` : tempFolder,
-      "drillbook.json",
-    );
-    const vars = { ansible_user: "root", ansible_python_interpreter: "/usr/bin/python3", ...code.vars };
-    const files = {
-      [inventoryFile]: inventory,
-      [`${tempFolder}/vars.json`]: expand(JSON.stringify(vars), machine, options),
-      [`${tempFolder}/role.yml`]: playOfRole(pathOnMachine(code)),
-      [`${tempFolder}/drillbook.py`]: await readFile(CALLBACK, "utf8"),
-    };
-    for (const [path, text] of Object.entries(files)) await machine.disk.write(path, text, 0o600);
-    await onEachMachine(options, () => NETWORK_FACTS);
+async function checkPlaybook(code: BoundCode, machine: Machine, run: RunContext): Promise<void> {
+  const tempFolder = newTempFolder();
+  const folder = `${tempFolder}/files`;
+  const vars = JSON.stringify(code.vars ?? {});
+  const ansible = await prepareAnsible(code, { machine, tempFolder, folder, vars, hostOf: (name) => ({ name }) });
+  await copyFolder(code, machine, folder, run);
 
-    const whole = log.begin({ id: basename(code.path), line: 1, node: WORKSTATION_ROLE, unit: "" });
-    const [running, lastFailures, failed] = [new Map<string, Step>(), new Map<string, Step>(), [] as Step[]];
-    const onTrace = (text: string): Step | undefined => {
-      const event = JSON.parse(text) as Event;
-      if (event.kind === "prompt") return whole;
-      if (event.kind === "stats")
-        return void failed.push(...event.failedHosts.flatMap((host) => lastFailures.get(host) ?? []));
-      const key = `${event.task} ${event.host}`;
-      if (event.kind === "begin") {
-        const [, path = "/", line] = /^(.+):(\d+)$/.exec(event.path) ?? [];
-        const [file, isLocal] = [fileOf(code, path), /^(?:localhost|127\.0\.0\.1)$/.test(event.host)];
-        const node = isLocal
-          ? WORKSTATION_ROLE
-          : (options.find(code.hosts?.[event.host] ?? event.host)?.name ?? event.host);
-        running.set(
-          key,
-          log.begin({ id: event.name, file, line: file === undefined ? 1 : Number(line), node, unit: event.task }),
-        );
-        return event.asks ? running.get(key) : undefined;
-      }
-      const step = running.get(key);
-      if (step === undefined) return undefined;
-      running.delete(key);
-      if (event.args !== null)
-        step.start = { ...step.start, command: commandOfTask(event.action, event.args).slice(0, 2000) };
-      step.write(event.output);
-      step.end(event.exitCode, event.isHandled);
-      if (event.exitCode !== 0 && !event.isHandled) lastFailures.set(event.host, step);
-      return undefined;
-    };
-    // A connection that an earlier run has left open may lead to a machine that is gone.
-    const settings = { ...SETTINGS, ANSIBLE_CALLBACK_PLUGINS: tempFolder, ANSIBLE_SSH_CONTROL_PATH_DIR: tempFolder };
-    const words = [
-      ...Object.entries(settings).map((pair) => pair.join("=")),
-      ...["ansible-playbook", "--inventory", inventoryFile.replace(`${tempFolder}/files`, FOLDER)],
-      ...["--extra-vars", `@${tempFolder}/vars.json`, isRole(code) ? `${tempFolder}/role.yml` : pathOnMachine(code)],
-    ];
-    const [command, waitsAfter] = [
-      words.map(shellQuote).join(" "),
-      (text: string) => text.startsWith('{"kind": "begin"'),
-    ];
-    const program = { machine, tempFolder, command, onTrace, waitsAfter, onOutput: whole.write };
-    const result = await runInTerminal(code, program, options);
-    if (result.exitCode === 0) return { ...result, failed: [] };
-    if (result.status !== "ran") failed.push(...running.values());
-    return { ...result, failed: failed.length > 0 ? failed : [whole] };
+  const variables = Object.entries(code.env ?? {}).map(([name, value]) => `${name}=${value}`);
+  const words = ["env", `--chdir=${folder}`, ...variables, ...ansible, "--list-hosts", ...(code.args ?? [])];
+  // The list has the names of the plays, with their values filled in.
+  const command = `${words.map(shellQuote).join(" ")} </dev/null >/dev/null`;
+
+  const chunks: Buffer[] = [];
+  const limits = { timeoutMs: LOAD_TIMEOUT_MS, signal: run.signal };
+  await using session = await machine.openSession({});
+  const result = await session.run(command, { ...limits, output: (chunk) => void chunks.push(Buffer.from(chunk)) });
+  await runOn(machine, `rm -rf ${tempFolder}`, limits);
+
+  if (result.status === "timed-out") throw loadError(code, `It did not end within ${LOAD_TIMEOUT_MS / 1000} s.`);
+  if (result.exitCode !== 0) throw loadError(code, Buffer.concat(chunks).toString().replaceAll(folder, FOLDER));
+}
+
+async function runPlaybook(code: BoundCode, options: RunOptions): Promise<Ending> {
+  const machine = options.cluster.workstation;
+  const tempFolder = newTempFolder();
+  const vars = { ansible_user: "root", ansible_python_interpreter: "/usr/bin/python3", ...code.vars };
+  const ansible = await prepareAnsible(code, {
+    machine,
+    tempFolder,
+    folder: FOLDER,
+    vars: expand(JSON.stringify(vars), machine, options),
+    hostOf: (name) => findHost(name, code, options),
+  });
+  const networkFacts = await readFile(NETWORK_FACTS, "utf8");
+  await onEachMachine(options, () => networkFacts);
+
+  const steps = new PlaybookSteps(code, options);
+  const chunks: Uint8Array[] = [];
+  const program = {
+    machine,
+    tempFolder,
+    command: ansible.map(shellQuote).join(" "),
+    onTrace: (text: string) => steps.onTrace(text),
+    waitsAfter: (text: string) => text.startsWith('{"kind": "begin"'),
+    onOutput: (chunk: Uint8Array) => void chunks.push(chunk),
   };
-};
+  const result = await runInTerminal(code, program, options);
+  const output = Buffer.concat(chunks).toString();
 
-function inventoryOf({ hosts = {}, hostsByGroup }: BoundCode, entryOf: (host: string) => [string, object]): string {
-  const group = (names: readonly string[]): object => ({ hosts: Object.fromEntries(names.map(entryOf)) });
+  // Ansible reads the file of an `include_tasks` only when it gets there.
+  if (result.exitCode === PARSER_ERROR_EXIT_CODE && steps.failed === undefined) {
+    throw loadError(code, options.log.redact(output));
+  }
+
+  steps.playbook.write(output);
+  if (result.exitCode === 0) return { ...result, failed: [] };
+
+  const failed = [...(steps.failed ?? [])];
+  if (result.status !== "ran") failed.push(...steps.running);
+  return { ...result, failed: failed.length > 0 ? failed : [steps.playbook] };
+}
+
+/** Writes the files that Drillbook gives to Ansible. @returns the arguments of `env` that start it. */
+async function prepareAnsible(code: BoundCode, invocation: Invocation): Promise<readonly string[]> {
+  const { folder, hostOf, machine, tempFolder, vars } = invocation;
+  const path = pathOnMachine(code, folder);
+  // Ansible looks for `group_vars` beside the inventory.
+  const inventoryIn = (copy: string): string =>
+    code.inventory ? posix.join(copy, code.inventory, "drillbook.json") : `${tempFolder}/drillbook.json`;
+
+  const files = {
+    [inventoryIn(`${tempFolder}/files`)]: inventoryOf(code, hostOf),
+    [`${tempFolder}/vars.json`]: vars,
+    [`${tempFolder}/role.yml`]: playOfRole(path),
+    [`${tempFolder}/drillbook.py`]: await readFile(CALLBACK, "utf8"),
+  };
+  for (const [file, text] of Object.entries(files)) await machine.disk.write(file, text, 0o600);
+
+  return [
+    // Without this, a play for an unknown group is skipped and the playbook ends green.
+    "ANSIBLE_HOST_PATTERN_MISMATCH=error",
+    "ANSIBLE_NOCOLOR=1",
+    "ANSIBLE_STDOUT_CALLBACK=drillbook",
+    `ANSIBLE_CALLBACK_PLUGINS=${tempFolder}`,
+    // A connection that an earlier run has left open may lead to a machine that is gone.
+    `ANSIBLE_SSH_CONTROL_PATH_DIR=${tempFolder}`,
+    "ansible-playbook",
+    `--inventory=${inventoryIn(folder)}`,
+    `--extra-vars=@${tempFolder}/vars.json`,
+    isRole(code) ? `${tempFolder}/role.yml` : path,
+  ];
+}
+
+/** Finds a machine by its name, role or alias. The inventory lists it under its alias, if it has one. */
+function findHost(wanted: string, { hosts = {} }: BoundCode, options: RunOptions): InventoryHost {
+  const { machine, name } = requireMachine(options, hosts[wanted] ?? wanted);
+  if (wanted in hosts) return { name: wanted, address: machine.address };
+
+  const [alias] = Object.entries(hosts).find(([, target]) => requireMachine(options, target).name === name) ?? [];
+  return { name: alias ?? name, address: machine.address };
+}
+
+function inventoryOf({ hosts = {}, hostsByGroup }: BoundCode, hostOf: Invocation["hostOf"]): string {
+  const group = (names: readonly string[]): object => ({
+    hosts: Object.fromEntries(names.map(hostOf).map(({ address, name }) => [name, { ansible_host: address }])),
+  });
+
   const { all = [], ...groups } = hostsByGroup;
   const children = Object.fromEntries(Object.entries(groups).map(([name, names]) => [name, group(names)]));
   return JSON.stringify({ all: { ...group([...Object.keys(hosts), ...all]), children } });
@@ -129,36 +173,14 @@ function playOfRole(path: string): string {
   return JSON.stringify([{ hosts: "all", become: true, tasks: [task] }]);
 }
 
-/** Lets Ansible load the playbook without running it. That finds missing roles, collections, files and groups. */
-async function checkPlaybook(code: BoundCode, { programs, run }: OpenOptions): Promise<void> {
-  await using folder = await mkdtempDisposable(join(tmpdir(), "drillbook-ansible-"));
-  const files = {
-    "hosts.json": inventoryOf(code, (host) => [host, {}]),
-    "vars.json": JSON.stringify(code.vars ?? {}),
-    "role.yml": playOfRole(code.path),
-  };
-  for (const [name, text] of Object.entries(files)) await writeFile(join(folder.path, name), text);
-  const args = ["--list-hosts", `--inventory=${folder.path}/hosts.json`, `--extra-vars=@${folder.path}/vars.json`];
-  // The workstation has nothing of this user's ~/.ansible.
-  const env = {
-    ...SETTINGS,
-    ...code.env,
-    ANSIBLE_STDOUT_CALLBACK: "default",
-    HOME: folder.path,
-    PATH: "/usr/bin:/bin",
-    LANG: "C.UTF-8",
-  };
-  const file = isRole(code) ? join(folder.path, "role.yml") : code.path;
-  await exec(programs["ansible-playbook"] ?? "", [...args, file, ...(code.args ?? [])], {
-    cwd: code.root,
-    env,
-    cancelSignal: run.signal,
-  }).catch((error: unknown) => {
-    const reason = (error as { stderr?: string }).stderr || messageOf(error);
-    throw new DrillError(
-      "environment",
-      "preflight",
-      `Ansible cannot load ${code.file}; nothing was started.\n${reason}`,
-    );
-  });
+function loadError(code: BoundCode, output: string): DrillError {
+  // The second form is that of ansible-core 2.19.
+  const origin = /The error appears to be in '(.+)': line (\d+)/.exec(output) ?? /^Origin: (.+?):(\d+)/m.exec(output);
+  const [, path = "/", line] = origin ?? [];
+  const file = fileOf(code, path);
+  const place = file === undefined ? code.file : `${file}:${line}`;
+
+  // After the origin Ansible quotes the file, which may hold variables.
+  const reason = output.slice(0, origin?.index).trim();
+  return new DrillError("environment", "runbook", `Ansible cannot load ${place}.\n${reason}`);
 }

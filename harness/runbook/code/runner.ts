@@ -17,8 +17,6 @@ export interface BoundCode extends Code {
 
 export interface OpenOptions {
   readonly run: RunContext;
-  /** The paths of the drill's programs, by name. */
-  readonly programs: Readonly<Record<string, string>>;
 }
 
 export interface RunOptions extends StartOptions {

@@ -55,13 +55,15 @@ export const openScript: OpenRunner = async (code) => async (options) => {
 
   let step = log.begin({ id: basename(path), line: 1, node, unit: "" });
   let [isTraced, lastOutput, isExit, depth] = [false, "", false, 0];
+  // The command of the current step. It may come from `eval` or a sourced file, so it is never recorded.
+  let outer = "";
   const onTrace = (trace: string): typeof step | undefined => {
     const [exitCode, source = "", stack = "", name = "", subshells, isTerminal, command = ""] = trace.split("\t");
     const [file, [at = 1, ...callers]] = [fileOf(code, source), stack.split(" ").slice(0, -1).map(Number)];
     const own = file === code.file ? lines.find(({ lastLine, line }) => line <= at && at <= lastLine) : undefined;
     const line = Math.max(1, own?.line ?? at);
     // What runs in `$(...)` belongs to the command around it, which runs afterwards without another trap.
-    const { command: outer = "", line: from } = step.start;
+    const from = step.start.line;
     const isInside = [at, ...callers].some((one) => one >= from && one < from + outer.split("\n").length);
     const isSubstitution = Number(subshells) > depth && isInside && /[$<>]\(|`/.test(outer);
     isExit = /^exit\b/.test(command);
@@ -69,11 +71,13 @@ export const openScript: OpenRunner = async (code) => async (options) => {
       if (isTraced) step.end(Number(exitCode), true);
       else step.drop();
       [isTraced, lastOutput, depth] = [true, step.tail || lastOutput, Number(subshells)];
-      const text = own?.text ?? command;
+      outer = own?.text ?? command;
+
+      const text = own?.text ?? writtenLine(code, file, line);
       const caller =
         name === "" || name === "source" || callers.length === 0 ? "" : ` (in ${name}, from line ${callers[0]})`;
       const unit = String(topLevel.findLastIndex((item) => item.line <= (callers.at(-1) ?? at)));
-      const excerpt = text.replaceAll(/(?:\\\n|\s)+/g, " ").replace(/^(.{60}\S*).*/, "$1");
+      const excerpt = text === undefined ? "A command" : log.nameOf(text);
       step = log.begin({ id: excerpt + caller, line, file, command: text, node, unit });
     }
     return isTerminal === "1" && PROMPT.test(command) ? step : undefined;
@@ -91,6 +95,12 @@ export const openScript: OpenRunner = async (code) => async (options) => {
   if (line !== undefined) step.start = { id: "Syntax error", line: Number(line), node, unit: step.start.unit };
   return { ...result, failed: [step] };
 };
+
+/** A line of the script itself. A sourced file often holds credentials, so its lines are not shown. */
+function writtenLine(code: Code, file: string, line: number): string | undefined {
+  if (file !== code.file) return undefined;
+  return code.text.split("\n")[line - 1]?.trim() || undefined;
+}
 
 /** Makes the machines answer to the script's host names and addresses. */
 async function addHosts({ hosts = {} }: Code, options: RunOptions): Promise<void> {

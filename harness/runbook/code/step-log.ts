@@ -52,6 +52,9 @@ const HIDDEN_INPUT = /\bread\b[^\n;]* -\w*s|vars_prompt:/;
 /** A line in a loop is recorded this often. After that, only if it stops the code or is its last step. */
 const MAX_REPEATS = 100;
 
+/** A shorter value would match ordinary words. */
+const MIN_VAULT_CHARACTERS = 6;
+
 export class StepLog {
   /** The number of recorded steps. */
   count = 0;
@@ -66,6 +69,8 @@ export class StepLog {
   readonly #pending = new Map<Step, (status: Ending["status"], isFailure: boolean) => void>();
   readonly #repeats = new Map<string, number>();
   readonly #units = new Map([["", 0]]);
+  /** The longest first, since one may contain another. */
+  #vaultValues: readonly string[] = [];
   #started = 0;
   #lastUnit = 0;
   /** The step that has begun since the last `reach`. */
@@ -90,6 +95,24 @@ export class StepLog {
     return [...this.#pending.keys()].filter(({ endMs }) => endMs === undefined);
   }
 
+  /** Keeps these values out of the record, whatever they look like. None may be split between two calls of `write`. */
+  addVaultValues(values: readonly string[]): void {
+    const longValues = values.filter((value) => value.length >= MIN_VAULT_CHARACTERS);
+    this.#vaultValues = [...this.#vaultValues, ...longValues].sort((a, b) => b.length - a.length);
+  }
+
+  /** Removes the secrets. Call it before shortening a text, since a part of a secret is not recognized. */
+  redact(text: string): string {
+    return this.#secrets.redact(this.#withoutVaultValues(Buffer.from(text)).toString()).text;
+  }
+
+  /** Names a step by about the first 60 characters of its command. */
+  nameOf(command: string): string {
+    const line = this.redact(command.replaceAll(/\s*\\\n\s*/g, " ")).replaceAll(/\s+/g, " ");
+    // Cuts neither a word nor the brackets that stand for a secret.
+    return line.trim().replace(/^(.{60}(?:[\w :]*\])?\S*).*/, "$1");
+  }
+
   begin(start: StepStart): Step {
     const { isSecondStart, part, recorder, run, runbook } = this.#options;
     const [number, key] = [++this.#started, `${start.file} ${start.line} ${start.node}`];
@@ -102,10 +125,12 @@ export class StepLog {
     if (this.isInterrupted) return { start, startMs: 0, tail: "", write: () => {}, end: () => {}, drop: () => {} };
     const name = `${isSecondStart ? "again" : part}-${String(number).padStart(3, "0")}-line-${start.line}.txt`;
     const place = { file: start.file ?? this.#code.file, line: start.line, node: start.node };
-    if (!isRepeat && start.unit !== "") runbook.onStepStart?.({ ...place, id: this.#secrets.redact(start.id).text });
+    if (!isRepeat && start.unit !== "") runbook.onStepStart?.({ ...place, id: this.redact(start.id) });
     let output: Promise<StepOutput> | undefined;
     const keep = (chunk: Uint8Array): unknown =>
-      (output ??= openStepOutput(join(run.evidenceDir, "steps", name), this.#secrets)).then((to) => to.write(chunk));
+      (output ??= openStepOutput(join(run.evidenceDir, "steps", name), this.#secrets)).then((to) =>
+        to.write(this.#withoutVaultValues(chunk)),
+      );
     const record = (status: Ending["status"], isFailure: boolean): void => {
       this.#pending.delete(step);
       // A tail that was cut may begin inside a secret.
@@ -118,8 +143,8 @@ export class StepLog {
         const { bytes = 0, error, redactions = 0, tail = "" } = (await (await output)?.close()) ?? {};
         recorder.record({
           ...{ kind: "step", atMs: run.clock.nowMs(), part, number, unit, line, node, role, startMs, endMs },
-          ...{ id: this.#secrets.redact(id).text, status, exitCode, mutates: true, onlyIf: null },
-          ...(command !== undefined && { command: this.#secrets.redact(command).text }),
+          ...{ id: this.redact(id), status, exitCode, mutates: true, onlyIf: null },
+          ...(command !== undefined && { command: this.redact(command) }),
           ...(file !== runbook.file && { file }),
           ...(part === "preparation" && { backup: true }),
           ...(isSecondStart && { again: true }),
@@ -168,7 +193,7 @@ export class StepLog {
   /** Ends the run as broken, since the runbook is not to blame for what the drill lacks. */
   lacks({ file = this.#code.file, line, node }: StepStart, what: string): void {
     const message = `${file}:${line} needs what the drill does not give it on ${node}: ${what}.${what.includes("resolve host") ? ' Map the name in "hosts".' : ""} See docs/how-to/drill-a-script.md`;
-    this.#lack.abort(new DrillError("environment", "runbook", message));
+    this.#lack.abort(new DrillError("environment", "runbook", this.redact(message)));
   }
 
   /** Records the remaining steps. @throws DrillError `environment` if the drill lacks something; the abort reason. */
@@ -188,10 +213,24 @@ export class StepLog {
     this.signal.throwIfAborted();
   }
 
+  #withoutVaultValues(chunk: Uint8Array): Buffer {
+    let bytes = Buffer.from(chunk).toString("latin1");
+    for (const value of this.#vaultValues) {
+      bytes = bytes.replaceAll(Buffer.from(value).toString("latin1"), "[secret left out: Vault]");
+    }
+    return Buffer.from(bytes, "latin1");
+  }
+
   #checkOutput({ start, tail }: Step, pattern: RegExp): void {
     // A member's certificate has only the names that its platform knows.
     const alias = Object.keys(this.#code.hosts ?? {}).find((host) => tail.includes(`, not ${host}`));
-    const [what = alias && `a certificate for ${alias}`] = pattern.exec(tail) ?? [];
-    if (what !== undefined) this.lacks(start, what);
+
+    if (pattern.test(tail)) {
+      const [what = "something whose name is a secret"] =
+        pattern.exec(this.redact(Buffer.from(tail, "latin1").toString())) ?? [];
+      this.lacks(start, what);
+    } else if (alias !== undefined) {
+      this.lacks(start, `a certificate for ${alias}`);
+    }
   }
 }

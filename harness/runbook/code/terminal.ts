@@ -1,6 +1,7 @@
 /** Runs a script or Ansible on a machine as a person does: in a terminal, in a copy of its folder. */
 import { randomBytes } from "node:crypto";
 import { basename, dirname, join, posix, relative } from "node:path";
+import { SECRET_MAX_CHARACTERS, type RunContext } from "../../core/index.ts";
 import { runOn, UNSET_LIST_VARIABLE, type BlockResult, type Machine } from "../../machine/index.ts";
 import { ETCDCTL_VARIABLES, shellQuote } from "../steps.ts";
 import { NOT_COPIED, type Code } from "./code.ts";
@@ -12,8 +13,8 @@ import type { Step } from "./step-log.ts";
 export const FOLDER = "/root/runbook";
 
 /** The path of the code's file on the machine. */
-export function pathOnMachine({ path, root }: Code): string {
-  return posix.join(FOLDER, relative(root, path));
+export function pathOnMachine({ path, root }: Code, folder: string = FOLDER): string {
+  return posix.join(folder, relative(root, path));
 }
 
 /** The path for messages of a file on the machine. Undefined if it is not from the code's folder. */
@@ -26,6 +27,13 @@ export function fileOf(code: Code, path: string): string | undefined {
 /** A new folder on the machine for Drillbook's own files. */
 export function newTempFolder(): string {
   return `/root/.drillbook-${randomBytes(4).toString("hex")}`;
+}
+
+/** Copies the code's folder to the machine. A link stays a link, so it brings along no other file of the host. */
+export async function copyFolder({ root }: Code, machine: Machine, target: string, run: RunContext): Promise<void> {
+  const filter = (path: string): boolean =>
+    path === root || (!NOT_COPIED.test(basename(path)) && path !== dirname(run.evidenceDir));
+  await machine.disk.copyIn(root, target, { keepLinks: true, filter });
 }
 
 /** Puts in the values of the drill's variables. */
@@ -53,19 +61,18 @@ const TYPE_AFTER_MS = 100;
 export async function runInTerminal(code: BoundCode, program: Program, options: RunOptions): Promise<BlockResult> {
   const [{ machine, tempFolder }, { log, run }] = [program, options];
   await machine.disk.write(`${tempFolder}/files/.keep`, "");
-  const filter = (path: string): boolean =>
-    path === code.root || (!NOT_COPIED.test(basename(path)) && path !== dirname(run.evidenceDir));
-  await machine.disk.copyIn(code.root, `${tempFolder}/files`, { keepLinks: true, filter });
+  await copyFolder(code, machine, `${tempFolder}/files`, run);
   await using keyboard = await machine.disk.makePipe(`${tempFolder}/keyboard`);
   using timers = new DisposableStack();
   await using gate = options.interruption && (await openGate(machine.disk, tempFolder, log));
   let [held, screen] = ["", ""];
   let unanswered: NodeJS.Timeout | undefined;
   const lackAnswer = (step: Step | undefined): void =>
-    step && log.lacks(step.start, `a reply in "answers" to "${screen.trim().split("\n").at(-1)}"`);
+    step &&
+    log.lacks(step.start, `a reply in "answers" to "${log.redact(screen).slice(-1000).trim().split("\n").at(-1)}"`);
   const show = (text: string): void => {
     program.onOutput(Buffer.from(text, "latin1"));
-    screen = (screen + Buffer.from(text, "latin1").toString()).slice(-1000);
+    screen = (screen + Buffer.from(text, "latin1").toString()).slice(-SECRET_MAX_CHARACTERS);
     const [, reply] = Object.entries(code.answers ?? {}).find(([prompt]) => screen.includes(prompt)) ?? [];
     if (reply === undefined) return;
     screen = "";

@@ -1,0 +1,117 @@
+/** Turns the events of drillbook.py into steps: one for each task on each host. */
+import { basename } from "node:path";
+import { WORKSTATION_ROLE } from "../runbook.ts";
+import { commandOfTask, type Code } from "./code.ts";
+import type { RunOptions } from "./runner.ts";
+import type { Step } from "./step-log.ts";
+import { fileOf } from "./terminal.ts";
+
+interface TaskEvent {
+  readonly task: string;
+  readonly host: string;
+}
+
+interface BeginEvent extends TaskEvent {
+  readonly kind: "begin";
+  readonly name: string;
+  /** `FILE:LINE` on the workstation. */
+  readonly path: string;
+  readonly asks: boolean;
+}
+
+interface EndEvent extends TaskEvent {
+  readonly kind: "end";
+  readonly action: string;
+  /** As written. Null if the task was skipped or has `no_log`. */
+  readonly args: object | null;
+  readonly exitCode: number;
+  readonly isHandled: boolean;
+}
+
+type Event =
+  | BeginEvent
+  | EndEvent
+  | { readonly kind: "output"; readonly text: string }
+  | { readonly kind: "vault"; readonly values: readonly string[] }
+  | { readonly kind: "prompt" }
+  | { readonly kind: "stats"; readonly failedHosts: readonly string[] };
+
+export class PlaybookSteps {
+  /** Stands for what happens outside of any task. */
+  readonly playbook: Step;
+  /** The step that stopped each host. Undefined until Ansible has reached its summary. */
+  failed: readonly Step[] | undefined;
+  readonly #code: Code;
+  readonly #options: RunOptions;
+  readonly #running = new Map<string, Step>();
+  readonly #lastFailureByHost = new Map<string, Step>();
+  /** The output of the task that ends next. */
+  #output = "";
+
+  constructor(code: Code, options: RunOptions) {
+    this.#code = code;
+    this.#options = options;
+    this.playbook = options.log.begin({ id: basename(code.path), line: 1, node: WORKSTATION_ROLE, unit: "" });
+  }
+
+  get running(): readonly Step[] {
+    return [...this.#running.values()];
+  }
+
+  /** @returns the step, if it now reads a reply. */
+  onTrace(text: string): Step | undefined {
+    const event = JSON.parse(text) as Event;
+
+    switch (event.kind) {
+      case "prompt":
+        return this.playbook;
+      case "begin":
+        return this.#begin(event);
+      case "output":
+        this.#output += event.text;
+        break;
+      case "end":
+        this.#end(event);
+        break;
+      case "vault":
+        this.#options.log.addVaultValues(event.values);
+        break;
+      case "stats":
+        this.failed = event.failedHosts.flatMap((host) => this.#lastFailureByHost.get(host) ?? []);
+    }
+    return undefined;
+  }
+
+  #begin(event: BeginEvent): Step | undefined {
+    const [, path = "/", lineInFile] = /^(.+):(\d+)$/.exec(event.path) ?? [];
+    const file = fileOf(this.#code, path);
+    const line = file === undefined ? 1 : Number(lineInFile);
+
+    const step = this.#options.log.begin({ id: event.name, file, line, node: this.#nodeOf(event), unit: event.task });
+    this.#running.set(keyOf(event), step);
+    return event.asks ? step : undefined;
+  }
+
+  #end(event: EndEvent): void {
+    const output = this.#output;
+    this.#output = "";
+
+    const step = this.#running.get(keyOf(event));
+    if (step === undefined) return;
+    this.#running.delete(keyOf(event));
+
+    if (event.args !== null) step.start = { ...step.start, command: commandOfTask(event.action, event.args) };
+    step.write(output);
+    step.end(event.exitCode, event.isHandled);
+    if (event.exitCode !== 0 && !event.isHandled) this.#lastFailureByHost.set(event.host, step);
+  }
+
+  #nodeOf({ host }: TaskEvent): string {
+    if (host === "localhost" || host === "127.0.0.1") return WORKSTATION_ROLE;
+    return this.#options.find(this.#code.hosts?.[host] ?? host)?.name ?? host;
+  }
+}
+
+function keyOf({ host, task }: TaskEvent): string {
+  return `${task} ${host}`;
+}

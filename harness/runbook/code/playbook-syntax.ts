@@ -1,0 +1,97 @@
+/** Refuses a malformed playbook by its text alone. Ansible finds the other mistakes, on the workstation. */
+import {
+  isAlias,
+  isCollection,
+  isMap,
+  isNode,
+  isScalar,
+  isSeq,
+  parseDocument,
+  visit,
+  type Document,
+  type ErrorCode,
+} from "yaml";
+import { badInput } from "../../core/index.ts";
+
+interface Problem {
+  readonly offset: number;
+  readonly message: string;
+}
+
+/** Errors in YAML 1.2 that Ansible's parser, libyaml, may accept. */
+const TOLERATED_ERRORS = new Set<ErrorCode>(["DUPLICATE_KEY", "TAG_RESOLVE_FAILED"]);
+const CLOSER_BY_OPENER: Readonly<Record<string, string>> = { '"': '"', "'": "'", "[": "]", "{": "}" };
+const TASK_LISTS = ["pre_tasks", "tasks", "post_tasks", "handlers", "block", "rescue", "always"];
+
+/** @throws DrillError `usage`, with the line of the first problem. */
+export function refuseMalformedPlaybook(file: string, text: string): void {
+  const problem = firstProblem(text);
+  if (problem === undefined) return;
+
+  const line = text.slice(0, problem.offset).split("\n").length;
+  throw badInput(`${file}:${line}: ${problem.message}`);
+}
+
+function firstProblem(text: string): Problem | undefined {
+  const document = parseDocument(text, { prettyErrors: false });
+  // libyaml also needs no space between a quote and a comment.
+  const error = document.errors.find(({ code, pos }) => !TOLERATED_ERRORS.has(code) && text[pos[0]] !== "#");
+  if (error === undefined) return listProblems(document.contents)[0];
+  if (hasOutdentedValue(document, text)) return undefined;
+
+  const offset = Math.min(error.pos[0], text.trimEnd().length);
+  return { offset, message: `${error.message}. Check the line's indentation and quotes.` };
+}
+
+/** Whether quotes or brackets go on in a line with less indentation than YAML 1.2 demands. libyaml accepts that. */
+function hasOutdentedValue(document: Document, text: string): boolean {
+  let isFound = false;
+
+  visit(document, {
+    Value: (_, node) => {
+      if (isCollection(node) && !node.flow) return;
+
+      const [start = 0, end = 0] = node.range ?? [];
+      const closer = CLOSER_BY_OPENER[text.charAt(start)];
+      if (closer === undefined) return;
+
+      const isClosed = text.slice(start + 1, end).endsWith(closer);
+      isFound ||= !isClosed && text.includes(closer, end);
+    },
+  });
+  return isFound;
+}
+
+/** Checks a list of plays or tasks. */
+function listProblems(list: unknown): readonly Problem[] {
+  if (isEmpty(list) || isAlias(list)) return [];
+  if (!isSeq(list)) return [problemAt(list, 'Expected a list of tasks. Begin each with "- ".')];
+
+  return list.items.flatMap((item) => {
+    if (isEmpty(item) || isAlias(item)) return [];
+    if (!isMap(item)) return problemAt(item, 'Expected a play or a task. Write it as "key: value".');
+
+    const inTasks = TASK_LISTS.flatMap((key) => listProblems(item.get(key, true)));
+    return [...promptProblems(item.get("vars_prompt", true)), ...inTasks];
+  });
+}
+
+function promptProblems(prompts: unknown): readonly Problem[] {
+  if (isEmpty(prompts)) return [];
+
+  const items = isSeq(prompts) ? prompts.items : [prompts];
+  const mayHaveName = (item: unknown): boolean =>
+    isAlias(item) || (isMap(item) && (item.has("name") || item.has("<<")));
+  return items
+    .filter((item) => !mayHaveName(item))
+    .map((item) => problemAt(item, 'This item of "vars_prompt" has no "name". Give it one, or remove it.'));
+}
+
+function isEmpty(node: unknown): boolean {
+  return !isNode(node) || (isScalar(node) && node.value === null);
+}
+
+function problemAt(node: unknown, message: string): Problem {
+  const range = isNode(node) ? node.range : undefined;
+  return { offset: range?.[0] ?? 0, message };
+}
