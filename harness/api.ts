@@ -6,7 +6,7 @@ import { z } from "zod";
 import { parseInput, type OptionSchemas } from "./core/index.ts";
 
 export { DrillError, type Duration, type Outcome } from "./core/index.ts";
-export { allVariants, caseOfVariant, defineCases, defineDrill, k6, pairwiseVariants } from "./drill/index.ts";
+export { defineCases, defineDrill, k6 } from "./drill/index.ts";
 export type { DeclaredDrill, DrillDefinition, ExpectedFailure, UserCheck, UserCheckContext } from "./drill/index.ts";
 export { playbook, script } from "./runbook/index.ts";
 export type {

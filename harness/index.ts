@@ -10,7 +10,6 @@ export { kind, type KindOptions } from "./platforms/kind/kind.ts";
 export { dqlite, type DqliteOptions } from "./platforms/microk8s/dqlite.ts";
 export { microk8s, type MicroK8sOptions } from "./platforms/microk8s/microk8s.ts";
 export { rke, type RkeOptions } from "./platforms/rke/rke.ts";
-export { statefulSet, type StatefulSetOptions } from "./platforms/statefulset/statefulset.ts";
 export type { RunDrillOptions, RunDrillResult } from "./cli/run-drill.ts";
 
 /**

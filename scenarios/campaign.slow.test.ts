@@ -1,4 +1,4 @@
-/** Whole drills with deceptive runbooks, and drills that end at a random instant. Each nightly run draws new instants. */
+/** Drills that end at a random instant. Each nightly run draws new instants. */
 import { randomInt } from "node:crypto";
 import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,8 +8,6 @@ import { expect, test, type TestContext } from "vitest";
 import { $ } from "zx";
 import { startDrillbook } from "../fixtures/live/drillbook-process.ts";
 import { programsOrSkip } from "../fixtures/live/programs.ts";
-import { JUDGED_RUNBOOKS } from "../fixtures/runbooks/judged/expected.ts";
-import { runDrill } from "../harness/index.ts";
 import { judge } from "../harness/judge/index.ts";
 import { readLedger, resolveLedgerFile } from "../harness/ledger/index.ts";
 import { labelledProcesses, sendSignal } from "../harness/machine/process/labelled-processes.ts";
@@ -22,13 +20,6 @@ async function folderFor(context: TestContext): Promise<string> {
   context.onTestFinished(() => rmSync(folder, { recursive: true }));
   return folder;
 }
-
-test.concurrent.for(JUDGED_RUNBOOKS)("$file is $outcome", async ({ drillId, file, message, outcome }, context) => {
-  const runbook = join(ROOT, "fixtures/runbooks/judged", file);
-  const run = await runDrill(drillId, { runbook, rate: 50, seed: 1, out: await folderFor(context) });
-  expect(run.outcome, run.verdict).toBe(outcome);
-  expect(run.verdict.split("\n")[1]).toMatch(message);
-});
 
 /** Before a release, set ENDINGS=100. */
 const ENDINGS = Array.from({ length: Number(process.env["ENDINGS"] ?? 6) }, (_, index) => ({

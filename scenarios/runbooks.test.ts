@@ -24,9 +24,13 @@ for (const entry of listScenariosIn()) {
   for (const drill of await loadScenario(entry)) {
     const { expected, recoveryPoint, runbook } = drill;
     const file = join(dirname(entry.file), runbook ?? "");
-    // A runbook of another scenario is that one's.
-    const add = (path: string | null): unknown =>
-      path === null || path.startsWith("../") || isCode(path) || own.add(path);
+    const add = (path: string | null): void => {
+      if (path === null || isCode(path)) return;
+
+      // A runbook of another scenario is that one's.
+      const folder = dirname(entry.file);
+      if (dirname(join(folder, path)) === folder) own.add(basename(path));
+    };
     const isCode = (path: string): boolean => formOf(join(dirname(entry.file), path)) !== null;
     add(runbook);
     for (const kind of ["as-written", "corrected"] as const) {

@@ -125,6 +125,6 @@ test("Kubernetes: a shard that dies makes the night red, and the volume keeps th
   const { all, exitCode } = await pod(2);
   expect(exitCode, first.all + all).toBe(4);
   expect(all).toMatch(/second +inconclusive.*\n +Shard 2\/2 died[^]*first +passed/);
-  const check = "ls $DATA/{drill-history/first,reports/metrics.prom}; drillbook verify $DATA/evidence-*";
-  expect(await shell(check, project, env)).toEqual({ exitCode: 0, all: expect.stringContaining("1 of 1 verdicts") });
+  const check = "ls $DATA/{drill-history/first,reports/metrics.prom} && drillbook report $DATA/reports/*-first-*";
+  expect(await shell(check, project, env)).toEqual({ exitCode: 0, all: expect.stringContaining("PASSED") });
 });

@@ -42,7 +42,7 @@ const REPORTS_DIR = join(ROOT, "reports/nightly");
 
 /** If any of these has changed since the last drill on kind, CI runs `KIND_DRILL`. */
 const KUBERNETES_CODE = [
-  ...["kind", "hosted", "druid", "hypershift", "statefulset"].map((name) => `harness/platforms/${name}`),
+  ...["kind", "hosted", "druid", "hypershift"].map((name) => `harness/platforms/${name}`),
   ...["cluster", "store/kubernetes", "machine/kind", "machine/containers", "tools/images"].map(
     (name) => `harness/${name}`,
   ),
@@ -178,7 +178,7 @@ async function prepare({ needs }: Slice): Promise<Omit<Result, "row"> | null> {
   const [, host] = /^DOCKER_HOST=(.*)/.exec(start.stdout) ?? [];
   if (host !== undefined) environment["DOCKER_HOST"] = host;
   if (host !== undefined && !wasRunning) cleanup.defer(async () => void (await engine("stop")));
-  const imageArgs = [cli, "images", ...(needs === "kind" ? ["--kind"] : [])];
+  const imageArgs = [cli, "install", needs === "kind" ? "kind-images" : "images"];
   const last = start.failed ? start : await execa(process.execPath, imageArgs, { ...engineOptions, stdout: "inherit" });
   // Vendors' runbooks that lie beside the clone need no download.
   for (const file of globSync(join(ROOT, "../shared/pages/markdown/*.md")))

@@ -39,7 +39,8 @@ if (kubeadm !== "") {
 }
 
 async function outputOf(script: string, ...args: string[]): Promise<string> {
-  const options = { cwd: scratch.path, env: { NO_COLOR: "1" }, all: true } as const;
+  // `report` exits with 1 for a failed run. `showInReadme` checks the verdict.
+  const options = { cwd: scratch.path, env: { NO_COLOR: "1" }, all: true, reject: false } as const;
   return (await execa(process.execPath, [join(ROOT, script), ...args], options)).all;
 }
 

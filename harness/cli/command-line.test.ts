@@ -42,16 +42,11 @@ describe("a wrong command line exits with 2, says what is near, and starts nothi
     [["rnu"], "run"],
     [["run", "passes", "--seed", "1.5"], "a seed"],
     [["run", "passes", "--seed", "4294967296"], "a seed"],
-    [["run", "passes", "--seeds", "3..1"], "the first and the last"],
-    [["run", "passes", "--seeds", "1"], "the first and the last"],
-    [["run", "passes", "--seeds", "1..2", "--seed", "1"], "cannot be used with"],
-    [["run", "passes", "--seeds", "1..2", "--repeat", "2"], "cannot be used with"],
     [["run", "passes", "--rate", "0"], "a rate"],
     [["run", "passes", "--reaction", "5"], "a duration"],
     [["run", "passes", "--runbook", "nothing.md"], "nothing.md"],
     [["run", "passes", "refuses", "--runbook", "nothing.md"], "one drill"],
-    [["judge"], "run folder"],
-    [["judge", "reports/nothing"], "reports/nothing"],
+    [["report"], "run folder"],
     [["report", "reports/nothing"], "reports/nothing"],
     [["clean", "20261121T160501Z-passes-a1b2"], "20261121T160501Z-passes-a1b2"],
     [["list", "pases"], "Did you mean passes?"],
@@ -92,7 +87,7 @@ test("a drill that is skipped takes nothing from those that ran", async () => {
 });
 
 test("with several seeds a drill is run with each, and has a verdict over all", async () => {
-  expect(await drillbook("run", "passes", "--seeds", "4..5")).toBe(0);
+  expect(await drillbook("run", "passes", "--seed", "4", "--repeat", "2")).toBe(0);
   const [suite = "", ...others] = reports().filter((name) => name.startsWith("suite-"));
   expect(others).toEqual([]);
   expect(parseSuite(readFileSync(join(reportDir(suite), "suite.json"), "utf8"))).toMatchObject({
@@ -113,7 +108,7 @@ test.each([
   ["refuses", 2],
   ["is-skipped", 4],
 ])("%s does so with each of several seeds", async (drill, exitCode) => {
-  expect(await drillbook("run", drill, "--seeds", "4..5")).toBe(exitCode);
+  expect(await drillbook("run", drill, "--seed", "4", "--repeat", "2")).toBe(exitCode);
 });
 
 test("with --json stdout is result.json, byte for byte, and nothing else", async () => {
@@ -234,13 +229,12 @@ test("judging a stored run again gives the same bytes, also from another place a
   mkdirSync(moved);
   writeFileSync(join(moved, "ledger.ndjson"), gunzipSync(readFileSync(join(onlyRun(), "ledger.ndjson.gz"))));
   using other = capturedTerminal();
-  expect(await runCommandLine(["judge", moved, "--json"], other)).toBe(0);
+  expect(await runCommandLine(["report", moved, "--json"], other)).toBe(0);
   expect(other.out()).toBe(first);
   expect(readFileSync(join(moved, "result.json"), "utf8")).toBe(first);
-  expect(await runCommandLine(["report", moved], other)).toBe(0);
   expect(existsSync(join(moved, "report.html"))).toBe(true);
   // A mistyped folder gets a suggestion.
-  expect(await drillbook("judge", `${onlyRun().slice(0, -1)}x`)).toBe(2);
+  expect(await drillbook("report", `${onlyRun().slice(0, -1)}x`)).toBe(2);
   expect(terminal().err()).toContain(`Did you mean ${reports()[0]}?`);
 });
 
@@ -250,7 +244,6 @@ test("a run whose ledger was changed afterwards is not judged, reported or merge
   const written = gunzipSync(readFileSync(ledger)).toString();
   writeFileSync(ledger, gzipSync(written.replace('"rpoMs":0', '"rpoMs":9')));
   const again = [
-    ["judge", reportDir("passes")],
     ["report", reportDir("passes")],
     ["merge", "reports", "--out", "whole"],
   ];
@@ -263,14 +256,15 @@ test("a run whose ledger was changed afterwards is not judged, reported or merge
 
 describe("controls", () => {
   test("a control runs instead of the drill, and says what its pass means", async () => {
-    expect(await drillbook("run", "passes", "--control", "no-fault")).toBe(0);
+    expect(await drillbook("run", "passes", "--controls", "no-fault")).toBe(0);
     expect(terminal().out()).toContain("control no-fault of passes");
     expect(terminal().out()).toContain("the cluster stays steady when nothing is broken");
   });
 
-  test("a control is one of four, and not asked for beside all of them", async () => {
-    expect(await drillbook("run", "passes", "--control", "no-folt")).toBe(2);
-    expect(await drillbook("run", "passes", "--control", "no-fault", "--controls")).toBe(2);
+  test("rejects an unknown control, one control with --load, and all controls with --keep", async () => {
+    expect(await drillbook("run", "passes", "--controls", "no-folt")).toBe(2);
+    expect(await drillbook("run", "passes", "--controls", "no-fault", "--load", "load.js")).toBe(2);
+    expect(terminal().err()).toContain("leave out --load");
     expect(await drillbook("run", "passes", "--controls", "--keep")).toBe(2);
     expect(reports()).toEqual([]);
   });

@@ -6,11 +6,11 @@ import { badInput, DrillError, EXIT_USAGE, exitCodeOf, parseDurationMs, tryOr } 
 import { CONTROLS, type Shard } from "../ledger/index.ts";
 import type { SubstrateKind } from "../machine/index.ts";
 import type { ReadArguments } from "./read.ts";
-import type { EvidenceCommand } from "./evidence.ts";
 import type { CompareCommand, RtoCommand } from "./experiments.ts";
 import type { InitFlags } from "./init.ts";
 import type { InspectFlags } from "./inspect-backup.ts";
 import type { RunOptions } from "./request.ts";
+import type { ReportFlags } from "./stored-run.ts";
 import { drillbookVersion, printableLines, type Terminal } from "./terminal.ts";
 
 /** The random generator takes a 32-bit seed, so a larger seed would repeat the run of a smaller one. */
@@ -57,7 +57,7 @@ Examples:
   drillbook run etcd-quorum-loss --runbook mine.md   test your own runbook
   drillbook run etcd-quorum-loss --controls          also check that the drill is able to fail
   drillbook run etcd-quorum-loss --repeat 59         an upper bound for the p95 recovery time
-  drillbook judge reports/<run>                      judge a stored run again`;
+  drillbook report reports/<run>                     judge a stored run again`;
 
 /** Options that only tests set. */
 export type TestOverrides = Pick<RunOptions, "scenariosDir" | "workerModule">;
@@ -151,41 +151,27 @@ export function defineCommands(terminal: Terminal, options: TestOverrides, exitW
         "Ctrl-C stops gracefully and keeps the evidence; a second Ctrl-C kills the run.",
     )
     .argument("[drill...]", "names, patterns such as 'etcd-*', or the path of a drill.ts")
-    .addOption(
-      new Option("--seeds <a..b>", "run each drill once per seed, e.g. 1..3, with a combined report")
-        .argParser(parseSeedRange)
-        .conflicts(["repeat", "seed", "oneCase", "keep"]),
-    )
     .option("--runbook <file>", "follow your own runbook, or its NAME.plan.yaml, instead of the drill's")
-    .addOption(
-      new Option(
-        "--load <file>",
-        "run this k6 script during the drill; a threshold missed after the recovery fails the drill",
-      ).conflicts("control"),
+    .option(
+      "--load <file>",
+      "run this k6 script during the drill; a threshold missed after the recovery fails the drill",
     )
     .addOption(
       new Option(
-        "--control <kind>",
-        "run a control experiment, which omits the fault or the runbook; it passes if the cluster behaves as predicted",
-      )
-        .choices(CONTROLS)
-        .conflicts("controls"),
-    )
-    .addOption(
-      new Option("--controls", "run the drill and all its control experiments; all of them must pass")
-        .default(false)
-        .conflicts("keep"),
+        "--controls [kind]",
+        "also run the control experiments, which omit the fault or the runbook; with a kind, run only that experiment",
+      ).choices(CONTROLS),
     )
     .addOption(
       new Option(
         "--interrupt",
         "after a pass, run one drill for each step, at most 20: stop the runbook there, and start it again from the top",
-      ).conflicts(["control", "controls", "keep", "matrix", "repeat", "seeds"]),
+      ).conflicts(["controls", "keep", "matrix", "repeat"]),
     )
     .addOption(
       new Option(
         "--repeat <n>",
-        "run each drill n times with consecutive seeds; 59 runs or more give an upper bound for the p95 recovery time",
+        "run each drill n times with consecutive seeds, starting at --seed; 59 runs or more give an upper bound for the p95 recovery time",
       )
         .argParser(integerParser("a number of runs", 2, MAX_REPEATS))
         .conflicts("keep"),
@@ -205,12 +191,6 @@ export function defineCommands(terminal: Terminal, options: TestOverrides, exitW
       "run n drills in parallel; too few CPUs make timings inconclusive (default: 1)",
       integerParser("a number of drills", 1, MAX_JOBS),
     )
-    .option("--context <name>", "use this kubeconfig context's cluster instead of kind; by itself, only probes it")
-    .option(
-      "--allow-destructive <cluster>",
-      "with --context: create a namespace in the cluster of this name, run the drill in it, and delete it",
-    )
-    .option("--one-case", "if a drill has several cases (NAME.CASE), run only one, chosen by the seed", false)
     .option("--shard <i/n>", "run shard i of n; `merge` combines the results", parseShard)
     .option("--keep", "leave the cluster running and print how to connect", false)
     .option(
@@ -303,30 +283,6 @@ export function defineCommands(terminal: Terminal, options: TestOverrides, exitW
     });
 
   program
-    .command("evidence")
-    .summary("collect runs for an audit")
-    .description(
-      "Copies each run's ledger (its event log), runbook and result. Adds a manifest of digests and an in-toto statement to sign.",
-    )
-    .argument("[folder]", "the folder to create", "evidence")
-    .option("--from <date>", "first day in UTC, e.g. 2026-10-01 (default: the day of the oldest run)", validateDate)
-    .option("--to <date>", "last day (default: the day of the newest run)", validateDate)
-    .option("--by <name>", "the person or CI job that is responsible")
-    .option("--out <dir>", "folder of the runs", "reports")
-    .action(async (folder: string, flags: EvidenceCommand) =>
-      exitWith(await (await import("./evidence.ts")).evidence(folder, flags, terminal)),
-    );
-
-  program
-    .command("verify")
-    .summary("check a folder of evidence")
-    .description(
-      "Checks every digest and recomputes every verdict. Exits with 1 on a mismatch, or with 4 if a verdict needs another version of Drillbook. Does not check signatures.",
-    )
-    .argument("[folder]", "a folder created by `evidence`", "evidence")
-    .action(async (folder: string) => exitWith(await (await import("./evidence.ts")).verify(folder, terminal)));
-
-  program
     .command("merge")
     .summary("combine the results of --shard into one report")
     .description(
@@ -341,28 +297,18 @@ export function defineCommands(terminal: Terminal, options: TestOverrides, exitW
     });
 
   program
-    .command("judge")
-    .summary("judge a stored run or suite again")
-    .description(
-      "Recomputes a stored run's verdict from its ledger (its event log) and writes result.json. Given a suite's folder (the one with suite.json), judges all of its runs, whose folders must be in the same parent folder. Exits with the verdict's code.",
-    )
-    .argument("<run folder>", "e.g. reports/<run>, or a copy of it")
-    .option("--json", "print result.json to stdout and all else to stderr", false)
-    .addHelpText("after", EXIT_CODES_HELP)
-    .action(async (folder: string, flags: { json: boolean }) => {
-      const { judgeCommand } = await import("./stored-run.ts");
-      exitWith(await judgeCommand(folder, flags, terminal));
-    });
-
-  program
     .command("report")
-    .summary("write the reports of a stored run or suite again")
+    .summary("judge a stored run or suite again, and write its reports")
     .description(
-      "Judges a stored run again and writes result.json, report.html, junit.xml, summary.md and allure-results/. Exits with 0 when they are written.",
+      "Recomputes a stored run's verdict from its ledger (its event log), and writes result.json, report.html, junit.xml, summary.md and allure-results/. " +
+        "Given a suite's folder (the one with suite.json), does so for all of its runs, whose folders must be beside it.\n\n" +
+        "Exits with the verdict's code. If a report cannot be written, still prints the verdict, and exits with 3.",
     )
     .argument("<run folder>", "e.g. reports/<run>, or a copy of it")
     .option("--allure", "also build Allure's site; needs allure-commandline and Java", false)
-    .action(async (folder: string, flags: { allure: boolean }) => {
+    .option("--json", "print result.json (suite.json for a suite) to stdout, the rest to stderr", false)
+    .addHelpText("after", EXIT_CODES_HELP)
+    .action(async (folder: string, flags: ReportFlags) => {
       const { reportCommand } = await import("./stored-run.ts");
       exitWith(await reportCommand(folder, flags, terminal));
     });
@@ -414,21 +360,14 @@ export function defineCommands(terminal: Terminal, options: TestOverrides, exitW
 
   program
     .command("install")
-    .summary("download or build programs ahead of a run")
+    .summary("download or build programs and images ahead of a run")
     .description(
-      "Puts programs into the cache, e.g. for an image or a computer that will be offline. `run` does this by itself.",
+      "Puts programs into the cache, e.g. for an image or a computer that will be offline. `run` does this by itself.\n\n" +
+        "Where no registry answers, `install images` builds the drills' container images from Debian's packages; it needs root, Docker and an apt mirror. " +
+        "`install kind-images` also builds kind's; it needs Go, and takes 10 to 20 minutes once.",
     )
-    .argument("<program...>", "e.g. etcd, etcd@3.5.21, dqlite, k6, kind, kubectl")
+    .argument("<name...>", "e.g. etcd, etcd@3.5.21, dqlite, k6, kind, kubectl, images, kind-images")
     .action(async (names: string[]) => exitWith(await (await import("./doctor.ts")).install(names, terminal)));
-
-  program
-    .command("images")
-    .summary("build the container images where no registry answers")
-    .description(
-      "Builds the images of the drills in Docker from Debian's packages. Needs root, Docker and an apt mirror.",
-    )
-    .option("--kind", "also build kind's images; needs Go, and takes 10 to 20 minutes once", false)
-    .action(async (flags: { kind: boolean }) => exitWith(await (await import("./doctor.ts")).images(flags, terminal)));
 
   program
     .command("clean")
@@ -494,13 +433,6 @@ function addRunOptions(command: Command): Command {
     );
 }
 
-function validateDate(text: string): string {
-  // `Date` turns February 30 into a day in March, so check that the date is unchanged after parsing.
-  if (new Date(text).toJSON()?.slice(0, 10) !== text)
-    throw new InvalidArgumentError("Expected a date such as 2026-12-31.");
-  return text;
-}
-
 /** Parses a `--shard` value such as `2/3`, which means the second of three shards. */
 function parseShard(text: string): Shard {
   const [, index, total] = /^([1-9]\d{0,3})\/([1-9]\d{0,3})$/.exec(text) ?? [];
@@ -508,15 +440,6 @@ function parseShard(text: string): Shard {
     throw new InvalidArgumentError("Expected a part and the number of parts, e.g. 1/3.");
   }
   return { index: Number(index), of: Number(total) };
-}
-
-/** Parses an inclusive range such as `1..3` into a list of seeds. */
-function parseSeedRange(text: string): readonly number[] {
-  const [, firstSeedText, lastSeedText] = /^(\d{1,10})\.\.(\d{1,10})$/.exec(text) ?? [];
-  const [firstSeed, lastSeed] = [Number(firstSeedText), Number(lastSeedText)];
-  if (firstSeedText === undefined || firstSeed > lastSeed || lastSeed > MAX_SEED || lastSeed - firstSeed >= MAX_REPEATS)
-    throw new InvalidArgumentError(`Expected the first and the last of at most ${MAX_REPEATS} seeds, such as 1..3.`);
-  return Array.from({ length: lastSeed - firstSeed + 1 }, (_, index) => firstSeed + index);
 }
 
 function parseSizes(text: string): readonly number[] {

@@ -1,4 +1,4 @@
-/** `doctor` checks the prerequisites and suggests fixes; it boots one machine. `install` fetches programs. */
+/** `doctor` checks the prerequisites and suggests fixes; it boots one machine. `install` fetches programs and images. */
 import { DrillError, exitCodeOf, messageOf, PROGRAM } from "../core/index.ts";
 import { abandonedCopies, capabilitiesNotInNamespaces, leftovers, bootTestMachine } from "../machine/index.ts";
 import {
@@ -55,28 +55,34 @@ export async function doctor({ json }: { readonly json: boolean }, terminal: Ter
   return ready ? 0 : exitCodeOf("broken");
 }
 
-/** Installs the programs into the cache and prints their versions. @throws the errors of `resolvePrograms`. */
+/** What `install` takes besides programs. `kind-images` includes `images`. */
+const IMAGE_SETS = new Set(["images", "kind-images"]);
+
+/**
+ * Installs the programs into the cache and prints their versions. Then builds the images that are missing.
+ * @throws the errors of `resolvePrograms`; for images, DrillError `skipped` without Docker, `environment` if a build fails.
+ */
 export async function install(names: readonly string[], { environment, stdout }: Terminal): Promise<number> {
   using interrupts = watchInterrupts();
   await using progress = openProgress(stdout, { mode: canRedrawLines(stdout, environment) ? "live" : "lines" });
   const options = { progress: progress.note, status: progress.status, signal: interrupts.graceful };
-  for (const { name, path, version } of await resolvePrograms(names, options))
-    progress.note(`${name} ${version}: ${path}`);
-  return 0;
-}
 
-/** Builds the missing images. @throws DrillError `skipped` without a Docker engine; `environment` if a build fails. */
-export async function images({ kind }: { readonly kind: boolean }, { stdout }: Terminal): Promise<number> {
-  using interrupts = watchInterrupts();
-  const engine = await findEngine();
-  if (!("version" in engine))
-    throw new DrillError(
-      "skipped",
-      "images",
-      `No Docker engine answers: ${engine.reason}. To have one: ${engine.remedy}.`,
-    );
-  await makeImages(engine, { kind, signal: interrupts.graceful, progress: (line) => void stdout.write(`${line}\n`) });
-  stdout.write("The images are there.\n");
+  const programNames = names.filter((name) => !IMAGE_SETS.has(name));
+  for (const { name, path, version } of await resolvePrograms(programNames, options)) {
+    progress.note(`${name} ${version}: ${path}`);
+  }
+
+  if (names.some((name) => IMAGE_SETS.has(name))) {
+    const engine = await findEngine();
+    if (!("version" in engine)) {
+      const message = `No Docker engine answers: ${engine.reason}. To have one: ${engine.remedy}.`;
+      throw new DrillError("skipped", "images", message);
+    }
+
+    await makeImages(engine, { ...options, kind: names.includes("kind-images") });
+    progress.note("The images are there.");
+  }
+
   return 0;
 }
 

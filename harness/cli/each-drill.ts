@@ -89,8 +89,7 @@ async function runWithSeed(
   seededRun: Pick<RunRequest, "drill" | "seed"> & { readonly version: MatrixVersion; readonly isFirst: boolean },
 ): Promise<readonly RunRecord[]> {
   const { options, interrupts } = session;
-  // Leave out the list of seeds, which can be too long for the command line of the drill's child process.
-  const { seeds: _seeds, substrate = "process", ...sharedOptions } = options;
+  const { substrate = "process" } = options;
   const { drill, seed, isFirst } = seededRun;
   const version = seededRun.version?.label ?? null;
   const runs: RunRecord[] = [];
@@ -99,7 +98,7 @@ async function runWithSeed(
   const runOnce = async (control: RunRequest["control"], runbookKind: RunRequest["runbookKind"]): Promise<void> => {
     const pastRecovery = control === "none" ? null : longestRecovery(options.out, drill.id);
     const versions = seededRun.version?.versions ?? options.with ?? {};
-    const request = { ...sharedOptions, drill, seed, substrate, control, runbookKind, pastRecovery, with: versions };
+    const request = { ...options, drill, seed, substrate, control, runbookKind, pastRecovery, with: versions };
     const runOrError = await runAndPrintDrill(session, request, isFirst && runs.length === 0);
     // Imported late to keep startup fast.
     const { runRecord } = await import("../judge/index.ts");
@@ -115,8 +114,8 @@ async function runWithSeed(
       previousResult = runOrError.result;
     } else runs.push(await recordOfError(session, { ...unstarted(), control }, runOrError));
   };
-  if (options.control !== undefined) {
-    await runOnce(options.control, "that-must-pass");
+  if (typeof options.controls === "string") {
+    await runOnce(options.controls, "that-must-pass");
     return runs;
   }
   await runOnce("none", "as-written");

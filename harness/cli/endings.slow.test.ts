@@ -96,20 +96,20 @@ test("the supervisor is killed: the worker ends the drill in order by itself", a
   await noProcessOf(runId);
   expect((await ledgerOf(runId)).entries.at(-1)?.kind).toBe("end");
   expectNothingLeft(runId);
-  await using judge = drillbook("judge", runDir(runId));
-  expect((await judge.ended).exitCode).toBe(130);
-  expect(judge.out()).toContain("INTERRUPTED");
+  await using report = drillbook("report", runDir(runId));
+  expect((await report.ended).exitCode).toBe(130);
+  expect(report.out()).toContain("INTERRUPTED");
 });
 
-test("both are killed: judge says interrupted, the next run mentions it, clean removes it and nothing else", async () => {
+test("both are killed: report says interrupted, the next run mentions it, clean removes it and nothing else", async () => {
   const { run, runId } = await drilling();
   await using _run = run;
   run.kill("SIGKILL");
   kill(runId, () => true);
   await noProcessOf(runId);
-  await using judge = drillbook("judge", runDir(runId), "--json");
-  expect((await judge.ended).exitCode).toBe(130);
-  expect(JSON.parse(judge.out())).toMatchObject({ runId, outcome: "interrupted" });
+  await using report = drillbook("report", runDir(runId), "--json");
+  expect((await report.ended).exitCode).toBe(130);
+  expect(JSON.parse(report.out())).toMatchObject({ runId, outcome: "interrupted" });
 
   const next = await drilling();
   await using _next = next.run;

@@ -43,11 +43,10 @@ test("a runbook that fails as expected is green only with its corrected runbook,
 
   // Each stored run keeps its true outcome.
   const [asWritten = "none", corrected = "none"] = verdict().runs.map(({ runId }) => runId ?? "none");
-  expect(await drillbook("judge", join("reports", asWritten))).toBe(1);
+  expect(await drillbook("report", join("reports", asWritten))).toBe(1);
   expect(terminal().out()).toContain("FAILED AS EXPECTED");
-  expect(await drillbook("judge", join("reports", corrected))).toBe(0);
+  expect(await drillbook("report", join("reports", corrected))).toBe(0);
   expect(terminal().out()).toContain("The corrected runbook was followed, not the one as written.");
-  expect(await drillbook("report", join("reports", asWritten))).toBe(0);
 });
 
 test.each([

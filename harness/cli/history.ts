@@ -13,7 +13,7 @@ import { printableLines, writeText, type Terminal } from "./terminal.ts";
 const SILENCE_MS = 15 * 60_000;
 
 /** Reads the record of every run in the project's history. @throws DrillError `usage` if a record is damaged. */
-export function readHistory(cwd: string): RunRecord[] {
+function readHistory(cwd: string): RunRecord[] {
   const dir = historyDir(cwd);
   return globSync("*/*.json", { cwd: dir }).map((file) => {
     try {
@@ -40,7 +40,7 @@ export async function history({ out }: { readonly out: string }, { cwd, stderr, 
       const { ledger, result } = await judgeStoredRun(resolve(cwd, out, runId));
       if (result.control !== "none" || result.interruption) continue;
       if (!isFinished && Date.now() - Date.parse(result.startedAt) - (ledger.entries.at(-1)?.atMs ?? 0) < SILENCE_MS) {
-        stderr.write(`${runId} has no result yet. If it was killed, run: ${PROGRAM} judge ${join(out, runId)}\n`);
+        stderr.write(`${runId} has no result yet. If it was killed, run: ${PROGRAM} report ${join(out, runId)}\n`);
         continue;
       }
       const record = runRecord(result, { header: ledger.header });

@@ -49,7 +49,7 @@ export async function init(runbook: string | undefined, flags: InitFlags, termin
     if (!existsSync(path)) writeFileSync(path, content);
   };
   addFile(join(cwd, CONFIG_FILE), `${JSON.stringify(config, null, 2)}\n`);
-  addFile(join(cwd, ".gitignore"), "node_modules/\nreports/\nevidence/\ndrill-history/\nshards/\n.drillbook-cache/\n");
+  addFile(join(cwd, ".gitignore"), "node_modules/\nreports/\ndrill-history/\nshards/\n.drillbook-cache/\n");
   if (runbook !== undefined) {
     const file = resolve(cwd, runbook);
     const code = formOf(file) === null ? undefined : loadCode(file, relative(scenarioDir, file));

@@ -62,7 +62,7 @@ export async function loadDrill(entry: CatalogueEntry): Promise<Drill> {
   );
 }
 
-/** Returns why this `--control` does not apply to the drill, or null. `hasCustomRunbook` is true with `--runbook`. */
+/** Returns why this control does not apply to the drill, or null. `hasCustomRunbook` is true with `--runbook`. */
 export async function findControlSkipReason(
   entry: CatalogueEntry,
   control: ControlKind,
@@ -144,7 +144,7 @@ export interface PreparedRun {
 /**
  * Loads the requested drill and maps its runbook to the drill's machines.
  * @throws MultipleCasesError if the request names a folder with several drills.
- * @throws DrillError `usage` if the drill fails to load, and for a `--control` that does not apply, a missing k6
+ * @throws DrillError `usage` if the drill fails to load, and for a control that does not apply, a missing k6
  * script or an unusable runbook.
  */
 export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {

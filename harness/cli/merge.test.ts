@@ -22,7 +22,7 @@ test.for([
     globSync(at("night/suite-*/summary.md")).find((file) => !readFileSync(file, "utf8").includes("shard 1/2")) ?? "";
   expect(readFileSync(suite, "utf8")).toContain("Shard 2/2 died or never started");
   expect(terminal().out()).not.toMatch(/seed 0\b/);
-  expect(await drillbook("judge", join(suite, ".."))).toBe(exitCode);
+  expect(await drillbook("report", join(suite, ".."))).toBe(exitCode);
 });
 
 test("merge refuses a pass whose run is missing", async () => {

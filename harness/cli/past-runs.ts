@@ -1,4 +1,4 @@
-/** Reads earlier runs from their folders. Ignores unreadable runs; `drillbook judge` reports what is wrong. */
+/** Reads earlier runs from their folders. Ignores unreadable runs; `drillbook report` says what is wrong. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { tryOr } from "../core/index.ts";

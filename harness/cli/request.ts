@@ -1,14 +1,13 @@
 /** The options of `drillbook run`. Each property is named after its command-line flag. */
 import type { ObservedRecovery, WantedRunbook } from "../drill/index.ts";
 import type { ControlKind, ControlPlan, Shard } from "../ledger/index.ts";
-import type { HostSupport, KubeContext, SubstrateKind } from "../machine/index.ts";
+import type { HostSupport, SubstrateKind } from "../machine/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 
 /** The parsed flags. `run` makes the paths absolute. An omitted option leaves the drill's own setting in force. */
 export interface RunOptions {
   /** The seed for the workload and the fault. Random by default. */
   readonly seed?: number;
-  readonly seeds?: readonly number[];
   /** Runs each drill with this many consecutive seeds. */
   readonly repeat?: number;
   /** The reports folder. */
@@ -29,18 +28,10 @@ export interface RunOptions {
   readonly reaction?: number;
   /** Where the nodes run. Defaults to `process`, or to `docker` if the drill needs containers. */
   readonly substrate?: SubstrateKind;
-  /** The name of a kubeconfig context. Without `allowDestructive`, its cluster is only probed. */
-  readonly context?: string;
-  /** To allow drills on that context's cluster, the user must give the cluster's name here. */
-  readonly allowDestructive?: string;
-  /** Not a flag: `run` sets it once it has probed the cluster of `context` and checked `allowDestructive`. */
-  readonly kubeContext?: KubeContext | undefined;
   /** Leaves the cluster running after the drill. */
   readonly keep: boolean;
-  /** Runs only this control experiment: the drill without its fault or without its runbook. */
-  readonly control?: ControlKind;
-  /** Also runs the drill's control experiments, which omit the fault or the runbook. */
-  readonly controls?: boolean;
+  /** True also runs the drill's control experiments, which omit the fault or the runbook. A kind runs only that one. */
+  readonly controls?: boolean | ControlKind;
   /** After a pass, stops the runbook after each of its steps in turn, and follows it again from the top. */
   readonly interrupt?: boolean;
   /** The program versions to use, e.g. `{ etcd: "3.5.21" }`. */
@@ -50,8 +41,6 @@ export interface RunOptions {
   readonly matrix?: { readonly program: string; readonly versions: readonly string[] };
   /** How many drills run in parallel. Defaults to 1, because competing for CPU can make timings inconclusive. */
   readonly jobs?: number;
-  /** If a folder defines several drills (cases), runs only one of them, chosen by the seed. */
-  readonly oneCase?: boolean;
   readonly shard?: Shard;
   readonly json?: boolean;
   /** Only tests set `workerModule` and `scenariosDir`. */
@@ -60,7 +49,7 @@ export interface RunOptions {
 }
 
 /** The options for a single run of one drill. */
-export interface RunRequest extends Omit<RunOptions, "control" | "seeds"> {
+export interface RunRequest extends RunOptions {
   readonly drill: CatalogueEntry;
   readonly seed: number;
   readonly substrate: SubstrateKind;

@@ -3,7 +3,7 @@ import { randomInt } from "node:crypto";
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { badInput, EXIT_USAGE, exitCodeOf } from "../core/index.ts";
-import type { HostSupport, KubeContext, SubstrateKind } from "../machine/index.ts";
+import type { HostSupport, SubstrateKind } from "../machine/index.ts";
 import { availableDrills, selectDrills, type CatalogueEntry } from "./catalogue.ts";
 import { runDrills, type RunSession } from "./each-drill.ts";
 import { watchInterrupts, type Interrupts } from "./interrupts.ts";
@@ -17,8 +17,8 @@ import { writeText, type Terminal } from "./terminal.ts";
  */
 export async function run(selectors: readonly string[], options: RunOptions, terminal: Terminal): Promise<number> {
   rejectConflictingVersions(options);
-  const seeds = seedsOf(options);
-  const drills = pickOneCasePerScenario(await selectDrillsToRun(selectors, options, terminal), options, seeds[0] ?? 0);
+  rejectConflictingControls(options);
+  const drills = await selectDrillsToRun(selectors, options, terminal);
   rejectEmptyShard(options, drills);
   if (options.runbook !== undefined && drills.length !== 1)
     throw badInput(`--runbook gives the runbook of one drill, and ${drills.length} were asked for.`);
@@ -27,9 +27,7 @@ export async function run(selectors: readonly string[], options: RunOptions, ter
     !statSync(resolve(terminal.cwd, options.runbook), { throwIfNoEntry: false })?.isFile()
   )
     throw badInput(`--runbook ${options.runbook}: there is no such file. Nothing was started.`);
-  const contextOrExitCode = await probeKubeContext(drills, options, terminal);
-  if (typeof contextOrExitCode === "number") return contextOrExitCode;
-  using session = openSession({ ...options, kubeContext: contextOrExitCode }, seeds, terminal);
+  using session = openSession(options, seedsOf(options), terminal);
   const runAll = options.interrupt ? (await import("./interrupt-runbook.ts")).runInterrupted : runDrills;
   const suite = await runAll(drills, session);
   const runs = suite.drills.flatMap((drill) => drill.runs);
@@ -44,24 +42,6 @@ export async function run(selectors: readonly string[], options: RunOptions, ter
   }
   if (options.json) await writeText(terminal.stdout, jsonOutput);
   return exitCodeOf(suite.outcome);
-}
-
-/** With `--context`, probes that cluster. Returns an exit code if no drill may run there. */
-async function probeKubeContext(
-  drills: readonly CatalogueEntry[],
-  options: RunOptions,
-  terminal: Terminal,
-): Promise<KubeContext | number | undefined> {
-  if (options.context === undefined) {
-    if (options.allowDestructive === undefined) return undefined;
-    throw badInput("--allow-destructive needs --context. Nothing was started.");
-  }
-  const { loadDrill } = await import("./load-scenario.ts");
-  for (const entry of drills)
-    if ((await loadDrill(entry)).system.features.includes("files"))
-      throw badInput(`${entry.id} needs machines of its own. --context is for drills such as statefulset-member-lost.`);
-  const { probeExistingCluster } = await import("./existing-cluster.ts");
-  return probeExistingCluster(options, terminal, options.json ? terminal.stderr : terminal.stdout);
 }
 
 /** Sets up a `run` command: resolves paths, handles Ctrl-C, and starts checking what the host supports. */
@@ -99,8 +79,8 @@ export function openSession(
 const POSSIBLE_SEED_COUNT = 2 ** 32;
 
 /** Returns the seeds to run. With `--repeat` they are consecutive, and wrap to 0 after the largest seed. */
-function seedsOf({ repeat = 1, seed = randomInt(POSSIBLE_SEED_COUNT), seeds }: RunOptions): readonly number[] {
-  return seeds ?? Array.from({ length: repeat }, (_, index) => (seed + index) % POSSIBLE_SEED_COUNT);
+function seedsOf({ repeat = 1, seed = randomInt(POSSIBLE_SEED_COUNT) }: RunOptions): readonly number[] {
+  return Array.from({ length: repeat }, (_, index) => (seed + index) % POSSIBLE_SEED_COUNT);
 }
 
 /** Selects the drills. To keep startup fast, a single drill is loaded here only if an option requires that. */
@@ -109,24 +89,14 @@ async function selectDrillsToRun(
   options: RunOptions,
   { cwd }: Terminal,
 ): Promise<readonly CatalogueEntry[]> {
-  const { context, interrupt, oneCase, runbook, shard } = options;
-  const canDeferLoadingDrills = (runbook ?? shard ?? context ?? interrupt) === undefined && oneCase !== true;
+  const { interrupt, runbook, shard } = options;
+  const canDeferLoadingDrills = (runbook ?? shard ?? interrupt) === undefined;
   return selectDrills(selectors, {
     known: availableDrills(cwd, options.scenariosDir),
     cwd,
     expandCases: !canDeferLoadingDrills,
     loadDrills: async (scenarios) => (await import("./read-scenarios.ts")).readScenarios(scenarios),
   });
-}
-
-/** With `--one-case`, picks one of the drills (cases) in each folder. Consecutive seeds cycle through all of them. */
-function pickOneCasePerScenario(
-  drills: readonly CatalogueEntry[],
-  { oneCase }: RunOptions,
-  seed: number,
-): readonly CatalogueEntry[] {
-  if (oneCase !== true) return drills;
-  return [...Map.groupBy(drills, ({ file }) => file).values()].flatMap((cases) => cases[seed % cases.length] ?? []);
 }
 
 function rejectEmptyShard({ interrupt, shard }: RunOptions, { length }: readonly CatalogueEntry[]): void {
@@ -139,4 +109,13 @@ function rejectEmptyShard({ interrupt, shard }: RunOptions, { length }: readonly
 function rejectConflictingVersions({ matrix, with: versions = {} }: RunOptions): void {
   if (matrix === undefined || !Object.hasOwn(versions, matrix.program)) return;
   throw badInput(`--with and --matrix both give versions of ${matrix.program}: leave one of them out.`);
+}
+
+function rejectConflictingControls({ controls, keep, load }: RunOptions): void {
+  if (controls === true && keep) {
+    throw badInput("--keep keeps the cluster of one run. Name one control, such as --controls no-recovery.");
+  }
+  if (typeof controls === "string" && load !== undefined) {
+    throw badInput(`--controls ${controls} runs no k6 script: leave out --load.`);
+  }
 }

@@ -1,4 +1,4 @@
-import { cpSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
@@ -26,12 +26,12 @@ test("no statistic hides a run", async () => {
   expect(readSuite().drills).toMatchObject([{ recovery: { runs: 2, medianMs: null, bound: null } }]);
 });
 
-test("judge gives the same bytes again, from another place, and report writes all again", async () => {
+test("writes the same reports again for a suite that was moved", async () => {
   await drillbook("run", "passes", "--repeat", "2");
   const moved = join(terminal().cwd, "moved");
   cpSync(join(terminal().cwd, "reports"), moved, { recursive: true });
   const there = join(moved, reports().find((name) => name.startsWith("suite-")) ?? "none");
-  expect(await drillbook("judge", there, "--json")).toBe(0);
+  expect(await drillbook("report", there, "--json")).toBe(0);
   expect(terminal().out()).toContain(readFileSync(join(suiteDir(), "suite.json"), "utf8"));
   for (const name of ["report.html", "junit.xml", "summary.md", "allure-results"])
     rmSync(join(there, name), { recursive: true });
@@ -40,16 +40,26 @@ test("judge gives the same bytes again, from another place, and report writes al
     expect(readFileSync(join(there, name)), name).toEqual(readFileSync(join(suiteDir(), name)));
 });
 
+test("prints the verdict and exits with 3 if a report cannot be written", async () => {
+  await drillbook("run", "passes");
+  const reportFile = join(reportDir("passes"), "report.html");
+  rmSync(reportFile);
+  mkdirSync(join(reportFile, "in-the-way"), { recursive: true });
+
+  expect(await drillbook("report", reportDir("passes"), "--json")).toBe(3);
+  expect(terminal().err()).toMatch(/PASSED[^]*not all reports were written/);
+});
+
 test("a suite whose runs are gone, or are not its own, is not judged", async () => {
   await drillbook("run", "passes", "--repeat", "2");
   const [first = "none", second = "none"] = readSuite().drills.flatMap(({ runs }) =>
     runs.map(({ runId }) => reportDir(runId ?? "none")),
   );
   for (const name of ["ledger.ndjson.gz", "result.json"]) cpSync(join(first, name), join(second, name));
-  expect(await drillbook("judge", suiteDir())).toBe(3);
+  expect(await drillbook("report", suiteDir())).toBe(3);
   expect(terminal().err()).toContain("ledger of another run");
   rmSync(second, { recursive: true });
-  expect(await drillbook("judge", suiteDir())).toBe(3);
+  expect(await drillbook("report", suiteDir())).toBe(3);
 });
 
 test("a drill that is refused leaves nothing, however often it was to be run", async () => {

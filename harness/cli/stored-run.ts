@@ -1,7 +1,7 @@
-/** `judge` and `report`: judge stored runs and suites (groups of runs) by their ledgers; write reports. */
+/** `report`: judges stored runs and suites (groups of runs) by their ledgers, and writes their reports. */
 import { existsSync, readFileSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { badInput, didYouMean, DrillError, exitCodeOf, messageOf } from "../core/index.ts";
+import { badInput, didYouMean, DrillError, exitCodeOf, messageOf, type Outcome } from "../core/index.ts";
 import {
   judge,
   judgeSuite,
@@ -28,51 +28,71 @@ import {
 } from "./run-folder.ts";
 import { printableLines, pathForDisplay, wantsColor, writeText, type Terminal } from "./terminal.ts";
 
-/**
- * Judges a stored run or suite, saves the result and prints the verdict. Only warns if the result cannot be saved.
- * @returns the verdict's exit code.
- * @throws DrillError if the ledger is missing or unreadable.
- */
-export async function judgeCommand(path: string, { json }: { json: boolean }, terminal: Terminal): Promise<number> {
-  const { folder, isSuite } = findRunOrSuite(path, terminal.cwd);
-  const stream = json ? terminal.stderr : terminal.stdout;
-  const judgement = await (isSuite ? judgeStoredSuite(folder) : judgeStoredRun(folder));
-  const isOneRun = "result" in judgement;
-  const jsonText = isOneRun ? judgement.resultText : serializeSuite(judgement);
-  try {
-    if (isOneRun) writeResult(folder, judgement);
-    else writeIfChanged(join(folder, SUITE_FILE), jsonText);
-  } catch (error) {
-    terminal.stderr.write(`${printableLines(messageOf(error))}\nThe verdict is valid, but the file is unchanged.\n`);
-  }
-  await (isOneRun ? showVerdict(judgement, folder, stream, terminal) : writeText(stream, suiteVerdictText(judgement)));
-  if (json) await writeText(terminal.stdout, jsonText);
-  return exitCodeOf((isOneRun ? judgement.result : judgement).outcome);
+/** The flags of `drillbook report`. */
+export interface ReportFlags {
+  readonly allure: boolean;
+  readonly json: boolean;
+}
+
+interface Reported {
+  readonly outcome: Outcome;
+  /** The content of result.json or suite.json. */
+  readonly jsonText: string;
+  /** Collected and not thrown, so that a read-only archive still gets its verdict. */
+  readonly writeErrors: readonly unknown[];
 }
 
 /**
- * Writes the result and all reports of a stored run or suite (several runs with one verdict) again.
- * @returns 0 when they are written, whatever the verdict.
- * @throws DrillError when there is no ledger, it cannot be read, or the reports cannot be written.
+ * Judges a stored run or suite again, writes its result and reports, and prints the verdict.
+ * @returns the verdict's exit code.
+ * @throws DrillError if the ledger is missing or unreadable; after the verdict, if a report cannot be written.
  */
-export async function reportCommand(
-  path: string,
-  { allure }: { allure: boolean },
-  terminal: Terminal,
-): Promise<number> {
+export async function reportCommand(path: string, { allure, json }: ReportFlags, terminal: Terminal): Promise<number> {
   const { folder, isSuite } = findRunOrSuite(path, terminal.cwd);
-  if (isSuite) {
-    const suite = await judgeStoredSuite(folder, writeRunFiles);
-    writeAtomically(join(folder, SUITE_FILE), serializeSuite(suite));
-    await writeSuiteReports(suite, folder, []);
-    await writeText(terminal.stdout, suiteVerdictText(suite));
-  } else {
-    const judgedRun = await judgeStoredRun(folder);
-    await writeRunFiles(folder, judgedRun);
-    await showVerdict(judgedRun, folder, terminal.stdout, terminal);
+  const textTerminal = json ? { ...terminal, stdout: terminal.stderr } : terminal;
+
+  const report = isSuite ? reportSuite : reportRun;
+  const { jsonText, outcome, writeErrors } = await report(folder, textTerminal);
+  if (json) await writeText(terminal.stdout, jsonText);
+
+  if (writeErrors.length > 0) {
+    const message = `${messageOf(writeErrors[0])}\nThe verdict is valid, but not all reports were written.`;
+    throw new DrillError("environment", "report", message);
   }
-  if (allure) await (await import("./allure.ts")).buildAllureSite(folder, terminal);
-  return 0;
+
+  if (allure) {
+    const { buildAllureSite } = await import("./allure.ts");
+    await buildAllureSite(folder, textTerminal);
+  }
+
+  return exitCodeOf(outcome);
+}
+
+async function reportRun(runDir: string, terminal: Terminal): Promise<Reported> {
+  const writeErrors: unknown[] = [];
+  const judgedRun = await judgeStoredRun(runDir);
+  await writeRunFiles(runDir, judgedRun).catch((error: unknown) => writeErrors.push(error));
+
+  await showVerdict(judgedRun, runDir, terminal.stdout, terminal);
+  return { outcome: judgedRun.result.outcome, jsonText: judgedRun.resultText, writeErrors };
+}
+
+async function reportSuite(suiteDir: string, terminal: Terminal): Promise<Reported> {
+  const writeErrors: unknown[] = [];
+  const suite = await judgeStoredSuite(suiteDir, async (runDir, judgedRun) => {
+    await writeRunFiles(runDir, judgedRun).catch((error: unknown) => writeErrors.push(error));
+  });
+
+  const jsonText = serializeSuite(suite);
+  try {
+    writeAtomically(join(suiteDir, SUITE_FILE), jsonText);
+    await writeSuiteReports(suite, suiteDir, []);
+  } catch (error) {
+    writeErrors.push(error);
+  }
+
+  await writeText(terminal.stdout, suiteVerdictText(suite));
+  return { outcome: suite.outcome, jsonText, writeErrors };
 }
 
 /**
@@ -205,7 +225,7 @@ function suiteVerdictText(suite: SuiteResult): string {
 }
 
 /** Judges a stored suite (several runs with one verdict) again from the ledgers of its runs. */
-async function judgeStoredSuite(suiteDir: string, onRunJudged?: typeof writeRunFiles): Promise<SuiteResult> {
+async function judgeStoredSuite(suiteDir: string, onRunJudged: typeof writeRunFiles): Promise<SuiteResult> {
   const storedSuite = readSuite(join(suiteDir, SUITE_FILE));
   const runs: RunRecord[] = [];
   let previousResult: DrillResult | null = null;
@@ -219,7 +239,7 @@ async function judgeStoredSuite(suiteDir: string, onRunJudged?: typeof writeRunF
     const { result } = judgedRun;
     if (result.runId !== run.runId)
       throw new DrillError("environment", "judge", `${runDir} holds the ledger of another run, ${result.runId}.`);
-    await onRunJudged?.(runDir, judgedRun);
+    await onRunJudged(runDir, judgedRun);
     runs.push(runRecord(result, { ...run, header: judgedRun.ledger.header, before: previousResult }));
     previousResult = result;
   }

@@ -97,7 +97,7 @@ export async function runInWorker(request: RunRequest, dependencies: SupervisorD
       copies.adopt(removeOnClose(workDirOf(runId), privateEvidenceDirOf(runId)), (pipe) => pipe.destroy());
     interrupts.graceful.throwIfAborted();
 
-    await registerRun({ runId, workerPid: worker.child.pid ?? 0, engine, context: request.kubeContext });
+    await registerRun({ runId, workerPid: worker.child.pid ?? 0, engine });
     hasRunStarted = true;
     progress.begin(worker.nowMs);
     using cleanup = new DisposableStack();

@@ -99,15 +99,13 @@ async function runWorker(): Promise<never> {
       flags: drill.system.flags,
       data: drill.system.data,
       nestedDocker: drill.system.needs.includes("own-engines"),
-      // The user's own cluster pulls its images itself.
-      images: request.kubeContext === undefined ? (drill.system.images ?? []) : [],
+      images: drill.system.images ?? [],
       runbookKind,
     });
     const payload = await Promise.race([startMessage.promise, rejectOnAbort(stopController.signal)]);
     await runWithLedger(runInputs, payload).catch((error: unknown) => send({ kind: "failed", ...errorPayload(error) }));
     // The parent (CLI) process normally takes the run off the list that `clean` reads. If it is gone, do that here.
-    // A run on the user's cluster stays listed, because its namespace may have survived.
-    if (!process.connected && request.kubeContext === undefined) await unregisterRun(request.runId);
+    if (!process.connected) await unregisterRun(request.runId);
   } catch (error) {
     if (error instanceof MultipleCasesError) await send({ kind: "cases", drillIds: error.drillIds });
     else await send({ kind: "refused", ...errorPayload(error) });
@@ -209,7 +207,6 @@ async function runWithLedger(prepared: PreparedRun, payload: StartPayload): Prom
         hasGateway: drill.system.needs.includes("containers"),
       }),
     programs: Object.fromEntries(programs.map(({ name, path }) => [name, path])),
-    context: request.kubeContext,
     ...plan,
     runbook: runbook && { ...runbook, onStepStart },
     keep: request.keep ? keepClusterRunning : null,

@@ -42,7 +42,7 @@ const MEMBER_SCHEMA = z.strictObject({
         statefulSet: name,
         service: name,
         claim: name,
-        namespace: name.optional(),
+        namespace: name,
         argumentOf: FUNCTION_SCHEMA.optional(),
       },
       {
@@ -56,7 +56,7 @@ const MEMBER_SCHEMA = z.strictObject({
       { container: text, label: text },
       { staticPod: z.enum(["etcd"]) },
     ],
-    "{ service }, { container, label }, { staticPod } or { statefulSet, service, claim }",
+    "{ service }, { container, label }, { staticPod } or { statefulSet, service, claim, namespace }",
   ),
   dataDir: path,
   configFile: path.optional(),

@@ -24,7 +24,7 @@ const process = "etcd";
 const INSTALL_KUBECONFIG = "install -D -m 600 /etc/kubernetes/admin.conf ~/.kube/config";
 /** The timeout for a pod to stop. */
 const STOP_TIMEOUT_MS = 120_000;
-/** The kubelet's longest back-off (300 s), plus a margin. It also covers a cloud that moves the pod's volume. */
+/** The kubelet's longest back-off (300 s), plus a margin. */
 const RESTART_TIMEOUT_MS = 330_000;
 
 export async function asStaticPods(request: NodeRequest): Promise<Nodes> {
@@ -125,7 +125,7 @@ async function startKind(
 }
 
 /** Deletes a pod, and waits until its StatefulSet has recreated it with the same volume and etcd runs again. */
-export async function restartPod(
+async function restartPod(
   { name }: ClusterNode,
   kubectl: Site["kubectl"],
   processes: PodProcesses,

@@ -123,11 +123,8 @@ export interface RunsAsStatefulSet {
   readonly service: string;
   /** The name of the volume claim template. */
   readonly claim: string;
-  /**
-   * Without it, the run gets a namespace of its own, and Drillbook uses only the Kubernetes API. The pods then need the
-   * label `app=etcd`, and `--context` can put them on your own cluster.
-   */
-  readonly namespace?: string | undefined;
+  /** The namespace of the pods, which `setup` must create. */
+  readonly namespace: string;
   /** Returns an argument of etcd that only this pod has. Default: the pod's name. */
   readonly argumentOf?: ((pod: string, runId: string) => string) | undefined;
 }
@@ -139,7 +136,7 @@ export interface RunsAsStatefulSet {
 export interface Site {
   /** Unique, so it serves as a cluster token. */
   readonly runId: string;
-  /** All machines but the workstation, the members first. For a StatefulSet: kind's node, or none with `--context`. */
+  /** All machines but the workstation, the members first. For a StatefulSet: kind's node. */
   readonly nodes: readonly Host[];
   /** Finds one of `nodes`. @throws if there is none of that name. */
   node(name: string): Host;

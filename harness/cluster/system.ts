@@ -26,7 +26,6 @@ import {
 } from "../store/index.ts";
 import { definePlatform } from "./define-platform.ts";
 import { hostOf, portsOf, type NodeGroup, type NodeRequest, type Nodes } from "./nodes.ts";
-import { onAnyCluster } from "./on-any-cluster.ts";
 import { asStatefulSet, asStaticPods } from "./on-kind.ts";
 import { onMachines } from "./on-machines.ts";
 import type { Access, Member, Platform, Site } from "./platform.ts";
@@ -37,15 +36,10 @@ interface Runtime {
 }
 
 function runtimeOf({ runsAs }: Member): Runtime {
-  if ("staticPod" in runsAs) return { features: ["pods", "files", "machines", "power"], createNodes: asStaticPods };
-  if ("container" in runsAs)
-    return { features: ["containers", "services", "files", "machines"], createNodes: onMachines };
-  if (!("statefulSet" in runsAs))
-    return { features: ["services", "files", "machines", "power"], createNodes: onMachines };
-  const { namespace } = runsAs;
-  return namespace === undefined
-    ? { features: ["pods"], createNodes: async (request) => onAnyCluster(request, runsAs) }
-    : { features: ["pods", "files"], createNodes: async (request) => asStatefulSet(request, namespace) };
+  if ("staticPod" in runsAs) return { features: ["pods", "machines", "power"], createNodes: asStaticPods };
+  if ("container" in runsAs) return { features: ["containers", "services", "machines"], createNodes: onMachines };
+  if (!("statefulSet" in runsAs)) return { features: ["services", "machines", "power"], createNodes: onMachines };
+  return { features: ["pods"], createNodes: async (request) => asStatefulSet(request, runsAs.namespace) };
 }
 
 function isRebooted(member: Member): boolean {
@@ -57,7 +51,7 @@ function isRebooted(member: Member): boolean {
 export function systemOf(platform: Platform): System {
   const { kind, member, members, secondCluster, spares = [], store, workloadKind = "keys" } = definePlatform(platform);
   const { features } = runtimeOf(member);
-  const [isOnKind, isOnAnyCluster] = [features.includes("pods"), !features.includes("files")];
+  const isOnKind = features.includes("pods");
   const hasLoadBalancer = "staticPod" in member.runsAs && members.length > 1;
   const programs = Object.entries(platform.programs).map(([name, source]) => ({
     name,
@@ -125,7 +119,6 @@ export function systemOf(platform: Platform): System {
     unsupported: {
       ...unsupported,
       ...(!mayHash(platform) && { "state-hash": TOO_LARGE_TO_HASH }),
-      ...(isOnAnyCluster && { "cpu-wait": "the Kubernetes API does not show whether a node is overloaded" }),
     },
     settings: { ...settings, ...settingsForSize(startDataBytes(platform.data)), ...platform.settings },
     ...(platform.data && {

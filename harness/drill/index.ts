@@ -14,7 +14,6 @@ export {
 } from "./drill.ts";
 export { controlPlan, ledgerHeader, controlSkipReason, type HeaderOptions, type ObservedRecovery } from "./plan.ts";
 export { runDrill, type RunDrillOptions } from "./run-drill.ts";
-export { allVariants, caseOfVariant, pairwiseVariants } from "./variants.ts";
 export { settingsOf } from "./settings.ts";
 export { bindRunbook, drillPlan, runEnvOf } from "./bind-runbook.ts";
 export { bindCode, loadDrillCode } from "./bind-code.ts";

@@ -179,7 +179,7 @@ export function faultToInject(drill: Drill, control: ControlPlan): Fault {
   return control.kind === "no-fault" || control.kind === "recovery-only" ? noFault : drill.fault;
 }
 
-/** Returns the function that assigns roles (e.g. `survivor`) to nodes. `--control recovery-only` may override it. */
+/** Returns the function that assigns roles (e.g. `survivor`) to nodes. `--controls recovery-only` may override it. */
 export function roleBinderOf(drill: Drill, control: ControlPlan): RoleBinder {
   const { recoveryOnly } = drill.controls;
   if (control.kind !== "recovery-only" || recoveryOnly.kind === "not-applicable") return drill.roles;

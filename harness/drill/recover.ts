@@ -1,4 +1,4 @@
-/** The recovery phase: runs the runbook. A `--control` run may instead do nothing, or only restart members. */
+/** The recovery phase: runs the runbook. A control run may instead do nothing, or only restart members. */
 import { messageOf } from "../core/index.ts";
 import { alertRule } from "../measure/index.ts";
 import { followRunbook, stepsOf, type Runbook } from "../runbook/index.ts";
@@ -10,7 +10,7 @@ import { awaitEntry, enterPhase, nodeInfosOf, repeatInBackground, withWorkers, t
 /**
  * Waits until the outage is detected, picks a node for each runbook role (e.g. `survivor`) and runs the runbook.
  * @param preparationRoles the roles already assigned before the fault.
- * @returns with `--control restart-only`, a handle that stops the loop that restarts members; otherwise null.
+ * @returns with `--controls restart-only`, a handle that stops the loop that restarts members; otherwise null.
  */
 export async function runRecovery(
   ctx: Context,

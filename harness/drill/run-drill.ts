@@ -3,7 +3,7 @@ import { DrillError, messageOf, type RunContext } from "../core/index.ts";
 import { hasSucceeded, type LedgerEntry, type LedgerFeed, type Recorder } from "../ledger/index.ts";
 import { checkPlaybooks, openRunbook, type Runbook } from "../runbook/index.ts";
 import type { Substrate } from "../machine/index.ts";
-import { startProbes, type Cluster, type ProvisionOptions } from "../store/index.ts";
+import { startProbes, type Cluster } from "../store/index.ts";
 import { startLoad, startWatchers, startWorkload } from "../workload/index.ts";
 import { assertSteadyBeforeFault, awaitSteady } from "./convergence.ts";
 import { watchCopies } from "./copies.ts";
@@ -25,7 +25,7 @@ import { watchStartData } from "./start-data.ts";
 import { tryUpgrade } from "./upgrade.ts";
 import { runUserChecks, watchInventory } from "./verify.ts";
 
-export interface RunDrillOptions extends PlanOptions, Pick<ProvisionOptions, "context"> {
+export interface RunDrillOptions extends PlanOptions {
   readonly run: RunContext;
   readonly ledger: Recorder & LedgerFeed;
   readonly openSubstrate: () => Promise<Substrate>;
@@ -65,7 +65,7 @@ function flattenErrors(error: unknown): readonly unknown[] {
 }
 
 async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> {
-  const { context, run, ledger, programs, settings, control } = options;
+  const { run, ledger, programs, settings, control } = options;
   const plan = judgementPlan(drill, options);
 
   enterPhase(options, "preflight");
@@ -75,7 +75,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   enterPhase(options, "provision");
   await using _cpuMonitor = monitorCpuWait(options);
   await using substrate = await options.openSubstrate();
-  await using cluster = await drill.system.provision({ substrate, run, recorder: ledger, programs, context });
+  await using cluster = await drill.system.provision({ substrate, run, recorder: ledger, programs });
   const ctx: Context = { drill, settings, plan, cluster, run, ledger };
   await using probes = startProbes({ ...ctx, recorder: ledger });
   // Record the teardown phase even after an early exit, so that the recovery is not blamed for stopping the processes.

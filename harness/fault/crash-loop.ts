@@ -27,7 +27,7 @@ export interface CrashLoopOptions {
  */
 export const crashLoop = faultType(
   "crashLoop",
-  { requires: ["pods", "files"], options: { target: z.enum(["one", "majority", "all"]) } },
+  { requires: ["pods"], options: { target: z.enum(["one", "majority", "all"]) } },
   ({ target }: CrashLoopOptions, platform) => {
     const staticPods = platform.features.includes("machines");
     const targetLabel = { one: "one member", majority: "a majority of the members", all: "every member" }[target];

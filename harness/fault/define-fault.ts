@@ -289,7 +289,7 @@ function observationOfProbeError(error: unknown): Observation {
   return { seen: null, detail: `the probe failed: ${messageOf(error)}` };
 }
 
-/** A no-op fault for `--control` runs that leave the cluster unbroken. It only records the injection time. */
+/** A no-op fault for control runs that leave the cluster unbroken. It only records the injection time. */
 export const noFault: Fault = createFault({
   id: "none",
   effect: "nothing is broken",

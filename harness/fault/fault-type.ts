@@ -16,7 +16,7 @@ export interface Temporary {
 export const TEMPORARY_SCHEMA = z.strictObject({ forMs: z.number().positive() }).nullish();
 
 /** The platform that a fault assumes until a drill gives it one. */
-const THREE_SERVICES: FaultPlatform = { features: ["services", "files", "machines"], memberNames: ["n1", "n2", "n3"] };
+const THREE_SERVICES: FaultPlatform = { features: ["services", "machines"], memberNames: ["n1", "n2", "n3"] };
 
 export function faultType<Options extends object | void = void>(
   name: string,

@@ -1,19 +1,17 @@
 /** Permanent loss of disks or machines. */
 import type { ClusterNode } from "../store/index.ts";
-import { defineFault, type Fault, type Observation } from "./define-fault.ts";
+import { defineFault, type Observation } from "./define-fault.ts";
 import { faultType } from "./fault-type.ts";
 import {
   dataFoldersGone,
-  eventually,
   onEveryNode,
   othersAcknowledgeNoWrite,
   probeDockerEmpty,
   processesGone,
   refusesConnections,
-  REPLY_TIMEOUT_MS,
 } from "./probes.ts";
-import { destroyData, killAll, onWorkstation } from "./steps.ts";
-import { chooseTargets, effectOf, leavesMinority, TARGETS_SCHEMA, type Targets } from "./targets.ts";
+import { destroyData, killAll } from "./steps.ts";
+import { effectOf, leavesMinority, TARGETS_SCHEMA, type Targets } from "./targets.ts";
 
 interface LossOptions {
   readonly targets: Targets;
@@ -22,12 +20,8 @@ interface LossOptions {
 const options = { targets: TARGETS_SCHEMA };
 const KUBELET_RESTARTS = "the kubelet starts the containers again by itself";
 
-/**
- * Kills the members in `targets` (SIGKILL) and deletes their data folders; certificates and settings stay. Where
- * Drillbook has only the Kubernetes API, it deletes their pods and volume claims.
- */
+/** Kills the members in `targets` (SIGKILL) and deletes their data folders; certificates and settings stay. */
 export const loseDisks = faultType("loseDisks", { requires: [], options }, ({ targets }: LossOptions, platform) => {
-  if (!platform.features.includes("files")) return loseClaims(targets);
   const isPod = platform.features.includes("pods");
   return defineFault({
     id: "disk-loss",
@@ -48,42 +42,6 @@ export const loseDisks = faultType("loseDisks", { requires: [], options }, ({ ta
     },
   });
 });
-
-/** How long a deleted member may still answer. Its pod's grace period is 10 s. */
-const DELETION_TIMEOUT_MS = 20_000;
-
-/** The StatefulSet starts each pod again, on an empty volume. */
-function loseClaims(targets: Targets): Fault {
-  const listClaims = "kubectl get pvc --output=custom-columns=:metadata.name,:metadata.uid";
-  return defineFault({
-    id: "disk-loss",
-    effect: effectOf(targets, "pods and volume claims deleted"),
-    noRestartReason: KUBELET_RESTARTS,
-    choose: async (context) => {
-      const chosen = chooseTargets(targets, context);
-      const claims = [...(await onWorkstation(context, listClaims, DELETION_TIMEOUT_MS)).matchAll(/^(\S+) +(\S+)$/gm)];
-      const isTarget = (claim: string): boolean => chosen.nodes.some(({ name }) => claim.endsWith(`-${name}`));
-      return { ...chosen, uids: claims.flatMap(([, claim = "", uid = ""]) => (isTarget(claim) ? uid : [])) };
-    },
-    blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: deletes the pod and its volume claim`),
-    inject: async ({ nodes }) => Promise.all(nodes.map(async ({ machine }) => machine.deleteMachine("fault"))),
-    symptoms: {
-      "target-claims-are-gone": async ({ uids }, context) =>
-        eventually(context, 3 * DELETION_TIMEOUT_MS, async () => {
-          const claims = await onWorkstation(context, listClaims, DELETION_TIMEOUT_MS);
-          const remaining = uids.filter((uid) => claims.includes(uid)).length;
-          return { seen: remaining === 0, detail: `${remaining} of ${uids.length} claims remain` };
-        }),
-      "targets-do-not-answer": onEveryNode(async ({ name }, context) =>
-        eventually(context, DELETION_TIMEOUT_MS, async () => {
-          const { answered, reason } = await context.cluster.status(name, { timeoutMs: 3 * REPLY_TIMEOUT_MS });
-          return { seen: !answered, detail: reason ?? "answers" };
-        }),
-      ),
-    },
-    hasSlowSymptoms: true,
-  });
-}
 
 /**
  * Deletes the machines in `targets` with their disks. Each is replaced by an empty one with the same address and

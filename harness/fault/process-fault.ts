@@ -18,7 +18,7 @@ const OPTIONS = { targets: TARGETS_SCHEMA, temporary: TEMPORARY_SCHEMA, machine:
 /** Pauses the members in `targets` (SIGSTOP) to simulate a hang. They resume when the fault ends. */
 export const pause = faultType(
   "pause",
-  { requires: ["files"], options: OPTIONS },
+  { requires: [], options: OPTIONS },
   (options: ProcessFaultOptions, platform) => {
     const { machine, targets, temporary = null } = options;
     if (machine === true) return powerFault("paused", options, platform);

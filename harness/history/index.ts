@@ -1,6 +1,5 @@
 /** Statistics over many runs: trends, runbook comparisons and RTO tests. Does no I/O. */
 export { compareOutcomes, compareRuns, bothHaveVerdict, renderComparison, type RunPair } from "./compare.ts";
-export { auditRecord, MANIFEST_SCHEMA, statementOf, type Manifest } from "./evidence.ts";
 export { trendsOf } from "./history.ts";
 export { renderHistoryPage } from "./page.ts";
 export { renderHistory, renderMetrics } from "./render.ts";

@@ -43,11 +43,10 @@ export function spanBeforeFault({ plan, timeline }: Evidence): Span {
 
 /** Returns a message if the members waited too long for a CPU in this span, or if samples are missing. Else null. */
 export function describeOverload(
-  { all, unsupported }: Evidence,
+  { all }: Evidence,
   { fromMs, untilMs }: Span,
   limitMs: number = MAX_CPU_WAIT_MS,
 ): string | null {
-  if (unsupported["cpu-wait"] !== undefined) return null;
   const samples = all("processor-wait").filter(({ atMs, sinceMs }) => atMs >= fromMs && sinceMs <= untilMs);
   if (samples.length === 0 || all("processor-wait").every(({ timeslices }) => timeslices === 0))
     return "the members' CPU wait was not measured";

@@ -327,7 +327,6 @@ describe("a declaration that the record contradicts excuses nothing", () => {
     "alarms",
     "quota",
     "state-hash",
-    "cpu-wait",
   ];
 
   test.each(shown)("%s", (feature) => {

@@ -28,7 +28,6 @@ function markFeaturesUsedBy(entry: LedgerEntry, markUsed: (feature: StoreFeature
   if (entry.kind === "read-back" && entry.items.some(({ revision, version }) => revision !== null || version !== null))
     markUsed("revisions", `${entry.node} holds keys with them`);
   if (entry.kind === "read-back-end" && entry.stateHash !== null) markUsed("state-hash", `${entry.node} reported one`);
-  if (entry.kind === "processor-wait" && entry.timeslices > 0) markUsed("cpu-wait", "it was measured");
   if (entry.kind === "watch-open" && entry.opened) markUsed("watches", "one was opened");
   for (const status of "statuses" in entry ? entry.statuses : []) {
     if (status.revision !== null) markUsed("revisions", `${status.node} reported one`);

@@ -203,7 +203,6 @@ export type ExpectedPlan = Infer<typeof expected>;
  * - `member-names`: names and client URLs in the member list.
  * - `cluster-id`, `alarms`, `quota`: members report these in their status.
  * - `state-hash`: members hash their data. Otherwise, only comparing all keys shows divergence.
- * - `cpu-wait`: members run on this host, so an overload can be seen. Otherwise their nodes' load is part of the result.
  */
 export const STORE_FEATURES = [
   "revisions",
@@ -216,7 +215,6 @@ export const STORE_FEATURES = [
   "alarms",
   "quota",
   "state-hash",
-  "cpu-wait",
 ] as const;
 export type StoreFeature = (typeof STORE_FEATURES)[number];
 

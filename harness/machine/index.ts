@@ -4,13 +4,11 @@ export type { Disk } from "./disk/disk.ts";
 export { folderDisk } from "./disk/open-disk.ts";
 export {
   engineEnvironment,
-  gatewayOf,
   RUN_LABEL,
   runDocker,
   type EngineAddress,
   type DockerNetwork,
 } from "./containers/engine.ts";
-export * from "./containers/kube-context.ts";
 export {
   capabilitiesNotInNamespaces,
   capabilitiesOfCommands,
@@ -40,7 +38,6 @@ export { privateEvidenceDirOf, stateFolder, workDirOf } from "./process/paths.ts
 export { UNSET_LIST_VARIABLE } from "./shell-driver.ts";
 export { runOn } from "./run-on.ts";
 export { withMemberContainers } from "./containers/member-containers.ts";
-export { watchPods } from "./kind/api-pods.ts";
 export { controlPlane, kindMachine } from "./kind/control-plane.ts";
 export { createKindCluster, type KindCluster } from "./kind/kind.ts";
-export { kubeletNode, podNode, watchPodProcesses, type PodProcesses } from "./kind/pod-node.ts";
+export { podNode, watchPodProcesses, type PodProcesses } from "./kind/pod-node.ts";

@@ -174,10 +174,10 @@ test("a status check that may fail shows its own exit code", () => {
 });
 
 test.for([
-  ["etcd-quorum-loss.passed", true],
-  ["snapshot-restore", false],
+  ["ledgers/recorded/etcd-quorum-loss.passed", true],
+  ["verdicts/ledgers/snapshot-restore", false],
 ] as const)("%s has a second outage: %s", async ([name, hasOne]) => {
-  const ledger = await readLedger(`${import.meta.dirname}/../../fixtures/ledgers/recorded/${name}.ndjson`);
+  const ledger = await readLedger(`${import.meta.dirname}/../../fixtures/${name}.ndjson`);
   expect(runReport(ledger, judge(ledger)).remarks.join().includes("stopped again")).toBe(hasOne);
 });
 

@@ -1,8 +1,9 @@
 /** Opens the reports in programs that we did not write: Chromium and Allure. */
+import { globSync } from "node:fs";
 import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { pathToFileURL } from "node:url";
 import { execa } from "execa";
 import { chromium, type Browser, type Page } from "playwright-core";
 import { afterAll, expect, test, type TestContext } from "vitest";
@@ -35,8 +36,10 @@ async function reported(file: string): Promise<DrillResult> {
   return result;
 }
 
-const recorded = async (name: string): Promise<DrillResult> =>
-  reported(fileURLToPath(new URL(`../../fixtures/ledgers/recorded/${name}.ndjson.gz`, import.meta.url)));
+async function recorded(name: string): Promise<DrillResult> {
+  const [file] = globSync(join(import.meta.dirname, `../../fixtures/**/${name}.ndjson.gz`));
+  return reported(file ?? expect.unreachable(`no ledger is named ${name}`));
+}
 
 /** Writes the suite of a passed, a failed and an inconclusive drill, and returns its folder's name. */
 async function suite(): Promise<string> {

@@ -11,7 +11,7 @@ import type {
   StateHash,
   UnsupportedFeatures,
 } from "../ledger/index.ts";
-import type { Capability, KubeContext, Machine, Node, Substrate } from "../machine/index.ts";
+import type { Capability, Machine, Node, Substrate } from "../machine/index.ts";
 import type { OwnProgram } from "../tools/index.ts";
 import type { Watches } from "./watches.ts";
 
@@ -22,7 +22,6 @@ export const PLATFORM_FEATURES = {
   keys: 'a workload of keys (workloadKind: "keys")',
   machines: "a machine for each member",
   power: "machines that can be switched off",
-  files: "access to the members' processes and files",
   services: "members that run as services or containers",
   containers: "members that run as Docker containers",
   pods: "members that run as pods",
@@ -132,8 +131,6 @@ export interface CliSyntax {
 
 export interface ProvisionOptions {
   readonly substrate: Substrate;
-  /** The kubeconfig context of the user's own Kubernetes cluster, if drills are allowed there. */
-  readonly context?: KubeContext | undefined;
   readonly run: RunContext;
   readonly recorder: Recorder;
   /** Paths of the required programs, by name. */

@@ -64,7 +64,7 @@ test("a build that fails is told with its last words, and what to do where no re
   engine.addImageFile("node/Dockerfile", DOCKERFILE);
   await expect(image(engine)).rejects.toMatchObject({
     code: "environment",
-    message: expect.stringMatching(/failed: E: Unable to locate package nothing\n.*drillbook images/),
+    message: expect.stringMatching(/failed: E: Unable to locate package nothing\n.*drillbook install images/),
   });
 });
 

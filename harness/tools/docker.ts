@@ -83,7 +83,7 @@ export interface DockerImage {
 /** Starts the name of an image that is built from a folder of harness/tools/images/. */
 const OWN_IMAGE_PREFIX = "drillbook/";
 
-const NO_REGISTRY_REMEDY = `Where no registry answers, \`${PROGRAM} images --kind\` builds kind's images.`;
+const NO_REGISTRY_REMEDY = `Where no registry answers, \`${PROGRAM} install kind-images\` builds kind's images.`;
 
 /**
  * Adds the tag to an image name such as `drillbook/node`: the digest of its Dockerfile, the build's only input.
@@ -131,7 +131,7 @@ export async function ensureImageBuilt(
   // Docker's classic builder writes errors to both stdout and stderr.
   const lines = `${stdout}\n${stderr}`.split("\n").filter((line) => line.trim() !== "");
   const cause = `docker build of ${folder} failed: ${lines.slice(-6).join("\n") || error}`;
-  const remedy = `Where no registry gives ${BASE_IMAGE}: \`${PROGRAM} images\` builds it.`;
+  const remedy = `Where no registry gives ${BASE_IMAGE}: \`${PROGRAM} install images\` builds it.`;
   throw new DrillError("environment", "docker", `${cause}\n${remedy}`, { cause });
 }
 

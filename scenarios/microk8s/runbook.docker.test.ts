@@ -12,7 +12,7 @@ import { dqlite, microk8s, type ClusterNode } from "../../harness/index.ts";
 
 const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
 
-/** Of the runbook: its words. `EXCLUDED` is what they leave out. */
+/** The runbook's own commands. `EXCLUDED` matches the files that its archive leaves out. */
 const BACKEND = "/var/snap/microk8s/current/var/kubernetes/backend";
 const STOP = "snap stop microk8s";
 const ARCHIVE = `tar -c -v -z --exclude=*.yaml --exclude=metadata* -f dqlite-data.tar.gz ${BACKEND}`;
@@ -33,19 +33,21 @@ async function storeOf({ dataDir, machine }: ClusterNode): Promise<Readonly<Reco
 describe.skipIf(typeof hostSupport === "string")(
   `MicroK8s's runbook on containers${typeof hostSupport === "string" ? ` (${hostSupport})` : ""}`,
   () => {
-    test("archives the store at its own path, and unpacks it there on another machine, also on a new one", async (context) => {
+    test("unpacks the store's archive at the same path on a replaced machine", async (context) => {
       if (typeof hostSupport === "string") throw new Error(hostSupport);
       const { programs: commands } = microk8s({ workloadKind: "keys" });
       const system = systemOf({ ...dqlite({ members: 1, spares: 1 }), programs: commands });
       const programs = await systemProgramsOrSkip(context, system);
       const { image } = await hostSupport.prepare({ progress: () => {}, signal: context.signal, nestedDocker: false });
+
       await using scratch = scratchRun();
-      const { recorder, run: scratchOf } = scratch;
-      const ground = { engine: hostSupport.engine, image, run: scratchOf, recorder };
-      await using substrate = await SUBSTRATES.docker.open(ground);
-      await using cluster = await system.provision({ substrate, run: scratchOf, recorder, programs });
+      const { recorder, run } = scratch;
+      const substrateOptions = { engine: hostSupport.engine, image, run, recorder };
+      await using substrate = await SUBSTRATES.docker.open(substrateOptions);
+      await using cluster = await system.provision({ substrate, run, recorder, programs });
+
       const [good, other] = cluster.nodes;
-      if (good === undefined || other === undefined) throw new Error("there are two");
+      if (good === undefined || other === undefined) throw new Error("expected a member and a spare");
       await using client = cluster.openClient(good.name, { timeoutMs: 5000 });
       await vi.waitFor(
         async () => expect(await client.put("key", "value")).toMatchObject({ outcome: "acknowledged" }),
@@ -58,6 +60,7 @@ describe.skipIf(typeof hostSupport === "string")(
       expect(await runBlock(onGood, STOP)).toMatchObject({ exitCode: 0 });
       const store = await storeOf(good);
       expect(Object.keys(store)).not.toEqual([]);
+
       const { output } = await runBlock(onGood, ARCHIVE);
       const packed = output.split("\n").filter((line) => line.startsWith(`${BACKEND}/`) && !line.endsWith("/"));
       expect(packed.map((line) => line.slice(BACKEND.length + 1)).sort()).toEqual(Object.keys(store).sort());

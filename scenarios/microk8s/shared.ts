@@ -1,6 +1,12 @@
 /** Fields that the MicroK8s drills share. In these drills the datastore is down, and one node has intact data. */
-import { defineDrill, microk8s, type DeclaredDrill, type DrillDefinition, type ExpectedFailure } from "drillbook";
-import { join } from "node:path";
+import {
+  goodAndBehindRoles,
+  goodAndNewRoles,
+  loseMachines,
+  microk8s,
+  type DrillDefinition,
+  type ExpectedFailure,
+} from "drillbook";
 
 export const MICROK8S_DRILL_DEFAULTS: Omit<
   DrillDefinition,
@@ -25,29 +31,77 @@ export const MICROK8S_DRILL_DEFAULTS: Omit<
   },
 };
 
-/** Declares the case `name` of scenarios/microk8s/`folder` again, with kube-apiserver on kine in place of `dqlite-demo`. */
-export function withApiServer(folder: string, cases: readonly DrillDefinition[], name: string): DeclaredDrill {
-  const drill = cases.find((candidate) => candidate.case === name);
-  if (drill === undefined) throw new RangeError(`${folder} has no case ${name}`);
-  const { expected = { kind: "passed" }, runbook, title } = drill;
-  const sourcePath = (file: string): string => join("..", folder, file);
-  return defineDrill({
-    ...drill,
-    title: `${title}, with its API`,
-    cluster: microk8s(),
-    runbook: sourcePath(typeof runbook === "string" ? runbook : "runbook.md"),
-    expected: expected.kind === "passed" ? expected : withApiFailures(expected, sourcePath(expected.corrected.runbook)),
-  });
-}
+/** The runbook that copies a good node's store over that of a stale or damaged node. */
+export const COPY_FROM_GOOD_NODE: Partial<DrillDefinition> = {
+  ...MICROK8S_DRILL_DEFAULTS,
+  runbook: "../stale-node/runbook.md",
+  roles: goodAndBehindRoles("log"),
+  choices: {
+    /** What the operator does with the old files that the copy does not overwrite. */
+    leftovers: ["stay", "removed", "emptied"],
+    /** Whether the node that got the copy is the second or the last to start. */
+    order: ["second", "last"],
+  },
+};
 
-/** Adds the checks that also fail with an API server: lost revisions are reused, so watchers may miss events. */
-function withApiFailures(expected: ExpectedFailure, correctedRunbook: string): ExpectedFailure {
-  const { mayAlsoFail = [], corrected, findings } = expected;
-  const failure = { ...expected, corrected: { ...corrected, runbook: correctedRunbook } };
-  if (!findings.includes("acknowledged-writes-kept")) return failure;
-  return {
-    ...failure,
-    findings: [...findings, "revision-monotonic"],
-    mayAlsoFail: [...mayAlsoFail, "watches-complete"],
-  };
-}
+/** The correction: choose the good node by its log, and empty the other nodes' folders before the copy. */
+export const COPY_INTO_EMPTY_FOLDERS: ExpectedFailure["corrected"] = {
+  runbook: "../stale-node/corrected.md",
+  roles: goodAndBehindRoles("log"),
+};
+
+/**
+ * Stale entries win if the stale node still has its open segments, and starts before a leader is elected. The copy
+ * does not overwrite those segments if it comes from a node that stopped cleanly.
+ */
+export const STALE_ENTRIES_WIN: ExpectedFailure = {
+  kind: "failed",
+  findings: ["acknowledged-writes-kept", "no-stale-values"],
+  // The stale pages can corrupt the database. It then locks, during the runbook or seconds after it looks healthy.
+  mayAlsoFail: [
+    "every-step-ran",
+    "converged",
+    "every-member-writes",
+    "loss-within-objective",
+    "linearizable",
+    "read-back-complete",
+    "survives-rolling-restart",
+  ],
+  // Any step that waits for a node after quorum returns can hit the locked database.
+  stopsAt: ["start-behind-second", "start-other", "verify-good", "verify-other", "verify-behind"],
+  reason:
+    "the stale node's leftover open segments are mistaken for the newest entries and replicated to the other nodes",
+  docsHeading: "An open segment that stays is taken for the newest entries",
+  corrected: COPY_INTO_EMPTY_FOLDERS,
+};
+
+export const SEGMENTS_OVERLAP: ExpectedFailure = {
+  kind: "failed",
+  findings: ["every-step-ran", "converged", "every-member-writes"],
+  stopsAt: ["start-behind-second"],
+  reason: "the copied log segments overlap the node's own, so that node cannot start",
+  docsHeading: "Closed segments of two nodes do not go together",
+  corrected: COPY_INTO_EMPTY_FOLDERS,
+};
+
+/** The runbook that rebuilds two lost machines from the survivor's store. */
+export const TWO_MACHINES_REPLACED: Partial<DrillDefinition> = {
+  ...MICROK8S_DRILL_DEFAULTS,
+  // Destroy the followers, so that the leader survives with every acknowledged write.
+  fault: loseMachines({ targets: "followers" }),
+  runbook: "../all-but-one-lost/runbook.md",
+  roles: goodAndNewRoles,
+  choices: {
+    /** Whether a new machine gets only the surviving node's data, or also the old machine's saved files. */
+    files: ["copied", "kept"],
+  },
+};
+
+export const NEW_MACHINES_ARE_NO_MEMBERS: ExpectedFailure = {
+  kind: "failed",
+  findings: ["every-step-ran", "converged", "every-member-writes"],
+  stopsAt: ["start-1"],
+  reason: "the new machines have new member ids that the copied log does not list, so there is no quorum",
+  docsHeading: "An archive of the store makes no member of a new machine",
+  corrected: { runbook: "../all-but-one-lost/corrected.md" },
+};

@@ -1,4 +1,4 @@
-/** `node judge-worker.ts LEDGER`: judges a ledger as `drillbook judge` does, and prints the time and peak memory. */
+/** `node judge-worker.ts LEDGER`: judges a ledger as `drillbook report` does, and prints the time and peak memory. */
 import { judge, lostKeysText, serializeResult } from "../../harness/judge/index.ts";
 import { readLedger } from "../../harness/ledger/index.ts";
 

@@ -38,15 +38,7 @@ test("the ten numbered slices have every case that needs no Docker", () => {
   const others = cases
     .filter(({ drillId }) => !rows.has(drillId))
     .map(({ drillId }) => /^etcd-bad-network|^\w+/.exec(drillId)?.[0]);
-  expect([...new Set(others)]).toEqual([
-    "deckhouse",
-    "druid",
-    "etcd-bad-network",
-    "hypershift",
-    "kubeadm",
-    "rke",
-    "statefulset",
-  ]);
+  expect([...new Set(others)]).toEqual(["deckhouse", "druid", "etcd-bad-network", "hypershift", "kubeadm", "rke"]);
 });
 
 test("each slice runs the cases of its rows", async () => {

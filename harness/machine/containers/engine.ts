@@ -109,11 +109,6 @@ const SUBNET_PREFIX = "198.18";
 /** How many random subnets to try, since other runs may already use some. */
 const MAX_SUBNET_ATTEMPTS = 20;
 
-/** The host's own address on the run's network that contains `address`. */
-export function gatewayOf(address: string): string {
-  return address.replace(/\d+$/, "254");
-}
-
 /** Creates a Docker network on a free subnet. With `isInternal`, the network has no route to the outside. */
 export async function makeRunNetwork(
   engine: EngineAddress,
@@ -125,7 +120,7 @@ export async function makeRunNetwork(
     // Ignore the run's seed here, so that concurrent runs with the same seed pick different subnets.
     const firstOctets = `${SUBNET_PREFIX}.${randomInt(256)}`;
     try {
-      const harnessAddress = gatewayOf(`${firstOctets}.0`);
+      const harnessAddress = `${firstOctets}.254`;
       await runDocker(engine, [...createArgs, "--subnet", `${firstOctets}.0/24`, "--gateway", harnessAddress, name]);
       return { name, harnessAddress, address: (number) => `${firstOctets}.${number}` };
     } catch (error) {

@@ -6,12 +6,6 @@ import { z } from "zod";
 import { DrillError, messageOf, tryOr } from "../../core/index.ts";
 import type { ResidueEntry } from "../../ledger/index.ts";
 import { listRunResources, removeRunResources, type EngineAddress } from "../containers/engine.ts";
-import {
-  listRunNamespaces,
-  openKubeContext,
-  removeRunNamespaces,
-  type KubeContext,
-} from "../containers/kube-context.ts";
 import { cgroupsOfRun, removeCgroup } from "../namespaces/group.ts";
 import {
   childrenOf,
@@ -41,8 +35,6 @@ const RUN_JSON_SCHEMA = z.object({
   kept: z.boolean(),
   /** The Docker engine, with `host` in the format of DOCKER_HOST. Null without Docker. */
   engine: z.object({ host: z.string().nullable() }).nullable(),
-  /** The user's own Kubernetes cluster, if the run has a namespace there. */
-  context: z.object({ name: z.string(), kubeconfig: z.string(), server: z.string().optional() }).optional(),
 });
 type RegistryEntry = z.infer<typeof RUN_JSON_SCHEMA>;
 
@@ -63,9 +55,8 @@ export async function registerRun(run: {
   readonly runId: string;
   readonly workerPid: number;
   readonly engine: EngineAddress | null;
-  readonly context?: KubeContext | undefined;
 }): Promise<void> {
-  const { context, runId, workerPid } = run;
+  const { runId, workerPid } = run;
   const owner = identityOf(process.pid);
   if (owner === null) throw new DrillError("environment", "registry", "this process cannot find itself in /proc");
   const folder = runStateFolder(runId);
@@ -75,7 +66,7 @@ export async function registerRun(run: {
   });
   const engine = run.engine && { host: run.engine.host };
   const worker = identityOf(workerPid);
-  await saveRunEntry({ runId, machine: hostIdentity(), owner, worker, kept: false, engine, context });
+  await saveRunEntry({ runId, machine: hostIdentity(), owner, worker, kept: false, engine });
 }
 
 export async function unregisterRun(runId: string): Promise<void> {
@@ -147,7 +138,6 @@ export async function cleanRun(runId: string): Promise<readonly string[]> {
   }
   const engine = await engineOf(runId);
   if (engine !== null) removedItems.push(...(await removeRunResources(engine, runId)));
-  if (entry?.context) removedItems.push(...(await removeRunNamespaces(await openKubeContext(entry.context), runId)));
   await unregisterRun(runId).catch((cause: unknown) => {
     throw new DrillError("environment", "clean", `${folder} cannot be removed: ${messageOf(cause)}`, { cause });
   });
@@ -174,16 +164,6 @@ async function dockerLeftovers(runId: string): Promise<readonly string[]> {
     return [...containers.map((name) => `container ${name}`), ...networks.map((name) => `network ${name}`)];
   } catch (error) {
     return [`containers may be left: ${messageOf(error)}`];
-  }
-}
-
-async function leftoverKubernetesNamespaces(runId: string): Promise<readonly string[]> {
-  const context = (await readEntry(runId))?.context;
-  try {
-    const names = context ? await listRunNamespaces(await openKubeContext(context), runId) : [];
-    return names.map((name) => `namespace ${name}`);
-  } catch (error) {
-    return [`a namespace may be left: ${messageOf(error)}`];
   }
 }
 
@@ -215,11 +195,7 @@ async function folderBytes(folder: string): Promise<number> {
 export async function findResidue(runId: string): Promise<Omit<ResidueEntry, "kind" | "atMs">> {
   return {
     audited: true,
-    processes: [
-      ...labelledProcesses(runId).map(formatProcess),
-      ...(await dockerLeftovers(runId)),
-      ...(await leftoverKubernetesNamespaces(runId)),
-    ],
+    processes: [...labelledProcesses(runId).map(formatProcess), ...(await dockerLeftovers(runId))],
     folders: [workDirOf(runId), ...cgroupsOfRun(runId)].filter((path) => existsSync(path)),
   };
 }

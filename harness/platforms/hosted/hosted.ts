@@ -19,7 +19,7 @@ export function hostedSettings(workloadKind: Platform["workloadKind"]): Platform
   };
 }
 
-/** Few requests and long timeouts, for clusters that are short of CPU or far away. */
+/** Few requests and long timeouts, for clusters that are short of CPU. */
 export const LOW_RATE_SETTINGS: Platform["settings"] = {
   writesPerSecond: 20,
   readsPerSecond: 5,

@@ -6,35 +6,23 @@ import type { Credentials } from "../authority.ts";
 export interface KubeconfigOptions extends Partial<Omit<Credentials, "authority">> {
   /** The API server's URL. If empty, each kubectl call needs `--server`. */
   readonly server: string;
-  /** Null turns off the check of the server's certificate. */
-  readonly authority: string | null;
+  readonly authority: string;
   /** The name in the server's certificate. Default: the host of `server`. */
   readonly serverName?: string;
-  /** A bearer token, in place of `certificate` and `key`. */
-  readonly token?: string;
-  readonly namespace?: string;
 }
 
 /** Returns the text of a kubeconfig with one context, named `local`. */
-export function kubeconfig({
-  authority,
-  certificate,
-  key,
-  namespace,
-  server,
-  serverName,
-  token,
-}: KubeconfigOptions): string {
+export function kubeconfig({ authority, certificate, key, server, serverName }: KubeconfigOptions): string {
   const pem = (field: string, value?: string): object =>
     value?.includes("-----BEGIN") ? { [`${field}-data`]: btoa(value) } : { [field]: value };
-  const trust = authority === null ? { "insecure-skip-tls-verify": true } : pem("certificate-authority", authority);
+  const trust = pem("certificate-authority", authority);
   const name = "local";
   return stringify({
     apiVersion: "v1",
     kind: "Config",
     clusters: [{ name, cluster: { server, "tls-server-name": serverName, ...trust } }],
-    users: [{ name, user: { token, ...pem("client-certificate", certificate), ...pem("client-key", key) } }],
-    contexts: [{ name, context: { cluster: name, user: name, namespace } }],
+    users: [{ name, user: { ...pem("client-certificate", certificate), ...pem("client-key", key) } }],
+    contexts: [{ name, context: { cluster: name, user: name } }],
     "current-context": name,
   });
 }

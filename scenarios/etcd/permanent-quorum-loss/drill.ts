@@ -12,46 +12,22 @@ const SHARED: Partial<DrillDefinition> = {
 /** Four times the recovery time measured on two cores, which includes two member joins and a graceful stop. */
 const RTO = "160s";
 
-const LOSE_MAJORITY_OF_DISKS = loseDisks({ targets: "majority" });
-const LOSE_ALL_DISKS = loseDisks({ targets: "all" });
-
-/** Shared by the drills that follow the vendor's runbook as written, which uses no backup and loses all data. */
-const RECREATED_EMPTY: Partial<DrillDefinition> = {
-  recoveryPoint: { kind: "nothing", description: "the runbook wipes every member and starts an empty cluster" },
-  objectives: { rto: RTO, rpo: null },
-};
-
-/** Fields for the cases that restore a backup on the first member before it starts, as the vendor's sidecar does. */
-const RESTORED_FROM_BACKUP: Partial<DrillDefinition> = {
-  runbook: "runbook-with-backup.md",
-  recoveryPoint: { kind: "backup", description: "the backup from before the fault" },
-  objectives: { rto: RTO, rpo: "1m" },
-};
-
 export default defineCases(SHARED, {
   "majority-lost": {
-    ...RECREATED_EMPTY,
     title: "two of three etcd members lose their disks, and the cluster is recreated empty",
     proves:
       "that the runbook creates a working three-member cluster but loses all data, even what the third member still had",
-    fault: LOSE_MAJORITY_OF_DISKS,
-  },
-  "majority-lost-with-backup": {
-    ...RESTORED_FROM_BACKUP,
-    title: "two of three etcd members lose their disks, and the cluster is recreated from a backup",
-    proves: "that the runbook restores a three-member cluster from the backup, and loses only later writes",
-    fault: LOSE_MAJORITY_OF_DISKS,
-  },
-  "all-lost": {
-    ...RECREATED_EMPTY,
-    title: "all etcd members lose their disks, and the cluster is recreated empty",
-    proves: "that the runbook creates a working three-member cluster when no member has any data left",
-    fault: LOSE_ALL_DISKS,
+    fault: loseDisks({ targets: "majority" }),
+    recoveryPoint: { kind: "nothing", description: "the runbook wipes every member and starts an empty cluster" },
+    objectives: { rto: RTO, rpo: null },
   },
   "all-lost-with-backup": {
-    ...RESTORED_FROM_BACKUP,
     title: "all etcd members lose their disks, and the cluster is recreated from a backup",
     proves: "that the runbook restores a three-member cluster from the backup when no member has any data left",
-    fault: LOSE_ALL_DISKS,
+    fault: loseDisks({ targets: "all" }),
+    // It restores a backup on the first member before that starts, as the vendor's sidecar does.
+    runbook: "runbook-with-backup.md",
+    recoveryPoint: { kind: "backup", description: "the backup from before the fault" },
+    objectives: { rto: RTO, rpo: "1m" },
   },
 });

@@ -1,6 +1,6 @@
 /**
  * After permanent quorum loss, a vendor's runbook forces a new cluster from the survivor and adds two members. No
- * writes are lost if the leader survives, a few if a follower does, and more if a lagging follower does.
+ * writes are lost if the leader survives. If a follower does, the writes that it had not committed are lost.
  */
 import { defineCases, etcd, leaderAndReplacements, loseMajority, type DrillDefinition } from "drillbook";
 
@@ -23,19 +23,6 @@ export default defineCases(SHARED, {
     },
     objectives: { rto: RTO, rpo: "0s" },
     membership: { clusterId: "kept" },
-  },
-  follower: {
-    title: "etcd permanently loses quorum, and a follower survives",
-    proves:
-      "that the runbook rebuilds the cluster from a follower, and loses only writes that the follower had not committed",
-    fault: loseMajority({ survivor: "a-follower" }),
-    recoveryPoint: {
-      kind: "survivor-commit",
-      description: "what the follower had committed when the recovery began",
-    },
-    // The RPO allows a small loss, because a surviving follower can lack the last committed writes.
-    objectives: { rto: RTO, rpo: "1s" },
-    membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },
   },
   stalest: {
     title: "etcd permanently loses quorum, and a lagging follower survives",

@@ -58,7 +58,7 @@ describe.concurrent.each(PLANTED_RUNBOOKS)("$file, which $defect", (runbook) => 
   });
 });
 
-/** What `judge` writes for the only run in `dir` after that was moved, by a copy of the harness without scenarios/. */
+/** What `report` writes for the only run in `dir` after that was moved, by a copy of the harness without scenarios/. */
 async function judgedElsewhere(dir: string): Promise<string> {
   const [runId = ""] = readdirSync(join(dir, "reports"));
   const moved = join(dir, "elsewhere");
@@ -67,6 +67,6 @@ async function judgedElsewhere(dir: string): Promise<string> {
   const bare = join(dir, "bare");
   for (const part of ["harness", "package.json"]) cpSync(join(PROJECT, part), join(bare, part), { recursive: true });
   symlinkSync(join(PROJECT, "node_modules"), join(bare, "node_modules"));
-  await execa(process.execPath, [join(bare, "harness/cli/drillbook.js"), "judge", moved], { reject: false });
+  await execa(process.execPath, [join(bare, "harness/cli/drillbook.js"), "report", moved], { reject: false });
   return readFileSync(join(moved, "result.json"), "utf8");
 }

@@ -4,8 +4,11 @@
  */
 import { defineDrill, etcd, loseOneByOne, type PromisedService } from "drillbook";
 
-/** The runbook's table of how many members a cluster of each size can lose without losing quorum. */
-const FAILURE_TOLERANCE_BY_SIZE = { 1: 0, 2: 0, 3: 1, 4: 1, 5: 2, 6: 2, 7: 3, 8: 3, 9: 4 };
+/**
+ * Rows of the runbook's table: how many members a cluster of each size can lose without losing quorum. They show that
+ * an even size adds nothing, and that two more members tolerate one more loss. Larger sizes repeat that.
+ */
+const FAILURE_TOLERANCE_BY_SIZE = { 1: 0, 3: 1, 4: 1, 5: 2 };
 
 export default Object.entries(FAILURE_TOLERANCE_BY_SIZE).map(([size, tolerance]) => {
   const members = Number(size);
@@ -20,13 +23,12 @@ export default Object.entries(FAILURE_TOLERANCE_BY_SIZE).map(([size, tolerance])
       kind: "none",
       reason: "there is no recovery procedure; the members are restarted when the fault ends",
     },
-    // The RTO allows for losing up to nine members, each with a one-second measurement and an election.
+    // The RTO allows for losing all members, each with a one-second measurement and an election.
     objectives: { rto: "2m", rpo: "0s" },
     membership: { clusterId: "kept", revisionMayGoBack: false },
     service: expectedServiceAfterEachLoss(members, tolerance),
     controls: { selfHealing: "all members are restarted when the fault ends" },
-    // Every member is probed and applies every write, so the load grows with the square of the size. At these rates,
-    // nine members fit on two cores.
+    // Every member is probed and applies every write, so the load grows with the square of the size.
     settings: { writesPerSecond: 20, readsPerSecond: 10, serviceProbePeriodMs: 250, clusterProbePeriodMs: 1000 },
   });
 });

@@ -1,13 +1,12 @@
 /**
  * After quorum loss, a vendor's runbook restores a snapshot on the first member only. The other two members start
- * empty and are interchangeable, so three cases cover every start order.
+ * empty. Either the restored member takes part in the first election, or the empty ones hold it alone.
  */
 import { defineDrill, etcd, loseMajority } from "drillbook";
 import { rolesAfterQuorumLoss, healthyClusterRoles, type StartOrder } from "./roles.ts";
 
 const START_ORDER_BY_CASE: Readonly<Record<string, StartOrder>> = {
   "restored-starts-first": ["first", "second", "third"],
-  "restored-starts-second": ["second", "first", "third"],
   "restored-starts-last": ["second", "third", "first"],
 };
 

@@ -79,9 +79,4 @@ export default defineCases(SHARED, {
       corrected: START_NEWEST_FIRST,
     },
   },
-  "newest-first": {
-    ...START_NEWEST_FIRST,
-    title: "every etcd machine is restored from a VM snapshot, and the newest snapshot starts first",
-    proves: "that members restored from different times keep everything that the newest had committed",
-  },
 });

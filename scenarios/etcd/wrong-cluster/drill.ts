@@ -1,10 +1,13 @@
 /**
- * Of two etcd clusters, `main` loses quorum and must be restored from backup. In one case the operator mistakenly runs the
+ * Of two etcd clusters, `main` loses quorum and must be restored from backup. The operator mistakenly runs the
  * runbook on the healthy `events` cluster.
  */
-import { defineCases, etcd, loseDisks, numberedNodeRoles, type DrillDefinition } from "drillbook";
+import { defineDrill, etcd, loseDisks, numberedNodeRoles } from "drillbook";
 
-const SHARED: Partial<DrillDefinition> = {
+export default defineDrill({
+  title: "one of two etcd clusters permanently loses quorum, and the operator restores the wrong one",
+  proves:
+    "that a runbook without a diagnosis step loses writes of the healthy cluster, and one with that step does not",
   cluster: etcd({ name: "main", members: 3, secondCluster: { name: "events", members: 3 } }),
   fault: loseDisks({ targets: "majority" }),
   roles: numberedNodeRoles,
@@ -16,30 +19,16 @@ const SHARED: Partial<DrillDefinition> = {
   objectives: { rto: "160s", rpo: "1m" },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "identify" } },
   membership: { voters: 3, clusterId: "changed", revisionMayGoBack: true },
-};
-
-export default defineCases(SHARED, {
-  "right-one": {
-    title: "one of two etcd clusters permanently loses quorum, and the runbook identifies and restores it",
-    proves:
-      "that the runbook identifies the broken cluster, restores it from its backup, and leaves the other unharmed",
-    runbook: "runbook.md",
-  },
-  "healthy-one": {
-    title: "one of two etcd clusters permanently loses quorum, and the operator restores the wrong one",
-    proves:
-      "that a runbook without a diagnosis step loses writes of the healthy cluster, and one with that step does not",
-    runbook: "as-written.md",
-    // Use a short timeout. The broken cluster cannot recover, because the runbook never touches it.
-    settings: { convergeWithinMs: 12_000 },
-    expected: {
-      kind: "failed",
-      findings: ["converged", "second-cluster-unharmed"],
-      // These checks may fail too, because the survivor of `main` can answer with the old cluster id and no quorum.
-      mayAlsoFail: ["cluster-id-as-promised", "every-member-writes"],
-      reason: "the runbook wipes the members that the operator names, without checking that their cluster is broken",
-      docsHeading: "The runbook on the wrong one of two clusters",
-      corrected: { runbook: "runbook.md", settings: {} },
-    },
+  runbook: "as-written.md",
+  // Use a short timeout. The broken cluster cannot recover, because the runbook never touches it.
+  settings: { convergeWithinMs: 12_000 },
+  expected: {
+    kind: "failed",
+    findings: ["converged", "second-cluster-unharmed"],
+    // These checks may fail too, because the survivor of `main` can answer with the old cluster id and no quorum.
+    mayAlsoFail: ["cluster-id-as-promised", "every-member-writes"],
+    reason: "the runbook wipes the members that the operator names, without checking that their cluster is broken",
+    docsHeading: "The runbook on the wrong one of two clusters",
+    corrected: { runbook: "runbook.md", settings: {} },
   },
 });

@@ -2,48 +2,21 @@
  * Two of three MicroK8s machines are replaced at the same addresses. The runbook claims that one good node is enough,
  * but the new machines also need files that the runbook leaves out of its copy of that node's data.
  */
-import {
-  allVariants,
-  caseOfVariant,
-  defineDrill,
-  goodAndNewRoles,
-  loseMachines,
-  numberedNodeRoles,
-  type DeclaredDrill,
-  type DrillDefinition,
-} from "drillbook";
-import { MICROK8S_DRILL_DEFAULTS } from "../shared.ts";
+import { defineCases, numberedNodeRoles } from "drillbook";
+import { NEW_MACHINES_ARE_NO_MEMBERS, TWO_MACHINES_REPLACED } from "../shared.ts";
 
-const CHOICES = {
-  /** Whether a new machine gets only the surviving node's data, or also the old machine's saved files. */
-  files: ["copied", "kept"],
-} as const satisfies DeclaredDrill["choices"];
-
-const EXPECTED_FAILURE: DeclaredDrill["expected"] = {
-  kind: "failed",
-  findings: ["every-step-ran", "converged", "every-member-writes"],
-  stopsAt: ["start-1"],
-  reason: "the new machines have new member ids that the copied log does not list, so there is no quorum",
-  docsHeading: "An archive of the store makes no member of a new machine",
-  corrected: { runbook: "corrected.md" },
-};
-
-export const CASES = allVariants(CHOICES).map((variant): DrillDefinition => {
-  const keepsOldMachineFiles = variant["files"] === "kept";
-  return {
-    ...MICROK8S_DRILL_DEFAULTS,
-    case: caseOfVariant(variant),
-    title: "two of three MicroK8s machines are lost and replaced at the same addresses",
+export default defineCases(TWO_MACHINES_REPLACED, {
+  "archive-only": {
+    title: "two of three MicroK8s machines are replaced, and get only the survivor's data",
+    proves: "that the archive makes no member of a new machine, and that reconfiguring the survivor loses nothing",
+    variant: { files: "copied" },
+    expected: NEW_MACHINES_ARE_NO_MEMBERS,
+  },
+  "identity-restored": {
+    title: "two of three MicroK8s machines are replaced, and also get the old machines' own files",
     proves:
       "that the runbook rebuilds a three-node cluster from the surviving node without losing an acknowledged write",
-    // Destroy the followers, so that the leader survives with every acknowledged write.
-    fault: loseMachines({ targets: "followers" }),
-    choices: CHOICES,
-    variant,
-    preparation: keepsOldMachineFiles ? numberedNodeRoles : null,
-    roles: goodAndNewRoles,
-    expected: keepsOldMachineFiles ? { kind: "passed" } : EXPECTED_FAILURE,
-  };
+    variant: { files: "kept" },
+    preparation: numberedNodeRoles,
+  },
 });
-
-export default CASES.map(defineDrill);

@@ -15,11 +15,12 @@ export default async function recover({ members, step, waitFor }: RunbookContext
   const [good] = intact.toSorted((a, b) => term(b) - term(a) || index(b) - index(a));
   if (good === undefined) throw new Error("No node has an intact log.");
 
-  for (const { $, name } of members.filter((member) => member !== good))
+  for (const { $, name } of members.filter((member) => member !== good)) {
     await step(`Copy the log from ${good.name} to ${name}`, async () => {
       await $`mkdir ~/before && find ${STORE} ${LOG_FILES} -exec mv -t ~/before {} +`;
       await good.$`find ${STORE} ${LOG_FILES} | tar -c -T - | ssh ${name} tar -x -C /`;
     });
+  }
 
   await step("Start all nodes", () => Promise.all(members.map(({ $ }) => $`microk8s start`)));
   await waitFor("All nodes vote", () => good.$`microk8s status | grep 'high-availability: yes'`);

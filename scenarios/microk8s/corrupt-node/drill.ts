@@ -1,85 +1,47 @@
 /**
- * All three MicroK8s nodes are down and one has a corrupt file. The runbook copies a good node's data, but does not say what to do with the
- * existing files. Each interpretation is a case.
+ * All three MicroK8s nodes are down, and one has a damaged file. The runbook copies a good node's data, but does not
+ * say what to do with the old files. Each case is one kind of damage, and one way to read the runbook.
  */
-import {
-  caseOfVariant,
-  damagedWhileDown,
-  defineDrill,
-  goodAndBehindRoles,
-  pairwiseVariants,
-  type DeclaredDrill,
-  type DrillDefinition,
-} from "drillbook";
-import { MICROK8S_DRILL_DEFAULTS } from "../shared.ts";
+import { damagedWhileDown, defineCases } from "drillbook";
+import { COPY_FROM_GOOD_NODE, SEGMENTS_OVERLAP } from "../shared.ts";
 
-/** Variants of the fault and of the runbook. */
-const CHOICES = {
-  /** Which file is damaged, and how. */
-  damage: [
-    "last-closed-segment-byte",
-    "snapshot-byte",
-    "open-segment-byte",
-    "last-closed-segment-missing",
-    "open-segment-truncated",
-  ],
-  /** What the operator does with a node's old files that the copy of an intact node's data does not overwrite. */
-  leftovers: ["stay", "removed", "emptied"],
-  /** Whether the damaged node is the second or the last node to start. */
-  order: ["second", "last"],
-} as const satisfies DeclaredDrill["choices"];
-
-type CorruptNodeVariant = { readonly [C in keyof typeof CHOICES]: (typeof CHOICES)[C][number] };
-
-function damagesOpenSegment({ damage }: CorruptNodeVariant): boolean {
-  return damage.startsWith("open-segment");
-}
-
-/** Why leftover segments or snapshots keep the damaged node from starting, and the heading in docs/explanation/findings.md. */
-function failureReason({ damage }: CorruptNodeVariant): { readonly reason: string; readonly docsHeading: string } {
-  return damage === "snapshot-byte"
-    ? {
-        reason:
-          "the damaged snapshot stays next to the copied one, and the node loads the damaged one because it is newer",
-        docsHeading: "A damaged snapshot that stays is the one that is read",
-      }
-    : {
-        reason: "the copied log segments overlap the damaged node's own, so that node cannot start",
-        docsHeading: "Closed segments of two nodes do not go together",
-      };
-}
-
-/** The expected outcome of the runbook as written; see docs/explanation/findings.md. */
-function expectedOutcomeOf(variant: CorruptNodeVariant): DeclaredDrill["expected"] {
-  // Open segments have the same names on all nodes, so the copy overwrites the damaged one.
-  if (variant.leftovers !== "stay" || damagesOpenSegment(variant)) return { kind: "passed" };
-  return {
-    kind: "failed",
-    findings: ["every-step-ran", "converged", "every-member-writes"],
-    stopsAt: [`start-behind-${variant.order}`],
-    ...failureReason(variant),
-    corrected: { runbook: "../stale-node/corrected.md" },
-  };
-}
-
-const variants = pairwiseVariants(CHOICES) as readonly CorruptNodeVariant[];
-export const CASES = variants.map((variant): DrillDefinition => ({
-  ...MICROK8S_DRILL_DEFAULTS,
-  case: caseOfVariant(variant),
-  title: "a MicroK8s store is down, and a file of one of three nodes is damaged",
-  proves: "that this interpretation of the runbook recovers every acknowledged write from a good node",
-  fault: damagedWhileDown({
-    // The runbook copies a good node's files over the damaged node's. Pick the node where that least likely helps.
-    target: variant.damage.startsWith("last-closed") ? "leader" : "a-follower",
-    damage: variant.damage,
-    // Make sure that copying the good node's data does not repair the damage by chance.
-    survivesCopy: variant.leftovers === "stay" && !damagesOpenSegment(variant),
-  }),
-  runbook: "../stale-node/runbook.md",
-  choices: CHOICES,
-  variant,
-  roles: goodAndBehindRoles("log"),
-  expected: expectedOutcomeOf(variant),
-}));
-
-export default CASES.map(defineDrill);
+// Each fault targets the node on which the copy is least likely to repair the damage by chance.
+export default defineCases(COPY_FROM_GOOD_NODE, {
+  "closed-segment-kept": {
+    title: "a MicroK8s store is down, and a damaged closed segment stays beside the copy",
+    proves: "that a node does not start if its damaged segment overlaps the copied ones",
+    fault: damagedWhileDown({ target: "leader", damage: "last-closed-segment-byte", survivesCopy: true }),
+    variant: { leftovers: "stay", order: "second" },
+    expected: SEGMENTS_OVERLAP,
+  },
+  "closed-segment-missing": {
+    title: "a MicroK8s store is down, and one node lacks its last closed segment",
+    proves: "that a copy into an empty folder recovers every acknowledged write",
+    fault: damagedWhileDown({ target: "leader", damage: "last-closed-segment-missing" }),
+    variant: { leftovers: "emptied", order: "second" },
+  },
+  "open-segment-overwritten": {
+    title: "a MicroK8s store is down, and the copy overwrites a damaged open segment",
+    proves: "that the copy repairs an open segment, because it has the same name on all nodes",
+    fault: damagedWhileDown({ target: "a-follower", damage: "open-segment-byte" }),
+    variant: { leftovers: "stay", order: "last" },
+  },
+  "snapshot-kept": {
+    title: "a MicroK8s store is down, and a damaged snapshot stays beside the copy",
+    proves: "that a node does not start if its damaged snapshot is newer than the copied one",
+    fault: damagedWhileDown({ target: "a-follower", damage: "snapshot-byte", survivesCopy: true }),
+    variant: { leftovers: "stay", order: "second" },
+    expected: {
+      ...SEGMENTS_OVERLAP,
+      reason:
+        "the damaged snapshot stays next to the copied one, and the node loads the damaged one because it is newer",
+      docsHeading: "A damaged snapshot that stays is the one that is read",
+    },
+  },
+  "snapshot-removed": {
+    title: "a MicroK8s store is down, and a damaged snapshot is removed after the copy",
+    proves: "that removing the files that the good node lacks recovers every acknowledged write",
+    fault: damagedWhileDown({ target: "a-follower", damage: "snapshot-byte" }),
+    variant: { leftovers: "removed", order: "last" },
+  },
+});

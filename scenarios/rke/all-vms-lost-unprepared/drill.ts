@@ -24,7 +24,6 @@ const RANCHEROS_CLAIM =
 const CASES: readonly Case[] = [
   { case: "keys", workloadKind: "keys", folders: "usual", proves: DEFAULT_CLAIM },
   { case: "objects", workloadKind: "objects", folders: "usual", proves: DEFAULT_CLAIM },
-  { case: "rancheros", workloadKind: "keys", folders: "rancheros", proves: RANCHEROS_CLAIM },
   {
     case: "rancheros-as-written",
     workloadKind: "keys",

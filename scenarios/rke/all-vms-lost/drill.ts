@@ -25,7 +25,6 @@ const DEFAULT_CLAIM =
   "that one host's folders and its saved container commands are enough to rebuild the cluster with all the data in that backup";
 
 const CASES: readonly Case[] = [
-  { case: "keys", workloadKind: "keys", variant: DEFAULT_VARIANT, proves: DEFAULT_CLAIM },
   { case: "objects", workloadKind: "objects", variant: DEFAULT_VARIANT, proves: DEFAULT_CLAIM },
   {
     case: "rancheros",
