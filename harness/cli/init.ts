@@ -1,5 +1,5 @@
 /** `init`: creates a config file, a drill and its runbook. Never overwrites a file. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, parse, relative, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { fileURLToPath } from "node:url";
@@ -7,8 +7,10 @@ import { badInput, PROGRAM, unknownName } from "../core/index.ts";
 import { detect, draftCodeFields, FAULTS, PLATFORMS } from "../runbook/draft/index.ts";
 import { dataDirsIn, formOf, loadCode, type Code } from "../runbook/index.ts";
 import { listScenariosIn, CONFIG_FILE, readProjectConfig } from "./catalogue.ts";
-import { read, refuseOtherForms } from "./read.ts";
-import type { Terminal } from "./terminal.ts";
+import { Project } from "./project.ts";
+import { read, readRunbookText } from "./read.ts";
+import { printable, printableLines, type Terminal } from "./terminal.ts";
+import { withinLimits } from "./within-limits.ts";
 
 const TEMPLATE_DIR = fileURLToPath(new URL("templates", import.meta.url));
 
@@ -31,9 +33,13 @@ const MAX_SHARDS = 4;
 export async function init(runbook: string | undefined, flags: InitFlags, terminal: Terminal): Promise<number> {
   const { cwd, stdout } = terminal;
   const { ci } = flags;
-  if (runbook !== undefined) refuseOtherForms(runbook, cwd, flags.platform !== undefined);
-  else if ((flags.platform ?? flags.fault) !== undefined) throw badInput("--platform and --fault need a runbook.");
-  const text = runbook === undefined ? "" : readFileSync(resolve(cwd, runbook), "utf8");
+  if (runbook === undefined && (flags.platform ?? flags.fault) !== undefined) {
+    throw badInput("--platform and --fault need a runbook.");
+  }
+
+  const project = new Project(cwd, [runbook]);
+  const text = runbook === undefined ? "" : readRunbookText(runbook, project, flags.platform !== undefined);
+  const code = runbook === undefined ? undefined : loadIfCode(runbook, cwd);
   const choice = choose(text, flags);
   const config = readProjectConfig(cwd) ?? { scenarios: "drills", builtIn: true };
   const name =
@@ -44,27 +50,28 @@ export async function init(runbook: string | undefined, flags: InitFlags, termin
   const scenarioDir = resolve(cwd, config.scenarios, name);
   const readTemplate = (file: string): string => readFileSync(join(TEMPLATE_DIR, file), "utf8");
   const addFile = (path: string, content: string): void => {
-    stdout.write(`${existsSync(path) ? "kept   " : "created"} ${relative(cwd, path)}\n`);
-    mkdirSync(dirname(path), { recursive: true });
-    if (!existsSync(path)) writeFileSync(path, content);
+    const exists = existsSync(path);
+    if (!exists) project.write(path, content);
+    stdout.write(`${exists ? "kept   " : "created"} ${printable(project.nameOf(path))}\n`);
   };
+
+  // Refuse a folder outside the project before anything is written.
+  project.locate(scenarioDir);
   addFile(join(cwd, CONFIG_FILE), `${JSON.stringify(config, null, 2)}\n`);
   addFile(join(cwd, ".gitignore"), "node_modules/\nreports/\nevidence/\ndrill-history/\nshards/\n.drillbook-cache/\n");
   if (runbook !== undefined) {
     const file = resolve(cwd, runbook);
-    const code = formOf(file) === null ? undefined : loadCode(file, relative(scenarioDir, file));
-    const isNew = choice.platform === "etcd" && !existsSync(join(scenarioDir, "drill.ts"));
+    const drillFile = join(scenarioDir, "drill.ts");
+    const isNew = choice.platform === "etcd" && !existsSync(drillFile);
     const user = isNew ? await askForUser(terminal) : undefined;
-    addFile(
-      join(scenarioDir, "drill.ts"),
-      renderDrillModule(relative(scenarioDir, file), text, { ...choice, user }, code),
-    );
+    const render = (): string => renderDrillModule(relative(scenarioDir, file), text, { ...choice, user }, code);
+    addFile(drillFile, withinLimits(runbook, render));
     const userNote =
       user === "etcd"
         ? '\nUser: etcd, as packages install it. If yours runs as root, set user: "root" in drill.ts.'
         : "";
-    stdout.write(`\n${choice.explanation}${userNote}\n\n`);
-    if (code === undefined) await draftWithUser({ file: runbook, drill: name }, terminal);
+    stdout.write(`\n${printableLines(choice.explanation)}${userNote}\n\n`);
+    if (code === undefined) await draftWithUser(runbook, terminal);
     else await read({ file: runbook, format: "text", write: false }, terminal);
   } else if (ci === undefined || listScenariosIn(dirname(scenarioDir)).length === 0) {
     addFile(join(scenarioDir, "drill.ts"), renderDrillModule("runbook.md", "", choice));
@@ -91,6 +98,11 @@ export async function init(runbook: string | undefined, flags: InitFlags, termin
   return 0;
 }
 
+function loadIfCode(runbook: string, cwd: string): Code | undefined {
+  const path = resolve(cwd, runbook);
+  return withinLimits(runbook, () => (formOf(path) === null ? undefined : loadCode(path, runbook)));
+}
+
 /** Asks in a terminal, because a runbook without `chown` is right for root and wrong for any other user. */
 async function askForUser(terminal: Terminal): Promise<"etcd" | "root"> {
   if (terminal.stdout.isTTY !== true || !process.stdin.isTTY) return "etcd";
@@ -102,16 +114,13 @@ async function askForUser(terminal: Terminal): Promise<"etcd" | "root"> {
 }
 
 /** Drafts the plan. In a terminal, asks its questions one by one, and then whether the plan is right. */
-async function draftWithUser(
-  target: { readonly file: string; readonly drill: string },
-  terminal: Terminal,
-): Promise<void> {
-  const command = { ...target, format: "text", write: true } as const;
+async function draftWithUser(file: string, terminal: Terminal): Promise<void> {
+  const command = { file, format: "text", write: true } as const;
   if (terminal.stdout.isTTY !== true || !process.stdin.isTTY) return void (await read(command, terminal));
   const prompt = createInterface({ input: process.stdin, output: terminal.stdout });
   const ask = async (question: string, suggestion: string): Promise<string> => {
-    const reply = prompt.question(`${question} `);
-    prompt.write(suggestion);
+    const reply = prompt.question(`${printableLines(question)} `);
+    prompt.write(printable(suggestion));
     return reply;
   };
   try {
@@ -120,7 +129,7 @@ async function draftWithUser(
       await read({ ...command, write: false, accept: true }, terminal);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ABORT_ERR") throw error;
-    terminal.stdout.write(`\nThe draft is saved. To go on: ${PROGRAM} read ${target.file}\n`);
+    terminal.stdout.write(`\nThe draft is saved. To go on: ${PROGRAM} read ${printable(file)}\n`);
   } finally {
     prompt.close();
   }
@@ -154,7 +163,7 @@ function choose(text: string, flags: InitFlags): Choice {
 }
 
 function renderDrillModule(runbook: string, text: string, { fault, platform, user }: Choice, code?: Code): string {
-  const draft = code && draftCodeFields(code, platform, fault === "restore");
+  const draft = code && draftCodeFields({ ...code, file: runbook }, platform, fault === "restore");
   const environmentFile = /\/etc\/(?:(?:default|sysconfig)\/etcd|(?:etcd\/)?etcd\.(?:env|conf))(?!\.?\w)/.exec(
     text,
   )?.[0];

@@ -22,6 +22,7 @@ import { scenarioOf, NAME, MultipleCasesError, shortenPath, type CatalogueEntry 
 import type { LoadScriptFile } from "./messages.ts";
 import type { WorkerRequest } from "./request.ts";
 import { importUserModule, PUBLIC_API_URL } from "./user-module.ts";
+import { withinLimits } from "./within-limits.ts";
 
 /**
  * Imports a scenario (the drill.ts in a drill's folder) and returns its drills in declaration order.
@@ -163,11 +164,12 @@ export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
   const refuse = (lines: readonly string[]): never => {
     throw badInput(`The runbook cannot be followed as it stands; nothing was started.\n${lines.join("\n")}`);
   };
-  const { code, questions } = loadDrillCode(drill, file, runEnv, { drillFile: request.drill.file, formatPath });
+  const places = { drillFile: request.drill.file, formatPath };
+  const { code, questions } = withinLimits(formatPath(file), () => loadDrillCode(drill, file, runEnv, places));
   if (questions.length > 0) refuse(questions);
   if (code.at(-1)?.part === "recovery") return { ...bindCode({ drill }, code, runEnv), runbookKind, load };
   const source = readSource(file, formatPath);
-  const plan = drillPlan(drill, source, runEnv);
+  const plan = withinLimits(source.file, () => drillPlan(drill, source, runEnv));
   if (plan.questions.length === 0)
     return { ...bindCode(bindRunbook(drill, source, plan, runEnv), code, runEnv), runbookKind, load };
   const command = `${PROGRAM} read ${relative(".", file)} --drill ${drillName(drill)}`;

@@ -6,6 +6,8 @@ import { findEtcdCalls, lint, type Lint } from "../runbook/draft/index.ts";
 import { readCommands, type Passage, type RunbookSource } from "../runbook/index.ts";
 import { STORES } from "../store/index.ts";
 import { installedPrograms } from "../tools/index.ts";
+import { printable } from "./terminal.ts";
+import { withinLimits } from "./within-limits.ts";
 
 /** Applies the lint rules, and checks flags against `version` of etcd if that is installed. */
 export async function findMistakes(
@@ -15,8 +17,10 @@ export async function findMistakes(
 ): Promise<{ readonly checkedWith: string | null; readonly findings: readonly Lint[] }> {
   const etcdPrograms = await installedPrograms("etcd", version);
   const { cliSyntax } = STORES.etcd;
-  const commands = findEtcdCalls(text, file, passages).flatMap((call) =>
-    readCommands({ id: call.level, line: call.line, text: call.text }, cliSyntax),
+  const commands = withinLimits(file, () =>
+    findEtcdCalls(text, file, passages).flatMap((call) =>
+      readCommands({ id: call.level, line: call.line, text: call.text }, cliSyntax),
+    ),
   );
   const programs = Object.fromEntries(etcdPrograms.map(({ name, path }) => [name, path]));
   const helpEntries = await fetchHelpTexts({ commands, steps: 0 }, cliSyntax, programs, {
@@ -31,7 +35,8 @@ export async function findMistakes(
       message: `${message}.`,
     }),
   );
-  const findings = [...lint(text, file, passages), ...unknownCommands].sort((a, b) => a.line - b.line);
+  const mistakes = withinLimits(file, () => lint(text, file, passages));
+  const findings = [...mistakes, ...unknownCommands].sort((a, b) => a.line - b.line);
   return { checkedWith: etcdPrograms[0]?.version ?? null, findings };
 }
 
@@ -80,7 +85,7 @@ export function toSarif(file: string, findings: readonly Lint[]): object {
  * (https://docs.github.com/actions/reference/workflows-and-actions/workflow-commands).
  */
 export function toAnnotations(file: string, findings: readonly Lint[], questions: readonly string[]): string {
-  const escape = (text: string): string => text.replaceAll(/[%\r\n]/g, encodeURIComponent);
+  const escape = (text: string): string => printable(text.replaceAll(/[%\r\n]/g, encodeURIComponent));
   const annotate = (level: string, text: string): string => {
     const [, path = file, line = "1", message = text] = /^ *(.+?):(\d+): ([^]*)/.exec(text) ?? [];
     return `::${level} file=${escape(path).replaceAll(/[:,]/g, encodeURIComponent)},line=${line}::${escape(message)}`;

@@ -63,15 +63,19 @@ test.each([
   expect(/r\.md:1: note: .* runs the block on n1\. \[other-machine]/.test(terminal().out())).toBe(hasNote);
 });
 
-test.each(["machine: {}", "skip: { gone: why }", "a: [", "before: [{ block: a, mayfail: true }]"])(
-  "a plan with %s is refused at its line",
-  async (line) => {
-    writeFileSync(at("r.md"), sh("oc a"));
-    writeFileSync(at("r.plan.yaml"), PLAN + line);
-    expect(await drillbook("read", "r.plan.yaml")).toBe(2);
-    expect(terminal().out() + terminal().err()).toContain("r.plan.yaml:3: ");
-  },
-);
+test.each([
+  "machine: {}",
+  "skip: { gone: why }",
+  "a: [",
+  "variables: [*_URL]",
+  "values: { {{ a }}: b }",
+  "before: [{ block: a, mayfail: true }]",
+])("a plan with %s is refused at its line", async (line) => {
+  writeFileSync(at("r.md"), sh("oc a"));
+  writeFileSync(at("r.plan.yaml"), PLAN + line);
+  expect(await drillbook("read", "r.plan.yaml")).toBe(2);
+  expect(terminal().out() + terminal().err()).toContain("r.plan.yaml:3: ");
+});
 
 test("--base shows the commands and paragraphs that changed", async () => {
   writeFileSync(at("r.md"), sh("oc a\noc b"));
@@ -147,4 +151,52 @@ test("init overwrites nothing, leaves nothing open, and its drill is listed and 
   expect(terminal().out()).toMatch(/^kept +drillbook.config.json[^]*^DRILL +TITLE\nquorum-loss {2}Two of three mem…$/m);
   expect(await drillbook("run", "quorum-los")).toBe(2);
   expect(terminal().err()).toContain("Did you mean quorum-loss?");
+});
+
+test.each(["read", "init"])("refuses a folder in %s", async (command) => {
+  expect(await drillbook(command, ".")).toBe(2);
+  expect(terminal().err()).toContain(". is a folder");
+});
+
+test("refuses a NUL character at its line", async () => {
+  writeFileSync(at("r.md"), sh("etcdctl --a\0b"));
+
+  expect(await drillbook("read", "r.md")).toBe(2);
+  expect(terminal().err()).toContain("r.md:2: ");
+});
+
+test.each([
+  ["JSON with true", `echo '{"a":true}'`],
+  ["an escaped NUL in a flag", "etcdctl --a$'\\0'"],
+  ["many options of ssh", `ssh${" -i".repeat(80)} -`],
+  ["many options of oc rsh", `oc rsh${" -n".repeat(80)} -`],
+  ["many hosts in a comment", `# ${"etcd01, ".repeat(60)}and so on\nls`],
+  ["a machine named like a property of Object", "constructor$ ls"],
+])("drafts an entry for a block with %s", async (_name, command) => {
+  writeFileSync(at("r.md"), sh(command));
+  writeFileSync(at("r.plan.yaml"), "runbook: r.md");
+
+  expect(await drillbook("init", "r.md"), terminal().err()).toBe(0);
+  expect(readFileSync(at("r.plan.yaml"), "utf8")).toContain("block:");
+});
+
+test.each(["values: &a { a: b }\nmachines: *a", "machines: &a { a: b }\nvalues: *a"])(
+  "adds to a plan with the alias in %j",
+  async (fields) => {
+    writeFileSync(at("r.md"), sh("oc <name>"));
+    writeFileSync(at("r.plan.yaml"), PLAN + fields);
+
+    await drillbook("read", "r.md", "--write");
+
+    expect(readFileSync(at("r.plan.yaml"), "utf8")).toContain("<name>");
+  },
+);
+
+test("refuses a plan whose repeats multiply each other", async () => {
+  const repeats = "- { text: Again, repeat: Stop }\n".repeat(60);
+  writeFileSync(at("r.md"), `# Stop\n${sh("oc a")}Again.`);
+  writeFileSync(at("r.plan.yaml"), `runbook: r.md\nsteps:\n- { block: oc, on: workstation }\n${repeats}`);
+
+  expect(await drillbook("read", "r.md")).toBe(2);
+  expect(terminal().out()).toMatch(/r\.plan\.yaml:\d+: .*more than 500 commands/);
 });

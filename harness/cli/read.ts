@@ -1,7 +1,7 @@
 /** `read`: prints a runbook's plan, mistakes, open questions and unconfirmed text, without starting a cluster. */
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
-import { badInput, exec, EXIT_USAGE, messageOf, PROGRAM } from "../core/index.ts";
+import { badInput, exec, EXIT_USAGE, messageOf, PROGRAM, readTextFile, tryOr } from "../core/index.ts";
 import { drillPlan, loadDrillCode, runEnvOf } from "../drill/index.ts";
 import {
   acceptPlan,
@@ -12,6 +12,7 @@ import {
   type Lint,
 } from "../runbook/draft/index.ts";
 import {
+  defaultPlanPath,
   download,
   formatQuestion,
   NotCachedError,
@@ -23,12 +24,14 @@ import {
   passageOf,
   readSource,
   resolvePlan,
+  type Code,
   type Plan,
   type Row,
   type RunbookSource,
 } from "../runbook/index.ts";
 import { availableDrills, SCENARIOS_DIR, selectDrills, type CatalogueEntry } from "./catalogue.ts";
 import { drillUsesRunbook, loadDrill } from "./load-scenario.ts";
+import { Project, SAFE_GIT_OPTIONS } from "./project.ts";
 import {
   diffItems,
   findMistakes,
@@ -39,7 +42,8 @@ import {
   type Numbered,
 } from "./read-findings.ts";
 import { readScenarios } from "./read-scenarios.ts";
-import { printableLines, writeText, type Terminal } from "./terminal.ts";
+import { printableJson, printableLines, writeText, type Terminal } from "./terminal.ts";
+import { withinLimits } from "./within-limits.ts";
 
 export interface ReadArguments {
   readonly file: string;
@@ -65,20 +69,26 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
   const { cwd } = terminal;
   if (command.write && command.accept === true)
     throw badInput("Review what --write drafts before you confirm it with --accept.");
-  if (!command.file.endsWith(".plan.yaml")) refuseOtherForms(command.file, cwd, true);
+
+  const project = new Project(cwd, [command.file, command.old]);
+  readRunbookText(command.file, project, true);
+  if (command.old !== undefined) readRunbookText(command.old, project, true);
+
+  const form = withinLimits(command.file, () => formOf(resolve(cwd, command.file)));
   const entry =
-    command.drill === undefined ? await findOwnDrill(command.file, cwd) : await findDrill(command.drill, cwd);
-  if (formOf(resolve(cwd, command.file)) !== null) return readCode(command, entry, terminal);
-  let source = await loadRunbookSource(command.file, cwd);
+    command.drill === undefined ? await findOwnDrill(command.file, project) : await findDrill(command.drill, cwd);
+  if (form !== null) return readCode(command, entry, project, terminal);
+
+  let source = await loadRunbookSource(command.file, project);
   const drill = entry && (await loadDrill(entry));
   const env = drill && runEnvOf(drill, process.platform === "linux");
   const planOf = (version: RunbookSource): Plan =>
-    drill && env ? drillPlan(drill, version, env) : resolvePlan(version, null);
+    withinLimits(version.file, () => (drill && env ? drillPlan(drill, version, env) : resolvePlan(version, null)));
   const save = (planText: string): void => {
     source = { ...source, ...parsePlan(source.planFile, planText) };
-    writeFileSync(resolve(cwd, source.planFile), planText);
+    project.write(source.planFile, planText);
   };
-  const draft = (): string => draftPlan(source, basename(source.file), env, planOf);
+  const draft = (): string => withinLimits(source.file, () => draftPlan(source, basename(source.file), env, planOf));
   if (command.write) save(draft());
   for (let [asked, count] = [new Set<string>(), -1]; command.ask !== undefined && asked.size > count; save(draft())) {
     count = asked.size;
@@ -91,11 +101,12 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
   const confirmed = command.accept === true && canAccept ? planOf(source) : null;
   if (confirmed !== null) save(acceptPlan(source.planText ?? "", confirmed));
   const plan = planOf(source);
-  const old = await loadOldSource(command, source, cwd);
-  const changes = old && diffItems(contentOf(old, planOf(old)), contentOf(source, plan));
+  const old = await loadOldSource(command, source, project);
+  const changes =
+    old && withinLimits(source.file, () => diffItems(contentOf(old, planOf(old)), contentOf(source, plan)));
   const version = drill?.system.versions["etcd"];
   const { checkedWith, findings: mistakes } = await findMistakes(source, version);
-  const findings = [...mistakes, ...lintMachines(source, plan)];
+  const findings = [...mistakes, ...withinLimits(source.file, () => lintMachines(source, plan))];
   const { questions, unreviewed } = plan;
   const isOwnDrill = entry !== null && (await drillUsesRunbook(entry, resolve(cwd, command.file)));
   const name = command.drill ?? entry?.id;
@@ -165,36 +176,32 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
 }
 
 /** Code needs no plan: lists the commands that its text shows, their mistakes, and what the drill lacks. */
-async function readCode(command: ReadArguments, entry: CatalogueEntry | null, terminal: Terminal): Promise<number> {
+async function readCode(
+  command: ReadArguments,
+  entry: CatalogueEntry | null,
+  project: Project,
+  terminal: Terminal,
+): Promise<number> {
   const { cwd } = terminal;
-  const { base, file, format, old } = command;
+  const { file, format, old } = command;
   if (command.write || command.accept === true) throw badInput(`${file} is code, which runs as it is and has no plan.`);
   const drill = entry && (await loadDrill(entry));
-  const code = loadCode(resolve(cwd, file), file, drill?.code);
+  const code = withinLimits(file, () => loadCode(resolve(cwd, file), file, drill?.code));
   const places = { drillFile: entry?.file ?? "", formatPath: (path: string) => relative(cwd, path) };
   const env = drill && runEnvOf(drill, process.platform === "linux");
-  const questions = drill && env ? loadDrillCode(drill, code.path, env, places).questions : [];
-  const passage = passageOf(code);
+  const questions =
+    drill && env ? withinLimits(file, () => loadDrillCode(drill, code.path, env, places)).questions : [];
+  const passage = withinLimits(file, () => passageOf(code));
   const { checkedWith, findings } = await findMistakes(code, drill?.system.versions["etcd"], [passage]);
-  const oldCode = old === undefined ? null : loadCode(resolve(cwd, old), old, drill?.code);
-  const oldParts = oldCode && partsOf(oldCode);
-  const parts = partsOf(code, oldParts?.keys().toArray() ?? (base ? await deletedSince(base, code.root) : []));
-  const [names, texts] = [[...parts.keys()], [code.text, ...parts.values()]];
-  const oldTexts = oldCode
-    ? [oldCode.text, ...names.map((name) => oldParts?.get(name))]
-    : base && (await textsAt(base, [file, ...names.map((name) => resolve(code.root, name))], cwd));
-  const linesOf = (text: string): Numbered[] =>
-    text.split("\n").map((line, index) => ({ line: index + 1, text: line }));
-  const changesOf = (text: string, index: number): readonly string[] => {
-    const lines = diffItems(linesOf(oldTexts?.[index] ?? ""), linesOf(text));
-    return index === 0 || lines.length === 0 ? lines : [`${names[index - 1]}:`, ...lines];
-  };
-  const changes = oldTexts ? texts.flatMap(changesOf) : null;
+  const oldCode =
+    old === undefined ? undefined : withinLimits(old, () => loadCode(resolve(cwd, old), old, drill?.code));
+  const { changes, notCompared } = await compareCode(code, oldCode ?? command.base, project);
   const rows = passage.commands.map(({ line, text }) => ({ line, command: text }));
   const list = rows.map((row) => `${String(row.line).padStart(5)}  ${row.command.replaceAll("\n", "\n       ")}`);
   const flag = command.drill === undefined ? "" : ` --runbook ${file}`;
   const paragraphs = [
     changes === null ? [`${file} (${code.form})`, ...list] : changes.length === 0 ? ["Nothing has changed."] : changes,
+    notCompared.map((name) => `Not compared: ${name} is outside the project, or git ignores it.`),
     findings.map((finding) => formatFinding(file, finding)),
     questions.length > 0
       ? [`${questions.length} open. Answer in ${relative(cwd, places.drillFile)}:`, ...questions]
@@ -206,9 +213,49 @@ async function readCode(command: ReadArguments, entry: CatalogueEntry | null, te
   ];
   const text = paragraphs.flatMap((lines) => (lines.length === 0 ? [] : lines.join("\n"))).join("\n\n");
   const json =
-    format === "sarif" ? toSarif(file, findings) : { runbook: file, rows, questions, changes, findings, checkedWith };
+    format === "sarif"
+      ? toSarif(file, findings)
+      : { runbook: file, rows, questions, changes, notCompared, findings, checkedWith };
   await print(command, { text, github: toAnnotations(file, findings, questions), json }, terminal);
   return hasFindings(findings, command.failOn) ? EXIT_LINT_FINDINGS : questions.length > 0 ? EXIT_OPEN_QUESTIONS : 0;
+}
+
+/** Compares code and the files that it names with an older version, or with a git revision. */
+async function compareCode(
+  code: Code,
+  old: Code | string | undefined,
+  project: Project,
+): Promise<{ readonly changes: readonly string[] | null; readonly notCompared: readonly string[] }> {
+  if (old === undefined) return { changes: null, notCompared: [] };
+
+  const privateNames = new Set<string>();
+  const publicPartsOf = (version: Code, formerNames: readonly string[]): ReadonlyMap<string, string> =>
+    partsOf(version, formerNames, (name) => {
+      const isPublic = project.isPublic(resolve(version.root, name));
+      if (!isPublic) privateNames.add(name);
+      return isPublic;
+    });
+
+  const isRevision = typeof old === "string";
+  const oldParts = isRevision ? new Map<string, string>() : publicPartsOf(old, []);
+  const parts = publicPartsOf(code, isRevision ? await deletedSince(old, code.root) : [...oldParts.keys()]);
+  const names = [...parts.keys()].filter((name) => !privateNames.has(name));
+  const [oldText, ...oldPartTexts] = isRevision
+    ? await textsAt(old, [code.path, ...names.map((name) => resolve(code.root, name))], project.cwd)
+    : [old.text, ...names.map((name) => oldParts.get(name))];
+
+  const partChanges = names.flatMap((name, index) => {
+    const lines = diffLines(name, oldPartTexts[index] ?? "", parts.get(name) ?? "");
+    return lines.length === 0 ? [] : [`${name}:`, ...lines];
+  });
+  const changes = [...diffLines(code.file, oldText ?? "", code.text), ...partChanges];
+  return { changes, notCompared: [...privateNames] };
+}
+
+function diffLines(file: string, oldText: string, newText: string): readonly string[] {
+  const linesOf = (text: string): Numbered[] =>
+    text.split("\n").map((line, index) => ({ line: index + 1, text: line }));
+  return withinLimits(file, () => diffItems(linesOf(oldText), linesOf(newText)));
 }
 
 async function print(
@@ -216,43 +263,64 @@ async function print(
   output: { text: string; github: string; json: object },
   { stdout }: Terminal,
 ): Promise<void> {
-  const isText = format === "text" || format === "github";
-  await writeText(stdout, `${isText ? printableLines(output[format]) : JSON.stringify(output.json, null, 2)}\n`);
+  if (format === "github") await writeText(stdout, `${output.github}\n`);
+  else if (format === "text") await writeText(stdout, `${printableLines(output.text)}\n`);
+  else await writeText(stdout, `${printableJson(output.json)}\n`);
 }
 
-/** @throws DrillError `usage` if the file is missing, is in another markup, or is for a platform that Drillbook lacks. */
-export function refuseOtherForms(file: string, cwd: string, hasPlatform: boolean): void {
-  if (!existsSync(resolve(cwd, file))) throw badInput(`There is no runbook ${file}.`);
-  const reason = whyNotDrillable(file, readFileSync(resolve(cwd, file), "utf8"), hasPlatform);
+/** @throws DrillError `usage` if the file is unreadable, in another markup, or for a platform that Drillbook lacks. */
+export function readRunbookText(file: string, project: Project, hasPlatform: boolean): string {
+  if (!existsSync(resolve(project.cwd, file))) throw badInput(`There is no runbook ${file}.`);
+
+  const text = project.read(file);
+  const reason = whyNotDrillable(file, text, hasPlatform);
   if (reason !== undefined) throw badInput(`${file} ${reason}`);
+  return text;
 }
 
 /** The project's first drill that follows the runbook. */
-async function findOwnDrill(file: string, cwd: string): Promise<CatalogueEntry | null> {
-  for (const entry of availableDrills(cwd).filter((known) => !known.file.startsWith(SCENARIOS_DIR)))
-    if (await drillUsesRunbook(entry, resolve(cwd, file)).catch(() => false)) return entry;
+async function findOwnDrill(file: string, project: Project): Promise<CatalogueEntry | null> {
+  const runbook = resolve(project.cwd, file);
+  for (const entry of availableDrills(project.cwd)) {
+    if (entry.file.startsWith(SCENARIOS_DIR) || !mayFollow(entry.file, runbook, project)) continue;
+    if (await drillUsesRunbook(entry, runbook).catch(() => false)) return entry;
+  }
   return null;
+}
+
+/** Whether a drill.ts lies beside the runbook, or quotes its path or its plan's. Loading it to ask would run it. */
+function mayFollow(drillFile: string, runbook: string, project: Project): boolean {
+  const text = tryOr(() => readTextFile(project.locate(drillFile)), undefined);
+  if (text === undefined) return false;
+
+  const folder = dirname(drillFile);
+  if (folder === dirname(runbook)) return true;
+
+  const quotedTexts = ['"', "'", "`"].flatMap((quote) => text.split(quote));
+  return quotedTexts
+    .map((quoted) => resolve(folder, quoted))
+    .some((path) => path === runbook || path === defaultPlanPath(runbook) || defaultPlanPath(path) === runbook);
 }
 
 /** Loads the version to compare with. If it has no plan of its own, the current plan applies. */
 async function loadOldSource(
   { base, old }: ReadArguments,
   source: RunbookSource,
-  cwd: string,
+  project: Project,
 ): Promise<RunbookSource | null> {
   if (old !== undefined) {
-    const version = await loadRunbookSource(old, cwd);
+    const version = await loadRunbookSource(old, project);
     return version.planText === null ? { ...source, text: version.text } : version;
   }
   if (base === undefined) return null;
-  const [planText, text] = await textsAt(base, [source.planFile, source.file], cwd);
+  const [planText, text] = await textsAt(base, [source.planFile, source.file], project.cwd);
   return { ...source, text: text ?? "", ...(planText && parsePlan(source.planFile, planText)) };
 }
 
 /** The content of each file in a git revision, or null where it has none. The first file decides the repository. */
 async function textsAt(base: string, files: readonly string[], cwd: string): Promise<(string | null)[]> {
   const folder = dirname(resolve(cwd, files[0] ?? ""));
-  const git = async (...args: string[]): Promise<string> => exec("git", ["-C", folder, ...args]);
+  const git = async (...args: string[]): Promise<string> => exec("git", [...SAFE_GIT_OPTIONS, "-C", folder, ...args]);
   await git("rev-parse", "--verify", "--end-of-options", `${base}^{commit}`).catch((error: unknown) => {
     throw badInput(`--base ${base} is no revision of this repository. Fetch it first. ${messageOf(error)}`);
   });
@@ -263,7 +331,7 @@ async function textsAt(base: string, files: readonly string[], cwd: string): Pro
 /** The paths below a folder that a git revision has, and the folder no longer has. */
 async function deletedSince(base: string, folder: string): Promise<string[]> {
   const args = ["diff", "-z", "--name-only", "--no-renames", "--diff-filter=D", "--relative", "--end-of-options", base];
-  return (await exec("git", ["-C", folder, ...args, "--"]).catch(() => "")).split("\0");
+  return (await exec("git", [...SAFE_GIT_OPTIONS, "-C", folder, ...args, "--"]).catch(() => "")).split("\0");
 }
 
 async function findDrill(name: string, cwd: string): Promise<CatalogueEntry> {
@@ -278,13 +346,16 @@ async function findDrill(name: string, cwd: string): Promise<CatalogueEntry> {
   return entry;
 }
 
-async function loadRunbookSource(file: string, cwd: string): Promise<RunbookSource> {
+async function loadRunbookSource(file: string, project: Project): Promise<RunbookSource> {
+  const nameOf = (path: string): string => project.nameOf(path);
+  const load = (path: string): string => project.read(path);
+
   try {
-    return readSource(resolve(cwd, file), (path) => relative(cwd, path));
+    return withinLimits(file, () => readSource(resolve(project.cwd, file), nameOf, load));
   } catch (error) {
     if (!(error instanceof NotCachedError)) throw error;
     await download(error.address);
-    return loadRunbookSource(file, cwd);
+    return loadRunbookSource(file, project);
   }
 }
 

@@ -8,6 +8,7 @@ export * from "./outcome.ts";
 export * from "./own-folder.ts";
 export * from "./run-context.ts";
 export * from "./secrets.ts";
+export * from "./text-file.ts";
 
 /** Caches a pure function's result per argument object, in a WeakMap. Callers must not modify the argument. */
 export function memoize<K extends object, V>(compute: (key: K) => V): (key: K) => V {

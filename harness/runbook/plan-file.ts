@@ -2,7 +2,7 @@
 import { hash, randomUUID } from "node:crypto";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { isNode, LineCounter, parseDocument } from "yaml";
+import { isNode, LineCounter, parseDocument, visit, type Document, type Node } from "yaml";
 import { z } from "zod";
 import {
   badInput,
@@ -11,6 +11,7 @@ import {
   ownFolder,
   parseDurationMs,
   didYouMean,
+  readTextFile,
   type Duration,
 } from "../core/index.ts";
 
@@ -149,7 +150,12 @@ export function parsePlan(
   planText: string | null,
 ): Pick<RunbookSource, "lineOf" | "plan" | "planFile" | "planText"> {
   const lineCounter = new LineCounter();
-  const document = parseDocument(planText ?? "runbook: none", { schema: "failsafe", lineCounter, prettyErrors: false });
+  const document = parseDocument(planText ?? "runbook: none", {
+    schema: "failsafe",
+    lineCounter,
+    prettyErrors: false,
+    logLevel: "error",
+  });
   const [error] = document.errors;
   if (error !== undefined) throw badInput(`${planFile}:${lineCounter.linePos(error.pos[0]).line}: ${error.message}.`);
   const lineOf = (path: PlanPath): number => {
@@ -157,7 +163,7 @@ export function parsePlan(
     if (isNode(node)) return lineCounter.linePos(node.range?.[0] ?? 0).line;
     return path.length === 0 ? 1 : lineOf(path.slice(0, -1));
   };
-  const { data: plan, error: mistakes } = PLAN.safeParse(document.toJS());
+  const { data: plan, error: mistakes } = PLAN.safeParse(valueOf(document, planFile, lineCounter));
   if (plan !== undefined) return { planFile, planText, plan, lineOf };
   const fields = [PLAN, ENTRY, PROMISES].flatMap(({ shape }) => Object.keys(shape));
   const messages = mistakes.issues.map((issue) => {
@@ -173,34 +179,80 @@ export function parsePlan(
   throw badInput(messages.join("\n"));
 }
 
+/** @throws DrillError `usage` for what the YAML parser accepts, but what has no usable value. */
+function valueOf(document: Document, planFile: string, lineCounter: LineCounter): unknown {
+  const refuse = (node: Node | undefined, message: string): never => {
+    throw badInput(`${planFile}:${lineCounter.linePos(node?.range?.[0] ?? 0).line}: ${message}`);
+  };
+
+  const anchors = new Set<string | undefined>();
+  let lastAlias: Node | undefined;
+  visit(document, {
+    Alias: (_key, alias) => {
+      lastAlias = alias;
+      if (!anchors.has(alias.source)) {
+        refuse(alias, `YAML reads *${alias.source} as an alias. Put it in quotes.`);
+      }
+    },
+    Collection: (key, collection) => {
+      anchors.add(collection.anchor);
+      if (key === "key") refuse(collection, "YAML reads this key as a list or a map. Put it in quotes.");
+    },
+    Scalar: (_key, scalar) => {
+      anchors.add(scalar.anchor);
+      if (String(scalar.value).includes("\0")) refuse(scalar, "The text has a NUL character. Remove it.");
+    },
+  });
+
+  try {
+    return document.toJS();
+  } catch (error) {
+    return refuse(lastAlias, `${messageOf(error)}. Write the values out.`);
+  }
+}
+
 /**
  * Loads a runbook and its plan, given the path of either.
  * @param formatPath formats a path for messages.
+ * @param load reads a file, or refuses to.
  * @throws DrillError `usage` if either is unreadable; NotCachedError if a URL has not been downloaded.
  */
-export function readSource(path: string, formatPath: (path: string) => string): RunbookSource {
-  const load = (file: string): string => {
-    try {
-      return readFileSync(file, "utf8");
-    } catch (error) {
-      throw badInput(`${formatPath(file)} cannot be read: ${messageOf(error)}`);
-    }
-  };
+export function readSource(
+  path: string,
+  formatPath: (path: string) => string,
+  load: (path: string) => string = (file) => readTextFile(file, formatPath(file)),
+): RunbookSource {
   const planPath = /\.ya?ml$/.test(path) ? path : defaultPlanPath(path);
   const parsed = parsePlan(formatPath(planPath), planPath === path || existsSync(planPath) ? load(planPath) : null);
-  const { before = [], runbook, steps = [] } = parsed.plan;
   const beside = (name: string): string => resolve(dirname(planPath), name);
-  const scriptNames = [...before, ...steps].flatMap(({ run = "" }) => /^\.\/\S+/.exec(run) ?? []);
-  const scripts = Object.fromEntries(
-    scriptNames.filter((name) => existsSync(beside(name))).map((name) => [name, load(beside(name))]),
-  );
-  const location = planPath === path ? runbook : path;
-  if (typeof location === "string")
-    return { ...parsed, scripts, file: formatPath(beside(location)), text: load(beside(location)) };
+  const loadNamedAt = (place: PlanPath, name: string): string => {
+    try {
+      return load(beside(name));
+    } catch (error) {
+      if (!(error instanceof DrillError) || error.code !== "usage") throw error;
+      throw badInput(`${parsed.planFile}:${parsed.lineOf(place)}: ${error.message}`);
+    }
+  };
+
+  const scripts: Record<string, string> = {};
+  for (const list of ["before", "steps"] as const) {
+    for (const [index, { run = "" }] of (parsed.plan[list] ?? []).entries()) {
+      const name = /^\.\/\S+/.exec(run)?.[0];
+      if (name !== undefined && existsSync(beside(name))) scripts[name] ??= loadNamedAt([list, index, "run"], name);
+    }
+  }
+
+  if (planPath !== path) return { ...parsed, scripts, file: formatPath(path), text: load(path) };
+
+  const location = parsed.plan.runbook;
+  if (typeof location === "string") {
+    return { ...parsed, scripts, file: formatPath(beside(location)), text: loadNamedAt(["runbook"], location) };
+  }
+
   const cacheFile = cachePathOf(location);
   if (!existsSync(cacheFile) || hash("sha256", readFileSync(cacheFile)) !== location.sha256)
     throw new NotCachedError(location);
-  return { ...parsed, scripts, file: location.url, text: load(cacheFile) };
+  return { ...parsed, scripts, file: location.url, text: readTextFile(cacheFile, location.url) };
 }
 
 /** The URL of a runbook on the web, and the expected hash of its content. */

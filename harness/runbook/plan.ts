@@ -67,7 +67,7 @@ export const SAME_SHELL = "same shell";
 
 /** Matches a command such as `sudo -i` or `ssh n2`, which opens a shell for the following commands. */
 const SHELL_OPENING_COMMAND =
-  /^(?:sudo(?: -u \S+)? (?:-[is]|(?:ba)?sh)|sudo -iu \S+|(?:sudo )?su(?: -l?)?(?: \w+)?|(?:.*(?:&&|;) )?(?:sudo |\w+=\S+ )*ssh(?: -[iplJoF] \S+| -\w+)* [^\s-]\S*(?: ["']?(?:sudo -[is]|(?:sudo )?(?:su(?: -)?|(?:ba)?sh))["']?)?|oc rsh(?: -[nc] \S+| -\S+)* [^\s-]\S*|(?:sudo )?(?:kubectl|oc|d8 k|docker|podman|crictl|nerdctl)\b.* (?:rsh|exec .*?-(?:it?|ti))\b.* (?:\S*\/)?(?:ba)?sh)(?:\s+#.*)?$/;
+  /^(?:sudo(?: -u \S+)? (?:-[is]|(?:ba)?sh)|sudo -iu \S+|(?:sudo )?su(?: -l?)?(?: \w+)?|(?:.*(?:&&|;) )?(?:sudo |\w+=\S+ )*ssh(?: -[iplJoF] \S+| -(?![iplJoF] )\w+)* [^\s-]\S*(?: ["']?(?:sudo -[is]|(?:sudo )?(?:su(?: -)?|(?:ba)?sh))["']?)?|oc rsh(?: -[nc] \S+| -(?![nc] )\S+)* [^\s-]\S*|(?:sudo )?(?:kubectl|oc|d8 k|docker|podman|crictl|nerdctl)\b.* (?:rsh|exec .*?-(?:it?|ti))\b.* (?:\S*\/)?(?:ba)?sh)(?:\s+#.*)?$/;
 
 /** Returns the nested shells (e.g. from `ssh n2`) that are open after this command. */
 export function shellsAfter({ command, shells }: Pick<Row, "command" | "shells">): readonly string[] {
@@ -205,6 +205,9 @@ function planBlock(block: Passage, placed: Placed, context: Context): void {
   }
 }
 
+/** A repeat also copies earlier repeats, so each can double the plan. */
+const MAX_ROWS = 500;
+
 function planText(placed: Placed, context: Context): void {
   const { entry, path } = placed;
   const { repeat, run, skip, text: quote = "" } = entry;
@@ -222,6 +225,10 @@ function planText(placed: Placed, context: Context): void {
   );
   const rows = context.rows.filter(({ block }) => repeated.some(({ line }) => line === block));
   if (rows.length === 0) return refuse(`No heading or list item "${repeat}" has steps before this entry.`);
+  if (context.rows.length + rows.length > MAX_ROWS) {
+    return refuse(`With this repeat, the plan has more than ${MAX_ROWS} commands. Repeat less.`);
+  }
+
   const renames = entry.with ?? {};
   const words = Object.keys(renames).sort((a, b) => b.length - a.length);
   const rename = (text: string): string =>

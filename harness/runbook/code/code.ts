@@ -4,7 +4,7 @@ import { existsSync, globSync, readdirSync, readFileSync, statSync } from "node:
 import { basename, dirname, join, matchesGlob, relative, resolve } from "node:path";
 import { parse, type SyntaxNode } from "unbash";
 import { isMap, isSeq, parseDocument, type YAMLMap } from "yaml";
-import { badInput, tryOr } from "../../core/index.ts";
+import { badInput, readTextFile, tryOr } from "../../core/index.ts";
 import type { CodeForm } from "../../ledger/index.ts";
 import { syntaxNodes } from "../commands/split.ts";
 import type { Passage } from "../passages.ts";
@@ -74,8 +74,13 @@ const PARTS = "**/*.{sh,bash,env,py,yml,yaml,j2,ts,js}";
  * The texts of the files that the code names, directly or through each other, by their path below its root: sourced files,
  * child scripts, modules, task files and roles. A playbook also has its `group_vars` and `host_vars`.
  * @param former Paths that an earlier version had. The text of one that is gone is empty.
+ * @param mayRead The text of a path that it rejects is empty, too.
  */
-export function partsOf({ form, path, root, text }: Code, former: readonly string[] = []): ReadonlyMap<string, string> {
+export function partsOf(
+  { form, path, root, text }: Code,
+  former: readonly string[] = [],
+  mayRead: (name: string) => boolean = () => true,
+): ReadonlyMap<string, string> {
   const exclude = (name: string): boolean => NOT_COPIED.test(basename(name));
   const names = [
     ...globSync(PARTS, { cwd: root, exclude }),
@@ -87,7 +92,7 @@ export function partsOf({ form, path, root, text }: Code, former: readonly strin
     for (const name of names) {
       const [, role, vars] = /([^/]+)\/(?:tasks|handlers|vars|defaults|templates|meta)\/|(\w+_vars)\//.exec(name) ?? [];
       if (parts.has(name) || join(root, name) === path || !source.includes(role ?? vars ?? basename(name))) continue;
-      const part = tryOr(() => readFileSync(join(root, name), "utf8"), "");
+      const part = mayRead(name) ? tryOr(() => readTextFile(join(root, name)), "") : "";
       parts.set(name, part);
       texts.push(part);
     }

@@ -4,6 +4,7 @@ import {
   isCollection,
   isMap,
   isNode,
+  isPair,
   isScalar,
   isSeq,
   parseDocument,
@@ -21,6 +22,8 @@ interface Problem {
 /** Errors in YAML 1.2 that Ansible's parser, libyaml, may accept. */
 const TOLERATED_ERRORS = new Set<ErrorCode>(["DUPLICATE_KEY", "TAG_RESOLVE_FAILED"]);
 const CLOSER_BY_OPENER: Readonly<Record<string, string>> = { '"': '"', "'": "'", "[": "]", "{": "}" };
+/** In an outdented value, our parser takes the braces of a template for keys. */
+const MISREAD_KEY_DEPTH = 4;
 const TASK_LISTS = ["pre_tasks", "tasks", "post_tasks", "handlers", "block", "rescue", "always"];
 
 /** @throws DrillError `usage`, with the line of the first problem. */
@@ -36,8 +39,8 @@ function firstProblem(text: string): Problem | undefined {
   const document = parseDocument(text, { prettyErrors: false });
   // libyaml also needs no space between a quote and a comment.
   const error = document.errors.find(({ code, pos }) => !TOLERATED_ERRORS.has(code) && text[pos[0]] !== "#");
-  if (error === undefined) return listProblems(document.contents)[0];
-  if (hasOutdentedValue(document, text)) return undefined;
+  if (error === undefined) return nestedKeyProblem(document, 0) ?? listProblems(document.contents)[0];
+  if (hasOutdentedValue(document, text)) return nestedKeyProblem(document, MISREAD_KEY_DEPTH);
 
   const offset = Math.min(error.pos[0], text.trimEnd().length);
   return { offset, message: `${error.message}. Check the line's indentation and quotes.` };
@@ -60,6 +63,21 @@ function hasOutdentedValue(document: Document, text: string): boolean {
     },
   });
   return isFound;
+}
+
+/** Ansible refuses a key that is a map, as in an unquoted `{{ name }}`. Each level doubles the time to convert it. */
+function nestedKeyProblem(document: Document, allowedDepth: number): Problem | undefined {
+  let problem: Problem | undefined;
+
+  visit(document, {
+    Collection: (key, node, ancestors) => {
+      if (key !== "key") return;
+
+      const depth = ancestors.filter((ancestor) => isPair(ancestor) && isCollection(ancestor.key)).length;
+      if (depth > allowedDepth) problem ??= problemAt(node, "YAML reads a list or a map as a key. Put it in quotes.");
+    },
+  });
+  return problem;
 }
 
 /** Checks a list of plays or tasks. */

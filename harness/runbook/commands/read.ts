@@ -84,6 +84,9 @@ function readCommand(command: Command, { programs }: CliSyntax): ParsedCommand |
   if (head === undefined) return null;
   const program = posix.basename(head.text);
   if (args[0]?.text === "help") return null;
+  if (args.some(({ text }) => text.includes("\0")) && Object.hasOwn(programs, program)) {
+    return unparsableCommand("an argument has a NUL character");
+  }
   if (Object.hasOwn(programs, program))
     return { program, words: args.map(({ text }) => text), parseError: wordSplittingNote(args) };
   if (program.includes(ELLIPSIS)) return unparsableCommand("which program it is only the shell will know");

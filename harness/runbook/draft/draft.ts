@@ -1,5 +1,5 @@
 /** Writes guesses and questions into a plan. Keeps its answers and comments. */
-import { Document, isMap, isSeq, parseDocument, visit, type YAMLSeq } from "yaml";
+import { Document, isAlias, isMap, isSeq, parseDocument, visit, type YAMLSeq } from "yaml";
 import { parsePlan, UNANSWERED, type Entry, type PlanPath, type RunbookSource } from "../plan-file.ts";
 import { followedPassages, SAME_SHELL, type Plan, type Question } from "../plan.ts";
 import { passagesOf, type Passage } from "../passages.ts";
@@ -106,15 +106,35 @@ export async function answerQuestions(
 }
 
 function parse(planText: string): Document {
-  return parseDocument(planText, { schema: "failsafe" });
+  const document: Document = parseDocument(planText, { schema: "failsafe" });
+
+  // Nothing can be added to a field that is an alias, so it gets a copy.
+  for (const field of ORDER) {
+    if (isAlias(document.get(field)))
+      document.set(field, document.createNode((document.toJS() as Record<string, unknown>)[field]));
+  }
+  return document;
 }
 
 const ORDER = ["runbook", "machines", "values", "variables", "before", "steps", "skip", "promises", "reviewed"];
 
 function format(document: Document): string {
   const { contents } = document;
-  if (isMap(contents)) contents.items.sort((a, b) => ORDER.indexOf(String(a.key)) - ORDER.indexOf(String(b.key)));
+  // An anchor must stay above its aliases.
+  if (isMap(contents) && !hasAlias(document)) {
+    contents.items.sort((a, b) => ORDER.indexOf(String(a.key)) - ORDER.indexOf(String(b.key)));
+  }
   return document.toString({ lineWidth: 0 });
+}
+
+function hasAlias(document: Document): boolean {
+  let isFound = false;
+  visit(document, {
+    Alias: () => {
+      isFound = true;
+    },
+  });
+  return isFound;
 }
 
 function newPlan(source: RunbookSource, runbook: string, env: RunEnv | null): Document {
@@ -185,9 +205,8 @@ function setNew(document: Document, path: PlanPath, value: string): void {
 function insert(document: Document, [list = "steps", index = -1]: PlanPath, items: readonly (Entry | string)[]): void {
   if (!isSeq(document.get(list))) document.set(list, document.createNode([], { flow: list === "variables" }));
   // The plan's schema has only strings.
-  const nodes = items.map((item) =>
-    document.createNode(JSON.parse(JSON.stringify(item).replaceAll(":true", ':"true"')), { flow: true }),
-  );
+  const flagAsText = (_key: unknown, value: unknown): unknown => (value === true ? "true" : value);
+  const nodes = items.map((item) => document.createNode(item, flagAsText, { flow: true }));
   const sequence = document.get(list) as YAMLSeq;
   sequence.flow = list === "variables";
   sequence.items.splice(Number(index) + 1, 0, ...nodes);

@@ -3,7 +3,7 @@ import { sentencesOf } from "../passages.ts";
 import { looksLikeHost, type RunEnv } from "../values.ts";
 
 const NOUN = String.raw`(?:nodes?|masters?|workers?|control.planes?|servers?|hosts?|machines?|members?|vms?|workstation|laptop|bastion|survivor|leader|followers?|others|replacements?)`;
-const HOST = String.raw`(?!v\d|k[38]s\b[^-])(?:[a-z][\w.-]*\d(?:[\w.-]*\w)?|\d+(?:\.\d+){3})\b`;
+const HOST = String.raw`(?!v\d|k[38]s\b[^-])(?:[a-z][a-z_.-]*\d(?:[\w.-]*\w)?|\d+(?:\.\d+){3})\b`;
 const AND = "(?:,? and(?: then)?(?: on)? |, | ?[&/+] ?)";
 const HOSTS = `${HOST}(?:${AND}${HOST})*`;
 const PLACE = new RegExp(
