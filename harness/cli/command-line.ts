@@ -44,10 +44,10 @@ Exit codes:
 
 const INSPECT_EXIT_CODES_HELP = `
 Exit codes:
-  0    the backup can be restored; or the freshest folder was identified, and no damage was found
+  0    no damage was found; among folders, the freshest was identified
   1    the backup is unusable or too old; or a folder is damaged or two conflict
-  2    usage error, missing file or unusable folder
-  3    permission denied, or --restore cannot run here
+  2    usage error, missing file, unusable folder, or an archive that you must unpack first
+  3    permission denied, no room to unpack, or --restore cannot run here
   4    inconclusive: something could not be checked or determined`;
 
 const EXAMPLES_HELP = `
@@ -371,8 +371,8 @@ export function defineCommands(terminal: Terminal, options: TestOverrides, exitW
     .command("inspect")
     .summary("check a backup, or find the freshest data folder")
     .description(
-      "Given a backup of etcd, says whether it can be restored and what it holds. Prints no name or value of a key.\n\n" +
-        "Given data folders of dqlite (MicroK8s) or etcd, shows each one's last Raft log entry, any damage with the way out, and how many log entries you would lose at most if you recovered from that folder. " +
+      "Given a backup of etcd, looks for damage and says what it holds. With --max-age or --restore, a folder stands for its newest backup. Prints no name or value of a key.\n\n" +
+        "Given data folders of dqlite (MicroK8s) or etcd, shows each one's last Raft log entry, any damage with the ways out, and how many log entries you would lose at most if you recovered from that folder. " +
         "Stop the members first, or pass copies of the folders. Opens files for reading only, and takes no lock.",
     )
     .argument("<path...>", "a snapshot, also in gzip, zip or tar; or data folders (dqlite: the one with metadata1)")
@@ -395,6 +395,9 @@ export function defineCommands(terminal: Terminal, options: TestOverrides, exitW
         throw badInput("--encryption-config and --show-data need --restore.");
       if (flags.restore === undefined && Object.keys(flags.with ?? {}).some((name) => name !== "etcd"))
         throw badInput("Without --restore, --with takes only a version of etcd.");
+      if ((flags.maxAge ?? flags.restore) !== undefined && paths.length > 1) {
+        throw badInput("--max-age and --restore take one backup, or one folder of backups.");
+      }
       // With a backup's flags, a missing file must not be taken for a missing folder.
       if (file === undefined && (flags.maxAge ?? flags.restore) === undefined)
         exitWith(await (await import("./inspect.ts")).inspect(paths, flags, terminal));

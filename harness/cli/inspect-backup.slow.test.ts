@@ -1,6 +1,5 @@
 /** What `inspect` says of a backup or a damaged folder, compared with what etcd then does. */
-import { hash } from "node:crypto";
-import { cpSync, existsSync, globSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { execa } from "execa";
@@ -8,8 +7,8 @@ import fc from "fast-check";
 import { afterAll, expect, test, type TestContext } from "vitest";
 import { putKeys, startLoneEtcd } from "../../fixtures/live/lone-etcd.ts";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
-import { capturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
-import { runCommandLine } from "./command-line.ts";
+import { withHash } from "../../fixtures/inspect/archives.ts";
+import { runInspect } from "../../fixtures/inspect/command.ts";
 
 const root = mkdtempSync(join(tmpdir(), "drillbook-backups-"));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -21,9 +20,7 @@ const KEYS = Array.from({ length: 200 }, (_, index) => `secret-name-${index}`);
 const VALUE = "secret-value".padEnd(500, ".");
 
 async function inspect(...args: readonly string[]): Promise<{ code: number; out: string }> {
-  using terminal = capturedTerminal();
-  const code = await runCommandLine(["inspect", ...args], { ...terminal, cwd: root });
-  const out = terminal.out() + terminal.err();
+  const { code, out } = await runInspect(root, ...args);
   expect(out).not.toMatch(/secret-(?:name|value)/);
   return { code, out };
 }
@@ -79,10 +76,6 @@ async function makeBackups(etcds: Record<string, string>): Promise<void> {
     withHash(Buffer.from(good.toString("latin1", 0, good.length - 32).replaceAll("3.6.0", "3.7.0"), "latin1")),
   );
   writeFileSync(at("page.db"), withHash(withoutPagesOf(good.subarray(0, -32), "secret-name-77")));
-}
-
-function withHash(database: Buffer): Buffer {
-  return Buffer.concat([database, hash("sha256", database, "buffer")]);
 }
 
 function withoutPagesOf(database: Buffer, text: string): Buffer {
@@ -214,7 +207,7 @@ test(
         else if (cut !== null) bytes = bytes.subarray(0, cut % bytes.length);
         writeFileSync(at("fuzzed"), bytes);
         const { code, out } = await inspect("fuzzed");
-        expect([0, 1, 4], out).toContain(code);
+        expect(name === "good.zip" ? [0, 1, 2, 4] : [0, 1, 4], out).toContain(code);
         if (name === "good.db") expect(code === 0).toBe(bytes.equals(original));
       },
     );
@@ -231,24 +224,18 @@ const empty = (pattern: string) => (folder: string) =>
   globSync(at(`${folder}/member/${pattern}`)).forEach((file) => truncateSync(file));
 
 test.for([
-  ["a zeroed page", zeroPage, "Move member/snap/* away"],
-  ["an empty database", empty("snap/db"), "Move member/snap/* away"],
-  ["an empty WAL", empty("wal/*.wal"), "--skip-hash-check"],
-  ["empty .snap files", empty("snap/*.snap"), null],
-] as const)("names the way out of a folder with %s", async ([, damage, wayOut], context) => {
+  ["a zeroed page", zeroPage, true],
+  ["an empty database", empty("snap/db"), true],
+  ["an empty WAL", empty("wal/*.wal"), true],
+  ["empty .snap files", empty("snap/*.snap"), false],
+] as const)("agrees with etcd on a folder with %s", async ([, damage, isFatal], context) => {
   const etcd = (await setUp(context))[NEW] ?? "";
   await sh("rm -rf folder; cp -a good folder");
   damage("folder");
   const { code, out } = await inspect("folder");
   await sh("rm -rf tried; cp -a folder tried");
-  expect([code, (await serve(etcd, "tried")).does], out).toEqual(wayOut === null ? [0, "serves"] : [1, "no start"]);
-  if (wayOut === null) return;
-  expect(out).toContain(wayOut);
-  await sh(wayOut.startsWith("Move") ? "rm folder/member/snap/*" : "cp folder/member/snap/db plain");
-  const repaired = existsSync(at("folder/member/snap/db"))
-    ? await restoreForReal(etcd, wayOut)
-    : await serve(etcd, "folder");
-  expect(repaired.does).toBe("serves");
+  expect([code, (await serve(etcd, "tried")).does], out).toEqual(isFatal ? [1, "no start"] : [0, "serves"]);
+  expect(out.includes("Way out")).toBe(isFatal);
 });
 
 test("does not advise to replay the log of a restored member, which lacks the restored keys", async (context) => {
@@ -256,7 +243,7 @@ test("does not advise to replay the log of a restored member, which lacks the re
   await sh("cp good.db plain");
   await restoreForReal(etcd);
   zeroPage("restored");
-  expect(await inspect("restored")).toEqual({ code: 1, out: expect.not.stringContaining("way out") as string });
+  expect(await inspect("restored")).toEqual({ code: 1, out: expect.not.stringContaining("Way out") as string });
   await sh("rm restored/member/snap/*");
   expect((await serve(etcd, "restored")).does).not.toBe("serves");
 });

@@ -2,6 +2,7 @@
 import { resolve } from "node:path";
 import { exitCodeOf, formatAge, formatBytes, plural, unique, worstOutcome } from "../core/index.ts";
 import { versionProblem } from "../inspect/index.ts";
+import { newestBackup } from "./newest-backup.ts";
 import { openBackup, type Backup } from "./open-backup.ts";
 import { printable, writeText, type Terminal } from "./terminal.ts";
 
@@ -26,8 +27,12 @@ const MAX_DAMAGE_LINES = 3;
 /** How far the clocks of two computers may differ. */
 const CLOCK_SKEW_MS = 600_000;
 
-/** @returns 0 if the backup can be restored and is new enough, 1 if not, and 4 if that cannot be told. */
-export async function inspectBackup(file: string, flags: InspectFlags, terminal: Terminal): Promise<number> {
+/**
+ * Checks a backup, or the newest in a folder.
+ * @returns 0 if no damage is found and it is new enough, 1 if not, and 4 if that cannot be told.
+ */
+export async function inspectBackup(path: string, flags: InspectFlags, terminal: Terminal): Promise<number> {
+  const { file, notes } = newestBackup(resolve(terminal.cwd, path), path);
   using backup = await openBackup(resolve(terminal.cwd, file), file);
   const { ageMs, contents, sizeBytes, takenAt, timeSource } = backup;
   const findings = findingsOf(backup, flags.with?.["etcd"]);
@@ -37,12 +42,17 @@ export async function inspectBackup(file: string, flags: InspectFlags, terminal:
     findings.push({ outcome: "failed", text: `It is older than ${formatAge(flags.maxAge)}, by ${timeSource}.` });
   if (flags.maxAge !== undefined && ageMs < -CLOCK_SKEW_MS)
     findings.push({ outcome: "inconclusive", text: `Its age is not known: ${timeSource} lies in the future.` });
+  for (const text of notes) findings.push({ outcome: "passed", text });
+
+  // The hash covers the file as it was saved, so damage from before that may show only when etcd starts.
+  const passedText =
+    flags.restore === true ? "No damage found, and etcd started on it." : "No damage found; `--restore` tries it.";
   const outcome = worstOutcome(["passed", ...findings.map((finding) => finding.outcome)]);
   const lines = [
     `${file}: ${formatBytes(sizeBytes)}`,
     ...factsOf(backup).map(([label, value]) => `  ${label.padEnd(17)}${value}`),
     ...findings.map((finding) => `  ${LABELS[finding.outcome]}: ${finding.text}`),
-    `${outcome.toUpperCase()}${outcome === "passed" ? "  The backup is whole and can be restored." : ""}`,
+    outcome === "passed" ? `PASSED  ${passedText}` : outcome.toUpperCase(),
   ];
   const json = { file, outcome, sizeBytes, takenAt, timeSource, contents, findings };
   await writeText(terminal.stdout, `${flags.json ? JSON.stringify(json, null, 2) : lines.map(printable).join("\n")}\n`);
@@ -74,7 +84,10 @@ export function findingsOf({ contents, damage, sizeBytes }: Backup, etcdVersion:
       outcome: "inconclusive",
       text: `It has no hash, ${sizeBytes % 512 === 0 ? "like a copy of member/snap/db" : "and its size shows that it was cut or extended"}. A restore needs --skip-hash-check, and a changed value would go unnoticed. Take backups with \`etcdctl snapshot save\`.`,
     });
-  if (contents.keys === 0) findings.push({ outcome: "passed", text: "It holds no key. Is it of the right cluster?" });
+  if (contents.keys === 0) {
+    const text = "It holds no key. Check that the job saves the right cluster, and that etcd did not start empty.";
+    findings.push({ outcome: "inconclusive", text });
+  }
   return findings;
 }
 

@@ -24,7 +24,7 @@ import {
   openSegment,
   snapshotFiles,
 } from "../../fixtures/inspect/dqlite-folder.ts";
-import { boltFile } from "../../fixtures/inspect/bolt-file.ts";
+import { snapshotOf } from "../../fixtures/inspect/archives.ts";
 import { etcdFolder, walEntries } from "../../fixtures/inspect/etcd-folder.ts";
 import { withFlippedBits, withoutFile, type FileContents } from "../../fixtures/inspect/folder.ts";
 import { runCommandLine } from "./command-line.ts";
@@ -167,7 +167,7 @@ describe("what it says", () => {
     const { code, out } = await inspect("stale", "fresh", "--json");
     expect(code).toBe(0);
     expect(JSON.parse(out)).toMatchObject({
-      schemaVersion: 3,
+      schemaVersion: 4,
       stores: [
         { folder: "stale", last: { term: "2", index: "12" } },
         { folder: "fresh", state: "whole", entries: [{ fromIndex: "1", toIndex: "15" }] },
@@ -182,8 +182,7 @@ test.for([
   [27, 1, "It is older than 26 h, by the file's modification time."],
   [-1, 4, "lies in the future"],
 ] as const)("--max-age 26h for a backup that is %d hours old exits with %d", async ([hours, exitCode, said]) => {
-  const database = boltFile([["meta", [[Buffer.from("consistent_index"), Buffer.alloc(8)]]]]);
-  write("backups", { "a.db": Buffer.concat([database, createHash("sha256").update(database).digest()]) });
+  write("backups", { "a.db": snapshotOf(1) });
   const time = new Date(Date.now() - hours * 3_600_000);
   utimesSync(join(root, "backups/a.db"), time, time);
   const { code, out } = await inspect("backups/a.db", "--max-age=26h");

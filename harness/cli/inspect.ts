@@ -7,11 +7,13 @@ import {
   inspectStore,
   isDamaged,
   detectStoreKinds,
+  scriptOf,
   versionProblem,
   type Comparison,
   type Finding,
   type Loss,
   type StoreReport,
+  type WayOut,
 } from "../inspect/index.ts";
 import { openStoreFolder, type OpenedFolder } from "../store/index.ts";
 import type { InspectFlags } from "./inspect-backup.ts";
@@ -31,9 +33,14 @@ export async function inspect(folders: readonly string[], flags: InspectFlags, t
     checkVersion(inspectFolder(paths[index] ?? "", folder), versions?.["etcd"]),
   );
   const comparison = compareStores(stores);
-  const lines = [...stores.flatMap((store) => [...storeLines(store), ""]), ...verdictLines(stores, comparison)];
+  const freshestStore = stores.find(({ folder }) => folder === comparison.freshest[0]);
+  const lines = [
+    ...stores.flatMap((store) => [...storeLines(store), ""]),
+    ...verdictLines(stores, comparison),
+    ...stores.flatMap((store) => waysOutLines(store, freshestStore, terminal.cwd)),
+  ];
   const text = json
-    ? `${JSON.stringify(toJsonOutput(stores, comparison), null, 2)}\n`
+    ? `${JSON.stringify(toJsonOutput(stores, comparison, terminal.cwd), null, 2)}\n`
     : `${lines.map(printable).join("\n")}\n`;
   await writeText(terminal.stdout, text);
   return inspectionExitCode(stores, comparison);
@@ -61,6 +68,7 @@ function inspectFolder(path: string, shownPath: string): StoreReport {
     "changed while it was read: the store is in use, so the result may be inconsistent. Stop it, and inspect it again";
   return {
     ...report,
+    waysOut: [],
     findings: [{ kind: "cannot-tell", file: changedFile, atByte: null, what: description }, ...report.findings],
   };
 }
@@ -73,7 +81,7 @@ function suggestStoreFolder({ path }: OpenedFolder, names: readonly string[]): s
     return detectStoreKinds(files).length === 1;
   });
   if (stores.length > 0) return `Did you mean ${stores.map((folder) => `${path}/${folder}`).join(" or ")}?`;
-  return "dqlite: the folder with metadata1 and the segments. etcd: the data folder, which contains member/wal.";
+  return "dqlite: the folder with metadata1 and the segments. etcd: the data folder, which contains member/wal. For a folder of backups, add --max-age.";
 }
 
 function inspectionExitCode(stores: readonly StoreReport[], { freshest, contradicts }: Comparison): number {
@@ -111,8 +119,35 @@ function storeLines(store: StoreReport): readonly string[] {
       ? [`  written by  etcd ${backend.clusterVersion}; older versions do not start on it`]
       : []),
     ...findingLines(store.findings),
-    ...(store.wayOut === null ? [] : [`  way out, on a copy: ${store.wayOut}`]),
   ];
+}
+
+function waysOutLines(store: StoreReport, freshestStore: StoreReport | undefined, cwd: string): readonly string[] {
+  const { folder, waysOut } = store;
+
+  return waysOut.flatMap((wayOut, index) => {
+    const lines = ["", `Way out ${index + 1} of ${waysOut.length} for ${folder}: ${formatWayOutLoss(wayOut)}.`];
+    if (freshestStore?.last && freshestStore.last.index > wayOut.keepsUpTo) {
+      lines.push(
+        `  Prefer ${freshestStore.folder}, which has no damage and reaches entry ${freshestStore.last.index}.`,
+      );
+    }
+    if (index > 0) lines.push(`  Only if way out ${index} fails. Put its copy back first.`);
+
+    return [
+      ...lines,
+      ...wayOut.repairs.map(({ explanation }) => `  ${explanation}`),
+      "  While the member is stopped, run this. It copies the folder first:",
+      ...scriptOf(wayOut, resolve(cwd, folder)).map((line) => `    ${line}`),
+      `  ${wayOut.nextStep}`,
+    ];
+  });
+}
+
+function formatWayOutLoss({ keepsUpTo, lostEntries, mayLoseMore }: WayOut): string {
+  const kept = `keeps the entries up to ${keepsUpTo}`;
+  if (lostEntries > 0n) return `${kept}, and LOSES ${mayLoseMore ? "at least " : ""}${lostEntries} after that`;
+  return mayLoseMore ? `${kept}; the damage may hide later ones` : `${kept}, and loses none of this folder's`;
 }
 
 function identityText({ store, identity: { clusterId, memberId, address } }: StoreReport): string {
@@ -206,7 +241,7 @@ function formatPosition({ term, index }: { readonly term: bigint; readonly index
 }
 
 /** The version of docs/reference/inspect.schema.json. Bump it for every change that affects its consumers. */
-const INSPECT_SCHEMA_VERSION = 3;
+const INSPECT_SCHEMA_VERSION = 4;
 
 const text = z.string();
 /** Raft terms, indexes and ids are 64-bit, too large for JSON numbers. */
@@ -261,7 +296,16 @@ const INSPECTION_SCHEMA = z.strictObject({
           what: text,
         }),
       ),
-      wayOut: text.nullable(),
+      waysOut: z.array(
+        z.strictObject({
+          repairs: z.array(z.strictObject({ name: text, explanation: text })),
+          script: text,
+          nextStep: text,
+          keepsUpTo: decimalString,
+          lostEntries: decimalString,
+          mayLoseMore: z.boolean(),
+        }),
+      ),
       unchecked: z.array(z.strictObject({ file: text, fromByte: byteOffset, toByte: byteOffset, what: text })),
     }),
   ),
@@ -283,21 +327,30 @@ export function inspectJsonSchema(): unknown {
 }
 
 /** The `--json` output, with 64-bit numbers as strings. */
-function toJsonOutput(stores: readonly StoreReport[], comparison: Comparison): z.infer<typeof INSPECTION_SCHEMA> {
+function toJsonOutput(
+  stores: readonly StoreReport[],
+  comparison: Comparison,
+  cwd: string,
+): z.infer<typeof INSPECTION_SCHEMA> {
   const json: unknown = JSON.parse(
     JSON.stringify(
-      { schemaVersion: INSPECT_SCHEMA_VERSION, stores: stores.map(storeToJson), comparison },
+      { schemaVersion: INSPECT_SCHEMA_VERSION, stores: stores.map((store) => storeToJson(store, cwd)), comparison },
       (_, value: unknown) => (typeof value === "bigint" ? String(value) : value),
     ),
   );
   return INSPECTION_SCHEMA.parse(json);
 }
 
-function storeToJson(store: StoreReport): object {
+function storeToJson(store: StoreReport, cwd: string): object {
   const { log, digests: _digests, ...fields } = store;
   const isUnclear = fields.findings.some(({ kind }) => kind === "cannot-tell");
   return {
     ...fields,
+    waysOut: store.waysOut.map((wayOut) => ({
+      ...wayOut,
+      repairs: wayOut.repairs.map(({ name, explanation }) => ({ name, explanation })),
+      script: scriptOf(wayOut, resolve(cwd, store.folder)).join("\n"),
+    })),
     state: isDamaged(store) ? "damaged" : isUnclear ? "unclear" : "whole",
     entries: log.map(({ firstIndex, entries }) => ({
       fromIndex: firstIndex,

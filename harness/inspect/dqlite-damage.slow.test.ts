@@ -3,18 +3,20 @@
  * One member, with closed segments, a snapshot, and a last segment that is open; every write of it was acknowledged.
  */
 import { execFileSync } from "node:child_process";
-import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, expect, test, vi, type TestContext } from "vitest";
 import { folderDisk } from "../machine/disk/open-disk.ts";
+import { followWayOut, printedWaysOut } from "../../fixtures/inspect/command.ts";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
 import { startProgram, type StartedProgram } from "../../fixtures/live/started-program.ts";
 import { openStoreFolder } from "../store/open-store-folder.ts";
 import { damageStore, type StoreDamage } from "../fault/damaged-while-down.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { inspectStore } from "./index.ts";
+import type { DqliteRepair } from "./way-out.ts";
 
 const root = mkdtempSync(join(tmpdir(), "drillbook-dqlite-damage-"));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -161,37 +163,59 @@ test.for<readonly [damage: StoreDamage | null, start: Start]>([
   expect(await startOf(demo, await damagedCopy(made, damage), { LD_PRELOAD: library })).toBe(start);
 });
 
-function wayOutOf(copy: string): string {
-  using opened = openStoreFolder(join(copy, DB), DB);
-  return inspectStore(opened, "dqlite").wayOut ?? "";
+interface Incident {
+  readonly title: string;
+  readonly damage?: StoreDamage;
+  /** Changes the text of files, by name. */
+  readonly edits?: Readonly<Record<string, (text: string) => string>>;
 }
 
-test.for([
-  ["cluster.yaml", /\[.*\]/],
-  ["info.yaml", /\{.*\}/],
-] as const)("an empty %s is damage, and what inspect prints repairs it", async ([file, content], context) => {
+/** The type demands at least one incident for each repair. */
+const INCIDENTS: Readonly<Record<DqliteRepair, readonly [Incident, ...Incident[]]>> = {
+  "write-cluster-yaml": [{ title: "an empty cluster.yaml", edits: { "cluster.yaml": () => "" } }],
+  "write-info-yaml": [
+    { title: "an empty info.yaml", edits: { "info.yaml": () => "" } },
+    { title: "a changed address", edits: { "info.yaml": (text) => text.replace(HOST, "127.0.79.2") } },
+  ],
+  "remove-snapshot": [
+    { title: "a wrong byte in the snapshot", damage: "snapshot-byte" },
+    {
+      title: "three truncated files",
+      damage: "snapshot-truncated",
+      edits: { "info.yaml": () => "", "cluster.yaml": () => "" },
+    },
+  ],
+};
+
+const CASES = Object.entries(INCIDENTS).flatMap(([repair, incidents]) =>
+  incidents.map((incident) => ({ ...incident, repair })),
+);
+
+test.for(CASES)("keeps all keys by the way out of $title", async ({ damage, edits = {}, repair }, context) => {
   const [demo, made] = await storeOf(context);
-  const copy = await damagedCopy(made, null);
-  writeFileSync(join(copy, DB, file), "");
-  const wayOut = wayOutOf(copy);
-  expect(saidOf(join(copy, DB))).toBe("damage");
-  expect(await startOf(demo, copy)).not.toBe("serves all");
-  writeFileSync(join(copy, DB, file), content.exec(wayOut)?.[0] ?? "");
-  expect(await startOf(demo, copy)).toBe("serves all");
-  expect(wayOutOf(copy)).toBe("");
+  const copy = await damagedCopy(made, damage ?? null);
+  const dataDir = join(copy, DB);
+  for (const [file, edit] of Object.entries(edits)) {
+    writeFileSync(join(dataDir, file), edit(readFileSync(join(dataDir, file), "utf8")));
+  }
+  expect(await startOf(demo, await damagedCopy(copy, null))).not.toBe("serves all");
+
+  const waysOut = await printedWaysOut(dataDir);
+  expect(waysOut).toMatchObject([{ lostEntries: "0", mayLoseMore: false }]);
+  expect(waysOut[0]?.repairs.map(({ name }) => name)).toContain(repair);
+
+  await followWayOut(waysOut[0]?.script ?? "", dataDir);
+  expect(await countKeys(demo, copy)).toBe(ALL);
+  expect(await printedWaysOut(dataDir)).toEqual([]);
 });
 
-test("an address that is not the log's is damage", async (context) => {
-  const copy = await damagedCopy((await storeOf(context))[1], null);
-  const file = join(copy, DB, "info.yaml");
-  writeFileSync(file, readFileSync(file, "utf8").replace(HOST, "127.0.79.2"));
-  expect(wayOutOf(copy)).toContain(DB);
-});
+async function countKeys(demo: string, copy: string): Promise<number> {
+  await using node = startNode(demo, copy);
+  await vi.waitFor(async () => expect(await answerOf("PUT", 0), node.output()).toBe("done\n"), { timeout: 20_000 });
 
-test("the way out of a damaged snapshot loses nothing", async (context) => {
-  const [demo, made] = await storeOf(context);
-  const copy = await damagedCopy(made, "snapshot-byte");
-  for (const file of globSync(/Move (\S+) away/.exec(wayOutOf(copy))?.[1] ?? "none", { cwd: join(copy, DB) }))
-    rmSync(join(copy, DB, file));
-  expect(await startOf(demo, copy)).toBe("serves all");
-});
+  let count = 0;
+  for (let key = 1; key <= ALL; key++) {
+    if ((await answerOf("GET", key)) === `${valueOf(key)}\n`) count++;
+  }
+  return count;
+}

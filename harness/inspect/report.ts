@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import type { WayOut } from "./way-out.ts";
 
 export type StoreKind = "dqlite" | "etcd";
 
@@ -81,8 +82,8 @@ export interface StoreReport {
   /** The state of etcd's bbolt database. Null for dqlite. */
   readonly backend: EtcdBackendState | null;
   readonly findings: readonly Finding[];
-  /** For a damaged folder: how to get the most out of this folder alone. Null if there is no known way. */
-  readonly wayOut: string | null;
+  /** For a damaged folder: the known ways to recover from it alone, the least loss first. */
+  readonly waysOut: readonly WayOut[];
   readonly unchecked: readonly UncheckedRange[];
   /** SHA-256 by file name. Empty for etcd, because its files differ even between healthy members. */
   readonly digests: ReadonlyMap<string, string>;

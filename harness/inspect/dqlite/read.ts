@@ -1,9 +1,10 @@
 /** Reads a dqlite folder (MicroK8s: `/var/snap/microk8s/current/var/kubernetes/backend`). */
 import { hash } from "node:crypto";
 import { check, Inspector, type FolderView, type ViewedFile } from "../folder-view.ts";
-import { splitLogAtGaps, max, type MemberIdentity, type StoreReport } from "../report.ts";
+import { isDamaged, splitLogAtGaps, max, type MemberIdentity, type StoreReport } from "../report.ts";
 import { CLOSED_SEGMENT_PATTERN, MEMBERSHIP_CHANGE_KIND, readSegments, type SegmentEntry } from "./segments.ts";
 import { decodeMembership, readSnapshots, SNAPSHOT_RE } from "./snapshot.ts";
+import { dqliteWaysOut } from "./ways-out.ts";
 
 /** Reads a dqlite data folder. Damage is listed in the report's findings instead of being thrown. */
 export function readDqlite(view: FolderView): StoreReport {
@@ -34,9 +35,10 @@ export function readDqlite(view: FolderView): StoreReport {
   const servers = (membershipChange && decodeMembership(membershipChange.data)) ?? newestSnapshot?.servers ?? [];
   const [identity, forcedReconfigIndex] = [identityOf(view), checkTerms(folder, entries, currentTerm)];
   checkSettings(folder, identity, servers);
-  return {
+
+  const report: StoreReport = {
     ...log,
-    wayOut: wayOutOf(folder, log.last?.index ?? 0n, servers),
+    waysOut: [],
     folder: view.path,
     store: "dqlite",
     identity,
@@ -50,6 +52,7 @@ export function readDqlite(view: FolderView): StoreReport {
     unchecked: folder.unchecked,
     digests: fileDigestsOf(view),
   };
+  return { ...report, waysOut: isDamaged(report) ? dqliteWaysOut(view, report) : [] };
 }
 
 /** Matches an address in YAML's block or flow style. */
@@ -75,24 +78,6 @@ function checkSettings(
   const loggedAddress = servers.find(({ id }) => id === memberId)?.address ?? address;
   if (address !== null && loggedAddress !== address)
     folder.report("damage", "info.yaml", `says ${address}, but the log says ${loggedAddress}; dqlite does not serve`);
-}
-
-/** Finds a repair that loses nothing. There is one if only the settings or snapshots that the log covers are damaged. */
-function wayOutOf({ findings, view }: Inspector, lastIndex: bigint, servers: StoreReport["servers"]): string | null {
-  const members = servers.map(({ address, id }) => `{ID: ${id}, Address: "${address}"}`).join(", ");
-  // Without a closed segment, the indexes of the log are not known.
-  const hasIndexes = view.files.some(({ name }) => CLOSED_SEGMENT_PATTERN.test(name));
-  const repairs = findings
-    .filter(({ kind }) => kind === "damage")
-    .map(({ file }) => {
-      if (file === "cluster.yaml" && members !== "") return `write the log's members into cluster.yaml: [${members}]`;
-      if (file === "info.yaml" && members !== "")
-        return `write this member into info.yaml, and run it at that address: one of ${members}`;
-      const [snapshot, , index] = SNAPSHOT_RE.exec(file ?? "") ?? [];
-      const isCovered = index !== undefined && hasIndexes && BigInt(index) <= lastIndex;
-      return isCovered ? `the log covers the damaged snapshot. Move ${snapshot}* away` : null;
-    });
-  return repairs.length === 0 || repairs.includes(null) ? null : [...new Set(repairs)].join("; ");
 }
 
 /** Returns the highest raft index in any file name. Open segments have no index in their names. */

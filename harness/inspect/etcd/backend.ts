@@ -49,6 +49,8 @@ const HEADER_BYTES = 16;
 const BRANCH_PAGE = 1;
 const LEAF_PAGE = 2;
 const BUCKET_FLAG = 1;
+/** A branch has at least two children, so no sound tree is this deep. A deeper one could overflow the stack. */
+const MAX_TREE_DEPTH = 64;
 
 /** Walks a bbolt database from the newer of its two meta pages, and calls `visit` for every key. */
 function walkBoltDatabase(folder: Inspector, { name, sizeBytes }: ViewedFile, visit: KeyValueVisitor): void {
@@ -61,10 +63,11 @@ function walkBoltDatabase(folder: Inspector, { name, sizeBytes }: ViewedFile, vi
   const visitedPages = new Uint8Array(
     Math.min(Number(pageCount), Math.ceil(sizeBytes / Math.max(pageBytes, HEADER_BYTES)) + 1),
   );
-  const walkPage = (bucket: string, id: bigint): void => {
+  const walkPage = (bucket: string, id: bigint, depth: number): void => {
     const atByte = Number(id) * pageBytes;
     const checkAndWalkPage = (): void => {
       check(id >= 2n && id < pageCount, `page ${id} is out of range`);
+      check(depth <= MAX_TREE_DEPTH, `page ${id} lies below more than ${MAX_TREE_DEPTH} others`);
       check(visitedPages[Number(id)] !== 1, `page ${id} is used twice`);
       visitedPages[Number(id)] = 1;
       const header = folder.view.read(name, atByte, pageBytes);
@@ -72,13 +75,22 @@ function walkBoltDatabase(folder: Inspector, { name, sizeBytes }: ViewedFile, vi
       const [storedId, pages] = [header.readBigUInt64LE(0), 1 + header.readUInt32LE(12)];
       check(storedId === id, `page ${id} has the id ${storedId}`);
       check(id + BigInt(pages) <= pageCount, `page ${id} covers ${pages} pages, more than are in use`);
-      walkElements(bucket, pages === 1 ? header : folder.view.read(name, atByte, pages * pageBytes), `page ${id}`);
+      walkElements(
+        bucket,
+        pages === 1 ? header : folder.view.read(name, atByte, pages * pageBytes),
+        `page ${id}`,
+        depth,
+      );
     };
     folder.parse(name, checkAndWalkPage, id < pageCount ? atByte : null);
   };
-  const walkElements = (bucket: string, page: Buffer, pageLabel: string): void => {
+  const walkElements = (bucket: string, page: Buffer, pageLabel: string, depth: number): void => {
     for (const { child, isBucket, key, value } of parsePageElements(page, pageLabel)) {
-      if (child !== null) walkPage(bucket, child);
+      check(
+        !isBucket || (bucket === "" && key.length > 0),
+        `${pageLabel} has a nested or unnamed bucket, unlike etcd's`,
+      );
+      if (child !== null) walkPage(bucket, child, depth + 1);
       else if (isBucket) folder.parse(name, () => walkBucket(String(key), value));
       else visit(bucket, key, value);
     }
@@ -87,10 +99,10 @@ function walkBoltDatabase(folder: Inspector, { name, sizeBytes }: ViewedFile, vi
   const walkBucket = (bucket: string, value: Buffer): void => {
     check(value.length >= HEADER_BYTES, "a bucket has no root");
     const root = value.readBigUInt64LE(0);
-    if (root === 0n) walkElements(bucket, value.subarray(HEADER_BYTES), "the inline page of a bucket");
-    else walkPage(bucket, root);
+    if (root === 0n) walkElements(bucket, value.subarray(HEADER_BYTES), "the inline page of a bucket", 0);
+    else walkPage(bucket, root, 0);
   };
-  walkPage("", meta.rootPage);
+  walkPage("", meta.rootPage, 0);
 }
 
 /** Parses a page's elements. Each holds its key's offset and length; a leaf element also has flags and a value length. */

@@ -1,17 +1,23 @@
 /** Reads an etcd data folder (`--data-dir`, or its `member` folder). */
 import { crc32c } from "../checksums.ts";
 import { check, Inspector, type FolderView } from "../folder-view.ts";
-import { comparePositions, splitLogAtGaps, max, type Position, type StoreReport } from "../report.ts";
+import { comparePositions, isDamaged, splitLogAtGaps, max, type Position, type StoreReport } from "../report.ts";
 import { readBackend } from "./backend.ts";
 import { readMessage } from "./wal-frame.ts";
 import { numberedFiles, readWal } from "./wal.ts";
+import { etcdWaysOut, type EtcdFolder } from "./ways-out.ts";
 
 /** Reads an etcd data folder. Damage is listed in the report's findings instead of being thrown. */
 export function readEtcd(view: FolderView): StoreReport {
+  const folder = readFolder(view);
+  return { ...folder.report, waysOut: isDamaged(folder.report) ? etcdWaysOut(folder) : [] };
+}
+
+function readFolder(view: FolderView): EtcdFolder {
   const folder = new Inspector(view);
   const memberPrefix = view.files.some(({ name }) => name.startsWith("member/")) ? "member/" : "";
   const wal = readWal(folder, `${memberPrefix}wal/`);
-  const isWalWhole = folder.findings.every(({ kind }) => kind !== "damage");
+  const isWalWhole = folder.findings.every((finding) => finding.kind !== "damage" || wal.ignoredDamage.has(finding));
   const snapFiles = new Inspector(view);
   const snapshots = numberedFiles(folder, `${memberPrefix}snap/`, "snap").flatMap(([file, term, index]) => {
     const position = snapFiles.read(file, (bytes) => readSnapFile(bytes, { term, index }));
@@ -60,18 +66,10 @@ export function readEtcd(view: FolderView): StoreReport {
     folder.report("note", null, `it was started with --force-new-cluster, and diverges from entry ${wal.forkIndex} on`);
   for (const { name } of view.files)
     if (name.endsWith(".snap.broken")) folder.report("note", name, "etcd found this file corrupt and set it aside");
-  // Only etcdutl writes a snapshot in term 1. The restored data is then in the database and not in the WAL.
-  const isRestored = wal.snapshots.some(({ index, term }) => term === 1n && index > 0n);
-  const hasAllEntries =
-    log.log.length === 1 && log.log[0]?.firstIndex === 1n && wal.entries.at(-1)?.index === lastIndex;
-  let wayOut: string | null = null;
-  if (isLogWhole && hasAllEntries && !isRestored && (!isDbWhole || (appliedIndex ?? 0n) <= lastIndex))
-    wayOut = `the log is whole from entry 1. Move ${memberPrefix}snap/* away, and etcd rebuilds all keys at its start`;
-  else if (isDbWhole && appliedIndex !== null)
-    wayOut = `the database is readable up to entry ${appliedIndex}. Restore a new cluster from it, which loses any later entries: etcdutl snapshot restore ${dbPath} --skip-hash-check`;
-  return {
+
+  const report: StoreReport = {
     ...log,
-    wayOut: folder.findings.some(({ kind }) => kind === "damage") ? wayOut : null,
+    waysOut: [],
     folder: view.path,
     store: "etcd",
     identity: { clusterId: wal.clusterId, memberId: wal.memberId, address: null },
@@ -85,6 +83,10 @@ export function readEtcd(view: FolderView): StoreReport {
     unchecked: folder.unchecked,
     digests: new Map(),
   };
+  const without = (names: readonly string[]): EtcdFolder =>
+    readFolder({ ...view, files: view.files.filter(({ name }) => !names.includes(name)) });
+
+  return { view, report, wal, memberPrefix, isWalWhole, isDbWhole, without };
 }
 
 function readSnapFile(bytes: Buffer, expectedPosition: Position): Position {

@@ -1,6 +1,6 @@
 /** Replays the files `<sequence>-<first index>.wal` as one log (etcd server/storage/wal/util.go; wal.go, ReadAll). */
 import { check, type Inspector, type ViewedFile } from "../folder-view.ts";
-import { logEntryDigest, max, type LogEntry, type Position } from "../report.ts";
+import { logEntryDigest, max, type Finding, type LogEntry, type Position } from "../report.ts";
 import {
   CHECKSUM_RECORD,
   ENTRY_RECORD,
@@ -49,8 +49,14 @@ export function readWal(folder: Inspector, prefix: string): ReplayedWal {
       // Also replay the records after the damage, to learn how far the log reached.
       for (const record of [...records, ...(damage?.later ?? [])])
         folder.parse(name, () => log.apply(record, name), record.atByte);
-      for (const { anomaly, atByte } of records)
-        if (anomaly !== null) folder.report("damage", name, `corrupt record (${anomaly}); etcd ignores this`, atByte);
+      for (const { anomaly, atByte } of records) {
+        if (anomaly === null) continue;
+
+        const what = `corrupt record (${anomaly}); etcd ignores this`;
+        const finding: Finding = { kind: "damage", file: name, atByte, what };
+        folder.findings.push(finding);
+        log.ignoredDamage.add(finding);
+      }
       if (damage === null) lastCrc = records.at(-1)?.checksum ?? previousCrc;
       else reportDamage(folder, name, damage, isLast, log);
     });
@@ -102,6 +108,8 @@ export class ReplayedWal {
   forkIndex: bigint | null = null;
   /** True if etcd would truncate the last WAL file at the damage and then start. */
   truncatesOnStart = false;
+  /** The damage that has no effect on etcd. */
+  readonly ignoredDamage: Set<Finding> = new Set();
   readonly entries: LogEntry[] = [];
   readonly snapshots: Position[] = [];
   readonly #startsAfter: bigint;

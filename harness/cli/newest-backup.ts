@@ -1,0 +1,57 @@
+/** Picks the backup to check from a folder of backups. */
+import { join } from "node:path";
+import { readdirSync, statSync } from "node:fs";
+import { badInput, DrillError, messageOf, plural, tryOr } from "../core/index.ts";
+import { detectStoreKinds } from "../inspect/index.ts";
+
+/** `etcdctl snapshot save` writes to NAME.part, and renames that when it is done. */
+const UNFINISHED_NAME = /\.(?:part|partial|tmp)$/;
+/** Every other file counts as a backup whatever it holds, so that an empty one is not passed over. */
+const COMPANION_NAME = /^\.|\.(?:log|txt|md|json|ya?ml|sh|lock|sig)$/i;
+const CHECKSUM_NAME = /(?:^|\.)(?:md5|sha\d+)(?:sums?)?$/i;
+
+interface ChosenBackup {
+  /** The file to check, in the form in which the user typed the path. */
+  readonly file: string;
+  readonly notes: readonly string[];
+}
+
+/**
+ * Returns the file that was modified last if `path` is a folder, and otherwise `label`, the path as the user typed it.
+ * @throws DrillError `usage` for a folder without a backup; `environment` if it cannot be listed.
+ */
+export function newestBackup(path: string, label: string): ChosenBackup {
+  if (!tryOr(() => statSync(path).isDirectory(), false)) return { file: label, notes: [] };
+
+  const names = filesByAge(path, label);
+  if (detectStoreKinds(names).length > 0) throw badInput(`${label} is a data folder. Omit --max-age and --restore.`);
+
+  const unfinished = names.filter((name) => UNFINISHED_NAME.test(name));
+  const notes = unfinished.map((name) => `${join(label, name)} is a backup that failed, or is still being written.`);
+
+  const otherNames = [UNFINISHED_NAME, COMPANION_NAME, CHECKSUM_NAME];
+  const backups = names.filter((name) => !otherNames.some((pattern) => pattern.test(name)));
+  const newest = backups.at(-1);
+  if (newest === undefined) {
+    const remedy = "Name a backup or its folder. For a data folder, omit --max-age and --restore.";
+    throw badInput([`There is no backup directly in ${label}.`, ...notes, remedy].join(" "));
+  }
+
+  const choice = `It is the newest of ${plural(backups.length, "backup")} in ${label}, by modification time.`;
+  return { file: join(label, newest), notes: [choice, ...notes] };
+}
+
+/** Returns the names of the folder's files, oldest first. */
+function filesByAge(path: string, label: string): readonly string[] {
+  try {
+    const files = readdirSync(path).flatMap((name) => {
+      const stats = statSync(join(path, name), { throwIfNoEntry: false });
+      return stats?.isFile() === true ? [{ name, modifiedMs: stats.mtimeMs }] : [];
+    });
+
+    files.sort((a, b) => a.modifiedMs - b.modifiedMs || a.name.localeCompare(b.name));
+    return files.map(({ name }) => name);
+  } catch (cause) {
+    throw new DrillError("environment", "backup", `${label} cannot be read: ${messageOf(cause)}.`, { cause });
+  }
+}

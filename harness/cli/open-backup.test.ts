@@ -1,0 +1,90 @@
+import { utimesSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { gzipSync } from "node:zlib";
+import { expect, test } from "vitest";
+import { gzipBomb, snapshotOf, tarOf, zipOf, type ArchiveEntry } from "../../fixtures/inspect/archives.ts";
+import { runInspect } from "../../fixtures/inspect/command.ts";
+import { checkMalformedBackups } from "../../fixtures/inspect/malformed-backups.ts";
+import { capturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
+
+const SNAPSHOT = snapshotOf(3);
+const EMPTY = Buffer.of();
+
+/** Writes the files, each an hour newer than the one before, and runs `inspect` in their folder. */
+async function inspectFiles(files: Readonly<Record<string, Buffer>>, ...args: readonly string[]) {
+  using terminal = capturedTerminal();
+  let seconds = Date.now() / 1000 - 24 * 3600;
+
+  for (const [name, content] of Object.entries(files)) {
+    seconds += 3600;
+    writeFileSync(join(terminal.cwd, name), content);
+    utimesSync(join(terminal.cwd, name), seconds, seconds);
+  }
+
+  return await runInspect(terminal.cwd, ...args);
+}
+
+function entry(content: Buffer): ArchiveEntry {
+  return { name: "../entry", content };
+}
+
+function answer(code: number, text: string): unknown {
+  return { code, out: expect.stringContaining(text) as string };
+}
+
+test.for(
+  Object.entries({
+    "a plain file": SNAPSHOT,
+    "a tar in a zip": zipOf(entry(tarOf(entry(SNAPSHOT)))),
+    "a tar with a folder that has a size": tarOf({ ...entry(EMPTY), type: "5", size: 4096 }, entry(SNAPSHOT)),
+    "a padded gzip in a tar": tarOf(entry(Buffer.concat([gzipSync(SNAPSHOT), Buffer.alloc(3e6)]))),
+  }),
+)("passes a snapshot in %s without promising a restore", async ([, backup]) => {
+  expect(await inspectFiles({ backup }, "backup")).toEqual(answer(0, "No damage found; `--restore` tries it"));
+});
+
+test("does not pass a snapshot without keys", async () => {
+  expect(await inspectFiles({ backup: snapshotOf(0) }, "backup")).toEqual(answer(4, "It holds no key"));
+});
+
+test.for(
+  Object.entries({
+    "a zip in a tar": tarOf(entry(zipOf(entry(SNAPSHOT)))),
+    "a zip in a gzip": gzipSync(zipOf(entry(SNAPSHOT))),
+    "a zip that uses bzip2": zipOf({ ...entry(SNAPSHOT), method: 12 }),
+    "four layers": gzipSync(gzipSync(gzipSync(gzipSync(SNAPSHOT)))),
+  }),
+)("refuses %s without calling it damaged", async ([, backup]) => {
+  expect(await inspectFiles({ backup }, "backup")).toEqual(answer(2, "Unpack it first"));
+});
+
+test.for(
+  Object.entries({
+    zeros: () => gzipBomb(EMPTY, 100),
+    "a database in two layers": () => gzipSync(gzipBomb(SNAPSHOT, 1000)),
+    "several entries": () => tarOf(entry(gzipBomb(EMPTY, 20)), entry(gzipBomb(EMPTY, 20))),
+    "a zip entry": () => zipOf(entry(Buffer.alloc(33e6))),
+  }),
+)("stops unpacking a bomb made of %s", async ([, build]) => {
+  expect(await inspectFiles({ backup: build() }, "backup")).toEqual(answer(2, "over 200 times its size"));
+});
+
+test("checks the newest backup of a folder, and names the unfinished ones", async () => {
+  const files = { "z.db": EMPTY, "a.db": SNAPSHOT, "a.db.sha256": EMPTY, "b.db.part": EMPTY, "cron.log": EMPTY };
+  const result = await inspectFiles(files, ".", "--max-age=26h");
+
+  expect(result).toEqual(answer(0, "b.db.part is a backup that failed"));
+  expect(result.out).toMatch(/^a\.db: /);
+});
+
+test("fails a folder whose newest backup is empty", async () => {
+  expect(await inspectFiles({ old: SNAPSHOT, new: EMPTY }, ".", "--max-age=26h")).toEqual(answer(1, "it is empty"));
+});
+
+test("refuses a folder with only unfinished backups", async () => {
+  expect(await inspectFiles({ "a.part": SNAPSHOT }, ".", "--max-age=26h")).toEqual(answer(2, "a.part is a backup"));
+});
+
+test("answers 200 malformed backups without a crash, a hang or a leftover", async () => {
+  expect(await checkMalformedBackups(200)).toEqual(new Set([0, 1, 2, 4]));
+});
