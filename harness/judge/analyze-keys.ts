@@ -102,12 +102,15 @@ function analyzeMemberKeys(keys: Keys, facts: Facts, ruledOutDeletes: readonly W
     canDetectDuplicates ||= canDetectDuplicate(history, storedKey, verdict, facts);
     const duplicate = findDuplicatePut(history, storedKey, verdict, isPreReset);
     if (duplicate !== null) duplicates.set(key, duplicate.text);
-    for (const { atMs, outcome, sentAtMs, valueHash } of history.writes)
-      if (outcome === "acknowledged" && atMs < runbookStartMs && storedKey.valueHash === valueHash)
+    for (const { atMs, outcome, sentAtMs, valueHash } of history.writes) {
+      if (outcome === "acknowledged" && atMs < runbookStartMs && storedKey.valueHash === valueHash) {
         newestKeptWriteSentAtMs = Math.max(newestKeptWriteSentAtMs, sentAtMs);
+      }
+    }
   }
-  for (const [key, storedKey] of unvisitedKeyCount > 0 ? keys : [])
+  for (const [key, storedKey] of unvisitedKeyCount > 0 ? keys : []) {
     if (!histories.byKey.has(key)) verdicts.set(key, explainKey({ key, writes: [] }, storedKey));
+  }
 
   const mayBeLost = (write: WriteEntry): boolean =>
     isAfterRecoveryPoint(write) || (write.atMs > newestKeptWriteSentAtMs && write.atMs < runbookStartMs);
@@ -157,11 +160,12 @@ export function findDuplicatePut(
   const [firstWrite] = writes;
   if (index < 0 || firstWrite === undefined) return null;
   const ackedRevision = rewritten?.revision ?? null;
-  if (rewritten !== null && ackedRevision !== null && storedKey.revision !== null && !isPreReset(rewritten))
+  if (rewritten !== null && ackedRevision !== null && storedKey.revision !== null && !isPreReset(rewritten)) {
     return {
       kind: "rewritten",
       text: `at revision ${storedKey.revision} what was acknowledged at revision ${ackedRevision}`,
     };
+  }
   const { version } = storedKey;
   // Fast path: most keys are put once.
   if (version === null || version === "1" || isPreReset(firstWrite)) return null;

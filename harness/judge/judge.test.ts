@@ -336,7 +336,8 @@ describe("the bytes of result.json", () => {
   });
 
   test("hold for every cut of the ledger: also a run that broke has a result", () => {
-    for (let atMs = 0; atMs < AT.end; atMs += 1500)
+    for (let atMs = 0; atMs < AT.end; atMs += 1500) {
       expect(() => serializeResult(judge(cutAt(healthy, atMs)))).not.toThrow();
+    }
   });
 });

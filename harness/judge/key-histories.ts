@@ -33,8 +33,9 @@ export function keyHistories(entries: readonly LedgerEntry[]): WriteHistories {
   for (const history of byKey.values()) if (history.writes.length > 1) violations.push(...violationsOf(history));
   const transactionWrites = writes.filter(({ transaction }) => transaction !== null);
   const transactions = Map.groupBy(transactionWrites, ({ id, transaction }) => transaction ?? id);
-  for (const [id, parts] of transactions)
+  for (const [id, parts] of transactions) {
     if (!haveSameReply(parts)) violations.push(`transaction ${id}: its parts do not have one answer`);
+  }
   return { byKey, writes, transactions, violations };
 }
 
@@ -81,15 +82,17 @@ export function writesThatMayApplyLate(ledger: Ledger, writes: readonly WriteEnt
   const unansweredWrites = writes.filter((write) => write.outcome === "unknown");
   const events = entriesOf(ledger, "process").filter(({ event }) => event !== "signalled");
   const hasProcessEvents = (node: string): boolean => events.some((event) => event.node === node);
-  if (stoppedMs === undefined || !startingNodes(nodeInfosOf(ledger)).every(hasProcessEvents))
+  if (stoppedMs === undefined || !startingNodes(nodeInfosOf(ledger)).every(hasProcessEvents)) {
     return new Set(unansweredWrites);
+  }
   // The start time of the oldest process that outlived the workload, or -Infinity if only its exit is recorded.
   let oldestProcessStartMs = Infinity;
   for (const processEvents of Map.groupBy(events, ({ node, pid, process }) => `${node} ${process} ${pid}`).values()) {
     for (const [index, { atMs, event }] of processEvents.entries()) {
       const [previous, next] = [processEvents[index - 1], processEvents[index + 1]];
-      if (event === "started" && (next?.event !== "exited" || next.atMs >= stoppedMs))
+      if (event === "started" && (next?.event !== "exited" || next.atMs >= stoppedMs)) {
         oldestProcessStartMs = Math.min(oldestProcessStartMs, atMs);
+      }
       if (event === "exited" && previous?.event !== "started" && atMs >= stoppedMs) oldestProcessStartMs = -Infinity;
     }
   }

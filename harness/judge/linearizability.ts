@@ -110,8 +110,9 @@ function placeOperation(order: SearchState, index: number): SearchState {
 
 /** Returns the state after the operation, or null if the operation is impossible in this state. */
 function stateAfter(state: State, { action }: RegisterOperation, writtenValueIds: ReadonlySet<string>): State | null {
-  if (action.kind === "write")
+  if (action.kind === "write") {
     return action.writes.reduce((copy, { key, value }) => copy.set(key, value), new Map(state));
+  }
   // If the key's initial value is unknown, the first read defines it, unless a write in this history produces it.
   if (state.has(action.key) || (action.value !== null && writtenValueIds.has(valueIdOf(action)))) return null;
   return new Map(state).set(action.key, action.value);

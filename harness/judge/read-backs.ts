@@ -112,8 +112,9 @@ function keysIn(pages: readonly Page[]) {
 function whyIncomplete(ledger: Ledger, end?: EntryOf<"read-back-end">, marker?: EntryOf<"marker">): string | null {
   if (end === undefined) return "it was not read back";
   if (!end.complete) return end.reason ?? "it was read in part only";
-  if (marker?.acknowledged !== true || (hasRevisions(ledger) && marker.revision === null))
+  if (marker?.acknowledged !== true || (hasRevisions(ledger) && marker.revision === null)) {
     return "there was no marker write before the read-back";
+  }
   // Compare the value of the last write (`marker`) too: a diverged member can have another write at that revision.
   return marker.valueHash !== null && end.markerValueHash === marker.valueHash
     ? null

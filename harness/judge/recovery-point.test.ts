@@ -58,8 +58,9 @@ describe("a backup", () => {
   });
 
   test("that lacks whole transactions is not said to have kept their deletes: those keys are gone, too", () => {
-    for (const untilMs of [0, MUST_HOLD_UNTIL_MS])
+    for (const untilMs of [0, MUST_HOLD_UNTIL_MS]) {
       expect(find(restoredTo(untilMs, [stepOf("save", 9900)]), "transactions-atomic").outcome).toBe("passed");
+    }
   });
 
   test("starts at the marked step, even if an earlier step has the same name", () => {

@@ -32,8 +32,9 @@ export interface RecoveryPoint {
 export function rollbackEndMs(ledger: Ledger, timeline: Timeline): number | null {
   const { control, recoveryPoint } = ledger.header.plan;
   const { injectedAtMs, runbookEndedAtMs, runbookStartedAtMs } = timeline;
-  if (runbookStartedAtMs === null || recoveryPoint.kind !== "backup" || control.kind !== "none")
+  if (runbookStartedAtMs === null || recoveryPoint.kind !== "backup" || control.kind !== "none") {
     return runbookStartedAtMs;
+  }
   const members = new Set(entriesOf(ledger, "log-scan").map(({ node, process }) => `${node}/${process}`));
   const [running, allStoppedAtMs] = [new Set<string>(), [] as number[]];
   let firstStartMs = Infinity;
@@ -76,16 +77,18 @@ export function pointOf(ledger: Ledger, timeline: Timeline, histories: WriteHist
       : { ...recordedPoint, revision: minBackupRevision(ledger) };
   const revision = entry?.revision;
   const isPastRecoveryPoint = entry === undefined ? null : afterRecoveryPointPredicate(ledger, entry, histories);
-  if (entry === undefined || isPastRecoveryPoint === null || endMs === null)
+  if (entry === undefined || isPastRecoveryPoint === null || endMs === null) {
     return { revision, isKnown: false, ...allMustSurvive(endMs !== null) };
+  }
   // A backup is older than the fault. What an emptied store has taken since then has low revisions.
   const faultAtMs = recoveryPoint.kind === "backup" ? (timeline.injectedAtMs ?? Infinity) : Infinity;
   const isAfter = (write: WriteEntry): boolean =>
     write.atMs < endMs && (isPastRecoveryPoint(write) || (write.revision !== null && write.sentAtMs > faultAtMs));
   // Find the earliest time at which the store had certainly moved past the state that the recovery must keep.
   let pastPointAtMs = entry.atMs;
-  for (const write of histories.writes)
+  for (const write of histories.writes) {
     if (write.outcome === "acknowledged" && write.atMs < pastPointAtMs && isAfter(write)) pastPointAtMs = write.atMs;
+  }
   return {
     revision,
     isKnown: true,
@@ -161,9 +164,11 @@ export function createRollbackChecks(
   { histories, isAfterRecoveryPoint, isPreReset, runbookStartMs }: Facts,
 ): RollbackChecks {
   const postRunbookReadIdByHash = new Map<string | null, number>();
-  for (const { id, op, outcome, sentAtMs, valueHash } of entriesOf(ledger, "operation"))
-    if (op === "get" && outcome === "acknowledged" && valueHash !== null && sentAtMs > (runbookEndedAtMs ?? Infinity))
+  for (const { id, op, outcome, sentAtMs, valueHash } of entriesOf(ledger, "operation")) {
+    if (op === "get" && outcome === "acknowledged" && valueHash !== null && sentAtMs > (runbookEndedAtMs ?? Infinity)) {
       postRunbookReadIdByHash.set(valueHash, id);
+    }
+  }
   // Order the writes by revision or, if the store has no revisions, by the client's timestamps.
   const sortKey = (write: WriteEntry, time: "sentAtMs" | "atMs"): Revision =>
     hasRevisions(ledger) ? revisionOf(write.revision ?? "0") : write[time];

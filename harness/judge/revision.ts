@@ -55,7 +55,9 @@ export function createRevisionKeySet(): RevisionKeySet {
       if (lastRevision === undefined || revision >= lastRevision) {
         revisions.push(revision);
         keys.push(key);
-      } else outOfOrderKeys.set(revision, [...(outOfOrderKeys.get(revision) ?? []), key]);
+      } else {
+        outOfOrderKeys.set(revision, [...(outOfOrderKeys.get(revision) ?? []), key]);
+      }
       return false;
     },
     has,

@@ -54,8 +54,9 @@ describe("without anything planted", () => {
     const left = result.findings.filter(({ outcome }) => outcome === "skipped");
     expect(left.map(({ checkId }) => checkId)).toEqual(expect.arrayContaining([...NOT_JUDGED]));
     expect(left).toEqual(result.findings.filter(({ checkId }) => (CHECKS[checkId].needs ?? "") in UNSUPPORTED));
-    for (const { summary } of left)
+    for (const { summary } of left) {
       expect(summary).toMatch(/^Not judged, since the store does not support [a-z-]+: (it|its|no) /);
+    }
     expect(result.store).toEqual({ unsupported: UNSUPPORTED });
   });
 

@@ -38,11 +38,12 @@ export const AFTER_RECOVERY_CHECKS = {
         return `"${names[index]}" ${state}${result?.detail ? `: ${result.detail}` : ""}`;
       });
       const failure = results.find((result) => result?.holds === false);
-      if (failure !== undefined)
+      if (failure !== undefined) {
         return failed(`Your check ${details[results.indexOf(failure)]}.`, details, {
           fromMs: failure.sentAtMs,
           untilMs: failure.atMs,
         });
+      }
       return results.every((result) => result?.holds === true)
         ? passed(`Your checks hold: ${names.join("; ")}.`, details)
         : inconclusive("Not all of your checks ran before the fault and after the recovery.", details, [
@@ -83,8 +84,9 @@ export const AFTER_RECOVERY_CHECKS = {
       const candidateLines = all("log-line").filter((entry) => entry.atMs >= sinceMs && entry.notBeforeMs <= untilMs);
       const certainLines = candidateLines.filter((entry) => entry.notBeforeMs >= sinceMs && entry.atMs <= untilMs);
       const describe = ({ line, node, process }: EntryOf<"log-line">): string => `${node}: ${process}: ${line}`;
-      if (certainLines.length > 0)
+      if (certainLines.length > 0) {
         return failed(`${certainLines.length} fatal lines were logged after the recovery.`, certainLines.map(describe));
+      }
       const dataGaps = [
         ...candidateLines.map((entry): DataGap => ({
           description: `possibly outside that period: ${describe(entry)}`,
@@ -112,8 +114,9 @@ export const AFTER_RECOVERY_CHECKS = {
       const { all, nodes } = evidence;
       const entries = all("old-data");
       const [firstEntry] = entries;
-      if (firstEntry === undefined)
+      if (firstEntry === undefined) {
         return inconclusive("No lost member was started on its old data.", [], [restartGapReason(evidence.ledger)]);
+      }
       if (firstEntry.event === "none") return skipped(`No old data was tried: ${firstEntry.detail}.`);
       const baselineProbe = quietPeriods(evidence).at(-1)?.probes.at(-1);
       const revived = unique(entries.flatMap(({ event, node }) => (event === "in-use" ? [] : (node ?? []))));
@@ -124,17 +127,20 @@ export const AFTER_RECOVERY_CHECKS = {
       const stillStartingNodes = revived.filter(
         (node) => entries.findLast((entry) => entry.node === node)?.event === "starting",
       );
-      if (stillStartingNodes.length > 0 || baselineProbe === undefined)
+      if (stillStartingNodes.length > 0 || baselineProbe === undefined) {
         return inconclusive("The test of the old data did not finish.", stillStartingNodes);
+      }
       const otherNodes = nodes.filter((node) => !revived.includes(node));
       const silentNodes = otherNodes.filter((node) => !statusOf(all("old-data-probe").at(-1), node)?.members);
-      if (revived.length > 0 && (silentNodes.length > 0 || otherNodes.length === 0))
+      if (revived.length > 0 && (silentNodes.length > 0 || otherNodes.length === 0)) {
         return inconclusive("Not every other member answered the last probe.", silentNodes);
+      }
       const starts = all("process").filter(({ event }) => event === "started");
       const didStart = ({ atMs, node, process }: OldDataEntry): boolean =>
         starts.some((start) => start.atMs >= atMs && start.node === node && start.process === process);
-      if (!entries.filter(({ event }) => event === "starting").every(didStart))
+      if (!entries.filter(({ event }) => event === "starting").every(didStart)) {
         return inconclusive("The ledger does not show that a process was started with the old data.");
+      }
       const results = entries
         .filter(({ event }) => event !== "starting")
         .map((entry) => judgeOldMember(evidence, entry));
@@ -160,20 +166,22 @@ export const AFTER_RECOVERY_CHECKS = {
       const { programs } = ledger.header.environment;
       const newProgram = programs.find(({ name }) => name.endsWith("-next"));
       const oldProgram = programs.find(({ name }) => `${name}-next` === newProgram?.name);
-      if (newProgram === undefined || oldProgram === undefined)
+      if (newProgram === undefined || oldProgram === undefined) {
         return inconclusive("The ledger does not show which version was tried.");
+      }
       const newRelease = `${oldProgram.name} ${newProgram.version}`;
       const crashedMembers = members.filter(
         ({ fatalLine, isRunning }) => !isRunning && fatalLine !== null && !HOST_ERROR_PATTERN.test(fatalLine),
       );
       // If the harness failed to restart a lost member on its old data, it may have left a data folder missing.
       const oldDataTestFailed = all("old-data").some(({ event }) => event === "failed");
-      if (crashedMembers.length > 0 && !oldDataTestFailed)
+      if (crashedMembers.length > 0 && !oldDataTestFailed) {
         return failed(
           `The recovered cluster cannot be upgraded: ${newRelease} does not start on the data of ${crashedMembers.map(({ node }) => node).join(", ")} (${extractErrorField(crashedMembers[0]?.fatalLine ?? "")}), and ${oldProgram.version} did. ` +
             `Before an upgrade, run all members with the latest ${oldProgram.version.split(".", 2).join(".")} release, and drill again with it.`,
           crashedMembers.map(({ fatalLine, node }) => `${node}: ${fatalLine}`),
         );
+      }
       const uncertainties = members.flatMap(({ fatalLine, node, isRunning, write }) => {
         if (!isRunning) return `${node} has ended: ${fatalLine ?? "its log does not say why"}`;
         return write === "acknowledged" ? [] : `${node} took no write in time`;
@@ -209,17 +217,19 @@ function findLogScanGap(evidence: Evidence, node: string, sinceMs: number): Data
 
 function judgeOldMember({ all, nodes }: Evidence, { event, node, refusals, isRunning }: OldDataEntry): CheckResult {
   if (event === "nothing-to-start") return passed(`On ${node} there was nothing to start: it is fenced.`);
-  if (event === "in-use")
+  if (event === "in-use") {
     return nodes.includes(node ?? "")
       ? passed(`${node} was in use again, as one of the recovered members.`)
       : inconclusive(`On ${node} a process was already running that is not a listed member.`);
+  }
   const subject = `The old data of ${node}`;
-  if (refusals.length > 0)
+  if (refusals.length > 0) {
     return isRunning === false || all("old-data").filter((entry) => entry.isRunning).length === 1
       ? passed(`${subject} was refused, as its log shows.`)
       : inconclusive(
           `${subject} was refused by one member, but still runs, and may form a majority with other old members.`,
         );
+  }
   const probe = all("old-data-probe").at(-1);
   const write = probe?.attempts.find((entry) => entry.node === node)?.write;
   // A refused write counts only if the member was running and responding, since a closed port refuses writes too.
@@ -269,13 +279,16 @@ function describeRejoinOrSplitBrain(
 }
 
 function* describeMemberChanges(status: MemberStatus, previous: MemberStatus): Generator<string> {
-  if (status.clusterId !== null && previous.clusterId !== null && status.clusterId !== previous.clusterId)
+  if (status.clusterId !== null && previous.clusterId !== null && status.clusterId !== previous.clusterId) {
     yield `${status.node} was in cluster ${previous.clusterId} and is in ${status.clusterId}`;
+  }
   const [oldIds, newIds] = [previous, status].map(({ members }) => members?.map((member) => member.memberId).sort());
-  if (oldIds && newIds && oldIds.join() !== newIds.join())
+  if (oldIds && newIds && oldIds.join() !== newIds.join()) {
     yield `${status.node} listed ${oldIds.join(", ")} and lists ${newIds.join(", ")}`;
-  if (status.revision !== null && previous.revision !== null && BigInt(status.revision) < BigInt(previous.revision))
+  }
+  if (status.revision !== null && previous.revision !== null && BigInt(status.revision) < BigInt(previous.revision)) {
     yield `the revision of ${status.node} went back from ${previous.revision} to ${status.revision}`;
+  }
 }
 
 /** Matches fatal errors that are caused by the host rather than by the member's data. */

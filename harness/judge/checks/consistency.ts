@@ -23,8 +23,9 @@ export const CONSISTENCY_CHECKS = {
     appliesTo: FULL_RUNS,
     ignoresUnansweredWrites: true,
     judge: (evidence) => {
-      if (evidence.audit.violations.length > 0)
+      if (evidence.audit.violations.length > 0) {
         return inconclusive("The ledger is inconsistent, so linearizability was not checked.");
+      }
       const { injectedAtMs, runbookStartedAtMs, runbookEndedAtMs, steadyAgainSinceMs } = evidence.timeline;
       const disruptedAtMs = Math.min(injectedAtMs ?? Infinity, runbookStartedAtMs ?? Infinity);
       const epochs: Epoch[] = [
@@ -32,15 +33,17 @@ export const CONSISTENCY_CHECKS = {
       ];
       // Writes from before the runbook's end have an unknown effect, because a restore may have dropped them.
       const durableFromMs = runbookEndedAtMs ?? Infinity;
-      if (steadyAgainSinceMs !== null)
+      if (steadyAgainSinceMs !== null) {
         epochs.push({ name: "after convergence", fromMs: steadyAgainSinceMs, untilMs: Infinity, durableFromMs });
+      }
       const epochResults = epochs.map((epoch) => checkEpoch(evidence, epoch));
       const violations = epochResults.flatMap((result) => result.counterexamples);
       const undecidedCount = epochResults.reduce((sum, result) => sum + result.undecided, 0);
       const keyCount = epochResults.reduce((sum, result) => sum + result.keys, 0);
       const examples = violations.slice(0, MAX_COUNTEREXAMPLES).flat();
-      if (violations.length > 0)
+      if (violations.length > 0) {
         return proven(`${violations.length} histories have no order that explains their reads.`, examples);
+      }
       const epochsWithNoRead = epochResults.filter((result) => result.keys === 0).map(({ epoch }) => epoch.name);
       if (epochsWithNoRead.length > 0) return inconclusive(`No read was answered ${epochsWithNoRead.join(" or ")}.`);
       if (undecidedCount > 0) return inconclusive(`${undecidedCount} histories are too large to be searched.`);
@@ -68,38 +71,46 @@ export const CONSISTENCY_CHECKS = {
         const members = audit.readBacks.filter((readBack) => readBack.pass === pass);
         const completeReadBacks = members.filter((member) => member.complete);
         const [firstMember, ...otherMembers] = completeReadBacks;
-        if (otherMembers.length === 0 || completeReadBacks.length < members.length)
+        if (otherMembers.length === 0 || completeReadBacks.length < members.length) {
           uncertainties.push(`${pass}: not every member was read back`);
+        }
         const readBackGaps = members.flatMap(({ gap }) => gap ?? []);
         gaps.push(...readBackGaps);
         // All members must report the same revision for the harness's last write (`marker`), which happened once.
-        for (const { marker, node } of completeReadBacks)
-          if (marker !== null && marker.storedRev !== marker.ackedRev)
+        for (const { marker, node } of completeReadBacks) {
+          if (marker !== null && marker.storedRev !== marker.ackedRev) {
             differences.push(
               `the marker write ${pass}: acknowledged at revision ${marker.ackedRev}, held at ${marker.storedRev} on ${node}`,
             );
-        for (const { lacksMarker, node } of members)
+          }
+        }
+        for (const { lacksMarker, node } of members) {
           if (lacksMarker) differences.push(`the marker write ${pass}: ${node} reached its revision, but lacks it`);
-        for (const other of otherMembers)
-          for (const [key, left, right] of differingKeys(firstMember ?? other, other))
+        }
+        for (const other of otherMembers) {
+          for (const [key, left, right] of differingKeys(firstMember ?? other, other)) {
             differences.push(
               `${printable(key)} ${pass}: ${keyText(left)} on ${firstMember?.node}, ${keyText(right)} on ${other.node}`,
             );
+          }
+        }
         const { differ, comparable } = compareHashes(members);
-        if (differ) differences.push(`${pass}: the members' own hashes differ`);
-        else if (noHashReason === undefined && !comparable) {
+        if (differ) {
+          differences.push(`${pass}: the members' own hashes differ`);
+        } else if (noHashReason === undefined && !comparable) {
           uncertainties.push(`${pass}: the members' own hashes are not comparable`);
           if (readBackGaps.length === 0) gaps.push("unexplained");
         }
       }
       if (differences.length > 0) return proven("Members hold different data.", differences);
       if (plan.steadyState.voters === 1) return skipped("A cluster of one member: there is nothing to compare.");
-      if (uncertainties.length > 0 || nodes.length < 2)
+      if (uncertainties.length > 0 || nodes.length < 2) {
         return inconclusive(
           "It is not known whether all members have the same data.",
           uncertainties,
           nodes.length < 2 ? [] : gaps,
         );
+      }
       const hashClause =
         noHashReason === undefined ? " and by their own hashes" : `; they have no hashes (${noHashReason})`;
       return passed(`All ${nodes.length} members have the same data, key by key${hashClause}.`);
@@ -132,8 +143,9 @@ export const CONSISTENCY_CHECKS = {
         }
       }
       if (provenChanges.length > 0) return proven("The restart changed the members' data.", provenChanges);
-      if (lateChanges.length > 0)
+      if (lateChanges.length > 0) {
         return inconclusive("What differs may be writes that got no reply and were applied late.", lateChanges);
+      }
       const gaps = readBacks.flatMap(({ gap }) => gap ?? []);
       return unreadNodes.length > 0 || nodes.length === 0
         ? inconclusive("It is not known whether the members kept their data over the restart.", unreadNodes, gaps)
@@ -173,15 +185,17 @@ export const CONSISTENCY_CHECKS = {
         return proven(`The revision went back or was reused ${plural(violations.length, "time")}${note}.`, violations);
       }
       if (maxBefore === null) return inconclusive("No write was acknowledged before the runbook began.");
-      if (!all("marker").some((marker) => marker.revision !== null))
+      if (!all("marker").some((marker) => marker.revision !== null)) {
         return inconclusive("No marker write was acknowledged after the recovery.", [], evidence.audit.gaps);
+      }
       const acksThatWentBack = acksAfter.filter(
         (ack) => ack.revision < maxBefore || (ack.revision === maxBefore && ack.makesRevision),
       );
-      if (acksThatWentBack.length === 0)
+      if (acksThatWentBack.length === 0) {
         return passed(
           `All ${acks.length} revisions are in order; the ${acksAfter.length} after the runbook began are above the previous maximum, ${maxBefore}.`,
         );
+      }
       const summary = `The revision went back, as the drill declares: ${acksThatWentBack.length} revisions are not above ${maxBefore}.`;
       return { ...passed(summary), allowed: "The revision went back, as the drill allows." };
     },
@@ -255,8 +269,9 @@ function acknowledgedRevisions({ all }: Evidence): readonly AcknowledgedRevision
     if (op.op === "get" || op.outcome !== "acknowledged" || op.revision === null || !isFirstOfRequest(op)) continue;
     acks.push({ by: op as WriteEntry, revision: revisionOf(op.revision), makesRevision: makesRevision(op) });
   }
-  for (const marker of all("marker"))
+  for (const marker of all("marker")) {
     if (marker.revision !== null) acks.push({ by: marker, revision: revisionOf(marker.revision), makesRevision: true });
+  }
   return acks;
 }
 

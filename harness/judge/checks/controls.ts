@@ -23,22 +23,27 @@ export const CONTROL_CHECKS = {
       if (status === null || injectedAtMs === null) return inconclusive("The control did not start.");
       const fault = evidence.all("fault").find((entry) => entry.targets.length > 0 || entry.fault !== "none");
       if (fault !== undefined) return broken(`A fault was injected: ${fault.fault} on ${fault.targets.join(", ")}.`);
-      if (timeline.detectedAtMs !== null)
+      if (timeline.detectedAtMs !== null) {
         return failed("An alert was raised although nothing was broken.", [], waitSpan);
+      }
       // The observation period needs a known end, or failures during the later rolling restart would count too.
-      if (!waitCompleted && recovery.entriesDuringWait.some(isPostRecoveryEntry))
+      if (!waitCompleted && recovery.entriesDuringWait.some(isPostRecoveryEntry)) {
         return inconclusive("The ledger does not show when the watch ended.");
-      if (status.sawFailedProbe || status.laterOutages > 0)
+      }
+      if (status.sawFailedProbe || status.laterOutages > 0) {
         return failed("The cluster did not stay steady although nothing was broken.", status.lastErrors, waitSpan);
+      }
       if (timeline.firstFailureAtMs !== null) {
         const summary = `With nothing broken, an operation was not acknowledged, ${formatMs(timeline.firstFailureAtMs - injectedAtMs)} after the watch began.`;
         return areFailuresOnlyUnansweredWrites(evidence) ? inconclusive(summary) : failed(summary, [], waitSpan);
       }
-      if (!waitCompleted || !status.isSteadyLongEnough)
+      if (!waitCompleted || !status.isSteadyLongEnough) {
         return inconclusive("The control ran for less than the hold period.", status.problems);
+      }
       const { longestMs } = longestProbeGap(ledger.entries, plan, { nodes, ...waitSpan });
-      if (longestMs > MAX_PROBE_GAP_MS)
+      if (longestMs > MAX_PROBE_GAP_MS) {
         return inconclusive(`No probe ran for ${formatMs(longestMs)}, in which it could have failed.`);
+      }
       return passed(
         `Nothing was broken, no probe or operation failed, and no alert was raised; the longest gap between probes was ${formatMs(longestMs, "up")}.`,
       );
@@ -60,10 +65,11 @@ export const CONTROL_CHECKS = {
       if (all("runbook").some((entry) => entry.part === "recovery")) return inconclusive("The runbook was started.");
       const didConverge = everConverged(evidence);
       const downtimeText = describeDowntime(recovery);
-      if (selfHealing === null)
+      if (selfHealing === null) {
         return didConverge
           ? failed(`The cluster recovered without intervention, ${downtimeText}. So the runbook cannot be credited.`)
           : judgeStayedDown(evidence, timeline.injectedAtMs ?? 0);
+      }
       if (didConverge) return passed(`It healed by itself, as expected (${selfHealing}): ${downtimeText}.`);
       const problems = recovery.endProblems?.ongoing ?? [];
       const summary = `It did not heal by itself, as the scenario declares (${selfHealing}).`;
@@ -88,24 +94,31 @@ export const CONTROL_CHECKS = {
       const { audit, recovery } = evidence;
       if (recovery.status === null) return inconclusive("No fault was injected.");
       const restarts = summarizeRestarts(evidence);
-      if (restarts.missing.length > 0 || restarts.lastAtMs === null)
+      if (restarts.missing.length > 0 || restarts.lastAtMs === null) {
         return inconclusive(
           "Not everything that had stopped was started: the control is invalid.",
           restarts.missing.map((node) => `${node} was not started`),
         );
+      }
       if (!everConverged(evidence)) return judgeStayedDown(evidence, restarts.lastAtMs);
       const recoveryText = `It recovered after a restart alone, ${describeDowntime(recovery)}`;
       const wasClusterDown = clusterDownPredicate(evidence);
       // Ignore writes that were sent while all members were down.
       const lostWrites = audit.lost.filter(({ write }) => !wasClusterDown(write.sentAtMs));
       // If a plain restart loses more data than the runbook may lose, the runbook is needed, so the check passes.
-      if (isBeyondRpo(lostWrites, evidence) || lostWrites.some((loss) => !isLossAllowed(evidence, loss.write.revision)))
+      if (
+        isBeyondRpo(lostWrites, evidence) ||
+        lostWrites.some((loss) => !isLossAllowed(evidence, loss.write.revision))
+      ) {
         return passed(`It recovered after a restart alone, but with ${lostWrites.length} acknowledged writes lost.`);
-      if (!audit.complete || audit.lost.length > lostWrites.length)
+      }
+      if (!audit.complete || audit.lost.length > lostWrites.length) {
         return inconclusive(`${recoveryText}; what it lost is not known.`);
+      }
       const maybeLostCount = [...audit.unknownLost].filter((write) => !wasClusterDown(write.sentAtMs)).length;
-      if (maybeLostCount > 0)
+      if (maybeLostCount > 0) {
         return inconclusive(`${recoveryText}; ${maybeLostCount} of the writes that got no reply may have been lost.`);
+      }
       return failed(
         `${recoveryText}, with ${lostWrites.length} acknowledged writes lost, which the objective allows. So this drill does not show that the runbook is needed.`,
       );
@@ -126,10 +139,11 @@ export const CONTROL_CHECKS = {
       if (!stoppingStep.known) return inconclusive(stoppingStep.reason);
       const { at: failedStep } = stoppingStep;
       // A runbook may stop on purpose on a healthy cluster, but a timeout or a missing command is an accident.
-      if (failedStep !== null && (failedStep.status !== "ran" || couldNotRun(failedStep)))
+      if (failedStep !== null && (failedStep.status !== "ran" || couldNotRun(failedStep))) {
         return inconclusive(
           `The runbook's step ${failedStep.id} gave no conclusive result: ${failedStep.status}, exit ${failedStep.exitCode}.`,
         );
+      }
       const failedStepId = failedStep?.id ?? null;
       const results = checks.map((plan) => ({ id: plan.id, ...runner.apply(plan, evidence) }));
       const summaries = results
@@ -142,25 +156,30 @@ export const CONTROL_CHECKS = {
       const harm = unique([...idsWith("failed"), ...loss]);
       const declaredHarm = expected.kind === "harmful" ? expected.findings : [];
       const undeclaredHarmIds = harm.filter((id) => !declaredHarm.includes(id));
-      if (undeclaredHarmIds.length > 0)
+      if (undeclaredHarmIds.length > 0) {
         return failed(`The runbook does harm that is not expected: ${undeclaredHarmIds.join(", ")}.`, summaries);
-      if (failedStepId !== expected.stopsAt)
+      }
+      if (failedStepId !== expected.stopsAt) {
         return failed(
           `The runbook ${describeRunbookEnd(failedStepId)}, and the scenario says that it ${describeRunbookEnd(expected.stopsAt)}.`,
           summaries,
         );
+      }
       const unseenHarm = declaredHarm.filter((id) => !harm.includes(id) && idsWith("passed").includes(id));
       const provenAbsentHarm = unseenHarm.filter(
         (id) => evidence.audit.totals.unknown === 0 || runner.checks[id].ignoresUnansweredWrites !== true,
       );
-      if (provenAbsentHarm.length > 0)
+      if (provenAbsentHarm.length > 0) {
         return failed(`Expected harm did not occur: ${provenAbsentHarm.join(", ")}.`, summaries);
+      }
       if (idsWith("broken").length > 0) return broken("The harness failed while the runbook was followed.", summaries);
-      if (unseenHarm.length > 0)
+      if (unseenHarm.length > 0) {
         return inconclusive(`It is not known whether expected harm occurred: ${unseenHarm.join(", ")}.`, summaries);
+      }
       const undecidedCheckIds = idsWith("inconclusive", "interrupted");
-      if (undecidedCheckIds.length > 0)
+      if (undecidedCheckIds.length > 0) {
         return inconclusive(`It is not known what else the runbook does: ${undecidedCheckIds.join(", ")}.`, summaries);
+      }
       const impactText = `it ${describeRunbookEnd(failedStepId)}; ${evidence.audit.lost.length} acknowledged writes lost; ${describeDowntime(evidence.recovery)}`;
       return expected.kind === "harmless"
         ? passed(`The runbook does a healthy cluster no harm: ${impactText}.`)
@@ -206,8 +225,9 @@ function summarizeRestarts({ all, startingNodes, timeline }: Evidence): { lastAt
     runbookPhaseStartMs !== undefined &&
     startingNodes.length > 0 &&
     startingNodes.every(wasRunningAtWaitEnd)
-  )
+  ) {
     return { missing: [], lastAtMs: runbookPhaseStartMs };
+  }
   const firstStartMsByNode = new Map(restartEvents.toReversed().map((entry) => [entry.node, entry.atMs]));
   return {
     missing: stoppedNodes.filter((node) => !firstStartMsByNode.has(node)),
@@ -253,18 +273,21 @@ function judgeStayedDown(evidence: Evidence, sinceMs: number): CheckResult {
   const { ledger, nodes, plan, recovery } = evidence;
   const { control } = plan;
   const { waitDurationMs, endProblems } = recovery;
-  if (!("waitMs" in control) || waitDurationMs === null || endProblems === null)
+  if (!("waitMs" in control) || waitDurationMs === null || endProblems === null) {
     return inconclusive("It is not known how long this control had to wait.");
+  }
   if (!recovery.waitCompleted) return inconclusive("The wait was cut short.");
   const { fromMs, untilMs } = spanAfterFault(evidence);
   const waitedMs = untilMs - sinceMs;
   const neededWaitText = `${formatMs(control.waitMs, "up")} are needed: ${control.waitReason}`;
-  if (waitedMs < control.waitMs)
+  if (waitedMs < control.waitMs) {
     return inconclusive(`It was awaited for ${formatMs(waitedMs, "down")} only; ${neededWaitText}.`);
+  }
   const { longestMs } = longestProbeGap(ledger.entries, plan, { nodes, fromMs, untilMs });
   // The cluster could have recovered unnoticed during a gap in the probes.
-  if (longestMs > plan.holdForMs / 2)
+  if (longestMs > plan.holdForMs / 2) {
     return inconclusive(`No probe ran for ${formatMs(longestMs)}, in which it could have converged.`);
+  }
   if (endProblems.ongoing.length === 0) return inconclusive("No probe was failing at the end of the wait.");
   const waitSpan = { fromMs: sinceMs, untilMs };
   return passed(`The cluster did not converge within ${formatMs(waitedMs, "down")}; ${neededWaitText}.`, [], waitSpan);

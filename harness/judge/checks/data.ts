@@ -33,8 +33,9 @@ export const DATA_CHECKS = {
     judge: ({ audit: { readBacks }, nodes }) => {
       const describeReadBack = ({ node, pass, reason }: MemberReadBack): string => `${node} ${pass}: ${reason}`;
       const contradictoryReadBacks = readBacks.filter((readBack) => readBack.isContradictory);
-      if (contradictoryReadBacks.length > 0)
+      if (contradictoryReadBacks.length > 0) {
         return broken("The read-back contradicts itself.", contradictoryReadBacks.map(describeReadBack));
+      }
       const incompleteReadBacks = readBacks.filter((readBack) => !readBack.complete);
       const details = incompleteReadBacks.map(describeReadBack);
       const corruptNodes = [...new Set(readBacks.flatMap(({ gap, node }) => (gap === "corrupt" ? [node] : [])))];
@@ -76,8 +77,9 @@ export const DATA_CHECKS = {
         const summary = `${lostWrites.length} of ${acknowledged} acknowledged writes are lost but should have survived.${backupNote}`;
         return proven(summary, [...lostWrites.map(describeLoss), ...missedPuts]);
       }
-      if (missedPuts.length > 0)
+      if (missedPuts.length > 0) {
         return proven(`${plural(missedPuts.length, "linearizable read")} missed an acknowledged put.`, missedPuts);
+      }
       const startData = judgeStartData(evidence);
       if (startData.outcome === "failed") return startData;
       if (acknowledged === 0) return inconclusive("No write was acknowledged: nothing could be lost.");
@@ -145,15 +147,17 @@ export const DATA_CHECKS = {
       const { anomalies, canDetectDuplicates, totals } = audit;
       const duplicates = [...anomalies.filter(({ kind }) => kind === "duplicated"), ...badReads(audit, "rewritten")];
       const keyCount = countUniqueKeys(duplicates);
-      if (keyCount > 0)
+      if (keyCount > 0) {
         return proven(
           `Writes of ${keyCount} ${keyCount === 1 ? "key" : "keys"} were applied again.`,
           duplicates.map(describeAnomaly),
         );
+      }
       if (totals.attempted === 0) return inconclusive("Nothing was written.");
       if (!audit.complete) return incompleteReadBackResult(audit, "duplicates cannot be ruled out");
-      if (!canDetectDuplicates)
+      if (!canDetectDuplicates) {
         return inconclusive("No key has a recorded revision or version that would show a duplicate.");
+      }
       return passed("Every acknowledged put is stored at its original revision, and no put was applied twice.");
     },
   },
@@ -198,13 +202,16 @@ export const DATA_CHECKS = {
       const forbiddenLossCount = audit.lost.filter((lostWrite) => !lostWrite.afterRecoveryPoint).length;
       const objectiveText = rpoMs === null ? "the runbook promises to keep nothing" : `the RPO is ${formatMs(rpoMs)}`;
       const loss = `${lostCount} acknowledged writes are lost (${formatMs(lostTimeMs(audit.lost, timeline.injectedAtMs), "up")} of data)`;
-      if (forbiddenLossCount > 0)
+      if (forbiddenLossCount > 0) {
         return proven(`${loss}, of which ${forbiddenLossCount} should have survived; ${objectiveText}.`);
+      }
       if (isBeyondRpo(audit.lost, evidence)) return proven(`${loss}, all after the recovery point; ${objectiveText}.`);
-      if (plan.recoveryPoint.kind !== "everything" && audit.recoveryPointRevision === undefined)
+      if (plan.recoveryPoint.kind !== "everything" && audit.recoveryPointRevision === undefined) {
         return inconclusive("No recovery point is recorded.");
-      if (lostCount > 0 && plan.recoveryPoint.kind === "backup" && audit.recoveryPointRevision === "0")
+      }
+      if (lostCount > 0 && plan.recoveryPoint.kind === "backup" && audit.recoveryPointRevision === "0") {
         return inconclusive("No write was acknowledged early enough to be required in the backup.");
+      }
       if (!audit.complete) return incompleteReadBackResult(audit, `the loss is not known; ${objectiveText}`);
       const lateCount = audit.lost.filter(({ write }) => write.sentAtMs > (timeline.injectedAtMs ?? Infinity)).length;
       const allowed = `The restore also discarded ${plural(lateCount, "write")} made after the fault.`;
@@ -233,19 +240,21 @@ function judgeStartData({ all, nodes, timeline }: Evidence): CheckResult {
       .join("; ");
     return text === "" ? [] : [{ text, detail: `${node} ${pass}: ${text}` }];
   });
-  if (losses[0] !== undefined)
+  if (losses[0] !== undefined) {
     return proven(
       `Data from before the drill was not kept: ${losses[0].text}.`,
       losses.map(({ detail }) => detail),
     );
+  }
   if (timeline.steadyAgainSinceMs === null) return notRecoveredResult();
   const unread = nodes.filter((node) => !comparisons.some((entry) => entry.node === node));
   const reasons = [
     ...unread,
     ...comparisons.flatMap(({ node, reason }) => (reason === null ? [] : `${node}: ${reason}`)),
   ];
-  if (reasons.length > 0)
+  if (reasons.length > 0) {
     return inconclusive("The data from before the drill was not read from every member.", reasons);
+  }
   const deleted = comparisons.at(-1)?.differences.find(({ change }) => change === "allowed")?.count;
   return {
     ...passed(` So are the ${itemCount - (deleted ?? 0)} items from before the drill.`),

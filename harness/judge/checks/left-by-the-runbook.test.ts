@@ -689,8 +689,9 @@ test("knowing less of a look never accuses: each of its members unheard", () => 
       "quota-as-promised",
       "cluster-id-as-promised",
       "member-lists-agree",
-    ] as const)
+    ] as const) {
       expect(findingOf(ledger, id).outcome).toBe("inconclusive");
+    }
   }
 });
 

@@ -31,8 +31,9 @@ export const MEMBER_CHECKS = {
       const { injectedAtMs, runbookStartedAtMs, runbookEndedAtMs } = timeline;
       if (injectedAtMs === null) return inconclusive("No fault was injected.");
       // Members may still be joining until the harness stops waiting for the cluster to recover.
-      if (!recovery.waitCompleted || (runbookStartedAtMs !== null && runbookEndedAtMs === null))
+      if (!recovery.waitCompleted || (runbookStartedAtMs !== null && runbookEndedAtMs === null)) {
         return inconclusive("The ledger ends before the recovery was decided.");
+      }
       const fromMs = runbookEndedAtMs ?? injectedAtMs;
       const probe = evidence.inRecovery("cluster-probe").findLast((entry) => entry.sentAtMs >= fromMs);
       if (probe === undefined) return inconclusive("No cluster probe ran after the runbook.");
@@ -46,8 +47,9 @@ export const MEMBER_CHECKS = {
           ...(allNodesKnown ? addressProblems(status, evidence) : []),
         ];
       });
-      if (problems.length > 0)
+      if (problems.length > 0) {
         return failed(`The members are not those that the runbook promises: ${problems[0]}.`, problems);
+      }
       if (nodes.length === 0 || !allNodesKnown) return inconclusive("Not every node is recorded.");
       const silentNodes = nodes.filter((node) =>
         replies.every((status) => status.node !== node || status.members === null),
@@ -88,13 +90,14 @@ export const MEMBER_CHECKS = {
           ? []
           : [`${when}: ${node} was in cluster ${oldId} and is in ${clusterId}; it should have been ${keptOrChanged}`],
       );
-      if (mismatches.length > 0)
+      if (mismatches.length > 0) {
         return failed(
           expectation.clusterId === "any"
             ? "The members report more than one cluster id."
             : "The cluster id is not what the runbook promises.",
           mismatches,
         );
+      }
       if (evidence.timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
       if (oldId === null) return inconclusive("The cluster id before the fault is not known.");
       return passIfReported(evidence, "clusterId", `The cluster id was ${keptOrChanged}, as every member reports.`);
@@ -157,8 +160,9 @@ export const MEMBER_CHECKS = {
           member.isLearner ? `${node} lists ${member.name || member.memberId} as a learner` : [],
         );
       const learnerMessages = quietPeriodProblems(evidence, (statuses) => statuses.flatMap(describeLearners));
-      if (learnerMessages.length > 0)
+      if (learnerMessages.length > 0) {
         return failed("A member is still a learner: it has no vote until somebody promotes it.", learnerMessages);
+      }
       return passIfReported(evidence, "members", "No member listed a learner after the recovery or after the restart.");
     },
   },
@@ -202,8 +206,9 @@ export const MEMBER_CHECKS = {
             oldQuota === null ||
             newQuota === null ||
             (quota === "kept" ? oldQuota === newQuota : BigInt(newQuota) > BigInt(oldQuota))
-          )
+          ) {
             return [];
+          }
           return [`${when}: ${node} had ${oldQuota} bytes and has ${newQuota}`];
         }),
       );
@@ -212,8 +217,9 @@ export const MEMBER_CHECKS = {
       if (mismatches.length > 0) return failed(failureSummary, mismatches);
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
       const nodesWithoutBaseline = nodes.filter((node) => baselineQuota(node) === null);
-      if (nodesWithoutBaseline.length > 0)
+      if (nodesWithoutBaseline.length > 0) {
         return inconclusive(`The quota of ${nodesWithoutBaseline.join(", ")} before the fault is not known.`);
+      }
       const text = quota === "kept" ? "the quota that they had" : "a higher quota than they had";
       return passIfReported(evidence, "quotaBytes", `All ${nodes.length} members have ${text} before the fault.`);
     },
@@ -267,18 +273,22 @@ function* addressProblems(
   for (const { clientUrls, name, peerUrls } of members ?? []) {
     const [peerUrl, clientUrl] = [peerUrls.join(" "), clientUrls.join(" ")];
     const nodeEntry = all("node").find((entry) => entry.peerUrl === peerUrl);
-    if (nodeEntry === undefined)
+    if (nodeEntry === undefined) {
       yield `${node} lists member ${name} at "${peerUrl}", which is the peer address of no node`;
-    else if (seenPeerUrls.has(peerUrl)) yield `${node} lists two members at ${peerUrl}`;
+    } else if (seenPeerUrls.has(peerUrl)) {
+      yield `${node} lists two members at ${peerUrl}`;
+    }
     seenPeerUrls.add(peerUrl);
     // A wrong client URL breaks clients that take their endpoints from the list, such as `etcdctl --cluster`.
-    if (nodeEntry !== undefined && unsupported["member-names"] === undefined && clientUrl !== nodeEntry.clientUrl)
+    if (nodeEntry !== undefined && unsupported["member-names"] === undefined && clientUrl !== nodeEntry.clientUrl) {
       yield `${node} lists ${nodeEntry.node} with the client URLs "${clientUrl}", not ${nodeEntry.clientUrl}`;
+    }
   }
   const selfInMemberList = members?.find((member) => member.memberId === memberId);
   const ownUrl = all("node").find((entry) => entry.node === node)?.peerUrl;
-  if (selfInMemberList !== undefined && !selfInMemberList.peerUrls.includes(ownUrl ?? ""))
+  if (selfInMemberList !== undefined && !selfInMemberList.peerUrls.includes(ownUrl ?? "")) {
     yield `${node} is not listed at its own address`;
+  }
 }
 
 function memberListText({ members }: MemberStatus): string {

@@ -20,7 +20,7 @@ export const PRECONDITION_CHECKS = {
       const { ledger, timeline, plan } = evidence;
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
       const { status, wasSteady } = replayPreFaultProbes(ledger);
-      if (!status.steady)
+      if (!status.steady) {
         return status.sawFailedProbe
           ? broken(
               "The cluster was not steady when the fault was injected.",
@@ -31,6 +31,7 @@ export const PRECONDITION_CHECKS = {
               "It is not known whether the cluster was steady when the fault was injected.",
               status.problems,
             );
+      }
       const minSteadyTime = formatMs(plan.holdForMs);
       return wasSteady
         ? passed(`The cluster had been steady for ${minSteadyTime} or more before the injection.`)
@@ -57,12 +58,14 @@ export const PRECONDITION_CHECKS = {
     parameters: ({ symptoms }) => ({ symptoms }),
     judge: (evidence, { symptoms }) => {
       const { proof, unproven: problems } = confirmFault(evidence, symptoms);
-      if (proof === "confirmed")
+      if (proof === "confirmed") {
         return passed(
           `The probes saw all ${symptoms.length} symptoms of the fault after the injection, and none before.`,
         );
-      if (proof === "inconclusive")
+      }
+      if (proof === "inconclusive") {
         return inconclusive("The probes did not see enough to confirm the fault.", problems);
+      }
       const summary = "The fault was injected, but its symptoms did not appear.";
       return broken(summary, problems, spanBeforeFault(evidence));
     },
@@ -86,11 +89,12 @@ export const PRECONDITION_CHECKS = {
       const allowedActors = new Set(["runbook", "fault", ...(plan.control.kind === "restart-only" ? ["control"] : [])]);
       const forbiddenActions = processActions.filter(({ actor }) => !allowedActors.has(actor ?? ""));
       const interference = [...forbiddenActions, ...strayFaultActions(recovery.entriesDuringWait)].map(describeAction);
-      if (interference.length > 0)
+      if (interference.length > 0) {
         return broken(
           `The harness acted on the cluster ${plural(interference.length, "time")} during the recovery.`,
           interference,
         );
+      }
       const fromMs = timeline.runbookStartedAtMs ?? Infinity;
       const untilMs = (timeline.runbookEndedAtMs ?? Infinity) + DOCKER_EVENT_DELAY_MS;
       // Find actions that are attributed to the runbook although it was not running. Their real cause is unknown.
@@ -106,8 +110,9 @@ export const PRECONDITION_CHECKS = {
         ...actionsOutsideRunbook.map((action) => `${describeAction(action)}, while no runbook was being followed`),
         ...findRepliesWithoutProcess([...earlierEvents, ...recovery.entriesDuringWait]),
       ];
-      if (unexplainedChanges.length > 0)
+      if (unexplainedChanges.length > 0) {
         return inconclusive("The cluster changed in a way that no recorded action explains.", unexplainedChanges);
+      }
       if (!recovery.waitCompleted) return inconclusive("The ledger ends before the recovery was decided.");
       const runbookActionCount = processActions.filter((entry) => entry.actor === "runbook").length;
       const autoRestartNote =
@@ -136,8 +141,9 @@ export const PRECONDITION_CHECKS = {
       const leftoverAudits = all("residue");
       const leftovers = leftoverAudits.flatMap((entry) => [...entry.processes, ...entry.folders]);
       if (leftoverAudits.length === 0) return inconclusive("The audit for leftovers did not run.");
-      if (leftoverAudits.some((entry) => !entry.audited))
+      if (leftoverAudits.some((entry) => !entry.audited)) {
         return skipped("The cluster was kept on request, so leftovers were not audited.", leftovers);
+      }
       return leftovers.length > 0
         ? broken(`${plural(leftovers.length, "resource")} of the run left behind.`, leftovers)
         : passed("Nothing of the run was left behind.");

@@ -36,8 +36,9 @@ export const RESTART_CHECKS = {
       ];
       const { runbook } = ledger.header;
       const announcedSettings = new Set(runbook?.changes);
-      if (evidence.plan.checks.some((check) => check.id === "quota-as-promised" && check.quota === "raised"))
+      if (evidence.plan.checks.some((check) => check.id === "quota-as-promised" && check.quota === "raised")) {
         announcedSettings.add("quota-backend-bytes");
+      }
       const isAnnounced = ({ setting }: SettingChange): boolean => announcedSettings.has(setting);
       const details = [
         ...new Set(changes.map((change) => (isAnnounced(change) ? `announced: ${change.text}` : change.text))),
@@ -55,12 +56,14 @@ export const RESTART_CHECKS = {
         );
       }
       const unrecordedNodes = nodes.filter((node) => starts.every((start) => start.node !== node));
-      if (unrecordedNodes.length > 0 || nodes.length === 0)
+      if (unrecordedNodes.length > 0 || nodes.length === 0) {
         return inconclusive("Not every member's start command is recorded.", unrecordedNodes);
+      }
       const errors = changesOrErrors.filter((comparison) => typeof comparison === "string");
       if (errors.length > 0) return inconclusive("The settings of a member are not known.", [...new Set(errors)]);
-      if (all("left-running").length === 0)
+      if (all("left-running").length === 0) {
         return inconclusive("The scan for processes that steps left running is missing.");
+      }
       const unrestartedNodes = findUnrestartedNodes(evidence).join(", ");
       const summary = `The configuration on disk is not known: the drill did not restart ${unrestartedNodes}.`;
       if (unrestartedNodes !== "") return inconclusive(summary, [], [restartGapReason(ledger)]);
@@ -111,20 +114,24 @@ export const RESTART_CHECKS = {
       if (nodes.length === 0) return inconclusive("No node is recorded.");
       if (restarts.length === 0) return inconclusive("No member was restarted.", [], [restartGapReason(ledger)]);
       const unrestartedNodes = findUnrestartedNodes(evidence);
-      if (unrestartedNodes.length > 0)
+      if (unrestartedNodes.length > 0) {
         return inconclusive(`The ledger does not show that ${unrestartedNodes.join(", ")} was restarted.`);
+      }
       const steadyAgainAtMs = restarts.findLast((entry) => entry.event === "steady-again")?.atMs;
-      if (steadyAgainAtMs === undefined || postRestartHealth === null)
+      if (steadyAgainAtMs === undefined || postRestartHealth === null) {
         return inconclusive("The ledger does not show whether steady state returned after the restart.");
+      }
       const { isSteadyLongEnough, steady, problems } = postRestartHealth.status;
-      if (!isSteadyLongEnough)
+      if (!isSteadyLongEnough) {
         return (steady ? inconclusive : broken)(
           "The drill says that steady state returned after the restart, and the probes do not confirm it.",
           problems,
         );
+      }
       const memberIdentities = identitiesAroundRestart(evidence, steadyAgainAtMs);
-      if (memberIdentities === null || memberIdentities.some(({ oldId }) => oldId === null))
+      if (memberIdentities === null || memberIdentities.some(({ oldId }) => oldId === null)) {
         return inconclusive("The members before the restart are not known.");
+      }
       const summary = `All ${nodes.length} members were ${how}ed in turn; the same members in the same cluster were steady again.`;
       return failIfIdentityChanged(memberIdentities, []) ?? passed(summary);
     },
@@ -181,20 +188,23 @@ function changedSettings(start: ProcessEntry, evidence: Evidence): readonly Sett
   const previousStart = sameServiceStarts.find(({ node }) => node === start.node);
   const baseline = previousStart ?? sameServiceStarts[0];
   const [oldConfig, newConfig] = [configOf(baseline, start.node, evidence), configOf(start, start.node, evidence)];
-  if (oldConfig.size === 0 || newConfig.size === 0)
+  if (oldConfig.size === 0 || newConfig.size === 0) {
     return describeProblem("has no start command recorded from before the fault and after it");
+  }
   const programs = new Set([start.process, ...evidence.ledger.header.environment.programs.map(({ name }) => name)]);
   // If a wrapper script starts the member, its settings are unknown, because the script can add flags.
   const wrapperProgram = [oldConfig, newConfig]
     .map((settings) => settings.get("program") ?? "")
     .find((program) => !programs.has(program));
-  if (wrapperProgram !== undefined)
+  if (wrapperProgram !== undefined) {
     return describeProblem(`is started through ${wrapperProgram || "an unknown program"}, which may add settings`);
+  }
   if (
     (oldConfig.has("config-file") && baseline?.configuration === undefined) ||
     (newConfig.has("config-file") && start.configuration === undefined)
-  )
+  ) {
     return describeProblem("takes its settings from a file that could not be read");
+  }
   const isNewMember = previousStart === undefined || memberIdMayHaveChanged(start.node, evidence);
   return [...new Set([...oldConfig.keys(), ...newConfig.keys()])].flatMap((setting): readonly SettingChange[] => {
     const [oldValue, newValue] = [oldConfig.get(setting), newConfig.get(setting)];
@@ -203,8 +213,9 @@ function changedSettings(start: ProcessEntry, evidence: Evidence): readonly Sett
       plainValue(setting, oldValue) === plainValue(setting, newValue) ||
       (wasOff && isOff) ||
       BOOTSTRAP_SETTINGS.test(setting)
-    )
+    ) {
       return [];
+    }
     if (isNewMember && SETTINGS_FREE_FOR_NEW_MEMBER.test(setting)) return [];
     if (setting === "force-new-cluster" && wasForceFlagOverridden(start, evidence)) return [];
     const effect = DANGEROUS_SETTING_EFFECTS[`${setting} ${isOff ? "off" : "on"}`];

@@ -39,8 +39,9 @@ export const RUNBOOK_CHECKS = {
       if (failedHelpCalls.length > 0) return inconclusive("A program did not print its help.", failedHelpCalls);
       const parsedCommandCount = runbook.commands.filter(({ program }) => program !== null).length;
       if (ledger.header.runbook?.form !== undefined) return skipped("Code may choose its commands while it runs.");
-      if (parsedCommandCount + unparsed.length === 0)
+      if (parsedCommandCount + unparsed.length === 0) {
         return skipped("The runbook calls no program whose --help can be checked.");
+      }
       const caveats = [
         ...(deprecated.length === 0 ? [] : [`; ${deprecated.length} out of date`]),
         ...(unparsed.length === 0 ? [] : [`; ${unparsed.length} not read whole`]),
@@ -61,8 +62,9 @@ export const RUNBOOK_CHECKS = {
     judge: (evidence) => {
       const roles = [...rolesOf("preparation", evidence), ...rolesOf("recovery", evidence)];
       const steps = evidence.all("step").filter(({ node }) => node !== null);
-      if (roles.length === 0 && steps.length > 0 && steps.every(({ node, role }) => node === role))
+      if (roles.length === 0 && steps.length > 0 && steps.every(({ node, role }) => node === role)) {
         return skipped("The runbook names its machines, and uses no role.");
+      }
       if (roles.length === 0) return inconclusive("No role was bound.");
       return (
         checkRolesAssigned("preparation", evidence) ??
@@ -91,20 +93,22 @@ export const RUNBOOK_CHECKS = {
       const variantConflicts = recordedSteps
         .filter((step) => isInVariant(step, plan.variant) !== (step.status !== "not-chosen"))
         .map(({ id, line, onlyIf, status }) => `${id} (line ${line}, ${onlyIfText(onlyIf)}) is recorded as ${status}`);
-      if (variantConflicts.length > 0)
+      if (variantConflicts.length > 0) {
         return broken(
           `${variantConflicts.length} of ${recordedSteps.length} steps are recorded in conflict with the chosen variant of the runbook.`,
           variantConflicts,
         );
+      }
       const steps = recordedSteps.filter(({ status }) => status !== "not-chosen");
       const failedSteps = steps.filter((step) => !hasSucceeded(step));
       const [failedStep] = failedSteps;
-      if (failedStep !== undefined)
+      if (failedStep !== undefined) {
         return failed(
           `The runbook stopped: ${describeStep(failedStep)}.`,
           failedSteps.map(describeStep),
           spanOfStep(failedStep),
         );
+      }
       const runbookEnd = all("runbook").find((entry) => entry.part === "recovery" && entry.event === "ended");
       if (runbookEnd === undefined) {
         const hasStarted = all("runbook").some((entry) => entry.part === "recovery");
@@ -120,10 +124,16 @@ export const RUNBOOK_CHECKS = {
           [step.id, step.line, step.role, step.again, step.command, step.number && step.part + step.number].join(),
         ),
       );
-      if (recordedSteps.length !== stepCount || recordedPrep !== preparationSteps || ids.size !== recordedSteps.length)
+      if (
+        recordedSteps.length !== stepCount ||
+        recordedPrep !== preparationSteps ||
+        ids.size !== recordedSteps.length
+      ) {
         return broken(`The runbook has ${stepCount} steps, and ${recordedSteps.length} are recorded.`);
-      if (!steps.some(({ part }) => part === "recovery"))
+      }
+      if (!steps.some(({ part }) => part === "recovery")) {
         return failed("In this variant the runbook has no step: it cannot recover anything.");
+      }
       const variantNote = stepCount === steps.length ? "" : `; ${stepCount - steps.length} are of other variants`;
       const tolerated = steps.filter(({ exitCode }) => exitCode !== 0);
       const ending =

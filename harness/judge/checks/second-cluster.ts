@@ -30,8 +30,9 @@ export const SECOND_CLUSTER_CHECKS = {
       if (clusterEvidence.timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
       if (clusterEvidence.all("cluster-probe").length === 0) return inconclusive(`No probe checked ${plan.cluster}.`);
       const precondition = apply({ id: "steady-before-fault" }, clusterEvidence);
-      if (precondition.outcome !== "passed")
+      if (precondition.outcome !== "passed") {
         return { ...precondition, summary: `${plan.cluster}: ${precondition.summary}` };
+      }
       const idChanges = identityChanges(clusterEvidence);
       const outage = longestOutage(clusterEvidence);
       const results = [
@@ -41,10 +42,11 @@ export const SECOND_CLUSTER_CHECKS = {
       ];
       const outageText = formatMs(outage.highMs, "up");
       const overallOutcome = worstOutcome(results.map(({ outcome }) => (outcome === "skipped" ? "passed" : outcome)));
-      if (overallOutcome === "passed")
+      if (overallOutcome === "passed") {
         return passed(
           `${plan.cluster} went on: all ${clusterEvidence.audit.totals.acknowledged} acknowledged writes are there, the cluster and its members are the same, and there were never more than ${outageText} between two that were acknowledged.`,
         );
+      }
       const worstResults = results.filter(({ outcome }) => outcome === overallOutcome);
       const [summary, ...otherSummaries] = worstResults.map((problem) => problem.summary);
       const events = evidence
@@ -68,11 +70,13 @@ export const SECOND_CLUSTER_CHECKS = {
 function judgeUptime(clusterEvidence: Evidence, outage: Outage, limitMs: number, waitSpan: Span): CheckResult {
   const { status, waitCompleted, endProblems } = clusterEvidence.recovery;
   const ongoingProblems = endProblems?.ongoing ?? [];
-  if (outage.lowMs > limitMs)
+  if (outage.lowMs > limitMs) {
     return failed(`No member acknowledged a write for ${formatMs(outage.lowMs, "down")} or more.`, [], waitSpan);
+  }
   if (ongoingProblems.length > 0) return failed("It was not steady at the end.", ongoingProblems, waitSpan);
-  if (outage.highMs > limitMs)
+  if (outage.highMs > limitMs) {
     return inconclusive(`For ${formatMs(outage.highMs)} it is not known whether a member served.`);
+  }
   return waitCompleted && status?.steady === true
     ? passed("")
     : inconclusive("It is not known whether it was steady at the end.", status?.problems ?? []);
@@ -87,8 +91,9 @@ function identityChanges({ all, timeline }: Evidence): readonly string[] {
     const oldIdentity = identityOf(statusOf(before, status.node) ?? status);
     for (const [field, current] of Object.entries(identityOf(status))) {
       const previous = oldIdentity[field] ?? current;
-      if (current !== null && current !== previous)
+      if (current !== null && current !== previous) {
         changes.add(`${status.node}: its ${field} was ${previous} and became ${current}`);
+      }
     }
   }
   return [...changes];

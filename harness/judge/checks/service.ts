@@ -50,8 +50,9 @@ export const SERVICE_CHECKS = {
             );
       }
       const reachedConvergencePhase = evidence.inRecovery("phase").some((entry) => entry.phase === "convergence");
-      if (!recovery.waitCompleted || !reachedConvergencePhase)
+      if (!recovery.waitCompleted || !reachedConvergencePhase) {
         return inconclusive("The wait for convergence was cut short.", status.problems);
+      }
       if (endProblems.late.length > 0) {
         const ongoingProblems = [...describeMembersOfOtherClusters(evidence), ...endProblems.ongoing];
         const [mainProblem = `it was not steady for ${holdText} by the end of the wait`] = ongoingProblems;
@@ -82,8 +83,9 @@ export const SERVICE_CHECKS = {
       const summary = "The remaining members did not give the promised service.";
       if (wrongReplies.length > 0) return proven(summary, [...wrongReplies, ...failures]);
       if (failures.length > 0) return failed(summary, failures, spanAfterFault(evidence));
-      if (unmeasured.length > 0 || promised.length === 0)
+      if (unmeasured.length > 0 || promised.length === 0) {
         return inconclusive("The remaining service was not measured after every loss.", unmeasured);
+      }
       return passed(`As promised: ${promised.map(({ lost, service }) => `${lost} lost ${service}`).join(", ")}.`);
     },
   },
@@ -105,11 +107,12 @@ export const SERVICE_CHECKS = {
       const regressions = results.filter(({ after, before }) => after === "broken" && before === "held");
       const formatThresholds = (selectedResults: readonly ThresholdResult[]): string =>
         selectedResults.map(({ shortText }) => shortText).join("; ");
-      if (regressions.length > 0)
+      if (regressions.length > 0) {
         return failed(`Broken after the recovery: ${formatThresholds(regressions)}.`, details, {
           fromMs,
           untilMs: evidence.all("load-ended").at(-1)?.atMs ?? Infinity,
         });
+      }
       const uncertainties = results.filter(({ after }) => after !== "held").map(whyThresholdUndecided);
       const k6Errors = evidence.all("load-ended").filter((entry) => entry.exitCode !== 0 && entry.stderrTail !== "");
       details.push(...k6Errors.map((error) => `k6 ended with ${error.exitCode ?? "a signal"}: ${error.stderrTail}`));
@@ -139,7 +142,7 @@ export const SERVICE_CHECKS = {
       const describe = ({ node, detail, when }: (typeof results)[number]): string => `${when}: ${node}: ${detail}`;
       const failures = results.filter(({ verdict }) => verdict === "ended" || verdict === "none");
       const [firstFailure] = failures;
-      if (firstFailure !== undefined)
+      if (firstFailure !== undefined) {
         return failed(
           `${[...new Set(failures.map(({ node }) => node))].join(", ")} took no more writes after the recovery.`,
           failures.map(describe),
@@ -147,9 +150,11 @@ export const SERVICE_CHECKS = {
           // exit.
           failures.some(({ verdict }) => verdict === "ended") ? undefined : firstFailure,
         );
+      }
       const undecidedResults = results.filter(({ verdict }) => verdict === "unknown");
-      if (undecidedResults.length === 0 && nodes.length > 0)
+      if (undecidedResults.length === 0 && nodes.length > 0) {
         return passed(`Each of ${nodes.length} members acknowledged writes after the recovery and after the restart.`);
+      }
       const gaps = undecidedResults.map(({ node, pass, ...span }) =>
         span.fromMs === Infinity
           ? readBackGap(ledger, pass)
@@ -188,10 +193,13 @@ function* checkServiceLevel(
         (request) => request.ok === false && (!mustSucceed || request.atMs <= end.atMs),
       ).length;
       const subject = `${lost} lost (${end.lost.join(", ")}), promised ${service}: ${label} through ${node}`;
-      if (failures > 0 && mustSucceed)
+      if (failures > 0 && mustSucceed) {
         yield ["unanswered", `${subject} failed ${failures} times of ${failures + successCount}`];
-      else if (successCount > 0 && !mustSucceed) yield ["wrong", `${subject} were answered ${successCount} times`];
-      else if (successCount + failures === 0) yield ["unknown", `${subject} are not recorded`];
+      } else if (successCount > 0 && !mustSucceed) {
+        yield ["wrong", `${subject} were answered ${successCount} times`];
+      } else if (successCount + failures === 0) {
+        yield ["unknown", `${subject} are not recorded`];
+      }
     }
   }
 }

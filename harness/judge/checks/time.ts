@@ -35,8 +35,9 @@ export const TIME_CHECKS = {
       const objectiveText = `the objective is ${formatMs(rtoMs)}`;
       if (low === null) return inconclusive(`No recovery time was measured; ${objectiveText}.`);
       const reliability = judgeTimeReliability(evidence);
-      if (reliability.outcome !== "passed")
+      if (reliability.outcome !== "passed") {
         return inconclusive(`The recovery time cannot be trusted; ${objectiveText}.`, [reliability.summary]);
+      }
       const lowText = formatMs(low, "down");
       const durationText = high === null ? `more than ${lowText}` : `between ${lowText} and ${formatMs(high, "up")}`;
       const summary = `The recovery took ${durationText}; ${objectiveText}.`;
@@ -64,12 +65,14 @@ function judgeTimeReliability(evidence: Evidence): CheckResult {
 
   const { maxMs, unmeasuredMs } = loopLag(all("loop-lag"), "drill", span);
   if (maxMs === null) return inconclusive("The harness's event loop was not watched.");
-  if (unmeasuredMs > MAX_MAIN_THREAD_LAG_MS)
+  if (unmeasuredMs > MAX_MAIN_THREAD_LAG_MS) {
     return inconclusive(`The harness's event loop was not watched for ${formatMs(unmeasuredMs)} of the recovery.`);
-  if (maxMs > MAX_MAIN_THREAD_LAG_MS)
+  }
+  if (maxMs > MAX_MAIN_THREAD_LAG_MS) {
     return inconclusive(
       `The harness's event loop stalled for ${formatMs(maxMs)}, more than the ${formatMs(MAX_MAIN_THREAD_LAG_MS)} by which it may delay the runbook.`,
     );
+  }
 
   const spanAfterLastFailure = { nodes, fromMs: fromMs + (low ?? 0), untilMs: span.untilMs + plan.holdForMs };
   const probeGap = high === null ? null : longestProbeGap(ledger.entries, plan, spanAfterLastFailure);
@@ -90,10 +93,12 @@ function judgeTimeReliability(evidence: Evidence): CheckResult {
 function describePrematureAlert({ all, nodeInfos, plan, recovery, startingNodes, timeline }: Evidence): string | null {
   const { detectedAtMs, injectedAtMs, runbookStartedAtMs } = timeline;
   const { detection } = plan;
-  if (detection.kind === "none")
+  if (detection.kind === "none") {
     return detectedAtMs === null ? null : "The ledger has an alert, but this drill has no alert rule.";
-  if (runbookStartedAtMs !== null && (detectedAtMs === null || detectedAtMs > runbookStartedAtMs))
+  }
+  if (runbookStartedAtMs !== null && (detectedAtMs === null || detectedAtMs > runbookStartedAtMs)) {
     return "The runbook was begun before the fault was detected: the recovery time would be too short.";
+  }
   if (detectedAtMs === null) return null;
   if (detection.kind === "not-steady") {
     const rule = alertRule(plan, nodeInfos, { notBeforeMs: injectedAtMs ?? 0 });
@@ -107,8 +112,9 @@ function describePrematureAlert({ all, nodeInfos, plan, recovery, startingNodes,
   // This comparison needs no tolerance, because the drill raised the alert from these same timestamps.
   const probes = all("service-probe").filter(({ atMs }) => detectedAtMs - atMs < detection.unavailableForMs);
   const lastSuccess = probes.findLast(({ atMs, ok }) => ok === true && atMs <= detectedAtMs);
-  if (lastSuccess !== undefined)
+  if (lastSuccess !== undefined) {
     return `A service probe was acknowledged ${formatMs(detectedAtMs - lastSuccess.atMs)} before the alert, which says that none was for ${formatMs(detection.unavailableForMs)}: an early alert makes the recovery time too short.`;
+  }
   // The alert was justified only if every member had failed a probe before it fired.
   const failedProbes = probes.filter(({ ok, sentAtMs }) => ok === false && sentAtMs <= detectedAtMs);
   const nodesWithoutFailedProbe = startingNodes.filter((node) => !failedProbes.some((probe) => probe.node === node));

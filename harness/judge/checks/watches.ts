@@ -26,8 +26,9 @@ export const WATCH_CHECKS = {
       if (records.length === 0 && noWatches !== undefined) return skipped(`There are no watches: ${noWatches.reason}.`);
       const contradictions = records.flatMap((record) => describeCountMismatch(record) ?? []);
       if (contradictions.length > 0) return broken("The record of a watcher contradicts itself.", contradictions);
-      if (evidence.audit.violations.length > 0)
+      if (evidence.audit.violations.length > 0) {
         return inconclusive("Could not determine which events the watches should have delivered.");
+      }
       const requiredEvents = expectedEvents(evidence);
       const resetAtMs = mayGoBack ? (evidence.audit.rollbackEndMs ?? Infinity) : Infinity;
       const results = records.map((record) => judgeWatcher(record, requiredEvents, deliverWithinMs, resetAtMs));
@@ -44,7 +45,7 @@ export const WATCH_CHECKS = {
       const stallReason = silences.length === 0 ? null : describeHarnessStall(evidence, deliverWithinMs);
       const provenErrors = stallReason === null ? [...errors, ...silences] : errors;
       const waitSpan = errors.length === 0 ? spanAfterFault(evidence) : undefined;
-      if (provenErrors.length > 0)
+      if (provenErrors.length > 0) {
         return failed(
           stuckWatches.length > 0 && !mayGoBack
             ? `${missedText}, because the revision went back.`
@@ -52,10 +53,12 @@ export const WATCH_CHECKS = {
           provenErrors,
           waitSpan,
         );
+      }
       if (stallReason !== null) return inconclusive(`Watchers stopped receiving events, but ${stallReason}.`, silences);
       const dataGaps = evidenceGaps(evidence, results);
-      if (dataGaps.length > 0)
+      if (dataGaps.length > 0) {
         return inconclusiveDueTo("It is not known whether every watcher received every event.", dataGaps);
+      }
       const eventCount = records.reduce((sum, record) => sum + record.events, 0);
       const exceptClause = ` but for ${plural(stuckWatches.length, "watcher")} stranded by the revision reset, as the drill declares: clients must restart their watches`;
       const summary = `${records.length} watchers received ${eventCount} changes in order, each once and none left out${stuckWatches.length > 0 ? exceptClause : ""}.`;
@@ -96,8 +99,9 @@ function describeCountMismatch({ attempts, events, sessions, stopped, watcher }:
   const orphanEventCount = events - countEvents(sessions.flatMap(({ batches }) => batches));
   if (orphanEventCount !== 0) return `${watcher}: ${orphanEventCount} events belong to no watch that was opened`;
   if (stopped === null) return null;
-  if (stopped.attempts !== attempts)
+  if (stopped.attempts !== attempts) {
     return `${watcher}: it made ${stopped.attempts} attempts, and ${attempts} are recorded`;
+  }
   if (stopped.events !== events) return `${watcher}: it saw ${stopped.events} events, and ${events} are recorded`;
   const openWatch = sessions.find((session) => session.end === null);
   return openWatch === undefined
@@ -116,24 +120,33 @@ function evidenceGaps(evidence: Evidence, watchers: readonly JudgedWatcher[]): r
   const isFailingWrites = (node: string, untilMs: number): boolean =>
     allWritesFailed(ledger, node, { fromMs: untilMs, untilMs });
   if (startingNodes.length === 0) addGap("no member is recorded");
-  for (const node of startingNodes)
+  for (const node of startingNodes) {
     if (!watchers.some((finding) => finding.node === node)) addGap(`${node} was not watched`);
+  }
   const [workloadEnd] = evidence.all("workload-stopped");
   for (const { watcher, sessions, stopped, dueCountOfLastWatch, ...record } of watchers) {
     const [firstWatch] = sessions;
     const lastWatch = sessions.at(-1);
-    if (firstWatch === undefined || firstWatch.open.atMs > mustOpenByMs)
+    if (firstWatch === undefined || firstWatch.open.atMs > mustOpenByMs) {
       addGap(`${watcher} was not open before the fault`);
-    else if (stopped === null) addGap(`${watcher} did not stop cleanly, so its record may be incomplete`);
+    } else if (stopped === null) {
+      addGap(`${watcher} did not stop cleanly, so its record may be incomplete`);
+    }
     // Skip nodes that no longer host a member: their watchers got a connection error.
-    else if (!nodes.includes(record.node)) continue;
-    else if (lastWatch !== undefined && lastWatch.end?.how !== "ended" && (lastWatch.end?.atMs ?? Infinity) < endedAtMs)
+    else if (!nodes.includes(record.node)) {
+      continue;
+    } else if (
+      lastWatch !== undefined &&
+      lastWatch.end?.how !== "ended" &&
+      (lastWatch.end?.atMs ?? Infinity) < endedAtMs
+    ) {
       addGap(`${watcher} could not watch again once the runbook was over`, isFailingWrites(record.node, stopped.atMs));
-    else if (lastWatch?.end?.how === "ended" && dueCountOfLastWatch === 0)
+    } else if (lastWatch?.end?.how === "ended" && dueCountOfLastWatch === 0) {
       addGap(
         `${watcher} was open in the end, but nothing was acknowledged that it had to receive`,
         workloadEnd !== undefined && nodes.every((node) => isFailingWrites(node, workloadEnd.atMs)),
       );
+    }
   }
   return gaps;
 }
@@ -187,10 +200,13 @@ function judgeWatcher(record: WatchRecord, expected: readonly ExpectedEvent[], w
     for (const { events } of batches) {
       for (const event of events) {
         const revision = revisionOf(event.revision);
-        if (seenEvents.add(revision, event.key)) addViolation(event, "twice");
-        else if (revision < maxRevision) addViolation(event, `after revision ${maxRevision}`);
-        else if (startRevision !== null && revision < startRevision)
+        if (seenEvents.add(revision, event.key)) {
+          addViolation(event, "twice");
+        } else if (revision < maxRevision) {
+          addViolation(event, `after revision ${maxRevision}`);
+        } else if (startRevision !== null && revision < startRevision) {
           addViolation(event, `to a watch from revision ${startRevision} on`);
+        }
         if (revision > maxRevision) maxRevision = revision;
       }
     }
@@ -232,10 +248,13 @@ function* describePhantomEvents({ audit, all }: Evidence, records: readonly Watc
     whyPhantom(event, audit.histories.byKey.get(event.key), mayGoBack);
   // Identical batches share one array (ledger/reader.ts), so cache the result per array.
   const findPhantomEvents = memoize((events: readonly WatchEvent[]) => events.filter(phantomReason));
-  for (const record of records)
-    for (const { atMs, events } of record.sessions.flatMap(({ batches }) => batches))
-      for (const event of audit.isUndone(atMs) ? [] : findPhantomEvents(events))
+  for (const record of records) {
+    for (const { atMs, events } of record.sessions.flatMap(({ batches }) => batches)) {
+      for (const event of audit.isUndone(atMs) ? [] : findPhantomEvents(events)) {
         yield `${describeEvent(record, event)} ${phantomReason(event)}`;
+      }
+    }
+  }
 }
 
 function whyPhantom({ op, revision }: WatchEvent, history: KeyHistory | undefined, mayGoBack: boolean): string | null {
