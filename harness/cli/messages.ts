@@ -56,6 +56,8 @@ export type MessageFromWorker =
   | { readonly kind: "cases"; readonly drillIds: readonly string[] }
   /** The ledger is open. `baseInstantNs` is the value of `process.hrtime` at the start of the run. */
   | { readonly kind: "began"; readonly baseInstantNs: string }
+  /** Values that the run has found to be secret. The supervisor cleans the logs of them, also after a crash. */
+  | { readonly kind: "secrets"; readonly values: readonly string[] }
   | { readonly kind: "entry"; readonly entry: ProgressEntry }
   /** The drill has ended and its ledger is closed. Carries the ledger's hex SHA-256. */
   | { readonly kind: "closed"; readonly ledgerSha256: string }

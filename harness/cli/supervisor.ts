@@ -2,14 +2,8 @@
 import { addAbortListener } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { fileHash, DrillError, formatMs, messageOf, secretFinder, type Clock } from "../core/index.ts";
-import {
-  appendToLedger,
-  compressLedger,
-  withoutSecrets,
-  type LedgerEntry,
-  type RunErrorEntry,
-} from "../ledger/index.ts";
+import { DrillError, fileHash, formatMs, messageOf, runSecrets, type Clock } from "../core/index.ts";
+import { appendToLedger, compressLedger, RunFilter, type LedgerEntry, type RunErrorEntry } from "../ledger/index.ts";
 import {
   removeOnClose,
   findResidue,
@@ -184,18 +178,19 @@ async function finishRun(
       problems.push(messageOf(error));
     }
   };
-  const secrets = secretFinder(process.env);
+  const filter = new RunFilter({ secrets: runSecrets, hidesData });
   let crash = describeCrash(worker);
   if (crash !== null) {
     let removedItems: readonly string[] = [];
     await tryOrRecord(async () => (removedItems = await cleanRun(runId)));
-    progress.note(`${crash.message}. Leftovers removed: ${removedItems.join(", ") || "none"}.`);
-    // The drill's child process crashed before it could redact the secrets in the node logs, so redact them here.
-    await tryOrRecord(() => redactLogs(join(runDir, EVIDENCE_FOLDER, "nodes"), secrets));
+    progress.note(`${crash.message}. Leftovers removed: ${filter.text(removedItems.join(", ")) || "none"}.`);
   }
+  // Only now are all secrets known. The services of a kept cluster still write to their logs.
+  if (!kept) await tryOrRecord(() => redactLogs(join(runDir, EVIDENCE_FOLDER), runSecrets));
+
   const residue = kept ? { audited: false, processes: [], folders: [] } : await findResidue(runId);
-  if (worker.output !== "" && !hidesData)
-    await tryOrRecord(() => writeAtomically(join(runDir, WORKER_LOG_FILE), secrets.redact(worker.output).text));
+  const output = filter.text(worker.output.text());
+  if (output !== "") await tryOrRecord(() => writeAtomically(join(runDir, WORKER_LOG_FILE), output));
   // A run that left processes or folders behind stays registered, so that `drillbook clean` finds it.
   if (!kept && residue.processes.length + residue.folders.length === 0) await tryOrRecord(() => unregisterRun(runId));
 
@@ -209,9 +204,12 @@ async function finishRun(
     crash = { outcome: "broken", message };
   }
   const atMs = worker.nowMs();
-  const unwrittenEntries: LedgerEntry[] = [{ kind: "residue", atMs, ...residue }];
-  if (crash !== null)
-    unwrittenEntries.unshift(withoutSecrets({ kind: "run-error", atMs, phase: "run", ...crash }, secrets));
+  const unwrittenEntries: LedgerEntry[] = [filter.entry({ kind: "residue", atMs, ...residue })];
+  if (crash !== null) {
+    // The worker has filtered its own error. The other messages quote no program.
+    const message = filter.text(crash.message, "authored");
+    unwrittenEntries.unshift({ kind: "run-error", atMs, phase: "run", outcome: crash.outcome, message });
+  }
   await tryOrRecord(() => {
     for (; unwrittenEntries[0] !== undefined; unwrittenEntries.shift()) appendToLedger(ledgerFile, unwrittenEntries[0]);
   });

@@ -2,14 +2,14 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
-import { DrillError, RUN_LABEL_VARIABLE } from "../core/index.ts";
+import { DrillError, OutputTail, RUN_LABEL_VARIABLE, runSecrets } from "../core/index.ts";
 import { isolationCommand, type WorkerIsolation } from "../machine/index.ts";
 import type { MessageFromWorker, ProgressEntry, MessageToWorker } from "./messages.ts";
 import type { WorkerRequest } from "./request.ts";
 
 /** The module of the child process that runs a drill. It has this file's extension: .ts in a clone, .js if packaged. */
 const WORKER_MODULE_PATH = fileURLToPath(new URL(`./worker${extname(import.meta.url)}`, import.meta.url));
-const OUTPUT_LIMIT_CHARS = 64 * 1024;
+const OUTPUT_LIMIT_BYTES = 64 * 1024;
 const OUTPUT_DRAIN_TIMEOUT_MS = 500;
 
 /** The child process that runs a drill once it gets `start`. Disposing kills it, unless `--keep` keeps its cluster. */
@@ -22,7 +22,7 @@ export class WorkerProcess implements Disposable {
   /** Resolves when the child leaves its cluster running (`--keep`), or has exited and delivered all messages. */
   readonly finished: Promise<void>;
   /** The end of the child process's stdout and stderr, which is normally empty. */
-  output = "";
+  readonly output: OutputTail = new OutputTail(OUTPUT_LIMIT_BYTES);
   /** Why `kill` was called on the child process, or null if it was not. */
   killReason: string | null = null;
 
@@ -32,12 +32,12 @@ export class WorkerProcess implements Disposable {
     const env = { ...process.env, [RUN_LABEL_VARIABLE]: request.runId };
     const child = spawn(program, args, { detached: true, stdio: ["ignore", "pipe", "pipe", "ipc"], env });
     this.child = child;
-    const appendOutput = (chunk: string): string => (this.output = (this.output + chunk).slice(-OUTPUT_LIMIT_CHARS));
-    for (const stream of [child.stdout, child.stderr]) stream?.setEncoding("utf8").on("data", appendOutput);
+    for (const stream of [child.stdout, child.stderr]) stream?.on("data", this.output.write);
     this.finished = new Promise((resolve) => {
       child.on("message", (message: MessageFromWorker) => {
         Object.assign(this.received, { [message.kind]: message });
         if (message.kind === "entry") onEntry(message.entry);
+        if (message.kind === "secrets") runSecrets.add(message.values);
         if (message.kind === "kept") resolve();
       });
       child.on("close", () => resolve());
@@ -49,7 +49,9 @@ export class WorkerProcess implements Disposable {
         reject(new DrillError("harness", "start worker", `The drill's worker process ${description}`));
       child.once("message", () => resolve());
       child.on("error", (error) => rejectStart(`could not be started with ${program}: ${error.message}`));
-      void this.finished.then(() => rejectStart(`ended before it was ready (${this.exitStatus}).\n${this.output}`));
+      void this.finished.then(() =>
+        rejectStart(`ended before it was ready (${this.exitStatus}).\n${this.output.text()}`),
+      );
     });
   }
 

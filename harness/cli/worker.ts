@@ -3,17 +3,25 @@ import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { arch, availableParallelism, release, totalmem, type } from "node:os";
 import { join } from "node:path";
 import { parseEnv } from "node:util";
-import { DrillError, messageOf, secretFinder, seededRandom, systemClock, type RunContext } from "../core/index.ts";
+import {
+  DrillError,
+  messageOf,
+  redact,
+  runSecrets,
+  seededRandom,
+  systemClock,
+  type RunContext,
+} from "../core/index.ts";
 import { controlPlan, ledgerHeader, runDrill, settingsOf } from "../drill/index.ts";
 import {
   openLedger,
-  withoutData,
-  withoutSecrets,
+  RunFilter,
   type EnvironmentRecord,
   type LedgerEntry,
+  type LedgerHeader,
   type ProgramRecord,
 } from "../ledger/index.ts";
-import { NotCachedError, stepsOf, type StartedStep } from "../runbook/index.ts";
+import { addSecretsOf, NotCachedError, sourcesOf, stepsOf, type StartedStep } from "../runbook/index.ts";
 import {
   capabilitiesOfCommands,
   privateEvidenceDirOf,
@@ -104,7 +112,11 @@ async function runWorker(): Promise<never> {
       runbookKind,
     });
     const payload = await Promise.race([startMessage.promise, rejectOnAbort(stopController.signal)]);
-    await runWithLedger(runInputs, payload).catch((error: unknown) => send({ kind: "failed", ...errorPayload(error) }));
+    const filter = openFilter(runInputs, payload);
+    await runWithLedger(runInputs, payload, filter).catch(async (error: unknown) => {
+      const failure = errorPayload(error);
+      await send({ kind: "failed", code: failure.code, message: filter.text(failure.message) });
+    });
     // The parent (CLI) process normally takes the run off the list that `clean` reads. If it is gone, do that here.
     // A run on the user's cluster stays listed, because its namespace may have survived.
     if (!process.connected && request.kubeContext === undefined) await unregisterRun(request.runId);
@@ -115,7 +127,22 @@ async function runWorker(): Promise<never> {
   process.exit(0);
 }
 
-async function runWithLedger(prepared: PreparedRun, payload: StartPayload): Promise<void> {
+/** Collects the secrets that the drill brings along, before anything is recorded. */
+function openFilter({ drill, runbook }: PreparedRun, { data }: StartPayload): RunFilter {
+  runSecrets.onAdded = (values) => void send({ kind: "secrets", values });
+  // The drill's file may have loaded more variables.
+  runSecrets.addVariables(process.env);
+  if (runbook !== null) addSecretsOf(runbook, runSecrets);
+  for (const check of drill.verify ?? []) runSecrets.addFrom(String(check.run));
+
+  return new RunFilter({
+    secrets: runSecrets,
+    hidesData: data?.backup !== undefined && request.showData !== true,
+    sources: runbook === null ? [] : sourcesOf(runbook),
+  });
+}
+
+async function runWithLedger(prepared: PreparedRun, payload: StartPayload, filter: RunFilter): Promise<void> {
   const { runbook, runbookKind } = prepared;
   const { backup, ...data } = payload.data ?? {};
   // The size of an archive's snapshot is known only now.
@@ -123,7 +150,6 @@ async function runWithLedger(prepared: PreparedRun, payload: StartPayload): Prom
     ...prepared.drill,
     system: (backup && prepared.drill.system.withData?.(data)) ?? prepared.drill.system,
   };
-  const hidesData = backup !== undefined && request.showData !== true;
   const { image, load, programs } = payload;
   const { maxRate = Infinity, reaction, runId, runDir, seed } = request;
   const { rate = Math.min(maxRate, settingsOf(drill).writesPerSecond) } = request;
@@ -133,7 +159,7 @@ async function runWithLedger(prepared: PreparedRun, payload: StartPayload): Prom
   });
   const control = controlPlan(drill, request.control, request.pastRecovery);
   // The members' logs and the steps' output may quote the backup.
-  const evidenceDir = hidesData ? privateEvidenceDirOf(runId) : join(runDir, EVIDENCE_FOLDER);
+  const evidenceDir = filter.hidesData ? privateEvidenceDirOf(runId) : join(runDir, EVIDENCE_FOLDER);
   mkdirSync(evidenceDir, { recursive: true });
   const substrate = SUBSTRATES[request.substrate];
   const isolationInfo = substrate.describeHost();
@@ -147,8 +173,6 @@ async function runWithLedger(prepared: PreparedRun, payload: StartPayload): Prom
     workDir: workDirOf(runId),
     evidenceDir,
   };
-  // The environment may hold CI tokens, which must not reach the ledger.
-  const secrets = secretFinder(process.env);
   const plan = { settings, control, runbookKind, load, runbook, interruptAfter: request.interruptAfter };
   const header = ledgerHeader(drill, {
     runId,
@@ -156,12 +180,9 @@ async function runWithLedger(prepared: PreparedRun, payload: StartPayload): Prom
     startedAt,
     substrate: request.substrate,
     ...plan,
-    secrets,
     environment: environmentRecord(payload, isolationInfo),
   });
-  const redact = (entry: LedgerEntry): LedgerEntry =>
-    withoutSecrets(hidesData ? withoutData(entry, runbook?.text ?? "") : entry, secrets);
-  using ledger = openRedactingLedger(redact, join(runDir, LEDGER_FILE), { ...header, ...(backup && { backup }) });
+  using ledger = openFilteredLedger(filter, join(runDir, LEDGER_FILE), { ...header, ...(backup && { backup }) });
   await send({ kind: "began", baseInstantNs: String(baseInstantNs) });
   const isUpByNode = new Map<string, boolean | null>();
   using _subscription = ledger.subscribe((entry) => {
@@ -195,8 +216,10 @@ async function runWithLedger(prepared: PreparedRun, payload: StartPayload): Prom
     await send({ kind: "kept", connectionInfo: { nodes, workstation: cluster.workstation.enter() } });
     await rejectOnAbort(stopController.signal).catch(() => {});
   };
-  const onStepStart = (step: StartedStep): void =>
-    void send({ kind: "entry", entry: { ...step, kind: "step-started", id: secrets.redact(step.id).text } });
+  const onStepStart = ({ file, id, line, node }: StartedStep): void => {
+    const step = { file: filter.text(file, "setting"), id: filter.text(id, "quoted"), line, node };
+    void send({ kind: "entry", entry: { kind: "step-started", ...step } });
+  };
   await runDrill(drill, {
     run,
     ledger,
@@ -217,12 +240,13 @@ async function runWithLedger(prepared: PreparedRun, payload: StartPayload): Prom
   await closeLedger();
 }
 
-/** Opens a ledger that redacts secrets. It drops entries after `close`, such as those of the teardown with `--keep`. */
-function openRedactingLedger(
-  redact: (entry: LedgerEntry) => LedgerEntry,
-  ...args: Parameters<typeof openLedger>
+/** Opens a ledger behind the filter. It drops entries after `close`, such as those of the teardown with `--keep`. */
+function openFilteredLedger(
+  filter: RunFilter,
+  path: string,
+  header: LedgerHeader,
 ): ReturnType<typeof openLedger> & Disposable {
-  const ledger = openLedger(...args);
+  const ledger = openLedger(path, filter.header(header));
   let isClosed = false;
   const close = (): void => {
     if (isClosed) return;
@@ -232,7 +256,7 @@ function openRedactingLedger(
   return {
     ...ledger,
     record: (entry: LedgerEntry) => {
-      if (!isClosed) ledger.record(redact(entry));
+      if (!isClosed) ledger.record(filter.entry(entry));
     },
     flush: () => {
       if (!isClosed) ledger.flush();
@@ -261,8 +285,12 @@ function abortOnUncaughtError(recordFailure: (message: string) => void): void {
 function errorPayload(error: unknown): Omit<Extract<MessageFromWorker, { readonly kind: "refused" }>, "kind"> {
   // If cleanup threw a second error, report the original one.
   if (error instanceof SuppressedError) return errorPayload(error.suppressed);
-  if (!(error instanceof DrillError)) return { code: "harness", message: stackOf(error) };
-  const payload = { code: error.code, message: error.message, needsContainers: error instanceof NeedsContainersError };
+  if (!(error instanceof DrillError)) return { code: "harness", message: redact(stackOf(error)) };
+  const payload = {
+    code: error.code,
+    message: redact(error.message),
+    needsContainers: error instanceof NeedsContainersError,
+  };
   return error instanceof NotCachedError ? { ...payload, download: error.address } : payload;
 }
 

@@ -7,6 +7,7 @@ export * from "./input.ts";
 export * from "./outcome.ts";
 export * from "./own-folder.ts";
 export * from "./run-context.ts";
+export * from "./run-secrets.ts";
 export * from "./secrets.ts";
 export * from "./text-file.ts";
 

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { SECRET_MAX_CHARACTERS, secretFinder, streamRedactor } from "./secrets.ts";
+import { SECRET_MAX_CHARACTERS, secretFinder, secretValues, streamRedactor } from "./secrets.ts";
 
 /** Put together here, so that no scanner takes this file for one that holds a key. */
 const pem = (kind: string, body: string): string =>
@@ -159,14 +159,16 @@ test.each([
 });
 
 test("the values of variables with such names are found wherever they stand, in bytes too", () => {
-  const known = secretFinder({
-    CI_TOKEN: "grüße-dich",
-    A_KEY: "/etc/key",
-    B_KEY: "k3y-of-b",
-    PASSWORD: "abc",
-    HOME: "/home/me",
-    ETCD_INITIAL_CLUSTER_TOKEN: "etcd-cluster",
-  });
+  const known = secretFinder(
+    secretValues({
+      CI_TOKEN: "grüße-dich",
+      A_KEY: "/etc/key",
+      B_KEY: "k3y-of-b",
+      PASSWORD: "abc",
+      HOME: "/home/me",
+      ETCD_INITIAL_CLUSTER_TOKEN: "etcd-cluster",
+    }),
+  );
   expect(known.redact("x grüße-dich k3y-of-b /etc/key abc /home/me etcd-cluster")).toEqual({
     text: "x [secret left out: value of a variable] [secret left out: value of a variable] /etc/key abc /home/me etcd-cluster",
     secretCount: 2,
@@ -183,7 +185,7 @@ describe("a stream", () => {
     parts.push(stream.end());
     return { text: Buffer.concat(parts), secretCount: stream.redactionCount() };
   };
-  const known = secretFinder({ MY_TOKEN: "value-of-the-variable" });
+  const known = secretFinder(secretValues({ MY_TOKEN: "value-of-the-variable" }));
   const part = fc.oneof(
     fc
       .constantFrom("value-of-the-variable", ...SECRETS.map(([, marked]) => split(marked).join("")))

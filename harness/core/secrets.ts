@@ -25,8 +25,11 @@ export interface SecretFinder {
 /** The longest secret to detect: enough for a 16,384-bit private key in base64-encoded PEM. */
 export const SECRET_MAX_CHARACTERS = 24_000;
 
-/** A secret environment variable's value is redacted only from this length on. Short values match ordinary words. */
-const ENV_SECRET_MIN_CHARACTERS = 6;
+/** A known value is redacted only from this length on. Short values match ordinary words. */
+const KNOWN_SECRET_MIN_CHARACTERS = 6;
+
+/** From this length on, the value in `PASSWORD=value` is hidden everywhere, even if it has no digit. */
+const WORDLIKE_SECRET_MIN_CHARACTERS = 10;
 
 /** Name suffixes that mark a value as secret. */
 const NAME =
@@ -35,7 +38,9 @@ const SECRET_VARIABLE = new RegExp(`(?:${NAME}|_KEY|^KEY|PASS|PWD)$`, "i");
 
 /** Values that are not secrets: variables, paths (but not base64) and placeholders. */
 const NOT_A_SECRET = String.raw`["']?(?:[$~<([{*%${"`"}.]|\\(?!")|/(?![\w+/]{8,}=)|(?:true|false|null|none|string|simple|jwt)(?![^\s"',;&|)}\]]))`;
-const VALUE = String.raw`((?!${NOT_A_SECRET})(?:\\"[^"\\\n]{1,16000}\\"|"(?:[^"\\\n]|\\[^\n]){1,8000}"|'[^'\n]{1,16000}'|[^\s"',;&|)}\]\\]{1,16000}))`;
+/** Bash's `$'...'`, in which zx and `printf %q` put a value with special characters. */
+const ANSI_C_QUOTED = String.raw`\$'(?:[^'\\\n]|\\[^\n]){1,8000}'`;
+const VALUE = String.raw`(${ANSI_C_QUOTED}|(?!${NOT_A_SECRET})(?:\\"[^"\\\n]{1,16000}\\"|"(?:[^"\\\n]|\\[^\n]){1,8000}"|'[^'\n]{1,16000}'|[^\s"',;&|)}\]\\]{1,16000}))`;
 const OPT_QUOTE = String.raw`(?:\\?["'])?`;
 const PEM_KEY_LABEL = "[A-Z0-9 ]{0,40}PRIVATE KEY[A-Z ]{0,10}-----";
 
@@ -92,7 +97,7 @@ const SECRET_PATTERNS: readonly { readonly name: string; readonly pattern: RegEx
     // Matches user:password, as curl and etcdctl take it, but not a numeric uid:gid.
     [
       "password",
-      String.raw`(?<![\w-])(?:--(?:proxy-)?user|ETCDCTL_USER|user add|-[A-Za-z]{0,8}[uU])[= \t]{1,8}["']?[\w.@-]{1,64}:(?!\d{1,10}\b)${VALUE}`,
+      String.raw`(?<![\w-])(?:--(?:proxy-)?user|ETCDCTL_USER|user add|-[A-Za-z]{0,8}[uU])[= \t]{1,8}(?:\$?["'])?[\w.@-]{1,64}:(?!\d{1,10}\b)${VALUE}`,
     ],
     [
       "password",
@@ -136,18 +141,17 @@ const SECRETLINT_SCANNERS = (rules as readonly SecretlintRule[])
     };
   });
 
-/** Creates a finder for common secret formats and for the values of variables with names such as `*_TOKEN`. */
-export function secretFinder(...environments: readonly Environment[]): SecretFinder {
-  // A Kubernetes Secret shows its values in base64.
-  const values = environments.flatMap(secretValues).flatMap((value) => [value, Buffer.from(value).toString("base64")]);
+/** Creates a finder for common secret formats and for these values. */
+export function secretFinder(knownValues: readonly string[] = []): SecretFinder {
+  const values = knownValues.filter((value) => value.length >= KNOWN_SECRET_MIN_CHARACTERS).flatMap(spellingsOf);
   const buildPatterns = (knownSecrets: readonly string[]): typeof SECRET_PATTERNS =>
     knownSecrets.length === 0
       ? SECRET_PATTERNS
       : [...SECRET_PATTERNS, { name: "value of a variable", pattern: patternMatchingAnyOf(knownSecrets) }];
   const textPatterns = buildPatterns(values);
   const bytePatterns = buildPatterns(values.map((value) => Buffer.from(value).toString("latin1")));
-  const find: SecretFinder["find"] = (text, encoding = "text") =>
-    mergeOverlaps([
+  const find: SecretFinder["find"] = (text, encoding = "text") => {
+    const spans = mergeOverlaps([
       ...(encoding === "text" ? textPatterns : bytePatterns).flatMap(({ name: label, pattern }) =>
         Array.from(text.matchAll(pattern), ({ 0: fullMatch, 1: secret = fullMatch, index }) => ({
           from: index,
@@ -158,19 +162,26 @@ export function secretFinder(...environments: readonly Environment[]): SecretFin
       ),
       ...SECRETLINT_SCANNERS.flatMap((scanText) => scanText(text)),
     ]);
+    return outsidePlaceholders(text, spans);
+  };
   return { find, redact: (text, encoding) => replaceSpans(text, find(text, encoding)) };
 }
 
-/**
- * The secrets that a runbook's text assigns, as variables for `secretFinder`, since a step may print them without their
- * names. Plain words are left out: `token: required` must not hide every "required".
- */
-export function secretsIn(text: string): Environment {
-  const values = secretFinder()
-    .find(text)
-    .map(({ end, start }) => text.slice(start, end).replace(/^(["'])(.*)\1$/, "$2"))
-    .filter((value) => /^\S*\d\S*$/.test(value));
-  return Object.fromEntries(values.map((value, index) => [`${index}_SECRET`, value]));
+/** The secrets that a text spells out. Plain words are left out: `token: required` must not hide every "required". */
+export function secretsIn(text: string): readonly string[] {
+  const spans = secretFinder().find(text);
+
+  return spans.flatMap(({ end, from, start }) => {
+    const value = text.slice(start, end).replace(/^\$?(["'])(.*)\1$/, "$2");
+    const isLongVariable = /^[A-Z_]+=$/.test(text.slice(from, start)) && value.length >= WORDLIKE_SECRET_MIN_CHARACTERS;
+    return isLongVariable || /^.*\d.*$/.test(value) ? [value] : [];
+  });
+}
+
+/** How programs print a value: as it is, in a Kubernetes Secret, in JSON and in a URL. */
+function spellingsOf(value: string): readonly string[] {
+  const base64 = Buffer.from(value).toString("base64");
+  return [...new Set([value, base64, JSON.stringify(value).slice(1, -1), encodeURIComponent(value.toWellFormed())])];
 }
 
 /** Replaces each span of the text with its placeholder. The spans must be sorted and must not overlap. */
@@ -185,15 +196,24 @@ function replaceSpans(text: string, spans: readonly SecretSpan[]): RedactionResu
   return { text: parts.join(""), secretCount: spans.length };
 }
 
-/** Returns the text that replaces a secret. No pattern matches this text, so redacting twice is safe. */
+/** Makes it safe to redact twice, even if a password is "secret". */
+function outsidePlaceholders(text: string, spans: readonly SecretSpan[]): readonly SecretSpan[] {
+  const placeholders = [...text.matchAll(/\[secret left out: [\w -]{1,24}\]/g)];
+  return spans.filter(
+    ({ start, end }) => !placeholders.some((match) => match.index < start && end < match.index + match[0].length),
+  );
+}
+
+/** Returns the text that replaces a secret. */
 function placeholder(label: string): string {
   return `[secret left out: ${label}]`;
 }
 
-function secretValues(environment: Environment): readonly string[] {
+/** The values of the variables whose names mark them as secret. */
+export function secretValues(environment: Environment): readonly string[] {
   const nonSecret = new RegExp(`^${NOT_A_SECRET}`);
   return Object.entries(environment).flatMap(([name, value = ""]) =>
-    SECRET_VARIABLE.test(name) && value.length >= ENV_SECRET_MIN_CHARACTERS && !nonSecret.test(value) ? [value] : [],
+    SECRET_VARIABLE.test(name) && !nonSecret.test(value) ? [value] : [],
   );
 }
 

@@ -1,6 +1,6 @@
 /** Tails the members' logs and records fatal lines. Each line is timed by when it was read, not by its own timestamp. */
 import { StringDecoder } from "node:string_decoder";
-import { messageOf } from "../core/index.ts";
+import { messageOf, redact } from "../core/index.ts";
 import type { ClusterNode } from "../store/index.ts";
 import { repeatInBackground, type Context } from "./stage.ts";
 
@@ -53,7 +53,7 @@ function tailLog({ cluster, ledger, run }: Pick<Context, "cluster" | "ledger" | 
       ledger.record({ kind: "cluster-id-mismatch", atMs, node: node.name, clusterId });
     }
     if (!cluster.isFatalLogLine(line)) return;
-    ledger.record({ kind: "log-line", atMs, notBeforeMs, ...logSource, line: line.slice(0, MAX_LINE_LENGTH) });
+    ledger.record({ kind: "log-line", atMs, notBeforeMs, ...logSource, line: redact(line).slice(0, MAX_LINE_LENGTH) });
   };
   return {
     poll: async () => {

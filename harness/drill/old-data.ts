@@ -2,7 +2,7 @@
  * Restarts lost members on their old data, to check that they neither rejoin nor form a cluster. This phase runs near
  * the end of the drill because it can disrupt the cluster.
  */
-import { messageOf } from "../core/index.ts";
+import { messageOf, redact } from "../core/index.ts";
 import type { OldData, SetAsideData } from "../fault/index.ts";
 import type { OldDataAttempt, OldDataEntry } from "../ledger/index.ts";
 import { readProcessLog, startDataBytes, stopMember, type ClusterNode } from "../store/index.ts";
@@ -146,7 +146,7 @@ async function stopRevivedMember(ctx: Context, { logStartOffset, node, setAsideP
     .split("\n")
     .filter((line) => ctx.drill.system.rejectionMessages.some((message) => line.includes(message)))
     .slice(0, MAX_REJECTION_LOG_LINES)
-    .map((line) => line.slice(0, MAX_LINE_LENGTH));
+    .map((line) => redact(line).slice(0, MAX_LINE_LENGTH));
   record(ctx, node, { event: "ended", detail: isRunning ? "it still runs" : "it has exited", isRunning, refusals });
   await machine.signal(process, "SIGKILL", "harness");
   if (setAsidePaths.length > 0) await machine.exited(process);

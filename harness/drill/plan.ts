@@ -1,10 +1,9 @@
 /** Builds the plan of a run: its checks and thresholds. The plan is stored in the ledger, so judging needs no other file. */
-import { DrillError, formatMs, millisecondsOf, type SecretFinder } from "../core/index.ts";
+import { DrillError, formatMs, millisecondsOf } from "../core/index.ts";
 import { noFault, type Fault } from "../fault/index.ts";
 import { checksOf, type DrillSpec } from "../judge/index.ts";
 import {
   LEDGER_SCHEMA_VERSION,
-  toRunbookRecord,
   type ControlPlan,
   type EnvironmentRecord,
   type ExpectedPlan,
@@ -113,8 +112,6 @@ export interface HeaderOptions extends PlanOptions {
   readonly substrate: string;
   /** The runbook to record, or null if the drill has none. */
   readonly runbook: Omit<RunbookRecord, "redactions"> | null;
-  /** Finds the secrets to redact from the runbook's text. */
-  readonly secrets: SecretFinder;
   readonly environment: EnvironmentRecord;
 }
 
@@ -133,7 +130,7 @@ export function ledgerHeader(drill: Drill, options: HeaderOptions): LedgerHeader
     seed: options.seed,
     startedAt: options.startedAt,
     fault: { id: fault.id, effect: fault.effect },
-    runbook: options.runbook === null ? null : toRunbookRecord(options.runbook, options.secrets),
+    runbook: options.runbook === null ? null : toRunbookRecord(options.runbook),
     plan: judgementPlan(drill, options),
     environment: options.environment,
   };
@@ -190,4 +187,23 @@ export function roleBinderOf(drill: Drill, control: ControlPlan): RoleBinder {
 export function convergeWithinMs(settings: DrillSettings, control: ControlPlan): number {
   if (!("waitMs" in control)) return settings.convergeWithinMs;
   return Math.max(settings.convergeWithinMs, control.waitMs + settings.holdForMs);
+}
+
+function toRunbookRecord({
+  changes,
+  file,
+  form,
+  plan,
+  sha256,
+  text,
+}: Omit<RunbookRecord, "redactions">): RunbookRecord {
+  return {
+    file,
+    sha256,
+    text,
+    redactions: 0,
+    ...(form && { form }),
+    ...(changes && { changes }),
+    ...(plan && { plan }),
+  };
 }

@@ -95,7 +95,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   const kubernetes = await watchKubernetes(ctx);
   const listLeftRunning = (): readonly string[] => [...substrate.leftRunning(), ...(cluster.leftRunning?.() ?? [])];
   // The runbook is not to blame for what the platform's setup left running.
-  const leftBySetup = new Set(listLeftRunning());
+  const leftBySetup = new Set(listLeftRunning().map(nodeAndPidOf));
   enterPhase(ctx, "workload");
   secondCluster?.begin();
   const afterUnit = options.interruptAfter;
@@ -131,7 +131,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   await restartLoop?.[Symbol.asyncDispose]();
 
   enterPhase(ctx, "read-back");
-  const leftoverProcesses = listLeftRunning().filter((process) => !leftBySetup.has(process));
+  const leftoverProcesses = listLeftRunning().filter((process) => !leftBySetup.has(nodeAndPidOf(process)));
   ledger.record({ kind: "left-running", atMs: run.clock.nowMs(), processes: leftoverProcesses });
   await workload.stop();
   const writesEndedAtMs = run.clock.nowMs();
@@ -219,4 +219,9 @@ async function restartEveryMember(ctx: Context): Promise<boolean> {
   }
   log("steady-again", null, "");
   return true;
+}
+
+/** Identifies a process in `NODE: PID COMMAND`. The command reads differently once a part of it is a known secret. */
+function nodeAndPidOf(process: string): string {
+  return process.split(" ", 2).join(" ");
 }

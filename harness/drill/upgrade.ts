@@ -1,5 +1,5 @@
 /** Checks that etcd's next minor version starts on the recovered data, which can fail (etcd-io/etcd#19557). */
-import { PROGRAM } from "../core/index.ts";
+import { PROGRAM, redact } from "../core/index.ts";
 import type { OperationOutcome, UpgradedMember } from "../ledger/index.ts";
 import { readProcessLog, type ClusterNode } from "../store/index.ts";
 import { drillName } from "./drill.ts";
@@ -34,7 +34,8 @@ export async function tryUpgrade(ctx: Context, keepCluster: boolean): Promise<vo
   const writeOutcomes = await Promise.all(members.map(async (member) => writeWithRetries(ctx, member)));
   const memberResults = members.map(async ({ machine, name, process }, index): Promise<UpgradedMember> => {
     const newLogLines = (await readProcessLog(machine, process, logs[index]?.length ?? 0)).toString("utf8").split("\n");
-    const fatalLine = newLogLines.findLast((line) => cluster.isFatalLogLine(line))?.slice(0, MAX_LINE_LENGTH) ?? null;
+    const wholeLine = newLogLines.findLast((line) => cluster.isFatalLogLine(line));
+    const fatalLine = wholeLine === undefined ? null : redact(wholeLine).slice(0, MAX_LINE_LENGTH);
     return { node: name, write: writeOutcomes[index] ?? "unknown", isRunning: machine.isRunning(process), fatalLine };
   });
   recordUpgrade(null, await Promise.all(memberResults));

@@ -1,7 +1,16 @@
 /** Runs the user's own checks, and lists the platform's inventory, before the fault and after the recovery. */
 import { inspect } from "node:util";
 import { hostOf } from "../cluster/index.ts";
-import { DrillError, finishesWithin, formatMs, messageOf, millisecondsOf, waitUntil } from "../core/index.ts";
+import {
+  DrillError,
+  finishesWithin,
+  formatMs,
+  messageOf,
+  millisecondsOf,
+  OutputTail,
+  redact,
+  waitUntil,
+} from "../core/index.ts";
 import type { EntryOf } from "../ledger/index.ts";
 import type { UserCheck } from "./drill.ts";
 import { currentMembers, withWorkers, type Context } from "./stage.ts";
@@ -53,7 +62,7 @@ async function tryCheck(
     : [];
   const timedOut = { holds: false, detail: `no result within ${formatMs(timeoutMs)}` };
   const shorten = (text: string): string =>
-    text
+    redact(text)
       .trim()
       .replaceAll(/\s*\n\s*/g, "; ")
       .slice(-MAX_DETAIL_CHARS);
@@ -80,16 +89,18 @@ async function tryCheck(
   for (const machine of machines) {
     await using shell = await machine.openSession({}).catch(() => null);
     if (shell === null) return { holds: null, detail: `${machine.name} is off` };
-    let text = "";
-    const output = (chunk: Uint8Array): void =>
-      void (text = (text + Buffer.from(chunk).toString()).slice(-4 * MAX_DETAIL_CHARS));
+    const tail = new OutputTail(4 * MAX_DETAIL_CHARS);
     // In a subshell, `exit` ends the command and not the session. Without it, bash 5.2 runs the ERR trap for `( ! a | b )`.
-    const { exitCode } = await shell.run(`(\n${check}\nexit $?\n)`, { timeoutMs, signal: run.signal, output });
+    const { exitCode } = await shell.run(`(\n${check}\nexit $?\n)`, {
+      timeoutMs,
+      signal: run.signal,
+      output: tail.write,
+    });
     if (exitCode === null) return timedOut;
     if (exitCode !== 0)
       return {
         holds: false,
-        detail: [`exit ${exitCode} on ${machine.name}`, shorten(text)].filter(Boolean).join(": "),
+        detail: [`exit ${exitCode} on ${machine.name}`, shorten(tail.text())].filter(Boolean).join(": "),
       };
   }
   return machines.length === 0 ? { holds: null, detail: "no machine holds a member" } : { holds: true, detail: "" };

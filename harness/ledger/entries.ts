@@ -1,11 +1,12 @@
 /**
  * Schemas of all ledger entries after the header (plan.ts). They validate entries on read and define their types.
- * Unknown values are null.
+ * Unknown values are null. Plain `text` is private; privacy.ts has the marks for the rest.
  */
 import { z } from "zod";
 import {
   atMs,
   decimal,
+  failureReason,
   id,
   KUBERNETES_CHECK_IDS,
   memberStatus,
@@ -14,6 +15,7 @@ import {
   text,
   type Infer,
 } from "./parts.ts";
+import { authored, marked, safe, setting } from "./privacy.ts";
 
 /** The phases of a drill, in order. */
 export const PHASES = [
@@ -54,6 +56,19 @@ export function k6CheckMetricName(name: string): string {
   return `checks{check:${name}}`;
 }
 
+/** Code builds its commands and the names of its steps while it runs, perhaps from a key that it has just read. */
+const stepText = marked(text, (_, step) => (step["number"] === undefined ? "authored" : "quoted"));
+/** The judge looks up a user that the runbook has added among the changes that the plan announces. */
+const itemName = marked(text, (_, difference) => {
+  if (difference["kind"] === "setting") return "authored";
+  return difference["change"] === "added" ? "setting" : "dispensable";
+});
+const readBackReason = marked(text, (reason) =>
+  [MARKER_MISSING, DATABASE_CORRUPT].includes(reason) ? "safe" : "private",
+);
+/** An interruption quotes no program. */
+const errorMessage = marked(text, (_, error) => (error["outcome"] === "interrupted" ? "authored" : "private"));
+
 const actor = z.enum(["harness", "fault", "runbook", "control"]);
 /**
  * Who started or stopped a process. During the recovery only the fault and the runbook may do that. `control` is the
@@ -74,8 +89,8 @@ const runbookPart = z.enum(["preparation", "recovery"]);
 export type RunbookPart = Infer<typeof runbookPart>;
 
 const storedKey = z.strictObject({
-  key: text,
-  valueHash: text,
+  key: safe,
+  valueHash: safe,
   /** The key's mod revision. Null if the store has no revisions. */
   revision: decimal.nullable(),
   /** The key's version: the number of puts since its creation. Null if the store has no versions. */
@@ -84,7 +99,7 @@ const storedKey = z.strictObject({
 /** A key as stored on one member. */
 export type StoredKey = Infer<typeof storedKey>;
 
-const watchEvent = z.strictObject({ op: z.enum(["put", "delete"]), key: text, revision: decimal });
+const watchEvent = z.strictObject({ op: z.enum(["put", "delete"]), key: safe, revision: decimal });
 /** One change of one key, and its revision. */
 export type WatchEvent = Infer<typeof watchEvent>;
 
@@ -96,22 +111,22 @@ const commandLineStyle = z.enum(["subcommands", "posix-flags", "flags"]);
 export type CommandLineStyle = Infer<typeof commandLineStyle>;
 
 const runbookCommand = z.strictObject({
-  step: text,
+  step: authored,
   /** The command's 1-based line number in the runbook. */
   line: z.int().positive(),
   /** The program's name, or null if it depends on shell expansion. */
-  program: text.nullable(),
+  program: safe.nullable(),
   /** The source text, at most 200 characters. */
-  text,
+  text: authored,
   /** Unquoted arguments, with an ellipsis (…) for each shell expansion. */
-  words: z.array(text),
+  words: z.array(setting),
   /** What could not be parsed and why, or null. */
-  parseError: text.nullable(),
+  parseError: authored.nullable(),
 });
 /** One runbook command, possibly unparsable. */
 export type RunbookCommand = Infer<typeof runbookCommand>;
 
-const stepCondition = z.strictObject({ choice: text, values: z.array(text).min(1) });
+const stepCondition = z.strictObject({ choice: safe, values: z.array(safe).min(1) });
 /** A condition for a step: the step runs only if the runbook option `choice` is set to one of `values`. */
 export type StepCondition = Infer<typeof stepCondition>;
 
@@ -124,20 +139,20 @@ const loadSample = z.tuple([atMs, atMs, z.number()]);
 export type LoadSample = Infer<typeof loadSample>;
 
 const oldDataAttempt = z.strictObject({
-  node: text,
+  node: safe,
   write: outcome,
   /** Why the write was not acknowledged; null when it was. */
-  writeReason: text.nullable(),
+  writeReason: failureReason.nullable(),
   /** The outcome of a serializable read from the node's own data. */
   read: outcome,
   /** Why the read was not answered; null when it was. */
-  readReason: text.nullable(),
+  readReason: failureReason.nullable(),
 });
 /** The results of a write and a read through a lost member that was restarted on its data from before the fault. */
 export type OldDataAttempt = Infer<typeof oldDataAttempt>;
 
 const upgradedMember = z.strictObject({
-  node: text,
+  node: safe,
   /** `acknowledged` if any test write succeeded, else the outcome of the last attempt. */
   write: outcome,
   isRunning: z.boolean(),
@@ -150,13 +165,13 @@ export type UpgradedMember = Infer<typeof upgradedMember>;
 /** Ledger entry kinds that also exist for a bystander cluster, which runs beside the one that the drill breaks. */
 const PER_CLUSTER_ENTRIES = taggedSchemas("kind", { atMs })({
   /** Declares a node. A spare node runs no cluster member at first; the runbook may start one there. */
-  node: { node: text, address: text, clientUrl: text, peerUrl: text, initialRole: z.enum(["member", "spare"]) },
+  node: { node: safe, address: safe, clientUrl: safe, peerUrl: safe, initialRole: z.enum(["member", "spare"]) },
   /** A node's process started, was signalled or exited. */
   process: {
     event: z.enum(["started", "signalled", "exited"]),
-    node: text,
+    node: safe,
     /** The name of the process on its node, e.g. `etcd`. */
-    process: text,
+    process: setting,
     pid: id,
     /**
      * Who caused the event. For `exited`, this is the sender of the last signal. Null if the process exited by itself,
@@ -164,16 +179,16 @@ const PER_CLUSTER_ENTRIES = taggedSchemas("kind", { atMs })({
      */
     actor: actor.nullable(),
     /** The start command as it ran, for `started`; else null. */
-    command: z.array(text).nullable(),
+    command: z.array(setting).nullable(),
     /**
      * For `started`, the process's environment; otherwise null. etcd's variables are recorded as `NAME=value`, and all
      * others by name only, since their values may be secret.
      */
-    variables: z.array(text).nullable(),
+    variables: z.array(setting).nullable(),
     /** The process's configuration file at startup. Omitted if the command names none. */
-    configuration: text.exactOptional(),
+    configuration: setting.exactOptional(),
     exitCode: z.int().nullable(),
-    signal: text.nullable(),
+    signal: safe.nullable(),
   },
   /** One read or write by the clients that run throughout the drill, recorded on reply or timeout. */
   operation: {
@@ -184,13 +199,13 @@ const PER_CLUSTER_ENTRIES = taggedSchemas("kind", { atMs })({
      * revision. A failed compare is recorded as refused writes (`compare-failed`) and a `get` of the compared key.
      */
     transaction: id.nullable(),
-    client: text,
+    client: safe,
     /** The node that the client is pinned to. */
-    node: text,
+    node: safe,
     op: z.enum(["put", "delete", "get"]),
-    key: text,
+    key: safe,
     /** sha256 (first 32 hex digits) of the value written or read; null for a delete, and for a key not found. */
-    valueHash: text.nullable(),
+    valueHash: safe.nullable(),
     /** When the operation was due to be sent. The schedule does not wait for earlier replies. */
     scheduledAtMs: atMs,
     sentAtMs: atMs,
@@ -201,18 +216,18 @@ const PER_CLUSTER_ENTRIES = taggedSchemas("kind", { atMs })({
      */
     revision: decimal.nullable(),
     /** The error class, e.g. `deadline`. Null if acknowledged. */
-    reason: text.nullable(),
+    reason: failureReason.nullable(),
   },
   /** The workload's final counts: operations sent and scheduled sends skipped (normally none). */
   "workload-stopped": { sent: id, skippedTicks: id },
   /** A periodic test write that shows whether one member serves clients, recorded on reply or timeout. */
   "service-probe": {
-    node: text,
+    node: safe,
     sentAtMs: atMs,
     /** Whether the write was acknowledged in time. Null if a stall of the harness could explain the timeout. */
     ok: z.boolean().nullable(),
     /** Why the probe failed, or null on success. If `ok` is null, this is the text `harness-stood-still`. */
-    reason: text.nullable(),
+    reason: failureReason.nullable(),
   },
   /** A periodic poll of every member's status. Each member is queried individually. */
   "cluster-probe": { sentAtMs: atMs, statuses: z.array(memberStatus) },
@@ -229,26 +244,26 @@ const PER_CLUSTER_ENTRIES = taggedSchemas("kind", { atMs })({
     /** Whether any member acknowledged this last write. */
     acknowledged: z.boolean(),
     /** The marker's key and the hash of its value. Both are null if the write was not acknowledged. */
-    key: text.nullable(),
-    valueHash: text.nullable(),
+    key: safe.nullable(),
+    valueHash: safe.nullable(),
     /** The write's revision. Null if it was not acknowledged, or if the store has no revisions. */
     revision: decimal.nullable(),
-    reason: text.nullable(),
+    reason: failureReason.nullable(),
   },
   /** One page of a member's keys, read once it had caught up, i.e. received the last write (the "marker"). */
-  "read-back": { pass: readBackPass, node: text, items: z.array(storedKey) },
+  "read-back": { pass: readBackPass, node: safe, items: z.array(storedKey) },
   /** Ends the listing of one member's keys. An unlisted key counts as absent only if `complete` is true. */
   "read-back-end": {
     pass: readBackPass,
-    node: text,
+    node: safe,
     /** The revision of the read. Null if the member lacks the last write (the "marker") or there are no revisions. */
     revision: decimal.nullable(),
     /** Hash of the marker key's value on this member, or null if absent. Shows whether the member had caught up. */
-    markerValueHash: text.nullable(),
+    markerValueHash: safe.nullable(),
     /** How many keys were read from this member. */
     keys: id,
     complete: z.boolean(),
-    reason: text.nullable(),
+    reason: readBackReason.nullable(),
     stateHash: stateHash.nullable(),
   },
 });
@@ -269,13 +284,13 @@ export const ENTRY_SCHEMAS = {
     /** A stage of the fault. `injecting` and `lifting` are recorded before the fault is applied or undone. */
     fault: {
       event: z.enum(["armed", "injecting", "injected", "lifting", "lifted"]),
-      fault: text,
+      fault: safe,
       /** The nodes that the fault hits, resolved from selectors such as `majority`. */
-      targets: z.array(text),
+      targets: z.array(safe),
       /** How those nodes were chosen: selector, cluster state and seed. */
-      rationale: text,
+      rationale: authored,
       /** The resources that the fault affects, e.g. the folders that it destroys. */
-      blastRadius: z.array(text),
+      blastRadius: z.array(authored),
       /** Set if the injection takes a while to cause an outage, as filling a quota does. */
       isGradual: z.literal(true).exactOptional(),
     },
@@ -285,50 +300,50 @@ export const ENTRY_SCHEMAS = {
       /** Before or after the injection, or (`recovered`) after the recovery, to see whether damage remains. */
       when: z.enum(["before", "after", "recovered"]),
       /** The symptom's name, e.g. `survivor-has-no-leader`. */
-      symptom: text,
+      symptom: safe,
       /** Whether the symptom was present. Null if the observation failed. */
       seen: z.boolean().nullable(),
       detail: text,
     },
     /** The simulated monitoring alert has fired, which starts the runbook. */
-    detection: { rule: text },
+    detection: { rule: authored },
     /** Each node's status just before the runbook's preparation or recovery starts. */
     diagnosis: { part: runbookPart, statuses: z.array(memberStatus) },
     /** Assigns a node to a role in the runbook, such as `survivor`. A role assigned before the fault keeps its node. */
     role: {
       part: runbookPart,
-      role: text,
+      role: safe,
       /** The node that got the role, or null unless exactly one node matches. */
-      node: text.nullable(),
+      node: safe.nullable(),
       /** Why this node was chosen for the role, or why none was. */
-      reason: text,
+      reason: authored,
     },
     /** The recovery point: the state up to which all writes must survive the recovery. */
     "recovery-point": {
       /** For a store without revisions: the node whose keys must survive, and how many it had. Otherwise null. */
-      values: z.strictObject({ node: text, keys: id }).nullable(),
+      values: z.strictObject({ node: safe, keys: id }).nullable(),
       revision: decimal.nullable(),
-      reason: text,
+      reason: authored,
     },
     /** One page of the surviving member's keys before the recovery. Only recorded for a store without revisions. */
-    "recovery-point-keys": { node: text, items: z.array(storedKey) },
+    "recovery-point-keys": { node: safe, items: z.array(storedKey) },
     /** All runbook commands that call a program of the system under test, such as `etcdctl`. */
     "runbook-commands": {
       /** The programs whose commands were extracted from the runbook. */
-      programs: z.array(z.strictObject({ name: text, style: commandLineStyle })),
+      programs: z.array(z.strictObject({ name: safe, style: commandLineStyle })),
       /** The number of steps that were parsed. */
       steps: id,
       commands: z.array(runbookCommand),
     },
     /** A program's help output. */
     "program-help": {
-      program: text,
+      program: safe,
       /** The arguments, always including `--help`. */
-      args: z.array(text),
+      args: z.array(setting),
       /** The exit code, or null if the program could not be run or did not answer. */
       exitCode: z.int().nullable(),
       /** Standard output and error, at most 100,000 characters. */
-      output: text,
+      output: setting,
     },
     /** The runbook's preparation or recovery started or ended. */
     runbook: {
@@ -350,32 +365,32 @@ export const ENTRY_SCHEMAS = {
     },
 
     /** Processes that the runbook started outside systemd and left running, each as `NODE: PID COMMAND`. */
-    "left-running": { processes: z.array(text) },
+    "left-running": { processes: z.array(setting) },
     /** What the recovery has deleted or left changed on the platform around the store, one sentence each. */
     "platform-changes": { changes: z.array(text) },
     /** What a member's machine must keep, read before the fault and again before its reboot. */
     "machine-state": {
       when: z.enum(["before", "after"]),
-      node: text,
+      node: safe,
       /** The user of the member's process. Null if it does not run. */
-      user: text.nullable(),
-      enabledUnits: z.array(text),
+      user: setting.nullable(),
+      enabledUnits: z.array(setting),
       /** The timers that run. Omitted if there is none. */
-      activeTimers: z.array(text).exactOptional(),
+      activeTimers: z.array(setting).exactOptional(),
       /** Set if systemd restarts the member after a crash. */
       isRestarted: z.literal(true).exactOptional(),
       /** Set if every user of the machine can read etcd's database file. */
       isDatabasePublic: z.literal(true).exactOptional(),
       /** The settings of the member's unit that end it or keep it from restarting, as `NAME=VALUE`. */
-      limits: z.array(text).exactOptional(),
+      limits: z.array(setting).exactOptional(),
       /** The settings and programs that every user can change. */
-      writableFiles: z.array(text).exactOptional(),
+      writableFiles: z.array(setting).exactOptional(),
       /** The number of certificates in each CA file, by path. */
-      caCounts: z.record(text, id).exactOptional(),
+      caCounts: z.record(setting, id).exactOptional(),
       /** The checksum of each unit, cron job, sudo rule and list of SSH keys, by path. */
-      checksums: z.record(text, text).exactOptional(),
+      checksums: z.record(setting, safe).exactOptional(),
       /** The octal mode of each file that holds a private key, by path. */
-      keyModes: z.record(text, z.string().regex(/^[0-7]+$/)),
+      keyModes: z.record(setting, marked(text.regex(/^[0-7]+$/), "safe")),
     },
     /** How many keys, leases, users and roles from before the workload must survive. */
     "start-data": { itemCount: id },
@@ -383,14 +398,14 @@ export const ENTRY_SCHEMAS = {
     /** How one member differs from the start data. Items whose lease may have run out are left out. */
     "start-data-compared": {
       pass: readBackPass,
-      node: text,
+      node: safe,
       /** The items by kind and change. `allowed`: the plan allows their deletion. Only users count as `added`. `names` has the first few. */
       differences: z.array(
         z.strictObject({
           kind: z.enum(["key", "lease", "user", "role", "setting"]),
           change: z.enum(["gone", "changed", "allowed", "added"]),
           count: id,
-          names: z.array(text),
+          names: z.array(itemName),
         }),
       ),
       /** Why the comparison is incomplete, or null. */
@@ -407,7 +422,7 @@ export const ENTRY_SCHEMAS = {
     /** The result of one of the user's own checks. `holds` is null if the check could not run. */
     "user-check": {
       sentAtMs: atMs,
-      name: text,
+      name: authored,
       when: z.enum(["before", "after"]),
       holds: z.boolean().nullable(),
       detail: text,
@@ -416,11 +431,11 @@ export const ENTRY_SCHEMAS = {
     step: {
       part: runbookPart,
       /** The step's name: its list item or heading, or the plan's `name`. Several steps may share it. */
-      id: text,
+      id: stepText,
       /** The 1-based line of the step's command in the runbook. */
       line: z.int().positive(),
       /** The file of `line`, if it is not the runbook: a backup, a role, or a script that is sourced. */
-      file: text.exactOptional(),
+      file: setting.exactOptional(),
       /** For code, where a line may run many times: its place among the steps of this part, by their start. */
       number: id.exactOptional(),
       /** Counts the blocks, top-level commands, tasks or `step()` calls, from 1. Those that run side by side are one. */
@@ -428,11 +443,11 @@ export const ENTRY_SCHEMAS = {
       /** With `--interrupt`: set in the second start. */
       again: z.literal(true).exactOptional(),
       /** The command that ran. */
-      command: text.exactOptional(),
+      command: stepText.exactOptional(),
       /** The runbook's name for the machine that runs the step, e.g. `survivor`. */
-      role: text,
+      role: safe,
       /** The node (or `workstation`) that the step ran on. Null if the step was skipped. */
-      node: text.nullable(),
+      node: safe.nullable(),
       /** Set if the step takes the backup. The start of the first such step is the recovery point. */
       backup: z.literal(true).exactOptional(),
       /** Set if the plan has replaced the runbook's command. */
@@ -460,33 +475,33 @@ export const ENTRY_SCHEMAS = {
       /** Number of secrets redacted in the stored output. */
       redactions: id,
       /** Path of the output file, relative to the run folder. The file is truncated at 10 MB, with a note. */
-      outputFile: text.nullable(),
+      outputFile: marked(text, "dispensable").nullable(),
     },
     /** Rolling restart progress: one member restarted, or the final wait for steady state ended. */
     restart: {
       event: z.enum(["restarted", "failed", "all-restarted", "steady-again", "not-steady"]),
-      node: text.nullable(),
+      node: safe.nullable(),
       detail: text,
     },
     /** A fatal error or panic in a process's log. */
     "log-line": {
       /** The time of the previous poll of the log. The line was written between this time and `atMs`. */
       notBeforeMs: atMs,
-      node: text,
-      process: text,
+      node: safe,
+      process: setting,
       /** The log line, truncated to 1,000 characters. */
       line: text,
     },
     /** A member logged a cluster id mismatch. Recorded at most every few seconds. */
     "cluster-id-mismatch": {
-      node: text,
+      node: safe,
       /** The member's local cluster id. */
-      clusterId: text,
+      clusterId: safe,
     },
     /** The time range in which a log was scanned for fatal errors and panics. */
     "log-scan": {
-      node: text,
-      process: text,
+      node: safe,
+      process: setting,
       fromMs: atMs,
       untilMs: atMs,
       /** The amount of log output in that range. */
@@ -497,9 +512,9 @@ export const ENTRY_SCHEMAS = {
     /** An attempt to open a watch. Each member has one watcher on the workload's prefix, started before the fault. */
     "watch-open": {
       sentAtMs: atMs,
-      watcher: text,
+      watcher: safe,
       /** The node that the watcher is pinned to. */
-      node: text,
+      node: safe,
       /** The number of this attempt, counted from 1 for each watcher. */
       attempt: id,
       /** The requested start revision. Null means the current one. */
@@ -509,42 +524,42 @@ export const ENTRY_SCHEMAS = {
       /** The revision that the member reported when it accepted the watch, or null. */
       revision: decimal.nullable(),
       /** Why the watch could not be opened, or null on success. */
-      reason: text.nullable(),
+      reason: failureReason.nullable(),
     },
     /** Watch events in delivery order. One entry can combine several responses. */
-    "watch-events": { watcher: text, attempt: id, events: z.array(watchEvent) },
+    "watch-events": { watcher: safe, attempt: id, events: z.array(watchEvent) },
     /** A watch ended. */
     "watch-end": {
-      watcher: text,
+      watcher: safe,
       attempt: id,
       /** `lost`: the connection broke. `cancelled`: the server cancelled it. `ended`: the harness closed it. */
       how: z.enum(["lost", "cancelled", "ended"]),
       /** For `cancelled`: the compact revision, if the member sent one. */
       compactRevision: decimal.nullable(),
       /** Why the watch ended. Null if the harness closed it. */
-      reason: text.nullable(),
+      reason: failureReason.nullable(),
     },
     /** A watch client stopped. Its own counts show whether any of its entries are missing from the ledger. */
-    "watcher-stopped": { watcher: text, node: text, attempts: id, events: id },
+    "watcher-stopped": { watcher: safe, node: safe, attempts: id, events: id },
     /** States that the store does not support watches. Recorded once, before the fault. */
-    "no-watches": { reason: text },
+    "no-watches": { reason: authored },
     /** Starts or ends a period in which availability is measured after a kill. `lost`: the nodes killed so far. */
-    "measurement-window": { event: z.enum(["begins", "ends"]), lost: z.array(text) },
+    "measurement-window": { event: z.enum(["begins", "ends"]), lost: z.array(safe) },
     /** One test read through one member, to measure what service is left after other members were killed. */
     "service-read": {
-      node: text,
+      node: safe,
       sentAtMs: atMs,
       /** `local` is a serializable read; `linearizable` needs a quorum. */
       read: z.enum(["local", "linearizable"]),
       /** Whether the read was answered within its timeout. */
       ok: z.boolean(),
       /** Why the read failed, or null on success. */
-      reason: text.nullable(),
+      reason: failureReason.nullable(),
     },
     /** About one second of samples of one k6 metric. */
     load: {
       /** The metric's name as in a k6 threshold, e.g. `http_req_duration{name:login}` or `checks{check:NAME}`. */
-      metric: text,
+      metric: authored,
       type: loadMetricType,
       samples: z.array(loadSample),
     },
@@ -565,9 +580,9 @@ export const ENTRY_SCHEMAS = {
        */
       event: z.enum(["none", "nothing-to-start", "in-use", "starting", "failed", "ended"]),
       /** The node whose old data is tested, or null if there is no old data. */
-      node: text.nullable(),
+      node: safe.nullable(),
       /** The service name of the restarted member, e.g. `etcd`, or null if there is no old data. */
-      process: text.nullable(),
+      process: setting.nullable(),
       detail: text,
       /** For the event `ended`, whether the process was still running. Otherwise null. */
       isRunning: z.boolean().nullable(),
@@ -577,11 +592,11 @@ export const ENTRY_SCHEMAS = {
     /** Taken while lost members run on their pre-fault data: all statuses, and a write and a read via lost members. */
     "old-data-probe": { sentAtMs: atMs, statuses: z.array(memberStatus), attempts: z.array(oldDataAttempt) },
     /** The result of upgrading the recovered members to the next minor version, or why that was skipped. */
-    upgrade: { skipReason: text.nullable(), members: z.array(upgradedMember) },
+    upgrade: { skipReason: authored.nullable(), members: z.array(upgradedMember) },
     /** Wraps an entry about a bystander cluster, e.g. a separate etcd for events, which the drill must not harm. */
-    "second-cluster": { cluster: text, entry: z.union(Object.values(PER_CLUSTER_ENTRIES)) },
+    "second-cluster": { cluster: safe, entry: z.union(Object.values(PER_CLUSTER_ENTRIES)) },
     /** The harness or its environment failed, or the run was interrupted. A run with this entry cannot pass. */
-    "run-error": { outcome: z.enum(["broken", "interrupted"]), phase: text, message: text },
+    "run-error": { outcome: z.enum(["broken", "interrupted"]), phase: safe, message: errorMessage },
     /** The run ended and teardown was requested. If this entry is missing, the run was cut short. */
     end: {},
     /** The processes and folders that the run left behind, found after the child process that ran the drill exited. */
@@ -591,7 +606,7 @@ export const ENTRY_SCHEMAS = {
       /** The leftover processes as `PID COMMAND`, and the names of leftover Docker containers and networks. */
       processes: z.array(text),
       /** Leftover folders, including cgroups. */
-      folders: z.array(text),
+      folders: z.array(authored),
     },
   }),
 };

@@ -6,6 +6,5 @@ export type { KubernetesCheckId, Infer, ListedMember, MemberStatus, StateHash, S
 export { compressLedger, ledgerDigest, resolveLedgerFile } from "./lines.ts";
 export * from "./plan.ts";
 export { entriesOf, readLedger, type Ledger } from "./reader.ts";
-export { toRunbookRecord, redactVariable, withoutSecrets } from "./without-secrets.ts";
-export { withoutData } from "./without-data.ts";
+export { redactVariable, RunFilter } from "./filter.ts";
 export * from "./mistakes.ts";

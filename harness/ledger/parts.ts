@@ -1,5 +1,6 @@
 /** Shared schema fragments and type helpers. */
 import { z } from "zod";
+import { authored, marked, safe } from "./privacy.ts";
 
 /** A schema's inferred type, deeply readonly. */
 export type Infer<S extends z.ZodType> = Immutable<z.infer<S>>;
@@ -29,13 +30,16 @@ export function taggedSchemas<Tag extends string, CommonFields extends z.ZodRawS
   };
 }
 
+/** Any text. The filter cleans it of secrets, and drops it if the cluster holds the user's backup. */
 export const text = z.string();
+/** Why a request failed: a class of ours such as `connection-refused`, or else the server's own words. */
+export const failureReason = marked(text, (reason) => (/^[a-z]+(?:-[a-z]+)*$/.test(reason) ? "safe" : "private"));
 /** Milliseconds on the run's monotonic clock, zero being the run's start; fractions allowed. */
 export const atMs = z.number();
 /** A non-negative integer. */
 export const id = z.int().nonnegative();
 /** A 64-bit revision, id or hash as a decimal string, because it can exceed 2^53. */
-export const decimal = z.string().regex(/^\d+$/, "must be a decimal number in a string");
+export const decimal = marked(text.regex(/^\d+$/, "must be a decimal number in a string"), "safe");
 
 /** The checks that observe a kubeadm cluster's nodes and API. */
 export const KUBERNETES_CHECK_IDS = [
@@ -51,19 +55,19 @@ export type KubernetesCheckId = (typeof KUBERNETES_CHECK_IDS)[number];
 
 export const stateHash = z.strictObject({
   revision: decimal,
-  compactRevision: z.string().regex(/^-?\d+$/, "must be a decimal number in a string"),
-  hash: text,
+  compactRevision: marked(text.regex(/^-?\d+$/, "must be a decimal number in a string"), "safe"),
+  hash: safe,
 });
 /** The hash of a member's key-value data up to a revision. */
 export type StateHash = Infer<typeof stateHash>;
 
 const listedMember = z.strictObject({
-  memberId: text,
+  memberId: safe,
   /** The member's name. Empty until its first start, or if the store has no member names. */
-  name: text,
-  peerUrls: z.array(text),
+  name: safe,
+  peerUrls: z.array(safe),
   /** The member's client URLs. Empty if the store does not list them. */
-  clientUrls: z.array(text),
+  clientUrls: z.array(safe),
   isLearner: z.boolean(),
 });
 /** One member in the cluster's member list. */
@@ -84,19 +88,19 @@ const storedLog = z.strictObject({
 export type StoredLog = Infer<typeof storedLog>;
 
 export const memberStatus = z.strictObject({
-  node: text,
+  node: safe,
   answered: z.boolean(),
   /** Why the status request failed or is incomplete. Null on success. */
-  reason: text.nullable(),
-  clusterId: text.nullable(),
-  memberId: text.nullable(),
+  reason: failureReason.nullable(),
+  clusterId: safe.nullable(),
+  memberId: safe.nullable(),
   /** The leader's member id; null when this member knows of none. */
-  leaderId: text.nullable(),
-  term: text.nullable(),
-  appliedIndex: text.nullable(),
+  leaderId: safe.nullable(),
+  term: safe.nullable(),
+  appliedIndex: safe.nullable(),
   revision: decimal.nullable(),
   /** Active alarms and errors, e.g. `NOSPACE`. Null if the query failed. */
-  alarms: z.array(text).nullable(),
+  alarms: z.array(authored).nullable(),
   members: z.array(listedMember).nullable(),
   /** The backend quota in bytes, or null if not reported. */
   quotaBytes: decimal.nullable(),

@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { CHECK_IDS } from "./check-ids.ts";
 import { id, KUBERNETES_CHECK_IDS, taggedSchemas, text, type Infer, type KubernetesCheckId } from "./parts.ts";
+import { marked, safe } from "./privacy.ts";
 
 /** The current ledger schema version. The reader rejects any other. */
 export const LEDGER_SCHEMA_VERSION = 10;
@@ -47,7 +48,7 @@ export type PromisedService = Infer<typeof promisedService>;
 /** The parameter schemas of those checks that take parameters, by check id. */
 const PARAMETERS = taggedSchemas("id")({
   /** Signs of the fault, e.g. `survivor-has-no-leader`, that must be absent before it and present after it. */
-  "fault-confirmed": { symptoms: z.array(text) },
+  "fault-confirmed": { symptoms: z.array(safe) },
   /** How long after the runbook's end each check of Kubernetes may take to hold. */
   ...(Object.fromEntries(KUBERNETES_CHECK_IDS.map((name) => [name, { withinMs: durationMs }])) as Record<
     KubernetesCheckId,
@@ -76,7 +77,7 @@ const PARAMETERS = taggedSchemas("id")({
   /** How to monitor a bystander cluster, which runs beside the one under test and must stay unharmed. */
   "second-cluster-unharmed": {
     /** The cluster's name, e.g. `events`. */
-    cluster: text,
+    cluster: safe,
     /** How many voting members that cluster must have. */
     voters: id,
     serviceProbe: probeSchedule,
@@ -87,7 +88,7 @@ const PARAMETERS = taggedSchemas("id")({
   /** The user's own load test (`--load`), whose thresholds must be met after the recovery. */
   "load-within-thresholds": {
     /** The k6 script's path and digest. */
-    script: z.strictObject({ file: text, sha256: text }),
+    script: z.strictObject({ file: text, sha256: safe }),
     /** The thresholds, each with a metric such as `http_req_duration` and an expression such as `p(95)<200`. */
     thresholds: z.array(z.strictObject({ metric: text, expression: text })),
   },
@@ -255,12 +256,14 @@ const detection = z.union([
  */
 export type DetectionPlan = Infer<typeof detection>;
 
+const choiceName = marked(text.min(1), "safe");
+
 const plan = z.strictObject({
   control,
   /** Whether the run follows the drill's own runbook, its corrected version, or one given with `--runbook`. */
   runbookKind: z.enum(RUNBOOK_KINDS),
   /** The value chosen for each decision that the runbook leaves to the operator. Null if there are none. */
-  variant: z.record(text.min(1), text.min(1)).nullable(),
+  variant: z.record(choiceName, choiceName).nullable(),
   /** The expected outcome. Always a pass for the extra runs of `--controls` and for a user-supplied runbook. */
   expected,
   /** The features that the datastore lacks, e.g. watches in dqlite. Checks that need one are skipped. */
@@ -312,7 +315,7 @@ export const environment = z.strictObject({
   /** What this kind of node cannot do, e.g. simulate packet loss, each with the reason. */
   absentCapabilities: z.array(z.strictObject({ capability: text, reason: text })),
   /** External programs, with their reported version and source: `release`, `path`, `file`.... */
-  programs: z.array(z.strictObject({ name: text, version: text, source: text, sha256: text })),
+  programs: z.array(z.strictObject({ name: safe, version: safe, source: text, sha256: safe })),
 });
 export type EnvironmentRecord = Infer<typeof environment>;
 export type ProgramRecord = EnvironmentRecord["programs"][number];
@@ -327,19 +330,19 @@ const runbook = z.strictObject({
   /** The runbook's path, relative to the project or the working directory. */
   file: text,
   /** Digest of the runbook before redaction. For code, it also covers the files that the code names. */
-  sha256: text,
+  sha256: safe,
   /** The runbook with secrets redacted. Line numbers are preserved. */
   text,
   /** How many secrets were replaced in `text`. */
   redactions: id,
   /** The server settings that the runbook changes on purpose, according to its plan. */
-  changes: z.array(text).exactOptional(),
+  changes: z.array(safe).exactOptional(),
   /** The runbook's plan, and where it departs from the text. */
   plan: z
     .strictObject({
       file: text,
       /** The digest of the plan without `reviewed`, and of the scripts that it calls. */
-      sha256: text,
+      sha256: safe,
       /** The commands that the plan replaces or skips. */
       exceptions: z.array(
         z.strictObject({ line: id, how: z.enum(["replaced", "skipped"]), quote: text, answer: text }),
@@ -357,17 +360,17 @@ export type RunbookRecord = Infer<typeof runbook>;
 export const HEADER = z.strictObject({
   kind: z.literal("header"),
   schemaVersion: z.literal(LEDGER_SCHEMA_VERSION),
-  runId: text,
-  drillId: text,
+  runId: safe,
+  drillId: safe,
   title: text,
   /** What a pass of the drill proves, in one sentence. */
   proves: text,
-  system: text,
-  substrate: text,
+  system: safe,
+  substrate: safe,
   seed: z.int(),
   /** Wall-clock start time (ISO 8601, UTC). Never used for durations. */
-  startedAt: z.iso.datetime(),
-  fault: z.strictObject({ id: text, effect: text }),
+  startedAt: marked(z.iso.datetime(), "safe"),
+  fault: z.strictObject({ id: safe, effect: text }),
   /** A copy of the runbook. Null if the cluster must recover by itself. */
   runbook: runbook.nullable(),
   /** The user's backup, if the cluster started from one. `timeSource` says from which time its age at the run's start is counted. */

@@ -1,6 +1,6 @@
 /** Runs a runbook's steps in order on their machines and records the results. Stops at the first failure and never retries. */
 import { basename, join, posix } from "node:path";
-import { secretFinder, type RunContext, type SecretFinder } from "../core/index.ts";
+import { runSecrets, type RunContext } from "../core/index.ts";
 import {
   hasSucceeded,
   type MemberStatus,
@@ -170,8 +170,6 @@ interface MachineShell {
   readonly name: string;
   readonly session: ShellSession;
   readonly environment: Readonly<Record<string, string>>;
-  /** The secrets to redact from the shell's output. */
-  readonly secrets: SecretFinder;
 }
 
 /** Keeps one open shell per machine, even if the runbook refers to that machine by several names. */
@@ -208,9 +206,8 @@ class MachineShells implements AsyncDisposable {
       ...(unset.length > 0 && { [UNSET_LIST_VARIABLE]: unset.join(" ") }),
     };
     const session = this.#stack.use(await machine.openSession(environment));
-    // The shell does not inherit the harness's environment. Redact the secrets in it anyway, in case they get printed.
-    const secrets = secretFinder(process.env, machine.environment, environment, this.#options.runbook.secrets ?? {});
-    const shell = { name, session, secrets, environment };
+    runSecrets.addVariables({ ...machine.environment, ...environment });
+    const shell = { name, session, environment };
     this.#open.set(key, shell);
     return shell;
   }
@@ -223,7 +220,7 @@ class MachineShells implements AsyncDisposable {
 async function runStep(
   step: RunbookStep,
   stepNumber: number,
-  { environment, name, session, secrets }: MachineShell,
+  { environment, name, session }: MachineShell,
   options: StartOptions,
 ): Promise<StepEntry> {
   const { isSecondStart, recorder, run, runbook } = options;
@@ -231,7 +228,7 @@ async function runStep(
   const started = { file: runbook.file, id: step.id, line: step.line, node: name };
   runbook.onStepStart?.(started);
   const fileName = `${isSecondStart ? "again-" : ""}${String(stepNumber).padStart(2, "0")}-line-${step.line}.txt`;
-  const output = await openStepOutput(join(run.evidenceDir, "steps", fileName), secrets);
+  const output = await openStepOutput(join(run.evidenceDir, "steps", fileName), runSecrets);
   const expandVariables = (text: string): string =>
     text.replaceAll(/\{\{([A-Z\d_]+)\}\}/g, (match, variable: string) => environment[variable] ?? match);
   const startMs = run.clock.nowMs();
@@ -258,7 +255,7 @@ async function runStep(
   }
   return {
     ...commonFields(step, run.clock.nowMs()),
-    command: secrets.redact(expandVariables(step.command)).text,
+    command: expandVariables(step.command),
     ...(capturedOutput.tail.includes(NOT_SET_MESSAGE) && { planLine: step.variablesLine }),
     node: name,
     status: result.status,

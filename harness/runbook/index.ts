@@ -24,3 +24,4 @@ export { followRunbook, type FollowOptions, type Target } from "./follow.ts";
 export { readCommands, readRunbookCommands } from "./commands/read.ts";
 export { runsInVariant, stepsOf, type Runbook, type RunbookStep, type StartedStep } from "./runbook.ts";
 export { passagesOf, type Passage } from "./passages.ts";
+export { addSecretsOf, sourcesOf } from "./secrets.ts";

@@ -12,8 +12,8 @@ export interface Runbook extends Omit<RunbookRecord, "redactions"> {
   readonly code?: readonly BoundCode[];
   /** Set by `openRunbook`. */
   readonly runners?: Partial<Record<RunbookPart, OpenCode>>;
-  /** Set by `openRunbook`: the secrets that stand in the runbook, or in the files beside its code. */
-  readonly secrets?: Readonly<Record<string, string | undefined>>;
+  /** The plan's `values`. Their names tell which are secret. */
+  readonly values?: Readonly<Record<string, string>>;
   /** For the progress display. The ledger has a step only once it has ended. */
   readonly onStepStart?: (step: StartedStep) => void;
 }

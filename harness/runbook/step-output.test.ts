@@ -13,11 +13,7 @@ beforeEach(async () => {
 afterEach(async () => rm(folder, { recursive: true }));
 
 async function keep(file: string, chunks: readonly Uint8Array[], keptBytes?: number): Promise<CapturedOutput> {
-  const output = await openStepOutput(
-    join(folder, "steps", file),
-    secretFinder({ MY_TOKEN: "hunter2-hunter2" }),
-    keptBytes,
-  );
+  const output = await openStepOutput(join(folder, "steps", file), secretFinder(["hunter2-hunter2"]), keptBytes);
   for (const chunk of chunks) output.write(chunk);
   return output.close();
 }

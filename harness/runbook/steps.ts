@@ -57,6 +57,7 @@ export function runbookFromPlan(source: RunbookSource, plan: Plan, env: RunEnv, 
     text,
     sha256: hash("sha256", text),
     steps,
+    values: source.plan.values ?? {},
     unset: ETCDCTL_VARIABLES.filter((name) => !isListed(name, source)),
     changes: [
       ...settings.map((flag) => flag.replace(/^--/, "")),

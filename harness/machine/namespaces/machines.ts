@@ -3,11 +3,11 @@ import { existsSync, globSync, mkdirSync, readFileSync, readlinkSync } from "nod
 import { mkdir, readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import {
-  exec,
   DrillError,
+  exec,
   messageOf,
   RUN_LABEL_VARIABLE,
-  secretFinder,
+  runSecrets,
   tryOr,
   waitUntil,
   type RunContext,
@@ -154,7 +154,7 @@ function openMachine({
   const shells = new Set<ShellConnection>();
   const mountedDisks = new AsyncDisposableStack();
   const environment: Record<string, string> = {};
-  const serviceEnvs: Readonly<Record<string, string>>[] = [];
+  runSecrets.addVariables(environment);
   let liveMachine: RunningMachine | null = null;
   const requireRunning = (): RunningMachine => {
     if (liveMachine === null) throw new DrillError("harness", "machine", `${name} is switched off`);
@@ -231,7 +231,6 @@ function openMachine({
     if (oldMachine === null) return;
     oldMachine.services.markPoweredOff(actor);
     await oldMachine[Symbol.asyncDispose]();
-    serviceEnvs.push(...oldMachine.services.environments);
     await oldMachine.services[Symbol.asyncDispose]();
     await Promise.all([...shells].map(async ({ ended }) => ended));
   };
@@ -328,7 +327,7 @@ function openMachine({
       isClosed = true;
       await switchOff("harness");
       await mountedDisks.disposeAsync();
-      await redactLogs(join(run.evidenceDir, "nodes", name), secretFinder(process.env, environment, ...serviceEnvs));
+      await redactLogs(join(run.evidenceDir, "nodes", name), runSecrets);
       await removeFolder();
     },
   };

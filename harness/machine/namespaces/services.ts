@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Disk } from "../disk/disk.ts";
 import type { Root } from "../disk/resolve.ts";
-import { DrillError, messageOf, tryOr, waitUntil } from "../../core/index.ts";
+import { DrillError, messageOf, runSecrets, tryOr, waitUntil } from "../../core/index.ts";
 import { redactVariable, type Actor } from "../../ledger/index.ts";
 import {
   identityOf,
@@ -41,8 +41,6 @@ interface ServicesOptions extends NodeContext {
 
 /** A machine's systemd services. Dispose after poweroff, to stop polling and rethrow any ledger error. */
 export interface Services extends AsyncDisposable {
-  /** The environment variables of each started service, used to find secrets to redact from the logs. */
-  readonly environments: readonly Readonly<Record<string, string>>[];
   /** Starts a service. @throws DrillError `harness` if the service is already running or fails to start. */
   start(name: string, actor: Actor): Promise<void>;
   /** Stops a service as a shutdown does, and waits until its log is complete. */
@@ -91,7 +89,6 @@ export function watchServices(options: ServicesOptions): Services {
   const logFollowers = new Map<string, ChildProcess>();
   const lastInvocationByService = new Map<string, string>();
   const endedInvocationByService = new Map<string, string>();
-  const environments: Readonly<Record<string, string>>[] = [];
   /** How often each service has exited, and how many of those exits already appear in its log file. */
   const exitsByService = new Map<string, { readonly atMs: number; readonly count: number }>();
   const loggedExitsByService = new Map<string, { readonly toByte: number; readonly count: number }>();
@@ -136,7 +133,7 @@ export function watchServices(options: ServicesOptions): Services {
         pendingStart?.actor ??
         (previousInvocation !== undefined && (await wasRestartedBySystemd(previousInvocation)) ? null : shellActor);
       const { isScript: _isScript, ...start } = await settledStart;
-      environments.push(Object.fromEntries(start.variables.map((variable) => variable.split("=", 2))));
+      runSecrets.addVariables(Object.fromEntries(start.variables.map((variable) => variable.split(/=(.*)/s, 2))));
       trackedProcess.record("started", { actor, ...start, variables: start.variables.map(redactVariable) });
       pendingStart?.resolve(pendingStart.actor);
     });
@@ -245,7 +242,6 @@ export function watchServices(options: ServicesOptions): Services {
       };
     },
     markPoweredOff: (actor) => void (poweredOffBy ??= actor),
-    environments,
     [Symbol.asyncDispose]: async () => {
       poll();
       clearInterval(timer);

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
-import { RUN_LABEL_VARIABLE, tryOr } from "../../core/index.ts";
+import { redact, RUN_LABEL_VARIABLE, tryOr } from "../../core/index.ts";
 
 /** Identifies a process by pid and start time, because pids are reused. */
 export interface ProcessIdentity {
@@ -56,7 +56,7 @@ export async function killProcessesOfRun(runId: string, timeoutMs: number): Prom
 }
 
 export function formatProcess({ pid, command }: LabelledProcess): string {
-  return `${pid} ${command.slice(0, 200)}`.trimEnd();
+  return `${pid} ${redact(command).slice(0, 200)}`.trimEnd();
 }
 
 export function childrenOf(pid: number): readonly number[] {

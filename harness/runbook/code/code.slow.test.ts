@@ -4,11 +4,12 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test, type TestContext } from "vitest";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
-import { DrillError, seededRandom, systemClock } from "../../core/index.ts";
-import { ENTRY_SCHEMAS, hasSucceeded, withoutData, type LedgerEntry, type StepEntry } from "../../ledger/index.ts";
+import { DrillError, runSecrets, seededRandom, systemClock } from "../../core/index.ts";
+import { ENTRY_SCHEMAS, hasSucceeded, RunFilter, type LedgerEntry, type StepEntry } from "../../ledger/index.ts";
 import { openProcessSubstrate, runOn, SYSTEM_PROGRAMS, type Substrate } from "../../machine/index.ts";
 import type { ClusterNode } from "../../store/index.ts";
 import { followRunbook, type FollowOptions, type Target } from "../follow.ts";
+import { addSecretsOf } from "../secrets.ts";
 import type { CodeCall } from "./api.ts";
 import { formOf, loadCode } from "./code.ts";
 import { openRunbook } from "./open.ts";
@@ -79,6 +80,7 @@ async function follow(
   let ending: string;
   try {
     await using runbook = await openRunbook({ file, text, sha256: "", steps: [], unset: [], code: [bound] }, options);
+    addSecretsOf(runbook, runSecrets);
     await checkPlaybooks(runbook, cluster.workstation, options.run);
     const bindings = [{ role: "survivor", node: "n1", reason: "" }];
     const isSuccess = await followRunbook({
@@ -382,7 +384,8 @@ test.for([
 ] as const)("with --data, no step of %s quotes what it has read", async ([file, text], context) => {
   const { steps } = await follow(context, file, text);
   expect(JSON.stringify(steps)).toContain("hidden-name");
-  expect(JSON.stringify(steps.map((step) => withoutData(step, text)))).not.toContain("hidden-name");
+  const filter = new RunFilter({ secrets: runSecrets, hidesData: true, sources: [text] });
+  expect(JSON.stringify(steps.map((step) => filter.entry(step)))).not.toContain("hidden-name");
 });
 
 describe("the host", () => {
@@ -462,7 +465,7 @@ describe("the record", () => {
     const { ending, output, steps, stored } = await follow(context, "a.yml", text, { files, args });
 
     expect(ending).toBe(":5 1");
-    expect(output).toContain("Got [secret left out: Vault] and [secret left out: Vault]");
+    expect(output).toContain("Got [secret left out: value of a variable] and [secret left out: value of a variable]");
     expect(JSON.stringify([steps, stored])).not.toContain("canary");
   });
 

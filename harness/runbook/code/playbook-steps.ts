@@ -1,5 +1,6 @@
 /** Turns the events of drillbook.py into steps: one for each task on each host. */
 import { basename } from "node:path";
+import { runSecrets } from "../../core/index.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 import { commandOfTask, type Code } from "./code.ts";
 import type { RunOptions } from "./runner.ts";
@@ -74,7 +75,7 @@ export class PlaybookSteps {
         this.#end(event);
         break;
       case "vault":
-        this.#options.log.addVaultValues(event.values);
+        runSecrets.add(event.values);
         break;
       case "stats":
         this.failed = event.failedHosts.flatMap((host) => this.#lastFailureByHost.get(host) ?? []);

@@ -4,7 +4,7 @@
  */
 import { readFile } from "node:fs/promises";
 import { basename, dirname, posix } from "node:path";
-import { DrillError, type RunContext } from "../../core/index.ts";
+import { DrillError, redact, type RunContext } from "../../core/index.ts";
 import { runOn, type Machine } from "../../machine/index.ts";
 import type { Runbook } from "../runbook.ts";
 import { shellQuote } from "../steps.ts";
@@ -107,7 +107,7 @@ async function runPlaybook(code: BoundCode, options: RunOptions): Promise<Ending
 
   // Ansible reads the file of an `include_tasks` only when it gets there.
   if (result.exitCode === PARSER_ERROR_EXIT_CODE && steps.failed === undefined) {
-    throw loadError(code, options.log.redact(output));
+    throw loadError(code, redact(output));
   }
 
   steps.playbook.write(output);

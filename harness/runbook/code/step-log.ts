@@ -1,6 +1,6 @@
 /** Records the steps of a script, a playbook or a function, as they turn out while it runs. */
 import { basename, join, posix } from "node:path";
-import { DrillError, secretFinder, type SecretFinder } from "../../core/index.ts";
+import { DrillError, redact, runSecrets } from "../../core/index.ts";
 import type { StepEntry } from "../../ledger/index.ts";
 import type { StartOptions } from "../follow.ts";
 import { isInterruptedAt } from "../runbook.ts";
@@ -45,15 +45,8 @@ const LACKING =
 const LACKING_AT_FAILURE =
   /\/(?:etc|opt|usr|root\/runbook)\/[\w./-]+'?: [Nn]o such file or directory|(?<=line \d+: )\.\.?\/\S+: No such file or directory|Unit \S+ not (?:found|loaded)|Could not find the requested service \S+|'\w+' is undefined|(?<=(?:line|sh:) \d+: )(?:\$?\d: .+|[A-Z_]+: (?:unbound variable|parameter n.+))|couldn't resolve module\/action '.*?'|the role '.*?' was not found|Could not find or access '.*?'/;
 
-const SECRET_PROMPT = /pass|secret|token|key|\bpin\b/i;
-/** Code that hides what is typed. Ansible does so by default. */
-const HIDDEN_INPUT = /\bread\b[^\n;]* -\w*s|vars_prompt:/;
-
 /** A line in a loop is recorded this often. After that, only if it stops the code or is its last step. */
 const MAX_REPEATS = 100;
-
-/** A shorter value would match ordinary words. */
-const MIN_VAULT_CHARACTERS = 6;
 
 export class StepLog {
   /** The number of recorded steps. */
@@ -65,12 +58,9 @@ export class StepLog {
   readonly #lack = new AbortController();
   readonly #options: StartOptions;
   readonly #code: Code;
-  readonly #secrets: SecretFinder;
   readonly #pending = new Map<Step, (status: Ending["status"], isFailure: boolean) => void>();
   readonly #repeats = new Map<string, number>();
   readonly #units = new Map([["", 0]]);
-  /** The longest first, since one may contain another. */
-  #vaultValues: readonly string[] = [];
   #started = 0;
   #lastUnit = 0;
   /** The step that has begun since the last `reach`. */
@@ -82,12 +72,7 @@ export class StepLog {
   constructor(code: Code, options: StartOptions) {
     [this.#code, this.#options] = [code, options];
     this.signal = AbortSignal.any([options.run.signal, this.#lack.signal]);
-    const given = Object.entries({ ...code.vars, ...code.env }).map(([name, value]) => ({ [name]: String(value) }));
-    const typed = Object.entries(code.answers ?? {}).flatMap(([prompt, reply]) =>
-      SECRET_PROMPT.test(prompt) || HIDDEN_INPUT.test(code.text) ? { SECRET: reply } : [],
-    );
-    const known = [options.cluster.workstation.environment, options.runbook.secrets ?? {}, ...given, ...typed];
-    this.#secrets = secretFinder(process.env, ...known);
+    runSecrets.addVariables(options.cluster.workstation.environment);
   }
 
   /** The steps that have not ended, oldest first. */
@@ -95,25 +80,15 @@ export class StepLog {
     return [...this.#pending.keys()].filter(({ endMs }) => endMs === undefined);
   }
 
-  /** Keeps these values out of the record, whatever they look like. None may be split between two calls of `write`. */
-  addVaultValues(values: readonly string[]): void {
-    const longValues = values.filter((value) => value.length >= MIN_VAULT_CHARACTERS);
-    this.#vaultValues = [...this.#vaultValues, ...longValues].sort((a, b) => b.length - a.length);
-  }
-
-  /** Removes the secrets. Call it before shortening a text, since a part of a secret is not recognized. */
-  redact(text: string): string {
-    return this.#secrets.redact(this.#withoutVaultValues(Buffer.from(text)).toString()).text;
-  }
-
   /** Names a step by about the first 60 characters of its command. */
   nameOf(command: string): string {
-    const line = this.redact(command.replaceAll(/\s*\\\n\s*/g, " ")).replaceAll(/\s+/g, " ");
+    const line = redact(command.replaceAll(/\s*\\\n\s*/g, " ")).replaceAll(/\s+/g, " ");
     // Cuts neither a word nor the brackets that stand for a secret.
     return line.trim().replace(/^(.{60}(?:[\w :]*\])?\S*).*/, "$1");
   }
 
   begin(start: StepStart): Step {
+    runSecrets.addFrom(start.command ?? "");
     const { isSecondStart, part, recorder, run, runbook } = this.#options;
     const [number, key] = [++this.#started, `${start.file} ${start.line} ${start.node}`];
     const isRepeat = (this.#repeats.set(key, (this.#repeats.get(key) ?? 0) + 1).get(key) ?? 0) > MAX_REPEATS;
@@ -125,12 +100,10 @@ export class StepLog {
     if (this.isInterrupted) return { start, startMs: 0, tail: "", write: () => {}, end: () => {}, drop: () => {} };
     const name = `${isSecondStart ? "again" : part}-${String(number).padStart(3, "0")}-line-${start.line}.txt`;
     const place = { file: start.file ?? this.#code.file, line: start.line, node: start.node };
-    if (!isRepeat && start.unit !== "") runbook.onStepStart?.({ ...place, id: this.redact(start.id) });
+    if (!isRepeat && start.unit !== "") runbook.onStepStart?.({ ...place, id: redact(start.id) });
     let output: Promise<StepOutput> | undefined;
     const keep = (chunk: Uint8Array): unknown =>
-      (output ??= openStepOutput(join(run.evidenceDir, "steps", name), this.#secrets)).then((to) =>
-        to.write(this.#withoutVaultValues(chunk)),
-      );
+      (output ??= openStepOutput(join(run.evidenceDir, "steps", name), runSecrets)).then((to) => to.write(chunk));
     const record = (status: Ending["status"], isFailure: boolean): void => {
       this.#pending.delete(step);
       // A tail that was cut may begin inside a secret.
@@ -143,8 +116,8 @@ export class StepLog {
         const { bytes = 0, error, redactions = 0, tail = "" } = (await (await output)?.close()) ?? {};
         recorder.record({
           ...{ kind: "step", atMs: run.clock.nowMs(), part, number, unit, line, node, role, startMs, endMs },
-          ...{ id: this.redact(id), status, exitCode, mutates: true, onlyIf: null },
-          ...(command !== undefined && { command: this.redact(command) }),
+          ...{ id: redact(id), status, exitCode, mutates: true, onlyIf: null },
+          ...(command !== undefined && { command: redact(command) }),
           ...(file !== runbook.file && { file }),
           ...(part === "preparation" && { backup: true }),
           ...(isSecondStart && { again: true }),
@@ -193,7 +166,7 @@ export class StepLog {
   /** Ends the run as broken, since the runbook is not to blame for what the drill lacks. */
   lacks({ file = this.#code.file, line, node }: StepStart, what: string): void {
     const message = `${file}:${line} needs what the drill does not give it on ${node}: ${what}.${what.includes("resolve host") ? ' Map the name in "hosts".' : ""} See docs/how-to/drill-a-script.md`;
-    this.#lack.abort(new DrillError("environment", "runbook", this.redact(message)));
+    this.#lack.abort(new DrillError("environment", "runbook", redact(message)));
   }
 
   /** Records the remaining steps. @throws DrillError `environment` if the drill lacks something; the abort reason. */
@@ -213,21 +186,13 @@ export class StepLog {
     this.signal.throwIfAborted();
   }
 
-  #withoutVaultValues(chunk: Uint8Array): Buffer {
-    let bytes = Buffer.from(chunk).toString("latin1");
-    for (const value of this.#vaultValues) {
-      bytes = bytes.replaceAll(Buffer.from(value).toString("latin1"), "[secret left out: Vault]");
-    }
-    return Buffer.from(bytes, "latin1");
-  }
-
   #checkOutput({ start, tail }: Step, pattern: RegExp): void {
     // A member's certificate has only the names that its platform knows.
     const alias = Object.keys(this.#code.hosts ?? {}).find((host) => tail.includes(`, not ${host}`));
 
     if (pattern.test(tail)) {
       const [what = "something whose name is a secret"] =
-        pattern.exec(this.redact(Buffer.from(tail, "latin1").toString())) ?? [];
+        pattern.exec(redact(Buffer.from(tail, "latin1").toString())) ?? [];
       this.lacks(start, what);
     } else if (alias !== undefined) {
       this.lacks(start, `a certificate for ${alias}`);

@@ -1,7 +1,7 @@
 /** Runs a script or Ansible on a machine as a person does: in a terminal, in a copy of its folder. */
 import { randomBytes } from "node:crypto";
 import { basename, dirname, join, posix, relative } from "node:path";
-import { SECRET_MAX_CHARACTERS, type RunContext } from "../../core/index.ts";
+import { redact, SECRET_MAX_CHARACTERS, type RunContext } from "../../core/index.ts";
 import { runOn, UNSET_LIST_VARIABLE, type BlockResult, type Machine } from "../../machine/index.ts";
 import { ETCDCTL_VARIABLES, shellQuote } from "../steps.ts";
 import { NOT_COPIED, type Code } from "./code.ts";
@@ -68,8 +68,7 @@ export async function runInTerminal(code: BoundCode, program: Program, options: 
   let [held, screen] = ["", ""];
   let unanswered: NodeJS.Timeout | undefined;
   const lackAnswer = (step: Step | undefined): void =>
-    step &&
-    log.lacks(step.start, `a reply in "answers" to "${log.redact(screen).slice(-1000).trim().split("\n").at(-1)}"`);
+    step && log.lacks(step.start, `a reply in "answers" to "${redact(screen).slice(-1000).trim().split("\n").at(-1)}"`);
   const show = (text: string): void => {
     program.onOutput(Buffer.from(text, "latin1"));
     screen = (screen + Buffer.from(text, "latin1").toString()).slice(-SECRET_MAX_CHARACTERS);

@@ -1,6 +1,7 @@
 /** Extracts a runbook's calls to programs such as etcdctl. Unparsable commands are reported, never dropped. */
 import { posix } from "node:path";
 import { forEachChild, parse, type Command, type SyntaxNode } from "unbash";
+import { redact } from "../../core/index.ts";
 import type { RunbookCommand } from "../../ledger/index.ts";
 import type { CliSyntax } from "../../store/index.ts";
 import type { Runbook, RunbookStep } from "../runbook.ts";
@@ -113,7 +114,7 @@ function countNewlines(text: string): number {
 }
 
 function truncateCommand(text: string): string {
-  const line = text.replaceAll(/\s+/g, " ").trim();
+  const line = redact(text).replaceAll(/\s+/g, " ").trim();
   return line.length > MAX_COMMAND_LENGTH ? `${line.slice(0, MAX_COMMAND_LENGTH - 1)}${ELLIPSIS}` : line;
 }
 

@@ -1,0 +1,117 @@
+/** The one filter for what leaves a run. Progress, reports and the history are made of what it lets through. */
+import type { SecretFinder } from "../core/index.ts";
+import { Aliases, isInSettingName } from "./aliases.ts";
+import { ENTRY_SCHEMAS, type LedgerEntry } from "./entries.ts";
+import { HEADER, type LedgerHeader, type RunbookRecord } from "./plan.ts";
+import { mapTexts, type Privacy } from "./privacy.ts";
+
+const LEFT_OUT = "[left out; --show-data keeps it]";
+
+interface FilterOptions {
+  readonly secrets: SecretFinder;
+  /** Whether the cluster holds the user's backup, which must not show. */
+  readonly hidesData: boolean;
+  /** What the user wrote besides the header's runbook, such as the backup's script. */
+  readonly sources?: readonly string[];
+}
+
+/** Filters one run. Give it the header first, then the entries in their order. privacy.ts has the rules. */
+export class RunFilter {
+  readonly #secrets: SecretFinder;
+  readonly hidesData: boolean;
+  readonly #sources: string[] = [];
+  readonly #aliases = new Aliases();
+  /** A setting must look the same each time, even if a part of it has become known as a secret in between. */
+  readonly #settings = new Map<string, string>();
+  #hasRunbookStarted = false;
+
+  constructor({ secrets, hidesData, sources = [] }: FilterOptions) {
+    this.#secrets = secrets;
+    this.hidesData = hidesData;
+    for (const source of sources) this.#addSource(source);
+  }
+
+  /** The header is written before any machine has the backup, so it only loses its secrets. */
+  header(header: LedgerHeader): LedgerHeader {
+    const runbook = header.runbook && this.#cleanRunbook(header.runbook);
+
+    return mapTexts(HEADER, { ...header, runbook }, (text, privacy, label) => {
+      this.#addSource(text);
+      return privacy === "safe" ? text : this.#clean(text, label);
+    });
+  }
+
+  entry(entry: LedgerEntry): LedgerEntry {
+    this.#hasRunbookStarted ||= entry.kind === "runbook";
+    if (entry.kind === "node") this.#aliases.allowWordsOf(JSON.stringify(entry));
+
+    return mapTexts(ENTRY_SCHEMAS[entry.kind], entry, (text, privacy, label) => {
+      if (privacy === "dispensable" && this.hidesData) return null;
+      return this.text(text, privacy, label);
+    });
+  }
+
+  /** Filters one text. Use it for what is in no entry, such as an error. */
+  text(text: string, privacy: Privacy = "private", label = ""): string {
+    if (privacy === "safe" || text === "") return text;
+    if (privacy === "setting") return this.#setting(text, label);
+
+    const cleaned = this.#clean(text, label);
+    if (!this.hidesData || privacy === "authored") return cleaned;
+
+    const isInRunbook = privacy === "quoted" && this.#sources.some((source) => source.includes(cleaned));
+    return isInRunbook ? cleaned : LEFT_OUT;
+  }
+
+  #addSource(text: string): void {
+    if (!this.hidesData) return;
+
+    const cleaned = this.#clean(text, "");
+    this.#sources.push(cleaned);
+    this.#aliases.allowWordsOf(cleaned);
+  }
+
+  #setting(text: string, label: string): string {
+    const earlier = this.#settings.get(label + text);
+    if (earlier !== undefined) return earlier;
+
+    const cleaned = this.#clean(text, label, ({ start, end }) => {
+      const secret = text.slice(start, end);
+      return isInSettingName(text, start, end) ? secret : this.#aliases.ofSecret(secret);
+    });
+
+    // Only a step can copy something from the backup into a setting.
+    if (!this.#hasRunbookStarted) this.#aliases.allowWordsOf(cleaned);
+    const filtered = this.hidesData ? this.#aliases.replaceNewWords(cleaned) : cleaned;
+    this.#settings.set(label + text, filtered);
+    return filtered;
+  }
+
+  /** Keeps the line numbers, which the steps refer to. */
+  #cleanRunbook(runbook: RunbookRecord): RunbookRecord {
+    let { redactions } = runbook;
+    const text = this.#clean(runbook.text, "", ({ start, end, replacement }) => {
+      redactions++;
+      return replacement + runbook.text.slice(start, end).replaceAll(/[^\n]/g, "");
+    });
+    return { ...runbook, text, redactions };
+  }
+
+  #clean(text: string, label: string, replace = (secret: FoundSecret): string => secret.replacement): string {
+    let cleaned = text;
+
+    for (const span of this.#secrets.find(label + text).toReversed()) {
+      const start = Math.max(0, span.start - label.length);
+      const end = span.end - label.length;
+      if (end > 0) cleaned = cleaned.slice(0, start) + replace({ ...span, start, end }) + cleaned.slice(end);
+    }
+    return cleaned;
+  }
+}
+
+type FoundSecret = ReturnType<SecretFinder["find"]>[number];
+
+/** Formats an environment variable for the ledger. Only etcd's variables keep their values. */
+export function redactVariable(variable: string): string {
+  return variable.startsWith("ETCD_") ? variable : variable.replace(/=.*/s, "");
+}

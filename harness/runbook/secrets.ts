@@ -1,0 +1,64 @@
+/** Finds the secrets that a runbook brings into a run. */
+import { globSync, readFileSync, statSync } from "node:fs";
+import { basename, join } from "node:path";
+import { tryOr, type KnownSecrets } from "../core/index.ts";
+import { NOT_COPIED, type Code } from "./code/code.ts";
+import type { Runbook } from "./runbook.ts";
+
+/** Where code keeps its variables. */
+const VARIABLE_FILES = ["{,*/}{*.{sh,env,conf,cfg,ini,ts},.env,.env.*}", "**/{group_vars,host_vars,vars,defaults}/**"];
+const MAX_FILES = 200;
+const MAX_FILE_BYTES = 64_000;
+
+const SECRET_PROMPT = /pass|secret|token|key|\bpin\b/i;
+/** Code that hides what is typed. Ansible does so by default. */
+const HIDDEN_INPUT = /\bread\b[^\n;]* -\w*s|vars_prompt:/;
+
+/** Adds the secrets of the runbook's text, its plan, its options and the files beside its code. */
+export function addSecretsOf(runbook: Runbook, secrets: KnownSecrets): void {
+  secrets.addVariables(runbook.values ?? {});
+  for (const text of sourcesOf(runbook)) secrets.addFrom(text);
+
+  for (const code of runbook.code ?? []) {
+    secrets.addVariables({ ...code.vars, ...code.env });
+    for (const text of [...Object.values(code.env ?? {}), ...textsBeside(code)]) secrets.addFrom(text);
+    addArguments(code.args ?? [], secrets);
+
+    for (const [prompt, reply] of Object.entries(code.answers ?? {})) {
+      if (SECRET_PROMPT.test(prompt) || HIDDEN_INPUT.test(code.text)) secrets.addVariables({ SECRET: reply });
+    }
+  }
+}
+
+/** What the user wrote: the runbook, its code, and the names and commands of its plan's steps. */
+export function sourcesOf({ code = [], steps, text }: Runbook): readonly string[] {
+  return [text, ...code.flatMap((part) => [part.file, part.text]), ...steps.flatMap((step) => [step.id, step.command])];
+}
+
+function addArguments(args: readonly string[], secrets: KnownSecrets): void {
+  secrets.addFrom(args.join(" "));
+
+  for (const [index, argument] of args.entries()) {
+    const [name = "", ...valueParts] = argument.split("=");
+    const next = args[index + 1] ?? "";
+    if (valueParts.length > 0) {
+      secrets.addVariables({ [name]: valueParts.join("=") });
+    } else if (name.startsWith("-") && !next.startsWith("-")) {
+      secrets.addVariables({ [name]: next });
+    }
+  }
+}
+
+/** Reads the small files that the code names, and those in which code usually keeps variables. */
+function textsBeside({ root, text }: Code): readonly string[] {
+  const options = { cwd: root, exclude: (path: string) => NOT_COPIED.test(basename(path)) };
+  const namedFiles = globSync("{,*/}{*,.*}", options).filter((path) => text.includes(basename(path)));
+  const paths = new Set([...namedFiles, ...globSync(VARIABLE_FILES, options)]);
+
+  return [...paths].slice(0, MAX_FILES).map((path) => tryOr(() => readIfSmall(join(root, path)), ""));
+}
+
+function readIfSmall(path: string): string {
+  const stats = statSync(path);
+  return stats.isFile() && stats.size < MAX_FILE_BYTES ? readFileSync(path, "utf8") : "";
+}
