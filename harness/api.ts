@@ -20,17 +20,9 @@ export type { DrillResult } from "./judge/index.ts";
 export type { MemberStatus, PromisedService } from "./ledger/index.ts";
 
 export type * from "./cluster/platform.ts";
-export { definePlatform } from "./cluster/index.ts";
+export { definePlatform, type PlatformFeature } from "./cluster/index.ts";
 export { kubeconfig, makeAuthority, parseKubeconfig } from "./store/index.ts";
-export type {
-  Authority,
-  CertificateSubject,
-  ClusterNode,
-  Credentials,
-  KeyPair,
-  PlatformFeature,
-  StartData,
-} from "./store/index.ts";
+export type { Authority, CertificateSubject, ClusterNode, Credentials, KeyPair } from "./store/index.ts";
 
 // Roles: how a runbook's names for machines are bound to nodes.
 export * from "./store/dqlite/roles.ts";

@@ -1,9 +1,10 @@
 /** The faults that take a substrate of its own kind, on containers: confirmed as they are, and a mismatch each time that their injector does nothing. */
 import { describe, expect, test } from "vitest";
 import { injectInIsolatedWorker, EXPECTED_OBSERVATIONS } from "../fixtures/live/isolated-fault.ts";
-import { systemProgramsOrSkip } from "../fixtures/live/programs.ts";
+import { platformProgramsOrSkip } from "../fixtures/live/programs.ts";
 import { listScenariosIn, scenarioOf } from "../harness/cli/catalogue.ts";
 import { loadDrill } from "../harness/cli/load-scenario.ts";
+import { requiredCapabilities } from "../harness/cluster/index.ts";
 import { messageOf } from "../harness/core/index.ts";
 import { SUBSTRATES } from "../harness/machine/index.ts";
 
@@ -20,9 +21,9 @@ describe.skipIf(none !== null)(`faults on containers${none === null ? "" : ` (${
     const entry = listScenariosIn().find((one) => one.id === scenarioOf(id));
     if (entry === undefined) throw new Error(`there is no scenario of ${id}`);
     const drill = { ...entry, id };
-    const { system } = await loadDrill(drill);
-    const programs = await systemProgramsOrSkip(context, system);
-    const nestedDocker = system.needs.includes("own-engines");
+    const { platform } = await loadDrill(drill);
+    const programs = await platformProgramsOrSkip(context, platform);
+    const nestedDocker = requiredCapabilities(platform).includes("own-engines");
     const { image } = await hostSupport.prepare({
       progress: () => {},
       signal: new AbortController().signal,

@@ -25,7 +25,7 @@ const drills = [
       // The last drill of a fault wins. Avoid those whose damage must survive a copy: by chance, it sometimes cannot.
       .toSorted((a, b) => Number(survivesCopy(b.drill)) - Number(survivesCopy(a.drill)))
       .map(({ entry, drill }) => {
-        const system = drill.system.id;
+        const system = drill.platform.name;
         return [`${system} ${drill.fault.id}`, { ...entry, id: drillName(drill), system, faultName: drill.fault.name }];
       }),
   ).values(),

@@ -1,6 +1,7 @@
 /** Loads and validates drill definitions and runbooks. This module is slow to load, so the CLI imports it late. */
 import { statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
+import { definePlatform, unsupportedOn } from "../cluster/index.ts";
 import { badInput, didYouMean, messageOf, parseDurationMs, PROGRAM, unknownName } from "../core/index.ts";
 import {
   bindCode,
@@ -76,7 +77,7 @@ export async function findControlSkipReason(
 /** Yields the errors in a drill.ts that involve several fields or drills. The caller adds the file name. */
 function* scenarioProblems(drills: readonly Drill[], folder: string): Generator<string> {
   if (drills.length === 0) yield "has an empty list as its default export: expected at least one case";
-  if (!drills.every((drill) => "system" in drill))
+  if (!drills.every((drill) => "platform" in drill))
     yield "has no drill as its default export: expected `export default defineDrill({...})`, or a list of drills";
   const names = drills.map(drillName);
   for (const [index, drill] of drills.entries()) {
@@ -90,7 +91,7 @@ function* scenarioProblems(drills: readonly Drill[], folder: string): Generator<
   }
 }
 
-function* recoveryGoalProblems({ controls, objectives, recoveryPoint, runbook, system }: Drill): Generator<string> {
+function* recoveryGoalProblems({ controls, objectives, recoveryPoint, runbook, platform }: Drill): Generator<string> {
   const { kind } = recoveryPoint;
   const { rpo, rto } = objectives;
   if (runbook === null && typeof controls.selfHealing !== "string")
@@ -101,7 +102,7 @@ function* recoveryGoalProblems({ controls, objectives, recoveryPoint, runbook, s
   if (kind === "nothing" && rpo !== null) yield "has an rpo but keeps no data: expected objectives.rpo to be null";
   if (kind !== "nothing" && !rpo) yield `declares the rpo ${rpo}: expected a duration, "0s" if no write may be lost`;
   // "Keep all writes up to the backup" needs revisions: without them, writes cannot be ordered against the backup.
-  if (kind === "backup" && system.unsupported?.revisions !== undefined)
+  if (kind === "backup" && unsupportedOn(platform).revisions !== undefined)
     yield "declares the recovery point backup of a store without revisions: expected everything, nothing or survivor-commit";
 }
 
@@ -186,9 +187,12 @@ export function runbookFileOf({ file }: CatalogueEntry, { code, runbook }: Drill
 
 function withRequestedData(drill: Drill, { data: snapshot, gigabytes }: WorkerRequest): Drill {
   if (snapshot === undefined && gigabytes === undefined) return drill;
-  const system = drill.system.withData?.({ snapshot, gigabytes });
-  if (system !== undefined) return { ...drill, system };
-  throw badInput(`The platform ${drill.system.id} takes no start data. --data and --sizes are for drills on etcd().`);
+  if (drill.platform.data !== undefined) {
+    return { ...drill, platform: definePlatform({ ...drill.platform, data: { snapshot, gigabytes } }) };
+  }
+  throw badInput(
+    `The platform ${drill.platform.name} takes no start data. --data and --sizes are for drills on etcd().`,
+  );
 }
 
 /** Finds the run's k6 script, if any. A control run gets none, so that k6 cannot affect its outcome. */

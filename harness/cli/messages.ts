@@ -1,9 +1,9 @@
 /** IPC messages between the CLI process (supervisor) and its child process that runs the drill (worker). */
+import type { StartDataRequest } from "../cluster/index.ts";
 import { PROGRAM, type DrillErrorCode } from "../core/index.ts";
 import type { LedgerEntry, RunbookKind } from "../ledger/index.ts";
 import type { PinnedUrl, StartedStep } from "../runbook/index.ts";
 import type { HostSetup } from "../machine/index.ts";
-import type { System } from "../store/index.ts";
 import type { OwnProgram, ResolvedProgram } from "../tools/index.ts";
 import type { LoadScript } from "../workload/index.ts";
 import type { CheckedData } from "./start-data.ts";
@@ -33,11 +33,11 @@ export type MessageFromWorker =
       readonly versions: Readonly<Record<string, string>>;
       /** Whether each machine runs its own Docker engine. */
       readonly nestedDocker: boolean;
-      /** The container images that the system under test needs. */
+      /** The container images that the platform needs. */
       readonly images?: readonly string[];
       readonly ownPrograms?: Readonly<Record<string, OwnProgram>> | undefined;
       readonly flags?: readonly string[] | undefined;
-      readonly data?: System["data"];
+      readonly data?: StartDataRequest | undefined;
       readonly runbookKind: RunbookKind;
       /** The k6 script to run during the drill, or null if there is none. */
       readonly load: LoadScriptFile | null;

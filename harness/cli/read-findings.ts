@@ -15,8 +15,8 @@ export async function findMistakes(
   version: string | undefined,
   passages?: readonly Passage[],
 ): Promise<{ readonly checkedWith: string | null; readonly findings: readonly Lint[] }> {
-  const etcdPrograms = await installedPrograms("etcd", version);
-  const { cliSyntax } = STORES.etcd;
+  const { cliSyntax, program } = STORES.etcd;
+  const etcdPrograms = await installedPrograms(program, version);
   const commands = withinLimits(file, () =>
     findEtcdCalls(text, file, passages).flatMap((call) =>
       readCommands({ id: call.level, line: call.line, text: call.text }, cliSyntax),

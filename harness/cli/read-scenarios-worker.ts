@@ -14,7 +14,7 @@ async function loadAndReply(scenario: CatalogueEntry): Promise<void> {
     id: drillName(drill),
     file: scenario.file,
     title: drill.title,
-    system: drill.system.id,
+    system: drill.platform.name,
     proves: drill.proves,
     runbook: drill.runbook === null ? undefined : runbookFileOf(scenario, drill),
     needs: needsOf(drill),

@@ -1,6 +1,7 @@
 /** `read`: prints a runbook's plan, mistakes, open questions and unconfirmed text, without starting a cluster. */
 import { existsSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
+import { pinnedVersions, type Platform } from "../cluster/index.ts";
 import { badInput, exec, EXIT_USAGE, messageOf, PROGRAM, readTextFile, tryOr } from "../core/index.ts";
 import { drillPlan, loadDrillCode, runEnvOf } from "../drill/index.ts";
 import {
@@ -29,6 +30,7 @@ import {
   type Row,
   type RunbookSource,
 } from "../runbook/index.ts";
+import { storeOf } from "../store/index.ts";
 import { availableDrills, SCENARIOS_DIR, selectDrills, type CatalogueEntry } from "./catalogue.ts";
 import { drillUsesRunbook, loadDrill } from "./load-scenario.ts";
 import { Project, SAFE_GIT_OPTIONS } from "./project.ts";
@@ -104,7 +106,7 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
   const old = await loadOldSource(command, source, project);
   const changes =
     old && withinLimits(source.file, () => diffItems(contentOf(old, planOf(old)), contentOf(source, plan)));
-  const version = drill?.system.versions["etcd"];
+  const version = pinnedStoreVersion(drill?.platform);
   const { checkedWith, findings: mistakes } = await findMistakes(source, version);
   const findings = [...mistakes, ...withinLimits(source.file, () => lintMachines(source, plan))];
   const { questions, unreviewed } = plan;
@@ -192,7 +194,7 @@ async function readCode(
   const questions =
     drill && env ? withinLimits(file, () => loadDrillCode(drill, code.path, env, places)).questions : [];
   const passage = withinLimits(file, () => passageOf(code));
-  const { checkedWith, findings } = await findMistakes(code, drill?.system.versions["etcd"], [passage]);
+  const { checkedWith, findings } = await findMistakes(code, pinnedStoreVersion(drill?.platform), [passage]);
   const oldCode =
     old === undefined ? undefined : withinLimits(old, () => loadCode(resolve(cwd, old), old, drill?.code));
   const { changes, notCompared } = await compareCode(code, oldCode ?? command.base, project);
@@ -409,4 +411,8 @@ function contentOf({ file, text }: RunbookSource, { rows }: Plan): readonly Numb
     text: `${machineLabelOf(row)}: ${commandOf(row).replaceAll(/\s*\\\n\s*/g, " ")}`,
   }));
   return [...commands, ...prose];
+}
+
+function pinnedStoreVersion(platform: Platform | undefined): string | undefined {
+  return platform && pinnedVersions(platform)[storeOf(platform).program];
 }

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { noFault } from "../fault/index.ts";
+import { etcd } from "../index.ts";
 import type { AbsentCapability } from "../machine/index.ts";
 import { pastRuns } from "./past-runs.ts";
 import { NeedsContainersError, skipUnlessCapable, writeSkippedRun } from "./skipped-run.ts";
@@ -12,28 +13,27 @@ const ABSENT: readonly AbsentCapability[] = [
   { capability: "bandwidth", reason: "Go" },
 ];
 
-const ANY = { needs: [] };
+const ANY = etcd();
 
 test("a drill is skipped with the reason of each thing that it needs and is absent, and for nothing else", () => {
   const needing = (...needs: AbsentCapability["capability"][]): (() => void) => {
-    const drill = { system: ANY, fault: { ...noFault, needs } };
+    const drill = { platform: ANY, fault: { ...noFault, needs } };
     return () => skipUnlessCapable(drill, ABSENT);
   };
   expect(needing("network-faults")).toThrow("missing prerequisites: network-faults (there is no command ip)");
   expect(needing("network-faults", "bandwidth")).toThrow(/network-faults \(.*\), bandwidth \(Go\)/);
   expect(needing()).not.toThrow();
   expect(needing("own-disks")).not.toThrow();
-  expect(() => skipUnlessCapable({ system: ANY, fault: noFault }, ABSENT)).not.toThrow();
-  const runbook = { system: ANY, fault: noFault, needs: ["bandwidth", "own-disks"] } as const;
+  expect(() => skipUnlessCapable({ platform: ANY, fault: noFault }, ABSENT)).not.toThrow();
+  const runbook = { platform: ANY, fault: noFault, needs: ["bandwidth", "own-disks"] } as const;
   expect(() => skipUnlessCapable(runbook, ABSENT)).toThrow(/missing prerequisites: bandwidth \(Go\)$/);
-  const system = { needs: ["bandwidth"] } as const;
-  expect(() => skipUnlessCapable({ system, fault: noFault }, ABSENT)).toThrow(
-    /missing prerequisites: bandwidth \(Go\)$/,
-  );
+  const platform = { ...ANY, addresses: { n1: "10.0.0.1" } };
+  const absent = [{ capability: "own-addresses", reason: "Docker" }] as const;
+  expect(() => skipUnlessCapable({ platform, fault: noFault }, absent)).toThrow("own-addresses (Docker)");
 });
 
 test("what containers could do is told apart from what nothing here can", () => {
-  const drill = { system: { needs: ["bandwidth"] as const }, fault: noFault };
+  const drill = { platform: ANY, needs: ["bandwidth"] as const, fault: noFault };
   expect(() => skipUnlessCapable(drill, ABSENT, [])).toThrow(NeedsContainersError);
   expect(() => skipUnlessCapable(drill, ABSENT, ABSENT)).not.toThrow(NeedsContainersError);
 });

@@ -1,5 +1,6 @@
 /** Skips drills that need a capability the host lacks. A skipped drill gets a run folder, but never passes. */
 import { join } from "node:path";
+import { requiredCapabilities } from "../cluster/index.ts";
 import { DrillError, unique } from "../core/index.ts";
 import type { Drill } from "../drill/index.ts";
 import type { ControlPlan } from "../ledger/index.ts";
@@ -18,11 +19,11 @@ export interface SkippedRun {
 /** Signals that the drill cannot run without Docker. */
 export class NeedsContainersError extends DrillError {}
 
-type NeedyDrill = Pick<Drill, "fault" | "needs"> & { readonly system: Pick<Drill["system"], "needs"> };
+type NeedyDrill = Pick<Drill, "fault" | "needs" | "platform">;
 
 /** Lists the capabilities that a drill, its fault and its cluster need. */
-export function needsOf({ fault, needs, system }: NeedyDrill): readonly Capability[] {
-  return unique([...(fault.needs ?? []), ...(needs ?? []), ...system.needs]);
+export function needsOf({ fault, needs, platform }: NeedyDrill): readonly Capability[] {
+  return unique([...(fault.needs ?? []), ...(needs ?? []), ...requiredCapabilities(platform)]);
 }
 
 /**

@@ -1,8 +1,8 @@
 /** Checks the data that a drill starts with, before anything is started. */
 import { basename } from "node:path";
+import type { StartData, StartDataRequest } from "../cluster/index.ts";
 import { badInput, formatBytes } from "../core/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";
-import type { StartData, System } from "../store/index.ts";
 import { requireRoomForData } from "./disks.ts";
 import { findingsOf } from "./inspect-backup.ts";
 import { openBackup } from "./open-backup.ts";
@@ -22,7 +22,7 @@ const COPIES_PER_MACHINE = 5;
  * if the disk is too small.
  */
 export async function checkStartData(
-  { gigabytes = 0, limit, machines, snapshot }: NonNullable<System["data"]>,
+  { gigabytes = 0, limit, machines, snapshot }: StartDataRequest,
   etcdVersion: string | undefined,
   cleanup: DisposableStack,
 ): Promise<CheckedData> {

@@ -142,7 +142,7 @@ async function prepareStartPayload(
   // On kind, etcd runs in a pod, and is not among the programs.
   const etcd =
     flags.length > 0 && (programs.find(({ name }) => name === "etcd") ?? (await resolvePrograms(["etcd"], options))[0]);
-  if (etcd) await (await import("../drill/index.ts")).refuseUnknownFlags(flags, etcd.path, signal);
+  if (etcd) await (await import("../drill/index.ts")).refuseUnknownFlags(flags, etcd, signal);
   const k6 = programs.find(({ name }) => name === "k6")?.path ?? "k6";
   const load =
     loadedDrill.load && (await (await import("../drill/index.ts")).inspectLoad(k6, { ...loadedDrill.load, signal }));

@@ -4,6 +4,16 @@ import { arch, availableParallelism, release, totalmem, type } from "node:os";
 import { join } from "node:path";
 import { parseEnv } from "node:util";
 import {
+  ownProgramsOf,
+  pinnedVersions,
+  requiredCapabilities,
+  requiredImages,
+  requiredPrograms,
+  startCluster,
+  startDataRequestOf,
+  type Cluster,
+} from "../cluster/index.ts";
+import {
   DrillError,
   messageOf,
   redact,
@@ -33,7 +43,6 @@ import {
   type AbsentCapability,
   type SubstrateKind,
 } from "../machine/index.ts";
-import type { Cluster } from "../store/index.ts";
 import type { ResolvedProgram } from "../tools/index.ts";
 import { MultipleCasesError } from "./catalogue.ts";
 import { requireUsableDisks } from "./disks.ts";
@@ -97,17 +106,17 @@ async function runWorker(): Promise<never> {
       kind: "ready",
       programs: [
         ...systemPrograms,
-        ...drill.system.programs,
+        ...requiredPrograms(drill.platform),
         ...(load === null ? [] : ["k6"]),
         ...(hasPlaybook ? ["ansible-playbook"] : []),
       ],
       load,
-      versions: drill.system.versions,
-      ownPrograms: drill.system.ownPrograms,
-      flags: drill.system.flags,
-      data: drill.system.data,
-      nestedDocker: drill.system.needs.includes("own-engines"),
-      images: drill.system.images ?? [],
+      versions: pinnedVersions(drill.platform),
+      ownPrograms: ownProgramsOf(drill.platform),
+      flags: drill.platform.etcdFlags,
+      data: startDataRequestOf(drill.platform),
+      nestedDocker: requiredCapabilities(drill.platform).includes("own-engines"),
+      images: requiredImages(drill.platform),
       runbookKind,
     });
     const payload = await Promise.race([startMessage.promise, rejectOnAbort(stopController.signal)]);
@@ -144,10 +153,8 @@ async function runWithLedger(prepared: PreparedRun, payload: StartPayload, filte
   const { runbook, runbookKind } = prepared;
   const { backup, ...data } = payload.data ?? {};
   // The size of an archive's snapshot is known only now.
-  const drill = {
-    ...prepared.drill,
-    system: (backup && prepared.drill.system.withData?.(data)) ?? prepared.drill.system,
-  };
+  const platform = backup === undefined ? prepared.drill.platform : { ...prepared.drill.platform, data };
+  const drill = { ...prepared.drill, platform };
   const { image, load, programs } = payload;
   const { maxRate = Infinity, reaction, runId, runDir, seed } = request;
   const { rate = Math.min(maxRate, settingsOf(drill).writesPerSecond) } = request;
@@ -221,13 +228,14 @@ async function runWithLedger(prepared: PreparedRun, payload: StartPayload, filte
   await runDrill(drill, {
     run,
     ledger,
+    startCluster,
     openSubstrate: async () =>
       substrate.open({
         engine: request.engine,
         image,
         run,
         recorder: ledger,
-        hasGateway: drill.system.needs.includes("containers"),
+        hasGateway: requiredCapabilities(drill.platform).includes("containers"),
       }),
     programs: Object.fromEntries(programs.map(({ name, path }) => [name, path])),
     ...plan,

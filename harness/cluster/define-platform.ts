@@ -2,7 +2,8 @@ import { accessSync, constants } from "node:fs";
 import { isAbsolute } from "node:path";
 import { z } from "zod";
 import { badInput, issuesOf, parseInput, tryOr, unknownName, type OptionSchemas } from "../core/index.ts";
-import { SYSTEM_SETTINGS } from "../store/index.ts";
+import { ETCD_CONTAINER } from "../machine/index.ts";
+import { STORES, type ClusterSettings } from "../store/index.ts";
 import type { Member, Platform } from "./platform.ts";
 
 const text = z.string().min(1);
@@ -54,7 +55,7 @@ const MEMBER_SCHEMA = z.strictObject({
           ),
       },
       { container: text, label: text },
-      { staticPod: z.enum(["etcd"]) },
+      { staticPod: z.enum([ETCD_CONTAINER]) },
     ],
     "{ service }, { container, label }, { staticPod } or { statefulSet, service, claim, namespace }",
   ),
@@ -75,10 +76,26 @@ const MEMBER_SCHEMA = z.strictObject({
   upgrade: FUNCTION_SCHEMA.optional(),
 } satisfies OptionSchemas<Member>);
 
+const setting = z.number().positive().optional();
+const SETTINGS_SCHEMA = z.strictObject({
+  writesPerSecond: setting,
+  readsPerSecond: setting,
+  operationTimeoutMs: setting,
+  serviceProbePeriodMs: setting,
+  serviceProbeTimeoutMs: setting,
+  clusterProbePeriodMs: setting,
+  clusterProbeTimeoutMs: setting,
+  steadyWithinMs: setting,
+  unavailableForMs: setting,
+  holdForMs: setting,
+  convergeWithinMs: setting,
+  restartWithinMs: setting,
+} satisfies OptionSchemas<ClusterSettings>);
+
 const PLATFORM_SCHEMA = z
   .strictObject({
     name,
-    store: z.enum(["etcd", "dqlite"]),
+    store: z.enum(Object.keys(STORES)),
     workloadKind: z.enum(["keys", "objects"]),
     members: z.array(name).min(1),
     spares: z.array(name),
@@ -95,7 +112,7 @@ const PLATFORM_SCHEMA = z
       ),
     ),
     electionTimeoutMs: z.number().min(1000),
-    settings: z.strictObject(Object.fromEntries(SYSTEM_SETTINGS.map((key) => [key, z.number().positive().optional()]))),
+    settings: SETTINGS_SCHEMA,
     clusterName: name,
     secondCluster: z.strictObject({ name, members: z.array(name).min(1), member: MEMBER_SCHEMA.optional() }),
     kind: z
@@ -149,7 +166,7 @@ function* problemsOf({
       yield `addresses: two machines have ${address}.`;
   }
   if (!isPods && configFile === undefined) yield "member.configFile: is required.";
-  if (store === "dqlite" && !isService) yield "member.runsAs: dqlite must run as a service.";
+  if (!STORES[store].runsInContainers && !isService) yield `member.runsAs: ${store} must run as a service.`;
   if (disk !== undefined && !(isService && `${dataDir}/`.startsWith(`${disk.path}/`)))
     yield "member.disk: expected a path at or above the dataDir of a service.";
   if (isPods && workloadKind === "objects" && !(apiServer && "statefulSet" in apiServer))

@@ -1,5 +1,9 @@
-/** The interface of a platform, and what starts its cluster. */
-export type * from "./platform.ts";
+/** A platform is declared, and a cluster is running. */
+export type { Cluster } from "./cluster.ts";
 export { definePlatform } from "./define-platform.ts";
-export { hostOf } from "./nodes.ts";
-export { systemOf } from "./system.ts";
+export * from "./features.ts";
+export { hostOf, type StartOptions } from "./nodes.ts";
+export type * from "./platform.ts";
+export * from "./requirements.ts";
+export { startCluster } from "./start-cluster.ts";
+export { startDataBytes, startDataRequestOf, type StartDataRequest } from "./start-data.ts";

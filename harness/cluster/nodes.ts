@@ -2,20 +2,30 @@
 import { fileURLToPath } from "node:url";
 import { millisecondsOf, type RunContext } from "../core/index.ts";
 import type { Recorder } from "../ledger/index.ts";
-import { runOn, type Machine, type Node } from "../machine/index.ts";
-import { STORES, type ClusterNode, type ProvisionOptions } from "../store/index.ts";
+import { runOn, type Machine, type Node, type Substrate } from "../machine/index.ts";
+import { nodeNamed, type ClusterNode, type Ports, type Store } from "../store/index.ts";
+import { nodeNamesOf } from "./features.ts";
 import type { Host, Member, Platform, Site } from "./platform.ts";
 
 /** The nodes of the first or of the second cluster. */
 export interface NodeGroup {
   readonly name: string;
+  readonly store: Store;
   readonly members: readonly string[];
   readonly spares: readonly string[];
   readonly member: Member;
   readonly recorder: Recorder;
 }
 
-export interface NodeRequest extends ProvisionOptions {
+export interface StartOptions {
+  readonly substrate: Substrate;
+  readonly run: RunContext;
+  readonly recorder: Recorder;
+  /** Paths of the required programs, by name. */
+  readonly programs: Readonly<Record<string, string>>;
+}
+
+export interface NodeRequest extends StartOptions {
   readonly platform: Platform;
   readonly groups: readonly NodeGroup[];
   /** Collects what must be closed with the cluster. */
@@ -57,26 +67,34 @@ export function ownVariablesOf({ clientUrl, machine, name, peerUrl }: ClusterNod
   return { NODE_NAME: name, NODE_ADDRESS: machine.address, CLIENT_URL: clientUrl, PEER_URL: peerUrl };
 }
 
-export function portsOf({ store }: Platform, { ports }: Member): Required<NonNullable<Member["ports"]>> {
-  return { ...STORES[store].ports, api: 6443, ...ports };
+export function portsOf({ member, store }: NodeGroup): Ports {
+  return { ...store.defaults.ports, api: 6443, ...member.ports };
+}
+
+export function nodesOfGroup({ nodes }: Nodes, group: NodeGroup): readonly ClusterNode[] {
+  return nodeNamesOf(group).map((name) => nodeNamed(nodes, name));
+}
+
+/** The member's service, and then its API server's if that has one. */
+export function servicesOf({ process }: ClusterNode, { apiServer }: Member): readonly string[] {
+  return apiServer !== undefined && "service" in apiServer ? [process, apiServer.service] : [process];
 }
 
 /** Describes a machine or a pod as a node. `processTag` defaults to a flag that only this member's etcd has. */
 export function clusterNode(
-  { platform, run }: NodeRequest,
-  { member, members }: NodeGroup,
+  { run }: NodeRequest,
+  group: NodeGroup,
   machine: Node,
   fields: Pick<ClusterNode, "process"> & { readonly processTag?: string; readonly host?: string },
 ): ClusterNode {
   const { host = machine.address, process } = fields;
-  const [{ api, client, peer }, { schemes }] = [portsOf(platform, member), STORES[platform.store]];
-  // Behind an API server, dqlite has no port for clients: kine listens on a Unix socket.
-  const isApiOnly = platform.store === "dqlite" && platform.workloadKind === "objects";
-  const clientUrl = isApiOnly ? `https://${host}:${api}` : `${schemes.client}://${host}:${client}`;
+  const { member, members, store } = group;
+  const { clientUrl, peerUrl } = store.urlsOf(host, portsOf(group));
+
   return {
     name: machine.name,
     clientUrl,
-    peerUrl: `${schemes.peer}://${host}:${peer}`,
+    peerUrl,
     initialRole: members.includes(machine.name) ? "member" : "spare",
     dataDir: member.dataDir,
     diskDir: member.disk?.path,

@@ -5,6 +5,7 @@ import { DrillError, formatMs, waitUntil, type RunContext } from "../core/index.
 import {
   controlPlane,
   createKindCluster,
+  ETCD_CONTAINER,
   kindMachine,
   podNode,
   RUN_LABEL,
@@ -19,7 +20,7 @@ import { connectWorkstation, installNode } from "./kind-node.ts";
 import { clusterNode, hostOf, type NodeGroup, type NodeRequest, type Nodes } from "./nodes.ts";
 import type { RunsAsStatefulSet, Site } from "./platform.ts";
 
-const process = "etcd";
+const process = ETCD_CONTAINER;
 /** As `kubeadm init` advises. */
 const INSTALL_KUBECONFIG = "install -D -m 600 /etc/kubernetes/admin.conf ~/.kube/config";
 /** The timeout for a pod to stop. */

@@ -1,6 +1,6 @@
 /** The interface of a platform. The built-in platforms use nothing else. See docs/how-to/add-a-platform.md. */
 import type { Duration } from "../core/index.ts";
-import type { Credentials, StartData, StoreName, SystemSettings } from "../store/index.ts";
+import type { Credentials, StoreName, ClusterSettings } from "../store/index.ts";
 import type { OwnProgram } from "../tools/index.ts";
 
 /** How a cluster is set up, and how its members run. The store alone decides what counts as acknowledged. */
@@ -23,7 +23,7 @@ export interface Platform {
   /** The store's election timeout, by which timeouts scale. At least 1000. Default: 1000 for etcd, 3000 for dqlite. */
   readonly electionTimeoutMs?: number | undefined;
   /** Rates and timeouts that differ from the defaults for this store and workload. */
-  readonly settings?: Partial<SystemSettings> | undefined;
+  readonly settings?: Partial<ClusterSettings> | undefined;
   /** The cluster's name, by which a runbook tells it from `secondCluster`. Default: the store's name. */
   readonly clusterName?: string | undefined;
   /** A healthy cluster that the runbook must not harm. It accepts the same credentials. Default: none. */
@@ -48,6 +48,14 @@ export interface Platform {
    * The check `configuration-kept` fails with "ITEM is gone" for an item that is missing after the recovery.
    */
   readonly inventory?: ((site: Site, node: string) => Promise<readonly string[]>) | undefined;
+}
+
+/** What a cluster holds before the drill begins. */
+export interface StartData {
+  /** The absolute path of a backup of etcd. */
+  readonly snapshot?: string | undefined;
+  /** How much random data Drillbook writes after the start. */
+  readonly gigabytes?: number | undefined;
 }
 
 /** A cluster of kind. */

@@ -1,5 +1,6 @@
 /** Fits a runbook or a backup that is code to its drill. */
 import { dirname, resolve } from "node:path";
+import { requiredCapabilities } from "../cluster/index.ts";
 import { millisecondsOf } from "../core/index.ts";
 import type { RunbookPart } from "../ledger/index.ts";
 import { DOCKER_ONLY } from "../machine/index.ts";
@@ -47,7 +48,9 @@ export function loadDrillCode(
     ...(formOf(runbookFile) === null ? [] : [bind("recovery", runbookFile, drill.code)]),
   ];
   // An image has other programs than this computer.
-  const seen = drill.system.needs.some((need) => need in DOCKER_ONLY) ? { ...env, hasProgram: undefined } : env;
+  const seen = requiredCapabilities(drill.platform).some((need) => need in DOCKER_ONLY)
+    ? { ...env, hasProgram: undefined }
+    : env;
   const questions = code.flatMap((one) => codeQuestions(one, one.part, seen, backup !== undefined));
   if (code[0]?.part === "recovery" && drill.recoveryPoint.kind === "backup")
     questions.push(`  ${formatPath(drillFile)}: The drill needs a backup. Give it "backup".`);

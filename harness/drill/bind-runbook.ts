@@ -1,6 +1,7 @@
 /** Validates a user's runbook against a drill's machines, and applies the objectives from its plan. */
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
+import { hasFeature, nodeNamesOf, requiredPrograms, workerNamesOf } from "../cluster/index.ts";
 import { millisecondsOf } from "../core/index.ts";
 import type { MemberStatus } from "../ledger/index.ts";
 import {
@@ -23,16 +24,19 @@ const SHELL_BUILTIN =
 
 /** Lists the machines and role names (e.g. `survivor`) that a runbook can use. `sharesHostUsr` is false in Docker. */
 export function runEnvOf(
-  { choices, fault, preparation, variant, roles, system }: Drill,
+  { choices, fault, preparation, variant, roles, platform }: Drill,
   sharesHostUsr: boolean,
 ): RunEnv {
-  const { addresses, dataDir, files, memberNames: members, nodeNames: nodes, programs } = system;
+  const { addresses, files, members } = platform;
+  const nodes = nodeNamesOf(platform);
+  const workers = workerNamesOf(platform);
+
   // Only the names of roles, such as `survivor`, are needed. They do not depend on real member status, so fake it.
   const statuses = nodes.map((node) => placeholderStatus(node, members.includes(node)));
   const preparedRoles = preparation?.(statuses) ?? [];
   const rolesKnownInAdvance = preparation === null ? (fault.predictedRoles?.(statuses) ?? []) : preparedRoles;
   const installedProgramNames = new Set([
-    ...[...programs, ...SYSTEM_PROGRAMS].map((name) => name.replace("@", "-")),
+    ...[...requiredPrograms(platform), ...SYSTEM_PROGRAMS].map((name) => name.replace("@", "-")),
     ...(files ?? []).map((file) => basename(file)),
   ]);
   const hasProgram = (name: string): boolean =>
@@ -43,11 +47,11 @@ export function runEnvOf(
     (name !== "kubectl" && (existsSync(`/usr/bin/${name}`) || existsSync(`/usr/sbin/${name}`)));
   const recoveryRoleNames = [...preparedRoles, ...roles(statuses, preparedRoles)].map(({ role }) => role);
   return {
-    nodes: [...nodes, ...(system.workerNames ?? [])],
-    workers: system.workerNames,
+    nodes: [...nodes, ...workers],
+    workers,
     members,
     addresses,
-    dataDir,
+    dataDir: hasFeature(platform, "machines") ? platform.member.dataDir : undefined,
     files,
     hasProgram,
     choices,

@@ -3,8 +3,8 @@ import { z } from "zod";
 import { badInput, parseInput, unknownName } from "../core/index.ts";
 import { DURATION_SCHEMA, type CodeCall, type RunbookFunction } from "../runbook/index.ts";
 import { CAPABILITIES } from "../machine/index.ts";
-import { failedAndHealthy, noRoles, type System } from "../store/index.ts";
-import { systemOf, type Platform } from "../cluster/index.ts";
+import { failedAndHealthy, noRoles } from "../store/index.ts";
+import { definePlatform, hasFeature, nodeNamesOf, workerNamesOf, type Platform } from "../cluster/index.ts";
 import { fitFault } from "../fault/index.ts";
 import type { Drill, UserCheck } from "./drill.ts";
 import { DEFAULT_SETTINGS } from "./settings.ts";
@@ -26,8 +26,8 @@ export interface DrillDefinition
         | "id"
         | "membership"
         | "objectives"
+        | "platform"
         | "runbook"
-        | "system"
         | "title"
         | "verify"
       >
@@ -135,18 +135,19 @@ export function defineDrill(definition: DrillDefinition): DeclaredDrill {
     verify = [],
     ...fields
   } = definition;
-  const cluster = systemOf(platform);
-  const fault = fitFault(fields.fault, cluster);
-  const unknownNode = fault.nodes?.find((node) => !cluster.nodeNames.includes(node));
-  if (unknownNode !== undefined)
-    throw badInput(`defineDrill: fault: ${unknownName("node", unknownNode, cluster.nodeNames)}`);
+  definePlatform(platform);
+
+  const nodeNames = nodeNamesOf(platform);
+  const fault = fitFault(fields.fault, platform);
+  const unknownNode = fault.nodes?.find((node) => !nodeNames.includes(node));
+  if (unknownNode !== undefined) throw badInput(`defineDrill: fault: ${unknownName("node", unknownNode, nodeNames)}`);
   const hasNoRunbook = runbook === null;
   if (backup !== undefined && fields.recoveryPoint === undefined && (objectives?.rpo ?? "0s") === "0s")
     throw badInput('defineDrill: objectives.rpo: writes after the backup are lost. Allow that, e.g. with "1h".');
   return {
     case: null,
     proves: "that the cluster recovers within its objectives",
-    system: cluster,
+    platform,
     runbook: hasNoRunbook ? null : callOf(runbook).file,
     ...(!hasNoRunbook && typeof runbook !== "string" && { code: callOf(runbook) }),
     preparation: null,
@@ -171,9 +172,9 @@ export function defineDrill(definition: DrillDefinition): DeclaredDrill {
     }),
     ...fields,
     fault,
-    verify: userChecksOf(verify, cluster),
+    verify: userChecksOf(verify, platform),
     objectives: { rto: "5m", rpo: "0s", ...objectives },
-    membership: { voters: cluster.memberNames.length, clusterId: "any", revisionMayGoBack: false, ...membership },
+    membership: { voters: platform.members.length, clusterId: "any", revisionMayGoBack: false, ...membership },
   };
 }
 
@@ -182,15 +183,14 @@ function callOf(procedure: string | CodeCall | RunbookFunction): CodeCall {
   return typeof procedure === "string" ? { file: procedure } : procedure;
 }
 
-function userChecksOf(
-  verify: NonNullable<DrillDefinition["verify"]>,
-  { features, nodeNames, workerNames = [] }: System,
-): readonly UserCheck[] {
+function userChecksOf(verify: NonNullable<DrillDefinition["verify"]>, platform: Platform): readonly UserCheck[] {
   if (typeof verify === "function") return [{ name: verify.name, run: verify }];
-  const machines = [
-    "workstation",
-    ...(features.includes("machines") ? ["each member", ...nodeNames, ...workerNames] : []),
-  ];
+
+  const machines = ["workstation"];
+  if (hasFeature(platform, "machines")) {
+    machines.push("each member", ...nodeNamesOf(platform), ...workerNamesOf(platform));
+  }
+
   for (const [index, { name, on = "workstation", run }] of verify.entries()) {
     if (typeof run === "function" && on !== "workstation")
       throw badInput(`defineDrill: verify.${index}.on: is for a command. A function gets \`members\`.`);

@@ -12,8 +12,8 @@ import type {
 } from "../ledger/index.ts";
 import type { Capability } from "../machine/index.ts";
 import type { CodeCall } from "../runbook/index.ts";
-import type { RoleBinder, System, SystemSettings } from "../store/index.ts";
-import type { Host } from "../cluster/index.ts";
+import type { RoleBinder, ClusterSettings } from "../store/index.ts";
+import type { Host, Platform } from "../cluster/index.ts";
 
 /** One disaster and its recovery, end to end. */
 export interface Drill {
@@ -24,7 +24,7 @@ export interface Drill {
   readonly title: string;
   /** What a pass of this drill proves, in one sentence; `list` shows it. */
   readonly proves: string;
-  readonly system: System;
+  readonly platform: Platform;
   readonly fault: Fault;
   /** Host capabilities that the runbook needs, in addition to those that the fault needs. Default: none. */
   readonly needs?: readonly Capability[];
@@ -122,7 +122,7 @@ export interface DeclaredControls {
 }
 
 /** Rates and timeouts, in milliseconds unless named otherwise. */
-export interface DrillSettings extends SystemSettings {
+export interface DrillSettings extends ClusterSettings {
   readonly clients: number;
   /** The workload runs for this long, plus one election timeout, before the backup steps, so that the backup has data. */
   readonly beforePreparationMs: number;
@@ -159,7 +159,7 @@ export interface ExpectedFailure extends Omit<ExpectedFailurePlan, "mayAlsoFail"
 
 /** The fix for a runbook that is known to fail, and the drill fields that change with it. Fault and cluster stay. */
 type CorrectedRunbook = { readonly runbook: string } & Partial<
-  Omit<Drill, "id" | "case" | "system" | "fault" | "expected" | "runbook">
+  Omit<Drill, "id" | "case" | "platform" | "fault" | "expected" | "runbook">
 >;
 
 /** Which runbook to run: the original, or the corrected version of a runbook that is expected to fail. */

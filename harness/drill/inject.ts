@@ -1,4 +1,5 @@
 /** Picks the members to hit, checks that the fault's symptoms are absent, injects it, and checks that they appear. */
+import { electionTimeoutMsOf } from "../cluster/index.ts";
 import type { ArmedFault } from "../fault/index.ts";
 import { awaitSteadyBeforeFault } from "./convergence.ts";
 import { faultToInject } from "./plan.ts";
@@ -35,7 +36,7 @@ export async function injectFault(ctx: Context): Promise<InjectedFault> {
   const fault = faultToInject(drill, plan.control);
   await using cleanup = new AsyncDisposableStack();
   const statuses = await statusesOf(ctx, { includeStoredLog: true });
-  const { electionTimeoutMs } = drill.system;
+  const electionTimeoutMs = electionTimeoutMsOf(drill.platform);
   const armedFault = cleanup.use(
     await fault.arm({ cluster, electionTimeoutMs, run, recorder: ledger, feed: ledger, statuses }),
   );

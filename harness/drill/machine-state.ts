@@ -1,4 +1,5 @@
 /** Records what a machine must keep through a recovery: its units and timers, the member's user, and who can read its secrets. */
+import { isRebooted } from "../cluster/index.ts";
 import { DrillError } from "../core/index.ts";
 import type { ClusterNode } from "../store/index.ts";
 import { currentMembers, type Context } from "./stage.ts";
@@ -26,7 +27,7 @@ find /etc /opt /srv /root /home /var/lib /var/snap -type f -size -32k -print0 2>
  */
 export async function recordMachineState(ctx: Context, when: "before" | "after"): Promise<void> {
   const { cluster, drill, ledger, run } = ctx;
-  if (drill.system.isRebooted !== true) return;
+  if (!isRebooted(drill.platform.member)) return;
   const record = async ({ initialRole, name: node, process, ...machine }: ClusterNode): Promise<void> => {
     const output = await machine.run(script(process));
     const enabledUnits = [...new Set(output.match(/(?<=^unit ).+/gm))].sort();

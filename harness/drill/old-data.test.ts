@@ -3,8 +3,8 @@ import { describe, expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
 import { majorityPowerOffFault } from "../../fixtures/in-memory/faults.ts";
+import type { Cluster } from "../cluster/index.ts";
 import type { ControlPlan, Phase } from "../ledger/index.ts";
-import type { System } from "../store/index.ts";
 import { controlPlan, type Drill } from "./index.ts";
 
 /** The survivor goes on alone, in the same cluster, and so refuses whoever it has removed. */
@@ -27,34 +27,33 @@ function runbook(...steps: readonly (readonly [id: string, role: string, block: 
 }
 
 /** Clients ask servers beside the members, which ask whichever member serves; `known`: those of the member itself are there. */
-function besideMembers(system: System, known: boolean): System {
+function besideMembers(cluster: Cluster, known: boolean): Cluster {
   return {
-    ...system,
-    provision: async (options) => {
-      const cluster = await system.provision(options);
-      return {
-        ...cluster,
-        openClient: (_, client) => cluster.openClient("n1", client),
-        openMemberClient: known ? cluster.openClient : null,
-      };
-    },
+    ...cluster,
+    openClient: (_, client) => cluster.openClient("n1", client),
+    openMemberClient: known ? cluster.openClient : null,
   };
 }
 
 async function drive(
   text: string,
   kind: ControlPlan["kind"] = "none",
-  change: (system: System) => System = (system) => system,
+  change: (cluster: Cluster) => Cluster = (cluster) => cluster,
 ): Promise<MemoryRun> {
   return runInMemory((world, run) => {
     const sound = baselineDrill("survivor", world, run);
     const drill: Drill = {
       ...sound.drill,
-      system: change(sound.drill.system),
       fault: majorityPowerOffFault(world),
       membership: { ...sound.drill.membership, voters: 1 },
     };
-    return { ...sound, drill, runbookText: text, control: controlPlan(drill, kind, { runId: "run-1", highMs: 3000 }) };
+    return {
+      ...sound,
+      drill,
+      cluster: change,
+      runbookText: text,
+      control: controlPlan(drill, kind, { runId: "run-1", highMs: 3000 }),
+    };
   });
 }
 
@@ -83,9 +82,9 @@ describe("machines that were dark come back", () => {
   });
 
   test("are asked themselves, where clients ask a server beside them", async () => {
-    const driven = await drive(FORCED, "none", (system) => besideMembers(system, true));
+    const driven = await drive(FORCED, "none", (cluster) => besideMembers(cluster, true));
     expect(finding(driven)).toMatch(/^passed: The old data of n2 was refused/);
-    const misled = await drive(FORCED, "none", (system) => besideMembers(system, false));
+    const misled = await drive(FORCED, "none", (cluster) => besideMembers(cluster, false));
     expect(finding(misled)).toMatch(/^failed: .*a write through n2 was acknowledged/);
   });
 

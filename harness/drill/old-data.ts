@@ -2,10 +2,11 @@
  * Restarts lost members on their old data, to check that they neither rejoin nor form a cluster. This phase runs near
  * the end of the drill because it can disrupt the cluster.
  */
+import { startDataBytes } from "../cluster/index.ts";
 import { messageOf, redact } from "../core/index.ts";
 import type { OldData, SetAsideData } from "../fault/index.ts";
 import type { OldDataAttempt, OldDataEntry } from "../ledger/index.ts";
-import { readProcessLog, startDataBytes, stopMember, type ClusterNode } from "../store/index.ts";
+import { readProcessLog, stopMember, type ClusterNode } from "../store/index.ts";
 import { enterPhase, statusesOf, type Context } from "./stage.ts";
 
 /** A member restarted on old data is watched for two election timeouts plus this. If rejected, it exits in 2 s. */
@@ -110,7 +111,8 @@ async function startLostMember(ctx: Context, node: ClusterNode): Promise<Revived
 /** Records how members restarted on pre-fault data behave, until each has exited or accepted a write, or time is up. */
 async function observeOldMembers(ctx: Context, nodes: readonly ClusterNode[]): Promise<void> {
   const { drill, ledger, run } = ctx;
-  const { data, electionTimeoutMs } = drill.system;
+  const { data } = drill.platform;
+  const { electionTimeoutMs } = ctx.plan;
   const deadlineMs =
     run.clock.nowMs() + startDataBytes(data) * START_MS_PER_BYTE + 2 * electionTimeoutMs + OBSERVE_MARGIN_MS;
   for (let keepWatching = nodes.length > 0; keepWatching && run.clock.nowMs() < deadlineMs;) {
@@ -144,7 +146,7 @@ async function stopRevivedMember(ctx: Context, { logStartOffset, node, setAsideP
   const log = await readProcessLog(machine, process, logStartOffset).then(String, () => "");
   const refusals = log
     .split("\n")
-    .filter((line) => ctx.drill.system.rejectionMessages.some((message) => line.includes(message)))
+    .filter((line) => ctx.cluster.isRejectionLogLine?.(line))
     .slice(0, MAX_REJECTION_LOG_LINES)
     .map((line) => redact(line).slice(0, MAX_LINE_LENGTH));
   record(ctx, node, { event: "ended", detail: isRunning ? "it still runs" : "it has exited", isRunning, refusals });

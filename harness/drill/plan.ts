@@ -1,4 +1,5 @@
 /** Builds the plan of a run: its checks and thresholds. The plan is stored in the ledger, so judging needs no other file. */
+import { electionTimeoutMsOf, hasFeature, unsupportedOn } from "../cluster/index.ts";
 import { DrillError, formatMs, millisecondsOf } from "../core/index.ts";
 import { noFault, type Fault } from "../fault/index.ts";
 import { checksOf, type DrillSpec } from "../judge/index.ts";
@@ -12,7 +13,7 @@ import {
   type RunbookKind,
   type RunbookRecord,
 } from "../ledger/index.ts";
-import type { RoleBinder } from "../store/index.ts";
+import { storeOf, type RoleBinder } from "../store/index.ts";
 import type { LoadScript } from "../workload/index.ts";
 import { drillName, type Drill, type DrillSettings } from "./drill.ts";
 import { WATCH_EVENT_TIMEOUT_MS } from "./read-back.ts";
@@ -42,10 +43,10 @@ export function judgementPlan(
     runbookKind,
     variant: drill.variant ?? null,
     expected: expectedOutcome(drill, control),
-    store: { unsupported: drill.system.unsupported },
+    store: { unsupported: unsupportedOn(drill.platform) },
     checks: checksOf({ ...drillSpecOf(drill, control, settings, load?.plan ?? null), interruptAfter }),
     recoveryPoint: drill.recoveryPoint,
-    electionTimeoutMs: drill.system.electionTimeoutMs,
+    electionTimeoutMs: electionTimeoutMsOf(drill.platform),
     objectives: { rtoMs: millisecondsOf(rto), rpoMs: rpo === null ? null : millisecondsOf(rpo) },
     steadyState: { voters: expectedMembership(drill, control).voters },
     assumedReactionMs: settings.assumedReactionMs,
@@ -77,10 +78,10 @@ function drillSpecOf(drill: Drill, control: ControlPlan, settings: DrillSettings
     membership: expectedMembership(drill, control),
     service: drill.service ?? null,
     userChecks: (drill.verify ?? []).map(({ name }) => name),
-    kubernetesWithinMs: drill.system.features.includes("kubeadm") ? settings.kubernetesWithinMs : undefined,
+    kubernetesWithinMs: hasFeature(drill.platform, "kubeadm") ? settings.kubernetesWithinMs : undefined,
     deliverWithinMs: WATCH_EVENT_TIMEOUT_MS,
-    triesUpgrade: drill.system.programs.some((name) => name.endsWith("@next")),
-    secondCluster: secondClusterCheckPlan(drill.system),
+    triesUpgrade: drill.platform.member.upgrade !== undefined,
+    secondCluster: secondClusterCheckPlan(drill.platform),
     load,
   };
 }
@@ -95,7 +96,7 @@ function expectedOutcome({ expected }: Drill, control: ControlPlan): ExpectedPla
 /** Returns the membership that the drill declares, or the initial one if the run leaves the cluster untouched. */
 function expectedMembership(drill: Drill, control: ControlPlan): Drill["membership"] {
   if (!leavesClusterUntouched(drill, control)) return drill.membership;
-  return { voters: drill.system.memberNames.length, clusterId: "kept", revisionMayGoBack: false, quota: "kept" };
+  return { voters: drill.platform.members.length, clusterId: "kept", revisionMayGoBack: false, quota: "kept" };
 }
 
 /** True if the run injects no fault, and the runbook either does not run or stops early on a healthy cluster. */
@@ -125,7 +126,8 @@ export function ledgerHeader(drill: Drill, options: HeaderOptions): LedgerHeader
     drillId: drillName(drill),
     title: drill.title,
     proves: drill.proves,
-    system: drill.system.id,
+    system: drill.platform.name,
+    storeProgram: storeOf(drill.platform).program,
     substrate: options.substrate,
     seed: options.seed,
     startedAt: options.startedAt,

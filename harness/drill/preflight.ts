@@ -2,11 +2,12 @@
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { hasFeature, type Platform } from "../cluster/index.ts";
 import { badInput, fileHash } from "../core/index.ts";
 import type { LedgerEntry, RunbookCommandsEntry, ProgramHelpEntry } from "../ledger/index.ts";
 import { checkCommands, parseThreshold } from "../measure/index.ts";
 import { readRunbookCommands, stepsOf } from "../runbook/index.ts";
-import { makeAuthority, type CliSyntax } from "../store/index.ts";
+import { makeAuthority, storeOf, type CliSyntax } from "../store/index.ts";
 import { runAndCaptureOutput, inspectK6Script } from "../tools/index.ts";
 import { prepareK6Environment, type LoadScript } from "../workload/index.ts";
 import type { Drill } from "./drill.ts";
@@ -25,7 +26,7 @@ export async function validateCommands(
   { control, ledger, programs, run, runbook }: RunDrillOptions,
 ): Promise<boolean> {
   if (runbook === null || (control.kind !== "none" && control.kind !== "recovery-only")) return true;
-  const { cliSyntax } = drill.system;
+  const cliSyntax = checkableSyntaxOf(drill.platform);
   const runbookCommands = { steps: stepsOf(runbook).length, commands: readRunbookCommands(runbook, cliSyntax) };
   const entries = await fetchHelpTexts(runbookCommands, cliSyntax, programs, {
     nowMs: () => run.clock.nowMs(),
@@ -35,13 +36,26 @@ export async function validateCommands(
   return checkCommands(entries).unknown.length === 0;
 }
 
+/** The syntax of those of the store's programs that the platform installs. */
+function checkableSyntaxOf(platform: Platform): CliSyntax {
+  // In a pod, a runbook calls the image's programs, whose version is not known.
+  if (hasFeature(platform, "pods")) return { programs: {} };
+
+  const styles = Object.entries(storeOf(platform).cliSyntax.programs);
+  return { programs: Object.fromEntries(styles.filter(([name]) => name in platform.programs)) };
+}
+
 /** Checks flags against `etcd --help`, as etcd ignores unknown keys in its config file. @throws DrillError `usage`. */
-export async function refuseUnknownFlags(flags: readonly string[], etcd: string, signal: AbortSignal): Promise<void> {
-  const commands = [{ step: "", line: 1, text: "", program: "etcd", words: flags, parseError: null }];
+export async function refuseUnknownFlags(
+  flags: readonly string[],
+  server: { readonly name: string; readonly path: string },
+  signal: AbortSignal,
+): Promise<void> {
+  const commands = [{ step: "", line: 1, text: "", program: server.name, words: flags, parseError: null }];
   const entries = await fetchHelpTexts(
     { steps: 0, commands },
-    { programs: { etcd: "flags" } },
-    { etcd },
+    { programs: { [server.name]: "flags" } },
+    { [server.name]: server.path },
     { nowMs: () => 0, signal },
   );
   const { unknown } = checkCommands(entries);

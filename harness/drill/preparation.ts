@@ -1,4 +1,5 @@
 /** Before the fault: warm-up and preparation steps such as a backup. None of it counts as recovery time. */
+import { electionTimeoutMsOf } from "../cluster/index.ts";
 import { DrillError, formatMs } from "../core/index.ts";
 import { isFirstOfRequest } from "../ledger/index.ts";
 import { followRunbook, stepsOf, type Runbook } from "../runbook/index.ts";
@@ -28,7 +29,7 @@ export async function prepare(
     await warmUp(ctx);
     return [];
   }
-  await run.clock.sleep(settings.beforePreparationMs + ctx.drill.system.electionTimeoutMs, run.signal);
+  await run.clock.sleep(settings.beforePreparationMs + electionTimeoutMsOf(ctx.drill.platform), run.signal);
   enterPhase(ctx, "preparation");
   // Steps are assigned to nodes next. Wait until all members respond, or a slow one would look like a spare machine.
   await assertSteadyBeforeFault(ctx);

@@ -5,10 +5,11 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { memoryWorld, type SimulationOptions, type MemoryWorld } from "../../fixtures/in-memory/cluster.ts";
 import { FAST_SETTINGS } from "../../fixtures/in-memory/drive.ts";
 import { runToCompletion, manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
+import type { Cluster } from "../cluster/index.ts";
 import { DrillError, seededRandom, type RunContext } from "../core/index.ts";
 import { PHASES, type ControlPlan, type LedgerEntry } from "../ledger/index.ts";
 import { runbookOf } from "../../fixtures/in-memory/runbook.ts";
-import { leaderAndReplacements, survivorAndReplacements, type Cluster } from "../store/index.ts";
+import { leaderAndReplacements, survivorAndReplacements } from "../store/index.ts";
 import type { Drill } from "./drill.ts";
 import { runDrill } from "./run-drill.ts";
 import { settingsOf } from "./settings.ts";
@@ -79,13 +80,7 @@ async function stage({
     case: null,
     title: "a majority is lost in memory",
     proves: "the order of a drill",
-    system: {
-      ...world.system,
-      provision: async (options) => {
-        const sound = await world.system.provision(options);
-        return cluster === undefined ? sound : cluster(sound);
-      },
-    },
+    platform: world.platform,
     fault: world.fault,
     runbook: "runbook.md",
     preparation: null,
@@ -102,6 +97,10 @@ async function stage({
     run,
     ledger,
     openSubstrate: async () => Promise.resolve(world.substrate),
+    startCluster: async (_platform, options) => {
+      const sound = await world.start(options);
+      return cluster === undefined ? sound : cluster(sound);
+    },
     programs: {},
     runbook: runbookOf(runbookText),
     settings: settingsOf(drill),

@@ -1,9 +1,10 @@
 /** Runs a drill's phases in order. */
+import { isRebooted, type Cluster, type StartOptions, type Platform } from "../cluster/index.ts";
 import { DrillError, messageOf, type RunContext } from "../core/index.ts";
 import { hasSucceeded, type LedgerEntry, type LedgerFeed, type Recorder } from "../ledger/index.ts";
 import { checkPlaybooks, openRunbook, type Runbook } from "../runbook/index.ts";
 import type { Substrate } from "../machine/index.ts";
-import { startProbes, type Cluster } from "../store/index.ts";
+import { startProbes } from "../store/index.ts";
 import { startLoad, startWatchers, startWorkload } from "../workload/index.ts";
 import { assertSteadyBeforeFault, awaitSteady } from "./convergence.ts";
 import { watchCopies } from "./copies.ts";
@@ -29,6 +30,7 @@ export interface RunDrillOptions extends PlanOptions {
   readonly run: RunContext;
   readonly ledger: Recorder & LedgerFeed;
   readonly openSubstrate: () => Promise<Substrate>;
+  readonly startCluster: (platform: Platform, options: StartOptions) => Promise<Cluster>;
   /** Paths of the required programs, by name. */
   readonly programs: Readonly<Record<string, string>>;
   /** The parsed runbook, or null if the drill has none. */
@@ -75,7 +77,12 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   enterPhase(options, "provision");
   await using _cpuMonitor = monitorCpuWait(options);
   await using substrate = await options.openSubstrate();
-  await using cluster = await drill.system.provision({ substrate, run, recorder: ledger, programs });
+  await using cluster = await options.startCluster(drill.platform, {
+    substrate,
+    run,
+    recorder: ledger,
+    programs,
+  });
   const ctx: Context = { drill, settings, plan, cluster, run, ledger };
   await using probes = startProbes({ ...ctx, recorder: ledger });
   // Record the teardown phase even after an early exit, so that the recovery is not blamed for stopping the processes.
@@ -205,7 +212,7 @@ async function restartEveryMember(ctx: Context): Promise<boolean> {
       log("failed", node.name, messageOf(error));
       return false;
     }
-    log("restarted", node.name, ctx.drill.system.isRebooted ? "rebooted" : "");
+    log("restarted", node.name, isRebooted(ctx.drill.platform.member) ? "rebooted" : "");
     const isLast = index === members.length - 1;
     if (isLast) log("all-restarted", null, "");
     const steadyResult = await awaitSteady(ctx, {

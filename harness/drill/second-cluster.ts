@@ -1,7 +1,8 @@
 /** Monitors the healthy second cluster that some drills run next to the broken one. The recovery must not harm it. */
+import { electionTimeoutMsOf, type Platform } from "../cluster/index.ts";
 import { feedOfSecondCluster, recorderOfSecondCluster, type SecondClusterCheckPlan } from "../ledger/index.ts";
 import { secondClusterPlan } from "../measure/index.ts";
-import { startProbes, type System } from "../store/index.ts";
+import { startProbes } from "../store/index.ts";
 import { startWorkload, type Workload } from "../workload/index.ts";
 import { assertSteadyBeforeFault } from "./convergence.ts";
 import { readBack } from "./read-back.ts";
@@ -21,16 +22,18 @@ const SECOND_CLUSTER_WORKLOAD: SecondClusterCheckPlan["workload"] = {
 const PROBE_SCHEDULE: SecondClusterCheckPlan["serviceProbe"] = { periodMs: 100, timeoutMs: 1000 };
 
 /** Returns how to check that the recovery does not harm a second, healthy cluster. Null if the drill has none. */
-export function secondClusterCheckPlan({ secondCluster, electionTimeoutMs }: System): SecondClusterCheckPlan | null {
-  if (!secondCluster) return null;
+export function secondClusterCheckPlan(platform: Platform): SecondClusterCheckPlan | null {
+  const { secondCluster } = platform;
+  if (secondCluster === undefined) return null;
+
   return {
     id: "second-cluster-unharmed",
     cluster: secondCluster.name,
-    voters: secondCluster.memberNames.length,
+    voters: secondCluster.members.length,
     serviceProbe: PROBE_SCHEDULE,
     workload: SECOND_CLUSTER_WORKLOAD,
     // Tolerate an outage that lasts for one election, since host load alone can trigger an election.
-    noServiceForMs: 3 * electionTimeoutMs,
+    noServiceForMs: 3 * electionTimeoutMsOf(platform),
   };
 }
 
@@ -46,7 +49,7 @@ export interface SecondClusterMonitor extends AsyncDisposable {
 
 /** Starts monitoring the drill's second cluster, which neither fault nor recovery may harm. Null if it has none. */
 export function watchSecondCluster(ctx: Context): SecondClusterMonitor | null {
-  const check = secondClusterCheckPlan(ctx.drill.system);
+  const check = secondClusterCheckPlan(ctx.drill.platform);
   const { secondCluster: cluster } = ctx.cluster;
   if (check === null || cluster === null) return null;
   const { name } = cluster;

@@ -1,14 +1,13 @@
 import { expect, test } from "vitest";
 import type { Drill, DrillSettings } from "./drill.ts";
-import { systemOf } from "../cluster/index.ts";
 import { etcd } from "../index.ts";
 import { minimumWorkload, DEFAULT_SETTINGS, settingsOf } from "./settings.ts";
 
-function drill(settings: Partial<DrillSettings>, system: Partial<DrillSettings> = {}): Drill {
-  return { settings, system: { electionTimeoutMs: 1000, settings: system } } as unknown as Drill;
+function drill(settings: Partial<DrillSettings>, ofPlatform: Partial<DrillSettings> = {}): Drill {
+  return { settings, platform: { ...etcd(), settings: ofPlatform } } as unknown as Drill;
 }
 
-test("the command line goes before the scenario, the scenario before the system, the system before the defaults", () => {
+test("the command line goes before the scenario, the scenario before the platform, the platform before the defaults", () => {
   const settings = settingsOf(drill({ clients: 2, holdForMs: 2 }, { clients: 3, holdForMs: 3, convergeWithinMs: 3 }), {
     clients: 1,
   });
@@ -22,7 +21,7 @@ test.each([
 ])("what elections are a part of takes as long as its members' flags say: %j", (flags, times) => {
   const { unavailableForMs, detectWithinMs, holdForMs } = settingsOf({
     ...drill({}),
-    system: systemOf(etcd({ members: 3, flags })),
+    platform: etcd({ members: 3, flags }),
   });
   expect({ unavailableForMs, detectWithinMs, holdForMs }).toEqual({
     unavailableForMs: DEFAULT_SETTINGS.unavailableForMs * times,

@@ -1,4 +1,5 @@
 /** Default rates and timeouts, and their overrides. */
+import { clusterSettingsOf, electionTimeoutMsOf } from "../cluster/index.ts";
 import type { JudgementPlan } from "../ledger/index.ts";
 import type { Drill, DrillSettings } from "./drill.ts";
 
@@ -49,7 +50,8 @@ const SETTINGS_SCALED_BY_ELECTION_TIMEOUT = [
 
 /** Merges settings in rising precedence: defaults, the type of cluster, the drill, the command line. */
 export function settingsOf(drill: Drill, overrides: Partial<DrillSettings> = {}): DrillSettings {
-  const { electionTimeoutMs, settings } = drill.system;
+  const electionTimeoutMs = electionTimeoutMsOf(drill.platform);
+  const settings = clusterSettingsOf(drill.platform);
   const scaledTimeouts = SETTINGS_SCALED_BY_ELECTION_TIMEOUT.map(
     (name) => [name, (DEFAULT_SETTINGS[name] * electionTimeoutMs) / 1000] as const,
   );

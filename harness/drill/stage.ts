@@ -1,8 +1,9 @@
 /** Context and wait helpers shared by all drill phases. */
+import type { Cluster } from "../cluster/index.ts";
 import { DrillError, type RunContext } from "../core/index.ts";
 import type { JudgementPlan, LedgerEntry, LedgerFeed, MemberStatus, Phase, Recorder } from "../ledger/index.ts";
 import { memberNodes, startingNodes, type NodeInfo } from "../measure/index.ts";
-import type { Cluster, ClusterNode, StatusOptions } from "../store/index.ts";
+import type { ClusterNode, StatusOptions } from "../store/index.ts";
 import type { Drill, DrillSettings } from "./drill.ts";
 
 /** What every phase of a running drill works with: its definition, settings, checks, cluster and ledger. */

@@ -17,9 +17,8 @@ async function finding(before: Item, after: (node: string) => readonly Item[]): 
   };
   const { result } = await runInMemory((world, run) => {
     const sound = baselineDrill("survivor", world, run);
-    const { system } = sound.drill;
-    const provision: typeof system.provision = async (options) => ({ ...(await system.provision(options)), contents });
-    return { ...sound, drill: { ...sound.drill, mayDelete: ["/cache/"], system: { ...system, provision } } };
+    const drill = { ...sound.drill, mayDelete: ["/cache/"] };
+    return { ...sound, drill, cluster: (cluster) => ({ ...cluster, contents }) };
   });
   const { allowed = "", summary } = result.findings.find(({ checkId }) => checkId === "acknowledged-writes-kept") ?? {};
   return `${result.outcome}: ${summary} ${allowed}`;

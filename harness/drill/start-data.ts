@@ -26,7 +26,7 @@ export async function watchStartData(ctx: Context, hasLoad: boolean): Promise<St
   const { cluster, drill, ledger, plan, run } = ctx;
   const { contents } = cluster;
   if (contents === undefined || plan.recoveryPoint.kind === "nothing") return null;
-  const first = drill.system.memberNames[0] ?? "";
+  const first = drill.platform.members[0] ?? "";
   const refuse = (error: unknown): never => {
     run.signal.throwIfAborted();
     throw new DrillError("environment", "start data", messageOf(error));

@@ -2,18 +2,10 @@
 import { expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
-import type { Cluster } from "../store/index.ts";
+import type { Cluster } from "../cluster/index.ts";
 
 async function drive(change: (cluster: Cluster) => Cluster): Promise<MemoryRun> {
-  return runInMemory((world, run) => {
-    const sound = baselineDrill("survivor", world, run);
-    const { system } = sound.drill;
-    const changed = {
-      ...system,
-      provision: async (options: Parameters<typeof system.provision>[0]) => change(await system.provision(options)),
-    };
-    return { ...sound, drill: { ...sound.drill, system: changed } };
-  });
+  return runInMemory((world, run) => ({ ...baselineDrill("survivor", world, run), cluster: change }));
 }
 
 const finding = ({ result }: MemoryRun): string => {

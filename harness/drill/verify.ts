@@ -1,6 +1,6 @@
 /** Runs the user's own checks, and lists the platform's inventory, before the fault and after the recovery. */
 import { inspect } from "node:util";
-import { hostOf } from "../cluster/index.ts";
+import { hasFeature, hostOf } from "../cluster/index.ts";
 import {
   DrillError,
   finishesWithin,
@@ -57,7 +57,7 @@ async function tryCheck(
   timeoutMs: number,
 ): Promise<Attempt> {
   const { cluster, drill, run } = ctx;
-  const members = drill.system.features.includes("machines")
+  const members = hasFeature(drill.platform, "machines")
     ? (await currentMembers(ctx)).map(({ machine }) => machine)
     : [];
   const timedOut = { holds: false, detail: `no result within ${formatMs(timeoutMs)}` };

@@ -1,6 +1,7 @@
 /** Counts the workload's writes during a fault injection, and writes filler: bulk data that grows the raft log. */
+import type { Cluster } from "../cluster/index.ts";
 import { formatMs, waitUntil, type DrillError, type RunContext } from "../core/index.ts";
-import { initialMembersOf, type Attempt, type Cluster, type ClusterNode, type StoreClient } from "../store/index.ts";
+import { initialMembersOf, type Attempt, type ClusterNode, type StoreClient } from "../store/index.ts";
 import type { ClusterRun, FaultContext } from "./define-fault.ts";
 import { injectionError } from "./steps.ts";
 import type { ChosenTargets } from "./targets.ts";

@@ -3,6 +3,7 @@
  * a runbook cannot know which fault was injected.
  */
 import { z } from "zod";
+import { PLATFORM_FEATURES, type Cluster, type PlatformFeature } from "../cluster/index.ts";
 import { messageOf, parseInput, type OptionSchemas, type RunContext } from "../core/index.ts";
 import type {
   FaultEntry,
@@ -13,7 +14,7 @@ import type {
   WitnessEntry,
 } from "../ledger/index.ts";
 import { CAPABILITIES, type Capability } from "../machine/index.ts";
-import { PLATFORM_FEATURES, type Cluster, type PlatformFeature, type RoleBinder, type System } from "../store/index.ts";
+import type { RoleBinder } from "../store/index.ts";
 import {
   assertRoleUnchanged,
   chooseTargets,
@@ -67,7 +68,10 @@ export interface Fault {
 }
 
 /** What a fault may know about its platform. */
-export type FaultPlatform = Pick<System, "features" | "memberNames">;
+export interface FaultPlatform {
+  readonly features: readonly PlatformFeature[];
+  readonly memberNames: readonly string[];
+}
 
 /** The cluster and run that a fault acts on. */
 export interface FaultContext {

@@ -1,7 +1,7 @@
 /** Turns a fault's factory into a public function, which validates its options and knows where the fault fits. */
 import { z } from "zod";
+import { PLATFORM_FEATURES, featuresOf, type PlatformFeature, type Platform } from "../cluster/index.ts";
 import { badInput, parseInput, type OptionSchemas } from "../core/index.ts";
-import { PLATFORM_FEATURES, type PlatformFeature, type System } from "../store/index.ts";
 import type { Fault, FaultPlatform } from "./define-fault.ts";
 import { refersToLeader } from "./targets.ts";
 
@@ -47,12 +47,14 @@ export function faultType<Options extends object | void = void>(
 }
 
 /** Adapts a fault to a platform. @throws DrillError `usage` if it does not fit, with the faults that do. */
-export function fitFault(fault: Fault, system: System): Fault {
+export function fitFault(fault: Fault, platform: Platform): Fault {
+  const features = featuresOf(platform);
   const lacks = (requires: readonly PlatformFeature[]): PlatformFeature[] =>
-    requires.filter((feature) => !system.features.includes(feature));
+    requires.filter((feature) => !features.includes(feature));
   const missing = lacks(fault.requires ?? []).map((feature) => PLATFORM_FEATURES[feature]);
-  if (missing.length === 0) return fault.on?.(system) ?? fault;
+  if (missing.length === 0) return fault.on?.({ features, memberNames: platform.members }) ?? fault;
+
   const fitting = [...FAULT_TYPES].flatMap(([name, requires]) => (lacks(requires).length === 0 ? name : [])).sort();
-  const problem = `${fault.name ?? fault.id} needs ${missing.join(" and ")}, which this ${system.id} platform lacks`;
+  const problem = `${fault.name ?? fault.id} needs ${missing.join(" and ")}, which this ${platform.name} platform lacks`;
   throw badInput(`defineDrill: fault: ${problem}. These faults fit: ${fitting.join(", ")}.`);
 }

@@ -3,10 +3,11 @@ import { appendFile, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/pro
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import type { Cluster } from "../cluster/index.ts";
 import { folderDisk } from "../machine/disk/open-disk.ts";
 import { seededRandom, type RunContext } from "../core/index.ts";
 import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
-import type { Attempt, Cluster, ClusterNode } from "../store/index.ts";
+import type { Attempt, ClusterNode } from "../store/index.ts";
 import { ACKNOWLEDGED, fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { databaseFileOf } from "./member-files.ts";
 import { writeCanary } from "./damage-data.ts";

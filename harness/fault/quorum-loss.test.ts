@@ -3,12 +3,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { loggingDisk } from "../../fixtures/in-memory/logging-disk.ts";
+import type { Cluster } from "../cluster/index.ts";
 import { folderDisk } from "../machine/disk/open-disk.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, MemberStatus, Recorder } from "../ledger/index.ts";
 import type { Node } from "../machine/index.ts";
-import type { Attempt, Cluster } from "../store/index.ts";
+import type { Attempt } from "../store/index.ts";
 import {
   ACKNOWLEDGED,
   fakeCluster,

@@ -265,11 +265,17 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     );
   },
 
-  "left-disabled": ({ all, hasFailed, steps }) => {
+  "left-disabled": ({ all, hasFailed, ledger, steps }) => {
     const node = all("restart").find(({ detail }) => detail.includes("etcd did not start at boot"))?.node;
     const state = all("machine-state").findLast((entry) => entry.node === node);
-    const step = steps.findLast((entry) => entry.node === node && disabling("etcd").test(entry.command ?? ""));
-    if (!hasFailed("configuration-kept") || state?.enabledUnits.includes("etcd.service") !== false) return false;
+    const step = steps.findLast(
+      (entry) => entry.node === node && disabling(ledger.header.storeProgram).test(entry.command ?? ""),
+    );
+    if (
+      !hasFailed("configuration-kept") ||
+      state?.enabledUnits.includes(`${ledger.header.storeProgram}.service`) !== false
+    )
+      return false;
     return (
       step && [`etcd on ${node} did not start after a reboot.`, step, "disables it, and no step enables it again."]
     );
@@ -335,7 +341,8 @@ export function causeOf(evidence: Evidence, findings: readonly Finding[]): Cause
   const starts = evidence
     .all("process")
     .filter(
-      ({ atMs, event, process }) => event === "started" && process === "etcd" && atMs >= fromMs && atMs <= untilMs,
+      ({ atMs, event, process }) =>
+        event === "started" && process === evidence.ledger.header.storeProgram && atMs >= fromMs && atMs <= untilMs,
     );
   const facts: Facts = {
     ...evidence,

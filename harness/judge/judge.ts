@@ -55,6 +55,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
     title: header.title,
     proves: header.proves,
     system: header.system,
+    storeProgram: header.storeProgram,
     store: header.plan.store,
     substrate: header.substrate,
     seed: header.seed,

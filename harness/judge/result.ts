@@ -164,6 +164,8 @@ const DRILL_RESULT_SCHEMA = z.strictObject({
   /** What a pass of the drill proves, in one sentence. */
   proves: text,
   system: text,
+  /** The program or library that implements a member, as `environment.programs` names it. */
+  storeProgram: text,
   /** Features that the store lacks, with reasons. They are neither used nor checked. */
   store,
   substrate: text,

@@ -51,8 +51,6 @@ export const RUN_RECORD = z.object({
 });
 export type RunRecord = z.infer<typeof RUN_RECORD>;
 
-const PROGRAMS_UNDER_TEST = new Set(["etcd", "libdqlite0", "kube-apiserver"]);
-
 interface RunSetting extends Partial<Pick<RunRecord, "problems" | "version">> {
   readonly header?: LedgerHeader;
   /** For a run of a corrected runbook: the run of the original one. */
@@ -91,7 +89,8 @@ export function runRecord(
     runId,
     startedAt: result.startedAt,
     programs: environment.programs
-      .flatMap((program) => (PROGRAMS_UNDER_TEST.has(program.name) ? `${program.name} ${program.version}` : []))
+      .filter(({ name }) => name === result.storeProgram || name === "kube-apiserver")
+      .map((program) => `${program.name} ${program.version}`)
       .join(", "),
     substrate: result.substrate,
     outcome: worstOutcome([

@@ -364,6 +364,8 @@ export const HEADER = z.strictObject({
   /** What a pass of the drill proves, in one sentence. */
   proves: text,
   system: safe,
+  /** The program or library that implements a member, as `environment.programs` names it. */
+  storeProgram: safe,
   substrate: safe,
   seed: z.int(),
   /** Wall-clock start time (ISO 8601, UTC). Never used for durations. */

@@ -38,6 +38,6 @@ export { privateEvidenceDirOf, stateFolder, workDirOf } from "./process/paths.ts
 export { UNSET_LIST_VARIABLE } from "./shell-driver.ts";
 export { runOn } from "./run-on.ts";
 export { withMemberContainers } from "./containers/member-containers.ts";
-export { controlPlane, kindMachine } from "./kind/control-plane.ts";
+export { controlPlane, ETCD_CONTAINER, kindMachine } from "./kind/control-plane.ts";
 export { createKindCluster, type KindCluster } from "./kind/kind.ts";
 export { podNode, watchPodProcesses, type PodProcesses } from "./kind/pod-node.ts";

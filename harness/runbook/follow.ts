@@ -1,5 +1,6 @@
 /** Runs a runbook's steps in order on their machines and records the results. Stops at the first failure and never retries. */
 import { basename, join, posix } from "node:path";
+import type { Cluster } from "../cluster/index.ts";
 import { runSecrets, type RunContext } from "../core/index.ts";
 import {
   hasSucceeded,
@@ -10,7 +11,7 @@ import {
   type StepEntry,
 } from "../ledger/index.ts";
 import { UNSET_LIST_VARIABLE, type BlockResult, type Machine, type ShellSession } from "../machine/index.ts";
-import type { Cluster, RoleBinding } from "../store/index.ts";
+import type { RoleBinding } from "../store/index.ts";
 import type { OpenCode } from "./code/runner.ts";
 import { StepLog } from "./code/step-log.ts";
 import {

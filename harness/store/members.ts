@@ -1,18 +1,9 @@
 /** Member and cluster operations that are the same for etcd, dqlite and Kubernetes. */
 import { hash } from "node:crypto";
 import { DrillError, formatMs, waitUntil, type RunContext } from "../core/index.ts";
-import type { MemberStatus } from "../ledger/index.ts";
+import type { MemberStatus, Recorder } from "../ledger/index.ts";
 import type { Node } from "../machine/index.ts";
-import type {
-  Cluster,
-  ClusterNode,
-  Contents,
-  StoreCluster,
-  ScanResult,
-  ProvisionOptions,
-  RoleBinder,
-  RoleBinding,
-} from "./cluster.ts";
+import type { ClusterNode, Contents, StoreConnection, ScanResult, RoleBinder, RoleBinding } from "./store.ts";
 
 export function nodeNamed(nodes: readonly ClusterNode[], name: string): ClusterNode {
   const node = nodes.find((candidate) => candidate.name === name);
@@ -21,7 +12,7 @@ export function nodeNamed(nodes: readonly ClusterNode[], name: string): ClusterN
 }
 
 /** Returns the nodes that start as cluster members, without the spare machines. */
-export function initialMembersOf({ nodes }: Pick<Cluster, "nodes">): readonly ClusterNode[] {
+export function initialMembersOf({ nodes }: Pick<StoreConnection, "nodes">): readonly ClusterNode[] {
   return nodes.filter(({ initialRole }) => initialRole === "member");
 }
 
@@ -53,7 +44,7 @@ export function hashValue(value: string | Uint8Array): string {
 }
 
 /** Start data for a store whose other contents cannot be compared: a few keys, or objects, of the drill's own. */
-export function ownKeys({ openClient }: StoreCluster, run: RunContext): Contents {
+export function ownKeys({ openClient }: StoreConnection, run: RunContext): Contents {
   const names = ["a", "b", "c"].map((name) => `drillbook/start/key-${name}`);
   const options = { timeoutMs: 10_000 };
   return {
@@ -91,7 +82,7 @@ export async function stopMember(node: ClusterNode, run: RunContext, timeoutMs: 
 
 export function recordNode(
   { clientUrl, machine, name, peerUrl, initialRole }: ClusterNode,
-  { recorder, run }: Pick<ProvisionOptions, "recorder" | "run">,
+  { recorder, run }: { readonly recorder: Recorder; readonly run: RunContext },
 ): void {
   const { address } = machine;
   recorder.record({ kind: "node", atMs: run.clock.nowMs(), node: name, address, clientUrl, peerUrl, initialRole });

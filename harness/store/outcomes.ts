@@ -3,7 +3,7 @@
  * chooses `unknown`, because a wrong `refused` could lead to a wrong verdict.
  */
 import type { OperationOutcome } from "../ledger/index.ts";
-import type { Attempt } from "./cluster.ts";
+import type { Attempt } from "./store.ts";
 
 /** How far a call got. The server can only have received the request in the stage `sent`. */
 export type CallStage = "connecting" | "handshake" | "sent";

@@ -2,7 +2,7 @@
 import { createSecureContext } from "node:tls";
 import { parentPort, workerData } from "node:worker_threads";
 import { systemClock } from "../core/index.ts";
-import type { ProbeAccess, StoreClient } from "./cluster.ts";
+import type { ProbeAccess, StoreClient } from "./store.ts";
 import { dqliteClient, writeLock } from "./dqlite/client.ts";
 import { openChannel } from "./etcd/channel.ts";
 import { etcdClient } from "./etcd/client.ts";

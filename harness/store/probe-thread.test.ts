@@ -3,7 +3,7 @@ import { Worker } from "node:worker_threads";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { MemberWorkerData } from "../../fixtures/cluster/member-worker.ts";
 import { systemClock } from "../core/index.ts";
-import type { ProbeAccess } from "./cluster.ts";
+import type { ProbeAccess } from "./store.ts";
 import { loopbackCertificates } from "../../fixtures/certificates.ts";
 import { runProbeThread, type ProbeThreadMessage } from "./probe-thread.ts";
 

@@ -8,7 +8,7 @@ import {
   type Recorder,
   type ServiceReadEntry,
 } from "../ledger/index.ts";
-import type { Cluster } from "./cluster.ts";
+import type { StoreConnection } from "./store.ts";
 import { runProbeThread } from "./probe-thread.ts";
 import {
   settleAllOrThrow,
@@ -23,7 +23,7 @@ import {
 
 /** What all background tasks of a drill need: the cluster, the current run, and the recorder that writes the ledger. */
 export interface ClusterContext {
-  readonly cluster: Cluster;
+  readonly cluster: StoreConnection;
   readonly run: RunContext;
   readonly recorder: Recorder;
 }

@@ -1,6 +1,6 @@
 import type { Random } from "../core/index.ts";
 import type { UnsupportedFeatures } from "../ledger/index.ts";
-import type { Attempt, Cluster, ClusterNode, Transaction } from "../store/index.ts";
+import type { Attempt, ClusterNode, Transaction, StoreConnection } from "../store/index.ts";
 
 /** The nodes that one of the drill's clients can use: its own member first, then the spare machines if that fails. */
 export interface FailoverEndpoint {
@@ -10,11 +10,11 @@ export interface FailoverEndpoint {
   failOverFrom(node: string): void;
 }
 
-export function nodeNames({ nodes }: Cluster, initialRole: ClusterNode["initialRole"]): readonly string[] {
+export function nodeNames({ nodes }: StoreConnection, initialRole: ClusterNode["initialRole"]): readonly string[] {
   return nodes.filter((node) => node.initialRole === initialRole).map(({ name }) => name);
 }
 
-export function failoverEndpointFor(cluster: Cluster, member: string): FailoverEndpoint {
+export function failoverEndpointFor(cluster: StoreConnection, member: string): FailoverEndpoint {
   const nodes = [member, ...nodeNames(cluster, "spare")];
   let nodeIndex = 0;
   const currentNode = (): string => nodes[nodeIndex % nodes.length] ?? member;

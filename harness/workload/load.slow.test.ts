@@ -2,19 +2,19 @@
 import { fileURLToPath } from "node:url";
 import { expect, test, type TestContext } from "vitest";
 import { startKubeApi, apiProgramsOrSkip } from "../../fixtures/live/api-on-etcd.ts";
-import { provisionedEtcd, type TestCluster } from "../../fixtures/live/etcd-cluster.ts";
+import { startTestCluster, type TestCluster } from "../../fixtures/live/etcd-cluster.ts";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
+import { requiredPrograms } from "../cluster/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { systemOf } from "../cluster/index.ts";
 import { etcd } from "../index.ts";
 import { startLoad } from "./load.ts";
 
 type Served = Pick<TestCluster, "cluster" | "run">;
 
-const STORE = systemOf(etcd({ members: 3 }));
+const STORE = etcd({ members: 3 });
 
 async function members(context: TestContext, cleanup: AsyncDisposableStack): Promise<Served> {
-  return provisionedEtcd(STORE, { cleanup, programs: await programsOrSkip(context, ...STORE.programs) });
+  return startTestCluster(STORE, { cleanup, programs: await programsOrSkip(context, ...requiredPrograms(STORE)) });
 }
 
 async function apiServer(context: TestContext, cleanup: AsyncDisposableStack): Promise<Served> {

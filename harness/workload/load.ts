@@ -4,6 +4,7 @@ import { addAbortListener, once } from "node:events";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import type { Cluster } from "../cluster/index.ts";
 import { messageOf, sleepUnlessAborted, tryOr, type RunContext } from "../core/index.ts";
 import {
   K6_SUCCESS_DURATION_METRIC,
@@ -16,7 +17,7 @@ import {
   type Recorder,
 } from "../ledger/index.ts";
 import { atNormalPriority, inNewSession } from "../machine/index.ts";
-import { startTasks, type Cluster, type TlsAccess, type Stoppable } from "../store/index.ts";
+import { startTasks, type TlsAccess, type Stoppable } from "../store/index.ts";
 
 export interface LoadScript {
   readonly path: string;

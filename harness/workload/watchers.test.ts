@@ -25,7 +25,7 @@ async function begin(plant: SimulationOptions = {}): Promise<Begun> {
   const entries: LedgerEntry[] = [];
   const recorder = { record: (entry: LedgerEntry): void => void entries.push(entry), flush: (): void => undefined };
   const world = memoryWorld(run, plant);
-  const cluster = await world.system.provision({ substrate: world.substrate, run, recorder, programs: {} });
+  const cluster = await world.start({ substrate: world.substrate, run, recorder, programs: {} });
   const watchers = startWatchers({ cluster, run, recorder });
   await clock.advance(10);
   return { clock, world, watchers, entries };

@@ -1,9 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { memoryWorld } from "../../fixtures/in-memory/cluster.ts";
+import type { Cluster } from "../cluster/index.ts";
 import { seededRandom, type RunContext } from "../core/index.ts";
 import { runToCompletion, manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import { isFirstOfRequest, type LedgerEntry, type OperationEntry, type WorkloadPlan } from "../ledger/index.ts";
-import { hashValue, type Cluster, type StoreClient } from "../store/index.ts";
+import { hashValue, type StoreClient } from "../store/index.ts";
 import { startWorkload, type Workload } from "./workload.ts";
 
 const PLAN: WorkloadPlan = {
@@ -35,7 +36,7 @@ async function begin(change: (client: StoreClient) => StoreClient = (client) => 
   const entries: LedgerEntry[] = [];
   const recorder = { record: (entry: LedgerEntry): void => void entries.push(entry), flush: (): void => undefined };
   const world = memoryWorld(run);
-  const sound = await world.system.provision({ substrate: world.substrate, run, recorder, programs: {} });
+  const sound = await world.start({ substrate: world.substrate, run, recorder, programs: {} });
   const cluster: Cluster = { ...sound, openClient: (node, options) => change(sound.openClient(node, options)) };
   return {
     clock,

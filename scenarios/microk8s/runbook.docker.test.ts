@@ -2,12 +2,12 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
-import { systemProgramsOrSkip } from "../../fixtures/live/programs.ts";
+import { platformProgramsOrSkip } from "../../fixtures/live/programs.ts";
 import { runBlock } from "../../fixtures/machine/contract/under-test.ts";
 import { scratchRun } from "../../fixtures/machine/scratch-run.ts";
+import { startCluster } from "../../harness/cluster/index.ts";
 import { messageOf } from "../../harness/core/index.ts";
 import { SUBSTRATES } from "../../harness/machine/index.ts";
-import { systemOf } from "../../harness/cluster/index.ts";
 import { dqlite, microk8s, type ClusterNode } from "../../harness/index.ts";
 
 const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
@@ -36,15 +36,15 @@ describe.skipIf(typeof hostSupport === "string")(
     test("unpacks the store's archive at the same path on a replaced machine", async (context) => {
       if (typeof hostSupport === "string") throw new Error(hostSupport);
       const { programs: commands } = microk8s({ workloadKind: "keys" });
-      const system = systemOf({ ...dqlite({ members: 1, spares: 1 }), programs: commands });
-      const programs = await systemProgramsOrSkip(context, system);
+      const platform = { ...dqlite({ members: 1, spares: 1 }), programs: commands };
+      const programs = await platformProgramsOrSkip(context, platform);
       const { image } = await hostSupport.prepare({ progress: () => {}, signal: context.signal, nestedDocker: false });
 
       await using scratch = scratchRun();
       const { recorder, run } = scratch;
       const substrateOptions = { engine: hostSupport.engine, image, run, recorder };
       await using substrate = await SUBSTRATES.docker.open(substrateOptions);
-      await using cluster = await system.provision({ substrate, run, recorder, programs });
+      await using cluster = await startCluster(platform, { substrate, run, recorder, programs });
 
       const [good, other] = cluster.nodes;
       if (good === undefined || other === undefined) throw new Error("expected a member and a spare");

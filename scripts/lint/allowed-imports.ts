@@ -15,9 +15,9 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   cluster: ["core", "ledger", "tools", "machine", "store"],
   // platforms/ imports only api.ts.
   platforms: [],
-  workload: ["core", "ledger", "tools", "machine", "store"],
-  fault: ["core", "ledger", "tools", "machine", "store"],
-  runbook: ["core", "ledger", "tools", "machine", "store"],
+  workload: ["core", "ledger", "tools", "machine", "store", "cluster"],
+  fault: ["core", "ledger", "tools", "machine", "store", "cluster"],
+  runbook: ["core", "ledger", "tools", "machine", "store", "cluster"],
   measure: ["core", "ledger"],
   judge: ["core", "ledger", "measure"],
   report: ["core", "ledger", "measure", "judge"],

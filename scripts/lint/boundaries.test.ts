@@ -8,7 +8,9 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { STORES } from "../../harness/store/index.ts";
 import { ALLOWED_IMPORTS } from "./allowed-imports.ts";
+import { STORE_NAMES } from "./store-names.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
@@ -19,7 +21,8 @@ const LIVE = [
   ["tools"],
   ["machine"],
   ["store"],
-  ["cluster", "workload", "fault", "runbook"],
+  ["cluster"],
+  ["workload", "fault", "runbook"],
   ["drill"],
 ];
 const PURE = [["core"], ["ledger"], ["measure"], ["judge"], ["report"], ["history"]];
@@ -91,9 +94,22 @@ const fine: readonly Planted[] = [
   { file: "harness/platforms/one/one.ts", source: `export * from "../../api.ts";\n` },
 ].map((planted) => ({ ...planted, refused: false }));
 
+const storeNameUses: readonly Planted[] = [
+  { file: "harness/cluster/equals.ts", source: `export const is = store === "dqlite";`, refused: true },
+  { file: "harness/cluster/identity.ts", source: `export const is = store === STORES.etcd;`, refused: true },
+  { file: "harness/drill/switch.ts", source: `switch (store) { case "etcd": }`, refused: true },
+  { file: "harness/measure/set.ts", source: `export const names = new Set(["etcd"]);`, refused: true },
+  { file: "harness/judge/checks/constant.ts", source: "export const name = `etcd`;", refused: true },
+  { file: "harness/judge/sentence.ts", source: `export const text = "etcd is down";`, refused: false },
+  { file: "harness/judge/name.test.ts", source: `export const name = "etcd";`, refused: false },
+  { file: "harness/cluster/pod.ts", source: `export type Pod = "etcd";`, refused: false },
+  { file: "harness/store/name.ts", source: `export const name = "etcd";`, refused: false },
+];
+
 const planted = [...pairs, ...forms, ...fine];
 let project: string;
 let refused: ReadonlySet<string>;
+let namingStores: ReadonlySet<string>;
 let wallClock: ReadonlySet<string>;
 
 /** Files that look at the wall clock; the last one is a name of a run, for people. */
@@ -106,7 +122,7 @@ const CLOCKS = [
 
 beforeAll(async () => {
   project = mkdtempSync(join(tmpdir(), "drillbook-boundaries-"));
-  for (const { file, source } of planted) {
+  for (const { file, source } of [...planted, ...storeNameUses]) {
     mkdirSync(dirname(join(project, file)), { recursive: true });
     writeFileSync(join(project, file), source);
   }
@@ -116,6 +132,7 @@ beforeAll(async () => {
   }
   const complaints = await complaintsOfOxlint(project);
   refused = complaints("boundaries(imports)");
+  namingStores = complaints("boundaries(store-names)");
   wallClock = complaints("eslint(no-restricted-globals)");
 });
 afterAll(() => rmSync(project, { recursive: true, force: true }));
@@ -152,4 +169,13 @@ test("oxlint refuses exactly the forbidden imports", () => {
 
 test("oxlint refuses the wall clock wherever a time could be measured with it", () => {
   expect([...wallClock].toSorted()).toEqual(CLOCKS.slice(0, 3).toSorted());
+});
+
+test("refuses a store's name in the folders that must ask the store", () => {
+  const expected = storeNameUses.filter((use) => use.refused).map(({ file }) => file);
+  expect([...namingStores].toSorted()).toEqual(expected.toSorted());
+});
+
+test("knows the name of every store", () => {
+  expect(STORE_NAMES).toEqual(Object.keys(STORES));
 });

@@ -1,4 +1,5 @@
 /** Runs an application on a kubeadm cluster, lets it live on after the backup, and checks the nodes after the recovery. */
+import { hasFeature } from "../../cluster/index.ts";
 import { DrillError, formatMs, messageOf, waitUntil } from "../../core/index.ts";
 import { KUBERNETES_CHECK_IDS, type KubernetesCheckId } from "../../ledger/index.ts";
 import type { ClusterNode } from "../../store/index.ts";
@@ -37,7 +38,7 @@ export async function watchKubernetes(ctx: Context): Promise<KubernetesWatch | n
   const { cluster, drill, ledger, plan, run, settings } = ctx;
   const { callApi, workers = [] } = cluster;
   const [first] = cluster.nodes;
-  if (!drill.system.features.includes("kubeadm") || callApi === undefined || first === undefined) return null;
+  if (!hasFeature(drill.platform, "kubeadm") || callApi === undefined || first === undefined) return null;
   const callOn =
     (node: ClusterNode): Call =>
     async (request) =>

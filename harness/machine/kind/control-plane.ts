@@ -14,6 +14,9 @@ import type { Machine, Node } from "../substrate.ts";
 import type { KindNode } from "./kind.ts";
 import { kubeletNode, watchPodProcesses } from "./pod-node.ts";
 
+/** The name of kubeadm's static pod, and of the member's container in any pod. */
+export const ETCD_CONTAINER = "etcd";
+
 export interface ControlPlaneOptions {
   readonly engine: EngineAddress;
   readonly harnessAddress: string;
@@ -66,7 +69,7 @@ export function controlPlane(
   { engine, harnessAddress, install, recorder, run }: ControlPlaneOptions,
 ): ControlPlane {
   const { address, name } = node;
-  const etcdPodOptions = { namespace: "kube-system", pods: [name], process: "etcd", isStatic: true };
+  const etcdPodOptions = { namespace: "kube-system", pods: [name], process: ETCD_CONTAINER, isStatic: true };
   const podWatcher = watchPodProcesses({ ...etcdPodOptions, cluster: node, recorder, run });
   const docker = async (...args: readonly string[]): Promise<string> => runDocker(engine, [...args, node.containerId]);
   const pidNamespaceOf = (pid: number): string | null => tryOr(() => readlinkSync(`/proc/${pid}/ns/pid`), null);

@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from "vitest";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
 import { scratchRun } from "../../../fixtures/machine/scratch-run.ts";
 import { runBlock } from "../../../fixtures/machine/contract/under-test.ts";
-import { systemOf } from "../../cluster/index.ts";
+import { startCluster } from "../../cluster/index.ts";
 import { messageOf } from "../../core/index.ts";
 import { SUBSTRATES, runDocker, type EngineAddress, type Node } from "../../machine/index.ts";
 import { KUBERNETES_PROGRAMS } from "./services.ts";
@@ -34,12 +34,12 @@ describe.skipIf(typeof hostSupport === "string")(
       const others = KUBERNETES_PROGRAMS.map((name) => [name, fixture("runs-and-does-nothing")] as const);
       const runlike = fileURLToPath(new URL("../../../scenarios/rke/commands/runlike", import.meta.url));
       const programs = { ...etcd, ...Object.fromEntries(others), runlike };
-      const system = systemOf(rke({ workloadKind: "keys", members: 1 }));
+      const platform = rke({ workloadKind: "keys", members: 1 });
       const { engine } = typeof hostSupport === "string" ? { engine: null } : hostSupport;
       await using scratch = scratchRun();
       const { recorder, run: own } = scratch;
       await using substrate = await SUBSTRATES.docker.open({ engine, image, run: own, recorder });
-      await using cluster = await system.provision({ substrate, run: own, recorder, programs });
+      await using cluster = await startCluster(platform, { substrate, run: own, recorder, programs });
       const untilItLeads = async (): Promise<void> =>
         vi.waitFor(async () => expect((await cluster.status("n1", { timeoutMs: 2000 })).leaderId).toMatch(/^\d+$/), {
           timeout: 60_000,

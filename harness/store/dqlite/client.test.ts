@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { Worker } from "node:worker_threads";
 import { expect, test } from "vitest";
 import { dqliteClient, OUTCOME_TABLE, parseRead, failureOf, parseWrite, writeLock } from "./client.ts";
-import { isFatalLogLine } from "./dqlite-cluster.ts";
+import { isFatalLogLine } from "./status.ts";
 import type { HttpExchange } from "./http.ts";
 
 const whole = (text: string, status = 200): HttpExchange => ({ kind: "whole", status, text });

@@ -1,5 +1,5 @@
 /** HTTP client for `dqlite-demo`. It never retries. */
-import type { Attempt, StoreClient } from "../cluster.ts";
+import type { Attempt, StoreClient } from "../store.ts";
 import {
   acknowledged,
   classify,

@@ -8,17 +8,19 @@ import { folderDisk } from "../../machine/disk/open-disk.ts";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
 import { startProgram } from "../../../fixtures/live/started-program.ts";
 import { scratchRun, type ScratchRun } from "../../../fixtures/machine/scratch-run.ts";
+import { storeContract } from "../../../fixtures/store/contract.ts";
+import { requiredPrograms, startCluster, type Cluster } from "../../cluster/index.ts";
 import type { StoredKey, MemberStatus } from "../../ledger/index.ts";
 import { openProcessSubstrate } from "../../machine/index.ts";
-import type { Attempt, Cluster, ScanResult } from "../cluster.ts";
+import { storeOf } from "../index.ts";
+import type { Attempt, ScanResult } from "../store.ts";
 import { hashValue } from "../members.ts";
-import { systemOf } from "../../cluster/index.ts";
 import { dqlite, DQLITE_SERVICE } from "../../platforms/microk8s/dqlite.ts";
 
 /** Loopback addresses that nothing else here uses, for a copy of a member that is opened alone. */
 const [LONE_DB, LONE_API] = ["127.0.78.1:9001", "127.0.78.1:8001"] as const;
 
-const system = systemOf(dqlite({ members: 3 }));
+const platform = dqlite({ members: 3 });
 const cleanup = new AsyncDisposableStack();
 afterAll(async () => cleanup.disposeAsync());
 
@@ -28,11 +30,11 @@ interface Stage {
 }
 
 async function provisioned(context: TestContext): Promise<Stage> {
-  const programs = await programsOrSkip(context, ...system.programs);
+  const programs = await programsOrSkip(context, ...requiredPrograms(platform));
   const scratch = cleanup.use(scratchRun());
   const { recorder, run } = scratch;
   const substrate = cleanup.use(await openProcessSubstrate({ run, recorder }));
-  const cluster = cleanup.use(await system.provision({ substrate, run, recorder, programs }));
+  const cluster = cleanup.use(await startCluster(platform, { substrate, run, recorder, programs }));
   await vi.waitFor(async () => expect(votersOf(await statusesOf(cluster))).toEqual([3, 3, 3]), { timeout: 60_000 });
   return { cluster, scratch };
 }
@@ -86,33 +88,13 @@ describe("three members", () => {
   let shared: Promise<Stage> | undefined;
   const healthy = async (context: TestContext): Promise<Stage> => (shared ??= provisioned(context));
 
-  test("tell the same cluster, each for itself", async (context) => {
-    const { cluster } = await healthy(context);
-    const statuses = await statusesOf(cluster);
-    expect(new Set(statuses.map(({ leaderId }) => leaderId)).size).toBe(1);
-    expect(new Set(statuses.map(({ memberId }) => memberId)).size).toBe(3);
-    for (const status of statuses) {
-      expect(status.members?.flatMap(({ peerUrls }) => peerUrls).toSorted()).toEqual(
-        cluster.nodes.map(({ peerUrl }) => peerUrl).toSorted(),
-      );
-    }
-  });
+  storeContract(storeOf(platform), healthy);
 
-  test("take writes and reads, and hold the same, each in its own copy and its own folder", async (context) => {
+  test("report the Raft log in their data folders", async (context) => {
     const { cluster } = await healthy(context);
     for (let count = 0; count < 30; count++)
       await written(cluster, `n${(count % 3) + 1}`, `w/${count}`, `value ${count}`);
-    await written(cluster, "n2", "marker", "up");
-    for (const { name } of cluster.nodes) {
-      const { end, keys } = await readAllKeys(cluster, name, { key: "marker", value: "up", timeoutMs: 10_000 });
-      expect(end).toMatchObject({ complete: true, markerValueHash: hashValue("up") });
-      expect(keys.size).toBe(30);
-      expect(keys.get("w/7")).toMatchObject({ valueHash: hashValue("value 7"), revision: null });
-      await using client = cluster.openClient(name, { timeoutMs: 5000 });
-      expect(await client.get("w/7")).toMatchObject({ outcome: "acknowledged", value: "value 7" });
-      expect(await client.getLocal("w/7")).toMatchObject({ outcome: "acknowledged", value: "value 7" });
-      expect(await client.get("w/none")).toMatchObject({ outcome: "acknowledged", value: null });
-    }
+
     const stored = await Promise.all(
       cluster.nodes.map(
         async ({ name }) => (await cluster.status(name, { timeoutMs: 1000, includeStoredLog: true })).stored,
@@ -170,7 +152,7 @@ describe("three members", () => {
 
   test("of which one ends: its folder, opened as a single voter's, holds what it had told that it holds", async (context) => {
     const { cluster, scratch } = await healthy(context);
-    const programs = await programsOrSkip(context, ...system.programs);
+    const programs = await programsOrSkip(context, ...requiredPrograms(platform));
     await written(cluster, "n3", "marker", "last");
     const { keys } = await readAllKeys(cluster, "n3", { key: "marker", value: "last", timeoutMs: 10_000 });
     const n3 = cluster.nodes.find(({ name }) => name === "n3");

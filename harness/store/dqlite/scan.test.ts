@@ -7,7 +7,7 @@ import { afterAll, describe, expect, test } from "vitest";
 import { DQLITE_REPLIES, fakeDqliteNode } from "../../../fixtures/cluster/dqlite-node.ts";
 import { systemClock } from "../../core/index.ts";
 import type { StoredKey } from "../../ledger/index.ts";
-import type { ScanResult } from "../cluster.ts";
+import type { ScanResult } from "../store.ts";
 import { hashValue } from "../members.ts";
 import { scanKeys, readLocal, type DumpTarget } from "./scan.ts";
 import { encodeWord, parseDump, type WireMessage } from "./wire.ts";

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { DQLITE_REPLIES, fakeDqliteNode } from "../../../fixtures/cluster/dqlite-node.ts";
-import { parseStatus, fetchStatus } from "./dqlite-cluster.ts";
+import { parseStatus, fetchStatus } from "./status.ts";
 import {
   LEADER_REQUEST,
   MEMBERS_REQUEST,

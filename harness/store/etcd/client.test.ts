@@ -1,6 +1,6 @@
 /** What an answer of `KV/Txn` means for the writes in it. That etcd answers so is seen in etcd.live.test.ts. */
 import { describe, expect, test } from "vitest";
-import type { TransactionAttempt } from "../cluster.ts";
+import type { TransactionAttempt } from "../store.ts";
 import { etcdClient } from "./client.ts";
 import type { Channel, Message, Reply } from "./channel.ts";
 

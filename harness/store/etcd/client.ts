@@ -1,6 +1,6 @@
 /** Client for one etcd member. It never retries. */
 import { COMPARE_FAILED } from "../../ledger/index.ts";
-import type { Attempt, StoreClient, Transaction, TransactionAttempt } from "../cluster.ts";
+import type { Attempt, StoreClient, Transaction, TransactionAttempt } from "../store.ts";
 import {
   acknowledged,
   classify,

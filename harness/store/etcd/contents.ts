@@ -1,6 +1,6 @@
 /** What etcd holds beside the workload's keys: other keys, leases, users and roles. */
 import { z } from "zod";
-import type { Contents, Item } from "../cluster.ts";
+import type { Contents, Item } from "../store.ts";
 import { hashValue } from "../members.ts";
 import type { Channel, Message } from "./channel.ts";
 import { failureOf } from "./client.ts";

@@ -4,20 +4,22 @@ import { afterAll, describe, expect, test, vi, type TestContext } from "vitest";
 import {
   readAllKeys,
   distinctLeaderIds,
-  provisionedEtcd,
+  startTestCluster,
   runInFreshShell,
   statusesOf,
   type TestCluster,
 } from "../../../fixtures/live/etcd-cluster.ts";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
-import type { Attempt } from "../cluster.ts";
+import { storeContract } from "../../../fixtures/store/contract.ts";
+import { requiredPrograms } from "../../cluster/index.ts";
+import { storeOf } from "../index.ts";
+import type { Attempt } from "../store.ts";
 import { hashValue, readProcessLog } from "../members.ts";
 import { openChannel } from "./channel.ts";
-import { systemOf } from "../../cluster/index.ts";
 import { etcd } from "../../platforms/etcd/etcd.ts";
 import { RPC } from "./rpc.ts";
 
-const system = systemOf(etcd({ members: 3 }));
+const platform = etcd({ members: 3 });
 
 describe("a healthy cluster", () => {
   const cleanup = new AsyncDisposableStack();
@@ -25,35 +27,22 @@ describe("a healthy cluster", () => {
   let shared: Promise<TestCluster> | undefined;
   /** One cluster for all tests of this group, in their order; provisioned by the first that does not skip. */
   const healthy = async (context: TestContext): Promise<TestCluster> => {
-    const programs = await programsOrSkip(context, ...system.programs);
+    const programs = await programsOrSkip(context, ...requiredPrograms(platform));
     // The next version may not be here, and any server will do for it.
-    return (shared ??= provisionedEtcd(system, {
+    return (shared ??= startTestCluster(platform, {
       cleanup,
       programs: { ...programs, "etcd-next": programs["etcd"] ?? "" },
     }));
   };
 
-  test("every member tells the same cluster: three voters, a leader, no alarm", async (context) => {
-    const stage = await healthy(context);
-    const statuses = await statusesOf(stage.cluster);
-    expect(statuses.map((status) => status.node)).toEqual(system.nodeNames);
-    expect(new Set(statuses.map((status) => status.clusterId)).size).toBe(1);
-    expect(new Set(statuses.map((status) => status.memberId)).size).toBe(3);
-    for (const status of statuses) {
-      expect(status).toMatchObject({
-        answered: true,
-        reason: null,
-        alarms: [],
-        quotaBytes: "2147483648",
-        members: statuses[0]?.members,
-      });
-      expect(status.members?.map((member) => member.name).toSorted()).toEqual([...system.nodeNames]);
-      expect(status.members?.every((member) => !member.isLearner)).toBe(true);
-      expect(status.members?.map((member) => member.memberId)).toContain(status.memberId);
-    }
+  storeContract(storeOf(platform), healthy);
+
+  test("reports the default quota and no alarm", async (context) => {
+    const { cluster } = await healthy(context);
+    expect(await cluster.status("n1", { timeoutMs: 2000 })).toMatchObject({ alarms: [], quotaBytes: "2147483648" });
   });
 
-  test("writes and reads go through each member; text of any kind survives", async (context) => {
+  test("keeps empty values and keys with control characters", async (context) => {
     const stage = await healthy(context);
     for (const { name } of stage.cluster.nodes) {
       await using client = stage.cluster.openClient(name, { timeoutMs: 5000 });
@@ -163,19 +152,6 @@ describe("a healthy cluster", () => {
     expect(hashes.size).toBe(1);
   });
 
-  test("a member that does not hold the marker is not read as empty", async (context) => {
-    const stage = await healthy(context);
-    const { keys, end } = await readAllKeys(stage.cluster, "n1", { prefix: "", key: "never/written", value: "" });
-    expect(keys.size).toBe(0);
-    expect(end).toEqual({
-      complete: false,
-      revision: null,
-      markerValueHash: null,
-      reason: "it does not hold the marker",
-      stateHash: null,
-    });
-  });
-
   test("a view tells the hash at a revision, and null where the member cannot", async (context) => {
     const stage = await healthy(context);
     const revisions = async (): Promise<Set<string | null>> =>
@@ -184,7 +160,7 @@ describe("a healthy cluster", () => {
     const [revision] = await revisions();
     if (typeof revision !== "string") throw new Error("no member told its revision");
     const statuses = await Promise.all(
-      system.nodeNames.map(async (node) => stage.cluster.status(node, { timeoutMs: 2000, hashAtRevision: revision })),
+      platform.members.map(async (node) => stage.cluster.status(node, { timeoutMs: 2000, hashAtRevision: revision })),
     );
     expect(statuses[0]?.stateHash).toEqual({ revision, compactRevision: "-1", hash: expect.stringMatching(/^\d+$/) });
     expect(new Set(statuses.map((status) => JSON.stringify(status.stateHash))).size).toBe(1);
@@ -231,25 +207,6 @@ describe("a healthy cluster", () => {
       'test -d /var/lib/etcd/member && grep -c "^name: $(hostname)$" /etc/etcd/etcd.conf.yml',
     );
     expect(node).toEqual({ exitCode: 0, output: "1\n" });
-  });
-
-  test("a hung member: its writes are unknown, its view is not answered, and the others go on", async (context) => {
-    const stage = await healthy(context);
-    const node = stage.cluster.nodes[2];
-    await using client = stage.cluster.openClient("n3", { timeoutMs: 300 });
-    expect(await client.put("hang", "before")).toMatchObject({ outcome: "acknowledged" });
-    await node?.machine.signal("etcd", "SIGSTOP", "fault");
-    expect(await client.put("hang", "on a kept connection")).toMatchObject({ outcome: "unknown", reason: "deadline" });
-    expect(await client.put("hang", "on a new connection")).toMatchObject({ outcome: "unknown", reason: "deadline" });
-    expect(await stage.cluster.status("n3", { timeoutMs: 300 })).toMatchObject({
-      answered: false,
-      reason: "deadline",
-      leaderId: null,
-    });
-    await node?.machine.signal("etcd", "SIGCONT", "fault");
-    await expect
-      .poll(async () => (await client.put("hang", "after")).outcome, { timeout: 30_000 })
-      .toBe("acknowledged");
   });
 
   test("a member killed under load: what was acknowledged is there, what was refused is not", async (context) => {
@@ -333,9 +290,9 @@ describe("a healthy cluster", () => {
 
 test("two clusters side by side: each is its own, one workstation reaches both, and every line of the second names it", async (context) => {
   await using cleanup = new AsyncDisposableStack();
-  const two = systemOf(etcd({ name: "main", members: 1, secondCluster: { name: "events", members: 1 } }));
-  const programs = await programsOrSkip(context, ...two.programs);
-  const { cluster, entries } = await provisionedEtcd(two, { cleanup, programs });
+  const two = etcd({ name: "main", members: 1, secondCluster: { name: "events", members: 1 } });
+  const programs = await programsOrSkip(context, ...requiredPrograms(two));
+  const { cluster, entries } = await startTestCluster(two, { cleanup, programs });
   const { secondCluster } = cluster;
   if (secondCluster === null) throw new Error("the second cluster is missing");
   await vi.waitFor(async () => expect(distinctLeaderIds(await statusesOf(secondCluster))).toHaveLength(1), {

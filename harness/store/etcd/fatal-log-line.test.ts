@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseMismatchedClusterId, isFatalLogLine } from "./etcd-cluster.ts";
+import { parseMismatchedClusterId, isFatalLogLine } from "./log.ts";
 
 test.each([
   '{"level":"fatal","ts":"2026-01-02T03:04:05.000Z","caller":"etcdmain/etcd.go:204","msg":"discovery failed"}',

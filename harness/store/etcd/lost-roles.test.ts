@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { healthyStatus, unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
 import { leaderAndLost, spareMachines, survivorAndLost } from "./roles.ts";
-import type { RoleBinding } from "../cluster.ts";
+import type { RoleBinding } from "../store.ts";
 
 const spare = (node: string) => ({ ...unreachableStatus(node), reason: "connection-refused" });
 const byRole = (bindings: readonly RoleBinding[]): Readonly<Record<string, string | null>> =>

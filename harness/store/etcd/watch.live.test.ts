@@ -2,27 +2,26 @@
 import { afterAll, expect, test, vi, type TestContext } from "vitest";
 import {
   distinctLeaderIds,
-  provisionedEtcd,
+  startTestCluster,
   runInFreshShell,
   statusesOf,
   type TestCluster,
 } from "../../../fixtures/live/etcd-cluster.ts";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
+import { requiredPrograms, type Cluster } from "../../cluster/index.ts";
 import type { WatchEvent } from "../../ledger/index.ts";
-import type { Cluster } from "../cluster.ts";
 import type { WatchEnd, WatchOptions } from "../watches.ts";
-import { systemOf } from "../../cluster/index.ts";
 import { etcd } from "../../platforms/etcd/etcd.ts";
 
-const system = systemOf(etcd({ members: 3 }));
+const platform = etcd({ members: 3 });
 const cleanup = new AsyncDisposableStack();
 afterAll(async () => cleanup.disposeAsync());
 
 let shared: Promise<TestCluster> | undefined;
 /** One cluster for all tests of this file, in their order; provisioned by the first that does not skip. */
 const healthy = async (context: TestContext): Promise<TestCluster> => {
-  const programs = await programsOrSkip(context, ...system.programs);
-  return (shared ??= provisionedEtcd(system, { cleanup, programs }));
+  const programs = await programsOrSkip(context, ...requiredPrograms(platform));
+  return (shared ??= startTestCluster(platform, { cleanup, programs }));
 };
 
 /** A watch that is listened to from now on. */

@@ -10,7 +10,7 @@ import {
   type WriteEntry,
 } from "../../judge/key-histories.ts";
 import { startWorkload, WORKLOAD_PREFIX } from "../../workload/index.ts";
-import { storeDefaults } from "../stores.ts";
+import { storeOf } from "../stores.ts";
 import { objectNameOf } from "./object.ts";
 
 const cleanup = new AsyncDisposableStack();
@@ -34,7 +34,7 @@ test("a workload's objects are all kept; one that is taken away is lost, and one
   const workload = startWorkload({
     cluster,
     plan: PLAN,
-    store: { unsupported: storeDefaults("etcd", "objects").unsupported },
+    store: { unsupported: storeOf({ store: "etcd", workloadKind: "objects" }).unsupported },
     run,
     recorder,
   });

@@ -1,7 +1,7 @@
 /** Client for one API server. It never retries. */
 import { PatchStrategy, type CoreV1Api, type V1PodTemplate } from "@kubernetes/client-node";
 import { KEY_NOT_FOUND } from "../../ledger/index.ts";
-import type { Attempt, StoreClient } from "../cluster.ts";
+import type { Attempt, StoreClient } from "../store.ts";
 import {
   acknowledged,
   classify,

@@ -7,11 +7,10 @@ import {
   REQUEST_TIMEOUT_MS,
   type ApiOnEtcd,
 } from "../../../fixtures/live/api-on-etcd.ts";
-import { readAllKeys } from "../../../fixtures/live/etcd-cluster.ts";
-import { MARKER_MISSING, type WatchEvent } from "../../ledger/index.ts";
-import type { Cluster } from "../cluster.ts";
-import { hashValue } from "../members.ts";
-import { runProbeThread, type ProbeThreadMessage } from "../probe-thread.ts";
+import { storeContract } from "../../../fixtures/store/contract.ts";
+import type { Cluster } from "../../cluster/index.ts";
+import type { WatchEvent } from "../../ledger/index.ts";
+import { storeOf } from "../index.ts";
 import type { WatchEnd } from "../watches.ts";
 
 const cleanup = new AsyncDisposableStack();
@@ -23,6 +22,8 @@ const served = async (context: TestContext): Promise<ApiOnEtcd> => {
   const programs = await apiProgramsOrSkip(context);
   return (shared ??= startKubeApi({ cleanup, programs }));
 };
+
+storeContract(storeOf({ store: "etcd", workloadKind: "objects" }), served);
 
 test("an object is made, changed, deleted and made anew, each at a revision of etcd's own that nothing else has", async (context) => {
   const { client, store } = await served(context);
@@ -44,40 +45,9 @@ test("an object is made, changed, deleted and made anew, each at a revision of e
   await vi.waitFor(async () => expect(await client.getLocal(key)).toEqual(found), { timeout: REQUEST_TIMEOUT_MS });
 });
 
-test("of what is not there a read finds nothing, and a delete deletes nothing", async (context) => {
+test("refuses to delete a missing object", async (context) => {
   const { client } = await served(context);
-  const nothing = { outcome: "acknowledged", revision: null, value: null, reason: null };
-  expect(await client.get("drillbook/key/never")).toEqual(nothing);
-  expect(await client.getLocal("drillbook/key/never")).toEqual(nothing);
   expect(await client.delete("drillbook/key/never")).toMatchObject({ outcome: "refused", reason: "not-there" });
-});
-
-test("a server is read behind the marker, with how often each object was changed, and not without it", async (context) => {
-  const { client, cluster, store } = await served(context);
-  const prefix = "drillbook/key/held/";
-  const values = { a: ["1"], b: ["1", "2", "3"], c: ["1"] } as const;
-  const written = new Map<string, string | null>();
-  for (const [name, all] of Object.entries(values))
-    for (const value of all) written.set(name, (await client.put(`${prefix}${name}`, value)).revision);
-  await client.delete(`${prefix}c`);
-  const marker = { key: "drillbook/marker/one", value: "behind" };
-  const { revision } = await client.put(marker.key, marker.value);
-  const { end, keys } = await readAllKeys(cluster, N1, { prefix, ...marker });
-  expect(end).toMatchObject({ complete: true, revision, markerValueHash: hashValue(marker.value), reason: null });
-  expect([...keys.values()]).toEqual([
-    { key: `${prefix}a`, valueHash: hashValue("1"), revision: written.get("a"), version: "1" },
-    { key: `${prefix}b`, valueHash: hashValue("3"), revision: written.get("b"), version: "3" },
-  ]);
-  const { stateHash } = await store.status(N1, { timeoutMs: REQUEST_TIMEOUT_MS, hashAtRevision: revision ?? "" });
-  expect(end.stateHash?.hash).toBe(stateHash?.hash);
-
-  const other = { prefix, key: marker.key, value: "another" };
-  const reading = cluster.scan(N1, { prefix, marker: { ...other, revision }, timeoutMs: 500 });
-  expect((await reading.next()).value).toMatchObject({
-    complete: false,
-    reason: MARKER_MISSING,
-    markerValueHash: hashValue(marker.value),
-  });
 });
 
 /** A watch that is listened to from now on. */
@@ -128,26 +98,6 @@ test("a watch tells every change below its prefix in order, and goes on at the r
   await vi.waitFor(() => expect(again.events).toEqual(first.events.slice(1)), { timeout: REQUEST_TIMEOUT_MS });
   ending.abort();
   expect(await Promise.all([first.end, again.end])).toEqual([{ kind: "ended" }, { kind: "ended" }]);
-});
-
-test("a server is probed from the thread of the probes", async (context) => {
-  const { cluster } = await served(context);
-  const access = cluster.probeAccess(N1);
-  if (access === null) throw new Error("a server of the API can be probed from everywhere");
-  const ending = new AbortController();
-  const said: ProbeThreadMessage[] = [];
-  const probed = runProbeThread({
-    members: [{ node: N1, access }],
-    schedule: { periodMs: 100, timeoutMs: REQUEST_TIMEOUT_MS },
-    baseInstantNs: process.hrtime.bigint(),
-    record: (entry) => void said.push(entry),
-    signal: ending.signal,
-  });
-  const answered = (): number => said.filter((one) => one.kind === "service-probe" && one.ok === true).length;
-  await vi.waitFor(() => expect(answered()).toBeGreaterThan(10), { timeout: REQUEST_TIMEOUT_MS });
-  ending.abort();
-  await probed;
-  expect(said.filter((one) => one.kind === "service-probe" && one.ok === false)).toEqual([]);
 });
 
 test("without etcd a write is not acknowledged and its fate unknown, while the server tells what it has", async (context) => {

@@ -2,30 +2,23 @@
 import { createSecureContext } from "node:tls";
 import type { RunContext } from "../../core/index.ts";
 import { MARKER_MISSING, type StoredKey } from "../../ledger/index.ts";
-import type { Credentials } from "../authority.ts";
-import type { StoreCluster, ClusterNode, ScanResult, ScanOptions } from "../cluster.ts";
+import type { Endpoints, StoreConnection, ScanResult, ScanOptions } from "../store.ts";
 import { openHttp2Client, type Http2Client } from "../http2/connections.ts";
-import { hashValue, incompleteScan, nodeNamed, PAGE_SIZE } from "../members.ts";
+import { hashValue, incompleteScan, PAGE_SIZE } from "../members.ts";
 import { openApi, parseJson, type Api } from "./api.ts";
 import { objectClient, failureOf } from "./client.ts";
 import { keyOfObjectName, NAMESPACE, parseObject } from "./object.ts";
 import { openObjectWatch } from "./watch.ts";
 
-export interface ObjectClusterOptions {
-  /** The etcd or dqlite cluster behind the API servers. Disposing the Kubernetes cluster also disposes it. */
-  readonly store: StoreCluster;
-  readonly apiUrlOf: (node: ClusterNode) => string;
-  readonly admin: Credentials;
-  readonly run: RunContext;
-}
-
 const HASH_TIMEOUT_MS = 10_000;
 const CALL_TIMEOUT_MS = 5000;
 
-export function objectCluster({ admin, apiUrlOf, run, store }: ObjectClusterOptions): StoreCluster {
-  const { authority, certificate, key: privateKey } = admin;
+/** Disposing the result also disposes `members`. */
+export function connectApiServers(members: StoreConnection, apiServers: Endpoints, run: RunContext): StoreConnection {
+  const { urlOf } = apiServers;
+  const { authority, certificate, key: privateKey } = apiServers.credentials;
   const credentials = createSecureContext({ ca: authority, cert: certificate, key: privateKey });
-  const urlOf = (node: string): string => apiUrlOf(nodeNamed(store.nodes, node));
+
   const openedApis: Api[] = [];
   const httpClients = new Map<string, Http2Client>();
   const connectApi = (node: string): Api => {
@@ -33,15 +26,15 @@ export function objectCluster({ admin, apiUrlOf, run, store }: ObjectClusterOpti
     openedApis.push(api);
     return api;
   };
+
   return {
-    ...store,
+    ...members,
     openClient: (node, { timeoutMs }) => objectClient(connectApi(node), timeoutMs),
-    // To reach one specific etcd member, bypass the API server, which may be connected to any member.
-    openMemberClient: store.openClient,
     probeAccess: (node) => ({ kind: "kubernetes", clientUrl: urlOf(node), authority, certificate, privateKey }),
     callApi: async (node, { body, method = "GET", path }) => {
       const client = httpClients.get(node) ?? openHttp2Client({ clientUrl: urlOf(node), credentials });
       httpClients.set(node, client);
+
       const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
       const headers = { ":method": method, ":path": path, "content-type": type };
       const reply = await client.exchange({ headers, body: Buffer.from(JSON.stringify(body) ?? "") }, CALL_TIMEOUT_MS);
@@ -58,8 +51,9 @@ export function objectCluster({ admin, apiUrlOf, run, store }: ObjectClusterOpti
       using api = connectApi(node);
       const scanResult = yield* scanObjects(api, options, run);
       if (scanResult.revision === null) return scanResult;
+
       // The hash comes from the etcd member on the same host.
-      const { stateHash } = await store.status(node, {
+      const { stateHash } = await members.status(node, {
         timeoutMs: HASH_TIMEOUT_MS,
         hashAtRevision: scanResult.revision,
       });
@@ -67,7 +61,7 @@ export function objectCluster({ admin, apiUrlOf, run, store }: ObjectClusterOpti
     },
     [Symbol.asyncDispose]: async () => {
       for (const api of [...openedApis, ...httpClients.values()]) api[Symbol.dispose]();
-      await store[Symbol.asyncDispose]();
+      await members[Symbol.asyncDispose]();
     },
   };
 }
@@ -81,25 +75,32 @@ async function* scanObjects(
   { clock, signal }: RunContext,
 ): AsyncGenerator<readonly StoredKey[], ScanResult> {
   if (marker === null) return incompleteScan("no marker was written");
+
   const deadlineMs = clock.nowMs() + timeoutMs;
   for (;;) {
     const { reason, value } = await objectClient(api, timeoutMs).getLocal(marker.key);
     if (value === marker.value) break;
-    if (clock.nowMs() + POLL_INTERVAL_MS >= deadlineMs)
+    if (clock.nowMs() + POLL_INTERVAL_MS >= deadlineMs) {
       return incompleteScan(reason ?? MARKER_MISSING, value === null ? null : hashValue(value));
+    }
     await clock.sleep(POLL_INTERVAL_MS, signal);
   }
+
   // List without paging, because the watch cache ignores `limit` (apiserver, pkg/storage/cacher).
   const query = { namespace: NAMESPACE, resourceVersion: "0" };
   const reply = await api.call(async (core) => core.listNamespacedPodTemplate(query), { timeoutMs });
-  if (reply.kind !== "answer")
+  if (reply.kind !== "answer") {
     return incompleteScan(reply.kind === "refusal" ? reply.message : failureOf(reply).reason);
+  }
+
   const keys = reply.body.items.flatMap(toStoredKeys);
   const markerEntry = keys.find(({ key }) => key === marker.key);
   if (markerEntry?.valueHash !== hashValue(marker.value)) return incompleteScan(MARKER_MISSING, markerEntry?.valueHash);
+
   const matchingKeys = keys.filter(({ key }) => key.startsWith(prefix));
-  for (let offset = 0; offset < matchingKeys.length; offset += PAGE_SIZE)
+  for (let offset = 0; offset < matchingKeys.length; offset += PAGE_SIZE) {
     yield matchingKeys.slice(offset, offset + PAGE_SIZE);
+  }
   return {
     complete: true,
     revision: markerEntry.revision,

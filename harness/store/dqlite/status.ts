@@ -1,12 +1,7 @@
-import { join } from "node:path";
-import type { RunContext } from "../../core/index.ts";
+/** Reads a member's health: its status, and fatal lines in its log. */
 import type { ListedMember, MemberStatus } from "../../ledger/index.ts";
-import type { Machine } from "../../machine/index.ts";
-import type { Attempt, ClusterNode, StoreCluster } from "../cluster.ts";
-import { EMPTY_STATUS, nodeNamed } from "../members.ts";
-import { dqliteClient, writeLock } from "./client.ts";
-import { scanKeys, readLocal, type DumpTarget } from "./scan.ts";
-import { openInspectorThread } from "./inspector-thread.ts";
+import { EMPTY_STATUS } from "../members.ts";
+import type { ClusterNode } from "../store.ts";
 import {
   LEADER_REQUEST,
   MEMBERS_REQUEST,
@@ -18,41 +13,12 @@ import {
   type WireReply,
 } from "./wire.ts";
 
-export function dqliteCluster(nodes: readonly ClusterNode[], workstation: Machine, run: RunContext): StoreCluster {
-  const lock = writeLock();
-  const inspector = openInspectorThread();
-  const nodeOf = (name: string): ClusterNode => nodeNamed(nodes, name);
-  const targetOf = (node: string): DumpTarget => ({ ...peerAddress(nodeOf(node)), folder: join(run.workDir, "dumps") });
-  return {
-    name: "dqlite",
-    secondCluster: null,
-    nodes,
-    workstation,
-    openClient: (node, { timeoutMs }) => {
-      const getLocal = async (key: string): Promise<Attempt> => readLocal(targetOf(node), key, timeoutMs);
-      return dqliteClient({ clientUrl: nodeOf(node).clientUrl, timeoutMs, lock, readLocal: getLocal });
-    },
-    openMemberClient: null,
-    probeAccess: (node) => ({ kind: "dqlite", clientUrl: nodeOf(node).clientUrl, lock: lock.shared }),
-    watches: null,
-    status: async (name, { timeoutMs, includeStoredLog = false }) => {
-      const node = nodeOf(name);
-      const inspection = includeStoredLog ? inspector.inspectFolder(node.machine.disk, node.dataDir) : null;
-      const [status, stored] = await Promise.all([fetchStatus(node, timeoutMs), inspection]);
-      return { ...status, stored };
-    },
-    scan: (node, options) => scanKeys(targetOf(node), options, run),
-    isFatalLogLine,
-    [Symbol.asyncDispose]: inspector[Symbol.asyncDispose],
-  };
-}
-
 type Peer = Pick<ClusterNode, "name" | "peerUrl">;
 
 /** Converts dqlite's `host:port` address to a URL, which is the form that the ledger stores. */
-const peerUrlOf = (address: string): string => `dqlite://${address}`;
+export const peerUrlOf = (address: string): string => `dqlite://${address}`;
 
-function peerAddress({ peerUrl }: Peer): { readonly host: string; readonly port: number } {
+export function peerAddress({ peerUrl }: Peer): { readonly host: string; readonly port: number } {
   const { hostname, port } = new URL(peerUrl);
   return { host: hostname, port: Number(port) };
 }
@@ -67,6 +33,7 @@ export function parseStatus(reply: WireReply, node: Peer): MemberStatus {
   const leader = parseLeader(bodies[0]);
   const members = parseMembers(bodies[1]);
   const answered = leader !== null || members !== null;
+
   return {
     ...EMPTY_STATUS,
     node: node.name,

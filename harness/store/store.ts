@@ -1,104 +1,73 @@
-/** The interface of a cluster under test. Methods never retry, and never throw for an unreachable member. */
-import { statSync } from "node:fs";
+/** The interface of a store. It is private, because a store decides what counts as acknowledged. */
 import type { RunContext } from "../core/index.ts";
 import type {
   CommandLineStyle,
   StoredKey,
   MemberStatus,
   OperationOutcome,
-  Recorder,
   RoleEntry,
   StateHash,
   UnsupportedFeatures,
 } from "../ledger/index.ts";
-import type { Capability, Machine, Node, Substrate } from "../machine/index.ts";
-import type { OwnProgram } from "../tools/index.ts";
+import type { Node } from "../machine/index.ts";
+import type { Credentials } from "./authority.ts";
 import type { Watches } from "./watches.ts";
 
-/** What a platform may offer and a fault may require, each with its description. */
-export const PLATFORM_FEATURES = {
-  etcd: "etcd",
-  dqlite: "dqlite",
-  keys: 'a workload of keys (workloadKind: "keys")',
-  machines: "a machine for each member",
-  power: "machines that can be switched off",
-  services: "members that run as services or containers",
-  containers: "members that run as Docker containers",
-  pods: "members that run as pods",
-  kubeadm: "a kubeadm control plane",
-  "small-disk": "a small data disk (diskBytes)",
-} as const;
-/** Something that a fault needs from its platform. It follows from the platform's `store` and `member`. */
-export type PlatformFeature = keyof typeof PLATFORM_FEATURES;
-
-/** A platform, joined with its store (cluster/system.ts). */
-export interface System {
-  /** The system's name, e.g. `etcd`. */
-  readonly id: string;
-  /** The programs to install (see tools/). `etcd@next` means etcd's next minor version, for `run --upgrade`. */
-  readonly programs: readonly string[];
-  /** The program versions that this system requires, e.g. `{ etcd: "3.5.0" }`. */
-  readonly versions: Readonly<Record<string, string>>;
-  /** The programs that the platform brings itself, by name. */
-  readonly ownPrograms?: Readonly<Record<string, OwnProgram>>;
-  /** What the platform offers to faults. */
-  readonly features: readonly PlatformFeature[];
-  /** The server flags that the drill sets. They are checked against the server's `--help` before it starts. */
-  readonly flags?: readonly string[];
-  /** The paths of configuration files, certificates and scripts on a member. Runbook paths are checked against them. */
-  readonly files?: readonly string[] | undefined;
-  /** The addresses that the platform gives its machines, by name. */
-  readonly addresses?: Readonly<Record<string, string>> | undefined;
-  /** The members' data folder, if they have machines. */
-  readonly dataDir?: string | undefined;
-  /** Whether a drill ends with a reboot of each member's machine. Otherwise it restarts only the member. */
-  readonly isRebooted?: boolean;
-  readonly cliSyntax: CliSyntax;
-  /** The optional host features that this kind of cluster requires, e.g. `containers`. */
-  readonly needs: readonly Capability[];
-  /** Container images to pull if they are missing. Default: none. */
-  readonly images?: readonly string[];
-  /** The names of all nodes, including spare machines that run no member at first. */
-  readonly nodeNames: readonly string[];
-  /** The names of the nodes that run a cluster member when the drill starts. */
-  readonly memberNames: readonly string[];
-  /** The names of Kubernetes' worker nodes. They are not among `nodeNames`. Default: none. */
-  readonly workerNames?: readonly string[];
-  /** The election timeout, from which other timeouts are derived. It is at least 1 s, which is etcd's default. */
-  readonly electionTimeoutMs: number;
-  /** An extra cluster, e.g. `etcd-events`, that neither the fault nor the runbook should harm. Null if none. */
-  readonly secondCluster: (Pick<System, "memberNames"> & Pick<Cluster, "name">) | null;
-  /** Messages that a member logs when its peers reject it as removed or as part of another cluster. */
-  readonly rejectionMessages: readonly string[];
-  /** Features that the store does not support, each with the reason. */
+/** What the drill's clients write to. Every store passes fixtures/store/contract.ts. */
+export interface Store {
+  /** The program or library that implements a member, as tools/ names it. */
+  readonly program: string;
+  readonly defaults: StoreDefaults;
+  /** What the store cannot do, each with the reason. The ledger records it, and the checks decide on it. */
   readonly unsupported: UnsupportedFeatures;
-  /** The drill settings for which this system needs other values than the defaults. */
-  readonly settings: Readonly<Partial<SystemSettings>>;
-  /** The start data, with how much the members can hold. Undefined if the platform takes none. */
-  readonly data?:
-    | (StartData & { readonly machines: number; readonly limit?: { bytes: number; setting: string } | undefined })
-    | undefined;
-  /** Returns the same system with other start data. Undefined if the platform takes none. */
-  readonly withData?: ((data: StartData) => System) | undefined;
-  /** Creates the nodes and starts a member on each. Does not wait until the cluster is healthy. */
-  provision(options: ProvisionOptions): Promise<Cluster>;
+  readonly cliSyntax: CliSyntax;
+  /** Whether Drillbook can watch a member that runs in a container or a pod. */
+  readonly runsInContainers: boolean;
+  urlsOf(host: string, ports: Ports): Pick<ClusterNode, "clientUrl" | "peerUrl">;
+  /** Prepares the clients of one cluster. Does not wait for its members. */
+  connect(options: ConnectOptions): Promise<StoreConnection>;
 }
 
-/** What a cluster holds before the drill begins. */
-export interface StartData {
-  /** The absolute path of a backup of etcd. */
-  readonly snapshot?: string | undefined;
-  /** How much random data Drillbook writes after the start. */
-  readonly gigabytes?: number | undefined;
+/** A store that holds data itself, and can hold it for Kubernetes' API servers. */
+export interface BackingStore extends Store {
+  readonly behindApiServer: {
+    /** What the store lacks even then. */
+    readonly unsupported: UnsupportedFeatures;
+    /** Whether clients can still reach a member directly. */
+    readonly hasClientPort: boolean;
+  };
 }
 
-/** The size of the start data. A missing backup counts as empty. */
-export function startDataBytes({ gigabytes = 0, snapshot }: StartData = {}): number {
-  return gigabytes * 1e9 + (snapshot === undefined ? 0 : (statSync(snapshot, { throwIfNoEntry: false })?.size ?? 0));
+/** What applies unless the platform says otherwise. */
+export interface StoreDefaults {
+  readonly ports: Omit<Ports, "api">;
+  readonly electionTimeoutMs: number;
+  readonly settings: Partial<ClusterSettings>;
+}
+
+export interface Ports {
+  readonly client: number;
+  readonly peer: number;
+  readonly api: number;
+}
+
+export interface ConnectOptions {
+  readonly nodes: readonly ClusterNode[];
+  readonly run: RunContext;
+  /** If false, no member is asked for the hash of its data. */
+  readonly mayHash: boolean;
+  /** Opens the way to the members, or to their API servers. @throws if the platform gave no credentials for them. */
+  reach(servers: "members" | "api"): Promise<Endpoints>;
+}
+
+/** Where the harness reaches a server of each node, and as whom. */
+export interface Endpoints {
+  readonly credentials: Credentials;
+  urlOf(node: string): string;
 }
 
 /** The drill settings whose defaults depend on the kind of cluster (etcd, dqlite, ...). */
-export interface SystemSettings {
+export interface ClusterSettings {
   readonly writesPerSecond: number;
   readonly readsPerSecond: number;
   readonly operationTimeoutMs: number;
@@ -117,46 +86,23 @@ export interface SystemSettings {
   readonly restartWithinMs: number;
 }
 
-/** The names of all `SystemSettings`. */
-export const SYSTEM_SETTINGS = [
-  ...["writesPerSecond", "readsPerSecond", "operationTimeoutMs", "serviceProbePeriodMs", "serviceProbeTimeoutMs"],
-  ...["clusterProbePeriodMs", "clusterProbeTimeoutMs", "steadyWithinMs", "unavailableForMs", "holdForMs"],
-  ...["convergeWithinMs", "restartWithinMs"],
-] as const;
-
 /** Describes the command-line syntax of each program, so that a runbook can be checked before it runs. */
 export interface CliSyntax {
   readonly programs: Readonly<Record<string, CommandLineStyle>>;
 }
 
-export interface ProvisionOptions {
-  readonly substrate: Substrate;
-  readonly run: RunContext;
-  readonly recorder: Recorder;
-  /** Paths of the required programs, by name. */
-  readonly programs: Readonly<Record<string, string>>;
-}
-
-/** A running cluster. Disposing it only closes its clients; its machines and processes are removed separately. */
-export interface Cluster extends AsyncDisposable {
-  /** The cluster's name, e.g. `main`. */
-  readonly name: string;
-  /** An extra cluster that the runbook should not harm, or null. Disposing this cluster disposes both. */
-  readonly secondCluster: Cluster | null;
+/** The clients of one cluster. Methods never retry, and never throw for an unreachable member. */
+export interface StoreConnection extends AsyncDisposable {
   readonly nodes: readonly ClusterNode[];
-  /** Kubernetes' worker nodes. Steps can run on them, but they get no role and no probe. */
-  readonly workers?: readonly ClusterNode[];
   /** Calls the API server on this node as an administrator. Undefined unless the workload writes objects. */
   readonly callApi?: ((node: string, request: ApiRequest) => Promise<ApiReply>) | undefined;
-  /** The machine of the person who follows the runbook. It has the cluster's client tools and credentials. */
-  readonly workstation: Machine;
   /** Opens a client with its own connections to one member, or to the API server on that member's host. */
   openClient(node: string, options: { readonly timeoutMs: number }): StoreClient;
   /** Opens a client straight to a member. Null unless there is a Kubernetes API server that can be bypassed. */
   readonly openMemberClient: ((node: string, options: { readonly timeoutMs: number }) => StoreClient) | null;
   /** Returns what the thread that probes availability needs to connect to a node. Null for the tests' fake cluster. */
   probeAccess(node: string): ProbeAccess | null;
-  /** The watch API, or null if the system has none. */
+  /** The watch API, or null if the store has none. */
   readonly watches: Watches | null;
   /** Fetches a member's status. It includes a hash of the member's data if `hashAtRevision` is set. */
   status(node: string, options: StatusOptions): Promise<MemberStatus>;
@@ -165,31 +111,17 @@ export interface Cluster extends AsyncDisposable {
    * `options.marker`. A store without revisions is polled until it has that write or the timeout expires.
    */
   scan(node: string, options: ScanOptions): AsyncGenerator<readonly StoredKey[], ScanResult>;
-  /** What the store holds beside the workload's keys. Undefined for the tests' fake cluster. */
+  /** What the store holds beside the workload's keys. Undefined if it cannot list that. */
   readonly contents?: Contents | undefined;
-  /** Reboots the member's machine, or else restarts the member. Does not wait until it accepts requests again. */
-  restart(node: string): Promise<void>;
   /** Asks the leader to hand over to this member. Only etcd has this. */
   moveLeader?: ((leader: string, memberId: string) => Promise<unknown>) | undefined;
-  /**
-   * Starts a stopped member with the next minor version, and does not wait. Undefined if that version is unavailable.
-   * @returns false, and starts nothing, if the member no longer runs the drill's original version.
-   */
-  startUpgraded?: ((node: string) => Promise<boolean>) | undefined;
-  /** Lists processes that a shell left running on nodes that this cluster created itself, such as kind's nodes. */
-  leftRunning?(): readonly string[];
-  /** Lists what a recovery must leave in place around the store. Call it only while the member on `node` serves. */
-  inventory?: ((node: string) => Promise<readonly string[]>) | undefined;
   /** Whether a log line is a fatal error or a panic. */
   isFatalLogLine(line: string): boolean;
   /** Returns the member's own cluster id if the log line reports an id mismatch, else null. Only etcd has this. */
   parseMismatchedClusterId?: ((line: string) => string | null) | undefined;
-  /** Environment variables for the runbook's shells, e.g. `SURVIVOR_CLIENT_URL`. */
-  roleEnvironment(bindings: readonly RoleBinding[]): Readonly<Record<string, string>>;
+  /** Whether a log line says that the member's peers reject it. Undefined if the store does not log that. */
+  isRejectionLogLine?: ((line: string) => boolean) | undefined;
 }
-
-/** A cluster as its store knows it. How a member restarts depends on the platform. */
-export type StoreCluster = Omit<Cluster, "restart" | "roleEnvironment">;
 
 /** A request to the Kubernetes API. A `PATCH` is a JSON merge patch. */
 export interface ApiRequest {

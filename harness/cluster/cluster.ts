@@ -1,0 +1,27 @@
+import type { Machine } from "../machine/index.ts";
+import type { ClusterNode, RoleBinding, StoreConnection } from "../store/index.ts";
+
+/** A running platform. Disposing it only closes its clients; its machines and processes are removed separately. */
+export interface Cluster extends StoreConnection {
+  /** The cluster's name, e.g. `main`. */
+  readonly name: string;
+  /** An extra cluster that the runbook should not harm, or null. Disposing this cluster disposes both. */
+  readonly secondCluster: Cluster | null;
+  /** Kubernetes' worker nodes. Steps can run on them, but they get no role and no probe. */
+  readonly workers?: readonly ClusterNode[];
+  /** The machine of the person who follows the runbook. It has the cluster's client tools and credentials. */
+  readonly workstation: Machine;
+  /** Reboots the member's machine, or else restarts the member. Does not wait until it accepts requests again. */
+  restart(node: string): Promise<void>;
+  /**
+   * Starts a stopped member with the next minor version, and does not wait. Undefined if that version is unavailable.
+   * @returns false, and starts nothing, if the member no longer runs the drill's original version.
+   */
+  startUpgraded?: ((node: string) => Promise<boolean>) | undefined;
+  /** Lists processes that a shell left running on nodes that this cluster created itself, such as kind's nodes. */
+  leftRunning?(): readonly string[];
+  /** Lists what a recovery must leave in place around the store. Call it only while the member on `node` serves. */
+  inventory?: ((node: string) => Promise<readonly string[]>) | undefined;
+  /** Environment variables for the runbook's shells, e.g. `SURVIVOR_CLIENT_URL`. */
+  roleEnvironment(bindings: readonly RoleBinding[]): Readonly<Record<string, string>>;
+}

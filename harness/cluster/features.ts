@@ -1,0 +1,76 @@
+/** What a platform offers to a drill. It all follows from the declaration, so it is known before anything starts. */
+import { TOO_LARGE_TO_HASH, type UnsupportedFeatures } from "../ledger/index.ts";
+import { storeOf, STORES, type ClusterSettings, type StoreName } from "../store/index.ts";
+import type { Member, Platform } from "./platform.ts";
+import { mayHash, timeoutsForData } from "./start-data.ts";
+
+const STORE_FEATURES = Object.fromEntries(Object.keys(STORES).map((name) => [name, name])) as Record<StoreName, string>;
+
+/** What a platform may offer and a fault may require, each with its description. */
+export const PLATFORM_FEATURES = {
+  ...STORE_FEATURES,
+  keys: 'a workload of keys (workloadKind: "keys")',
+  machines: "a machine for each member",
+  power: "machines that can be switched off",
+  services: "members that run as services or containers",
+  containers: "members that run as Docker containers",
+  pods: "members that run as pods",
+  kubeadm: "a kubeadm control plane",
+  "small-disk": "a small data disk (diskBytes)",
+} as const;
+
+/** Something that a fault needs from its platform. It follows from the platform's `store` and `member`. */
+export type PlatformFeature = keyof typeof PLATFORM_FEATURES;
+
+export function featuresOf({ member, store, workloadKind = "keys" }: Platform): readonly PlatformFeature[] {
+  const features = [store, ...featuresOfMember(member)];
+
+  if (workloadKind === "keys") features.push("keys");
+  if (workloadKind === "objects" && "staticPod" in member.runsAs) features.push("kubeadm");
+  if (member.disk !== undefined) features.push("small-disk");
+  return features;
+}
+
+function featuresOfMember({ runsAs }: Member): readonly PlatformFeature[] {
+  if ("staticPod" in runsAs) return ["pods", "machines", "power"];
+  if ("container" in runsAs) return ["containers", "services", "machines"];
+  if ("statefulSet" in runsAs) return ["pods"];
+  return ["services", "machines", "power"];
+}
+
+export function hasFeature(platform: Platform, feature: PlatformFeature): boolean {
+  return featuresOf(platform).includes(feature);
+}
+
+/** Whether a drill ends with a reboot of the member's machine. Otherwise it restarts only the member. */
+export function isRebooted(member: Member): boolean {
+  const features = featuresOfMember(member);
+  return features.includes("services") && features.includes("power");
+}
+
+/** What cannot be done or observed on this platform, each with the reason. */
+export function unsupportedOn(platform: Platform): UnsupportedFeatures {
+  const unsupported = { ...storeOf(platform).unsupported };
+
+  if (!mayHash(platform)) unsupported["state-hash"] = TOO_LARGE_TO_HASH;
+  return unsupported;
+}
+
+/** The members and the spares. */
+export function nodeNamesOf({ members, spares = [] }: Pick<Platform, "members" | "spares">): readonly string[] {
+  return [...members, ...spares];
+}
+
+/** Kubernetes' worker nodes. */
+export function workerNamesOf({ kind }: Platform): readonly string[] {
+  return Array.from({ length: kind?.workers ?? 0 }, (_, index) => `worker-${index}`);
+}
+
+export function electionTimeoutMsOf(platform: Platform): number {
+  return platform.electionTimeoutMs ?? storeOf(platform).defaults.electionTimeoutMs;
+}
+
+/** The rates and timeouts for which this platform needs other values than a drill's defaults. */
+export function clusterSettingsOf(platform: Platform): Partial<ClusterSettings> {
+  return { ...storeOf(platform).defaults.settings, ...timeoutsForData(platform), ...platform.settings };
+}

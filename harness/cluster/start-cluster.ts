@@ -1,0 +1,117 @@
+/** Turns a declared platform into a running cluster. */
+import { DrillError, formatMs, waitUntil } from "../core/index.ts";
+import { recorderOfSecondCluster, type Recorder } from "../ledger/index.ts";
+import { initialMembersOf, recordNode, storeOf, STORES } from "../store/index.ts";
+import type { Cluster } from "./cluster.ts";
+import { connect } from "./connect.ts";
+import { clusterSettingsOf } from "./features.ts";
+import {
+  hostOf,
+  nodesOfGroup,
+  servicesOf,
+  type NodeGroup,
+  type NodeRequest,
+  type Nodes,
+  type StartOptions,
+} from "./nodes.ts";
+import { asStatefulSet, asStaticPods } from "./on-kind.ts";
+import { onMachines } from "./on-machines.ts";
+import type { Access, Platform, Site } from "./platform.ts";
+import { startDataBytes, writeRandomData } from "./start-data.ts";
+
+const START_TIMEOUT_MS = 30_000;
+
+/** Creates the nodes and starts a member on each. Does not wait until the cluster is healthy. */
+export async function startCluster(platform: Platform, options: StartOptions): Promise<Cluster> {
+  const { recorder, run } = options;
+  const firstGroup = firstGroupOf(platform, recorder);
+  const secondGroup = secondGroupOf(platform, recorder);
+  const groups = [firstGroup, secondGroup].filter((group) => group !== undefined);
+
+  await using cleanup = new AsyncDisposableStack();
+  const request = { ...options, platform, groups, cleanup };
+  const created = await createNodes(request);
+  for (const group of groups) {
+    for (const node of nodesOfGroup(created, group)) recordNode(node, { run, recorder: group.recorder });
+  }
+
+  const site = siteOf(created, request);
+  const access = await setUp(site, created, request);
+
+  const started = { ...request, created, access };
+  const cluster = cleanup.use(await connect(firstGroup, started));
+  const secondCluster = secondGroup === undefined ? null : cleanup.use(await connect(secondGroup, started));
+  await writeRandomData(cluster, platform.data?.gigabytes ?? 0, run);
+
+  const { inventory } = platform;
+  const resources = cleanup.move();
+  return {
+    ...cluster,
+    secondCluster,
+    inventory: inventory && (async (node) => inventory(site, node)),
+    leftRunning: () => created.leftRunning?.() ?? [],
+    [Symbol.asyncDispose]: async () => resources.disposeAsync(),
+  };
+}
+
+function firstGroupOf(platform: Platform, recorder: Recorder): NodeGroup {
+  const { clusterName = platform.store, member, members, spares = [] } = platform;
+  return { name: clusterName, store: storeOf(platform), members, spares, member, recorder };
+}
+
+function secondGroupOf(platform: Platform, recorder: Recorder): NodeGroup | undefined {
+  if (platform.secondCluster === undefined) return undefined;
+
+  const { member = platform.member, members, name } = platform.secondCluster;
+  // The API servers belong to the first cluster, so the clients of the second write keys.
+  const store = STORES[platform.store];
+  return { name, store, members, spares: [], member, recorder: recorderOfSecondCluster(recorder, name) };
+}
+
+async function createNodes(request: NodeRequest): Promise<Nodes> {
+  const { runsAs } = request.platform.member;
+
+  if ("staticPod" in runsAs) return asStaticPods(request);
+  if ("statefulSet" in runsAs) {
+    return asStatefulSet(request, runsAs.namespace);
+  }
+  return onMachines(request);
+}
+
+function siteOf({ machines, workstation, ...nodes }: Nodes, { platform, programs, run }: NodeRequest): Site {
+  const refuse = (message: string): never => {
+    throw new DrillError("usage", "setup", message);
+  };
+  const hosts = machines.map((machine) => hostOf(machine, run));
+
+  return {
+    runId: run.runId,
+    programs,
+    snapshot: platform.data?.snapshot,
+    dataBytes: startDataBytes(platform.data),
+    nodes: hosts,
+    node: (name) => hosts.find((host) => host.name === name) ?? refuse(`site.node: there is no machine ${name}`),
+    workstation: hostOf(workstation, run),
+    namespace: nodes.namespace ?? "default",
+    kubectl: nodes.kubectl ?? (async () => refuse("site.kubectl is for members in pods. Run kubectl on a node")),
+    startContainer: nodes.startContainer ?? (async () => refuse("site.startContainer is for members in static pods")),
+  };
+}
+
+/** Runs the platform's `setup`, and waits until the members run. What it starts is recorded as the harness's doing. */
+async function setUp(site: Site, created: Nodes, { platform, run }: NodeRequest): Promise<Access> {
+  await using attribution = new AsyncDisposableStack();
+  for (const { machine } of created.nodes) attribution.use(machine.attributeShellsTo?.("harness"));
+  const access = await platform.setup(site);
+
+  const findStopped = (): readonly string[] =>
+    initialMembersOf(created).flatMap((node) => {
+      const stopped = servicesOf(node, platform.member).filter((service) => !node.machine.isRunning(service));
+      return stopped.map((service) => `${service} on ${node.name}`);
+    });
+  const timeoutMs = clusterSettingsOf(platform).steadyWithinMs ?? START_TIMEOUT_MS;
+  if (await waitUntil(run, timeoutMs, () => findStopped().length === 0, 10)) return access;
+
+  const message = `${findStopped().join(", ")} did not run ${formatMs(timeoutMs)} after the setup of ${platform.name}`;
+  throw new DrillError("environment", "setup", `${message}. The logs are in the run's evidence/nodes folder.`);
+}

@@ -1,0 +1,83 @@
+import { join } from "node:path";
+import type { UnsupportedFeatures } from "../../ledger/index.ts";
+import { nodeNamed } from "../members.ts";
+import type { Attempt, BackingStore, ClusterNode, ClusterSettings, ConnectOptions, StoreConnection } from "../store.ts";
+import { dqliteClient, writeLock } from "./client.ts";
+import { openInspectorThread } from "./inspector-thread.ts";
+import { scanKeys, readLocal, type DumpTarget } from "./scan.ts";
+import { fetchStatus, isFatalLogLine, peerAddress, peerUrlOf } from "./status.ts";
+
+const UNSUPPORTED_BY_DQLITE: UnsupportedFeatures = {
+  "cluster-id": "no dqlite cluster has an id",
+  "member-names": "dqlite lists its members by id and address, without names and without the addresses for clients",
+  alarms: "no dqlite member raises alarms",
+  quota: "dqlite has no limit for its database",
+  "state-hash": "no dqlite member hashes its data",
+};
+
+const UNSUPPORTED_BY_DQLITE_DEMO: UnsupportedFeatures = {
+  revisions: "dqlite replicates SQLite's pages and returns no revision for a write",
+  deletes: "dqlite-demo puts and gets keys, and has no call to delete one",
+  transactions: "dqlite-demo writes one key a call",
+  watches: "dqlite has no watch API",
+};
+
+const SETTINGS: Partial<ClusterSettings> = {
+  // Low rates, because dqlite handles one write at a time and each can take 160 ms on a shared disk.
+  writesPerSecond: 15,
+  readsPerSecond: 10,
+  // Probe availability less often, because each probe is a write too.
+  serviceProbePeriodMs: 300,
+  // Long timeouts, because clients back off while they look for the leader (go-dqlite internal/protocol/connector.go).
+  convergeWithinMs: 60_000,
+  restartWithinMs: 60_000,
+};
+
+export const dqliteStore: BackingStore = {
+  program: "libdqlite0",
+  defaults: {
+    // The ports of dqlite's examples.
+    ports: { client: 8001, peer: 9001 },
+    // dqlite's default (src/server.c).
+    electionTimeoutMs: 3000,
+    settings: SETTINGS,
+  },
+  unsupported: { ...UNSUPPORTED_BY_DQLITE_DEMO, ...UNSUPPORTED_BY_DQLITE },
+  // kine takes the place of dqlite-demo, and listens on a Unix socket.
+  behindApiServer: { unsupported: UNSUPPORTED_BY_DQLITE, hasClientPort: false },
+  cliSyntax: { programs: { dqlite: "posix-flags" } },
+  runsInContainers: false,
+  // Debian's `dqlite-demo` does not support TLS.
+  urlsOf: (host, ports) => ({
+    clientUrl: `http://${host}:${ports.client}`,
+    peerUrl: peerUrlOf(`${host}:${ports.peer}`),
+  }),
+  connect,
+};
+
+async function connect({ nodes, run }: ConnectOptions): Promise<StoreConnection> {
+  const lock = writeLock();
+  const inspector = openInspectorThread();
+  const nodeOf = (name: string): ClusterNode => nodeNamed(nodes, name);
+  const targetOf = (node: string): DumpTarget => ({ ...peerAddress(nodeOf(node)), folder: join(run.workDir, "dumps") });
+
+  return {
+    nodes,
+    openClient: (node, { timeoutMs }) => {
+      const getLocal = async (key: string): Promise<Attempt> => readLocal(targetOf(node), key, timeoutMs);
+      return dqliteClient({ clientUrl: nodeOf(node).clientUrl, timeoutMs, lock, readLocal: getLocal });
+    },
+    openMemberClient: null,
+    probeAccess: (node) => ({ kind: "dqlite", clientUrl: nodeOf(node).clientUrl, lock: lock.shared }),
+    watches: null,
+    status: async (name, { timeoutMs, includeStoredLog = false }) => {
+      const node = nodeOf(name);
+      const inspection = includeStoredLog ? inspector.inspectFolder(node.machine.disk, node.dataDir) : null;
+      const [status, stored] = await Promise.all([fetchStatus(node, timeoutMs), inspection]);
+      return { ...status, stored };
+    },
+    scan: (node, options) => scanKeys(targetOf(node), options, run),
+    isFatalLogLine,
+    [Symbol.asyncDispose]: inspector[Symbol.asyncDispose],
+  };
+}

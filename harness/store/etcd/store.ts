@@ -1,0 +1,79 @@
+import { createSecureContext } from "node:tls";
+import type { MemberStatus } from "../../ledger/index.ts";
+import type { BackingStore, ClusterNode, ConnectOptions, StoreConnection } from "../store.ts";
+import { openChannel, type Channel } from "./channel.ts";
+import { etcdClient } from "./client.ts";
+import { etcdContents } from "./contents.ts";
+import { isFatalLogLine, isRejectionLogLine, parseMismatchedClusterId } from "./log.ts";
+import { RPC } from "./rpc.ts";
+import { scanKeys, fetchStatus } from "./status.ts";
+import { openWatch } from "./watch.ts";
+
+const MOVE_LEADER_TIMEOUT_MS = 5000;
+
+export const etcdStore: BackingStore = {
+  program: "etcd",
+  defaults: { ports: { client: 2379, peer: 2380 }, electionTimeoutMs: 1000, settings: {} },
+  unsupported: {},
+  behindApiServer: { unsupported: {}, hasClientPort: true },
+  cliSyntax: { programs: { etcd: "flags", etcdctl: "subcommands", etcdutl: "subcommands" } },
+  runsInContainers: true,
+  urlsOf: (host, ports) => ({ clientUrl: `https://${host}:${ports.client}`, peerUrl: `https://${host}:${ports.peer}` }),
+  connect,
+};
+
+async function connect({ mayHash, nodes, reach }: ConnectOptions): Promise<StoreConnection> {
+  const members = await reach("members");
+  const { authority, certificate, key: privateKey } = members.credentials;
+  const credentials = createSecureContext({ ca: authority, cert: certificate, key: privateKey });
+
+  const openChannels: Channel[] = [];
+  const openChannelTo = (node: string): Channel => {
+    const channel = openChannel({ clientUrl: members.urlOf(node), credentials });
+    openChannels.push(channel);
+    return channel;
+  };
+
+  // Status requests use their own connections, so that a stalled client cannot delay them.
+  const statusChannels = new Map(nodes.map((node) => [node.name, openChannelTo(node.name)]));
+
+  return {
+    nodes,
+    openClient: (node, { timeoutMs }) => etcdClient(openChannelTo(node), timeoutMs),
+    openMemberClient: null,
+    probeAccess: (node) => ({ kind: "etcd", clientUrl: members.urlOf(node), authority, certificate, privateKey }),
+    watches: { open: (node, watch) => openWatch({ clientUrl: members.urlOf(node), credentials }, watch) },
+    status: async (node, statusOptions) => {
+      const query = mayHash ? statusOptions : { timeoutMs: statusOptions.timeoutMs };
+      const status = await fetchStatus(statusChannels.get(node) ?? openChannelTo(node), node, query);
+      return withResolvedPeers(status, nodes);
+    },
+    scan: async function* (node, scanOptions) {
+      using channel = openChannelTo(node);
+      return yield* scanKeys(channel, scanOptions, mayHash);
+    },
+    contents: etcdContents(openChannelTo),
+    moveLeader: async (leader, targetID) => {
+      using channel = openChannelTo(leader);
+      return await channel.call(RPC.moveLeader, { targetID }, MOVE_LEADER_TIMEOUT_MS);
+    },
+    isFatalLogLine,
+    isRejectionLogLine,
+    parseMismatchedClusterId,
+    [Symbol.asyncDispose]: async () => {
+      for (const channel of openChannels) channel[Symbol.dispose]();
+    },
+  };
+}
+
+/** Translates host names in peer URLs to addresses, because a runbook may add a member by its host name. */
+function withResolvedPeers(status: MemberStatus, nodes: readonly ClusterNode[]): MemberStatus {
+  if (status.members === null) return status;
+
+  const resolve = (url: string): string => {
+    const node = nodes.find(({ name, peerUrl }) => url === `https://${name}:${new URL(peerUrl).port}`);
+    return node?.peerUrl ?? url;
+  };
+  const members = status.members.map((member) => ({ ...member, peerUrls: member.peerUrls.map(resolve) }));
+  return { ...status, members };
+}
