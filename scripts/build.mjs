@@ -2,14 +2,16 @@
  * Bundles the CLI, its subprocess scripts and the drills, in the repository's layout so that paths work. The argument
  * is a new folder for the result. Default: dist/, which is replaced.
  */
-import { cpSync, existsSync, globSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { cpSync, existsSync, globSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { dirname, join, relative, resolve } from "node:path";
 import { execa } from "execa";
 import { build } from "rolldown";
 import { dts } from "rolldown-plugin-dts";
+import { billOfMaterials, licenceNotices, packagesOf } from "./build/bundled-packages.ts";
 
 const root = dirname(import.meta.dirname);
-const dist = process.argv[2] ?? join(root, "dist");
+const dist = resolve(root, process.argv[2] ?? "dist");
+const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
 
 /** Entry points that are loaded by path. Shared code goes to dist/chunks. */
 const ENTRY_POINTS = [
@@ -59,78 +61,126 @@ const stubNativeAddonsPlugin = {
   },
 };
 
-/** Collects the licences of bundled dependencies. */
-const licenceNoticesPlugin = {
-  name: "notices",
-  generateBundle(_options, bundle) {
-    const modules = Object.values(bundle).flatMap((chunk) => (chunk.type === "chunk" ? chunk.moduleIds : []));
-    const packageFolders = modules.flatMap((id) => /^\0?(.*\/node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(id)?.[1] ?? []);
-    const packageNotices = [...new Set(packageFolders)].sort().map((folder) => {
-      const { license, name, version } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
-      const files = readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile());
-      const licenceFiles = files.filter((file) => /^(licen[cs]e|notice|copying)/i.test(file.name));
-      return [
-        `${name} ${version} (${license})`,
-        ...licenceFiles.map((file) => readFileSync(join(folder, file.name), "utf8")),
-      ];
-    });
-    const source = packageNotices.map((part) => part.join("\n\n")).join(`\n\n${"-".repeat(80)}\n\n`);
-    this.emitFile({ type: "asset", fileName: "THIRD-PARTY-LICENSES.txt", source });
-  },
-};
-
 /** zod's package.json points to CommonJS types, which cannot be bundled. */
 const zodTypesPlugin = {
   name: "zod-types",
   resolveId: { order: "pre", handler: (id) => (id === "zod" ? join(root, "node_modules/zod/index.d.ts") : null) },
 };
 
-if (process.argv[2] === undefined) rmSync(dist, { recursive: true, force: true });
-await build({
-  cwd: root,
-  input: Object.fromEntries(ENTRY_POINTS.map((path) => [path.replace(/\.ts$/, ""), path])),
-  platform: "node",
-  plugins: [moduleUrlPlugin, stubNativeAddonsPlugin, licenceNoticesPlugin],
-  // Define `__dirname` and `__filename`, which the CommonJS dependencies of Testcontainers need.
-  transform: { target: "node24", define: { __dirname: "import.meta.dirname", __filename: "import.meta.filename" } },
-  logLevel: "warn",
-  output: {
-    dir: dist,
-    format: "esm",
-    entryFileNames: "[name].js",
-    chunkFileNames: "chunks/[name]-[hash].js",
-    minify: true,
-  },
-});
-const declarationsDir = join(dist, "declarations");
-const emitFlags = ["--noEmit", "false", "--emitDeclarationOnly", "--noCheck", "--outDir", declarationsDir];
-await execa(join(root, "node_modules/.bin/tsc"), ["-p", root, ...emitFlags], { stdio: "inherit" });
-await build({
-  cwd: root,
-  input: Object.fromEntries(["index", "vitest"].map((name) => [name, join(declarationsDir, `harness/${name}.d.ts`)])),
-  // No public type uses the Kubernetes client, whose declarations would require @types/node.
-  external: [/^node:/, "@kubernetes/client-node"],
-  treeshake: { moduleSideEffects: false },
-  plugins: [zodTypesPlugin, dts({ dtsOnly: true, generator: "oxc" })],
-  output: { dir: join(dist, "harness"), postBanner: '/// <reference lib="esnext.disposable" />' },
-});
-rmSync(declarationsDir, { recursive: true });
-for (const path of globSync(ASSETS, { cwd: root }))
-  if (!path.endsWith(".ts") && statSync(join(root, path)).isFile()) cpSync(join(root, path), join(dist, path));
-// A runbook that is a function stays as it is, since reports show its lines.
-for (const path of globSync("scenarios/*/*/runbook.ts", { cwd: root })) cpSync(join(root, path), join(dist, path));
-for (const file of ["README.md", "CHANGELOG.md", "SECURITY.md", "LICENSE"]) cpSync(join(root, file), join(dist, file));
-// The package has no sources and no tests, so a link to one becomes its path.
-for (const page of globSync(["*.md", "docs/**/*.md"], { cwd: dist })) {
-  const unlink = (link, text, target) => {
-    const path = join(dirname(page), target);
-    return existsSync(join(dist, path)) || !existsSync(join(root, path)) ? link : `${text} (\`${path}\` in a clone)`;
-  };
-  const markdown = readFileSync(join(dist, page), "utf8");
-  writeFileSync(join(dist, page), markdown.replaceAll(/\[([^[\]]+)\]\(([^#:)]+)(?:#[^)]*)?\)/g, unlink));
+if (process.argv[2] === undefined) {
+  rmSync(dist, { recursive: true, force: true });
 }
-const { bin, description, license, name, type, version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
-const entryOf = (file) => ({ types: `./harness/${file}.d.ts`, default: `./harness/${file}.js` });
-const exports = { ".": entryOf("index"), "./vitest": entryOf("vitest") };
-const manifest = { name, version, description, license, type, bin, exports, engines: { node: ">=24" } };
-writeFileSync(join(dist, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
+
+const code = await bundleCode();
+const types = await bundleTypes();
+listBundledPackages([...code.output, ...types.output]);
+addLaunchers();
+copyAssets();
+replaceLinksToSources();
+writeManifest();
+
+async function bundleCode() {
+  const outputName = (path) => path.replace(/\.ts$/, isProgram(path) ? ".bundle" : "");
+
+  return build({
+    cwd: root,
+    input: Object.fromEntries(ENTRY_POINTS.map((path) => [outputName(path), path])),
+    platform: "node",
+    plugins: [moduleUrlPlugin, stubNativeAddonsPlugin],
+    // Define `__dirname` and `__filename`, which the CommonJS dependencies of Testcontainers need.
+    transform: { target: "node24", define: { __dirname: "import.meta.dirname", __filename: "import.meta.filename" } },
+    logLevel: "warn",
+    output: {
+      dir: dist,
+      format: "esm",
+      entryFileNames: "[name].js",
+      chunkFileNames: "chunks/[name]-[hash].js",
+      sourcemap: true,
+      sourcemapExcludeSources: true,
+      sourcemapPathTransform: sourcePathInPackage,
+    },
+  });
+}
+
+/** Whether an entry point starts a process or a thread. The others are imported. */
+function isProgram(path) {
+  return path.endsWith("/main.ts") || path.endsWith("worker.ts");
+}
+
+/** Names a source as if the package held it, so that a source map has no path of the computer that built it. */
+function sourcePathInPackage(source, mapFile) {
+  const pathInClone = relative(root, resolve(dirname(mapFile), source));
+  return relative(dirname(mapFile), join(dist, pathInClone));
+}
+
+function addLaunchers() {
+  for (const path of ENTRY_POINTS.filter(isProgram)) {
+    cpSync(join(root, "scripts/build/launcher.js"), join(dist, path.replace(/\.ts$/, ".js")));
+  }
+}
+
+async function bundleTypes() {
+  const declarationsDir = join(dist, "declarations");
+  const emitFlags = ["--noEmit", "false", "--emitDeclarationOnly", "--noCheck", "--outDir", declarationsDir];
+  await execa(join(root, "node_modules/.bin/tsc"), ["-p", root, ...emitFlags], { stdio: "inherit" });
+
+  const bundle = await build({
+    cwd: root,
+    input: { index: join(declarationsDir, "harness/index.d.ts"), vitest: join(declarationsDir, "harness/vitest.d.ts") },
+    // No public type uses the Kubernetes client or undici, whose declarations would require @types/node.
+    external: [/^node:/, "@kubernetes/client-node", "undici"],
+    treeshake: { moduleSideEffects: false },
+    plugins: [zodTypesPlugin, dts({ dtsOnly: true, generator: "oxc" })],
+    output: { dir: join(dist, "harness"), postBanner: '/// <reference lib="esnext.disposable" />' },
+  });
+
+  rmSync(declarationsDir, { recursive: true });
+  return bundle;
+}
+
+function listBundledPackages(outputs) {
+  const chunks = outputs.filter(({ type }) => type === "chunk");
+  const moduleIds = chunks.flatMap((chunk) => chunk.moduleIds);
+  // Our own declarations were written below `dist`, which may itself be in a node_modules folder.
+  const packages = packagesOf(moduleIds.filter((id) => !id.startsWith(dist)));
+
+  writeFileSync(join(dist, "THIRD-PARTY-LICENSES.txt"), licenceNotices(packages));
+  writeJson("bom.cdx.json", billOfMaterials(manifest, packages));
+}
+
+function copyAssets() {
+  const isAsset = (path) => !path.endsWith(".ts") && statSync(join(root, path)).isFile();
+  const assets = globSync(ASSETS, { cwd: root }).filter(isAsset);
+  // A runbook that is a function stays as it is, since reports show its lines.
+  const runbooks = globSync("scenarios/*/*/runbook.ts", { cwd: root });
+
+  for (const path of [...assets, ...runbooks, "README.md", "CHANGELOG.md", "SECURITY.md", "LICENSE"]) {
+    cpSync(join(root, path), join(dist, path));
+  }
+}
+
+/** The package has no sources and no tests, so a link to one becomes its path. */
+function replaceLinksToSources() {
+  for (const page of globSync(["*.md", "docs/**/*.md"], { cwd: dist })) {
+    const unlink = (link, text, target) => {
+      const path = join(dirname(page), target);
+      const isOnlyInClone = existsSync(join(root, path)) && !existsSync(join(dist, path));
+      return isOnlyInClone ? `${text} (\`${path}\` in a clone)` : link;
+    };
+
+    const markdown = readFileSync(join(dist, page), "utf8");
+    writeFileSync(join(dist, page), markdown.replaceAll(/\[([^[\]]+)\]\(([^#:)]+)(?:#[^)]*)?\)/g, unlink));
+  }
+}
+
+function writeManifest() {
+  const { bin, description, license, name, type, version } = manifest;
+  const entryOf = (file) => ({ types: `./harness/${file}.d.ts`, default: `./harness/${file}.js` });
+  const exports = { ".": entryOf("index"), "./vitest": entryOf("vitest") };
+
+  writeJson("package.json", { name, version, description, license, type, bin, exports, engines: { node: ">=24" } });
+}
+
+function writeJson(file, value) {
+  writeFileSync(join(dist, file), `${JSON.stringify(value, null, 2)}\n`);
+}

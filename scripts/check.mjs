@@ -2,6 +2,7 @@
 import { dirname, join } from "node:path";
 import process from "node:process";
 import { execa } from "execa";
+import { EXIT_SKIPPED } from "./shellcheck.ts";
 
 const root = dirname(import.meta.dirname);
 const binPath = (name) => join(root, "node_modules", ".bin", name);
@@ -9,28 +10,38 @@ const binPath = (name) => join(root, "node_modules", ".bin", name);
 const options = process.argv.slice(2);
 const withoutTests = options.length === 1 && options[0] === "--static";
 
-/** Each check's name, command and arguments. */
 const checks = [
-  ["format", binPath("oxfmt"), ["--check"]],
-  ["lint and import boundaries", binPath("oxlint"), []],
-  ["types", binPath("tsc"), ["-p", "."]],
-  ["dead code and unused packages", binPath("knip"), []],
-  ...(withoutTests ? [] : [["unit tests", binPath("vitest"), ["run", "--project", "unit", ...options]]]),
+  { name: "format", command: binPath("oxfmt"), args: ["--check"] },
+  { name: "lint and import boundaries", command: binPath("oxlint"), args: [] },
+  { name: "ShellCheck", command: process.execPath, args: ["scripts/shellcheck.ts"], canSkip: true },
+  { name: "types", command: binPath("tsc"), args: ["-p", "."] },
+  { name: "dead code and unused packages", command: binPath("knip"), args: [] },
 ];
+if (!withoutTests) {
+  checks.push({ name: "unit tests", command: binPath("vitest"), args: ["run", "--project", "unit", ...options] });
+}
 
 const failedChecks = [];
-for (const [name, command, args] of checks) {
-  process.stdout.write(`\n--- ${name}\n`);
-  const startedMs = performance.now();
-  const { failed, exitCode, code } = await execa(command, args, {
-    cwd: root,
-    stdio: ["ignore", "inherit", "inherit"],
-    reject: false,
-  });
-  const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
-  if (failed) failedChecks.push(name);
-  const result = failed ? `FAILED (${code ?? `exit ${exitCode}`})` : `good (${seconds} s)`;
-  process.stdout.write(`--- ${name}: ${result}\n`);
+const skippedChecks = [];
+
+for (const { name, command, args, canSkip } of checks) {
+  console.log(`\n--- ${name}`);
+  const result = await execa(command, args, { cwd: root, stdio: ["ignore", "inherit", "inherit"], reject: false });
+
+  if (canSkip && result.exitCode === EXIT_SKIPPED) {
+    skippedChecks.push(name);
+    console.log(`--- ${name}: SKIPPED`);
+  } else if (result.failed) {
+    failedChecks.push(name);
+    console.log(`--- ${name}: FAILED (${result.code ?? `exit ${result.exitCode}`})`);
+  } else {
+    console.log(`--- ${name}: good (${(result.durationMs / 1000).toFixed(1)} s)`);
+  }
 }
-process.stdout.write(failedChecks.length === 0 ? "\ncheck: good\n" : `\ncheck: FAILED: ${failedChecks.join("; ")}\n`);
+
+console.log(failedChecks.length === 0 ? "\ncheck: good" : `\ncheck: FAILED: ${failedChecks.join("; ")}`);
+if (skippedChecks.length > 0) {
+  console.log(`check: SKIPPED: ${skippedChecks.join("; ")}. The remedy is above.`);
+}
+
 process.exitCode = failedChecks.length === 0 ? 0 : 1;

@@ -14,6 +14,7 @@ import {
   readTextFile,
   type Duration,
 } from "../core/index.ts";
+import { httpGet } from "../tools/index.ts";
 
 /** Stands in a drafted plan where a person must answer. */
 export const UNANSWERED = "?";
@@ -280,9 +281,7 @@ export async function download(address: PinnedUrl): Promise<void> {
   const rawUrl = url.replace(/^(https:\/\/github\.com\/[^/]+\/[^/]+)\/blob\//, "$1/raw/");
   let bytes: Uint8Array;
   try {
-    const response = await fetch(rawUrl, { signal: AbortSignal.timeout(30_000) });
-    if (!response.ok) throw new Error(`HTTP ${response.status}`);
-    bytes = await response.bytes();
+    bytes = await httpGet(rawUrl, { signal: AbortSignal.timeout(30_000) }, async ({ body }) => body.bytes());
   } catch (error) {
     const message = `${url} cannot be downloaded: ${messageOf(error)}. Without a network, copy it to ${cachePathOf(address)}.`;
     throw new DrillError("environment", "read runbook", message);

@@ -10,6 +10,7 @@ export {
   LOAD_BALANCER_IMAGE,
 } from "./docker.ts";
 export { installCommand } from "./debian-packages.ts";
+export { httpGet } from "./download.ts";
 export { inspectDocker, inspectTools, type DockerReport, type ToolReport } from "./inspect.ts";
 export { makeImages } from "./kind-images.ts";
 export type { OwnProgram, ProgramSourceId, ResolvedProgram, ToolHost } from "./program.ts";

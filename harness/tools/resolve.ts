@@ -1,6 +1,6 @@
 /** Finds external programs. Related ones, such as etcd and etcdctl, come from the first place that has them all. */
 import { fileURLToPath } from "node:url";
-import { badInput, DrillError, fileHash, PROGRAM, unique, unknownName } from "../core/index.ts";
+import { badInput, DrillError, fileHash, messageOf, PROGRAM, unique, unknownName } from "../core/index.ts";
 import { PROGRAM_GROUPS } from "./families.ts";
 import {
   isAtLeast,
@@ -150,35 +150,71 @@ function validateVersions(versions: Readonly<Record<string, string>>, names: rea
 export async function resolveGroup(group: ProgramGroup, machine: ToolHost, options: ResolveOptions): Promise<Programs> {
   const version = options.versions?.[group.name];
   const own = options.own?.[group.name];
-  if (own !== undefined && "image" in own && version === undefined)
+  if (own !== undefined && "image" in own && version === undefined) {
     return copyProgramsFromImage(group, own.image, machine, options);
+  }
+
   const cachedPrograms = await cachedPinnedPrograms(group, machine, version);
   if (cachedPrograms !== undefined) return cachedPrograms;
-  /** Returns the programs from one place, such as PATH or Debian, or the reason why it cannot provide them. */
-  const trySource = async (source: keyof typeof SOURCES): Promise<Programs | string> => {
-    const lookup = await SOURCES[source].lookUp(group, machine, version);
-    if (lookup.kind === "absent") return `${lookup.reason}. Remedy: ${lookup.remedy}.`;
-    if (lookup.kind === "ready") {
-      const mismatched = lookup.programs.find((program) => version !== undefined && program.version !== version);
-      return mismatched === undefined ? lookup.programs : `${mismatched.name} is ${mismatched.version} there.`;
-    }
-    if (version !== undefined && !SOURCES[source].choosesVersion)
-      return "skipped, because it offers no choice of version.";
-    return lookup.obtain(options).catch((error: unknown) => {
-      if (!(error instanceof DrillError && error.code === "environment") || error instanceof ChecksumError) throw error;
-      // Tell the user about the failure, since the next source may provide an older version.
-      options.progress(`${SOURCES[source].title}: ${error.message}; looking elsewhere`);
-      return error.message;
-    });
-  };
-  const names = group.programs.map(({ name }) => name).join(", ");
-  const lines = [`The drill needs ${names}${version === undefined ? "" : ` ${version}`}; no source has them all:`];
+
+  const names = programNamesOf(group);
+  const failures: string[] = [];
   for (const source of group.sources) {
-    if (options.signal?.aborted) throw new DrillError("interrupted", "programs", `Stopped while looking for ${names}.`);
-    const result = await trySource(source);
-    if (typeof result !== "string") return result;
-    lines.push(`  ${SOURCES[source].title}: ${result}`);
+    if (options.signal?.aborted) {
+      throw new DrillError("interrupted", "programs", `Stopped while looking for ${names}.`);
+    }
+
+    const result = await trySource(source, group, machine, options);
+    if ("programs" in result) return result.programs;
+    failures.push(`  ${SOURCES[source].title}: ${result.reason}`);
   }
-  lines.push(`Any one of these remedies is enough; \`${PROGRAM} doctor\` checks again.`);
-  throw new DrillError("environment", "programs", lines.join("\n"));
+
+  const wanted = version === undefined ? names : `${names} ${version}`;
+  const cause = failures.join("\n");
+  const lines = [
+    `The drill needs ${wanted}; no source has them all:`,
+    cause,
+    `Any one of these remedies is enough; \`${PROGRAM} doctor\` checks again.`,
+  ];
+  throw new DrillError("environment", "programs", lines.join("\n"), { cause });
+}
+
+/** Returns the programs from one place, such as PATH or Debian, or the reason why it cannot provide them. */
+async function trySource(
+  source: keyof typeof SOURCES,
+  group: ProgramGroup,
+  machine: ToolHost,
+  options: ResolveOptions,
+): Promise<{ readonly programs: Programs } | { readonly reason: string }> {
+  const { choosesVersion, lookUp, title } = SOURCES[source];
+  const version = options.versions?.[group.name];
+
+  const lookup = await lookUp(group, machine, version);
+  if (lookup.kind === "absent") {
+    return { reason: `${lookup.reason}. Remedy: ${lookup.remedy}.` };
+  }
+
+  if (lookup.kind === "ready") {
+    const mismatched = lookup.programs.find((program) => version !== undefined && program.version !== version);
+    return mismatched === undefined ? lookup : { reason: `${mismatched.name} is ${mismatched.version} there.` };
+  }
+
+  if (version !== undefined && !choosesVersion) {
+    return { reason: "skipped, because it offers no choice of version." };
+  }
+
+  try {
+    return { programs: await lookup.obtain(options) };
+  } catch (error) {
+    const isUnavailable = error instanceof DrillError && error.code === "environment";
+    if (!isUnavailable || error instanceof ChecksumError) throw error;
+
+    // Tell the user about the failure, since the next source may provide an older version.
+    options.progress(`${title}: ${messageOf(error)}; looking elsewhere`);
+    return { reason: messageOf(error) };
+  }
+}
+
+function programNamesOf(group: ProgramGroup): string {
+  return group.programs.map(({ name }) => name).join(", ");
 }

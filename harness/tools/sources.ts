@@ -149,7 +149,7 @@ async function lookUpConda(group: ProgramGroup, host: ToolHost): Promise<Lookup>
 
 async function lookUpOnPath({ debian, minimum, programs: kinds }: ProgramGroup, host: ToolHost): Promise<Lookup> {
   const packages = debian?.release === undefined ? debian?.libraries.slice(0, 1) : debian.packages;
-  const installHint = packages ? ` (${installCommand(host, packages)})` : "";
+  const installHint = packages?.length ? ` (${installCommand(host, packages)})` : "";
   const remedy = `put ${kinds.map(({ name }) => name).join(", ")} ${minimum.version} or later on PATH${installHint}`;
   const absent = (reason: string): Lookup => ({ kind: "absent", reason, remedy });
   const identify = async (kind: ProgramSpec, foundPath: string): Promise<ResolvedProgram> => {

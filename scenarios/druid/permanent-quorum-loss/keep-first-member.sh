@@ -1,3 +1,4 @@
+#!/bin/sh
 # Edits one field of etcd-main's configuration so that it names only the first member.
 kubectl get configmap etcd-main-config --output=json |
   jq --arg field "$1" '.data["etcd.conf.yaml"] |=
