@@ -1,5 +1,5 @@
 /** The package's public API. Scenarios, ours and yours, import nothing else. */
-import type * as fromCode from "./cli/run-drill.ts";
+import type * as fromCode from "./runner/run-drill.ts";
 
 export * from "./api.ts";
 export { withBucket, type BucketOptions } from "./platforms/bucket/bucket.ts";
@@ -10,7 +10,7 @@ export { kind, type KindOptions } from "./platforms/kind/kind.ts";
 export { dqlite, type DqliteOptions } from "./platforms/microk8s/dqlite.ts";
 export { microk8s, type MicroK8sOptions } from "./platforms/microk8s/microk8s.ts";
 export { rke, type RkeOptions } from "./platforms/rke/rke.ts";
-export type { RunDrillOptions, RunDrillResult } from "./cli/run-drill.ts";
+export type { RunDrillOptions, RunDrillResult } from "./runner/run-drill.ts";
 
 /**
  * Runs a drill as `drillbook run` does, and writes its reports. A drill that fails, or that is aborted, is a result.
@@ -22,5 +22,5 @@ export async function runDrill(
   options: fromCode.RunDrillOptions = {},
 ): Promise<fromCode.RunDrillResult> {
   // Every drill.ts imports this module, so keep it quick to load.
-  return (await import("./cli/run-drill.ts")).runDrill(drill, options);
+  return (await import("./runner/run-drill.ts")).runDrill(drill, options);
 }

@@ -1,9 +1,9 @@
 /** `drillbook/vitest`: makes each drill a test of a Vitest project. */
 import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
-import type * as catalogue from "./cli/catalogue.ts";
-import type * as scenarios from "./cli/read-scenarios.ts";
-import type { RunDrillOptions } from "./cli/run-drill.ts";
+import type * as catalogue from "./runner/catalogue.ts";
+import type * as scenarios from "./runner/read-scenarios.ts";
+import type { RunDrillOptions } from "./runner/run-drill.ts";
 
 /** The options of `drills()`. Those of `runDrill` apply to every drill. */
 export interface DrillsOptions extends Pick<RunDrillOptions, "controls" | "out" | "rate" | "seed" | "with"> {
@@ -18,7 +18,7 @@ export interface DrillsProject {
 }
 
 /** These modules are loaded by their URL. Otherwise Vite would bundle them with its configuration, at every start. */
-const urlOf = (name: string): URL => new URL(`cli/${name}${extname(import.meta.url)}`, import.meta.url);
+const urlOf = (name: string): URL => new URL(`runner/${name}${extname(import.meta.url)}`, import.meta.url);
 
 /**
  * Returns the Vitest project `drills`, with one test for each drill. A test fails with the verdict as its message, and
@@ -48,7 +48,7 @@ export function drills({ include = ["drills/**/drill.ts"], ...options }: DrillsO
     // Each drill runs in a process of its own, and enforces its own timeouts.
     isolate: false,
     testTimeout: 0,
-    server: { deps: { external: [/\/harness\/cli\/vitest\.[jt]s$/] } },
+    server: { deps: { external: [/\/harness\/runner\/vitest\.[jt]s$/] } },
   };
   return { plugins: [{ name: "drillbook", load }], test };
 }

@@ -2,8 +2,8 @@
 import { describe, expect, test } from "vitest";
 import { injectInIsolatedWorker, EXPECTED_OBSERVATIONS } from "../fixtures/live/isolated-fault.ts";
 import { systemProgramsOrSkip } from "../fixtures/live/programs.ts";
-import { listScenariosIn, scenarioOf } from "../harness/cli/catalogue.ts";
-import { loadDrill } from "../harness/cli/load-scenario.ts";
+import { listScenariosIn, scenarioOf } from "../harness/runner/catalogue.ts";
+import { loadDrill } from "../harness/runner/load-scenario.ts";
 import { messageOf } from "../harness/core/index.ts";
 import { SUBSTRATES } from "../harness/machine/index.ts";
 

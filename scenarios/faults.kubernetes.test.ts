@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import { injectInIsolatedWorker } from "../fixtures/live/isolated-fault.ts";
 import { systemProgramsOrSkip } from "../fixtures/live/programs.ts";
-import { listScenariosIn } from "../harness/cli/catalogue.ts";
-import { loadScenario } from "../harness/cli/load-scenario.ts";
+import { listScenariosIn } from "../harness/runner/catalogue.ts";
+import { loadScenario } from "../harness/runner/load-scenario.ts";
 import { drillName } from "../harness/drill/index.ts";
 import { SUBSTRATES } from "../harness/machine/index.ts";
 

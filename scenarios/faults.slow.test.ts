@@ -4,8 +4,8 @@
  */
 import { expect, test, type TestContext } from "vitest";
 import { drillProgramsOrSkip, injectInIsolatedWorker, EXPECTED_OBSERVATIONS } from "../fixtures/live/isolated-fault.ts";
-import { listScenariosIn, type CatalogueEntry } from "../harness/cli/catalogue.ts";
-import { loadScenario } from "../harness/cli/load-scenario.ts";
+import { listScenariosIn, type CatalogueEntry } from "../harness/runner/catalogue.ts";
+import { loadScenario } from "../harness/runner/load-scenario.ts";
 import { drillName, type Drill } from "../harness/drill/index.ts";
 import { FAULT_TYPES } from "../harness/fault/fault-type.ts";
 

@@ -17,7 +17,8 @@ const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
 const ENTRY_POINTS = [
   "harness/index.ts",
   "harness/vitest.ts",
-  ...["main", "catalogue", "read-scenarios", "vitest"].map((name) => `harness/cli/${name}.ts`),
+  "harness/cli/main.ts",
+  ...["catalogue", "read-scenarios", "vitest"].map((name) => `harness/runner/${name}.ts`),
   "harness/machine/process/try-machine.ts",
   ...globSync(["harness/**/*worker.ts", "scenarios/*/*/drill.ts"], { cwd: root }),
 ];

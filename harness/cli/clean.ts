@@ -3,9 +3,9 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { badInput, didYouMean, DrillError, exitCodeOf, messageOf, PROGRAM } from "../core/index.ts";
 import { cleanRun, leftovers, removeAbandonedCopies, type Leftover } from "../machine/index.ts";
-import { listOldRunFolders } from "./past-runs.ts";
+import { listOldRunFolders } from "../runner/past-runs.ts";
 import { printable, printableLines, type Terminal } from "./terminal.ts";
-import { runIdTimestampAgo } from "./run-folder.ts";
+import { runIdTimestampAgo } from "../runner/run-folder.ts";
 
 const MAX_DESCRIPTION_CHARS = 140;
 

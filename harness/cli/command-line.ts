@@ -6,11 +6,11 @@ import { badInput, DrillError, EXIT_USAGE, exitCodeOf, parseDurationMs, tryOr } 
 import { CONTROLS, type Shard } from "../ledger/index.ts";
 import type { SubstrateKind } from "../machine/index.ts";
 import type { ReadArguments } from "./read.ts";
-import type { CompareCommand, RtoCommand } from "./experiments.ts";
+import type { CompareCommand, RtoCommand } from "../runner/experiments.ts";
 import type { InitFlags } from "./init.ts";
 import type { InspectFlags } from "./inspect-backup.ts";
-import type { RunOptions } from "./request.ts";
-import type { ReportFlags } from "./stored-run.ts";
+import type { RunOptions } from "../runner/request.ts";
+import type { ReportFlags } from "../runner/stored-run.ts";
 import { drillbookVersion, printableLines, type Terminal } from "./terminal.ts";
 
 /** The random generator takes a 32-bit seed, so a larger seed would repeat the run of a smaller one. */
@@ -246,7 +246,7 @@ export function defineCommands(terminal: Terminal, options: TestOverrides, exitW
       ).choices(["worse"]),
     )
     .action(async (drill: string | undefined, flags: CompareCommand) => {
-      const { compare } = await import("./experiments.ts");
+      const { compare } = await import("../runner/experiments.ts");
       exitWith(await compare(drill, { ...flags, ...options, keep: false }, terminal));
     });
 
@@ -278,7 +278,7 @@ export function defineCommands(terminal: Terminal, options: TestOverrides, exitW
     )
     .option("--runbook <file>", "follow your own runbook instead of the drill's")
     .action(async (drill: string, flags: RtoCommand) => {
-      const { rto, rtoBySize } = await import("./experiments.ts");
+      const { rto, rtoBySize } = await import("../runner/experiments.ts");
       exitWith(await (flags.sizes ? rtoBySize : rto)(drill, { ...flags, ...options, keep: false }, terminal));
     });
 
@@ -309,7 +309,7 @@ export function defineCommands(terminal: Terminal, options: TestOverrides, exitW
     .option("--json", "print result.json (suite.json for a suite) to stdout, the rest to stderr", false)
     .addHelpText("after", EXIT_CODES_HELP)
     .action(async (folder: string, flags: ReportFlags) => {
-      const { reportCommand } = await import("./stored-run.ts");
+      const { reportCommand } = await import("../runner/stored-run.ts");
       exitWith(await reportCommand(folder, flags, terminal));
     });
 

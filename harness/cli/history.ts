@@ -4,9 +4,9 @@ import { join, resolve } from "node:path";
 import { badInput, messageOf, PROGRAM } from "../core/index.ts";
 import { renderHistory, renderHistoryPage, renderMetrics, trendsOf } from "../history/index.ts";
 import { RUN_RECORD, runRecord, type RunRecord } from "../judge/index.ts";
-import { historyDir } from "./catalogue.ts";
-import { judgeStoredRun } from "./stored-run.ts";
-import { isRunId, LEDGER_FILE, namesIn, RESULT_FILE, writeAtomically } from "./run-folder.ts";
+import { historyDir } from "../runner/catalogue.ts";
+import { judgeStoredRun } from "../runner/stored-run.ts";
+import { isRunId, LEDGER_FILE, namesIn, RESULT_FILE, writeAtomically } from "../runner/run-folder.ts";
 import { printableLines, writeText, type Terminal } from "./terminal.ts";
 
 /** A run without a result was killed if its ledger has been silent for this long. It may have run on another host. */

@@ -6,11 +6,11 @@ import { fileURLToPath } from "node:url";
 import { badInput, PROGRAM, unknownName } from "../core/index.ts";
 import { detect, draftCodeFields, FAULTS, PLATFORMS } from "../runbook/draft/index.ts";
 import { dataDirsIn, formOf, loadCode, type Code } from "../runbook/index.ts";
-import { listScenariosIn, CONFIG_FILE, readProjectConfig } from "./catalogue.ts";
+import { listScenariosIn, CONFIG_FILE, readProjectConfig } from "../runner/catalogue.ts";
 import { Project } from "./project.ts";
 import { read, readRunbookText } from "./read.ts";
 import { printable, printableLines, type Terminal } from "./terminal.ts";
-import { withinLimits } from "./within-limits.ts";
+import { withinLimits } from "../runner/within-limits.ts";
 
 const TEMPLATE_DIR = fileURLToPath(new URL("templates", import.meta.url));
 

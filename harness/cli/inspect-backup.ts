@@ -1,9 +1,9 @@
 /** `inspect` for a backup file. It prints no name and no value of a key. */
 import { resolve } from "node:path";
 import { exitCodeOf, formatAge, formatBytes, plural, unique, worstOutcome } from "../core/index.ts";
-import { versionProblem } from "../inspect/index.ts";
-import { newestBackup } from "./newest-backup.ts";
-import { openBackup, type Backup } from "./open-backup.ts";
+import { findingsOf } from "../backup/findings.ts";
+import { newestBackup } from "../backup/newest-backup.ts";
+import { openBackup, type Backup } from "../backup/open-backup.ts";
 import { printable, writeText, type Terminal } from "./terminal.ts";
 
 /** The flags of `inspect`. `maxAge` is in milliseconds. */
@@ -16,14 +16,7 @@ export interface InspectFlags {
   readonly showData?: boolean;
 }
 
-/** One sentence about a backup. `passed` ones are notes. */
-export interface BackupFinding {
-  readonly outcome: "failed" | "inconclusive" | "passed";
-  readonly text: string;
-}
-
 const LABELS = { failed: "FAILED", inconclusive: "cannot tell", passed: "note" } as const;
-const MAX_DAMAGE_LINES = 3;
 /** How far the clocks of two computers may differ. */
 const CLOCK_SKEW_MS = 600_000;
 
@@ -36,8 +29,11 @@ export async function inspectBackup(path: string, flags: InspectFlags, terminal:
   using backup = await openBackup(resolve(terminal.cwd, file), file);
   const { ageMs, contents, sizeBytes, takenAt, timeSource } = backup;
   const findings = findingsOf(backup, flags.with?.["etcd"]);
-  if (flags.restore === true && contents !== null && findings.every(({ outcome }) => outcome !== "failed"))
-    findings.push(...(await (await import("./trial-restore.ts")).tryRestore(backup.path, contents, flags, terminal)));
+  if (flags.restore === true && contents !== null && findings.every(({ outcome }) => outcome !== "failed")) {
+    const { tryRestore } = await import("../backup/trial-restore.ts");
+    const progress = (line: string): void => void terminal.stderr.write(`${line}\n`);
+    findings.push(...(await tryRestore(backup.path, contents, { ...flags, cwd: terminal.cwd, progress })));
+  }
   if (flags.maxAge !== undefined && ageMs > flags.maxAge)
     findings.push({ outcome: "failed", text: `It is older than ${formatAge(flags.maxAge)}, by ${timeSource}.` });
   if (flags.maxAge !== undefined && ageMs < -CLOCK_SKEW_MS)
@@ -57,38 +53,6 @@ export async function inspectBackup(path: string, flags: InspectFlags, terminal:
   const json = { file, outcome, sizeBytes, takenAt, timeSource, contents, findings };
   await writeText(terminal.stdout, `${flags.json ? JSON.stringify(json, null, 2) : lines.map(printable).join("\n")}\n`);
   return exitCodeOf(outcome);
-}
-
-/** Says what a restore with this version of etcd would do. Without one, any new enough version is assumed. */
-export function findingsOf({ contents, damage, sizeBytes }: Backup, etcdVersion: string | undefined): BackupFinding[] {
-  const failed = (text: string): BackupFinding => ({ outcome: "failed", text });
-  if (contents === null || damage.length > 0)
-    return damage.slice(0, MAX_DAMAGE_LINES).map((text) => failed(`The backup cannot be restored: ${text}.`));
-  const findings = contents.alarms.map((alarm) =>
-    failed(
-      alarm === "NOSPACE"
-        ? "It holds the alarm NOSPACE, so a restored cluster refuses writes. Compact, defragment, run `etcdctl alarm disarm`, and take a new backup."
-        : `It holds the alarm ${alarm}, so a restored cluster refuses requests. Replace the corrupt member, run \`etcdctl alarm disarm\`, and take a new backup.`,
-    ),
-  );
-  const tooOld = versionProblem(contents.etcdVersion, etcdVersion);
-  // etcd 3.5 keeps the cluster's version in a file that a restore writes anew, and so does not notice.
-  if (tooOld !== null && etcdVersion?.startsWith("3.5.") === true)
-    findings.push({
-      outcome: "passed",
-      text: `etcd ${etcdVersion} starts on it, but that is a downgrade, which etcd does not support this way.`,
-    });
-  else if (tooOld !== null) findings.push(failed(`It ${tooOld}.`));
-  if (!contents.hasHash)
-    findings.push({
-      outcome: "inconclusive",
-      text: `It has no hash, ${sizeBytes % 512 === 0 ? "like a copy of member/snap/db" : "and its size shows that it was cut or extended"}. A restore needs --skip-hash-check, and a changed value would go unnoticed. Take backups with \`etcdctl snapshot save\`.`,
-    });
-  if (contents.keys === 0) {
-    const text = "It holds no key. Check that the job saves the right cluster, and that etcd did not start empty.";
-    findings.push({ outcome: "inconclusive", text });
-  }
-  return findings;
 }
 
 function factsOf({ ageMs, contents, damage, takenAt, timeSource }: Backup): readonly [string, string][] {

@@ -14,7 +14,7 @@ import {
   type Loss,
   type StoreReport,
   type WayOut,
-} from "../inspect/index.ts";
+} from "../backup/index.ts";
 import { openStoreFolder, type OpenedFolder } from "../store/index.ts";
 import type { InspectFlags } from "./inspect-backup.ts";
 import { printable, writeText, type Terminal } from "./terminal.ts";

@@ -2,9 +2,9 @@
 import { relative, resolve } from "node:path";
 import { exitCodeOf, PROGRAM } from "../core/index.ts";
 import type { RunRecord } from "../judge/index.ts";
-import { availableDrills, SCENARIOS_DIR, scenarioOf, selectDrills } from "./catalogue.ts";
-import { pastRuns } from "./past-runs.ts";
-import { readScenarios, type DrillSummary } from "./read-scenarios.ts";
+import { availableDrills, SCENARIOS_DIR, scenarioOf, selectDrills } from "../runner/catalogue.ts";
+import { pastRuns } from "../runner/past-runs.ts";
+import { readScenarios, type DrillSummary } from "../runner/read-scenarios.ts";
 import { printable, printableLines, truncate, writeText, type Terminal } from "./terminal.ts";
 
 export interface ListCommand {

@@ -4,9 +4,17 @@ import { join, resolve } from "node:path";
 import { badInput, DrillError, exitCodeOf } from "../core/index.ts";
 import { judgeSuite, unstartedRun, type RunRecord, type SuiteResult } from "../judge/index.ts";
 import { isInShard, resolveLedgerFile } from "../ledger/index.ts";
-import { pastRuns } from "./past-runs.ts";
-import { isRunId, LEDGER_FILE, makeRunFolder, namesIn, newSuiteId, SUITE_FILE, suiteTimestamp } from "./run-folder.ts";
-import { assertLedgerUnchanged, printAndWriteSuite, readSuite } from "./stored-run.ts";
+import { pastRuns } from "../runner/past-runs.ts";
+import {
+  isRunId,
+  LEDGER_FILE,
+  makeRunFolder,
+  namesIn,
+  newSuiteId,
+  SUITE_FILE,
+  suiteTimestamp,
+} from "../runner/run-folder.ts";
+import { assertLedgerUnchanged, printAndWriteSuite, readSuite } from "../runner/stored-run.ts";
 import type { Terminal } from "./terminal.ts";
 
 /** Less than a day, so that last night's shard cannot stand in for one that never started. */

@@ -1,7 +1,7 @@
 import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { StepEntry } from "../ledger/index.ts";
-import type { ProgressEntry } from "./messages.ts";
+import type { ProgressEntry } from "../runner/messages.ts";
 import { openProgress } from "./progress.ts";
 import type { OutputStream } from "./terminal.ts";
 

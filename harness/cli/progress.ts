@@ -2,7 +2,7 @@
 import { basename } from "node:path";
 import { formatMs } from "../core/index.ts";
 import { hasSucceeded, type Phase, type StepEntry } from "../ledger/index.ts";
-import type { ProgressEntry } from "./messages.ts";
+import type { ProgressEntry } from "../runner/messages.ts";
 import { printable, printableLines, truncate, type OutputStream } from "./terminal.ts";
 
 /** The progress display of one run. Disposing it stops the status line and leaves the printed lines in place. */

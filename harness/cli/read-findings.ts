@@ -7,7 +7,7 @@ import { readCommands, type Passage, type RunbookSource } from "../runbook/index
 import { STORES } from "../store/index.ts";
 import { installedPrograms } from "../tools/index.ts";
 import { printable } from "./terminal.ts";
-import { withinLimits } from "./within-limits.ts";
+import { withinLimits } from "../runner/within-limits.ts";
 
 /** Applies the lint rules, and checks flags against `version` of etcd if that is installed. */
 export async function findMistakes(

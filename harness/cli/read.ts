@@ -29,8 +29,8 @@ import {
   type Row,
   type RunbookSource,
 } from "../runbook/index.ts";
-import { availableDrills, SCENARIOS_DIR, selectDrills, type CatalogueEntry } from "./catalogue.ts";
-import { drillUsesRunbook, loadDrill } from "./load-scenario.ts";
+import { availableDrills, SCENARIOS_DIR, selectDrills, type CatalogueEntry } from "../runner/catalogue.ts";
+import { drillUsesRunbook, loadDrill } from "../runner/load-scenario.ts";
 import { Project, SAFE_GIT_OPTIONS } from "./project.ts";
 import {
   diffItems,
@@ -41,9 +41,9 @@ import {
   toSarif,
   type Numbered,
 } from "./read-findings.ts";
-import { readScenarios } from "./read-scenarios.ts";
+import { readScenarios } from "../runner/read-scenarios.ts";
 import { printableJson, printableLines, writeText, type Terminal } from "./terminal.ts";
-import { withinLimits } from "./within-limits.ts";
+import { withinLimits } from "../runner/within-limits.ts";
 
 export interface ReadArguments {
   readonly file: string;

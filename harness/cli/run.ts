@@ -4,10 +4,10 @@ import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { badInput, EXIT_USAGE, exitCodeOf } from "../core/index.ts";
 import type { HostSupport, SubstrateKind } from "../machine/index.ts";
-import { availableDrills, selectDrills, type CatalogueEntry } from "./catalogue.ts";
-import { runDrills, type RunSession } from "./each-drill.ts";
+import { availableDrills, selectDrills, type CatalogueEntry } from "../runner/catalogue.ts";
+import { runDrills, type RunSession } from "../runner/each-drill.ts";
 import { watchInterrupts, type Interrupts } from "./interrupts.ts";
-import type { RunOptions } from "./request.ts";
+import type { RunOptions } from "../runner/request.ts";
 import { writeText, type Terminal } from "./terminal.ts";
 
 /**
@@ -28,7 +28,7 @@ export async function run(selectors: readonly string[], options: RunOptions, ter
   )
     throw badInput(`--runbook ${options.runbook}: there is no such file. Nothing was started.`);
   using session = openSession(options, seedsOf(options), terminal);
-  const runAll = options.interrupt ? (await import("./interrupt-runbook.ts")).runInterrupted : runDrills;
+  const runAll = options.interrupt ? (await import("../runner/interrupt-runbook.ts")).runInterrupted : runDrills;
   const suite = await runAll(drills, session);
   const runs = suite.drills.flatMap((drill) => drill.runs);
   if (runs.length > 0 && runs.every(({ outcome }) => outcome === "refused")) return EXIT_USAGE;
@@ -37,7 +37,7 @@ export async function run(selectors: readonly string[], options: RunOptions, ter
   const { serializeResult } = await import("../judge/index.ts");
   let [jsonOutput = ""] = session.finishedRuns.slice(0, 1).map(({ result }) => serializeResult(result));
   if (!isSingleRun) {
-    const { printAndWriteSuite } = await import("./stored-run.ts");
+    const { printAndWriteSuite } = await import("../runner/stored-run.ts");
     jsonOutput = await printAndWriteSuite(suite, session.options.out, session.output, terminal);
   }
   if (options.json) await writeText(terminal.stdout, jsonOutput);
@@ -95,7 +95,7 @@ async function selectDrillsToRun(
     known: availableDrills(cwd, options.scenariosDir),
     cwd,
     expandCases: !canDeferLoadingDrills,
-    loadDrills: async (scenarios) => (await import("./read-scenarios.ts")).readScenarios(scenarios),
+    loadDrills: async (scenarios) => (await import("../runner/read-scenarios.ts")).readScenarios(scenarios),
   });
 }
 

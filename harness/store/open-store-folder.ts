@@ -2,7 +2,7 @@
 import { closeSync, constants, fstatSync, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { codeOf, DrillError, messageOf } from "../core/index.ts";
-import type { FolderView, ViewedFile } from "../inspect/index.ts";
+import type { FolderView, ViewedFile } from "../backup/index.ts";
 
 /** How many folder levels to list. This is deep enough to reach etcd's files in member/wal. */
 const MAX_DEPTH = 3;

@@ -10,8 +10,8 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   ledger: ["core"],
   tools: ["core", "ledger"],
   machine: ["core", "ledger", "tools"],
-  // store/ needs inspect/ to read dqlite's data folders.
-  store: ["core", "inspect", "ledger", "tools", "machine"],
+  // store/ needs backup/ to read dqlite's data folders.
+  store: ["core", "backup", "ledger", "tools", "machine"],
   cluster: ["core", "ledger", "tools", "machine", "store"],
   // platforms/ imports only api.ts.
   platforms: [],
@@ -24,13 +24,16 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   history: ["core", "ledger", "judge", "report"],
   // drill/ needs measure/ to decide as the verdict does when a cluster is healthy, and judge/ to select the checks.
   drill: ["core", "ledger", "tools", "machine", "store", "cluster", "workload", "fault", "runbook", "measure", "judge"],
-  // inspect/ is a standalone tool that shares nothing with the drills.
-  inspect: [],
+  backup: ["core", "tools", "machine"],
+  runner: "everything",
   cli: "everything",
 };
 
 /** Folders whose functions depend on their arguments only. `report` is not listed, because it writes files. */
-const PURE_FOLDERS: ReadonlySet<string> = new Set(["measure", "judge", "history", "inspect"]);
+const PURE_FOLDERS: ReadonlySet<string> = new Set(["measure", "judge", "history"]);
+
+/** Folders whose files are imported one by one, so that a command loads only what it needs and starts quickly. */
+const OPEN_FOLDERS: ReadonlySet<string> = new Set(["backup", "runner", "cli"]);
 
 /** The Node modules that pure code may import. */
 const PURE_NODE_MODULES: ReadonlySet<string> = new Set(["node:crypto", "node:buffer", "node:util"]);
@@ -69,6 +72,7 @@ export function importProblem(rootDir: string, fromFile: string, specifier: stri
   if (allowed !== "everything" && !allowed?.includes(toFolder)) {
     return `harness/${fromFolder} must not import harness/${toFolder} (scripts/lint/allowed-imports.ts has the table).`;
   }
+  if (OPEN_FOLDERS.has(toFolder)) return undefined;
   if (toSegments.length !== 3 || toSegments[2] !== "index.ts") {
     return `Import harness/${toFolder}/index.ts: a folder shows its public face in that one file.`;
   }
@@ -78,8 +82,9 @@ export function importProblem(rootDir: string, fromFile: string, specifier: stri
 /** Returns the lint error for an import with a computed path, or undefined if this file may use such imports. */
 export function computedImportProblem(rootDir: string, fromFile: string): string | undefined {
   const fromSegments = relative(rootDir, fromFile).split(sep);
-  if (fromFile.endsWith(".test.ts") || [undefined, "cli"].includes(restrictedFolderOf(fromSegments))) return undefined;
-  return "Only harness/cli may compute what it imports: a computed import cannot be checked against the table.";
+  if (fromFile.endsWith(".test.ts") || [undefined, "runner"].includes(restrictedFolderOf(fromSegments)))
+    return undefined;
+  return "Only harness/runner may compute what it imports: a computed import cannot be checked against the table.";
 }
 
 function packageImportProblem(fromFolder: string, specifier: string): string | undefined {

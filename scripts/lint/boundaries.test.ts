@@ -23,18 +23,14 @@ const LIVE = [
   ["drill"],
 ];
 const PURE = [["core"], ["ledger"], ["measure"], ["judge"], ["report"], ["history"]];
-const APART = ["inspect", "platforms"];
-const FOLDERS = [...new Set([...LIVE, ...PURE, APART, ["cli"]].flat())];
+const APART = ["backup", "platforms"];
+const FOLDERS = [...new Set([...LIVE, ...PURE, APART, ["runner", "cli"]].flat())];
 
 function isAllowed(from: string, to: string): boolean {
-  if (to === "platforms") return from === "cli";
+  if (from === "cli" || from === "runner") return true;
+  if (from === "backup") return ["core", "tools", "machine"].includes(to);
   if (from === "history" && to === "measure") return false;
-  if (
-    from === "cli" ||
-    (from === "drill" && ["measure", "judge"].includes(to)) ||
-    (from === "store" && to === "inspect")
-  )
-    return true;
+  if ((from === "drill" && ["measure", "judge"].includes(to)) || (from === "store" && to === "backup")) return true;
   return [LIVE, PURE].some((chain) => {
     const place = (folder: string): number => chain.findIndex((level) => level.includes(folder));
     return place(to) !== -1 && place(to) < place(from);
@@ -77,12 +73,11 @@ const forms: readonly Planted[] = [
   { file: "harness/drill/api.ts", source: `export * from "../api.ts";\n` },
   { file: "harness/measure/disk.ts", source: `export * from "node:fs";\n` },
   { file: "harness/judge/network.ts", source: `export * from "node:net";\n` },
-  { file: "harness/inspect/etcd/disk.ts", source: `export * from "node:fs";\n` },
 ].map((planted) => ({ ...planted, refused: true }));
 
 const fine: readonly Planted[] = [
   { file: "harness/drill/whole.ts", source: `export * from "../fault/index.ts";\n` },
-  { file: "harness/cli/computed.ts", source: `export const late = (name: string) => import(name);\n` },
+  { file: "harness/runner/computed.ts", source: `export const late = (name: string) => import(name);\n` },
   { file: "harness/store/etcd/own.ts", source: `export * from "../cluster.ts";\n` },
   { file: "harness/judge/digest.ts", source: `export * from "node:crypto";\n` },
   { file: "harness/runbook/anything.test.ts", source: `export * from "../fault/partition.ts";\n` },
@@ -101,7 +96,7 @@ const CLOCKS = [
   "harness/measure/clock.ts",
   "harness/drill/clock.ts",
   "scenarios/one/clock.ts",
-  "harness/cli/run-folder.ts",
+  "harness/runner/run-folder.ts",
 ];
 
 beforeAll(async () => {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { listScenariosIn, selectDrills } from "../../harness/cli/catalogue.ts";
-import { readScenarios } from "../../harness/cli/read-scenarios.ts";
+import { listScenariosIn, selectDrills } from "../../harness/runner/catalogue.ts";
+import { readScenarios } from "../../harness/runner/read-scenarios.ts";
 import { isInShard } from "../../harness/ledger/index.ts";
 import { singleCasesOf, slicesOf, type Job } from "./slices.ts";
 import { formatTable, parseTable, stalestFirst, type Table } from "./table.ts";

@@ -1,7 +1,7 @@
 /** Renders the reference of commands, plans, checks and built-in drills. */
-import { listScenariosIn } from "../../harness/cli/catalogue.ts";
+import { listScenariosIn } from "../../harness/runner/catalogue.ts";
 import { defineCommands } from "../../harness/cli/command-line.ts";
-import { loadScenario } from "../../harness/cli/load-scenario.ts";
+import { loadScenario } from "../../harness/runner/load-scenario.ts";
 import type { Terminal } from "../../harness/cli/terminal.ts";
 import { drillName } from "../../harness/drill/index.ts";
 import { CHECKS } from "../../harness/judge/index.ts";

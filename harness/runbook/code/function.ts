@@ -1,4 +1,4 @@
-/** Runs a function in a process of its own (cli/function-worker.ts). Each of its commands is a step. */
+/** Runs a function in a process of its own (runner/function-worker.ts). Each of its commands is a step. */
 import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { fork, type ChildProcess } from "node:child_process";
@@ -34,7 +34,7 @@ export type FromFunction =
   | { readonly kind: "end"; readonly key: number; readonly exitCode?: number }
   | { readonly kind: "done"; readonly failedKey?: number; readonly lacks?: string };
 
-const WORKER = new URL(`../../cli/function-worker${extname(import.meta.url)}`, import.meta.url);
+const WORKER = new URL(`../../runner/function-worker${extname(import.meta.url)}`, import.meta.url);
 const UPDATE_EVERY_MS = 250;
 
 export const openFunction: OpenRunner = async (code, { run }, cleanup) => {

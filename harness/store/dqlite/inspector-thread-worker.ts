@@ -1,7 +1,7 @@
 /** Reads a member's data folder directly, which also works while the member is down. */
 import { fstatSync } from "node:fs";
 import { parentPort } from "node:worker_threads";
-import { highestIndexInFileNames, inspectStore, detectStoreKinds, type FolderView } from "../../inspect/index.ts";
+import { highestIndexInFileNames, inspectStore, detectStoreKinds, type FolderView } from "../../backup/index.ts";
 import type { StoredLog } from "../../ledger/index.ts";
 import { readRange } from "../open-store-folder.ts";
 

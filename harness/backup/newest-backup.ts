@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { readdirSync, statSync } from "node:fs";
 import { badInput, DrillError, messageOf, plural, tryOr } from "../core/index.ts";
-import { detectStoreKinds } from "../inspect/index.ts";
+import { detectStoreKinds } from "./index.ts";
 
 /** `etcdctl snapshot save` writes to NAME.part, and renames that when it is done. */
 const UNFINISHED_NAME = /\.(?:part|partial|tmp)$/;

@@ -9,8 +9,8 @@ import { availableDrills, selectDrills, type CatalogueEntry } from "./catalogue.
 import { runDrills } from "./each-drill.ts";
 import { readScenarios } from "./read-scenarios.ts";
 import type { RunOptions } from "./request.ts";
-import { openSession } from "./run.ts";
-import { currentTerminal, printableLines } from "./terminal.ts";
+import { openSession } from "../cli/run.ts";
+import { currentTerminal, printableLines } from "../cli/terminal.ts";
 
 /** The options of `runDrill`. They mean the same as the flags of `drillbook run`. */
 export interface RunDrillOptions {

@@ -26,7 +26,7 @@ import {
   SUITE_FILE,
   writeAtomically,
 } from "./run-folder.ts";
-import { printableLines, pathForDisplay, wantsColor, writeText, type Terminal } from "./terminal.ts";
+import { printableLines, pathForDisplay, wantsColor, writeText, type Terminal } from "../cli/terminal.ts";
 
 /** The flags of `drillbook report`. */
 export interface ReportFlags {
@@ -61,7 +61,7 @@ export async function reportCommand(path: string, { allure, json }: ReportFlags,
   }
 
   if (allure) {
-    const { buildAllureSite } = await import("./allure.ts");
+    const { buildAllureSite } = await import("../cli/allure.ts");
     await buildAllureSite(folder, textTerminal);
   }
 

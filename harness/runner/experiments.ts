@@ -27,9 +27,9 @@ import { drillUsesRunbook } from "./load-scenario.ts";
 import { readScenarios, type DrillSummary } from "./read-scenarios.ts";
 import type { RunOptions, RunRequest } from "./request.ts";
 import { makeRunFolder, newRunId, writeAtomically } from "./run-folder.ts";
-import { openSession } from "./run.ts";
+import { openSession } from "../cli/run.ts";
 import type { JudgedRun } from "./stored-run.ts";
-import { printableLines, pathForDisplay, type Terminal } from "./terminal.ts";
+import { printableLines, pathForDisplay, type Terminal } from "../cli/terminal.ts";
 
 /** The arguments of `compare`. Without `head`, the new version of the runbook is the one in the working tree. */
 export interface CompareCommand extends RunOptions {

@@ -8,11 +8,10 @@ import { fileURLToPath } from "node:url";
 import { parse } from "yaml";
 import { z } from "zod";
 import { badInput, DrillError, plural, tryOr, unique } from "../core/index.ts";
-import { versionProblem, type BackupContents } from "../inspect/index.ts";
+import { versionProblem, type BackupContents } from "./index.ts";
 import { privateFolder, isolationCommand } from "../machine/index.ts";
 import { resolvePrograms } from "../tools/index.ts";
-import type { BackupFinding, InspectFlags } from "./inspect-backup.ts";
-import type { Terminal } from "./terminal.ts";
+import type { BackupFinding } from "./findings.ts";
 import type { ApiReport, TrialReport, TrialRequest } from "./trial-restore-worker.ts";
 
 const WORKER_PATH = fileURLToPath(new URL(`./trial-restore-worker${extname(import.meta.url)}`, import.meta.url));
@@ -27,22 +26,29 @@ const CONFIG_SCHEMA = z.looseObject({
 });
 type EncryptionConfig = z.infer<typeof CONFIG_SCHEMA>;
 
+interface TrialOptions {
+  readonly cwd: string;
+  readonly with?: Readonly<Record<string, string>>;
+  readonly encryptionConfig?: string;
+  readonly showData?: boolean;
+  readonly progress: (line: string) => void;
+}
+
 /** @throws DrillError `usage` for an unusable `--encryption-config`; `environment` without programs or namespaces. */
 export async function tryRestore(
   snapshot: string,
   { etcdVersion, isAuthEnabled, kubernetes }: BackupContents,
-  flags: InspectFlags,
-  { cwd, stderr }: Terminal,
+  options: TrialOptions,
 ): Promise<readonly BackupFinding[]> {
-  const config = flags.encryptionConfig === undefined ? null : readConfig(flags.encryptionConfig, cwd);
+  const config = options.encryptionConfig === undefined ? null : readConfig(options.encryptionConfig, options.cwd);
   const prefix = isAuthEnabled ? null : (kubernetes?.prefix ?? null);
   const programs = await resolvePrograms(["etcd", "etcdutl", ...(prefix === null ? [] : ["kube-apiserver"])], {
-    progress: (line) => void stderr.write(`${line}\n`),
-    versions: flags.with ?? {},
+    progress: options.progress,
+    versions: options.with ?? {},
   });
   const [etcd, , apiServer] = programs.map(({ name, version }) => `${name} ${version}`);
   // Drillbook's default version must not make a good backup fail.
-  const tooOld = flags.with?.["etcd"] === undefined ? versionProblem(etcdVersion, programs[0]?.version) : null;
+  const tooOld = options.with?.["etcd"] === undefined ? versionProblem(etcdVersion, programs[0]?.version) : null;
   if (tooOld !== null) throw badInput(`The backup ${tooOld}: add --with etcd=VERSION.`);
   using folder = privateFolder();
   if (config !== null) writeFileSync(join(folder.path, "encryption.json"), JSON.stringify(config), { mode: 0o600 });
@@ -65,7 +71,7 @@ export async function tryRestore(
     const message = `--restore needs Linux, unshare and ip, and the right to create namespaces (docs/reference/hosts.md). ${errors ?? ""}`;
     throw new DrillError("environment", "restore", message.trim());
   }
-  const reason = (output: string): string => (flags.showData ? `: ${output}` : ". --show-data prints why.");
+  const reason = (output: string): string => (options.showData ? `: ${output}` : ". --show-data prints why.");
   const { api, failure } = report;
   if (failure !== undefined && failure.program !== "kube-apiserver") {
     const outcome = failure.isProven ? "failed" : "inconclusive";
@@ -80,7 +86,7 @@ export async function tryRestore(
   );
   for (const key of config === null ? [] : unique(kubernetes.resources.flatMap((item) => item.encryptionKeys)))
     if (!isKms(key) && !givenKeys.has(key))
-      findings.push({ outcome: "failed", text: `${flags.encryptionConfig} lacks the key ${key}.` });
+      findings.push({ outcome: "failed", text: `${options.encryptionConfig} lacks the key ${key}.` });
   if (api === undefined) {
     const text = failure
       ? `${apiServer} did not answer${reason(failure.output)}`

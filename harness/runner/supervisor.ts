@@ -26,9 +26,9 @@ import {
 import { resolvePrograms } from "../tools/index.ts";
 import { MultipleCasesError } from "./catalogue.ts";
 import { requireUsableDisks } from "./disks.ts";
-import { rejectOnAbort, type Interrupts } from "./interrupts.ts";
+import { rejectOnAbort, type Interrupts } from "../cli/interrupts.ts";
 import { connectionHelpLines, type MessageFromWorker, type StartPayload } from "./messages.ts";
-import type { Progress } from "./progress.ts";
+import type { Progress } from "../cli/progress.ts";
 import { withLoadTimeout } from "./read-scenarios.ts";
 import type { RunRequest, WorkerRequest } from "./request.ts";
 import {

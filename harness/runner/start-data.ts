@@ -4,8 +4,8 @@ import { badInput, formatBytes } from "../core/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";
 import type { StartData, System } from "../store/index.ts";
 import { requireRoomForData } from "./disks.ts";
-import { findingsOf } from "./inspect-backup.ts";
-import { openBackup } from "./open-backup.ts";
+import { findingsOf } from "../backup/findings.ts";
+import { openBackup } from "../backup/open-backup.ts";
 
 /** The data for the drill's process: a snapshot is unpacked, and `backup` describes it for the ledger. */
 export interface CheckedData extends StartData, Pick<LedgerHeader, "backup"> {}

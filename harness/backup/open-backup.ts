@@ -3,7 +3,7 @@ import { closeSync, openSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { badInput, codeOf, DrillError, messageOf, tryOr } from "../core/index.ts";
 import { privateFolder } from "../machine/index.ts";
-import { readBackup, type BackupContents } from "../inspect/index.ts";
+import { readBackup, type BackupContents } from "./index.ts";
 import { formatOf, HEAD_BYTES, isSystemError, otherFormatError, Unpacker, type Unpacked } from "./unpack-backup.ts";
 
 /** A backup that was read. Disposing it removes the unpacked copy. */

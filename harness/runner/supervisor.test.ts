@@ -8,7 +8,7 @@ import { capturedTerminal, type CapturedTerminal } from "../../fixtures/workers/
 import { systemClock } from "../core/index.ts";
 import { SUBSTRATES } from "../machine/index.ts";
 import type { ProgressEntry } from "./messages.ts";
-import { openProgress } from "./progress.ts";
+import { openProgress } from "../cli/progress.ts";
 import type { RunRequest } from "./request.ts";
 import { runInWorker, type FinishedRun, type SupervisorDependencies } from "./supervisor.ts";
 

@@ -6,14 +6,14 @@ import { CONTROLS, isInShard } from "../ledger/index.ts";
 import type { HostSupport, SubstrateKind } from "../machine/index.ts";
 import { historyDir, MultipleCasesError, type CatalogueEntry } from "./catalogue.ts";
 import type { FinishedRun } from "./supervisor.ts";
-import type { Interrupts } from "./interrupts.ts";
+import type { Interrupts } from "../cli/interrupts.ts";
 import { mapConcurrently } from "./map-concurrently.ts";
 import { longestRecovery, usualDurationMs } from "./past-runs.ts";
-import { openProgress, type Progress, type ProgressMode } from "./progress.ts";
+import { openProgress, type Progress, type ProgressMode } from "../cli/progress.ts";
 import type { RunOptions, RunRequest } from "./request.ts";
 import { newSuiteId } from "./run-folder.ts";
 import { NeedsContainersError, writeSkippedRun } from "./skipped-run.ts";
-import { canRedrawLines, printableLines, type Terminal } from "./terminal.ts";
+import { canRedrawLines, printableLines, type Terminal } from "../cli/terminal.ts";
 
 /** State shared by all runs of one command. */
 export interface RunSession {

@@ -29,13 +29,13 @@ import type { Cluster } from "../store/index.ts";
 import type { ResolvedProgram } from "../tools/index.ts";
 import { MultipleCasesError } from "./catalogue.ts";
 import { requireUsableDisks } from "./disks.ts";
-import { rejectOnAbort, INTERRUPT_SIGNALS } from "./interrupts.ts";
+import { rejectOnAbort, INTERRUPT_SIGNALS } from "../cli/interrupts.ts";
 import { prepareRun, type PreparedRun } from "./load-scenario.ts";
 import { isAlwaysForwarded, type MessageFromWorker, type StartPayload, type MessageToWorker } from "./messages.ts";
 import type { WorkerRequest } from "./request.ts";
 import { EVIDENCE_FOLDER, LEDGER_FILE } from "./run-folder.ts";
 import { NeedsContainersError, skipUnlessCapable } from "./skipped-run.ts";
-import { drillbookVersion } from "./terminal.ts";
+import { drillbookVersion } from "../cli/terminal.ts";
 
 /** How often free disk space is checked. Writes can use up the reserve (MIN_FREE_MB in disks.ts) in about 1 s. */
 const DISK_CHECK_INTERVAL_MS = 1_000;
