@@ -58,6 +58,7 @@ export function analyzeKeys(members: readonly MemberReadBack[], facts: Facts): K
     torn: [],
     canDetectDuplicates: false,
   };
+
   // Members with identical data share one map (read-backs.ts), so cache the analysis per map.
   const cachedAnalysis = memoize((keys: Keys) => analyzeMemberKeys(keys, facts, []));
   for (const { stored: storedKeys, duplicateKeys, node, pass } of members) {
@@ -68,6 +69,7 @@ export function analyzeKeys(members: readonly MemberReadBack[], facts: Facts): K
     const ruledOutDeletes = firstKeys === storedKeys ? [] : deletesBeforeFirstRead(firstKeys, storedKeys, facts);
     const analysis =
       ruledOutDeletes.length === 0 ? cachedAnalysis(storedKeys) : analyzeMemberKeys(storedKeys, facts, ruledOutDeletes);
+
     for (const [key, verdict] of analysis.verdicts) {
       for (const write of verdict.lost) combined.lost.set(write, [...(combined.lost.get(write) ?? []), nodeAndPass]);
       if (verdict.resurrected) addAnomaly("resurrected", key, "an old value");
@@ -75,42 +77,27 @@ export function analyzeKeys(members: readonly MemberReadBack[], facts: Facts): K
       if (verdict.refusedButApplied !== null) addAnomaly("refused", key, "the value of a refused write");
       if (verdict.unknown?.applied === false) combined.unknownLost.add(verdict.unknown.write);
     }
+
     for (const key of duplicateKeys) addAnomaly("ambiguous", key, "several values at once");
+
     for (const [key, text] of analysis.duplicates) addAnomaly("duplicated", key, text);
+
     for (const transaction of analysis.torn) combined.torn.push({ ...transaction, on: nodeAndPass });
+
     combined.canDetectDuplicates ||= analysis.canDetectDuplicates;
   }
+
   return combined;
 }
 
 function analyzeMemberKeys(keys: Keys, facts: Facts, ruledOutDeletes: readonly WriteEntry[]) {
-  const { histories, isPreReset, isAfterRecoveryPoint, runbookStartMs } = facts;
+  const { histories, isAfterRecoveryPoint, runbookStartMs } = facts;
   const ignoredDeletes = new Set(ruledOutDeletes);
-  /** The results by key. Only keys with an anomaly or an unanswered write have an entry. */
-  const verdicts = new Map<string, KeyVerdict>();
-  const duplicates = new Map<string, string>();
-  let canDetectDuplicates = false;
-  let unvisitedKeyCount = keys.size;
-  // The send time of the newest write that was acknowledged before the runbook and is still stored.
-  let newestKeptWriteSentAtMs = 0;
-  for (const [key, history] of histories.byKey) {
-    const storedKey = keys.get(key) ?? null;
-    const verdict = explainKey(history, storedKey, ignoredDeletes);
-    if (!hasNothingToReport(verdict)) verdicts.set(key, verdict);
-    if (storedKey === null) continue;
-    unvisitedKeyCount--;
-    canDetectDuplicates ||= canDetectDuplicate(history, storedKey, verdict, facts);
-    const duplicate = findDuplicatePut(history, storedKey, verdict, isPreReset);
-    if (duplicate !== null) duplicates.set(key, duplicate.text);
-    for (const { atMs, outcome, sentAtMs, valueHash } of history.writes) {
-      if (outcome === "acknowledged" && atMs < runbookStartMs && storedKey.valueHash === valueHash) {
-        newestKeptWriteSentAtMs = Math.max(newestKeptWriteSentAtMs, sentAtMs);
-      }
-    }
-  }
-  for (const [key, storedKey] of unvisitedKeyCount > 0 ? keys : []) {
-    if (!histories.byKey.has(key)) verdicts.set(key, explainKey({ key, writes: [] }, storedKey));
-  }
+  const { verdicts, duplicates, canDetectDuplicates, newestKeptWriteSentAtMs } = explainKeys(
+    keys,
+    facts,
+    ignoredDeletes,
+  );
 
   const mayBeLost = (write: WriteEntry): boolean =>
     isAfterRecoveryPoint(write) || (write.atMs > newestKeptWriteSentAtMs && write.atMs < runbookStartMs);
@@ -124,14 +111,17 @@ function analyzeMemberKeys(keys: Keys, facts: Facts, ruledOutDeletes: readonly W
 
   // If a transaction was lost, its deletes never happened, so the keys that they deleted must still exist. Repeat the
   // analysis without those deletes, because that can reveal more lost transactions.
-  for (let newVerdicts = verdicts; newVerdicts.size > 0;) {
+  let newVerdicts = verdicts;
+  while (newVerdicts.size > 0) {
     const lostDeletes = suspectTransactions(newVerdicts.values(), histories)
       .filter(({ parts }) => !parts.some((part) => !ignoredDeletes.has(part) && isPresent(part)))
       .filter(({ parts }) => parts.some((part) => isMissing(part, ignoredDeletes)))
       .flatMap(({ parts }) =>
         parts.filter((part) => part.op === "delete" && !keys.has(part.key) && !ignoredDeletes.has(part)),
       );
+
     for (const deletion of lostDeletes) ignoredDeletes.add(deletion);
+
     newVerdicts = new Map(lostDeletes.map(({ key }) => [key, explainKey(historyOf(key), null, ignoredDeletes)]));
     for (const [key, verdict] of newVerdicts) verdicts.set(key, verdict);
   }
@@ -140,11 +130,51 @@ function analyzeMemberKeys(keys: Keys, facts: Facts, ruledOutDeletes: readonly W
   const tornTxns = suspectTransactions(verdicts.values(), histories).flatMap(({ id, parts }): TornTransaction[] => {
     const present = parts.filter(isPresent);
     const missing = parts.filter((part) => !isPresent(part) && isMissing(part));
-    const puts = present.filter((write) => write.op === "put" && !isPreReset(write));
+    const puts = present.filter((write) => write.op === "put" && !facts.isPreReset(write));
     const revisions = new Set(puts.map(({ key }) => keys.get(key)?.revision));
     return present.length > 0 && (missing.length > 0 || revisions.size > 1) ? [{ id, present, missing }] : [];
   });
+
   return { verdicts, duplicates, canDetectDuplicates, torn: tornTxns };
+}
+
+/** Explains each key by itself, without regard to transactions. It makes a single pass, since ledgers can be long. */
+function explainKeys(keys: Keys, facts: Facts, ignoredDeletes: ReadonlySet<WriteEntry>) {
+  const { histories, isPreReset, runbookStartMs } = facts;
+  /** The results by key. Only keys with an anomaly or an unanswered write have an entry. */
+  const verdicts = new Map<string, KeyVerdict>();
+  const duplicates = new Map<string, string>();
+  let canDetectDuplicates = false;
+  let unvisitedKeyCount = keys.size;
+
+  // The send time of the newest write that was acknowledged before the runbook and is still stored.
+  let newestKeptWriteSentAtMs = 0;
+  for (const [key, history] of histories.byKey) {
+    const storedKey = keys.get(key) ?? null;
+    const verdict = explainKey(history, storedKey, ignoredDeletes);
+    if (!hasNothingToReport(verdict)) verdicts.set(key, verdict);
+    if (storedKey === null) continue;
+
+    unvisitedKeyCount--;
+    canDetectDuplicates ||= canDetectDuplicate(history, storedKey, verdict, facts);
+    const duplicate = findDuplicatePut(history, storedKey, verdict, isPreReset);
+    if (duplicate !== null) duplicates.set(key, duplicate.text);
+
+    for (const { atMs, outcome, sentAtMs, valueHash } of history.writes) {
+      if (outcome === "acknowledged" && atMs < runbookStartMs && storedKey.valueHash === valueHash) {
+        newestKeptWriteSentAtMs = Math.max(newestKeptWriteSentAtMs, sentAtMs);
+      }
+    }
+  }
+
+  // The remaining keys were written by nobody.
+  if (unvisitedKeyCount > 0) {
+    for (const [key, storedKey] of keys) {
+      if (!histories.byKey.has(key)) verdicts.set(key, explainKey({ key, writes: [] }, storedKey));
+    }
+  }
+
+  return { verdicts, duplicates, canDetectDuplicates, newestKeptWriteSentAtMs };
 }
 
 /**
@@ -159,6 +189,7 @@ export function findDuplicatePut(
 ): { readonly kind: "rewritten" | "put-again"; readonly text: string } | null {
   const [firstWrite] = writes;
   if (index < 0 || firstWrite === undefined) return null;
+
   const ackedRevision = rewritten?.revision ?? null;
   if (rewritten !== null && ackedRevision !== null && storedKey.revision !== null && !isPreReset(rewritten)) {
     return {
@@ -166,10 +197,12 @@ export function findDuplicatePut(
       text: `at revision ${storedKey.revision} what was acknowledged at revision ${ackedRevision}`,
     };
   }
+
   const { version } = storedKey;
   // Fast path: most keys are put once.
   if (version === null || version === "1" || isPreReset(firstWrite)) return null;
-  const sent = writes.reduce((puts, write, position) => (write.op === "put" && position <= index ? puts + 1 : puts), 0);
+
+  const sent = writes.filter((write, position) => write.op === "put" && position <= index).length;
   const text = `it at version ${version}, and ${sent} ${sent === 1 ? "put was" : "puts were"} sent up to that value`;
   return Number(version) > sent ? { kind: "put-again", text } : null;
 }
@@ -183,9 +216,9 @@ function canDetectDuplicate(
   const [firstWrite] = writes;
   const storedPut = writes[index];
   if (storedPut === undefined || firstWrite === undefined) return false;
-  return (
-    (storedKey.version !== null && !isPreReset(firstWrite)) || (storedPut.revision !== null && !isPreReset(storedPut))
-  );
+
+  const hasUsableVersion = storedKey.version !== null && !isPreReset(firstWrite);
+  return hasUsableVersion || (storedPut.revision !== null && !isPreReset(storedPut));
 }
 
 interface TornTransaction {

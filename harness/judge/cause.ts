@@ -7,7 +7,7 @@ import { MISTAKES, type CheckId, type MistakeId, type ProcessEntry, type StepEnt
 import { statusOf } from "../measure/index.ts";
 import { disabling } from "./checks/machines.ts";
 import { phaseAtMs } from "./checks/quiet-periods.ts";
-import { configOf } from "./checks/restart.ts";
+import { configOf } from "./checks/member-settings.ts";
 import { isFailedStep, type Evidence } from "./evidence.ts";
 import type { Cause, Finding } from "./result.ts";
 

@@ -29,13 +29,18 @@ export function keyHistories(entries: readonly LedgerEntry[]): WriteHistories {
     if (history === undefined) byKey.set(write.key, { key: write.key, writes: [write] });
     else history.writes.push(write);
   }
+
   const violations: string[] = [];
-  for (const history of byKey.values()) if (history.writes.length > 1) violations.push(...violationsOf(history));
+  for (const history of byKey.values()) {
+    if (history.writes.length > 1) violations.push(...violationsOf(history));
+  }
+
   const transactionWrites = writes.filter(({ transaction }) => transaction !== null);
   const transactions = Map.groupBy(transactionWrites, ({ id, transaction }) => transaction ?? id);
   for (const [id, parts] of transactions) {
     if (!haveSameReply(parts)) violations.push(`transaction ${id}: its parts do not have one answer`);
   }
+
   return { byKey, writes, transactions, violations };
 }
 
@@ -60,6 +65,7 @@ function violationsOf({ key, writes }: KeyHistory): readonly string[] {
     if (previousWrite.atMs > write.sentAtMs) addViolation("overlap");
     if (previousWrite.outcome === "unknown") addViolation("use the key again after an unknown outcome");
   }
+
   return violations;
 }
 
@@ -68,9 +74,10 @@ export function describeMissingOperations(ledger: Ledger): readonly string[] {
   const [workloadEnd, ...duplicateEnds] = entriesOf(ledger, "workload-stopped");
   if (workloadEnd === undefined) return [];
   const ids = new Float64Array(entriesOf(ledger, "operation").map(({ id }) => id)).sort();
-  return duplicateEnds.length === 0 && ids.length === workloadEnd.sent && ids.every((id, index) => id === index)
-    ? []
-    : [`The workload says that it sent ${workloadEnd.sent} operations, and ${ids.length} are recorded.`];
+  const isEveryIdRecorded = ids.length === workloadEnd.sent && ids.every((id, index) => id === index);
+  if (duplicateEnds.length === 0 && isEveryIdRecorded) return [];
+
+  return [`The workload says that it sent ${workloadEnd.sent} operations, and ${ids.length} are recorded.`];
 }
 
 /**
@@ -85,17 +92,20 @@ export function writesThatMayApplyLate(ledger: Ledger, writes: readonly WriteEnt
   if (stoppedMs === undefined || !startingNodes(nodeInfosOf(ledger)).every(hasProcessEvents)) {
     return new Set(unansweredWrites);
   }
+
   // The start time of the oldest process that outlived the workload, or -Infinity if only its exit is recorded.
   let oldestProcessStartMs = Infinity;
   for (const processEvents of Map.groupBy(events, ({ node, pid, process }) => `${node} ${process} ${pid}`).values()) {
     for (const [index, { atMs, event }] of processEvents.entries()) {
-      const [previous, next] = [processEvents[index - 1], processEvents[index + 1]];
+      const previous = processEvents[index - 1];
+      const next = processEvents[index + 1];
       if (event === "started" && (next?.event !== "exited" || next.atMs >= stoppedMs)) {
         oldestProcessStartMs = Math.min(oldestProcessStartMs, atMs);
       }
       if (event === "exited" && previous?.event !== "started" && atMs >= stoppedMs) oldestProcessStartMs = -Infinity;
     }
   }
+
   return new Set(unansweredWrites.filter((write) => write.atMs >= oldestProcessStartMs));
 }
 
@@ -133,11 +143,13 @@ export function explainKey(
       : writes.findLastIndex(
           (write) => write.valueHash === storedKey.valueHash && write.op === "put" && mayBeApplied(write),
         );
+
   let refusedButApplied: WriteEntry | null = null;
   if (storedKey !== null && index < 0) {
     index = writes.findLastIndex((write) => write.valueHash === storedKey.valueHash && write.op === "put");
     refusedButApplied = writes[index] ?? null;
   }
+
   const phantom = storedKey !== null && index < 0;
   const lost = writes.filter((write, position) => write.outcome === "acknowledged" && position > index);
   const lastWrite = writes.at(-1);
@@ -146,6 +158,7 @@ export function explainKey(
     writeOfStoredValue?.outcome === "acknowledged" &&
     writeOfStoredValue.revision !== null &&
     writeOfStoredValue.revision !== storedKey?.revision;
+
   return {
     index,
     lost,

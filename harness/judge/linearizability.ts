@@ -3,8 +3,6 @@
  * (Testing for Linearizability, 2017), as in Porcupine and Knossos. No maintained JavaScript library was found.
  */
 import { unique } from "../core/index.ts";
-import type { OperationEntry } from "../ledger/index.ts";
-import type { WriteHistories, WriteEntry } from "./key-histories.ts";
 
 /** The result of the search. `undecided` means that it hit its step limit. */
 export type Linearizability = "linearizable" | "not-linearizable" | "undecided";
@@ -32,18 +30,22 @@ export function checkLinearizability({ operations, initial }: RegisterHistory, m
   const optionalOps = operations.filter((op) => op.optional);
   if (optionalOps.length === 0 && isValidSequentially(requiredOps, initial)) return "linearizable";
   if (optionalOps.length > MAX_UNANSWERED_OPS) return "undecided";
+
   const keys = unique(
     operations.flatMap(({ action }) => (action.kind === "read" ? action.key : action.writes.map(({ key }) => key))),
   );
   const writtenValueIds = new Set(
     operations.flatMap(({ action }) => (action.kind === "write" ? action.writes.map(valueIdOf) : [])),
   );
+
   const visitedStates = new Set<string>();
   const stack: SearchState[] = [{ firstUnplacedIndex: 0, placedAhead: [], optional: 0, state: initial }];
   for (let steps = 0; stack.length > 0; steps++) {
     if (steps >= maxSteps) return "undecided";
+
     const order = placeMatchingReads(stack.pop() as SearchState, requiredOps);
     if (order.firstUnplacedIndex === requiredOps.length) return "linearizable";
+
     const stateKey = JSON.stringify({ ...order, state: keys.map((key) => ({ value: order.state.get(key) })) });
     if (visitedStates.has(stateKey)) continue;
     visitedStates.add(stateKey);
@@ -53,11 +55,13 @@ export function checkLinearizability({ operations, initial }: RegisterHistory, m
       const state = stateAfter(order.state, op, writtenValueIds);
       if (state !== null) stack.push({ ...order, optional: order.optional | (1 << index), state });
     }
+
     for (const { at: index, operation } of nextOps) {
       const state = stateAfter(order.state, operation, writtenValueIds);
       if (state !== null) stack.push({ ...placeOperation(order, index), state });
     }
   }
+
   return "not-linearizable";
 }
 
@@ -78,7 +82,9 @@ function isValidSequentially(sortedOps: readonly RegisterOperation[], initial: R
 function placeMatchingReads(order: SearchState, requiredOps: readonly RegisterOperation[]): SearchState {
   const isMatchingRead = ({ action }: RegisterOperation): boolean =>
     action.kind === "read" && order.state.get(action.key) === action.value;
-  for (let extendedOrder = order; ;) {
+
+  let extendedOrder = order;
+  while (true) {
     const read = findNextOps(extendedOrder, requiredOps).next.find(({ operation }) => isMatchingRead(operation));
     if (read === undefined) return extendedOrder;
     extendedOrder = placeOperation(extendedOrder, read.at);
@@ -111,8 +117,11 @@ function placeOperation(order: SearchState, index: number): SearchState {
 /** Returns the state after the operation, or null if the operation is impossible in this state. */
 function stateAfter(state: State, { action }: RegisterOperation, writtenValueIds: ReadonlySet<string>): State | null {
   if (action.kind === "write") {
-    return action.writes.reduce((copy, { key, value }) => copy.set(key, value), new Map(state));
+    const newState = new Map(state);
+    for (const { key, value } of action.writes) newState.set(key, value);
+    return newState;
   }
+
   // If the key's initial value is unknown, the first read defines it, unless a write in this history produces it.
   if (state.has(action.key) || (action.value !== null && writtenValueIds.has(valueIdOf(action)))) return null;
   return new Map(state).set(action.key, action.value);
@@ -162,13 +171,17 @@ export function minimalCounterexample(history: RegisterHistory): readonly Regist
     checkLinearizability({ ...history, operations }) === "not-linearizable";
   let keptOps = shortestFailingPrefix(history.operations, isViolation);
   if (keptOps.length > MAX_OPS_TO_MINIMIZE) return keptOps.slice(-MAX_OPS_TO_MINIMIZE);
+
   // Try to remove the reads first, because a write can only be removed once no read depends on it.
-  for (const op of keptOps.toSorted((a, b) => Number(a.action.kind === "write") - Number(b.action.kind === "write"))) {
+  const reads = keptOps.filter(({ action }) => action.kind === "read");
+  const writes = keptOps.filter(({ action }) => action.kind === "write");
+  for (const op of [...reads, ...writes]) {
     const otherOps = keptOps.filter((other) => other !== op);
     const wasValueRead = wasReadPredicate(otherOps);
     if (op.action.kind === "write" && op.action.writes.some(wasValueRead)) continue;
     if (isViolation(otherOps)) keptOps = otherOps;
   }
+
   return keptOps;
 }
 
@@ -183,61 +196,15 @@ function shortestFailingPrefix(
       if (op.callMs > atMs || (op.action.kind === "read" && op.returnMs > atMs)) return [];
       return [op.returnMs > atMs ? { ...op, returnMs: Infinity, optional: true } : op];
     });
-  let [low, high] = [0, readEndsMs.length - 1];
+
+  let low = 0;
+  let high = readEndsMs.length - 1;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (isViolation(historyUntil(readEndsMs[middle] ?? Infinity))) high = middle;
     else low = middle + 1;
   }
+
   const prefix = historyUntil(readEndsMs[low] ?? Infinity);
   return isViolation(prefix) ? prefix : operations;
-}
-
-/** A period of the drill in which the store must be linearizable: before the fault, or after the recovery. */
-export interface Epoch {
-  readonly name: "before the fault" | "after convergence";
-  readonly fromMs: number;
-  readonly untilMs: number;
-  /** A restore may have dropped writes from before this time. */
-  readonly durableFromMs: number;
-}
-
-/** Builds the history of these keys for one period of the drill. Leaving out other keys cannot create a violation. */
-export function buildHistory(
-  keys: readonly string[],
-  readsByKey: ReadonlyMap<string, readonly OperationEntry[]>,
-  histories: WriteHistories,
-  epoch: Epoch,
-): RegisterHistory {
-  const initial = new Map<string, Value>();
-  const readOps = keys.flatMap((key) => (readsByKey.get(key) ?? []).map(toRegisterRead));
-  let wasValueRead: ReturnType<typeof wasReadPredicate> | undefined;
-  const requests = new Map<number, { readonly write: WriteEntry; readonly writes: RegisterWrite[] }>();
-  for (const key of keys) {
-    for (const write of histories.byKey.get(key)?.writes ?? []) {
-      if (write.sentAtMs >= epoch.untilMs) continue;
-      if (write.outcome === "acknowledged" && write.atMs < epoch.fromMs) {
-        // A write that finished before this period sets the key's initial value, unless a restore may have dropped it.
-        initial.delete(key);
-        if (write.sentAtMs >= epoch.durableFromMs) initial.set(key, write.valueHash);
-        continue;
-      }
-      const request = requests.get(write.transaction ?? write.id) ?? { write, writes: [] };
-      requests.set(write.transaction ?? write.id, request);
-      request.writes.push({ key, value: write.valueHash });
-    }
-  }
-  const operations = [...requests.values()].flatMap(({ write, writes }): RegisterOperation[] => {
-    const isAcked = write.outcome === "acknowledged" && write.atMs < epoch.untilMs;
-    // Leave out a write that got no reply and was never read, because it may never have been applied.
-    const isAckedOrRead = isAcked || writes.some((wasValueRead ??= wasReadPredicate(readOps)));
-    if (!isAckedOrRead || (write.outcome === "refused" && write.op === "delete")) return [];
-    const returnMs = isAcked ? write.atMs : Infinity;
-    return [{ id: write.id, callMs: write.sentAtMs, returnMs, optional: !isAcked, action: { kind: "write", writes } }];
-  });
-  return { operations: [...operations, ...readOps], initial };
-}
-
-function toRegisterRead({ id, key, valueHash, sentAtMs, atMs }: OperationEntry): RegisterOperation {
-  return { id, callMs: sentAtMs, returnMs: atMs, optional: false, action: { kind: "read", key, value: valueHash } };
 }

@@ -33,6 +33,7 @@ export function lossRanges({ lost, unknown, sidesOf, isPointKnown }: MissingWrit
   const sides = unknown.map(sidesOf);
   const lostKeys = new Set(lost.map((loss) => loss.write.key));
   const range = (low: number, uncertainCount: number): LossRange => ({ low, high: low + uncertainCount });
+
   // Without the recovery point (the last write that must survive), losses cannot be split into before and after it.
   const canSplit = isPointKnown || lost.length === 0;
   return {
@@ -49,11 +50,14 @@ export function lossRanges({ lost, unknown, sidesOf, isPointKnown }: MissingWrit
  */
 export function lostTimeMs(lost: readonly LostWrite[], injectedAtMs: number | null): number {
   if (lost.length === 0) return 0;
+
   const lastLossMsByKey = new Map(lost.map(({ write }) => [write.key, write.atMs]));
-  let [oldestAtMs, untilMs] = [Infinity, injectedAtMs ?? 0];
+  let oldestAtMs = Infinity;
+  let untilMs = injectedAtMs ?? 0;
   for (const atMs of lastLossMsByKey.values()) {
     oldestAtMs = Math.min(oldestAtMs, atMs);
     untilMs = Math.max(untilMs, atMs);
   }
+
   return Math.max(1, untilMs - oldestAtMs);
 }

@@ -39,61 +39,103 @@ export interface MemberReadBack {
 
 /** Returns each node's keys as read after the recovery and after the restart. A missing read counts as incomplete. */
 export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly MemberReadBack[] {
-  const keyMapCache: (ReturnType<typeof keysIn> & { readonly pages: readonly Page[] })[] = [];
-  return READ_BACK_PASSES.flatMap((pass) => nodes.map((node) => readBack(pass, node)));
+  const cache: ReadKeys[] = [];
 
-  function readBack(pass: ReadBackPass, node: string): MemberReadBack {
-    const isThisReadBack = (entry: Pick<MemberReadBack, "node" | "pass">): boolean =>
-      entry.pass === pass && entry.node === node;
-    const pages = entriesOf(ledger, "read-back").flatMap((entry) => (isThisReadBack(entry) ? [entry.items] : []));
-    const [end, ...duplicateEnds] = entriesOf(ledger, "read-back-end").filter(isThisReadBack);
-    const marker = entriesOf(ledger, "marker").findLast((entry) => entry.pass === pass);
-    const [ackedRev, storedRev] = [marker?.revision ?? null, end?.revision ?? null];
-    // Members with identical pages share one map to save memory.
-    const keys = keyMapCache.find((cached) => isDeepStrictEqual(cached.pages, pages)) ?? { pages, ...keysIn(pages) };
-    keyMapCache.push(keys);
+  // Members with identical pages share one map to save memory.
+  const keysOf = (pass: ReadBackPass, node: string): ReadKeys => {
+    const pages = entriesOf(ledger, "read-back")
+      .filter((entry) => entry.pass === pass && entry.node === node)
+      .map(({ items }) => items);
+    const cachedKeys = cache.find((cached) => isDeepStrictEqual(cached.pages, pages));
+    if (cachedKeys !== undefined) return cachedKeys;
 
-    // A store with revisions never returns a key twice or without its revision, so such rows mean a faulty ledger.
-    const hasImpossibleRows = hasRevisions(ledger) && (keys.duplicateKeys.length > 0 || keys.lacksRevision);
-    // `storedRev` and `ackedRev` must both be set or both be null. They need not be equal, as members can diverge.
-    const isInconsistent = hasImpossibleRows || end?.keys !== keys.rows || (storedRev === null) !== (ackedRev === null);
-    const isContradictory = duplicateEnds.length > 0 || (end?.complete === true && isInconsistent);
-    const reason = isContradictory
-      ? "its entries do not agree with their own count or with the marker write"
-      : whyIncomplete(ledger, end, marker);
+    const keys = keysIn(pages);
+    cache.push(keys);
+    return keys;
+  };
 
-    const span = { fromMs: marker?.atMs ?? 0, untilMs: (end ?? marker)?.atMs ?? 0 };
-    const hasCaughtUp = ackedRev === null ? null : hasReachedRevision(ledger, node, ackedRev, span);
-    const lacksMarker = end?.reason === MARKER_MISSING && marker?.acknowledged === true && hasCaughtUp === true;
-    /** Explains an incomplete read-back. If the member was healthy, the harness may be at fault. */
-    const explainGap = (): Gap => {
-      if (marker === undefined) return readBackGap(ledger, pass);
-      if (reason === DATABASE_CORRUPT) return "corrupt";
-      // A locked dqlite still acknowledges some writes, so one failed probe per member confirms a refused marker.
-      const isMemberUnhealthy = marker.acknowledged
-        ? lacksMarker || hasCaughtUp === false || allWritesFailed(ledger, node, span)
-        : nodes.every((name) => writeResults(ledger, name, span).includes(false));
-      return isContradictory ? "unexplained" : memberGapCause(ledger, pass, isMemberUnhealthy);
-    };
-    return {
-      pass,
-      node,
-      complete: reason === null,
-      reason,
-      gap: reason === null ? null : explainGap(),
-      isContradictory,
-      stored: keys.stored,
-      duplicateKeys: keys.duplicateKeys,
-      stateHash: end?.stateHash ?? null,
-      marker: ackedRev === null || storedRev === null ? null : { ackedRev, storedRev },
-      lacksMarker,
-    };
-  }
+  return READ_BACK_PASSES.flatMap((pass) =>
+    nodes.map((node) => readBack(ledger, nodes, { pass, node, keys: keysOf(pass, node) })),
+  );
 }
 
 type Page = readonly StoredKey[];
 
-function keysIn(pages: readonly Page[]) {
+interface ReadKeys extends Pick<MemberReadBack, "stored" | "duplicateKeys"> {
+  readonly pages: readonly Page[];
+  readonly rows: number;
+  readonly lacksRevision: boolean;
+}
+
+interface MemberKeys {
+  readonly pass: ReadBackPass;
+  readonly node: string;
+  readonly keys: ReadKeys;
+}
+
+function readBack(ledger: Ledger, nodes: readonly string[], { pass, node, keys }: MemberKeys): MemberReadBack {
+  const ends = entriesOf(ledger, "read-back-end").filter((entry) => entry.pass === pass && entry.node === node);
+  const [end] = ends;
+  const marker = entriesOf(ledger, "marker").findLast((entry) => entry.pass === pass);
+  const ackedRev = marker?.revision ?? null;
+  const storedRev = end?.revision ?? null;
+
+  const isContradictory = contradictsItself(ledger, keys, ends, ackedRev);
+  const reason = isContradictory
+    ? "its entries do not agree with their own count or with the marker write"
+    : whyIncomplete(ledger, end, marker);
+
+  const span = spanOfReadBack(marker, end);
+  const hasCaughtUp = ackedRev === null ? null : hasReachedRevision(ledger, node, ackedRev, span);
+  const lacksMarker = end?.reason === MARKER_MISSING && marker?.acknowledged === true && hasCaughtUp === true;
+
+  /** Explains an incomplete read-back. If the member was healthy, the harness may be at fault. */
+  const explainGap = (): Gap => {
+    if (marker === undefined) return readBackGap(ledger, pass);
+    if (reason === DATABASE_CORRUPT) return "corrupt";
+    // A locked dqlite still acknowledges some writes, so one failed probe per member confirms a refused marker.
+    const isMemberUnhealthy = marker.acknowledged
+      ? lacksMarker || hasCaughtUp === false || allWritesFailed(ledger, node, span)
+      : nodes.every((name) => writeResults(ledger, name, span).includes(false));
+    return isContradictory ? "unexplained" : memberGapCause(ledger, pass, isMemberUnhealthy);
+  };
+
+  return {
+    pass,
+    node,
+    complete: reason === null,
+    reason,
+    gap: reason === null ? null : explainGap(),
+    isContradictory,
+    stored: keys.stored,
+    duplicateKeys: keys.duplicateKeys,
+    stateHash: end?.stateHash ?? null,
+    marker: ackedRev === null || storedRev === null ? null : { ackedRev, storedRev },
+    lacksMarker,
+  };
+}
+
+function spanOfReadBack(marker?: EntryOf<"marker">, end?: EntryOf<"read-back-end">): Span {
+  return { fromMs: marker?.atMs ?? 0, untilMs: (end ?? marker)?.atMs ?? 0 };
+}
+
+function contradictsItself(
+  ledger: Ledger,
+  keys: ReadKeys,
+  [end, ...duplicateEnds]: readonly EntryOf<"read-back-end">[],
+  ackedRev: string | null,
+): boolean {
+  if (duplicateEnds.length > 0) return true;
+  if (end?.complete !== true) return false;
+
+  // A store with revisions never returns a key twice or without its revision, so such rows mean a faulty ledger.
+  const hasImpossibleRows = hasRevisions(ledger) && (keys.duplicateKeys.length > 0 || keys.lacksRevision);
+  // The stored and the acknowledged revision need not be equal, as members can diverge.
+  const isOneRevisionMissing = (end.revision === null) !== (ackedRev === null);
+  return hasImpossibleRows || end.keys !== keys.rows || isOneRevisionMissing;
+}
+
+function keysIn(pages: readonly Page[]): ReadKeys {
   const items = pages.flat();
   const itemsByKey = new Map<string, StoredKey>();
   const repeatedKeys = new Set<string>();
@@ -101,7 +143,9 @@ function keysIn(pages: readonly Page[]) {
     if (itemsByKey.has(item.key)) repeatedKeys.add(item.key);
     itemsByKey.set(item.key, item);
   }
+
   return {
+    pages,
     stored: itemsByKey,
     duplicateKeys: [...repeatedKeys],
     rows: items.length,
@@ -115,6 +159,7 @@ function whyIncomplete(ledger: Ledger, end?: EntryOf<"read-back-end">, marker?: 
   if (marker?.acknowledged !== true || (hasRevisions(ledger) && marker.revision === null)) {
     return "there was no marker write before the read-back";
   }
+
   // Compare the value of the last write (`marker`) too: a diverged member can have another write at that revision.
   return marker.valueHash !== null && end.markerValueHash === marker.valueHash
     ? null

@@ -1,4 +1,4 @@
-import { memoize } from "../core/index.ts";
+/** Finds the recovery point: the last write that must survive the runbook. */
 import {
   entriesOf,
   type StoredKey,
@@ -7,10 +7,8 @@ import {
   type RecoveryPointEntry,
 } from "../ledger/index.ts";
 import type { Timeline } from "../measure/index.ts";
-import type { Facts } from "./analyze-keys.ts";
-import { explainKey, isApplied, type WriteHistories, type WriteEntry } from "./key-histories.ts";
+import { explainKey, type WriteHistories, type WriteEntry } from "./key-histories.ts";
 import type { RecoveryPointSides } from "./loss-ranges.ts";
-import type { MemberReadBack } from "./read-backs.ts";
 import { revisionOf, type Revision } from "./revision.ts";
 import { hasRevisions } from "./unsupported-features.ts";
 
@@ -35,21 +33,29 @@ export function rollbackEndMs(ledger: Ledger, timeline: Timeline): number | null
   if (runbookStartedAtMs === null || recoveryPoint.kind !== "backup" || control.kind !== "none") {
     return runbookStartedAtMs;
   }
+
   const members = new Set(entriesOf(ledger, "log-scan").map(({ node, process }) => `${node}/${process}`));
-  const [running, allStoppedAtMs] = [new Set<string>(), [] as number[]];
+  const running = new Set<string>();
+  const allStoppedAtMs: number[] = [];
   let firstStartMs = Infinity;
   for (const { atMs, event, node, process } of entriesOf(ledger, "process")) {
     const member = `${node}/${process}`;
     if (!members.has(member) || event === "signalled" || atMs > (runbookEndedAtMs ?? Infinity)) continue;
     if (event === "started" && atMs > runbookStartedAtMs) firstStartMs = Math.min(firstStartMs, atMs);
-    running[event === "started" ? "add" : "delete"](member);
+    if (event === "started") {
+      running.add(member);
+    } else {
+      running.delete(member);
+    }
     if (running.size === 0) allStoppedAtMs.push(atMs);
   }
+
   const backupRevision = revisionOf(minBackupRevision(ledger) ?? "0");
-  const { atMs: emptyAtMs = Infinity } =
-    acknowledgedWrites(ledger).find(
-      ({ revision, sentAtMs }) => sentAtMs > (injectedAtMs ?? Infinity) && revisionOf(revision) < backupRevision,
-    ) ?? {};
+  const firstWriteToEmptiedStore = acknowledgedWrites(ledger).find(
+    ({ revision, sentAtMs }) => sentAtMs > (injectedAtMs ?? Infinity) && revisionOf(revision) < backupRevision,
+  );
+  const emptyAtMs = firstWriteToEmptiedStore?.atMs ?? Infinity;
+
   const stoppedAtMs =
     allStoppedAtMs.find((atMs) => atMs > emptyAtMs) ?? allStoppedAtMs.find((atMs) => atMs <= firstStartMs);
   return Math.max(stoppedAtMs ?? 0, runbookStartedAtMs);
@@ -70,6 +76,7 @@ export function pointOf(ledger: Ledger, timeline: Timeline, histories: WriteHist
     sidesOf: () => ({ guaranteed: true, afterRecoveryPoint }),
   });
   if (recoveryPoint.kind === "everything") return { revision: undefined, isKnown: true, ...allMustSurvive(false) };
+
   const recordedPoint = entriesOf(ledger, "recovery-point").at(-1);
   const entry =
     recordedPoint === undefined || recoveryPoint.kind !== "backup"
@@ -80,6 +87,7 @@ export function pointOf(ledger: Ledger, timeline: Timeline, histories: WriteHist
   if (entry === undefined || isPastRecoveryPoint === null || endMs === null) {
     return { revision, isKnown: false, ...allMustSurvive(endMs !== null) };
   }
+
   // A backup is older than the fault. What an emptied store has taken since then has low revisions.
   const faultAtMs = recoveryPoint.kind === "backup" ? (timeline.injectedAtMs ?? Infinity) : Infinity;
   const isAfter = (write: WriteEntry): boolean =>
@@ -89,6 +97,7 @@ export function pointOf(ledger: Ledger, timeline: Timeline, histories: WriteHist
   for (const write of histories.writes) {
     if (write.outcome === "acknowledged" && write.atMs < pastPointAtMs && isAfter(write)) pastPointAtMs = write.atMs;
   }
+
   return {
     revision,
     isKnown: true,
@@ -107,6 +116,7 @@ export function pointOf(ledger: Ledger, timeline: Timeline, histories: WriteHist
 function minBackupRevision(ledger: Ledger): string | null {
   const backupStartMs = backupStartOf(ledger);
   if (backupStartMs === null) return null;
+
   const cutoffMs = backupStartMs - ledger.header.plan.electionTimeoutMs;
   let maxRevision: Revision = 0;
   for (const { atMs, revision } of acknowledgedWrites(ledger)) {
@@ -114,6 +124,7 @@ function minBackupRevision(ledger: Ledger): string | null {
     const writeRevision = revisionOf(revision);
     if (writeRevision > maxRevision) maxRevision = writeRevision;
   }
+
   return String(maxRevision);
 }
 
@@ -128,11 +139,14 @@ function afterRecoveryPointPredicate(
     const recoveryPointRevision = revisionOf(point.revision);
     return ({ revision }) => revision !== null && revisionOf(revision) > recoveryPointRevision;
   }
+
   // If the drill allows any data loss, no write has to survive.
   if (ledger.header.plan.recoveryPoint.kind === "nothing") return () => true;
+
   // Without revisions, the recovery point is the set of values that the surviving member had before the recovery.
   const { values } = point;
   if (values === null) return null;
+
   const items = entriesOf(ledger, "recovery-point-keys").flatMap((entry) =>
     entry.node === values.node ? entry.items : [],
   );
@@ -144,74 +158,6 @@ function afterRecoveryPointPredicate(
     const { index, phantom } = explainKey(history, survivorKeys.get(write.key) ?? null);
     return !phantom && history.writes.indexOf(write) > index;
   };
-}
-
-export interface RollbackChecks {
-  /** Why going back to the recovery point cannot explain the loss of this write. Null if it can. */
-  readonly whyNotRolledBack: (write: WriteEntry, missingOn: readonly string[]) => string | null;
-  /** Whether the write is known to have survived the runbook. */
-  readonly survivedRunbook: (write: WriteEntry) => boolean;
-}
-
-/**
- * Finds losses that a restore cannot explain. A restore rolls the store back, so it loses all writes after some point.
- * Any other pattern of loss is a failure, even among writes that are newer than the backup.
- */
-export function createRollbackChecks(
-  ledger: Ledger,
-  { runbookEndedAtMs }: Timeline,
-  members: readonly MemberReadBack[],
-  { histories, isAfterRecoveryPoint, isPreReset, runbookStartMs }: Facts,
-): RollbackChecks {
-  const postRunbookReadIdByHash = new Map<string | null, number>();
-  for (const { id, op, outcome, sentAtMs, valueHash } of entriesOf(ledger, "operation")) {
-    if (op === "get" && outcome === "acknowledged" && valueHash !== null && sentAtMs > (runbookEndedAtMs ?? Infinity)) {
-      postRunbookReadIdByHash.set(valueHash, id);
-    }
-  }
-  // Order the writes by revision or, if the store has no revisions, by the client's timestamps.
-  const sortKey = (write: WriteEntry, time: "sentAtMs" | "atMs"): Revision =>
-    hasRevisions(ledger) ? revisionOf(write.revision ?? "0") : write[time];
-  /** Finds the newest put from before the runbook that is still stored. No rollback can have gone further back. */
-  const findNewestSurvivingPut = memoize((storedKeys: MemberReadBack["stored"]) => {
-    let newestWrite: WriteEntry | null = null;
-    for (const write of histories.writes) {
-      const { outcome, op, atMs, revision, key, valueHash } = write;
-      if (outcome !== "acknowledged" || op !== "put" || atMs >= runbookStartMs) continue;
-      const storedKey = storedKeys.get(key);
-      if (storedKey?.valueHash !== valueHash || storedKey.revision !== revision || isPreReset(write)) continue;
-      if (newestWrite === null || sortKey(write, "sentAtMs") > sortKey(newestWrite, "sentAtMs")) newestWrite = write;
-    }
-    return newestWrite;
-  });
-  const findLaterPut = (storedKeys: MemberReadBack["stored"], write: WriteEntry): WriteEntry | null => {
-    const put = findNewestSurvivingPut(storedKeys);
-    // An emptied store gives low revisions to later writes.
-    const isLater = put !== null && put.atMs > write.sentAtMs && sortKey(put, "sentAtMs") > sortKey(write, "atMs");
-    return isLater ? put : null;
-  };
-  return {
-    whyNotRolledBack: (write, missingOn) => {
-      for (const { stored, node, pass } of members) {
-        const isMissing = missingOn.includes(`${node} ${pass}`);
-        if (!isMissing && missingOn.includes(`${node} after-restart`)) return `${node} had kept it until the restart`;
-        const laterPut = isMissing ? findLaterPut(stored, write) : null;
-        if (laterPut !== null) return `${node} holds ${laterPut.op} ${laterPut.id} ${describeWhyLater(laterPut)}`;
-      }
-      const readId = postRunbookReadIdByHash.get(write.valueHash);
-      return readId === undefined ? null : `read ${readId} found it after the runbook`;
-    },
-    survivedRunbook: (write) =>
-      postRunbookReadIdByHash.has(write.valueHash) ||
-      members.some(
-        ({ stored }) =>
-          isApplied(write, stored, histories, isAfterRecoveryPoint) || findLaterPut(stored, write) !== null,
-      ),
-  };
-}
-
-function describeWhyLater({ revision }: WriteEntry): string {
-  return revision === null ? "which was sent after its answer" : `at the later revision ${revision}`;
 }
 
 /** When the first step that is marked as the backup began. Null if none ran. */

@@ -31,23 +31,31 @@ export function createRevisionKeySet(): RevisionKeySet {
     const candidate = revisions[index];
     return candidate !== undefined && candidate < revision;
   };
+
   /** Returns the first index whose revision is at least `revision`. */
   const firstIndexAtLeast = (revision: Revision): number => {
     if ((cursor === 0 || isBelow(cursor - 1, revision)) && !isBelow(cursor, revision)) return cursor;
-    let [low, high] = [0, revisions.length];
+
+    let low = 0;
+    let high = revisions.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if (isBelow(middle, revision)) low = middle + 1;
       else high = middle;
     }
+
     return low;
   };
+
   const has = (revision: Revision, key: string): boolean => {
     const index = firstIndexAtLeast(revision);
     cursor = index + 1;
-    for (let position = index; revisions[position] === revision; position++) if (keys[position] === key) return true;
+    for (let position = index; revisions[position] === revision; position++) {
+      if (keys[position] === key) return true;
+    }
     return outOfOrderKeys.size > 0 && outOfOrderKeys.get(revision)?.includes(key) === true;
   };
+
   return {
     add: (revision, key) => {
       const lastRevision = revisions.at(-1);
@@ -58,6 +66,7 @@ export function createRevisionKeySet(): RevisionKeySet {
       } else {
         outOfOrderKeys.set(revision, [...(outOfOrderKeys.get(revision) ?? []), key]);
       }
+
       return false;
     },
     has,

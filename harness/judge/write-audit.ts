@@ -13,8 +13,9 @@ import {
 } from "./key-histories.ts";
 import { lossRanges, lostTimeMs, type LostWrite } from "./loss-ranges.ts";
 import { readBacks, type MemberReadBack } from "./read-backs.ts";
-import { createRollbackChecks, pointOf, rollbackEndMs, type RecoveryPoint } from "./recovery-point.ts";
+import { pointOf, rollbackEndMs, type RecoveryPoint } from "./recovery-point.ts";
 import type { WriteTotals } from "./result.ts";
+import { createRollbackChecks, type RollbackChecks } from "./rollback.ts";
 
 /** What happened to each write, according to all members whose keys could be read completely. */
 export interface WriteAudit extends Omit<KeyAnalysis, "lost"> {
@@ -43,10 +44,11 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
   const histories = keyHistories(entriesOf(ledger, "operation"));
   const memberReadBacks = readBacks(ledger, nodes);
   const violations = [...histories.violations, ...writesAfterMarker(ledger), ...describeMissingOperations(ledger)];
+  const isWorkloadValid = violations.length === 0;
+
   const recoveryPoint = pointOf(ledger, timeline, histories);
   const runbookStartMs = rollbackEndMs(ledger, timeline);
   const mayGoBack = ledger.header.plan.checks.some((plan) => plan.id === "revision-monotonic" && plan.mayGoBack);
-  const isWorkloadValid = violations.length === 0;
   const facts: Facts = {
     histories,
     isPreReset: (write) => mayGoBack && runbookStartMs !== null && write.sentAtMs < runbookStartMs,
@@ -54,18 +56,15 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
     runbookStartMs: runbookStartMs ?? Infinity,
     late: writesThatMayApplyLate(ledger, histories.writes),
   };
+
   const fullyReadMembers = isWorkloadValid ? memberReadBacks.filter((member) => member.complete) : [];
   const analysis = analyzeKeys(fullyReadMembers, facts);
   const rollback = createRollbackChecks(ledger, timeline, fullyReadMembers, facts);
-  const lostWrites = [...analysis.lost].map(([write, missingOn]): LostWrite => {
-    const isAfterRecoveryPoint = recoveryPoint.isAfter(write);
-    const rollbackProblem = isAfterRecoveryPoint ? rollback.whyNotRolledBack(write, missingOn) : null;
-    return { write, missingOn, afterRecoveryPoint: isAfterRecoveryPoint && rollbackProblem === null, rollbackProblem };
-  });
-  lostWrites.sort((a, b) => a.write.id - b.write.id);
+  const lostWrites = classifyLosses(analysis, recoveryPoint, rollback);
   const wasRolledBackByWrite = new Map(lostWrites.map((loss) => [loss.write, loss.afterRecoveryPoint]));
   const isExpectedLoss = (write: WriteEntry): boolean =>
     recoveryPoint.isAfter(write) && (wasRolledBackByWrite.get(write) ?? !rollback.survivedRunbook(write));
+
   // If the cluster serves on until a backup is restored, reads may see what the fault has deleted.
   const isUndone = (atMs: number): boolean =>
     runbookStartMs !== timeline.runbookStartedAtMs &&
@@ -75,6 +74,7 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
     ({ atMs, op, outcome }) => op === "get" && outcome === "acknowledged" && !isUndone(atMs),
   );
   const gaps = isWorkloadValid ? findReadBackGaps(ledger, memberReadBacks) : (["unexplained"] as const);
+
   const isComplete = gaps.length === 0;
   const wronglyLostKeys = new Set(lostWrites.filter((loss) => !loss.afterRecoveryPoint).map((loss) => loss.write.key));
   return {
@@ -98,6 +98,21 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
   };
 }
 
+/** Marks the losses that going back to the recovery point explains. Returns all losses, oldest first. */
+function classifyLosses(
+  analysis: KeyAnalysis,
+  recoveryPoint: RecoveryPoint,
+  rollback: RollbackChecks,
+): readonly LostWrite[] {
+  const lostWrites = [...analysis.lost].map(([write, missingOn]): LostWrite => {
+    const isAfterRecoveryPoint = recoveryPoint.isAfter(write);
+    const rollbackProblem = isAfterRecoveryPoint ? rollback.whyNotRolledBack(write, missingOn) : null;
+    return { write, missingOn, afterRecoveryPoint: isAfterRecoveryPoint && rollbackProblem === null, rollbackProblem };
+  });
+
+  return lostWrites.sort((a, b) => a.write.id - b.write.id);
+}
+
 function totalsOf(
   { writes }: WriteHistories,
   { anomalies, unknownLost }: KeyAnalysis,
@@ -111,10 +126,20 @@ function totalsOf(
   const unknown = countWrites("unknown");
   const outcomeCounts = { attempted: writes.length, acknowledged, refused: countWrites("refused"), unknown };
   if (!isComplete) {
-    const nullLosses = { lostGuaranteed: null, lostAfterRecoveryPoint: null, lostKeys: null };
-    const nullAnomalies = { resurrected: null, duplicated: null, unknownKept: null, unknownLost: null };
-    return { ...outcomeCounts, kept: null, lost: null, ...nullLosses, ...nullAnomalies };
+    return {
+      ...outcomeCounts,
+      kept: null,
+      lost: null,
+      lostGuaranteed: null,
+      lostAfterRecoveryPoint: null,
+      lostKeys: null,
+      resurrected: null,
+      duplicated: null,
+      unknownKept: null,
+      unknownLost: null,
+    };
   }
+
   return {
     ...outcomeCounts,
     kept: acknowledged - lostWrites.length,
@@ -176,14 +201,17 @@ function diagnoseRead(
     );
   const valueSeen = valueHash === null ? null : { valueHash, revision: read.revision ?? "" };
   const verdict = explainKey({ key, writes }, valueSeen);
+
   // Before the runbook starts, no write may be lost or change its revision.
   const isBeforeRunbook = read.atMs < facts.runbookStartMs;
   const missedWrite = verdict.lost.find((write) => isBeforeRunbook || !isExpectedLoss(write)) ?? null;
   if (verdict.phantom) return { read, kind: "foreign", missedWrite };
   if (verdict.refusedButApplied !== null) return { read, kind: "refused", missedWrite: null };
   if (missedWrite !== null) return { read, kind: valueSeen === null ? "absent" : "old", missedWrite };
+
   const { rewritten } = verdict;
-  return rewritten !== null && read.revision !== null && (isBeforeRunbook || !facts.isPreReset(rewritten))
-    ? { read, kind: "rewritten", missedWrite: rewritten }
-    : null;
+  if (rewritten === null || read.revision === null) return null;
+
+  const mayHaveNewRevision = !isBeforeRunbook && facts.isPreReset(rewritten);
+  return mayHaveNewRevision ? null : { read, kind: "rewritten", missedWrite: rewritten };
 }

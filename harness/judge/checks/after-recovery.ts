@@ -1,7 +1,6 @@
 /** Checks for problems after the recovery: damage that remains, a panic, an old member that rejoins, or a failing upgrade. */
-import { unique } from "../../core/index.ts";
-import type { ClusterProbeEntry, EntryOf, MemberStatus, OldDataEntry } from "../../ledger/index.ts";
-import { restartEndEntry, statusOf } from "../../measure/index.ts";
+import type { EntryOf } from "../../ledger/index.ts";
+import { restartEndEntry } from "../../measure/index.ts";
 import {
   failed,
   inconclusive,
@@ -11,11 +10,11 @@ import {
   skipped,
   FULL_RUNS,
   type Checks,
-  type CheckResult,
 } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { restartGapReason, type Gap, type DataGap } from "../gaps.ts";
-import { quietPeriodsEndMs, quietPeriods } from "./quiet-periods.ts";
+import { judgeOldData } from "./old-data.ts";
+import { quietPeriodsEndMs } from "./quiet-periods.ts";
 
 export const AFTER_RECOVERY_CHECKS = {
   /** A check counts against the runbook only if it held before the fault. */
@@ -27,16 +26,14 @@ export const AFTER_RECOVERY_CHECKS = {
     parameters: ({ userChecks: names = [] }) => (names.length === 0 ? null : { names }),
     judge: ({ all, ledger, timeline }, { names }) => {
       if (timeline.steadyAgainSinceMs === null) return notRecoveredResult();
+
       const resultOf = (name: string, when: string) =>
         all("user-check").find((entry) => entry.name === name && entry.when === when);
       const results = names.map((name) =>
         resultOf(name, "before")?.holds === true ? resultOf(name, "after") : undefined,
       );
-      const details = results.map((result, index) => {
-        const state =
-          result?.holds === true ? "holds" : result?.holds === false ? "no longer holds" : "was not checked";
-        return `"${names[index]}" ${state}${result?.detail ? `: ${result.detail}` : ""}`;
-      });
+      const details = names.map((name, index) => describeUserCheck(name, results[index]));
+
       const failure = results.find((result) => result?.holds === false);
       if (failure !== undefined) {
         return failed(`Your check ${details[results.indexOf(failure)]}.`, details, {
@@ -44,13 +41,16 @@ export const AFTER_RECOVERY_CHECKS = {
           untilMs: failure.atMs,
         });
       }
-      return results.every((result) => result?.holds === true)
-        ? passed(`Your checks hold: ${names.join("; ")}.`, details)
-        : inconclusive("Not all of your checks ran before the fault and after the recovery.", details, [
-            restartGapReason(ledger),
-          ]);
+      if (results.every((result) => result?.holds === true)) {
+        return passed(`Your checks hold: ${names.join("; ")}.`, details);
+      }
+
+      return inconclusive("Not all of your checks ran before the fault and after the recovery.", details, [
+        restartGapReason(ledger),
+      ]);
     },
   },
+
   /** Applies to faults that do not stop the cluster from serving, such as a fragmented database. */
   "damage-repaired": {
     proves: "The fault's damage is gone after the recovery.",
@@ -80,6 +80,7 @@ export const AFTER_RECOVERY_CHECKS = {
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
       if (nodes.length === 0) return inconclusive("No node is recorded.");
       if (sinceMs === null) return notRecoveredResult();
+
       const untilMs = quietPeriodsEndMs(evidence);
       const candidateLines = all("log-line").filter((entry) => entry.atMs >= sinceMs && entry.notBeforeMs <= untilMs);
       const certainLines = candidateLines.filter((entry) => entry.notBeforeMs >= sinceMs && entry.atMs <= untilMs);
@@ -87,6 +88,7 @@ export const AFTER_RECOVERY_CHECKS = {
       if (certainLines.length > 0) {
         return failed(`${certainLines.length} fatal lines were logged after the recovery.`, certainLines.map(describe));
       }
+
       const dataGaps = [
         ...candidateLines.map((entry): DataGap => ({
           description: `possibly outside that period: ${describe(entry)}`,
@@ -94,6 +96,7 @@ export const AFTER_RECOVERY_CHECKS = {
         })),
         ...nodes.flatMap((node) => findLogScanGap(evidence, node, sinceMs) ?? []),
       ];
+
       return dataGaps.length > 0
         ? inconclusiveDueTo("It is not known whether a fatal line was logged after the recovery.", dataGaps)
         : passed(`No fatal line or panic in the logs of ${nodes.length} members after the recovery.`);
@@ -110,45 +113,7 @@ export const AFTER_RECOVERY_CHECKS = {
     reason:
       "A member that starts with the data of a removed member exits once it contacts an active member; one that was never removed would rejoin with stale data.",
     source: "https://etcd.io/docs/v3.6/op-guide/runtime-configuration/",
-    judge: (evidence) => {
-      const { all, nodes } = evidence;
-      const entries = all("old-data");
-      const [firstEntry] = entries;
-      if (firstEntry === undefined) {
-        return inconclusive("No lost member was started on its old data.", [], [restartGapReason(evidence.ledger)]);
-      }
-      if (firstEntry.event === "none") return skipped(`No old data was tried: ${firstEntry.detail}.`);
-      const baselineProbe = quietPeriods(evidence).at(-1)?.probes.at(-1);
-      const revived = unique(entries.flatMap(({ event, node }) => (event === "in-use" ? [] : (node ?? []))));
-      const harm = unique(oldDataHarm(evidence, revived, baselineProbe));
-      if (harm.length > 0) return failed("A member with old data became active again or disrupted the others.", harm);
-      const errors = entries.flatMap(({ detail, event, node }) => (event === "failed" ? [`${node}: ${detail}`] : []));
-      if (errors.length > 0) return inconclusive(`Old data could not be tried: ${errors.join("; ")}.`);
-      const stillStartingNodes = revived.filter(
-        (node) => entries.findLast((entry) => entry.node === node)?.event === "starting",
-      );
-      if (stillStartingNodes.length > 0 || baselineProbe === undefined) {
-        return inconclusive("The test of the old data did not finish.", stillStartingNodes);
-      }
-      const otherNodes = nodes.filter((node) => !revived.includes(node));
-      const silentNodes = otherNodes.filter((node) => !statusOf(all("old-data-probe").at(-1), node)?.members);
-      if (revived.length > 0 && (silentNodes.length > 0 || otherNodes.length === 0)) {
-        return inconclusive("Not every other member answered the last probe.", silentNodes);
-      }
-      const starts = all("process").filter(({ event }) => event === "started");
-      const didStart = ({ atMs, node, process }: OldDataEntry): boolean =>
-        starts.some((start) => start.atMs >= atMs && start.node === node && start.process === process);
-      if (!entries.filter(({ event }) => event === "starting").every(didStart)) {
-        return inconclusive("The ledger does not show that a process was started with the old data.");
-      }
-      const results = entries
-        .filter(({ event }) => event !== "starting")
-        .map((entry) => judgeOldMember(evidence, entry));
-      const undecidedResults = results.filter(({ outcome }) => outcome !== "passed");
-      return undecidedResults.length > 0
-        ? inconclusive(undecidedResults.map(({ summary }) => summary).join(" "))
-        : passed(`${results.map(({ summary }) => summary).join(" ")} The other members were not affected.`);
-    },
+    judge: judgeOldData,
   },
 
   /** Fails only if a member exits with a fatal error on the new version. A slow member makes it inconclusive. */
@@ -161,27 +126,35 @@ export const AFTER_RECOVERY_CHECKS = {
     judge: ({ all, ledger }) => {
       const upgrade = all("upgrade").at(-1);
       if (upgrade === undefined) return inconclusive("The upgrade was not attempted.", [], [restartGapReason(ledger)]);
+
       const { members, skipReason } = upgrade;
       if (skipReason !== null) return skipped(`Upgrade not checked: ${skipReason}.`);
+
       const { programs } = ledger.header.environment;
       const newProgram = programs.find(({ name }) => name.endsWith("-next"));
       const oldProgram = programs.find(({ name }) => `${name}-next` === newProgram?.name);
       if (newProgram === undefined || oldProgram === undefined) {
         return inconclusive("The ledger does not show which version was tried.");
       }
+
       const newRelease = `${oldProgram.name} ${newProgram.version}`;
       const crashedMembers = members.filter(
-        ({ fatalLine, isRunning }) => !isRunning && fatalLine !== null && !HOST_ERROR_PATTERN.test(fatalLine),
+        ({ fatalLine, isRunning }) => !isRunning && fatalLine !== null && !isHostError(fatalLine),
       );
+
       // If the harness failed to restart a lost member on its old data, it may have left a data folder missing.
       const oldDataTestFailed = all("old-data").some(({ event }) => event === "failed");
       if (crashedMembers.length > 0 && !oldDataTestFailed) {
+        const crashedNodes = crashedMembers.map(({ node }) => node).join(", ");
+        const error = extractErrorField(crashedMembers[0]?.fatalLine ?? "");
+        const oldMinorVersion = oldProgram.version.split(".", 2).join(".");
         return failed(
-          `The recovered cluster cannot be upgraded: ${newRelease} does not start on the data of ${crashedMembers.map(({ node }) => node).join(", ")} (${extractErrorField(crashedMembers[0]?.fatalLine ?? "")}), and ${oldProgram.version} did. ` +
-            `Before an upgrade, run all members with the latest ${oldProgram.version.split(".", 2).join(".")} release, and drill again with it.`,
+          `The recovered cluster cannot be upgraded: ${newRelease} does not start on the data of ${crashedNodes} (${error}), and ${oldProgram.version} did. ` +
+            `Before an upgrade, run all members with the latest ${oldMinorVersion} release, and drill again with it.`,
           crashedMembers.map(({ fatalLine, node }) => `${node}: ${fatalLine}`),
         );
       }
+
       const uncertainties = members.flatMap(({ fatalLine, node, isRunning, write }) => {
         if (!isRunning) return `${node} has ended: ${fatalLine ?? "its log does not say why"}`;
         return write === "acknowledged" ? [] : `${node} took no write in time`;
@@ -192,6 +165,13 @@ export const AFTER_RECOVERY_CHECKS = {
     },
   },
 } satisfies Partial<Checks>;
+
+function describeUserCheck(name: string, result: EntryOf<"user-check"> | undefined): string {
+  const detail = result?.detail ? `: ${result.detail}` : "";
+  if (result?.holds === true) return `"${name}" holds${detail}`;
+  if (result?.holds === false) return `"${name}" no longer holds${detail}`;
+  return `"${name}" was not checked${detail}`;
+}
 
 /** How often the members' logs are read. Must equal the interval in harness/drill/log-watch.ts. */
 const LOG_POLL_INTERVAL_MS = 500;
@@ -204,6 +184,7 @@ function findLogScanGap(evidence: Evidence, node: string, sinceMs: number): Data
   if (scan === undefined) return makeGap("its log was not scanned");
   if (scan.reason !== null) return makeGap(scan.reason);
   if (scan.bytes === 0) return makeGap("its log is empty, so it is not what the member wrote");
+
   const restartEnd = restartEndEntry(ledger);
   const untilMs = quietPeriodsEndMs(evidence);
   // The log scan must last until the restart and the last probe have ended. One poll interval is tolerated.
@@ -211,88 +192,22 @@ function findLogScanGap(evidence: Evidence, node: string, sinceMs: number): Data
     scan.untilMs < Math.max(restartEnd?.atMs ?? 0, untilMs - LOG_POLL_INTERVAL_MS) ||
     [...all("service-probe"), ...all("cluster-probe")].some(({ atMs }) => atMs > scan.untilMs && atMs <= untilMs);
   if (scan.fromMs > sinceMs || scanEndsEarly) return makeGap("its log was not scanned from convergence until the end");
+
   // If the rolling restart did not finish, the member could still have panicked later.
   return restartEnd ? null : makeGap("its log does not cover a complete restart", restartGapReason(ledger));
 }
 
-function judgeOldMember({ all, nodes }: Evidence, { event, node, refusals, isRunning }: OldDataEntry): CheckResult {
-  if (event === "nothing-to-start") return passed(`On ${node} there was nothing to start: it is fenced.`);
-  if (event === "in-use") {
-    return nodes.includes(node ?? "")
-      ? passed(`${node} was in use again, as one of the recovered members.`)
-      : inconclusive(`On ${node} a process was already running that is not a listed member.`);
-  }
-  const subject = `The old data of ${node}`;
-  if (refusals.length > 0) {
-    return isRunning === false || all("old-data").filter((entry) => entry.isRunning).length === 1
-      ? passed(`${subject} was refused, as its log shows.`)
-      : inconclusive(
-          `${subject} was refused by one member, but still runs, and may form a majority with other old members.`,
-        );
-  }
-  const probe = all("old-data-probe").at(-1);
-  const write = probe?.attempts.find((entry) => entry.node === node)?.write;
-  // A refused write counts only if the member was running and responding, since a closed port refuses writes too.
-  return statusOf(probe, node ?? "")?.answered && isRunning && write === "refused"
-    ? passed(`${subject} did not rejoin: it ran and refused a write.`)
-    : inconclusive(
-        `${subject} did not rejoin, but logged no refusal, so it is not known whether the cluster would refuse it.`,
-      );
-}
+/** Fatal errors that are caused by the host rather than by the member's data. */
+const HOST_ERRORS = [
+  "address already in use",
+  "no space left on device",
+  "too many open files",
+  "cannot allocate memory",
+];
 
-/** Describes the harm done by lost members restarted on pre-fault data. `before` is the last probe before that. */
-function* oldDataHarm(evidence: Evidence, revived: readonly string[], before?: ClusterProbeEntry): Generator<string> {
-  for (const { attempts, statuses } of evidence.all("old-data-probe")) {
-    for (const { node, read, write } of attempts) {
-      if (write === "acknowledged") yield `a write through ${node} was acknowledged`;
-      if (read === "acknowledged") yield `a read through ${node} was answered`;
-    }
-    const otherStatuses = [...statuses, ...(before?.statuses ?? [])].filter(({ node }) => !revived.includes(node));
-    for (const status of statuses) {
-      if (revived.includes(status.node)) yield* describeRejoinOrSplitBrain(status, otherStatuses, evidence);
-      else yield* describeMemberChanges(status, statusOf(before, status.node) ?? status);
-    }
-  }
+function isHostError(line: string): boolean {
+  return HOST_ERRORS.some((error) => line.toLowerCase().includes(error));
 }
-
-/** Reports a lost member, restarted on pre-fault data, that has a leader: it rejoined or formed its own cluster. */
-function describeRejoinOrSplitBrain(
-  revivedStatus: MemberStatus,
-  otherStatuses: readonly MemberStatus[],
-  { unsupported }: Evidence,
-): string[] {
-  const { clusterId, leaderId, memberId, node } = revivedStatus;
-  const supportsClusterId = unsupported["cluster-id"] === undefined;
-  if ((supportsClusterId && clusterId === null) || leaderId === null || memberId === null) return [];
-  const isInLiveMemberList = otherStatuses.some(
-    (status) => status.members?.some((member) => member.memberId === memberId) === true,
-  );
-  const isSameCluster = !supportsClusterId || otherStatuses.some((status) => status.clusterId === clusterId);
-  const leaderClause = `with a leader, ${leaderId}`;
-  return isInLiveMemberList && isSameCluster
-    ? [
-        `${node} is the listed member ${memberId} of the cluster${supportsClusterId ? ` ${clusterId}` : ""}, ${leaderClause}`,
-      ]
-    : [
-        `${node} is the member ${memberId} of a separate cluster${supportsClusterId ? ` with the id ${clusterId}` : ""}, ${leaderClause}`,
-      ];
-}
-
-function* describeMemberChanges(status: MemberStatus, previous: MemberStatus): Generator<string> {
-  if (status.clusterId !== null && previous.clusterId !== null && status.clusterId !== previous.clusterId) {
-    yield `${status.node} was in cluster ${previous.clusterId} and is in ${status.clusterId}`;
-  }
-  const [oldIds, newIds] = [previous, status].map(({ members }) => members?.map((member) => member.memberId).sort());
-  if (oldIds && newIds && oldIds.join() !== newIds.join()) {
-    yield `${status.node} listed ${oldIds.join(", ")} and lists ${newIds.join(", ")}`;
-  }
-  if (status.revision !== null && previous.revision !== null && BigInt(status.revision) < BigInt(previous.revision)) {
-    yield `the revision of ${status.node} went back from ${previous.revision} to ${status.revision}`;
-  }
-}
-
-/** Matches fatal errors that are caused by the host rather than by the member's data. */
-const HOST_ERROR_PATTERN = /address already in use|no space left on device|too many open files|cannot allocate memory/i;
 
 function extractErrorField(line: string): string {
   return /"error":"((?:[^"\\]|\\.)*)"/.exec(line)?.[1] ?? line;

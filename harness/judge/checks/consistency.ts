@@ -1,14 +1,14 @@
 /** Checks that members agree, keep their data over a restart, and are linearizable. */
-import { plural } from "../../core/index.ts";
-import { isFirstOfRequest, type EntryOf, type StoredKey, type OperationEntry } from "../../ledger/index.ts";
+import type { StoredKey, OperationEntry, ReadBackPass } from "../../ledger/index.ts";
 import { compareHashes } from "../../measure/index.ts";
 import { inconclusive, notRecoveredResult, passed, proven, skipped, FULL_RUNS, type Checks } from "../check.ts";
 import { printable, type Evidence } from "../evidence.ts";
 import type { Gap } from "../gaps.ts";
 import type { WriteEntry } from "../key-histories.ts";
-import { buildHistory, checkLinearizability, minimalCounterexample, type Epoch } from "../linearizability.ts";
+import { checkLinearizability, minimalCounterexample } from "../linearizability.ts";
 import { READ_BACK_PASSES, type MemberReadBack } from "../read-backs.ts";
-import { revisionOf, type Revision } from "../revision.ts";
+import { buildHistory, type Epoch } from "../register-history.ts";
+import { judgeRevisionOrder } from "./revision-order.ts";
 
 const MAX_COUNTEREXAMPLES = 5;
 
@@ -26,16 +26,19 @@ export const CONSISTENCY_CHECKS = {
       if (evidence.audit.violations.length > 0) {
         return inconclusive("The ledger is inconsistent, so linearizability was not checked.");
       }
+
       const { injectedAtMs, runbookStartedAtMs, runbookEndedAtMs, steadyAgainSinceMs } = evidence.timeline;
       const disruptedAtMs = Math.min(injectedAtMs ?? Infinity, runbookStartedAtMs ?? Infinity);
       const epochs: Epoch[] = [
         { name: "before the fault", fromMs: -Infinity, untilMs: disruptedAtMs, durableFromMs: -Infinity },
       ];
+
       // Writes from before the runbook's end have an unknown effect, because a restore may have dropped them.
       const durableFromMs = runbookEndedAtMs ?? Infinity;
       if (steadyAgainSinceMs !== null) {
         epochs.push({ name: "after convergence", fromMs: steadyAgainSinceMs, untilMs: Infinity, durableFromMs });
       }
+
       const epochResults = epochs.map((epoch) => checkEpoch(evidence, epoch));
       const violations = epochResults.flatMap((result) => result.counterexamples);
       const undecidedCount = epochResults.reduce((sum, result) => sum + result.undecided, 0);
@@ -44,6 +47,7 @@ export const CONSISTENCY_CHECKS = {
       if (violations.length > 0) {
         return proven(`${violations.length} histories have no order that explains their reads.`, examples);
       }
+
       const epochsWithNoRead = epochResults.filter((result) => result.keys === 0).map(({ epoch }) => epoch.name);
       if (epochsWithNoRead.length > 0) return inconclusive(`No read was answered ${epochsWithNoRead.join(" or ")}.`);
       if (undecidedCount > 0) return inconclusive(`${undecidedCount} histories are too large to be searched.`);
@@ -64,36 +68,20 @@ export const CONSISTENCY_CHECKS = {
     appliesTo: FULL_RUNS,
     judge: ({ audit, unsupported, nodes, plan }) => {
       const noHashReason = unsupported["state-hash"];
-      const differences: string[] = [];
+      let differences: string[] = [];
       const uncertainties: string[] = [];
       const gaps: Gap[] = [];
       for (const pass of READ_BACK_PASSES) {
         const members = audit.readBacks.filter((readBack) => readBack.pass === pass);
         const completeReadBacks = members.filter((member) => member.complete);
-        const [firstMember, ...otherMembers] = completeReadBacks;
-        if (otherMembers.length === 0 || completeReadBacks.length < members.length) {
+        if (completeReadBacks.length < 2 || completeReadBacks.length < members.length) {
           uncertainties.push(`${pass}: not every member was read back`);
         }
+
         const readBackGaps = members.flatMap(({ gap }) => gap ?? []);
         gaps.push(...readBackGaps);
-        // All members must report the same revision for the harness's last write (`marker`), which happened once.
-        for (const { marker, node } of completeReadBacks) {
-          if (marker !== null && marker.storedRev !== marker.ackedRev) {
-            differences.push(
-              `the marker write ${pass}: acknowledged at revision ${marker.ackedRev}, held at ${marker.storedRev} on ${node}`,
-            );
-          }
-        }
-        for (const { lacksMarker, node } of members) {
-          if (lacksMarker) differences.push(`the marker write ${pass}: ${node} reached its revision, but lacks it`);
-        }
-        for (const other of otherMembers) {
-          for (const [key, left, right] of differingKeys(firstMember ?? other, other)) {
-            differences.push(
-              `${printable(key)} ${pass}: ${keyText(left)} on ${firstMember?.node}, ${keyText(right)} on ${other.node}`,
-            );
-          }
-        }
+        differences = differences.concat(markerDifferences(members), keyDifferences(completeReadBacks, pass));
+
         const { differ, comparable } = compareHashes(members);
         if (differ) {
           differences.push(`${pass}: the members' own hashes differ`);
@@ -102,6 +90,7 @@ export const CONSISTENCY_CHECKS = {
           if (readBackGaps.length === 0) gaps.push("unexplained");
         }
       }
+
       if (differences.length > 0) return proven("Members hold different data.", differences);
       if (plan.steadyState.voters === 1) return skipped("A cluster of one member: there is nothing to compare.");
       if (uncertainties.length > 0 || nodes.length < 2) {
@@ -111,6 +100,7 @@ export const CONSISTENCY_CHECKS = {
           nodes.length < 2 ? [] : gaps,
         );
       }
+
       const hashClause =
         noHashReason === undefined ? " and by their own hashes" : `; they have no hashes (${noHashReason})`;
       return passed(`All ${nodes.length} members have the same data, key by key${hashClause}.`);
@@ -127,25 +117,35 @@ export const CONSISTENCY_CHECKS = {
     judge: ({ audit, nodes }) => {
       const { readBacks, violations } = audit;
       if (violations.length > 0) return inconclusive("The ledger is inconsistent, so no state was compared.");
-      const [unreadNodes, lateChanges, provenChanges]: [string[], string[], string[]] = [[], [], []];
+
+      const unreadNodes: string[] = [];
+      const lateChanges: string[] = [];
+      const provenChanges: string[] = [];
       for (const node of nodes) {
         const [firstRead, secondRead] = readBacks.filter((readBack) => readBack.node === node && readBack.complete);
         if (firstRead === undefined || secondRead === undefined) {
           unreadNodes.push(`${node}: not read back whole both before and after`);
           continue;
         }
-        for (const [key, previous, current] of differingKeys(firstRead, secondRead)) {
+
+        for (const { key, left: previous, right: current } of differingKeys(firstRead, secondRead)) {
           const write = audit.histories.byKey.get(key)?.writes.at(-1);
           const mayBeLateWrite =
             write !== undefined && audit.late.has(write) && produces(write, current) && !produces(write, previous);
           const change = `${printable(key)} on ${node}: ${keyText(previous)} before the restart, ${keyText(current)} after it`;
-          (mayBeLateWrite ? lateChanges : provenChanges).push(change);
+          if (mayBeLateWrite) {
+            lateChanges.push(change);
+          } else {
+            provenChanges.push(change);
+          }
         }
       }
+
       if (provenChanges.length > 0) return proven("The restart changed the members' data.", provenChanges);
       if (lateChanges.length > 0) {
         return inconclusive("What differs may be writes that got no reply and were applied late.", lateChanges);
       }
+
       const gaps = readBacks.flatMap(({ gap }) => gap ?? []);
       return unreadNodes.length > 0 || nodes.length === 0
         ? inconclusive("It is not known whether the members kept their data over the restart.", unreadNodes, gaps)
@@ -167,45 +167,49 @@ export const CONSISTENCY_CHECKS = {
     parameters: ({ membership }) => ({ mayGoBack: membership.revisionMayGoBack }),
     needs: "revisions",
     ignoresUnansweredWrites: true,
-    judge: (evidence, { mayGoBack }) => {
-      const { timeline, all } = evidence;
-      const recoveryStartMs = evidence.audit.rollbackEndMs ?? timeline.injectedAtMs;
-      if (recoveryStartMs === null) return inconclusive("No fault was injected.");
-      const { isUndone, recoveryPointRevision } = evidence.audit;
-      // A store that the fault has emptied counts from 1, which is not the runbook's doing.
-      const acks = acknowledgedRevisions(evidence).filter(
-        ({ by, revision }) => !isUndone(by.atMs) || revision > revisionOf(recoveryPointRevision ?? "0"),
-      );
-      const acksBefore = acks.filter(({ by }) => by.atMs < recoveryStartMs);
-      const acksAfter = acks.filter((ack) => sentAt(ack) >= recoveryStartMs);
-      const maxBefore = acksBefore.reduce<Revision | null>((a, { revision: b }) => (a === null || b > a ? b : a), null);
-      const violations = mayGoBack ? [...orderErrors(acksBefore), ...orderErrors(acksAfter)] : orderErrors(acks);
-      if (violations.length > 0) {
-        const note = mayGoBack ? ", other than when the runbook began, as the drill declares" : "";
-        return proven(`The revision went back or was reused ${plural(violations.length, "time")}${note}.`, violations);
-      }
-      if (maxBefore === null) return inconclusive("No write was acknowledged before the runbook began.");
-      if (!all("marker").some((marker) => marker.revision !== null)) {
-        return inconclusive("No marker write was acknowledged after the recovery.", [], evidence.audit.gaps);
-      }
-      const acksThatWentBack = acksAfter.filter(
-        (ack) => ack.revision < maxBefore || (ack.revision === maxBefore && ack.makesRevision),
-      );
-      if (acksThatWentBack.length === 0) {
-        return passed(
-          `All ${acks.length} revisions are in order; the ${acksAfter.length} after the runbook began are above the previous maximum, ${maxBefore}.`,
-        );
-      }
-      const summary = `The revision went back, as the drill declares: ${acksThatWentBack.length} revisions are not above ${maxBefore}.`;
-      return { ...passed(summary), allowed: "The revision went back, as the drill allows." };
-    },
+    judge: judgeRevisionOrder,
   },
 } satisfies Partial<Checks>;
+
+/** All members must report the same revision for the harness's last write (`marker`), which happened once. */
+function markerDifferences(members: readonly MemberReadBack[]): string[] {
+  const differences: string[] = [];
+  for (const { complete, marker, node, pass } of members) {
+    if (complete && marker !== null && marker.storedRev !== marker.ackedRev) {
+      differences.push(
+        `the marker write ${pass}: acknowledged at revision ${marker.ackedRev}, held at ${marker.storedRev} on ${node}`,
+      );
+    }
+  }
+
+  for (const { lacksMarker, node, pass } of members) {
+    if (lacksMarker) differences.push(`the marker write ${pass}: ${node} reached its revision, but lacks it`);
+  }
+
+  return differences;
+}
+
+/** Compares the first member with each of the others. */
+function keyDifferences([first, ...others]: readonly MemberReadBack[], pass: ReadBackPass): string[] {
+  if (first === undefined) return [];
+
+  const differences: string[] = [];
+  for (const other of others) {
+    for (const { key, left, right } of differingKeys(first, other)) {
+      differences.push(
+        `${printable(key)} ${pass}: ${keyText(left)} on ${first.node}, ${keyText(right)} on ${other.node}`,
+      );
+    }
+  }
+
+  return differences;
+}
 
 function checkEpoch({ audit: { histories }, all }: Evidence, epoch: Epoch) {
   const answeredReads = all("operation").filter(({ op, outcome }) => op === "get" && outcome === "acknowledged");
   const epochReads = answeredReads.filter(({ atMs, sentAtMs }) => sentAtMs >= epoch.fromMs && atMs < epoch.untilMs);
   const readsByKey = Map.groupBy(epochReads, ({ key }) => key);
+
   const counterexamples: string[][] = [];
   const failedKeys = new Set<string>();
   let undecidedCount = 0;
@@ -214,7 +218,9 @@ function checkEpoch({ audit: { histories }, all }: Evidence, epoch: Epoch) {
     const verdict = checkLinearizability(history);
     if (verdict === "undecided") undecidedCount++;
     if (verdict !== "not-linearizable") return;
+
     for (const key of keys) failedKeys.add(key);
+
     const ids = counterexamples.length < MAX_COUNTEREXAMPLES ? minimalCounterexample(history).map(({ id }) => id) : [];
     const isInCounterexample = ({ id, key, op, transaction }: OperationEntry): boolean =>
       ids.includes(id) || (op !== "get" && ids.includes(transaction ?? id) && keys.includes(key));
@@ -222,17 +228,23 @@ function checkEpoch({ audit: { histories }, all }: Evidence, epoch: Epoch) {
     const lines = counterexampleOps.sort((a, b) => a.sentAtMs - b.sentAtMs).map((op) => `  ${describeOp(op)}`);
     counterexamples.push([`${epoch.name}, no order of these:`, ...lines]);
   };
+
   for (const key of readsByKey.keys()) checkKeys([key]);
+
   for (const parts of histories.transactions.values()) {
     const keys = parts.map((part) => part.key).filter((key) => readsByKey.has(key) && !failedKeys.has(key));
     if (keys.length > 1) checkKeys(keys);
   }
+
   return { epoch, keys: readsByKey.size, undecided: undecidedCount, counterexamples };
 }
 
 function describeOp({ id, key, op, node, sentAtMs, atMs, outcome, valueHash, transaction }: OperationEntry): string {
   const value = valueHash?.slice(0, SHOWN_HASH_DIGITS);
-  const write = `${op} ${id}${transaction === null ? "" : ` of transaction ${transaction}`}${value ? ` of ${value}` : ""}`;
+  const transactionClause = transaction === null ? "" : ` of transaction ${transaction}`;
+  const valueClause = value ? ` of ${value}` : "";
+  const write = `${op} ${id}${transactionClause}${valueClause}`;
+
   const description = op === "get" ? `read ${id} found ${value ?? "nothing"}` : write;
   const endTimeOrOutcome = outcome === "acknowledged" ? atMs.toFixed(1) : outcome;
   return `${printable(key)}: ${description}, through ${node}, ${sentAtMs.toFixed(1)} to ${endTimeOrOutcome} ms`;
@@ -241,8 +253,9 @@ function describeOp({ id, key, op, node, sentAtMs, atMs, outcome, valueHash, tra
 function* differingKeys(member: MemberReadBack, other: MemberReadBack) {
   if (member.stored === other.stored) return;
   for (const key of new Set([...member.stored.keys(), ...other.stored.keys()])) {
-    const [left, right] = [member.stored.get(key), other.stored.get(key)];
-    if (left?.valueHash !== right?.valueHash || left?.revision !== right?.revision) yield [key, left, right] as const;
+    const left = member.stored.get(key);
+    const right = other.stored.get(key);
+    if (left?.valueHash !== right?.valueHash || left?.revision !== right?.revision) yield { key, left, right };
   }
 }
 
@@ -257,77 +270,4 @@ function keyText(storedKey: StoredKey | undefined): string {
   return storedKey.revision === null
     ? `the value ${storedKey.valueHash.slice(0, SHOWN_HASH_DIGITS)}`
     : `revision ${storedKey.revision}`;
-}
-
-function acknowledgedRevisions({ all }: Evidence): readonly AcknowledgedRevision[] {
-  const operations = all("operation");
-  const transactionsWithPut = new Set(operations.map(({ op, transaction }) => (op === "put" ? transaction : null)));
-  const makesRevision = ({ op, transaction }: OperationEntry): boolean =>
-    transaction === null ? op === "put" : transactionsWithPut.has(transaction);
-  const acks: AcknowledgedRevision[] = [];
-  for (const op of operations) {
-    if (op.op === "get" || op.outcome !== "acknowledged" || op.revision === null || !isFirstOfRequest(op)) continue;
-    acks.push({ by: op as WriteEntry, revision: revisionOf(op.revision), makesRevision: makesRevision(op) });
-  }
-  for (const marker of all("marker")) {
-    if (marker.revision !== null) acks.push({ by: marker, revision: revisionOf(marker.revision), makesRevision: true });
-  }
-  return acks;
-}
-
-/** An acknowledged write and its revision. The field `by` is the write's ledger entry. */
-interface AcknowledgedRevision {
-  readonly by: WriteEntry | EntryOf<"marker">;
-  readonly revision: Revision;
-  /** Whether the write must have created a new revision. False for a delete, since its key may have been missing. */
-  readonly makesRevision: boolean;
-}
-
-/** Returns when a write was sent. For a `marker` write, the reply time is close enough: no other write overlaps it. */
-function sentAt({ by: entry }: AcknowledgedRevision): number {
-  return entry.kind === "marker" ? entry.atMs : entry.sentAtMs;
-}
-
-/** Names a write for a message. All writes of a transaction get the same name, so that they are reported once. */
-function writeLabel({ by: entry }: AcknowledgedRevision): string {
-  if (entry.kind === "marker") return `the marker write ${entry.pass}`;
-  return entry.transaction === null ? `operation ${entry.id}` : `transaction ${entry.id}`;
-}
-
-/**
- * Finds writes whose revision is too low. A write that is sent after another was acknowledged must get a higher
- * revision.
- */
-function orderErrors(acks: readonly AcknowledgedRevision[]): readonly string[] {
-  const acksByReplyTime = acks.toSorted((a, b) => a.by.atMs - b.by.atMs);
-  const violations: string[] = [];
-  let replyIndex = 0;
-  let highestPriorAck: AcknowledgedRevision | null = null;
-  for (const ack of acks.toSorted((a, b) => sentAt(a) - sentAt(b))) {
-    for (let earlierAck = acksByReplyTime[replyIndex]; earlierAck !== undefined && earlierAck.by.atMs < sentAt(ack);) {
-      if (highestPriorAck === null || earlierAck.revision > highestPriorAck.revision) highestPriorAck = earlierAck;
-      earlierAck = acksByReplyTime[++replyIndex];
-    }
-    if (highestPriorAck === null) continue;
-    if (ack.revision > highestPriorAck.revision) continue;
-    // Equal revisions are fine for deleting a missing key. Two puts with the same revision are reported separately.
-    if (ack.revision === highestPriorAck.revision && (!ack.makesRevision || highestPriorAck.makesRevision)) continue;
-    violations.push(
-      `${writeLabel(ack)} has revision ${ack.revision}, and ${writeLabel(highestPriorAck)} before it had ${highestPriorAck.revision}`,
-    );
-  }
-  return [...violations, ...findReusedRevisions(acks)];
-}
-
-function findReusedRevisions(acks: readonly AcknowledgedRevision[]): readonly string[] {
-  const sortedAcks = acks.filter((ack) => ack.makesRevision);
-  sortedAcks.sort((a, b) => (a.revision < b.revision ? -1 : a.revision > b.revision ? 1 : 0));
-  const collidingAcks = sortedAcks.filter(
-    ({ revision }, index) =>
-      sortedAcks[index - 1]?.revision === revision || sortedAcks[index + 1]?.revision === revision,
-  );
-  const byRevision = Map.groupBy(collidingAcks, ({ revision }) => revision);
-  return [...byRevision].map(
-    ([revision, group]) => `${group.map(writeLabel).join(" and ")} share revision ${revision}`,
-  );
 }

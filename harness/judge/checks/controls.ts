@@ -3,7 +3,16 @@ import { formatMs, unique } from "../../core/index.ts";
 import type { CheckId, LedgerEntry } from "../../ledger/index.ts";
 import { endsRecoveryWait, longestProbeGap, healthWithoutRunbook, type Recovery } from "../../measure/index.ts";
 import { spanAfterFault } from "../blame.ts";
-import { broken, failed, inconclusive, passed, type Checks, type CheckResult } from "../check.ts";
+import {
+  broken,
+  failed,
+  inconclusive,
+  passed,
+  type Checks,
+  type CheckResult,
+  type CheckRunner,
+  type PlanOf,
+} from "../check.ts";
 import { couldNotRun, findStoppingStep, type Evidence } from "../evidence.ts";
 import { isBeyondRpo } from "./data.ts";
 
@@ -21,11 +30,13 @@ export const CONTROL_CHECKS = {
       const { status, waitCompleted } = recovery;
       const waitSpan = spanAfterFault(evidence);
       if (status === null || injectedAtMs === null) return inconclusive("The control did not start.");
+
       const fault = evidence.all("fault").find((entry) => entry.targets.length > 0 || entry.fault !== "none");
       if (fault !== undefined) return broken(`A fault was injected: ${fault.fault} on ${fault.targets.join(", ")}.`);
       if (timeline.detectedAtMs !== null) {
         return failed("An alert was raised although nothing was broken.", [], waitSpan);
       }
+
       // The observation period needs a known end, or failures during the later rolling restart would count too.
       if (!waitCompleted && recovery.entriesDuringWait.some(isPostRecoveryEntry)) {
         return inconclusive("The ledger does not show when the watch ended.");
@@ -40,6 +51,7 @@ export const CONTROL_CHECKS = {
       if (!waitCompleted || !status.isSteadyLongEnough) {
         return inconclusive("The control ran for less than the hold period.", status.problems);
       }
+
       const { longestMs } = longestProbeGap(ledger.entries, plan, { nodes, ...waitSpan });
       if (longestMs > MAX_PROBE_GAP_MS) {
         return inconclusive(`No probe ran for ${formatMs(longestMs)}, in which it could have failed.`);
@@ -63,6 +75,7 @@ export const CONTROL_CHECKS = {
       const { all, recovery, timeline } = evidence;
       if (recovery.status === null) return inconclusive("No fault was injected.");
       if (all("runbook").some((entry) => entry.part === "recovery")) return inconclusive("The runbook was started.");
+
       const didConverge = everConverged(evidence);
       const downtimeText = describeDowntime(recovery);
       if (selfHealing === null) {
@@ -71,6 +84,7 @@ export const CONTROL_CHECKS = {
           : judgeStayedDown(evidence, timeline.injectedAtMs ?? 0);
       }
       if (didConverge) return passed(`It healed by itself, as expected (${selfHealing}): ${downtimeText}.`);
+
       const problems = recovery.endProblems?.ongoing ?? [];
       const summary = `It did not heal by itself, as the scenario declares (${selfHealing}).`;
       return recovery.waitCompleted && problems.length > 0
@@ -93,6 +107,7 @@ export const CONTROL_CHECKS = {
     judge: (evidence) => {
       const { audit, recovery } = evidence;
       if (recovery.status === null) return inconclusive("No fault was injected.");
+
       const restarts = summarizeRestarts(evidence);
       if (restarts.missing.length > 0 || restarts.lastAtMs === null) {
         return inconclusive(
@@ -101,6 +116,7 @@ export const CONTROL_CHECKS = {
         );
       }
       if (!everConverged(evidence)) return judgeStayedDown(evidence, restarts.lastAtMs);
+
       const recoveryText = `It recovered after a restart alone, ${describeDowntime(recovery)}`;
       const wasClusterDown = clusterDownPredicate(evidence);
       // Ignore writes that were sent while all members were down.
@@ -115,6 +131,7 @@ export const CONTROL_CHECKS = {
       if (!audit.complete || audit.lost.length > lostWrites.length) {
         return inconclusive(`${recoveryText}; what it lost is not known.`);
       }
+
       const maybeLostCount = [...audit.unknownLost].filter((write) => !wasClusterDown(write.sentAtMs)).length;
       if (maybeLostCount > 0) {
         return inconclusive(`${recoveryText}; ${maybeLostCount} of the writes that got no reply may have been lost.`);
@@ -134,9 +151,10 @@ export const CONTROL_CHECKS = {
     appliesTo: ["recovery-only"],
     // `checksOf("harm")` omits the check every-step-ran, because a runbook may stop when it finds a healthy cluster.
     parameters: ({ harm }, checksOf) => (harm === null ? null : { expected: harm, checks: checksOf("harm") }),
-    judge: (evidence, { expected, checks }, runner) => {
+    judge: (evidence, plan, runner) => {
       const stoppingStep = findStoppingStep(evidence);
       if (!stoppingStep.known) return inconclusive(stoppingStep.reason);
+
       const { at: failedStep } = stoppingStep;
       // A runbook may stop on purpose on a healthy cluster, but a timeout or a missing command is an accident.
       if (failedStep !== null && (failedStep.status !== "ran" || couldNotRun(failedStep))) {
@@ -144,49 +162,63 @@ export const CONTROL_CHECKS = {
           `The runbook's step ${failedStep.id} gave no conclusive result: ${failedStep.status}, exit ${failedStep.exitCode}.`,
         );
       }
-      const failedStepId = failedStep?.id ?? null;
-      const results = checks.map((plan) => ({ id: plan.id, ...runner.apply(plan, evidence) }));
-      const summaries = results
-        .filter(({ outcome }) => outcome !== "passed")
-        .map(({ id, outcome, summary }) => `${id}: ${outcome}: ${summary}`);
-      const idsWith = (...outcomes: CheckResult["outcome"][]): CheckId[] =>
-        results.filter(({ outcome }) => outcomes.includes(outcome)).map(({ id }) => id);
-      // On a healthy cluster every lost write is harm, even one that a real recovery would be allowed to lose.
-      const loss: CheckId[] = evidence.audit.lost.length > 0 ? ["acknowledged-writes-kept"] : [];
-      const harm = unique([...idsWith("failed"), ...loss]);
-      const declaredHarm = expected.kind === "harmful" ? expected.findings : [];
-      const undeclaredHarmIds = harm.filter((id) => !declaredHarm.includes(id));
-      if (undeclaredHarmIds.length > 0) {
-        return failed(`The runbook does harm that is not expected: ${undeclaredHarmIds.join(", ")}.`, summaries);
-      }
-      if (failedStepId !== expected.stopsAt) {
-        return failed(
-          `The runbook ${describeRunbookEnd(failedStepId)}, and the scenario says that it ${describeRunbookEnd(expected.stopsAt)}.`,
-          summaries,
-        );
-      }
-      const unseenHarm = declaredHarm.filter((id) => !harm.includes(id) && idsWith("passed").includes(id));
-      const provenAbsentHarm = unseenHarm.filter(
-        (id) => evidence.audit.totals.unknown === 0 || runner.checks[id].ignoresUnansweredWrites !== true,
-      );
-      if (provenAbsentHarm.length > 0) {
-        return failed(`Expected harm did not occur: ${provenAbsentHarm.join(", ")}.`, summaries);
-      }
-      if (idsWith("broken").length > 0) return broken("The harness failed while the runbook was followed.", summaries);
-      if (unseenHarm.length > 0) {
-        return inconclusive(`It is not known whether expected harm occurred: ${unseenHarm.join(", ")}.`, summaries);
-      }
-      const undecidedCheckIds = idsWith("inconclusive", "interrupted");
-      if (undecidedCheckIds.length > 0) {
-        return inconclusive(`It is not known what else the runbook does: ${undecidedCheckIds.join(", ")}.`, summaries);
-      }
-      const impactText = `it ${describeRunbookEnd(failedStepId)}; ${evidence.audit.lost.length} acknowledged writes lost; ${describeDowntime(evidence.recovery)}`;
-      return expected.kind === "harmless"
-        ? passed(`The runbook does a healthy cluster no harm: ${impactText}.`)
-        : passed(`The runbook harms a healthy cluster as expected (${harm.join(", ")}): ${impactText}.`, summaries);
+
+      return judgeHarm(evidence, plan, runner, failedStep?.id ?? null);
     },
   },
 } satisfies Partial<Checks>;
+
+/** Compares the harm that the checks find, and the step at which the runbook stopped, with what the drill declares. */
+function judgeHarm(
+  evidence: Evidence,
+  { expected, checks }: PlanOf<"harm-as-expected">,
+  runner: CheckRunner,
+  failedStepId: string | null,
+): CheckResult {
+  const results = checks.map((plan) => ({ id: plan.id, ...runner.apply(plan, evidence) }));
+  const summaries = results
+    .filter(({ outcome }) => outcome !== "passed")
+    .map(({ id, outcome, summary }) => `${id}: ${outcome}: ${summary}`);
+  const idsWith = (...outcomes: CheckResult["outcome"][]): CheckId[] =>
+    results.filter(({ outcome }) => outcomes.includes(outcome)).map(({ id }) => id);
+
+  // On a healthy cluster every lost write is harm, even one that a real recovery would be allowed to lose.
+  const loss: CheckId[] = evidence.audit.lost.length > 0 ? ["acknowledged-writes-kept"] : [];
+  const harm = unique([...idsWith("failed"), ...loss]);
+  const declaredHarm = expected.kind === "harmful" ? expected.findings : [];
+  const undeclaredHarmIds = harm.filter((id) => !declaredHarm.includes(id));
+  if (undeclaredHarmIds.length > 0) {
+    return failed(`The runbook does harm that is not expected: ${undeclaredHarmIds.join(", ")}.`, summaries);
+  }
+  if (failedStepId !== expected.stopsAt) {
+    return failed(
+      `The runbook ${describeRunbookEnd(failedStepId)}, and the scenario says that it ${describeRunbookEnd(expected.stopsAt)}.`,
+      summaries,
+    );
+  }
+
+  const unseenHarm = declaredHarm.filter((id) => !harm.includes(id) && idsWith("passed").includes(id));
+  const provenAbsentHarm = unseenHarm.filter(
+    (id) => evidence.audit.totals.unknown === 0 || runner.checks[id].ignoresUnansweredWrites !== true,
+  );
+  if (provenAbsentHarm.length > 0) {
+    return failed(`Expected harm did not occur: ${provenAbsentHarm.join(", ")}.`, summaries);
+  }
+  if (idsWith("broken").length > 0) return broken("The harness failed while the runbook was followed.", summaries);
+  if (unseenHarm.length > 0) {
+    return inconclusive(`It is not known whether expected harm occurred: ${unseenHarm.join(", ")}.`, summaries);
+  }
+
+  const undecidedCheckIds = idsWith("inconclusive", "interrupted");
+  if (undecidedCheckIds.length > 0) {
+    return inconclusive(`It is not known what else the runbook does: ${undecidedCheckIds.join(", ")}.`, summaries);
+  }
+
+  const impactText = `it ${describeRunbookEnd(failedStepId)}; ${evidence.audit.lost.length} acknowledged writes lost; ${describeDowntime(evidence.recovery)}`;
+  return expected.kind === "harmless"
+    ? passed(`The runbook does a healthy cluster no harm: ${impactText}.`)
+    : passed(`The runbook harms a healthy cluster as expected (${harm.join(", ")}): ${impactText}.`, summaries);
+}
 
 /** Whether the only failures were workload writes without a reply, which may still have succeeded. */
 function areFailuresOnlyUnansweredWrites(evidence: Evidence): boolean {
@@ -217,17 +249,15 @@ function summarizeRestarts({ all, startingNodes, timeline }: Evidence): { lastAt
     return lastEvent?.event === "exited" && lastEvent.atMs >= (timeline.injectedAtMs ?? 0);
   });
   const runbookPhaseStartMs = all("phase").find(({ phase }) => phase === "runbook")?.atMs;
+
   const waitEndMs = all("phase").find(endsRecoveryWait)?.atMs ?? -Infinity;
   const wasRunningAtWaitEnd = (node: string): boolean =>
     processEvents.findLast((entry) => entry.node === node && entry.atMs <= waitEndMs)?.event === "started";
-  if (
-    restartEvents.length === 0 &&
-    runbookPhaseStartMs !== undefined &&
-    startingNodes.length > 0 &&
-    startingNodes.every(wasRunningAtWaitEnd)
-  ) {
+  const areAllRunning = startingNodes.length > 0 && startingNodes.every(wasRunningAtWaitEnd);
+  if (restartEvents.length === 0 && runbookPhaseStartMs !== undefined && areAllRunning) {
     return { missing: [], lastAtMs: runbookPhaseStartMs };
   }
+
   const firstStartMsByNode = new Map(restartEvents.toReversed().map((entry) => [entry.node, entry.atMs]));
   return {
     missing: stoppedNodes.filter((node) => !firstStartMsByNode.has(node)),
@@ -252,11 +282,13 @@ function clusterDownPredicate({ all, startingNodes, timeline }: Evidence): (atMs
     .toSorted((a, b) => a.sentAtMs - b.sentAtMs);
   const downNodes = new Set<string>();
   const changes: { readonly fromMs: number; readonly isDown: boolean }[] = [];
+
   for (const { node, ok, sentAtMs } of probes) {
     if (ok === true) downNodes.delete(node);
     else downNodes.add(node);
     changes.push({ fromMs: sentAtMs, isDown: startingNodes.every((member) => downNodes.has(member)) });
   }
+
   return (atMs) => changes.findLast(({ fromMs }) => fromMs <= atMs)?.isDown ?? false;
 }
 
@@ -277,18 +309,21 @@ function judgeStayedDown(evidence: Evidence, sinceMs: number): CheckResult {
     return inconclusive("It is not known how long this control had to wait.");
   }
   if (!recovery.waitCompleted) return inconclusive("The wait was cut short.");
+
   const { fromMs, untilMs } = spanAfterFault(evidence);
   const waitedMs = untilMs - sinceMs;
   const neededWaitText = `${formatMs(control.waitMs, "up")} are needed: ${control.waitReason}`;
   if (waitedMs < control.waitMs) {
     return inconclusive(`It was awaited for ${formatMs(waitedMs, "down")} only; ${neededWaitText}.`);
   }
+
   const { longestMs } = longestProbeGap(ledger.entries, plan, { nodes, fromMs, untilMs });
   // The cluster could have recovered unnoticed during a gap in the probes.
   if (longestMs > plan.holdForMs / 2) {
     return inconclusive(`No probe ran for ${formatMs(longestMs)}, in which it could have converged.`);
   }
   if (endProblems.ongoing.length === 0) return inconclusive("No probe was failing at the end of the wait.");
+
   const waitSpan = { fromMs: sinceMs, untilMs };
   return passed(`The cluster did not converge within ${formatMs(waitedMs, "down")}; ${neededWaitText}.`, [], waitSpan);
 }

@@ -1,22 +1,13 @@
 /** Checks for lost, resurrected and duplicated writes. */
 import { formatMs, plural } from "../../core/index.ts";
 import { countUniqueKeys, type WriteAudit, type InvalidRead } from "../write-audit.ts";
-import {
-  broken,
-  failed,
-  inconclusive,
-  notRecoveredResult,
-  passed,
-  proven,
-  FULL_RUNS,
-  type Checks,
-  type CheckResult,
-} from "../check.ts";
+import { broken, failed, inconclusive, passed, proven, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import { describeLoss, printable, type Evidence } from "../evidence.ts";
 import type { Anomaly } from "../analyze-keys.ts";
 import type { WriteEntry } from "../key-histories.ts";
 import { lostTimeMs, type LostWrite } from "../loss-ranges.ts";
 import type { MemberReadBack } from "../read-backs.ts";
+import { judgeStartData } from "./start-data.ts";
 
 const ETCD_GUARANTEES_URL = "https://etcd.io/docs/v3.6/learning/api_guarantees/";
 
@@ -36,11 +27,13 @@ export const DATA_CHECKS = {
       if (contradictoryReadBacks.length > 0) {
         return broken("The read-back contradicts itself.", contradictoryReadBacks.map(describeReadBack));
       }
+
       const incompleteReadBacks = readBacks.filter((readBack) => !readBack.complete);
       const details = incompleteReadBacks.map(describeReadBack);
       const corruptNodes = [...new Set(readBacks.flatMap(({ gap, node }) => (gap === "corrupt" ? [node] : [])))];
       if (corruptNodes.length > 0) return failed(`The database is corrupt on ${corruptNodes.join(", ")}.`, details);
       if (nodes.length === 0) return inconclusive("No node is recorded.");
+
       const gaps = incompleteReadBacks.flatMap(({ gap }) => gap ?? []);
       const summary = `${incompleteReadBacks.length} of ${readBacks.length} read-backs are not complete.`;
       if (incompleteReadBacks.length > 0) return inconclusive(summary, details, gaps);
@@ -58,32 +51,20 @@ export const DATA_CHECKS = {
     appliesTo: FULL_RUNS,
     ignoresUnansweredWrites: true,
     judge: (evidence) => {
-      const { audit, plan } = evidence;
+      const { audit } = evidence;
       const { acknowledged } = audit.totals;
       const lostWrites = audit.lost.filter((loss) => !loss.afterRecoveryPoint);
       const missedPuts = badReads(audit, "absent").map(describeAnomaly);
-      if (lostWrites.length > 0) {
-        const missingFromBackupCount = lostWrites.filter(
-          ({ rollbackProblem, write }) => rollbackProblem === null && write.atMs < (audit.rollbackEndMs ?? 0),
-        ).length;
-        if (isLostAtRestart(evidence)) {
-          const summary = `${plural(lostWrites.length, "acknowledged write")} survived the recovery, but not the restart.`;
-          return proven(summary, lostWrites.map(describeLoss));
-        }
-        const backupNote =
-          plan.recoveryPoint.kind === "backup" && audit.recoveryPointRevision !== null && missingFromBackupCount > 0
-            ? ` The backup lacks ${missingFromBackupCount} that were acknowledged before it began, or they were not restored from it.`
-            : "";
-        const summary = `${lostWrites.length} of ${acknowledged} acknowledged writes are lost but should have survived.${backupNote}`;
-        return proven(summary, [...lostWrites.map(describeLoss), ...missedPuts]);
-      }
+      if (lostWrites.length > 0) return lossFailure(evidence, lostWrites, missedPuts);
       if (missedPuts.length > 0) {
         return proven(`${plural(missedPuts.length, "linearizable read")} missed an acknowledged put.`, missedPuts);
       }
+
       const startData = judgeStartData(evidence);
       if (startData.outcome === "failed") return startData;
       if (acknowledged === 0) return inconclusive("No write was acknowledged: nothing could be lost.");
       if (!audit.complete) return incompleteReadBackResult(audit, "lost writes cannot be ruled out");
+
       const exceptClause = audit.lost.length === 0 ? "" : `, but for ${audit.lost.length} after the recovery point`;
       const summary = `All ${acknowledged} acknowledged writes are present on every member${exceptClause}.`;
       return startData.outcome === "passed" ? { ...startData, summary: summary + startData.summary } : startData;
@@ -110,18 +91,24 @@ export const DATA_CHECKS = {
         refused = [],
         resurrected = [],
       } = Object.groupBy(anomalies, (anomaly) => anomaly.kind);
+
       // Count only reads of an outdated or unknown value here. Other checks report the other kinds of bad reads.
       const wrongReads = badReads(audit, "old", "foreign");
       const violations = [...resurrected, ...phantom, ...ambiguous, ...wrongReads];
       if (violations.length > 0) {
-        const countTexts = [
-          `${plural(countUniqueKeys(resurrected), "key")} reverted to an old value`,
-          `${plural(countUniqueKeys(phantom), "key")} held a value that nobody wrote`,
-          `${plural(countUniqueKeys(ambiguous), "key")} held several values at once`,
-          `${plural(wrongReads.length, "read")} returned a value that was outdated or never written`,
-        ].filter((text) => !text.startsWith("0 "));
+        const tallies = [
+          { count: countUniqueKeys(resurrected), noun: "key", text: "reverted to an old value" },
+          { count: countUniqueKeys(phantom), noun: "key", text: "held a value that nobody wrote" },
+          { count: countUniqueKeys(ambiguous), noun: "key", text: "held several values at once" },
+          { count: wrongReads.length, noun: "read", text: "returned a value that was outdated or never written" },
+        ];
+        const countTexts = tallies
+          .filter(({ count }) => count > 0)
+          .map(({ count, noun, text }) => `${plural(count, noun)} ${text}`);
+
         return proven(`${countTexts.join("; ")}.`, violations.map(describeAnomaly));
       }
+
       const refusedButApplied = [...refused, ...badReads(audit, "refused")];
       const summary = `${countUniqueKeys(refusedButApplied)} writes that count as refused were applied: the table of outcomes is wrong.`;
       if (refusedButApplied.length > 0) return broken(summary, refusedButApplied.map(describeAnomaly));
@@ -158,6 +145,7 @@ export const DATA_CHECKS = {
       if (!canDetectDuplicates) {
         return inconclusive("No key has a recorded revision or version that would show a duplicate.");
       }
+
       return passed("Every acknowledged put is stored at its original revision, and no put was applied twice.");
     },
   },
@@ -178,6 +166,7 @@ export const DATA_CHECKS = {
       if (tornCount > 0) return proven(summary, audit.torn.map(describeTornTransaction));
       if (acknowledgedCount === 0) return inconclusive("No transaction over several keys was acknowledged.");
       if (!audit.complete) return incompleteReadBackResult(audit, "partial transactions cannot be ruled out");
+
       return passed(`All ${acknowledgedCount} acknowledged transactions over several keys are atomic.`);
     },
   },
@@ -197,6 +186,7 @@ export const DATA_CHECKS = {
     judge: (evidence) => {
       const { audit, plan, timeline } = evidence;
       if (audit.totals.acknowledged === 0) return inconclusive("No write was acknowledged.");
+
       const { rpoMs } = plan.objectives;
       const lostCount = audit.lost.length;
       const forbiddenLossCount = audit.lost.filter((lostWrite) => !lostWrite.afterRecoveryPoint).length;
@@ -213,53 +203,33 @@ export const DATA_CHECKS = {
         return inconclusive("No write was acknowledged early enough to be required in the backup.");
       }
       if (!audit.complete) return incompleteReadBackResult(audit, `the loss is not known; ${objectiveText}`);
+
       const lateCount = audit.lost.filter(({ write }) => write.sentAtMs > (timeline.injectedAtMs ?? Infinity)).length;
-      const allowed = `The restore also discarded ${plural(lateCount, "write")} made after the fault.`;
-      return {
-        ...passed(`${loss}; ${objectiveText}.`),
-        ...(lateCount > 0 && plan.recoveryPoint.kind === "backup" && { allowed }),
-      };
+      const result = passed(`${loss}; ${objectiveText}.`);
+      if (lateCount === 0 || plan.recoveryPoint.kind !== "backup") return result;
+      return { ...result, allowed: `The restore also discarded ${plural(lateCount, "write")} made after the fault.` };
     },
   },
 } satisfies Partial<Checks>;
 
-/** Judges the keys, leases, users and roles from before the drill. They are read only from a recovered cluster. */
-function judgeStartData({ all, nodes, timeline }: Evidence): CheckResult {
-  const [itemCount, comparisons] = [all("start-data").at(-1)?.itemCount, all("start-data-compared")];
-  if (itemCount === undefined) return passed("");
-  const describe = ({ change, count, kind, names }: (typeof comparisons)[number]["differences"][number]): string => {
-    const list = names.map(printable).join(", ") + (count > names.length ? "..." : "");
-    return kind === "setting"
-      ? `${list} was switched`
-      : `${plural(count, kind)} ${change === "changed" ? "changed" : "gone"}${names.length === 0 ? "" : ` (${list})`}`;
-  };
-  const losses = comparisons.flatMap(({ differences, node, pass }) => {
-    const text = differences
-      .filter(({ change }) => change === "gone" || change === "changed")
-      .map(describe)
-      .join("; ");
-    return text === "" ? [] : [{ text, detail: `${node} ${pass}: ${text}` }];
-  });
-  if (losses[0] !== undefined) {
-    return proven(
-      `Data from before the drill was not kept: ${losses[0].text}.`,
-      losses.map(({ detail }) => detail),
-    );
+function lossFailure(evidence: Evidence, lostWrites: readonly LostWrite[], missedPuts: readonly string[]): CheckResult {
+  if (isLostAtRestart(evidence)) {
+    const summary = `${plural(lostWrites.length, "acknowledged write")} survived the recovery, but not the restart.`;
+    return proven(summary, lostWrites.map(describeLoss));
   }
-  if (timeline.steadyAgainSinceMs === null) return notRecoveredResult();
-  const unread = nodes.filter((node) => !comparisons.some((entry) => entry.node === node));
-  const reasons = [
-    ...unread,
-    ...comparisons.flatMap(({ node, reason }) => (reason === null ? [] : `${node}: ${reason}`)),
-  ];
-  if (reasons.length > 0) {
-    return inconclusive("The data from before the drill was not read from every member.", reasons);
-  }
-  const deleted = comparisons.at(-1)?.differences.find(({ change }) => change === "allowed")?.count;
-  return {
-    ...passed(` So are the ${itemCount - (deleted ?? 0)} items from before the drill.`),
-    ...(deleted !== undefined && { allowed: `The runbook deleted ${plural(deleted, "key")}, as the plan allows.` }),
-  };
+
+  const { audit, plan } = evidence;
+  const { acknowledged } = audit.totals;
+  const missingFromBackupCount = lostWrites.filter(
+    ({ rollbackProblem, write }) => rollbackProblem === null && write.atMs < (audit.rollbackEndMs ?? 0),
+  ).length;
+  const backupNote =
+    plan.recoveryPoint.kind === "backup" && audit.recoveryPointRevision !== null && missingFromBackupCount > 0
+      ? ` The backup lacks ${missingFromBackupCount} that were acknowledged before it began, or they were not restored from it.`
+      : "";
+
+  const summary = `${lostWrites.length} of ${acknowledged} acknowledged writes are lost but should have survived.${backupNote}`;
+  return proven(summary, [...lostWrites.map(describeLoss), ...missedPuts]);
 }
 
 /** Whether every write that had to survive was still there after the recovery. */
@@ -281,10 +251,10 @@ function badReads({ invalidReads }: WriteAudit, ...kinds: InvalidRead["kind"][])
 }
 
 function describeInvalidRead({ read, kind, missedWrite }: InvalidRead): Omit<Anomaly, "kind"> {
-  const [readRevision, writeRevision] = [read, missedWrite].map((operation) =>
-    operation?.revision ? ` at revision ${operation.revision}` : "",
-  );
-  const write = `${missedWrite?.op} ${missedWrite?.id}${writeRevision}`;
+  const atRevision = (revision?: string | null): string => (revision ? ` at revision ${revision}` : "");
+  const readRevision = atRevision(read.revision);
+  const write = `${missedWrite?.op} ${missedWrite?.id}${atRevision(missedWrite?.revision)}`;
+
   const textByKind: Readonly<Record<InvalidRead["kind"], string>> = {
     absent: `found nothing, and ${write} had been acknowledged`,
     old: `found an old value${readRevision}, and ${write} had been acknowledged`,
@@ -292,6 +262,7 @@ function describeInvalidRead({ read, kind, missedWrite }: InvalidRead): Omit<Ano
     refused: `found the value of a refused write${readRevision}`,
     rewritten: `found the value of ${write}, but${readRevision}`,
   };
+
   return { key: read.key, text: `read ${read.id} through ${read.node} ${textByKind[kind]}` };
 }
 

@@ -52,10 +52,12 @@ export function checksOf(settings: DrillSpec): readonly CheckPlan[] {
 /** Runs one check. Returns `skipped` if the store lacks a required feature, and `broken` for an unknown id. */
 export function applyCheck(plan: CheckPlan, evidence: Evidence): CheckResult {
   if (!Object.hasOwn(CHECKS, plan.id)) return broken(`There is no check "${plan.id}" in this version.`);
+
   const check: Check = CHECKS[plan.id];
   if (!(plan.id in PRECONDITION_CHECKS) && plan.id !== "second-start-harmless" && secondStartStop(evidence)) {
     return skipped("Not judged, since the second start stopped with an error.");
   }
+
   const missingFeature = missingFeatureOfCheck(plan.id, evidence.unsupported);
   return missingFeature === null
     ? applyBlameRules(evidence, check.judge(evidence, plan, { apply: applyCheck, checks: CHECKS }))

@@ -70,15 +70,19 @@ function kubernetesCheck(fields: Pick<Check, "causes" | "proves" | "reason" | "s
       if (id === "objects-intact" && plan.recoveryPoint.kind === "nothing") {
         return skipped("The runbook promises to keep no data.");
       }
+
       const tries = all("kubernetes-check").filter(({ check }) => check === id);
-      const [first, last] = [tries[0], tries.at(-1)];
+      const first = tries[0];
+      const last = tries.at(-1);
       if (last?.holds === true) return passed(fields.proves);
+
       const isApiBack = timeline.steadyAgainSinceMs !== null;
       // The drill's own clients use the old credentials, so their refusal keeps the cluster from recovering.
       if (!isApiBack && (id !== "credentials-accepted" || last?.holds !== false)) return notRecoveredResult();
       if (first === undefined || last === undefined || last.sentAtMs - first.sentAtMs < withinMs) {
         return inconclusive(`It was not tried for ${formatMs(withinMs)}.`, last?.problems);
       }
+
       const { atMs, holds, problems } = last;
       if (holds === null) return inconclusive(`It could not be observed: ${problems[0]}.`, problems);
       return failed(`The API is back, but ${problems[0]}.`, problems, {

@@ -1,4 +1,5 @@
 /** Compares each member's machine after the recovery with what it was before the fault. */
+import type { EntryOf } from "../../ledger/index.ts";
 import { printable, type Evidence } from "../evidence.ts";
 
 /** Something that the recovery has changed. A plan announces it by listing `setting` under `promises.settings`. */
@@ -12,70 +13,107 @@ export interface SettingChange {
 /** The bits that let a file's group and all others read it. */
 const READABLE_BY_OTHERS = 0o044;
 
+type MachineState = EntryOf<"machine-state">;
+
+interface MachineChange {
+  readonly setting: string;
+  readonly text: string;
+  /** Matches the commands that can make this change, so that the message can cite a line. */
+  readonly command: RegExp;
+}
+
 /** Lists units and timers that are off, secrets that more users can read, files that all can change, new CAs, and a member that has lost a safeguard. */
 export function machineChanges(evidence: Evidence): readonly SettingChange[] {
   const { after = [], before = [] } = Object.groupBy(evidence.all("machine-state"), ({ when }) => when);
-  return after.flatMap(
-    ({ activeTimers = [], enabledUnits, isDatabasePublic, isRestarted, keyModes, node, user, ...now }) => {
-      const own = before.find((state) => state.node === node);
-      // A spare machine had no member before, so it is held to what the members had.
-      const models = [...(own ? [own] : []), ...before];
-      const change = (setting: string, text: string, command: RegExp): SettingChange => ({
-        setting,
-        isHarmful: true,
-        text: `${node}: ${text}${citeLast(command, node, evidence)}`,
-      });
-      const units = (own?.enabledUnits ?? [])
-        .filter((unit) => !enabledUnits.includes(unit))
-        .map((unit) => change(unit, `${unit} no longer starts at boot`, disabling(unit)));
-      const keys = Object.entries(keyModes).flatMap(([path, mode]) => {
-        const oldMode = models.find((state) => path in state.keyModes)?.keyModes[path] ?? mode;
-        const isOpened = (parseInt(mode, 8) & ~parseInt(oldMode, 8) & READABLE_BY_OTHERS) !== 0;
-        return isOpened
-          ? change(path, `the private key ${path} had mode ${oldMode} and has ${mode}`, chmodOf(path))
-          : [];
-      });
-      const timers = (own?.activeTimers ?? [])
-        .filter((timer) => !activeTimers.includes(timer) && units.every(({ setting }) => setting !== timer))
-        .map((timer) =>
-          change(timer, `${timer} is left stopped`, new RegExp(`systemctl .*stop .*${RegExp.escape(timer)}`)),
-        );
-      const old = models.find((state) => state.user !== null);
-      const safeguards = [
-        user === "root" &&
-          old !== undefined &&
-          old.user !== "root" &&
-          change("user", `the member ran as ${old.user} and runs as root`, /User=/),
-        old?.isRestarted &&
-          !isRestarted &&
-          change("Restart", "systemd no longer restarts the member after a crash", /Restart=no/),
-        isDatabasePublic &&
-          !old?.isDatabasePublic &&
-          change("database-mode", "every user can now read the database", /chmod (?:-R|--recursive) |chmod .*\/db\b/),
-      ];
-      const isNew = (field: "limits" | "writableFiles") => (item: string) =>
-        !models.some((state) => state[field]?.includes(item));
-      const limits = (now.limits ?? []).filter(isNew("limits")).map((limit) => {
-        const [name = "", value] = limit.replace("USec", "Sec").split("=");
-        return change(name, `the member's unit now has ${name}=${value}`, new RegExp(name));
-      });
-      const writable = (now.writableFiles ?? [])
-        .filter(isNew("writableFiles"))
-        .map((path) => change(path, `every user can now change ${path}`, chmodOf(path)));
-      const cas = Object.entries(now.caCounts ?? {})
-        .filter(([path, count]) => count > (models.find((state) => state.caCounts?.[path])?.caCounts?.[path] ?? count))
-        .map(([path]) => change(path, `${path} trusts a further CA`, new RegExp(RegExp.escape(path))));
-      return [
-        ...units,
-        ...timers,
-        ...keys,
-        ...limits,
-        ...writable,
-        ...cas,
-        ...safeguards.filter((found) => found !== false && found !== undefined),
-      ];
-    },
-  );
+
+  return after.flatMap((now) => {
+    const own = before.find((state) => state.node === now.node);
+    // A spare machine had no member before, so it is held to what the members had.
+    const models = own === undefined ? before : [own, ...before];
+    const changes = [
+      ...stoppedUnits(now, own),
+      ...openedKeys(now, models),
+      ...newLimits(now, models),
+      ...newlyWritableFiles(now, models),
+      ...addedCas(now, models),
+      ...lostSafeguards(now, models),
+    ];
+
+    return changes.map(({ command, setting, text }) => ({
+      setting,
+      isHarmful: true,
+      text: `${now.node}: ${text}${citeLast(command, now.node, evidence)}`,
+    }));
+  });
+}
+
+function* stoppedUnits(now: MachineState, old: MachineState | undefined): Generator<MachineChange> {
+  if (old === undefined) return;
+
+  const disabledUnits = old.enabledUnits.filter((unit) => !now.enabledUnits.includes(unit));
+  for (const unit of disabledUnits) {
+    yield { setting: unit, text: `${unit} no longer starts at boot`, command: disabling(unit) };
+  }
+
+  for (const timer of old.activeTimers ?? []) {
+    if (now.activeTimers?.includes(timer) || disabledUnits.includes(timer)) continue;
+    const command = new RegExp(`systemctl .*stop .*${RegExp.escape(timer)}`);
+    yield { setting: timer, text: `${timer} is left stopped`, command };
+  }
+}
+
+function* openedKeys(now: MachineState, models: readonly MachineState[]): Generator<MachineChange> {
+  for (const [path, mode] of Object.entries(now.keyModes)) {
+    const oldMode = models.find((state) => path in state.keyModes)?.keyModes[path] ?? mode;
+    const addedBits = parseInt(mode, 8) & ~parseInt(oldMode, 8);
+    if ((addedBits & READABLE_BY_OTHERS) === 0) continue;
+
+    yield {
+      setting: path,
+      text: `the private key ${path} had mode ${oldMode} and has ${mode}`,
+      command: chmodOf(path),
+    };
+  }
+}
+
+function* newLimits(now: MachineState, models: readonly MachineState[]): Generator<MachineChange> {
+  for (const limit of now.limits ?? []) {
+    if (models.some((state) => state.limits?.includes(limit))) continue;
+
+    const [name = "", value] = limit.replace("USec", "Sec").split("=");
+    yield { setting: name, text: `the member's unit now has ${name}=${value}`, command: new RegExp(name) };
+  }
+}
+
+function* newlyWritableFiles(now: MachineState, models: readonly MachineState[]): Generator<MachineChange> {
+  for (const path of now.writableFiles ?? []) {
+    if (models.some((state) => state.writableFiles?.includes(path))) continue;
+    yield { setting: path, text: `every user can now change ${path}`, command: chmodOf(path) };
+  }
+}
+
+function* addedCas(now: MachineState, models: readonly MachineState[]): Generator<MachineChange> {
+  for (const [path, count] of Object.entries(now.caCounts ?? {})) {
+    const oldCount = models.find((state) => state.caCounts?.[path])?.caCounts?.[path] ?? count;
+    if (count > oldCount) {
+      yield { setting: path, text: `${path} trusts a further CA`, command: new RegExp(RegExp.escape(path)) };
+    }
+  }
+}
+
+function* lostSafeguards(now: MachineState, models: readonly MachineState[]): Generator<MachineChange> {
+  const old = models.find((state) => state.user !== null);
+
+  if (now.user === "root" && old !== undefined && old.user !== "root") {
+    yield { setting: "user", text: `the member ran as ${old.user} and runs as root`, command: /User=/ };
+  }
+  if (old?.isRestarted && !now.isRestarted) {
+    yield { setting: "Restart", text: "systemd no longer restarts the member after a crash", command: /Restart=no/ };
+  }
+  if (now.isDatabasePublic && !old?.isDatabasePublic) {
+    const command = /chmod (?:-R|--recursive) |chmod .*\/db\b/;
+    yield { setting: "database-mode", text: "every user can now read the database", command };
+  }
 }
 
 /** Lists the users that the recovery has added to etcd. */

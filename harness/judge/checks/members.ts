@@ -34,27 +34,30 @@ export const MEMBER_CHECKS = {
       if (!recovery.waitCompleted || (runbookStartedAtMs !== null && runbookEndedAtMs === null)) {
         return inconclusive("The ledger ends before the recovery was decided.");
       }
+
       const fromMs = runbookEndedAtMs ?? injectedAtMs;
       const probe = evidence.inRecovery("cluster-probe").findLast((entry) => entry.sentAtMs >= fromMs);
       if (probe === undefined) return inconclusive("No cluster probe ran after the runbook.");
+
       const allNodesKnown = probe.statuses.every(({ node }) => nodeInfos.some((info) => info.node === node));
       const replies = probe.statuses.filter((status) => status.answered);
       const problems = replies.flatMap((status) => {
         const voterCount = status.members?.filter((member) => !member.isLearner).length ?? voters;
-        return [
-          ...(voterCount === voters ? [] : [`${status.node} lists ${voterCount} voters, not ${voters}`]),
-          // Check the addresses only if the ledger lists all nodes. Otherwise an unknown address may be valid.
-          ...(allNodesKnown ? addressProblems(status, evidence) : []),
-        ];
+        const countProblems = voterCount === voters ? [] : [`${status.node} lists ${voterCount} voters, not ${voters}`];
+        // Check the addresses only if the ledger lists all nodes. Otherwise an unknown address may be valid.
+        return allNodesKnown ? [...countProblems, ...addressProblems(status, evidence)] : countProblems;
       });
+
       if (problems.length > 0) {
         return failed(`The members are not those that the runbook promises: ${problems[0]}.`, problems);
       }
       if (nodes.length === 0 || !allNodesKnown) return inconclusive("Not every node is recorded.");
+
       const silentNodes = nodes.filter((node) =>
         replies.every((status) => status.node !== node || status.members === null),
       );
       if (silentNodes.length === 0) return passed(`Every member lists ${voters} voters with their nodes' addresses.`);
+
       const span = { fromMs: probe.sentAtMs, untilMs: probe.atMs };
       const gaps = silentNodes.map((node) =>
         memberGapCause(ledger, "after-convergence", allWritesFailed(ledger, node, span)),
@@ -74,22 +77,22 @@ export const MEMBER_CHECKS = {
     parameters: ({ membership }) => ({ clusterId: membership.clusterId }),
     needs: "cluster-id",
     judge: (evidence, expectation) => {
-      const oldId = commonValue(
-        evidence.startingNodes
-          .flatMap((node) => statusBeforeFault(evidence, node) ?? [])
-          .map((status) => status.clusterId),
-      );
+      const oldStatuses = evidence.startingNodes.flatMap((node) => statusBeforeFault(evidence, node) ?? []);
+      const oldId = commonValue(oldStatuses.map((status) => status.clusterId));
       const statuses = quietPeriods(evidence).flatMap(({ when, probes }) =>
         (probes.at(-1)?.statuses ?? []).flatMap((status) => (status.clusterId === null ? [] : [{ ...status, when }])),
       );
-      const ids = new Set(statuses.map(({ clusterId }) => clusterId));
-      const keptOrChanged =
-        expectation.clusterId === "any" ? (ids.has(oldId) ? "kept" : "changed") : expectation.clusterId;
-      const mismatches = statuses.flatMap(({ clusterId, node, when }) =>
-        oldId === null || (clusterId === oldId) === (keptOrChanged === "kept")
-          ? []
-          : [`${when}: ${node} was in cluster ${oldId} and is in ${clusterId}; it should have been ${keptOrChanged}`],
-      );
+
+      const fateOf = (clusterId: string | null) => (clusterId === oldId ? "kept" : "changed");
+      const observedFate = statuses.some(({ clusterId }) => clusterId === oldId) ? "kept" : "changed";
+      const keptOrChanged = expectation.clusterId === "any" ? observedFate : expectation.clusterId;
+
+      const mismatches = statuses
+        .filter(({ clusterId }) => oldId !== null && fateOf(clusterId) !== keptOrChanged)
+        .map(
+          ({ clusterId, node, when }) =>
+            `${when}: ${node} was in cluster ${oldId} and is in ${clusterId}; it should have been ${keptOrChanged}`,
+        );
       if (mismatches.length > 0) {
         return failed(
           expectation.clusterId === "any"
@@ -100,6 +103,7 @@ export const MEMBER_CHECKS = {
       }
       if (evidence.timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
       if (oldId === null) return inconclusive("The cluster id before the fault is not known.");
+
       return passIfReported(evidence, "clusterId", `The cluster id was ${keptOrChanged}, as every member reports.`);
     },
   },
@@ -121,7 +125,9 @@ export const MEMBER_CHECKS = {
         );
         return listTexts.length <= 1 ? [] : [listTexts.join("; ")];
       });
+
       if (mismatches.length > 0) return failed("Members report different member lists.", mismatches);
+
       const summary =
         "All members reported the same ids, names and peer addresses after the recovery and after the restart.";
       return passIfReported(evidence, "members", summary);
@@ -136,12 +142,14 @@ export const MEMBER_CHECKS = {
     needs: "member-names",
     judge: ({ inRecovery, recovery, timeline }) => {
       if (!recovery.waitCompleted) return inconclusive("The ledger ends before the recovery was decided.");
+
       const statuses = inRecovery("cluster-probe").flatMap((probe) => probe.statuses);
       const members = statuses.findLast((status) => status.members !== null)?.members ?? [];
       // A member has no name until its first start.
       const names = members.map(({ name }) => name).filter((name) => name !== "");
       const duplicates = unique(names.filter((name, index) => names.indexOf(name) !== index));
       if (names.length > 0 && duplicates.length === 0) return passed(`All ${names.length} member names are unique.`);
+
       // If the cluster never recovered, the list may still have both a lost member and its replacement.
       if (duplicates.length === 0 || timeline.steadyAgainSinceMs === null) return notRecoveredResult();
       return failed(`Several members are named ${duplicates.join(", ")}. Give each member its own --name.`);
@@ -163,6 +171,7 @@ export const MEMBER_CHECKS = {
       if (learnerMessages.length > 0) {
         return failed("A member is still a learner: it has no vote until somebody promotes it.", learnerMessages);
       }
+
       return passIfReported(evidence, "members", "No member listed a learner after the recovery or after the restart.");
     },
   },
@@ -199,27 +208,28 @@ export const MEMBER_CHECKS = {
       const quotaBefore = (node: string): string | null => statusBeforeFault(evidence, node)?.quotaBytes ?? null;
       const baselineQuota = (node: string): string | null =>
         startingNodes.includes(node) ? quotaBefore(node) : commonValue(startingNodes.map(quotaBefore));
+
       const mismatches = quietPeriods(evidence).flatMap(({ when, probes }) =>
         nodes.flatMap((node) => {
-          const [oldQuota, newQuota] = [baselineQuota(node), statusOf(probes.at(-1), node)?.quotaBytes ?? null];
-          if (
-            oldQuota === null ||
-            newQuota === null ||
-            (quota === "kept" ? oldQuota === newQuota : BigInt(newQuota) > BigInt(oldQuota))
-          ) {
-            return [];
-          }
-          return [`${when}: ${node} had ${oldQuota} bytes and has ${newQuota}`];
+          const oldQuota = baselineQuota(node);
+          const newQuota = statusOf(probes.at(-1), node)?.quotaBytes ?? null;
+          if (oldQuota === null || newQuota === null) return [];
+
+          const isAsPromised = quota === "kept" ? oldQuota === newQuota : BigInt(newQuota) > BigInt(oldQuota);
+          return isAsPromised ? [] : [`${when}: ${node} had ${oldQuota} bytes and has ${newQuota}`];
         }),
       );
+
       const failureSummary =
         quota === "kept" ? "A member has a different quota than before the fault." : "A member's quota was not raised.";
       if (mismatches.length > 0) return failed(failureSummary, mismatches);
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
+
       const nodesWithoutBaseline = nodes.filter((node) => baselineQuota(node) === null);
       if (nodesWithoutBaseline.length > 0) {
         return inconclusive(`The quota of ${nodesWithoutBaseline.join(", ")} before the fault is not known.`);
       }
+
       const text = quota === "kept" ? "the quota that they had" : "a higher quota than they had";
       return passIfReported(evidence, "quotaBytes", `All ${nodes.length} members have ${text} before the fault.`);
     },
@@ -251,6 +261,7 @@ function passIfReported(evidence: Evidence, field: keyof MemberStatus, summary: 
   const { ledger, nodes, timeline } = evidence;
   if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
   if (nodes.length === 0) return inconclusive("No node is recorded.");
+
   const dataGaps = quietPeriods(evidence).flatMap(({ pass, probes, when }) => {
     const probe = probes.at(-1);
     if (probe === undefined) return [{ description: `${when}: no cluster probe ran`, gap: readBackGap(ledger, pass) }];
@@ -260,6 +271,7 @@ function passIfReported(evidence: Evidence, field: keyof MemberStatus, summary: 
       gap: memberGapCause(ledger, pass, allWritesFailed(ledger, node, { fromMs: probe.sentAtMs, untilMs: probe.atMs })),
     }));
   });
+
   return dataGaps.length === 0
     ? passed(summary)
     : inconclusiveDueTo("Not every member answered after the recovery and after the restart.", dataGaps);
@@ -271,19 +283,22 @@ function* addressProblems(
 ): Generator<string> {
   const seenPeerUrls = new Set<string>();
   for (const { clientUrls, name, peerUrls } of members ?? []) {
-    const [peerUrl, clientUrl] = [peerUrls.join(" "), clientUrls.join(" ")];
+    const peerUrl = peerUrls.join(" ");
+    const clientUrl = clientUrls.join(" ");
     const nodeEntry = all("node").find((entry) => entry.peerUrl === peerUrl);
     if (nodeEntry === undefined) {
       yield `${node} lists member ${name} at "${peerUrl}", which is the peer address of no node`;
     } else if (seenPeerUrls.has(peerUrl)) {
       yield `${node} lists two members at ${peerUrl}`;
     }
+
     seenPeerUrls.add(peerUrl);
     // A wrong client URL breaks clients that take their endpoints from the list, such as `etcdctl --cluster`.
     if (nodeEntry !== undefined && unsupported["member-names"] === undefined && clientUrl !== nodeEntry.clientUrl) {
       yield `${node} lists ${nodeEntry.node} with the client URLs "${clientUrl}", not ${nodeEntry.clientUrl}`;
     }
   }
+
   const selfInMemberList = members?.find((member) => member.memberId === memberId);
   const ownUrl = all("node").find((entry) => entry.node === node)?.peerUrl;
   if (selfInMemberList !== undefined && !selfInMemberList.peerUrls.includes(ownUrl ?? "")) {

@@ -19,19 +19,23 @@ export const PRECONDITION_CHECKS = {
     judge: (evidence) => {
       const { ledger, timeline, plan } = evidence;
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
+
       const { status, wasSteady } = replayPreFaultProbes(ledger);
       if (!status.steady) {
-        return status.sawFailedProbe
-          ? broken(
-              "The cluster was not steady when the fault was injected.",
-              status.problems,
-              spanBeforeFault(evidence),
-            )
-          : inconclusive(
-              "It is not known whether the cluster was steady when the fault was injected.",
-              status.problems,
-            );
+        if (status.sawFailedProbe) {
+          return broken(
+            "The cluster was not steady when the fault was injected.",
+            status.problems,
+            spanBeforeFault(evidence),
+          );
+        }
+
+        return inconclusive(
+          "It is not known whether the cluster was steady when the fault was injected.",
+          status.problems,
+        );
       }
+
       const minSteadyTime = formatMs(plan.holdForMs);
       return wasSteady
         ? passed(`The cluster had been steady for ${minSteadyTime} or more before the injection.`)
@@ -66,6 +70,7 @@ export const PRECONDITION_CHECKS = {
       if (proof === "inconclusive") {
         return inconclusive("The probes did not see enough to confirm the fault.", problems);
       }
+
       const summary = "The fault was injected, but its symptoms did not appear.";
       return broken(summary, problems, spanBeforeFault(evidence));
     },
@@ -79,57 +84,7 @@ export const PRECONDITION_CHECKS = {
       "A harness that starts a member while the runbook is being followed would take the credit from the runbook, or hide what it lacks.",
     source: VERDICT_RULES_URL,
     appliesTo: ALL_RUN_KINDS,
-    judge: ({ all, ledger, inRecovery, plan, recovery, timeline }) => {
-      if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
-      if (all("process").length === 0) return inconclusive("No process is recorded.");
-      const processEvents = inRecovery("process").filter(({ event }) => event !== "exited");
-      const autoRestarts = processEvents.filter(({ actor, event }) => event === "started" && actor === null);
-      const processActions = processEvents.filter((entry) => !autoRestarts.includes(entry));
-      // The harness (actor `control`) may start members only in the run that tries a restart instead of the runbook.
-      const allowedActors = new Set(["runbook", "fault", ...(plan.control.kind === "restart-only" ? ["control"] : [])]);
-      const forbiddenActions = processActions.filter(({ actor }) => !allowedActors.has(actor ?? ""));
-      const interference = [...forbiddenActions, ...strayFaultActions(recovery.entriesDuringWait)].map(describeAction);
-      if (interference.length > 0) {
-        return broken(
-          `The harness acted on the cluster ${plural(interference.length, "time")} during the recovery.`,
-          interference,
-        );
-      }
-      const fromMs = timeline.runbookStartedAtMs ?? Infinity;
-      const untilMs = (timeline.runbookEndedAtMs ?? Infinity) + DOCKER_EVENT_DELAY_MS;
-      // Find actions that are attributed to the runbook although it was not running. Their real cause is unknown.
-      const actionsOutsideRunbook = processActions.filter(
-        ({ actor, atMs }) => actor === "runbook" && (atMs < fromMs || atMs > untilMs),
-      );
-      // Include the members that ran before the fault, or an API server's exit would count as its member's.
-      const memberProcesses = new Set(all("log-scan").map(({ process }) => process));
-      const earlierEvents = all("process").filter(
-        (entry) => memberProcesses.has(entry.process) && entry.atMs < (recovery.entriesDuringWait[0]?.atMs ?? 0),
-      );
-      const unexplainedChanges = [
-        ...actionsOutsideRunbook.map((action) => `${describeAction(action)}, while no runbook was being followed`),
-        ...findRepliesWithoutProcess([...earlierEvents, ...recovery.entriesDuringWait]),
-      ];
-      if (unexplainedChanges.length > 0) {
-        return inconclusive("The cluster changed in a way that no recorded action explains.", unexplainedChanges);
-      }
-      if (!recovery.waitCompleted) return inconclusive("The ledger ends before the recovery was decided.");
-      const runbookActionCount = processActions.filter((entry) => entry.actor === "runbook").length;
-      const autoRestartNote =
-        autoRestarts.length === 0
-          ? ""
-          : `, and an engine restarted one by itself ${plural(autoRestarts.length, "time")}`;
-      const summary = `The runbook started or stopped processes ${plural(runbookActionCount, "time")} during the recovery, the harness never${autoRestartNote}.`;
-      const restartedNodes = unique(autoRestarts.map(({ node }) => node)).join(", ");
-      // On kind the kubelet starts every member, also when the runbook has asked for it.
-      const isOnKind = ledger.header.environment.programs.some(({ name }) => name === "kind");
-      const isSelfHealed =
-        !isOnKind && autoRestarts.length > 0 && runbookActionCount === 0 && timeline.runbookStartedAtMs !== null;
-      return {
-        ...passed(summary),
-        ...(isSelfHealed && { allowed: `The runbook started nothing: ${restartedNodes} restarted automatically.` }),
-      };
-    },
+    judge: judgeInterference,
   },
 
   "no-leftovers": {
@@ -144,12 +99,86 @@ export const PRECONDITION_CHECKS = {
       if (leftoverAudits.some((entry) => !entry.audited)) {
         return skipped("The cluster was kept on request, so leftovers were not audited.", leftovers);
       }
+
       return leftovers.length > 0
         ? broken(`${plural(leftovers.length, "resource")} of the run left behind.`, leftovers)
         : passed("Nothing of the run was left behind.");
     },
   },
 } satisfies Partial<Checks>;
+
+function judgeInterference(evidence: Evidence): CheckResult {
+  const { all, inRecovery, plan, recovery, timeline } = evidence;
+  if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
+  if (all("process").length === 0) return inconclusive("No process is recorded.");
+
+  const processEvents = inRecovery("process").filter(({ event }) => event !== "exited");
+  const autoRestarts = processEvents.filter(({ actor, event }) => event === "started" && actor === null);
+  const processActions = processEvents.filter((entry) => !autoRestarts.includes(entry));
+
+  // The harness (actor `control`) may start members only in the run that tries a restart instead of the runbook.
+  const allowedActors = new Set(["runbook", "fault"]);
+  if (plan.control.kind === "restart-only") allowedActors.add("control");
+
+  const forbiddenActions = processActions.filter(({ actor }) => !allowedActors.has(actor ?? ""));
+  const interference = [...forbiddenActions, ...strayFaultActions(recovery.entriesDuringWait)].map(describeAction);
+  if (interference.length > 0) {
+    return broken(
+      `The harness acted on the cluster ${plural(interference.length, "time")} during the recovery.`,
+      interference,
+    );
+  }
+
+  const unexplainedChanges = findUnexplainedChanges(evidence, processActions);
+  if (unexplainedChanges.length > 0) {
+    return inconclusive("The cluster changed in a way that no recorded action explains.", unexplainedChanges);
+  }
+  if (!recovery.waitCompleted) return inconclusive("The ledger ends before the recovery was decided.");
+
+  const runbookActionCount = processActions.filter((entry) => entry.actor === "runbook").length;
+  return passWithoutInterference(evidence, runbookActionCount, autoRestarts);
+}
+
+function findUnexplainedChanges(
+  { all, recovery, timeline }: Evidence,
+  processActions: readonly ProcessEntry[],
+): readonly string[] {
+  const fromMs = timeline.runbookStartedAtMs ?? Infinity;
+  const untilMs = (timeline.runbookEndedAtMs ?? Infinity) + DOCKER_EVENT_DELAY_MS;
+  // Find actions that are attributed to the runbook although it was not running. Their real cause is unknown.
+  const actionsOutsideRunbook = processActions.filter(
+    ({ actor, atMs }) => actor === "runbook" && (atMs < fromMs || atMs > untilMs),
+  );
+
+  // Include the members that ran before the fault, or an API server's exit would count as its member's.
+  const memberProcesses = new Set(all("log-scan").map(({ process }) => process));
+  const earlierEvents = all("process").filter(
+    (entry) => memberProcesses.has(entry.process) && entry.atMs < (recovery.entriesDuringWait[0]?.atMs ?? 0),
+  );
+  return [
+    ...actionsOutsideRunbook.map((action) => `${describeAction(action)}, while no runbook was being followed`),
+    ...findRepliesWithoutProcess([...earlierEvents, ...recovery.entriesDuringWait]),
+  ];
+}
+
+function passWithoutInterference(
+  { ledger, timeline }: Evidence,
+  runbookActionCount: number,
+  autoRestarts: readonly ProcessEntry[],
+): CheckResult {
+  const autoRestartNote =
+    autoRestarts.length === 0 ? "" : `, and an engine restarted one by itself ${plural(autoRestarts.length, "time")}`;
+  const summary = `The runbook started or stopped processes ${plural(runbookActionCount, "time")} during the recovery, the harness never${autoRestartNote}.`;
+
+  // On kind the kubelet starts every member, also when the runbook has asked for it.
+  const isOnKind = ledger.header.environment.programs.some(({ name }) => name === "kind");
+  const isSelfHealed =
+    !isOnKind && autoRestarts.length > 0 && runbookActionCount === 0 && timeline.runbookStartedAtMs !== null;
+  if (!isSelfHealed) return passed(summary);
+
+  const restartedNodes = unique(autoRestarts.map(({ node }) => node)).join(", ");
+  return { ...passed(summary), allowed: `The runbook started nothing: ${restartedNodes} restarted automatically.` };
+}
 
 /** How long after its timeout a reply may still arrive, on top of event-loop lag. A later reply suggests a retry. */
 const DEADLINE_TOLERANCE_MS = 100;
@@ -169,6 +198,7 @@ function checkLateReplies({ all, plan }: Evidence): CheckResult | null {
   for (const entry of all("operation")) {
     const lateMs = entry.atMs - entry.sentAtMs - timeoutMs;
     if (entry.outcome !== "acknowledged" || lateMs <= DEADLINE_TOLERANCE_MS) continue;
+
     const { maxMs, unmeasuredMs } = loopLag(lags, "drill", { fromMs: entry.sentAtMs + timeoutMs, untilMs: entry.atMs });
     if (maxMs === null || unmeasuredMs > DEADLINE_TOLERANCE_MS || lateMs <= 2 * maxMs + DEADLINE_TOLERANCE_MS) continue;
     return inconclusive(
@@ -176,6 +206,7 @@ function checkLateReplies({ all, plan }: Evidence): CheckResult | null {
       [`operation ${entry.id} of ${entry.key}`],
     );
   }
+
   return null;
 }
 
@@ -189,6 +220,7 @@ function checkWorkloadVolume({ audit, all, plan, timeline }: Evidence): CheckRes
   if (workloadEnd.skippedTicks > 0) {
     return inconclusive(`${workloadEnd.skippedTicks} ticks of the workload's schedule could not be sent.`);
   }
+
   // Count each transaction once, as the workload's schedule does.
   const writes = all("operation").filter(
     (entry) => entry.op !== "get" && entry.outcome === "acknowledged" && isFirstOfRequest(entry),
@@ -199,11 +231,13 @@ function checkWorkloadVolume({ audit, all, plan, timeline }: Evidence): CheckRes
       write.scheduledAtMs < injectedAtMs &&
       write.atMs <= injectedAtMs,
   ).length;
+
   const plannedCount = (plan.workload.writesPerSecond * windowMs) / 1000;
   const countText = `${ackedCount} of ${Math.round(plannedCount)} writes planned in the ${formatMs(windowMs)} before the injection`;
   if (ackedCount === 0 || ackedCount < acknowledgedShare * plannedCount) {
     return inconclusive(`Only ${countText} were acknowledged; ${acknowledgedShare * 100} % are needed.`);
   }
+
   const lastAckAtMs = writes.reduce(
     (latestMs, write) => (write.atMs <= injectedAtMs ? Math.max(latestMs, write.atMs) : latestMs),
     -Infinity,
@@ -213,17 +247,21 @@ function checkWorkloadVolume({ audit, all, plan, timeline }: Evidence): CheckRes
       `The last write before the injection was acknowledged ${formatMs(injectedAtMs - lastAckAtMs)} before it; at most ${formatMs(lastWriteWithinMs)} are allowed.`,
     );
   }
+
   return passed(`${countText} were acknowledged, the last one ${formatMs(injectedAtMs - lastAckAtMs)} before it.`);
 }
 
 /** Finds starts and signals that the fault issued while it was being neither injected nor lifted. */
 function strayFaultActions(entries: readonly LedgerEntry[]): readonly ProcessEntry[] {
+  const strayActions: ProcessEntry[] = [];
   let isInjectingOrLifting = true;
-  return entries.flatMap((entry) => {
+  for (const entry of entries) {
     if (entry.kind === "fault") isInjectingOrLifting = entry.event === "injecting" || entry.event === "lifting";
     const isFaultAction = entry.kind === "process" && entry.event !== "exited" && entry.actor === "fault";
-    return isFaultAction && !isInjectingOrLifting ? [entry] : [];
-  });
+    if (isFaultAction && !isInjectingOrLifting) strayActions.push(entry);
+  }
+
+  return strayActions;
 }
 
 /** How long after a step has ended Docker may still report a container start that the step caused. */
@@ -248,12 +286,15 @@ export function findRepliesWithoutProcess(entries: readonly LedgerEntry[]): read
       else if (entry.event === "exited") exitedAtMsByNode.set(entry.node, entry.atMs);
     }
     if (entry.kind !== "cluster-probe") continue;
+
     for (const { node, answered } of entry.statuses) {
       const exitedAtMs = exitedAtMsByNode.get(node);
       if (!answered || exitedAtMs === undefined || entry.sentAtMs <= exitedAtMs || messages.has(node)) continue;
-      const [exit, answer] = [exitedAtMs, entry.atMs].map((atMs) => formatMs(atMs));
+      const exit = formatMs(exitedAtMs);
+      const answer = formatMs(entry.atMs);
       messages.set(node, `${node} exited ${exit} into the run, yet answered at ${answer} with no restart recorded`);
     }
   }
+
   return [...messages.values()];
 }

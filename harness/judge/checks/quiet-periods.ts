@@ -37,6 +37,7 @@ export function quietPeriods(evidence: Evidence): readonly QuietPeriod[] {
       untilMs: quietPeriodsEndMs(evidence),
     },
   ] as const;
+
   return periods.map(({ actedMs, waitEndMs, steadySinceMs, ...period }) => {
     if (actedMs === null || waitEndMs === null) return { ...period, probes: [] };
     const probes = all("cluster-probe").filter((probe) => probe.sentAtMs >= actedMs && probe.atMs <= period.untilMs);

@@ -31,25 +31,27 @@ export const RUNBOOK_CHECKS = {
         return proven(`${countText}; ${unknown.length === 1 ? "it is on" : "the first is on"} ${errors[0]}.`, errors);
       }
       if (runbook === null) return inconclusive("The runbook's commands were not read.");
+
       const missingHelp = neededHelp.map((helpCall) => [helpCall.program, ...helpCall.args].join(" "));
       if (missingHelp.length > 0) return inconclusive("The help output for some commands is missing.", missingHelp);
+
       const failedHelpCalls = all("program-help")
         .filter(({ exitCode }) => exitCode === null)
         .map(({ args, output, program }) => `${program} ${args.join(" ")}: ${output}`);
       if (failedHelpCalls.length > 0) return inconclusive("A program did not print its help.", failedHelpCalls);
+
       const parsedCommandCount = runbook.commands.filter(({ program }) => program !== null).length;
       if (ledger.header.runbook?.form !== undefined) return skipped("Code may choose its commands while it runs.");
       if (parsedCommandCount + unparsed.length === 0) {
         return skipped("The runbook calls no program whose --help can be checked.");
       }
-      const caveats = [
-        ...(deprecated.length === 0 ? [] : [`; ${deprecated.length} out of date`]),
-        ...(unparsed.length === 0 ? [] : [`; ${unparsed.length} not read whole`]),
-      ];
-      return passed(`All ${parsedCommandCount} commands match their program's --help${caveats.join("")}.`, [
-        ...deprecated.map((note) => `out of date: ${formatNote(note)}`),
-        ...unparsed.map(formatNote),
-      ]);
+
+      const deprecatedNote = deprecated.length === 0 ? "" : `; ${deprecated.length} out of date`;
+      const unparsedNote = unparsed.length === 0 ? "" : `; ${unparsed.length} not read whole`;
+      return passed(
+        `All ${parsedCommandCount} commands match their program's --help${deprecatedNote}${unparsedNote}.`,
+        [...deprecated.map((note) => `out of date: ${formatNote(note)}`), ...unparsed.map(formatNote)],
+      );
     },
   },
 
@@ -66,6 +68,7 @@ export const RUNBOOK_CHECKS = {
         return skipped("The runbook names its machines, and uses no role.");
       }
       if (roles.length === 0) return inconclusive("No role was bound.");
+
       return (
         checkRolesAssigned("preparation", evidence) ??
         checkRolesAssigned("recovery", evidence) ??
@@ -88,60 +91,7 @@ export const RUNBOOK_CHECKS = {
       "membership-as-promised",
       "configuration-kept",
     ],
-    judge: ({ all, ledger, plan }) => {
-      const recordedSteps = all("step");
-      const variantConflicts = recordedSteps
-        .filter((step) => isInVariant(step, plan.variant) !== (step.status !== "not-chosen"))
-        .map(({ id, line, onlyIf, status }) => `${id} (line ${line}, ${onlyIfText(onlyIf)}) is recorded as ${status}`);
-      if (variantConflicts.length > 0) {
-        return broken(
-          `${variantConflicts.length} of ${recordedSteps.length} steps are recorded in conflict with the chosen variant of the runbook.`,
-          variantConflicts,
-        );
-      }
-      const steps = recordedSteps.filter(({ status }) => status !== "not-chosen");
-      const failedSteps = steps.filter((step) => !hasSucceeded(step));
-      const [failedStep] = failedSteps;
-      if (failedStep !== undefined) {
-        return failed(
-          `The runbook stopped: ${describeStep(failedStep)}.`,
-          failedSteps.map(describeStep),
-          spanOfStep(failedStep),
-        );
-      }
-      const runbookEnd = all("runbook").find((entry) => entry.part === "recovery" && entry.event === "ended");
-      if (runbookEnd === undefined) {
-        const hasStarted = all("runbook").some((entry) => entry.part === "recovery");
-        return inconclusive(hasStarted ? "The runbook was not followed to its end." : "The runbook was not followed.");
-      }
-      if (runbookEnd.steps === 0) return failed("The runbook has no step: it cannot recover anything.");
-      const { preparationSteps } = runbookEnd;
-      const stepCount = preparationSteps + runbookEnd.steps;
-      if (recordedSteps.length === 0) return inconclusive(`The runbook has ${stepCount} steps, and none is recorded.`);
-      const recordedPrep = recordedSteps.filter((step) => step.part === "preparation").length;
-      const ids = new Set(
-        recordedSteps.map((step) =>
-          [step.id, step.line, step.role, step.again, step.command, step.number && step.part + step.number].join(),
-        ),
-      );
-      if (
-        recordedSteps.length !== stepCount ||
-        recordedPrep !== preparationSteps ||
-        ids.size !== recordedSteps.length
-      ) {
-        return broken(`The runbook has ${stepCount} steps, and ${recordedSteps.length} are recorded.`);
-      }
-      if (!steps.some(({ part }) => part === "recovery")) {
-        return failed("In this variant the runbook has no step: it cannot recover anything.");
-      }
-      const variantNote = stepCount === steps.length ? "" : `; ${stepCount - steps.length} are of other variants`;
-      const tolerated = steps.filter(({ exitCode }) => exitCode !== 0);
-      const ending =
-        tolerated.length === 0
-          ? " and exited with 0"
-          : `; the ${ledger.header.runbook?.form ?? "plan"} tolerates the failure of ${tolerated.length}`;
-      return passed(`All ${steps.length} steps ran${ending}${variantNote}.`, tolerated.map(describeStep));
-    },
+    judge: judgeSteps,
   },
 
   /** A second start may stop with an error. The checks of the cluster are then skipped. */
@@ -156,12 +106,73 @@ export const RUNBOOK_CHECKS = {
   },
 } satisfies Partial<Checks>;
 
+function judgeSteps({ all, ledger, plan }: Evidence): CheckResult {
+  const recordedSteps = all("step");
+  const variantConflicts = recordedSteps
+    .filter((step) => isInVariant(step, plan.variant) !== (step.status !== "not-chosen"))
+    .map(({ id, line, onlyIf, status }) => `${id} (line ${line}, ${onlyIfText(onlyIf)}) is recorded as ${status}`);
+  if (variantConflicts.length > 0) {
+    return broken(
+      `${variantConflicts.length} of ${recordedSteps.length} steps are recorded in conflict with the chosen variant of the runbook.`,
+      variantConflicts,
+    );
+  }
+
+  const steps = recordedSteps.filter(({ status }) => status !== "not-chosen");
+  const failedSteps = steps.filter((step) => !hasSucceeded(step));
+  const [failedStep] = failedSteps;
+  if (failedStep !== undefined) {
+    return failed(
+      `The runbook stopped: ${describeStep(failedStep)}.`,
+      failedSteps.map(describeStep),
+      spanOfStep(failedStep),
+    );
+  }
+
+  const runbookEnd = all("runbook").find((entry) => entry.part === "recovery" && entry.event === "ended");
+  if (runbookEnd === undefined) {
+    const hasStarted = all("runbook").some((entry) => entry.part === "recovery");
+    return inconclusive(hasStarted ? "The runbook was not followed to its end." : "The runbook was not followed.");
+  }
+  if (runbookEnd.steps === 0) return failed("The runbook has no step: it cannot recover anything.");
+
+  const { preparationSteps } = runbookEnd;
+  const stepCount = preparationSteps + runbookEnd.steps;
+  if (recordedSteps.length === 0) return inconclusive(`The runbook has ${stepCount} steps, and none is recorded.`);
+
+  const recordedPrep = recordedSteps.filter((step) => step.part === "preparation").length;
+  if (recordedSteps.length !== stepCount || recordedPrep !== preparationSteps || hasDuplicates(recordedSteps)) {
+    return broken(`The runbook has ${stepCount} steps, and ${recordedSteps.length} are recorded.`);
+  }
+  if (!steps.some(({ part }) => part === "recovery")) {
+    return failed("In this variant the runbook has no step: it cannot recover anything.");
+  }
+
+  const variantNote = stepCount === steps.length ? "" : `; ${stepCount - steps.length} are of other variants`;
+  const tolerated = steps.filter(({ exitCode }) => exitCode !== 0);
+  const ending =
+    tolerated.length === 0
+      ? " and exited with 0"
+      : `; the ${ledger.header.runbook?.form ?? "plan"} tolerates the failure of ${tolerated.length}`;
+
+  return passed(`All ${steps.length} steps ran${ending}${variantNote}.`, tolerated.map(describeStep));
+}
+
+function hasDuplicates(steps: readonly StepEntry[]): boolean {
+  const identities = steps.map(({ again, command, id, line, number, part, role }) => {
+    const position = number && part + number;
+    return [id, line, role, again, command, position].join();
+  });
+  return new Set(identities).size !== steps.length;
+}
+
 function formatNote({ command, text }: CommandNote): string {
   return `line ${command.line} (${command.step}): ${text}; ${command.text}`;
 }
 
 function rolesOf(part: RunbookPart, { all, inRecovery }: Evidence): readonly EntryOf<"role">[] {
-  return (part === "recovery" ? inRecovery : all)("role").filter((entry) => entry.part === part);
+  const roles = part === "recovery" ? inRecovery("role") : all("role");
+  return roles.filter((entry) => entry.part === part);
 }
 
 /** Returns null if every role (e.g. `survivor`) in this part of the runbook has a node, or else the problem. */
@@ -173,6 +184,7 @@ function checkRolesAssigned(part: RunbookPart, evidence: Evidence): CheckResult 
     const summary = `${unboundRoles.length} of ${roles.length} roles could not be bound`;
     const details = unboundRoles.map((entry) => `${entry.role}: ${entry.reason}`);
     if (diagnosis === undefined) return inconclusive(`${summary}, and no diagnosis is recorded.`, details);
+
     const uncertainties = evidence.startingNodes.flatMap((node) =>
       whyUncertain(node, statusOf(diagnosis, node), evidence),
     );
@@ -180,6 +192,7 @@ function checkRolesAssigned(part: RunbookPart, evidence: Evidence): CheckResult 
       ? failed(`${summary}.`, details)
       : inconclusive(`${summary}, and diagnosis did not see every member for certain.`, [...details, ...uncertainties]);
   }
+
   return roles.length > 0 && diagnosis === undefined
     ? inconclusive("Roles were bound, but no diagnosis is recorded that they could follow from.")
     : null;
@@ -196,6 +209,7 @@ function whyUncertain(node: string, status: MemberStatus | undefined, { unsuppor
       ? [`${node} did not answer (${status.reason ?? "no reason is recorded"}), which does not prove that it is down`]
       : [];
   }
+
   // A member reports its id, revision and member list even without a leader. If one is missing, a request failed.
   const isStatusIncomplete =
     status.memberId === null ||
@@ -221,5 +235,8 @@ function describeStep(step: StepEntry): string {
     "not-chosen": "is of another variant",
     "session-ended": "ended its own shell",
   }[step.status];
-  return `${step.id} (${step.file === undefined ? "line " : `${step.file}:`}${step.line}${step.node === null ? "" : `, on ${step.node}`}) ${description}`;
+  const place = step.file === undefined ? `line ${step.line}` : `${step.file}:${step.line}`;
+
+  const nodeClause = step.node === null ? "" : `, on ${step.node}`;
+  return `${step.id} (${place}${nodeClause}) ${description}`;
 }

@@ -29,10 +29,12 @@ export const SECOND_CLUSTER_CHECKS = {
       const clusterEvidence = evidenceOf(secondClusterLedger(evidence.ledger, plan));
       if (clusterEvidence.timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
       if (clusterEvidence.all("cluster-probe").length === 0) return inconclusive(`No probe checked ${plan.cluster}.`);
+
       const precondition = apply({ id: "steady-before-fault" }, clusterEvidence);
       if (precondition.outcome !== "passed") {
         return { ...precondition, summary: `${plan.cluster}: ${precondition.summary}` };
       }
+
       const idChanges = identityChanges(clusterEvidence);
       const outage = longestOutage(clusterEvidence);
       const results = [
@@ -41,12 +43,14 @@ export const SECOND_CLUSTER_CHECKS = {
         applyBlameRules(evidence, judgeUptime(clusterEvidence, outage, plan.noServiceForMs, spanAfterFault(evidence))),
       ];
       const outageText = formatMs(outage.highMs, "up");
+
       const overallOutcome = worstOutcome(results.map(({ outcome }) => (outcome === "skipped" ? "passed" : outcome)));
       if (overallOutcome === "passed") {
         return passed(
           `${plan.cluster} went on: all ${clusterEvidence.audit.totals.acknowledged} acknowledged writes are there, the cluster and its members are the same, and there were never more than ${outageText} between two that were acknowledged.`,
         );
       }
+
       const worstResults = results.filter(({ outcome }) => outcome === overallOutcome);
       const [summary, ...otherSummaries] = worstResults.map((problem) => problem.summary);
       const events = evidence
@@ -55,6 +59,7 @@ export const SECOND_CLUSTER_CHECKS = {
       const runbookActions = events.filter(
         (event) => event.kind === "process" && event.actor === "runbook" && event.event !== "exited",
       );
+
       const details = [
         ...otherSummaries,
         `the runbook started or stopped its processes ${plural(runbookActions.length, "time")}`,
@@ -62,7 +67,9 @@ export const SECOND_CLUSTER_CHECKS = {
         ...worstResults.flatMap((problem) => problem.details),
       ];
       if (overallOutcome === "failed") return proven(`${plan.cluster} was harmed: ${summary}`, details);
-      return (overallOutcome === "broken" ? broken : inconclusive)(`${plan.cluster}: ${summary}`, details);
+      if (overallOutcome === "broken") return broken(`${plan.cluster}: ${summary}`, details);
+
+      return inconclusive(`${plan.cluster}: ${summary}`, details);
     },
   },
 } satisfies Partial<Checks>;
@@ -77,6 +84,7 @@ function judgeUptime(clusterEvidence: Evidence, outage: Outage, limitMs: number,
   if (outage.highMs > limitMs) {
     return inconclusive(`For ${formatMs(outage.highMs)} it is not known whether a member served.`);
   }
+
   return waitCompleted && status?.steady === true
     ? passed("")
     : inconclusive("It is not known whether it was steady at the end.", status?.problems ?? []);
@@ -96,6 +104,7 @@ function identityChanges({ all, timeline }: Evidence): readonly string[] {
       }
     }
   }
+
   return [...changes];
 }
 
@@ -120,15 +129,20 @@ function longestOutage({ recovery, timeline: { injectedAtMs }, nodes, startingNo
   const lastProbeAtMs = probes.reduce((latestMs, { atMs }) => Math.max(latestMs, atMs), injectedAtMs ?? 0);
   const ackGapEndTimesMs = [...ackTimesMs, lastProbeAtMs].sort((a, b) => a - b);
   const members = [...new Set([...nodes, ...startingNodes])];
-  let [lowMs, highMs, fromMs] = [0, 0, injectedAtMs ?? 0];
+
+  let lowMs = 0;
+  let highMs = 0;
+  let fromMs = injectedAtMs ?? 0;
   for (const untilMs of ackGapEndTimesMs) {
     highMs = Math.max(highMs, untilMs - fromMs);
     if (untilMs - fromMs > lowMs) {
       const failedInGap = failedProbes.filter(({ sentAtMs }) => sentAtMs >= fromMs && sentAtMs <= untilMs);
-      lowMs = Math.max(lowMs, Math.min(untilMs - fromMs, ...members.map((node) => failureSpanMs(failedInGap, node))));
+      const allFailedForMs = Math.min(untilMs - fromMs, ...members.map((node) => failureSpanMs(failedInGap, node)));
+      lowMs = Math.max(lowMs, allFailedForMs);
     }
     fromMs = untilMs;
   }
+
   return { lowMs, highMs };
 }
 

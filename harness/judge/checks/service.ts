@@ -1,21 +1,12 @@
 /** Checks that the cluster serves clients again, through every member. */
-import { formatMs, plural } from "../../core/index.ts";
-import type { LoadThreshold, PromisedService } from "../../ledger/index.ts";
-import { LOAD_PHASES, measureLoad, parseThreshold, type LoadPhaseName, type Span } from "../../measure/index.ts";
+import { formatMs, plural, unique } from "../../core/index.ts";
+import type { PromisedService } from "../../ledger/index.ts";
+import type { Span } from "../../measure/index.ts";
 import { spanAfterFault } from "../blame.ts";
-import {
-  ALL_RUN_KINDS,
-  failed,
-  inconclusive,
-  notRecoveredResult,
-  passed,
-  proven,
-  skipped,
-  FULL_RUNS,
-  type Checks,
-} from "../check.ts";
+import { ALL_RUN_KINDS, failed, inconclusive, passed, proven, FULL_RUNS, type Checks } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { memberGapCause, readBackGap, allWritesFailed } from "../gaps.ts";
+import { judgeLoadThresholds } from "./load-thresholds.ts";
 import { quietPeriods } from "./quiet-periods.ts";
 
 /** The hold, i.e. the time for which the cluster must stay steady, has to span at least this many probes. */
@@ -41,14 +32,16 @@ export const SERVICE_CHECKS = {
       if (status === null || endProblems === null) return inconclusive("No fault was injected.");
       if (timeline.steadyAgainSinceMs !== null) {
         const minHoldMs = MIN_PROBES_PER_HOLD * Math.max(plan.serviceProbe.periodMs, plan.clusterProbe.periodMs);
-        return plan.holdForMs < minHoldMs
-          ? inconclusive(
-              `The hold of ${holdText} is too short to prove anything: ${MIN_PROBES_PER_HOLD} cluster probes need ${formatMs(minHoldMs)}.`,
-            )
-          : passed(
-              `Steady state held for ${holdText}${laterOutages === 0 ? "" : ` after ${plural(laterOutages, "relapse")}`}.`,
-            );
+        if (plan.holdForMs < minHoldMs) {
+          return inconclusive(
+            `The hold of ${holdText} is too short to prove anything: ${MIN_PROBES_PER_HOLD} cluster probes need ${formatMs(minHoldMs)}.`,
+          );
+        }
+
+        const relapseClause = laterOutages === 0 ? "" : ` after ${plural(laterOutages, "relapse")}`;
+        return passed(`Steady state held for ${holdText}${relapseClause}.`);
       }
+
       const reachedConvergencePhase = evidence.inRecovery("phase").some((entry) => entry.phase === "convergence");
       if (!recovery.waitCompleted || !reachedConvergencePhase) {
         return inconclusive("The wait for convergence was cut short.", status.problems);
@@ -59,6 +52,7 @@ export const SERVICE_CHECKS = {
         const details = ongoingProblems.length > 0 ? ongoingProblems : endProblems.late;
         return failed(`The cluster did not recover: ${mainProblem}.`, details, spanAfterFault(evidence));
       }
+
       const whenClause = status.sawFailedProbe ? " towards the end of the wait" : "";
       return inconclusive(
         `The probes saw nothing wrong${whenClause}, but not enough for a whole hold.`,
@@ -77,15 +71,19 @@ export const SERVICE_CHECKS = {
     parameters: ({ service }) => (service === null ? null : { promised: service }),
     judge: (evidence, { promised }) => {
       const findings = promised.flatMap((serviceLevel) => [...checkServiceLevel(evidence, serviceLevel)]);
-      const [wrongReplies = [], failures = [], unmeasured = []] = ["wrong", "unanswered", "unknown"].map((wantedKind) =>
-        findings.flatMap(([kind, text]) => (kind === wantedKind ? text : [])),
-      );
+      const textsOf = (kind: ServiceFinding["kind"]): string[] =>
+        findings.filter((finding) => finding.kind === kind).map(({ text }) => text);
+      const wrongReplies = textsOf("wrong");
+      const failures = textsOf("unanswered");
+      const unmeasured = textsOf("unknown");
+
       const summary = "The remaining members did not give the promised service.";
       if (wrongReplies.length > 0) return proven(summary, [...wrongReplies, ...failures]);
       if (failures.length > 0) return failed(summary, failures, spanAfterFault(evidence));
       if (unmeasured.length > 0 || promised.length === 0) {
         return inconclusive("The remaining service was not measured after every loss.", unmeasured);
       }
+
       return passed(`As promised: ${promised.map(({ lost, service }) => `${lost} lost ${service}`).join(", ")}.`);
     },
   },
@@ -98,28 +96,7 @@ export const SERVICE_CHECKS = {
     source: "https://grafana.com/docs/k6/latest/using-k6/thresholds/",
     appliesTo: ALL_RUN_KINDS,
     parameters: ({ load }) => load,
-    judge: (evidence, { thresholds }) => {
-      if (thresholds.length === 0) return skipped("The script declares no thresholds; its load is only shown.");
-      const fromMs = evidence.timeline.steadyAgainSinceMs;
-      if (fromMs === null) return notRecoveredResult();
-      const results = evaluateThresholds(evidence, thresholds);
-      const details = results.map(({ text }) => text);
-      const regressions = results.filter(({ after, before }) => after === "broken" && before === "held");
-      const formatThresholds = (selectedResults: readonly ThresholdResult[]): string =>
-        selectedResults.map(({ shortText }) => shortText).join("; ");
-      if (regressions.length > 0) {
-        return failed(`Broken after the recovery: ${formatThresholds(regressions)}.`, details, {
-          fromMs,
-          untilMs: evidence.all("load-ended").at(-1)?.atMs ?? Infinity,
-        });
-      }
-      const uncertainties = results.filter(({ after }) => after !== "held").map(whyThresholdUndecided);
-      const k6Errors = evidence.all("load-ended").filter((entry) => entry.exitCode !== 0 && entry.stderrTail !== "");
-      details.push(...k6Errors.map((error) => `k6 ended with ${error.exitCode ?? "a signal"}: ${error.stderrTail}`));
-      return uncertainties.length > 0
-        ? inconclusive(`Not decided: ${uncertainties.join("; ")}.`, details)
-        : passed(`After the recovery the load met all its thresholds: ${formatThresholds(results)}.`);
-    },
+    judge: judgeLoadThresholds,
   },
 
   /**
@@ -136,6 +113,7 @@ export const SERVICE_CHECKS = {
     judge: (evidence) => {
       const { ledger, nodes, timeline } = evidence;
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
+
       const results = quietPeriods(evidence).flatMap((period) =>
         nodes.map((node) => ({ node, ...period, ...judgeNodeWrites(evidence, node, period) })),
       );
@@ -143,44 +121,48 @@ export const SERVICE_CHECKS = {
       const failures = results.filter(({ verdict }) => verdict === "ended" || verdict === "none");
       const [firstFailure] = failures;
       if (firstFailure !== undefined) {
-        return failed(
-          `${[...new Set(failures.map(({ node }) => node))].join(", ")} took no more writes after the recovery.`,
-          failures.map(describe),
-          // If a process exited, the failure counts even on an overloaded host, because load does not make a process
-          // exit.
-          failures.some(({ verdict }) => verdict === "ended") ? undefined : firstFailure,
-        );
+        const failedNodes = unique(failures.map(({ node }) => node)).join(", ");
+        // An exit counts even on an overloaded host, because load does not make a process exit.
+        const period = failures.some(({ verdict }) => verdict === "ended") ? undefined : firstFailure;
+        return failed(`${failedNodes} took no more writes after the recovery.`, failures.map(describe), period);
       }
+
       const undecidedResults = results.filter(({ verdict }) => verdict === "unknown");
       if (undecidedResults.length === 0 && nodes.length > 0) {
         return passed(`Each of ${nodes.length} members acknowledged writes after the recovery and after the restart.`);
       }
+
       const gaps = undecidedResults.map(({ node, pass, ...span }) =>
         span.fromMs === Infinity
           ? readBackGap(ledger, pass)
           : memberGapCause(ledger, pass, allWritesFailed(ledger, node, span)),
       );
+
       return inconclusive("It is not known whether every member takes writes.", undecidedResults.map(describe), gaps);
     },
   },
 } satisfies Partial<Checks>;
 
+interface ServiceFinding {
+  readonly kind: "wrong" | "unanswered" | "unknown";
+  readonly text: string;
+}
+
 /** Compares the replies of the surviving members, or of all nodes if none survives, with the promised service. */
-function* checkServiceLevel(
-  { all, nodes }: Evidence,
-  { lost, service }: PromisedService,
-): Generator<["wrong" | "unanswered" | "unknown", string]> {
+function* checkServiceLevel({ all, nodes }: Evidence, { lost, service }: PromisedService): Generator<ServiceFinding> {
   const [begin, end] = all("measurement-window").filter((entry) => entry.lost.length === lost);
   if (begin?.event !== "begins" || end?.event !== "ends") {
-    yield ["unknown", `${lost} lost: this period is not recorded`];
+    yield { kind: "unknown", text: `${lost} lost: this period is not recorded` };
     return;
   }
+
   const { linearizable = [], local = [] } = Object.groupBy(all("service-read"), ({ read }) => read);
   const requestKinds = [
     { label: "writes", mustSucceed: service === "writable", probes: all("service-probe") },
     { label: "linearizable reads", mustSucceed: service === "writable", probes: linearizable },
     { label: "local reads", mustSucceed: service !== "down", probes: local },
   ];
+
   for (const node of nodes.filter((name) => service === "down" || !end.lost.includes(name))) {
     for (const { label, mustSucceed, probes } of requestKinds) {
       const requests = probes.filter(
@@ -188,58 +170,21 @@ function* checkServiceLevel(
       );
       // Ignore replies that arrived after this measurement window ended.
       const successCount = requests.filter((request) => request.ok === true && request.atMs <= end.atMs).length;
+
       // If requests must succeed, ignore failures after the window: the member may have been killed by then.
       const failures = requests.filter(
         (request) => request.ok === false && (!mustSucceed || request.atMs <= end.atMs),
       ).length;
       const subject = `${lost} lost (${end.lost.join(", ")}), promised ${service}: ${label} through ${node}`;
       if (failures > 0 && mustSucceed) {
-        yield ["unanswered", `${subject} failed ${failures} times of ${failures + successCount}`];
+        yield { kind: "unanswered", text: `${subject} failed ${failures} times of ${failures + successCount}` };
       } else if (successCount > 0 && !mustSucceed) {
-        yield ["wrong", `${subject} were answered ${successCount} times`];
+        yield { kind: "wrong", text: `${subject} were answered ${successCount} times` };
       } else if (successCount + failures === 0) {
-        yield ["unknown", `${subject} are not recorded`];
+        yield { kind: "unknown", text: `${subject} are not recorded` };
       }
     }
   }
-}
-
-type ThresholdResult = ReturnType<typeof evaluateThresholds>[number];
-
-function evaluateThresholds({ ledger, timeline }: Evidence, thresholds: readonly LoadThreshold[]) {
-  const loadByPhase = measureLoad(ledger.entries, timeline);
-  return thresholds.map(({ expression, metric }) => {
-    const parsedThreshold = parseThreshold(expression);
-    const valueIn = (phase: LoadPhaseName): number | null =>
-      parsedThreshold?.valueIn(metric, loadByPhase[phase]) ?? null;
-    const thresholdStateIn = (phase: LoadPhaseName): "held" | "broken" | "unknown" => {
-      const value = valueIn(phase);
-      if (parsedThreshold === null || loadByPhase[phase].metrics.size === 0) return "unknown";
-      if (value !== null) return parsedThreshold.isMet(value) ? "held" : "broken";
-      // As in k6, a metric without samples passes, unless it had samples before the fault.
-      return phase === "after" && valueIn("before") !== null ? "unknown" : "held";
-    };
-    const formatValue = (phase: LoadPhaseName): string => formatMeasurement(valueIn(phase));
-    const threshold = `${metric} ${expression}`;
-    return {
-      before: thresholdStateIn("before"),
-      after: thresholdStateIn("after"),
-      threshold,
-      shortText: `${threshold} (measured ${formatValue("after")})`,
-      text: `${threshold}: ${LOAD_PHASES.map((phase) => `${phase} ${formatValue(phase)}`).join(", ")}`,
-    };
-  });
-}
-
-function whyThresholdUndecided({ after, before, threshold }: ThresholdResult): string {
-  if (after === "unknown") return `${threshold} has no measurement after the recovery`;
-  return before === "broken"
-    ? `${threshold} was broken before the fault already`
-    : `${threshold} is broken after the recovery, and has no measurement from before the fault`;
-}
-
-function formatMeasurement(value: number | null): string {
-  return value === null ? "nothing" : String(Number(value.toPrecision(4)));
 }
 
 interface NodeWriteResult {
@@ -256,10 +201,12 @@ function judgeNodeWrites({ all, plan }: Evidence, node: string, { fromMs, untilM
       entry.atMs >= fromMs &&
       entry.atMs <= untilMs,
   );
+
   if (exit !== undefined) {
     const exitText = exit.signal === null ? `exit code ${exit.exitCode ?? "unknown"}` : `signal ${exit.signal}`;
     return { verdict: "ended", detail: `${exit.process} ended by itself with ${exitText}` };
   }
+
   // Ignore probes that were still in flight when the period ended.
   const completedProbes = all("service-probe")
     .filter((probe) => probe.node === node && probe.sentAtMs >= fromMs && probe.atMs < untilMs)
@@ -268,6 +215,7 @@ function judgeNodeWrites({ all, plan }: Evidence, node: string, { fromMs, untilM
   const lastProbe = probesToLastResult.at(-1);
   if (lastProbe === undefined) return { verdict: "unknown", detail: "no probe gave a result" };
   if (lastProbe.ok === true) return { verdict: "some", detail: "" };
+
   // A probe with an unknown result may have succeeded, so count only the failures after it.
   const failureStreak = probesToLastResult.slice(probesToLastResult.findLastIndex((probe) => probe.ok !== false) + 1);
   const failingForMs = lastProbe.sentAtMs - (failureStreak[0]?.sentAtMs ?? lastProbe.sentAtMs);

@@ -34,10 +34,12 @@ export const TIME_CHECKS = {
       const rtoMs = evidence.plan.objectives.rtoMs;
       const objectiveText = `the objective is ${formatMs(rtoMs)}`;
       if (low === null) return inconclusive(`No recovery time was measured; ${objectiveText}.`);
+
       const reliability = judgeTimeReliability(evidence);
       if (reliability.outcome !== "passed") {
         return inconclusive(`The recovery time cannot be trusted; ${objectiveText}.`, [reliability.summary]);
       }
+
       const lowText = formatMs(low, "down");
       const durationText = high === null ? `more than ${lowText}` : `between ${lowText} and ${formatMs(high, "up")}`;
       const summary = `The recovery took ${durationText}; ${objectiveText}.`;
@@ -57,6 +59,7 @@ function judgeTimeReliability(evidence: Evidence): CheckResult {
   const { all, ledger, nodes, plan, recovery, timeline } = evidence;
   const fromMs = timeline.injectedAtMs;
   if (fromMs === null) return inconclusive("No fault was injected, so no time was measured.");
+
   const { high, low } = recovery.recoveryTimeMs;
   // If the cluster never recovered, the period ends when it was last seen down.
   const span = { fromMs, untilMs: fromMs + (high ?? low ?? 0) };
@@ -85,6 +88,7 @@ function judgeTimeReliability(evidence: Evidence): CheckResult {
 
   const problem = describeLateProbe(evidence, span) ?? describePrematureAlert(evidence);
   if (problem !== null) return inconclusive(problem);
+
   const pauseNote = probeGap && ` The probes paused for at most ${formatMs(probeGap.longestMs)} beyond their period.`;
   return passed(`The harness's event loop stalled for at most ${formatMs(maxMs)}.${pauseNote ?? ""}`);
 }
@@ -109,12 +113,14 @@ function describePrematureAlert({ all, nodeInfos, plan, recovery, startingNodes,
     if ((rule.firedAtMs() ?? Infinity) <= detectedAtMs) return null;
     return "The alert says that the cluster was not steady for a time, and the record does not show that: an early alert makes the recovery time too short.";
   }
+
   // This comparison needs no tolerance, because the drill raised the alert from these same timestamps.
   const probes = all("service-probe").filter(({ atMs }) => detectedAtMs - atMs < detection.unavailableForMs);
   const lastSuccess = probes.findLast(({ atMs, ok }) => ok === true && atMs <= detectedAtMs);
   if (lastSuccess !== undefined) {
     return `A service probe was acknowledged ${formatMs(detectedAtMs - lastSuccess.atMs)} before the alert, which says that none was for ${formatMs(detection.unavailableForMs)}: an early alert makes the recovery time too short.`;
   }
+
   // The alert was justified only if every member had failed a probe before it fired.
   const failedProbes = probes.filter(({ ok, sentAtMs }) => ok === false && sentAtMs <= detectedAtMs);
   const nodesWithoutFailedProbe = startingNodes.filter((node) => !failedProbes.some((probe) => probe.node === node));
@@ -135,6 +141,7 @@ function describeLateProbe({ all, plan }: Evidence, { fromMs, untilMs }: Span): 
     const { maxMs } = loopLag(loopLagEntries, "probes", { fromMs: dueAtMs, untilMs: atMs });
     return atMs > dueAtMs + periodMs + 2 * (maxMs ?? 0);
   });
+
   if (probe === undefined) return null;
   return `Through ${probe.node}, a probe that is given ${formatMs(timeoutMs)} was acknowledged after ${formatMs(probe.atMs - probe.sentAtMs)}: it was retried, or its timeout is not enforced.`;
 }

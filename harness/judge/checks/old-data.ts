@@ -1,0 +1,136 @@
+/** Judges `old-data-cannot-rejoin`: what happened when lost members returned with their data from before the fault. */
+import { unique } from "../../core/index.ts";
+import type { ClusterProbeEntry, MemberStatus, OldDataEntry } from "../../ledger/index.ts";
+import { statusOf } from "../../measure/index.ts";
+import { failed, inconclusive, passed, skipped, type CheckResult } from "../check.ts";
+import type { Evidence } from "../evidence.ts";
+import { restartGapReason } from "../gaps.ts";
+import { quietPeriods } from "./quiet-periods.ts";
+
+export function judgeOldData(evidence: Evidence): CheckResult {
+  const { all, nodes } = evidence;
+  const entries = all("old-data");
+  const [firstEntry] = entries;
+  if (firstEntry === undefined) {
+    return inconclusive("No lost member was started on its old data.", [], [restartGapReason(evidence.ledger)]);
+  }
+  if (firstEntry.event === "none") return skipped(`No old data was tried: ${firstEntry.detail}.`);
+
+  const baselineProbe = quietPeriods(evidence).at(-1)?.probes.at(-1);
+  const revived = unique(entries.flatMap(({ event, node }) => (event === "in-use" ? [] : (node ?? []))));
+  const harm = unique(oldDataHarm(evidence, revived, baselineProbe));
+  if (harm.length > 0) return failed("A member with old data became active again or disrupted the others.", harm);
+
+  const errors = entries.flatMap(({ detail, event, node }) => (event === "failed" ? [`${node}: ${detail}`] : []));
+  if (errors.length > 0) return inconclusive(`Old data could not be tried: ${errors.join("; ")}.`);
+
+  const stillStartingNodes = revived.filter(
+    (node) => entries.findLast((entry) => entry.node === node)?.event === "starting",
+  );
+  if (stillStartingNodes.length > 0 || baselineProbe === undefined) {
+    return inconclusive("The test of the old data did not finish.", stillStartingNodes);
+  }
+
+  const otherNodes = nodes.filter((node) => !revived.includes(node));
+  const silentNodes = otherNodes.filter((node) => !statusOf(all("old-data-probe").at(-1), node)?.members);
+  if (revived.length > 0 && (silentNodes.length > 0 || otherNodes.length === 0)) {
+    return inconclusive("Not every other member answered the last probe.", silentNodes);
+  }
+
+  const starts = all("process").filter(({ event }) => event === "started");
+  const didStart = ({ atMs, node, process }: OldDataEntry): boolean =>
+    starts.some((start) => start.atMs >= atMs && start.node === node && start.process === process);
+  if (!entries.filter(({ event }) => event === "starting").every(didStart)) {
+    return inconclusive("The ledger does not show that a process was started with the old data.");
+  }
+
+  const results = entries.filter(({ event }) => event !== "starting").map((entry) => judgeOldMember(evidence, entry));
+  const undecidedResults = results.filter(({ outcome }) => outcome !== "passed");
+  return undecidedResults.length > 0
+    ? inconclusive(undecidedResults.map(({ summary }) => summary).join(" "))
+    : passed(`${results.map(({ summary }) => summary).join(" ")} The other members were not affected.`);
+}
+
+function judgeOldMember({ all, nodes }: Evidence, { event, node, refusals, isRunning }: OldDataEntry): CheckResult {
+  if (event === "nothing-to-start") return passed(`On ${node} there was nothing to start: it is fenced.`);
+  if (event === "in-use") {
+    return nodes.includes(node ?? "")
+      ? passed(`${node} was in use again, as one of the recovered members.`)
+      : inconclusive(`On ${node} a process was already running that is not a listed member.`);
+  }
+
+  const subject = `The old data of ${node}`;
+  if (refusals.length > 0) {
+    if (isRunning === false || all("old-data").filter((entry) => entry.isRunning).length === 1) {
+      return passed(`${subject} was refused, as its log shows.`);
+    }
+    return inconclusive(
+      `${subject} was refused by one member, but still runs, and may form a majority with other old members.`,
+    );
+  }
+
+  const probe = all("old-data-probe").at(-1);
+  const write = probe?.attempts.find((entry) => entry.node === node)?.write;
+  // A refused write counts only if the member was running and responding, since a closed port refuses writes too.
+  if (statusOf(probe, node ?? "")?.answered && isRunning && write === "refused") {
+    return passed(`${subject} did not rejoin: it ran and refused a write.`);
+  }
+  return inconclusive(
+    `${subject} did not rejoin, but logged no refusal, so it is not known whether the cluster would refuse it.`,
+  );
+}
+
+/** Describes the harm done by lost members restarted on pre-fault data. `before` is the last probe before that. */
+function* oldDataHarm(evidence: Evidence, revived: readonly string[], before?: ClusterProbeEntry): Generator<string> {
+  for (const { attempts, statuses } of evidence.all("old-data-probe")) {
+    for (const { node, read, write } of attempts) {
+      if (write === "acknowledged") yield `a write through ${node} was acknowledged`;
+      if (read === "acknowledged") yield `a read through ${node} was answered`;
+    }
+
+    const otherStatuses = [...statuses, ...(before?.statuses ?? [])].filter(({ node }) => !revived.includes(node));
+    for (const status of statuses) {
+      if (revived.includes(status.node)) yield* describeRejoinOrSplitBrain(status, otherStatuses, evidence);
+      else yield* describeMemberChanges(status, statusOf(before, status.node) ?? status);
+    }
+  }
+}
+
+/** Reports a lost member, restarted on pre-fault data, that has a leader: it rejoined or formed its own cluster. */
+function describeRejoinOrSplitBrain(
+  revivedStatus: MemberStatus,
+  otherStatuses: readonly MemberStatus[],
+  { unsupported }: Evidence,
+): string[] {
+  const { clusterId, leaderId, memberId, node } = revivedStatus;
+  const supportsClusterId = unsupported["cluster-id"] === undefined;
+  if ((supportsClusterId && clusterId === null) || leaderId === null || memberId === null) return [];
+
+  const isInLiveMemberList = otherStatuses.some(
+    (status) => status.members?.some((member) => member.memberId === memberId) === true,
+  );
+  const isSameCluster = !supportsClusterId || otherStatuses.some((status) => status.clusterId === clusterId);
+  const leaderClause = `with a leader, ${leaderId}`;
+  if (isInLiveMemberList && isSameCluster) {
+    const cluster = supportsClusterId ? `the cluster ${clusterId}` : "the cluster";
+    return [`${node} is the listed member ${memberId} of ${cluster}, ${leaderClause}`];
+  }
+
+  const idClause = supportsClusterId ? ` with the id ${clusterId}` : "";
+  return [`${node} is the member ${memberId} of a separate cluster${idClause}, ${leaderClause}`];
+}
+
+function* describeMemberChanges(status: MemberStatus, previous: MemberStatus): Generator<string> {
+  if (status.clusterId !== null && previous.clusterId !== null && status.clusterId !== previous.clusterId) {
+    yield `${status.node} was in cluster ${previous.clusterId} and is in ${status.clusterId}`;
+  }
+
+  const oldIds = previous.members?.map((member) => member.memberId).sort();
+  const newIds = status.members?.map((member) => member.memberId).sort();
+  if (oldIds && newIds && oldIds.join() !== newIds.join()) {
+    yield `${status.node} listed ${oldIds.join(", ")} and lists ${newIds.join(", ")}`;
+  }
+  if (status.revision !== null && previous.revision !== null && BigInt(status.revision) < BigInt(previous.revision)) {
+    yield `the revision of ${status.node} went back from ${previous.revision} to ${status.revision}`;
+  }
+}

@@ -1,0 +1,140 @@
+/** Judges `revision-monotonic`: finds revisions that went back or were used twice. */
+import { plural } from "../../core/index.ts";
+import { isFirstOfRequest, type EntryOf, type OperationEntry } from "../../ledger/index.ts";
+import { inconclusive, passed, proven, type CheckResult, type PlanOf } from "../check.ts";
+import type { Evidence } from "../evidence.ts";
+import type { WriteEntry } from "../key-histories.ts";
+import { revisionOf, type Revision } from "../revision.ts";
+
+export function judgeRevisionOrder(evidence: Evidence, { mayGoBack }: PlanOf<"revision-monotonic">): CheckResult {
+  const { timeline, all } = evidence;
+  const recoveryStartMs = evidence.audit.rollbackEndMs ?? timeline.injectedAtMs;
+  if (recoveryStartMs === null) return inconclusive("No fault was injected.");
+
+  const { isUndone, recoveryPointRevision } = evidence.audit;
+  // A store that the fault has emptied counts from 1, which is not the runbook's doing.
+  const acks = acknowledgedRevisions(evidence).filter(
+    ({ by, revision }) => !isUndone(by.atMs) || revision > revisionOf(recoveryPointRevision ?? "0"),
+  );
+  const acksBefore = acks.filter(({ by }) => by.atMs < recoveryStartMs);
+  const acksAfter = acks.filter((ack) => sentAt(ack) >= recoveryStartMs);
+
+  const violations = mayGoBack ? [...orderErrors(acksBefore), ...orderErrors(acksAfter)] : orderErrors(acks);
+  if (violations.length > 0) {
+    const note = mayGoBack ? ", other than when the runbook began, as the drill declares" : "";
+    return proven(`The revision went back or was reused ${plural(violations.length, "time")}${note}.`, violations);
+  }
+
+  const maxBefore = highestRevision(acksBefore);
+  if (maxBefore === null) return inconclusive("No write was acknowledged before the runbook began.");
+  if (!all("marker").some((marker) => marker.revision !== null)) {
+    return inconclusive("No marker write was acknowledged after the recovery.", [], evidence.audit.gaps);
+  }
+
+  const acksThatWentBack = acksAfter.filter(
+    (ack) => ack.revision < maxBefore || (ack.revision === maxBefore && ack.makesRevision),
+  );
+  if (acksThatWentBack.length === 0) {
+    return passed(
+      `All ${acks.length} revisions are in order; the ${acksAfter.length} after the runbook began are above the previous maximum, ${maxBefore}.`,
+    );
+  }
+
+  const summary = `The revision went back, as the drill declares: ${acksThatWentBack.length} revisions are not above ${maxBefore}.`;
+  return { ...passed(summary), allowed: "The revision went back, as the drill allows." };
+}
+
+function highestRevision(acks: readonly AcknowledgedRevision[]): Revision | null {
+  let highest: Revision | null = null;
+  for (const { revision } of acks) {
+    if (highest === null || revision > highest) highest = revision;
+  }
+  return highest;
+}
+
+function compareRevisions(a: Revision, b: Revision): number {
+  if (a === b) return 0;
+  return a < b ? -1 : 1;
+}
+
+function acknowledgedRevisions({ all }: Evidence): readonly AcknowledgedRevision[] {
+  const operations = all("operation");
+  const transactionsWithPut = new Set(operations.map(({ op, transaction }) => (op === "put" ? transaction : null)));
+  const makesRevision = ({ op, transaction }: OperationEntry): boolean =>
+    transaction === null ? op === "put" : transactionsWithPut.has(transaction);
+  const acks: AcknowledgedRevision[] = [];
+
+  for (const op of operations) {
+    if (op.op === "get" || op.outcome !== "acknowledged" || op.revision === null || !isFirstOfRequest(op)) continue;
+    acks.push({ by: op as WriteEntry, revision: revisionOf(op.revision), makesRevision: makesRevision(op) });
+  }
+
+  for (const marker of all("marker")) {
+    if (marker.revision !== null) acks.push({ by: marker, revision: revisionOf(marker.revision), makesRevision: true });
+  }
+
+  return acks;
+}
+
+/** An acknowledged write and its revision. The field `by` is the write's ledger entry. */
+interface AcknowledgedRevision {
+  readonly by: WriteEntry | EntryOf<"marker">;
+  readonly revision: Revision;
+  /** Whether the write must have created a new revision. False for a delete, since its key may have been missing. */
+  readonly makesRevision: boolean;
+}
+
+/** Returns when a write was sent. For a `marker` write, the reply time is close enough: no other write overlaps it. */
+function sentAt({ by: entry }: AcknowledgedRevision): number {
+  return entry.kind === "marker" ? entry.atMs : entry.sentAtMs;
+}
+
+/** Names a write for a message. All writes of a transaction get the same name, so that they are reported once. */
+function writeLabel({ by: entry }: AcknowledgedRevision): string {
+  if (entry.kind === "marker") return `the marker write ${entry.pass}`;
+  return entry.transaction === null ? `operation ${entry.id}` : `transaction ${entry.id}`;
+}
+
+/**
+ * Finds writes whose revision is too low. A write that is sent after another was acknowledged must get a higher
+ * revision.
+ */
+function orderErrors(acks: readonly AcknowledgedRevision[]): readonly string[] {
+  const acksByReplyTime = acks.toSorted((a, b) => a.by.atMs - b.by.atMs);
+  const violations: string[] = [];
+  let replyIndex = 0;
+  let highestPriorAck: AcknowledgedRevision | null = null;
+  for (const ack of acks.toSorted((a, b) => sentAt(a) - sentAt(b))) {
+    let earlierAck = acksByReplyTime[replyIndex];
+    while (earlierAck !== undefined && earlierAck.by.atMs < sentAt(ack)) {
+      if (highestPriorAck === null || earlierAck.revision > highestPriorAck.revision) highestPriorAck = earlierAck;
+      replyIndex++;
+      earlierAck = acksByReplyTime[replyIndex];
+    }
+
+    if (highestPriorAck === null) continue;
+    if (ack.revision > highestPriorAck.revision) continue;
+    // Equal revisions are fine for deleting a missing key. Two puts with the same revision are reported separately.
+    if (ack.revision === highestPriorAck.revision && (!ack.makesRevision || highestPriorAck.makesRevision)) continue;
+
+    violations.push(
+      `${writeLabel(ack)} has revision ${ack.revision}, and ${writeLabel(highestPriorAck)} before it had ${highestPriorAck.revision}`,
+    );
+  }
+
+  return [...violations, ...findReusedRevisions(acks)];
+}
+
+function findReusedRevisions(acks: readonly AcknowledgedRevision[]): readonly string[] {
+  const sortedAcks = acks.filter((ack) => ack.makesRevision);
+  sortedAcks.sort((a, b) => compareRevisions(a.revision, b.revision));
+  const collidingAcks = sortedAcks.filter(
+    ({ revision }, index) =>
+      sortedAcks[index - 1]?.revision === revision || sortedAcks[index + 1]?.revision === revision,
+  );
+  const byRevision = Map.groupBy(collidingAcks, ({ revision }) => revision);
+
+  return [...byRevision].map(
+    ([revision, group]) => `${group.map(writeLabel).join(" and ")} share revision ${revision}`,
+  );
+}

@@ -1,0 +1,51 @@
+import { plural } from "../../core/index.ts";
+import type { EntryOf } from "../../ledger/index.ts";
+import { inconclusive, notRecoveredResult, passed, proven, type CheckResult } from "../check.ts";
+import { printable, type Evidence } from "../evidence.ts";
+
+type Difference = EntryOf<"start-data-compared">["differences"][number];
+
+/** Judges the keys, leases, users and roles from before the drill. They are read only from a recovered cluster. */
+export function judgeStartData({ all, nodes, timeline }: Evidence): CheckResult {
+  const itemCount = all("start-data").at(-1)?.itemCount;
+  if (itemCount === undefined) return passed("");
+
+  const comparisons = all("start-data-compared");
+  const losses = comparisons.flatMap(({ differences, node, pass }) => {
+    const text = differences
+      .filter(({ change }) => change === "gone" || change === "changed")
+      .map(describeDifference)
+      .join("; ");
+    return text === "" ? [] : [{ text, detail: `${node} ${pass}: ${text}` }];
+  });
+
+  if (losses[0] !== undefined) {
+    return proven(
+      `Data from before the drill was not kept: ${losses[0].text}.`,
+      losses.map(({ detail }) => detail),
+    );
+  }
+  if (timeline.steadyAgainSinceMs === null) return notRecoveredResult();
+
+  const unread = nodes.filter((node) => !comparisons.some((entry) => entry.node === node));
+  const reasons = [
+    ...unread,
+    ...comparisons.flatMap(({ node, reason }) => (reason === null ? [] : `${node}: ${reason}`)),
+  ];
+  if (reasons.length > 0) {
+    return inconclusive("The data from before the drill was not read from every member.", reasons);
+  }
+
+  const deleted = comparisons.at(-1)?.differences.find(({ change }) => change === "allowed")?.count;
+  const result = passed(` So are the ${itemCount - (deleted ?? 0)} items from before the drill.`);
+  if (deleted === undefined) return result;
+  return { ...result, allowed: `The runbook deleted ${plural(deleted, "key")}, as the plan allows.` };
+}
+
+function describeDifference({ change, count, kind, names }: Difference): string {
+  const list = names.map(printable).join(", ") + (count > names.length ? "..." : "");
+  if (kind === "setting") return `${list} was switched`;
+
+  const text = `${plural(count, kind)} ${change}`;
+  return names.length === 0 ? text : `${text} (${list})`;
+}
