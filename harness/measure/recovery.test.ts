@@ -146,7 +146,7 @@ describe("the parts", () => {
   test("the runbook's part is that of its steps and the time between them", () => {
     const runbook = measureRecovery(healthy).parts.find((part) => part.part === "runbook");
     expect(runbook?.steps.map((step) => [step.id, step.durationMs])).toEqual([
-      ...RECOVERY_STEPS.map(([id, , , , , startMs, endMs]) => [id, endMs - startMs]),
+      ...RECOVERY_STEPS.map(({ id, startMs, endMs }) => [id, endMs - startMs]),
       [null, 360],
     ]);
     expect(sumUs(runbook?.steps ?? [])).toBe(us(runbook?.durationMs ?? 0));
