@@ -35,8 +35,9 @@ for (const entry of listScenariosIn()) {
     add(runbook);
     for (const kind of ["as-written", "corrected"] as const) {
       const followed = drillWithRunbook(drill, kind);
-      if (followed.runbook !== null && !isCode(followed.runbook) && (kind === "as-written" || followed !== drill))
+      if (followed.runbook !== null && !isCode(followed.runbook) && (kind === "as-written" || followed !== drill)) {
         fitted.push([`${drillName(drill)}, ${kind}`, followed, join(dirname(entry.file), followed.runbook)]);
+      }
     }
     if (recoveryPoint.kind === "backup" && drill.backup === undefined) backups.push([drillName(drill), drill, file]);
     if (expected.kind === "passed") continue;

@@ -39,8 +39,11 @@ const WRITES_TIMEOUT_MS = 60_000;
  */
 export async function waitForPuts(putCount: number, clients: WorkloadWriteCounter, run: RunContext): Promise<void> {
   const sinceMs = run.clock.nowMs();
-  if (await waitUntil(run, WRITES_TIMEOUT_MS, () => !clients.hasWorkload || clients.putsSentSince(sinceMs) >= putCount))
+  if (
+    await waitUntil(run, WRITES_TIMEOUT_MS, () => !clients.hasWorkload || clients.putsSentSince(sinceMs) >= putCount)
+  ) {
     return;
+  }
   throw writeTimeoutError(`${clients.putsSentSince(sinceMs)} of ${putCount} writes of the clients`);
 }
 
@@ -72,8 +75,9 @@ export async function writeFillerData(
     run.signal.throwIfAborted();
     if (run.clock.nowMs() > deadlineMs) throw writeTimeoutError(`${acked} of ${writeCount} writes of the fault`);
     const attempt = await clients[clientIndex % clients.length]?.put(`${FILLER_PREFIX}/${acked % KEY_COUNT}`, value);
-    if (attempt?.outcome === "acknowledged") acked++;
-    else {
+    if (attempt?.outcome === "acknowledged") {
+      acked++;
+    } else {
       clientIndex++;
       await run.clock.sleep(RETRY_AFTER_MS, run.signal);
     }

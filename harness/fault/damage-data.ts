@@ -148,8 +148,9 @@ export async function damage(kind: DamageKind, node: ClusterNode, value: string)
 /** Changes the first byte of every copy of the value in the file, since free pages can contain stale copies. */
 async function corruptValueInFile(node: ClusterNode, file: string, value: Buffer): Promise<void> {
   const content = await readMemberFile(node, file);
-  if (!content.includes(value))
+  if (!content.includes(value)) {
     throw new DrillError("harness", "fault", `${file} does not hold the value that was to be changed`);
+  }
   for (let pos = content.indexOf(value); pos >= 0; pos = content.indexOf(value, pos + 1)) {
     await flipBitAt(node, file, content, pos);
   }
@@ -169,8 +170,9 @@ async function corruptWalRecord(node: ClusterNode): Promise<void> {
   const record = records.findLast(
     (candidate) => candidate.bytes >= MIN_RECORD_BYTES && endOffset(candidate) <= firstQuarterEnd,
   );
-  if (record === undefined)
+  if (record === undefined) {
     throw new DrillError("harness", "fault", `${file} has no closed record that could be damaged`);
+  }
   await flipBitAt(node, file, content, record.offset + Math.floor(record.bytes / 2));
 }
 
@@ -224,8 +226,9 @@ async function probeHashDiffers({ node: target, revision }: CanaryValue, context
   const hashList = hashes.map(({ node, text }) => `${node}: ${text}`).join(", ");
   const targetHash = hashes.find(({ node }) => node === target);
   const [peerHash, ...otherHashes] = new Set(hashes.filter((entry) => entry !== targetHash).map(({ text }) => text));
-  if (targetHash === undefined || peerHash === undefined || otherHashes.length > 0)
+  if (targetHash === undefined || peerHash === undefined || otherHashes.length > 0) {
     return { seen: null, detail: `hashes ${detail} cannot be compared: ${hashList}` };
+  }
   return { seen: targetHash.text !== peerHash, detail: `hashes ${detail}: ${hashList}` };
 }
 
@@ -255,11 +258,13 @@ export async function writeCanary(node: ClusterNode, { cluster, run }: ClusterRu
   const writeAndAwaitCommit = async (targetKey: string, text: string): Promise<string> => {
     await using client = cluster.openClient(node.name, { timeoutMs: WRITE_TIMEOUT_MS });
     const { outcome, revision, reason } = await client.put(targetKey, text);
-    if (outcome !== "acknowledged" || revision === null)
+    if (outcome !== "acknowledged" || revision === null) {
       throw injectionError(`the value that was to be damaged could not be written: ${reason ?? outcome}`);
+    }
     const file = databaseFileOf(node);
-    if (await waitUntil(run, COMMIT_TIMEOUT_MS, async () => (await readMemberFile(node, file)).includes(text)))
+    if (await waitUntil(run, COMMIT_TIMEOUT_MS, async () => (await readMemberFile(node, file)).includes(text))) {
       return revision;
+    }
     throw injectionError(`${file} did not hold the value that was written to ${node.name}`);
   };
   const revision = await writeAndAwaitCommit(key, value);

@@ -82,8 +82,9 @@ export const damagedWhileDown = faultType(
       ],
       inject: async (selection, context) => {
         const { files, node, nodes } = selection;
-        if (survivesCopy) await writeUntilCopyCannotRepair(file as MemberSpecificFile, selection, context);
-        else if (needsBulkWrites) {
+        if (survivesCopy) {
+          await writeUntilCopyCannotRepair(file as MemberSpecificFile, selection, context);
+        } else if (needsBulkWrites) {
           using writeCounter = countWorkloadWrites(context);
           await writeFillerData(FILLER_SIZE.writes, nodes, context);
           await waitForPuts(MIN_WORKLOAD_WRITES, writeCounter, context.run);
@@ -132,8 +133,9 @@ async function writeUntilCopyCannotRepair(
       if (reason === null) return;
       await signalAll(nodes, "SIGCONT");
     }
-    if (round === ROUNDS.max)
+    if (round === ROUNDS.max) {
       throw injectionError(`${reason}, however much was written: a copy would repair the damage. Run the drill again`);
+    }
   }
 }
 
@@ -250,8 +252,9 @@ async function fileToDamage(file: StoreFile, node: ClusterNode): Promise<string 
   const names = storeFilesOf(node, file);
   if (file !== "open-segment") return names.at(file === "closed-segment" ? -2 : -1);
   // Find the last open segment with data. dqlite preallocates empty ones after it.
-  for (const name of names.toReversed())
+  for (const name of names.toReversed()) {
     if (usedLength(await readMemberFile(node, join(node.dataDir, name))) > SEGMENT_HEADER_BYTES) return name;
+  }
   return undefined;
 }
 
@@ -273,8 +276,9 @@ export async function whyPeerCopyWouldRepair(
   const isSnapshot = file === "snapshot";
   const snapshot = await fileToDamage("snapshot", node);
   // Compare the segment's first index with the snapshot's last index, both taken from the file names.
-  if (!isSnapshot && snapshot !== undefined && Number(targetFile.split("-")[0]) <= Number(snapshot.split("-")[2]))
+  if (!isSnapshot && snapshot !== undefined && Number(targetFile.split("-")[0]) <= Number(snapshot.split("-")[2])) {
     return `${node.name}'s ${targetFile} begins before its ${snapshot}`;
+  }
   for (const peer of otherMembers) {
     const names = storeFilesOf(peer, file);
     const peerFile = isSnapshot ? names.at(-1) : names.find((name) => name === targetFile);

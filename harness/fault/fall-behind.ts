@@ -58,10 +58,11 @@ export const fallBehind = faultType(
         await endMember(node, stopMode, context.run);
         if (needsBulkWrites) await writeFillerData(FILLER_SIZE.writes, others, context);
         await waitForPuts(MIN_MISSED_WRITES, writeCounter, context.run);
-        if (othersStopMode === "killed")
+        if (othersStopMode === "killed") {
           await Promise.all(others.map(async (other) => endMember(other, othersStopMode, context.run)));
-        else
+        } else {
           for (const member of await leaderLast(others, context)) await endMember(member, othersStopMode, context.run);
+        }
       },
       symptoms: {
         "target-processes-are-gone": processesGone,

@@ -35,9 +35,10 @@ test("the disk of this computer is not filled", async () => {
 
 test("a disk with room is seen to have some, and nothing is left on it", async () => {
   const targets = { nodes: cluster.nodes.slice(0, 1), rationale: "" };
-  for (const probe of Object.values(DISK_SYMPTOMS))
+  for (const probe of Object.values(DISK_SYMPTOMS)) {
     expect(await probe(targets, { cluster, run, recorder, statuses: [], when: "before" })).toMatchObject({
       seen: false,
     });
+  }
   expect(existsSync(join(home, "var/lib/etcd/witness"))).toBe(false);
 });

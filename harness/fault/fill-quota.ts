@@ -33,8 +33,9 @@ export const fillQuota = faultType("fillQuota", { requires: ["etcd"], options: {
         run.signal.throwIfAborted();
         const { outcome, reason } = await putLargeValue(client, putIndex % KEY_COUNT);
         if (reason === "no-space") return;
-        if (outcome !== "acknowledged")
+        if (outcome !== "acknowledged") {
           throw injectionError(`the database could not be filled: write ${putIndex + 1} ended with ${reason}`);
+        }
       }
       throw injectionError(
         `the database took ${MAX_PUTS} values of ${LARGE_VALUE_BYTES} bytes: give the members a smaller --quota-backend-bytes`,

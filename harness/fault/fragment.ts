@@ -40,8 +40,9 @@ export const fragment = faultType(
           for (let keyIndex = 0; keyIndex < Math.ceil(freeBytes / LARGE_VALUE_BYTES); keyIndex++) {
             run.signal.throwIfAborted();
             const { outcome, reason, revision } = await operation(keyIndex);
-            if (outcome !== "acknowledged" || revision === null)
+            if (outcome !== "acknowledged" || revision === null) {
               throw injectionError(`the database could not be filled: a write ended with ${reason}`);
+            }
             lastRevision = BigInt(revision);
           }
         }

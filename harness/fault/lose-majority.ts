@@ -143,8 +143,9 @@ function chooseMajority(selector: "leader" | "a-follower", context: FaultContext
   const quorum = Math.floor(members.length / 2) + 1;
   const nodes = members.filter((node) => node !== survivor).slice(0, members.length - quorum + 1);
   const [first] = nodes;
-  if (first === undefined)
+  if (first === undefined) {
     throw new DrillError("harness", "fault", "a single member leaves no survivor; use two or more");
+  }
   const rationaleText = `the ${selector === "leader" ? selector : "follower"} ${survivor.name} is left`;
   return { nodes, first, survivor, role, rationale: rationaleText };
 }
@@ -173,8 +174,9 @@ function quorumLossSymptoms(marginMs: number): Readonly<Record<string, Probe<Maj
 
 async function probeNoLeader({ name }: ClusterNode, { cluster }: ProbeContext): Promise<Observation> {
   const { answered, leaderId, memberId, reason } = await cluster.status(name, { timeoutMs: STATUS_TIMEOUT_MS });
-  if (!answered || memberId === null)
+  if (!answered || memberId === null) {
     return { seen: null, detail: `${name} does not answer (${reason ?? "in part only"})` };
+  }
   if (leaderId === null) return { seen: true, detail: `${name} answers and has no leader` };
   return { seen: false, detail: `${name} names ${leaderId} as its leader` };
 }

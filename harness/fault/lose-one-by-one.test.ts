@@ -70,8 +70,9 @@ test("kills in an order of the seed's, lets each loss be seen for a second, and 
       ["ends", killed.slice(0, count)],
     ]),
   );
-  for (const [index, { atMs, event }] of stretches.entries())
+  for (const [index, { atMs, event }] of stretches.entries()) {
     if (event === "ends") expect(atMs - (stretches[index - 1]?.atMs ?? 0)).toBe(1000);
+  }
   const events = entries.flatMap((entry) => (entry.kind === "fault" ? [entry.event] : []));
   expect(events).toEqual(["armed", "injecting", "injected", "lifting", "lifted"]);
   expect(entries.filter((entry) => entry.kind === "service-read").length).toBeGreaterThan(30);

@@ -37,8 +37,9 @@ async function planted(times: number, answer: Attempt = ACKNOWLEDGED) {
   await mkdir(dirname(file), { recursive: true });
   await writeFile(file, "");
   const results = [];
-  for (let time = 0; time < times; time++)
+  for (let time = 0; time < times; time++) {
     results.push(await runToCompletion(clock, writeCanary(node, { cluster, run })));
+  }
   return { results, values, content: async () => readFile(file, "utf8"), nowMs: clock.nowMs() };
 }
 

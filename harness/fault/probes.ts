@@ -67,8 +67,9 @@ export const othersAcknowledgeNoWrite: Probe = async ({ nodes }, context) => {
 /** Checks that a request reached the member but was not acknowledged. An unreachable member says nothing about quorum. */
 export function observeNotAcknowledged({ outcome, reason }: Attempt, requestLabel: string): Observation {
   if (outcome === "acknowledged") return { seen: false, detail: `${requestLabel} was acknowledged` };
-  if (outcome === "refused")
+  if (outcome === "refused") {
     return { seen: null, detail: `${requestLabel} did not reach the member (${reason ?? ""})` };
+  }
   const limitText = formatMs(REPLY_TIMEOUT_MS);
   return { seen: true, detail: `${requestLabel} was not acknowledged within ${limitText} (${reason ?? ""})` };
 }

@@ -53,8 +53,9 @@ async function difference(): Promise<Readonly<Record<string, string>>> {
   const names = await readdir(store);
   const found: Record<string, string> = {};
   for (const [name, text] of Object.entries(FILES)) {
-    if (!names.includes(name)) found[name] = "missing";
-    else {
+    if (!names.includes(name)) {
+      found[name] = "missing";
+    } else {
       const now = await readFile(join(store, name), "latin1");
       if (now.length < text.length) found[name] = `${now.length} bytes`;
       else if (now !== text) found[name] = `byte ${now.split("").findIndex((byte, at) => byte !== text[at])}`;

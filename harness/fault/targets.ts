@@ -82,17 +82,19 @@ export function describeTargets(targets: Targets): string {
  * @throws DrillError `harness` if nothing matches or a named node does not exist.
  */
 export function chooseTargets(targets: Targets, { cluster: { nodes }, run, statuses }: TargetContext): ChosenTargets {
-  if (typeof targets !== "string")
+  if (typeof targets !== "string") {
     return {
       nodes: targets.nodes.map((name) => nodeNamed(nodes, name)),
       rationale: `${describeTargets(targets)}, by name`,
     };
+  }
   const members = statuses
     .filter((status) => status.answered && status.memberId !== null)
     .toSorted((a, b) => (a.node < b.node ? -1 : 1));
   const { count, candidates, reason } = candidatesOf(targets, members);
-  if (count < 1 || candidates.length < count)
+  if (count < 1 || candidates.length < count) {
     throw new DrillError("harness", "fault", `${targets} matches no member: ${members.length} members answer`);
+  }
   const pickedStatuses = new Set(shuffle(candidates, run.random.fork("targets")).slice(0, count));
   const names = candidates.filter((status) => pickedStatuses.has(status)).map(({ node }) => node);
   const seedNote = candidates.length > count ? `; the seed chose ${names.join(", ")}` : "";

@@ -28,12 +28,14 @@ export function removeControlPlanes(): Fault {
           `kubectl --server=https://${leader.machine.address}:6443 label node ${name} ${CONTROL_PLANE_LABEL}-`,
         );
         await node.run("rm /etc/kubernetes/manifests/*.yaml");
-        if (!(await steps.waitUntil(context.run, TIMEOUT_MS, () => !machine.isRunning(process))))
+        if (!(await steps.waitUntil(context.run, TIMEOUT_MS, () => !machine.isRunning(process)))) {
           throw steps.injectionError(`the kubelet on ${name} did not stop ${process}`);
+        }
         // Stop the API server directly: with open watches, it would use all of its 30 s grace period.
         await node.run("crictl ps --quiet --name kube-apiserver | xargs -r crictl stop");
-        if (node !== nodes.at(-1))
+        if (node !== nodes.at(-1)) {
           await steps.removeMember(node, steps.memberIdOf(name, context), context, leader.machine);
+        }
       }
     },
     symptoms: {

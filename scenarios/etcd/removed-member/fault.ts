@@ -25,8 +25,9 @@ export function removePausedMember({ target }: { readonly target: SingleTarget }
         const others = context.cluster.nodes.filter((peer) => peer !== node);
         const statuses = await steps.statusesOf(others, context);
         const memberLists = statuses.flatMap(({ members }) => (members === null ? [] : [members]));
-        if (memberLists.length < others.length)
+        if (memberLists.length < others.length) {
           return { seen: null, detail: "not every other member returned its member list" };
+        }
         const count = memberLists.filter((list) => list.some((member) => member.memberId === memberId)).length;
         return { seen: count === 0, detail: `${count} of ${memberLists.length} others list ${node.name}` };
       },

@@ -36,8 +36,9 @@ function arming({ cluster, log }: CommittingMembers, clock = manualClock()): Fau
 
 /** Both members that are left take a snapshot of their raft log. */
 async function takeSnapshots({ cluster }: CommittingMembers, name: string): Promise<void> {
-  for (const node of cluster.nodes)
+  for (const node of cluster.nodes) {
     await node.machine.disk.write(join(dirname(databaseFileOf(node)), `${name}.snap`), "");
+  }
 }
 
 test("is refused where the member to be removed is not there", async () => {

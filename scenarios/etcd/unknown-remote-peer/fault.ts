@@ -64,10 +64,11 @@ export function removedThenRestarted({ othersPanic, remove: nodeToRemove }: Remo
       const nodesWithNewSnapshot = others
         .filter((_, index) => newSnapshots[index] !== oldSnapshots[index])
         .map(({ name }) => name);
-      if (nodesWithNewSnapshot.length > 0)
+      if (nodesWithNewSnapshot.length > 0) {
         throw steps.injectionError(
           `${nodesWithNewSnapshot.join(", ")} took a snapshot of the raft log after the removal, so that it is not applied again: the injection took too long for the drill's --snapshot-count. Run it again.`,
         );
+      }
       await steps.startAll(others);
     },
     symptoms: {
@@ -203,8 +204,9 @@ async function pauseBetweenCommits(members: readonly ClusterNode[], options: Kil
   await clock.sleep(SETTLE_AFTER_SIGSTOP_MS, signal);
   if (!hasUnflushedPuts) return false;
   for (const { member, revision, flushMtimeNs } of flushedMembers) {
-    if ((await dbMtimeNs(member)) !== flushMtimeNs || (await revisionOnDisk(member, options)) !== revision)
+    if ((await dbMtimeNs(member)) !== flushMtimeNs || (await revisionOnDisk(member, options)) !== revision) {
       return false;
+    }
   }
   return true;
 }
