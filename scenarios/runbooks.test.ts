@@ -8,7 +8,7 @@ import { runbookAt } from "../fixtures/in-memory/runbook.ts";
 import { listScenariosIn } from "../harness/runner/catalogue.ts";
 import { loadScenario } from "../harness/runner/load-scenario.ts";
 import { bindRunbook, drillName, drillWithRunbook, drillPlan, runEnvOf, type Drill } from "../harness/drill/index.ts";
-import { formOf, NotCachedError, readSource, stepsOf, type RunbookSource } from "../harness/runbook/index.ts";
+import { formOf, NotCachedError, readSource, stepsOf, type RunbookSource, topicOf } from "../harness/runbook/index.ts";
 
 /** The runbooks that each scenario's drills are about, and the corrected ones, by the scenario's folder. */
 const declared = new Map<string, ReadonlySet<string>>();
@@ -109,7 +109,7 @@ test.for(backups)("the backup of %s is a step of its runbook's preparation", ([,
 test.for(backups)("%s asks for a backup if the runbook takes none", ([, drill]) => {
   const source = readSource(fileURLToPath(new URL("etcd/quorum-loss/runbook.md", import.meta.url)), basename);
   const { questions } = drillPlan(drill, source, runEnvOf(drill, false));
-  expect(questions.map(({ about }) => about)).toContain("backup");
+  expect(questions.map(topicOf)).toContain("backup");
 });
 
 describe.each(runbooks)("%s", (file) => {

@@ -13,7 +13,11 @@ import {
 } from "../runbook/draft/index.ts";
 import {
   defaultPlanPath,
+  describeQuestion,
   download,
+  formatAt,
+  questionAsJson,
+  topicOf,
   formatQuestion,
   NotCachedError,
   parsePlan,
@@ -97,7 +101,7 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
   const hasPlan = source.planText !== null;
   // Without a plan, show what the draft would be.
   if (!hasPlan) source = { ...source, ...parsePlan(source.planFile, draft()) };
-  const canAccept = hasPlan && planOf(source).questions.every(({ about }) => about === "review");
+  const canAccept = hasPlan && planOf(source).questions.every((question) => topicOf(question) === "review");
   const confirmed = command.accept === true && canAccept ? planOf(source) : null;
   if (confirmed !== null) save(acceptPlan(source.planText ?? "", confirmed));
   const plan = planOf(source);
@@ -136,14 +140,13 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
     ],
     findings.map((finding) => formatFinding(source.file, finding)),
     (confirmed?.questions ?? []).map(
-      (question) =>
-        `Confirmed:${formatQuestion({ ...question, message: question.message.replace(/ Confirm it.*/, "") }, source).slice(1)}`,
+      (question) => `Confirmed: ${formatAt(question.line, describeQuestion(question, { withAdvice: false }), source)}`,
     ),
     unreviewed.length === 0
       ? []
       : [
           "Not confirmed. Does this text ask for a step?",
-          ...unreviewed.map(({ line, text }) => formatQuestion({ line, message: text }, source)),
+          ...unreviewed.map(({ line, text }) => `  ${formatAt(line, text, source)}`),
         ],
     questions.length === 0
       ? []
@@ -153,10 +156,10 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
   const json =
     command.format === "sarif"
       ? toSarif(source.file, findings)
-      : { runbook: source.file, ...plan, changes, findings, checkedWith };
+      : { runbook: source.file, ...plan, questions: questions.map(questionAsJson), changes, findings, checkedWith };
   const text = paragraphs.flatMap((lines) => (lines.length === 0 ? [] : lines.join("\n"))).join("\n\n");
   const open = [
-    ...questions,
+    ...questions.map((question) => ({ line: question.line, message: describeQuestion(question) })),
     ...unreviewed.map(({ line }) => ({
       line,
       message: `Not confirmed. If this text asks for no further step: ${again} --accept`,
@@ -165,13 +168,13 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
   const github = toAnnotations(
     source.file,
     findings,
-    open.map((question) => formatQuestion(question, source)),
+    open.map(({ line, message }) => formatAt(line, message, source)),
   );
   await print(command, { text, github, json }, terminal);
   if (hasFindings(findings, command.failOn)) return EXIT_LINT_FINDINGS;
   // A runbook without a plan can be linted.
   if (!hasPlan) return command.failOn === undefined || command.accept === true ? EXIT_OPEN_QUESTIONS : 0;
-  if (questions.some(({ about }) => about === undefined)) return EXIT_USAGE;
+  if (questions.some((question) => topicOf(question) === "mistake")) return EXIT_USAGE;
   return isOpen ? EXIT_OPEN_QUESTIONS : 0;
 }
 

@@ -9,7 +9,7 @@ import {
   stepsOf,
   takesBackup,
   type Plan,
-  type Question,
+  topicOf,
   type Runbook,
   type RunEnv,
   type RunbookSource,
@@ -63,25 +63,19 @@ function placeholderStatus(node: string, answered: boolean): MemberStatus {
 /** Builds the runbook's plan for this drill, with the open questions that prevent the runbook from running. */
 export function drillPlan(drill: Drill, source: RunbookSource, env: RunEnv): Plan {
   const plan = resolvePlan(source, env);
-  const questions: Question[] = plan.questions.filter(({ about }) => about !== "backup" || drill.backup === undefined);
+  const hasOwnBackup = drill.backup !== undefined;
+  const questions = plan.questions.filter((question) => topicOf(question) !== "backup" || !hasOwnBackup);
+
+  const needsBackup = drill.recoveryPoint.kind === "backup" && !hasOwnBackup;
   const hasPreparation = plan.rows.some(({ part }) => part === "preparation");
   const marksBackup = plan.rows.some(takesBackup);
-  if (drill.backup !== undefined && hasPreparation)
-    questions.push({ line: ["before"], message: 'The drill has a "backup" too. Remove one of them.' });
-  if (drill.recoveryPoint.kind === "backup" && drill.backup === undefined && !hasPreparation)
-    questions.push({
-      line: ["steps"],
-      message: 'The drill needs a backup. Add its block or a snapshot under "before".',
-      about: "backup",
-    });
-  if (drill.recoveryPoint.kind === "backup" && drill.backup === undefined && hasPreparation && !marksBackup) {
-    questions.push({ line: ["before"], message: 'Which entry takes the backup? Add "backup: true" to it.' });
-  }
-  if (marksBackup && source.plan.promises?.rpo === undefined && drill.objectives.rpo === "0s") {
-    const message =
-      "Writes after the backup are lost, and the drill allows no loss. Add promises: { rpo: 1h }, or your own RPO.";
-    questions.push({ line: ["before"], message, about: "rpo" });
-  }
+  const allowsNoLoss = source.plan.promises?.rpo === undefined && drill.objectives.rpo === "0s";
+
+  if (hasOwnBackup && hasPreparation) questions.push({ reason: "two-backups", line: ["before"] });
+  if (needsBackup && !hasPreparation) questions.push({ reason: "no-backup", line: ["steps"] });
+  if (needsBackup && hasPreparation && !marksBackup) questions.push({ reason: "unmarked-backup", line: ["before"] });
+  if (marksBackup && allowsNoLoss) questions.push({ reason: "no-loss-allowed", line: ["before"] });
+
   return { ...plan, questions };
 }
 

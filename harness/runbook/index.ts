@@ -9,8 +9,11 @@ export {
   type PinnedUrl,
   type RunbookSource,
 } from "./plan-file.ts";
-export { formatQuestion, type Plan, type Question, type Row } from "./plan.ts";
-export { dataDirsIn, resolvePlan } from "./questions.ts";
+export { dataDirsIn } from "./commands/mentions.ts";
+export type { Plan } from "./plan.ts";
+export { describeQuestion, formatAt, formatQuestion, questionAsJson, topicOf, type Question } from "./question.ts";
+export { resolvePlan } from "./resolve.ts";
+export type { Row } from "./row.ts";
 export { ETCDCTL_VARIABLES, runbookFromPlan, takesBackup } from "./steps.ts";
 export { expandMachineNames, type RunEnv } from "./values.ts";
 export * from "./code/api.ts";

@@ -231,6 +231,11 @@ export function hasQuote(text: string, quote: string): boolean {
   return stripMarkup(text).toLowerCase().includes(stripMarkup(quote).toLowerCase());
 }
 
+/** The nearest heading above the passage. A tab's title is none. */
+export function headingOf({ headings, tab }: Passage): string | undefined {
+  return headings.at(tab === null ? -1 : -2);
+}
+
 /** The name of the passage's section: its heading, or `Heading > Tab`. */
 export function sectionOf({ headings, tab }: Passage): string {
   return headings.slice(tab === null ? -1 : -2).join(" > ") || "(top)";

@@ -3,7 +3,15 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { accepted, sourceOf } from "../../fixtures/in-memory/runbook.ts";
-import { passagesOf, readSource, resolvePlan, runbookFromPlan, type RunbookSource, type RunEnv } from "./index.ts";
+import {
+  describeQuestion,
+  passagesOf,
+  readSource,
+  resolvePlan,
+  runbookFromPlan,
+  type RunbookSource,
+  type RunEnv,
+} from "./index.ts";
 import { planJsonSchema } from "./plan-file.ts";
 
 const ENV: RunEnv = {
@@ -19,7 +27,7 @@ const commandsOf = (text: string): string[] =>
   passagesOf(text, "r.md").flatMap(({ commands }) => commands.map((command) => command.text));
 const open = (source: RunbookSource): string =>
   resolvePlan(source, ENV)
-    .questions.map(({ message }) => message)
+    .questions.map((question) => describeQuestion(question))
     .join("\n");
 const steps = (source: RunbookSource): string[] =>
   runbookFromPlan(source, resolvePlan(source, ENV), ENV, 1).steps.map(({ command, role }) => `${role}: ${command}`);
@@ -149,6 +157,36 @@ steps: [{ block: rm, on: kv-2 }, { text: Wait, on: n1, run: sleep 1 }, { text: R
     "n3: rm {{N3_NAME}}",
     "n1: sleep 1",
   ]);
+});
+
+test("does not copy an earlier repeat when a section is repeated again", () => {
+  const text = `# Add\n${sh("rm a")}# Next\nRepeat for b.\n\nRepeat for c.`;
+  const plan = `steps:
+  - { block: rm, on: n1 }
+  - { text: for b, repeat: Add, with: { a: b } }
+  - { text: for c, repeat: Add, with: { a: c } }`;
+
+  expect(steps(sourceOf(text, plan))).toEqual(["n1: rm a", "n1: rm b", "n1: rm c"]);
+});
+
+test("does not copy an earlier repeat that stands in the repeated section", () => {
+  const text = `# Add\n${sh("rm a")}Repeat for b.\n\nRepeat for c.`;
+  const plan = `steps:
+  - { block: rm, on: n1 }
+  - { text: for b, repeat: Add, with: { a: b } }
+  - { text: for c, repeat: Add, with: { a: c } }`;
+
+  expect(steps(sourceOf(text, plan))).toEqual(["n1: rm a", "n1: rm b", "n1: rm c"]);
+});
+
+test("copies an inner repeat when the section around it is repeated", () => {
+  const text = `# Clean\n## Add\n${sh("rm a")}## Next\nRepeat for b.\n# Last\nRepeat on n2.`;
+  const plan = `steps:
+  - { block: rm, on: n1 }
+  - { text: for b, repeat: Add, with: { a: b } }
+  - { text: on n2, repeat: Clean, with: { n1: n2 } }`;
+
+  expect(steps(sourceOf(text, plan))).toEqual(["n1: rm a", "n1: rm b", "n2: rm a", "n2: rm b"]);
 });
 
 const TEXT = `# 恢复\n在所有节点上：${sh("stop a")}然后：${sh("start a")}`;

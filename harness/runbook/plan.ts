@@ -1,60 +1,12 @@
 /** Applies a plan to its runbook. Guesses nothing: what the plan does not account for is a question. */
-import { didYouMean } from "../core/index.ts";
-import type { RunbookPart } from "../ledger/index.ts";
 import { alignBlocks } from "./align.ts";
+import { shellsAfter } from "./commands/shells.ts";
 import type { Command } from "./commands/split.ts";
-import { excerpt, hasQuote, isUnder, passagesOf, sentencesOf, type Passage } from "./passages.ts";
+import { excerpt, hasQuote, headingOf, isUnder, passagesOf, sentencesOf, type Passage } from "./passages.ts";
 import { UNANSWERED, type Entry, type PlanPath, type RunbookSource } from "./plan-file.ts";
+import type { Question } from "./question.ts";
 import { review, type Review } from "./review.ts";
-
-/** One command of the plan. */
-export interface Row {
-  readonly line: number;
-  /** The first line of the code block or paragraph that holds the command. */
-  readonly block: number;
-  /** The place of that block's or paragraph's entry in the plan. */
-  readonly path: PlanPath;
-  readonly name: string;
-  readonly part: RunbookPart;
-  /** The drill's machines, separated by commas. Null if they are not known or the command is skipped. */
-  readonly on: string | null;
-  /** The shells in which the command runs, outermost first, each given by the command that opens it, e.g. `ssh n2`. */
-  readonly shells: readonly string[];
-  /** For a skipped command, the reason. */
-  readonly command: string;
-  readonly how: "as written" | "replaced" | "skipped";
-  /** Whether the command is taken from its block, so that it follows the block's changes. */
-  readonly isOwnText: boolean;
-  /** The words that are replaced or skipped. */
-  readonly quote?: string;
-  /** Set if the command is the plan's own, so that its failure is not the runbook's. */
-  readonly planLine?: number;
-  /** The variables that the command takes from its shell only because the plan lists them. */
-  readonly listed?: readonly string[];
-  /** The line of the paragraph that repeats the command. */
-  readonly repeatedAt?: number;
-  /** The fields of the entries that apply to the command. */
-  readonly entry: Entry;
-}
-
-/** Something that a person must settle before the runbook can run. */
-export interface Question {
-  /** The runbook's line, or the place in the plan. */
-  readonly line: number | PlanPath;
-  readonly message: string;
-  /** What would answer it. Absent for a mistake in the plan. */
-  readonly about?: "answer" | "backup" | "block" | "command" | "machine" | "review" | "rpo" | "value" | "variable";
-  /** The machine, value or variable; or the command. */
-  readonly subject?: string;
-  /** The entry after which the answer belongs. */
-  readonly after?: PlanPath | undefined;
-}
-
-/** Formats a question as `file:line: message`. */
-export function formatQuestion({ line, message }: Question, { file, lineOf, planFile }: RunbookSource): string {
-  const place = typeof line === "number" ? `${file}:${line}` : `${planFile}:${lineOf(line)}`;
-  return `  ${place}: ${message.replaceAll("\n", "\n      ")}`;
-}
+import type { Row } from "./row.ts";
 
 /** What a drill will do with a runbook, and what a person must still answer or confirm. */
 export interface Plan extends Review {
@@ -65,23 +17,13 @@ export interface Plan extends Review {
 /** As `on`: the machines of the command before, and the shell that it has opened or runs in. */
 export const SAME_SHELL = "same shell";
 
-/** Matches a command such as `sudo -i` or `ssh n2`, which opens a shell for the following commands. */
-const SHELL_OPENING_COMMAND =
-  /^(?:sudo(?: -u \S+)? (?:-[is]|(?:ba)?sh)|sudo -iu \S+|(?:sudo )?su(?: -l?)?(?: \w+)?|(?:.*(?:&&|;) )?(?:sudo |\w+=\S+ )*ssh(?: -[iplJoF] \S+| -(?![iplJoF] )\w+)* [^\s-]\S*(?: ["']?(?:sudo -[is]|(?:sudo )?(?:su(?: -)?|(?:ba)?sh))["']?)?|oc rsh(?: -[nc] \S+| -(?![nc] )\S+)* [^\s-]\S*|(?:sudo )?(?:kubectl|oc|d8 k|docker|podman|crictl|nerdctl)\b.* (?:rsh|exec .*?-(?:it?|ti))\b.* (?:\S*\/)?(?:ba)?sh)(?:\s+#.*)?$/;
-
-/** Returns the nested shells (e.g. from `ssh n2`) that are open after this command. */
-export function shellsAfter({ command, shells }: Pick<Row, "command" | "shells">): readonly string[] {
-  if (/^(?:exit|logout)$/.test(command)) return shells.slice(0, -1);
-  const words = command.replaceAll(/<[^<>]+>/g, "x").replaceAll(/ +/g, " ");
-  return SHELL_OPENING_COMMAND.test(words) ? [...shells, command] : shells;
-}
-
 /** The passages outside the sections that the plan skips. */
 export function followedPassages({ file, plan, text }: RunbookSource): readonly Passage[] {
   const skipped = Object.keys(plan.skip ?? {});
   return passagesOf(text, file).filter((passage) => !skipped.some((section) => isUnder(section, passage)));
 }
 
+/** An entry with its place in the plan. */
 interface Placed {
   readonly entry: Entry;
   readonly path: PlanPath;
@@ -93,170 +35,256 @@ interface Context {
   readonly source: RunbookSource;
   readonly passages: readonly Passage[];
   readonly rows: Row[];
+  /** For each row that is a copy, the section whose repeat made it. */
+  readonly repeatedSections: Map<Row, string>;
   readonly questions: Question[];
 }
 
 /** Lists the plan's commands, before values are put in. Never throws. */
 export function buildPlan(source: RunbookSource): Plan {
-  const { file, plan, text } = source;
-  const [passages, all] = [followedPassages(source), passagesOf(text, file)];
-  const context: Context = { source, passages, rows: [], questions: [] };
-  const { questions, rows } = context;
-  const headings = all.flatMap((passage) => passage.headings);
-  for (const section of Object.keys(plan.skip ?? {}).filter((name) => !all.some((passage) => isUnder(name, passage))))
-    questions.push({
-      line: ["skip", section],
-      message: `There is no section "${section}".${didYouMean(section, headings)}`,
-    });
-  for (const section of Object.keys(plan.skip ?? {})) {
-    const isHeading = ({ headings: path, kind, tab, text: line }: Passage): boolean =>
-      kind === "markup" && tab === null && line.startsWith("#") && path.at(-1) === section.split(" > ").at(-1);
-    const lines = all.filter((passage) => isHeading(passage) && isUnder(section, passage)).map(({ line }) => line);
-    const message = `"${section}" fits the headings on lines ${lines.join(", ")}. Write "Parent > Heading", or rename one.`;
-    if (lines.length > 1) questions.push({ line: ["skip", section], message });
+  const { reviewed } = source.plan;
+  const passages = followedPassages(source);
+  const context: Context = {
+    source,
+    passages,
+    rows: [],
+    repeatedSections: new Map(),
+    questions: checkSkippedSections(source),
+  };
+
+  const before = placeEntries("before", context);
+  const steps = placeEntries("steps", context);
+  const blockByEntry = pairWithBlocks(before, steps, context);
+  for (const placed of [...before, ...steps]) planEntry(placed, blockByEntry.get(placed), context);
+  checkBlocks(blockByEntry, context);
+
+  const { digests, questions, unreviewed } = review(passages, context.rows, reviewed);
+  return { questions: [...context.questions, ...questions], digests, unreviewed, rows: context.rows };
+}
+
+/** Checks that each name under `skip` fits exactly one section. */
+function checkSkippedSections({ file, plan, text }: RunbookSource): Question[] {
+  const passages = passagesOf(text, file);
+  const known = passages.flatMap(({ headings }) => headings);
+
+  return Object.keys(plan.skip ?? {}).flatMap((name): Question[] => {
+    const line = ["skip", name];
+    const section = passages.filter((passage) => isUnder(name, passage));
+    if (section.length === 0) return [{ reason: "unknown-section", line, name, known }];
+
+    const lines = section.filter((passage) => isHeadingOf(name, passage)).map((heading) => heading.line);
+    return lines.length > 1 ? [{ reason: "ambiguous-section", line, name, lines }] : [];
+  });
+}
+
+function isHeadingOf(section: string, { headings, kind, tab, text }: Passage): boolean {
+  const isHeading = kind === "markup" && tab === null && text.startsWith("#");
+  return isHeading && headings.at(-1) === section.split(" > ").at(-1);
+}
+
+/** Puts each `command` entry below its block's, and refuses the entries that are misplaced. */
+function placeEntries(list: "before" | "steps", { questions, source }: Context): readonly Placed[] {
+  const entries: Placed[] = [];
+
+  for (const [index, entry] of (source.plan[list] ?? []).entries()) {
+    const path = [list, index];
+    const placed = { entry, path, commands: [] };
+    const parent = entries.at(-1);
+
+    if (list === "steps" && (quoteIn(entry) === undefined || entry.backup === true)) {
+      questions.push({ reason: "belongs-before", line: path });
+    } else if (entry.namesCluster === true && (list === "before" || entry.on !== "workstation")) {
+      questions.push({ reason: "cannot-name-cluster", line: path });
+    } else if (entry.command === undefined) {
+      entries.push(placed);
+    } else if (parent?.entry.block !== undefined && parent.entry.skip === undefined && parent.entry.run === undefined) {
+      parent.commands.push(placed);
+    } else {
+      questions.push({ reason: "command-without-block", line: path });
+    }
   }
-  const [before, steps] = [placeEntries("before", context), placeEntries("steps", context)];
+  return entries;
+}
+
+function quoteIn({ block, command, text }: Entry): string | undefined {
+  return command ?? block ?? text;
+}
+
+type BlockByEntry = ReadonlyMap<Placed, Passage | undefined>;
+
+function pairWithBlocks(
+  before: readonly Placed[],
+  steps: readonly Placed[],
+  { passages, source }: Context,
+): BlockByEntry {
   const blocks = passages.filter(({ kind }) => kind === "code");
   const quotesOf = (list: readonly Placed[]): string[] => list.flatMap(({ entry }) => entry.block ?? []);
-  const aligned = alignBlocks(quotesOf(before), quotesOf(steps), blocks, plan.reviewed !== undefined);
+  const aligned = alignBlocks(quotesOf(before), quotesOf(steps), blocks, source.plan.reviewed !== undefined);
+
   const blockEntries = [...before, ...steps].filter(({ entry }) => entry.block !== undefined);
-  for (const placed of [...before, ...steps]) {
-    const [{ entry, path }, block] = [placed, aligned[blockEntries.indexOf(placed)]];
-    if (entry.text !== undefined) planText(placed, context);
-    else if (entry.block === undefined) planOwnCommand(placed, context);
-    else if (block !== undefined) planBlock(block, placed, context);
-    else
-      questions.push({ line: path, message: `No block has "${entry.block}" here. Correct, move or remove the entry.` });
-  }
-  for (const block of blocks) {
-    const { line, unclosedAt } = block;
-    if (unclosedAt !== undefined) questions.push({ line, message: "The block has no closing fence.", about: "answer" });
-    if (aligned.includes(block)) continue;
-    const after = blockEntries[aligned.findLastIndex((other) => other !== undefined && other.line < line)];
-    const message = `The block "${excerpt(block.text)}" is not in the plan. Say where it runs, or why it is skipped.`;
-    questions.push({ line, message, about: "block", after: (after?.commands.at(-1) ?? after)?.path });
-  }
-  const reviewed = review(passages, rows, plan.reviewed);
-  return { ...reviewed, rows, questions: [...questions, ...reviewed.questions] };
+  return new Map(blockEntries.map((placed, index) => [placed, aligned[index]]));
 }
 
-function placeEntries(list: "before" | "steps", { questions, source }: Context): readonly Placed[] {
-  const placed: Placed[] = [];
-  for (const [index, entry] of (source.plan[list] ?? []).entries()) {
-    const [own, parent] = [{ entry, path: [list, index], commands: [] }, placed.at(-1)];
-    const refuse = (message: string): void => void questions.push({ line: own.path, message });
-    if (list === "steps" && ((entry.block ?? entry.command ?? entry.text) === undefined || entry.backup === true))
-      refuse(`A backup, or a command without a quote, belongs under "before".`);
-    else if (entry.namesCluster === true && (list === "before" || entry.on !== "workstation"))
-      refuse("Only a step of the recovery on the workstation can name the cluster.");
-    else if (entry.command === undefined) placed.push(own);
-    else if (parent?.entry.block !== undefined && parent.entry.skip === undefined && parent.entry.run === undefined)
-      parent.commands.push(own);
-    else refuse(`"command" must follow the entry of a block that runs.`);
+/** Asks about each block that has no closing fence, or no entry. */
+function checkBlocks(blockByEntry: BlockByEntry, { passages, questions }: Context): void {
+  const entries = [...blockByEntry.keys()];
+  const plannedBlocks = new Set(blockByEntry.values());
+
+  for (const block of passages.filter(({ kind }) => kind === "code")) {
+    const { line, text, unclosedAt } = block;
+    if (unclosedAt !== undefined) questions.push({ reason: "unclosed-fence", line });
+    if (plannedBlocks.has(block)) continue;
+
+    const blockAbove = entries.findLast((placed) => (blockByEntry.get(placed)?.line ?? Infinity) < line);
+    const entryAbove = blockAbove?.commands.at(-1) ?? blockAbove;
+    questions.push({ reason: "unplanned-block", line, quote: excerpt(text), after: entryAbove?.path });
   }
-  return placed;
 }
 
-function planBlock(block: Passage, placed: Placed, context: Context): void {
+function planEntry(placed: Placed, block: Passage | undefined, context: Context): void {
   const { entry, path } = placed;
-  const { commands, line, output, text } = block;
-  if (entry.run !== undefined) {
-    // A block of settings is the command's input, so that it follows the runbook.
-    const input = commands.length === 0 ? ` <<'END_OF_BLOCK'\n${text}\nEND_OF_BLOCK` : "";
-    return addRow(
-      block,
-      placed,
-      { line, text: input === "" ? entry.run : `{ ${entry.run}\n}${input}` },
-      entry,
-      context,
-    );
+
+  if (entry.text !== undefined) {
+    planParagraph(placed, context);
+  } else if (entry.block === undefined) {
+    planOwnCommand(placed, context);
+  } else if (block === undefined) {
+    context.questions.push({ reason: "unknown-block", line: path, quote: entry.block });
+  } else if (entry.run !== undefined) {
+    addRow({ passage: block, path, entry, line: block.line, command: replacementFor(block, entry.run) }, context);
+  } else if (block.commands.length === 0 && entry.skip === undefined && placed.commands.length === 0) {
+    context.questions.push({ reason: "block-without-command", line: path, blockLine: block.line });
+  } else {
+    planCommands(block, placed, context);
   }
-  if (commands.length === 0 && entry.skip === undefined && placed.commands.length === 0)
-    return void context.questions.push({
-      line: path,
-      message: `The block on line ${line} has no command. Give it "skip" or "run".`,
-    });
-  const own = new Map<Command, Placed>();
-  for (const [quote = "", entries] of Map.groupBy(placed.commands, (command) => command.entry.command)) {
-    const candidates = [...commands, ...output];
-    const exact = candidates.filter((command) => command.text === quote);
-    const hits =
-      exact.length > 0 ? exact : candidates.filter((command) => hasQuote(`${command.comment}\n${command.text}`, quote));
-    const message = `"${quote}" fits ${hits.length} commands of the block on line ${line}. Quote one.`;
-    if (hits.length !== entries.length || hits.some((hit) => own.has(hit)))
-      context.questions.push({ line: entries[0]?.path ?? path, message });
-    else for (const [index, hit] of hits.entries()) own.set(hit, entries[index] as Placed);
-  }
-  const running = [...commands, ...output.filter((command) => own.has(command))].sort((a, b) => a.line - b.line);
-  const { expect, namesCluster, on: firstOn, ...shared } = entry;
-  let on = firstOn;
-  for (const command of running) {
-    const override = own.get(command);
+}
+
+/** A block of settings is the command's input, so that it follows the runbook. */
+function replacementFor({ commands, text }: Passage, run: string): string {
+  return commands.length > 0 ? run : `{ ${run}\n} <<'END_OF_BLOCK'\n${text}\nEND_OF_BLOCK`;
+}
+
+function planCommands(block: Passage, placed: Placed, context: Context): void {
+  const overrides = pairWithCommands(block, placed, context);
+  const quotedOutput = block.output.filter((line) => overrides.has(line));
+  const commands = [...block.commands, ...quotedOutput].sort((a, b) => a.line - b.line);
+
+  // These two fields are about the block's last command.
+  const { expect: _expect, namesCluster: _namesCluster, ...sharedFields } = placed.entry;
+  let { on } = placed.entry;
+
+  for (const command of commands) {
+    const override = overrides.get(command);
     // A command's `on` holds for the rest of its block.
     on = override?.entry.on ?? on;
-    const fields: Entry = {
-      ...shared,
-      ...(command === running.at(-1) && { expect, namesCluster }),
-      ...override?.entry,
-      on,
-    };
-    addRow(block, placed, { ...command, text: fields.run ?? command.text }, fields, context, override?.path);
-    if (fields.skip === undefined) on = SAME_SHELL;
+
+    const blockFields = command === commands.at(-1) ? placed.entry : sharedFields;
+    const entry: Entry = { ...blockFields, ...override?.entry, on };
+    const place = { passage: block, line: command.line, path: placed.path, commandPath: override?.path };
+    addRow({ ...place, entry, command: entry.run ?? command.text }, context);
+
+    if (entry.skip === undefined) on = SAME_SHELL;
   }
 }
 
-/** A repeat also copies earlier repeats, so each can double the plan. */
+/** Finds the line that each `command` entry quotes. Entries with the same quote take its lines in order. */
+function pairWithCommands(block: Passage, placed: Placed, { questions }: Context): ReadonlyMap<Command, Placed> {
+  const overrides = new Map<Command, Placed>();
+
+  for (const [quote = "", entries] of Map.groupBy(placed.commands, ({ entry }) => entry.command)) {
+    const hits = commandsWithQuote(block, quote);
+    if (hits.length !== entries.length || hits.some((hit) => overrides.has(hit))) {
+      const line = entries[0]?.path ?? placed.path;
+      questions.push({ reason: "ambiguous-command", line, quote, count: hits.length, blockLine: block.line });
+      continue;
+    }
+
+    for (const [index, hit] of hits.entries()) overrides.set(hit, entries[index] as Placed);
+  }
+  return overrides;
+}
+
+function commandsWithQuote({ commands, output }: Passage, quote: string): readonly Command[] {
+  const candidates = [...commands, ...output];
+  const exact = candidates.filter(({ text }) => text === quote);
+  return exact.length > 0 ? exact : candidates.filter(({ comment, text }) => hasQuote(`${comment}\n${text}`, quote));
+}
+
+function planParagraph(placed: Placed, context: Context): void {
+  const { entry, path } = placed;
+  const { passages, questions } = context;
+  const quote = entry.text ?? "";
+  const hits = passages.filter(({ kind, text }) => kind === "text" && hasQuote(text, quote));
+  const [paragraph] = hits;
+
+  if (paragraph === undefined) {
+    questions.push({ reason: "unknown-paragraph", line: path, quote });
+  } else if (hits.length > 1) {
+    questions.push({ reason: "ambiguous-paragraph", line: path, quote, lines: hits.map(({ line }) => line) });
+  } else if (entry.repeat !== undefined) {
+    planRepeat(entry.repeat, paragraph, placed, context);
+  } else if (entry.run === undefined && entry.skip === undefined) {
+    questions.push({ reason: "paragraph-without-action", line: path });
+  } else {
+    addRow({ passage: paragraph, path, entry, line: paragraph.line, command: entry.run ?? "" }, context);
+  }
+}
+
+/** A repeated section may hold repeats of its own, so a few entries can multiply the plan. */
 const MAX_ROWS = 500;
 
-function planText(placed: Placed, context: Context): void {
-  const { entry, path } = placed;
-  const { repeat, run, skip, text: quote = "" } = entry;
-  const refuse = (message: string): void => void context.questions.push({ line: path, message });
-  const hits = context.passages.filter(({ kind, text }) => kind === "text" && hasQuote(text, quote));
-  const [paragraph] = hits;
-  if (paragraph === undefined) return refuse(`No paragraph of a followed section has "${quote}".`);
-  if (hits.length > 1) return refuse(`"${quote}" fits lines ${hits.map(({ line }) => line).join(", ")}. Quote more.`);
-  if (repeat === undefined) {
-    if (run === undefined && skip === undefined) return refuse(`Give the entry "run", "repeat" or "skip".`);
-    return addRow(paragraph, placed, { line: paragraph.line, text: run ?? "" }, entry, context);
+function planRepeat(section: string, paragraph: Passage, { entry, path }: Placed, context: Context): void {
+  const rows = rowsToRepeat(section, context);
+  if (rows.length === 0) {
+    context.questions.push({ reason: "nothing-to-repeat", line: path, quote: section });
+    return;
   }
-  const repeated = context.passages.filter(
-    (passage) => isUnder(repeat, passage) || itemsAround(passage).some((item) => hasQuote(item, repeat)),
-  );
-  const rows = context.rows.filter(({ block }) => repeated.some(({ line }) => line === block));
-  if (rows.length === 0) return refuse(`No heading or list item "${repeat}" has steps before this entry.`);
   if (context.rows.length + rows.length > MAX_ROWS) {
-    return refuse(`With this repeat, the plan has more than ${MAX_ROWS} commands. Repeat less.`);
+    context.questions.push({ reason: "too-many-commands", line: path, limit: MAX_ROWS });
+    return;
   }
 
   const renames = entry.with ?? {};
-  const words = Object.keys(renames).sort((a, b) => b.length - a.length);
-  const rename = (text: string): string =>
-    words.length === 0
-      ? text
-      : text.replaceAll(new RegExp(words.map(wholeWord).join("|"), "g"), (word) => renames[word] ?? word);
   const machines = new Map(
     Object.entries(renames).map(([from, to]) => [machinesOf(from, context), machinesOf(to, context)]),
   );
   for (const row of rows) {
-    const [command, shells, on] = [rename(row.command), row.shells.map(rename), machines.get(row.on) ?? row.on];
-    context.rows.push({
+    const copy = {
       ...row,
-      command,
-      shells,
-      on,
+      command: exchangeWords(row.command, renames),
+      shells: row.shells.map((shell) => exchangeWords(shell, renames)),
+      on: machines.get(row.on) ?? row.on,
       name: entry.name ?? nameOf(paragraph, context),
       repeatedAt: paragraph.line,
       path: [...row.path, ...path],
-    });
+    };
+    context.rows.push(copy);
+    context.repeatedSections.set(copy, section);
   }
+}
+
+/** The steps of a heading or list item. They include what its paragraphs repeat, unless that is the section itself. */
+function rowsToRepeat(section: string, { passages, repeatedSections, rows }: Context): readonly Row[] {
+  const sectionPassages = passages.filter(
+    (passage) => isUnder(section, passage) || itemsAround(passage).some((item) => hasQuote(item, section)),
+  );
+  const lines = new Set(sectionPassages.map(({ line }) => line));
+  return rows.filter((row) => lines.has(row.repeatedAt ?? row.block) && repeatedSections.get(row) !== section);
+}
+
+function exchangeWords(text: string, renames: Readonly<Record<string, string>>): string {
+  const longestFirst = Object.keys(renames).sort((a, b) => b.length - a.length);
+  if (longestFirst.length === 0) return text;
+
+  const anyWord = new RegExp(longestFirst.map(wholeWord).join("|"), "g");
+  return text.replaceAll(anyWord, (word) => renames[word] ?? word);
 }
 
 /** Plans what the runbook presumes and does not say, such as its backup. */
 function planOwnCommand({ entry, path }: Placed, context: Context): void {
   const on = machinesOf(entry.on, context);
-  if (entry.on === undefined)
-    context.questions.push({ line: path, message: `Say with "on" which machines this is for.` });
+  if (entry.on === undefined) context.questions.push({ reason: "preparation-without-machine", line: path });
+
   context.rows.push({
     line: 1,
     block: 0,
@@ -274,43 +302,45 @@ function planOwnCommand({ entry, path }: Placed, context: Context): void {
   });
 }
 
-function addRow(
-  passage: Passage,
-  { path }: Placed,
-  { line, text }: Pick<Command, "line" | "text">,
-  entry: Entry,
-  context: Context,
-  ownPath = path,
-): void {
+interface NewRow extends Pick<Row, "command" | "entry" | "line" | "path"> {
+  readonly passage: Passage;
+  /** The place of the command's own entry, if it has one below its block's. */
+  readonly commandPath?: PlanPath | undefined;
+}
+
+function addRow({ command, entry, line, passage, path, commandPath = path }: NewRow, context: Context): void {
+  const { questions, rows, source } = context;
   const part = path[0] === "before" ? "preparation" : "recovery";
-  const quote = entry.command ?? entry.block ?? entry.text ?? "";
+  const quote = quoteIn(entry) ?? "";
   const place = { line, block: passage.line, path, part, entry, name: entry.name ?? nameOf(passage, context) } as const;
-  if (entry.skip !== undefined)
-    return void context.rows.push({
-      ...place,
-      on: null,
-      shells: [],
-      command: entry.skip,
-      how: "skipped",
-      isOwnText: false,
-      quote,
-    });
-  const previous = context.rows.findLast((row) => row.how !== "skipped" && row.part === part);
+
+  if (entry.skip !== undefined) {
+    rows.push({ ...place, on: null, shells: [], command: entry.skip, how: "skipped", isOwnText: false, quote });
+    return;
+  }
+
+  const previous = rows.findLast((row) => row.how !== "skipped" && row.part === part);
   const staysInShell = entry.on === SAME_SHELL && previous !== undefined;
-  const on = staysInShell ? previous.on : machinesOf(entry.on, context);
-  if (entry.on === undefined || (entry.on === SAME_SHELL && !staysInShell))
-    context.questions.push({ line: ownPath, message: `Say with "on" where "${quote}" runs.` });
-  // A paragraph's own `code` counts as written.
-  const isWritten = entry.run === undefined || (passage.kind === "text" && passage.text.includes(`\`${entry.run}\``));
-  context.rows.push({
+  if (entry.on === undefined || (entry.on === SAME_SHELL && !staysInShell)) {
+    questions.push({ reason: "step-without-machine", line: commandPath, quote });
+  }
+
+  const row = {
     ...place,
-    on,
+    on: staysInShell ? previous.on : machinesOf(entry.on, context),
     shells: staysInShell ? shellsAfter(previous) : [],
-    command: text,
+    command,
     isOwnText: entry.run === undefined,
-    ...(isWritten ? { how: "as written" } : { how: "replaced", quote }),
-    ...(!isWritten && entry.expect === undefined && { planLine: context.source.lineOf(ownPath) }),
-  });
+  };
+  const isInlineCode = passage.kind === "text" && passage.text.includes(`\`${entry.run}\``);
+
+  if (row.isOwnText || isInlineCode) {
+    rows.push({ ...row, how: "as written" });
+  } else if (entry.expect === undefined) {
+    rows.push({ ...row, how: "replaced", quote, planLine: source.lineOf(commandPath) });
+  } else {
+    rows.push({ ...row, how: "replaced", quote });
+  }
 }
 
 /** Translates the runbook's words for machines into the drill's. */
@@ -328,12 +358,13 @@ function itemsAround({ items, kind, text }: Passage): readonly string[] {
 
 function nameOf(passage: Passage, { source }: Context): string {
   const item = itemsAround(passage).findLast((text) => /^\d+[.)] /.test(text));
-  return (
-    excerpt(sentencesOf(item ?? "")[0] ?? "") || passage.headings.at(passage.tab === null ? -1 : -2) || source.file
-  );
+  const [firstSentence = ""] = sentencesOf(item ?? "");
+  return excerpt(firstSentence) || headingOf(passage) || source.file;
 }
 
 /** Returns a pattern that matches the phrase only as whole words, so that `etcd-1` does not match in `etcd-10`. */
 export function wholeWord(phrase: string): string {
-  return `${/^\w/.test(phrase) ? String.raw`(?<![\w$-])` : ""}${RegExp.escape(phrase)}${/\w$/.test(phrase) ? String.raw`(?![\w-])` : ""}`;
+  const start = /^\w/.test(phrase) ? String.raw`(?<![\w$-])` : "";
+  const end = /\w$/.test(phrase) ? String.raw`(?![\w-])` : "";
+  return start + RegExp.escape(phrase) + end;
 }

@@ -2,7 +2,8 @@
 import { hash } from "node:crypto";
 import { diff } from "node:util";
 import { sectionOf, type Passage } from "./passages.ts";
-import type { Question, Row } from "./plan.ts";
+import type { Question } from "./question.ts";
+import type { Row } from "./row.ts";
 
 /** Text that nobody has confirmed. */
 export interface Unreviewed {
@@ -35,31 +36,43 @@ export function review(
     ({ passage }) => sectionOf(passage),
   );
   const known = new Map(Object.entries(reviewed ?? {}));
-  const [questions, unreviewed]: [Question[], Unreviewed[]] = [[], []];
+  const questions: Question[] = [];
+  const unreviewed: Unreviewed[] = [];
+
   for (const [section, items] of sections) {
-    const [line, rest] = [items[0]?.line ?? 1, [...items]];
-    if (reviewed !== undefined && !known.has(section)) {
-      const message = `The section "${section}" is new. Confirm it with --accept, or name it under "skip".`;
-      questions.push({ line, message, about: "review" });
+    const line = items[0]?.line ?? 1;
+    if (reviewed !== undefined && !known.has(section)) questions.push({ reason: "new-section", line, name: section });
+
+    const { added, removedCount } = compare(known.get(section)?.split(" ") ?? [], items);
+    for (const item of added) {
+      if (item.digest.startsWith(OUTPUT_MARK)) {
+        questions.push({ reason: "new-output", line: item.line, output: item.text });
+      }
+      if (reviewed !== undefined || isProseOnly(item, passages, rows)) unreviewed.push(item);
     }
-    const changes = diff(known.get(section)?.split(" ") ?? [], digestsOf(items));
-    const added = changes.flatMap(([sign]) => (sign > 0 ? [] : rest.splice(0, 1).filter(() => sign < 0)));
-    for (const item of added.filter(({ digest }) => digest.startsWith(OUTPUT_MARK))) {
-      const message = `This counts as output, and does not run. Confirm it with --accept, or add { command: QUOTE } below its block.`;
-      questions.push({ line: item.line, message: `${message}\n${item.text}`, about: "review" });
-    }
-    if (reviewed === undefined) unreviewed.push(...added.filter((item) => isProseOnly(item, passages, rows)));
-    else unreviewed.push(...added);
-    if (changes.filter(([sign]) => sign > 0).length > added.length)
-      unreviewed.push({ line, text: `Text was removed from "${section}".` });
+    if (removedCount > added.length) unreviewed.push({ line, text: `Text was removed from "${section}".` });
   }
-  for (const section of known.keys().filter((name) => !sections.has(name)))
+
+  for (const section of known.keys().filter((name) => !sections.has(name))) {
     unreviewed.push({ line: 1, text: `The section "${section}" is gone or skipped.` });
+  }
   if (reviewed === undefined) unreviewed.unshift({ line: 1, text: "Nobody has confirmed the plan." });
+
   return {
     questions,
     digests: Object.fromEntries([...sections].map(([section, items]) => [section, digestsOf(items).join(" ")])),
     unreviewed: unreviewed.map(({ line, text }) => ({ line, text })),
+  };
+}
+
+function compare(oldDigests: string[], items: readonly Item[]): { added: readonly Item[]; removedCount: number } {
+  // `diff` gives 1 for what was removed, 0 for what stayed, and -1 for what was added.
+  const signs = diff(oldDigests, digestsOf(items)).map(([sign]) => sign);
+  const signsOfItems = signs.filter((sign) => sign <= 0);
+
+  return {
+    added: items.filter((_, index) => signsOfItems[index] === -1),
+    removedCount: signs.length - signsOfItems.length,
   };
 }
 
@@ -71,41 +84,51 @@ function digestsOf(items: readonly Item[]): string[] {
 function isProseOnly({ passage }: Item, passages: readonly Passage[], rows: readonly Row[]): boolean {
   if (passage.kind === "code") return passage.commands.length > 0 && /^\s*#.*(?:\n\s*\n|(?![^]))/m.test(passage.text);
   const isLeadIn = passages[passages.indexOf(passage) + 1]?.kind === "code";
-  return (
-    passage.kind === "text" &&
-    !isLeadIn &&
-    rows.every(({ block, repeatedAt }) => (repeatedAt ?? block) !== passage.line)
-  );
+  return passage.kind === "text" && !isLeadIn && !isStep(passage, rows);
+}
+
+function isStep({ line }: Passage, rows: readonly Row[]): boolean {
+  return rows.some(({ block, repeatedAt }) => (repeatedAt ?? block) === line);
 }
 
 function itemsOf(passage: Passage, rows: readonly Row[]): readonly Item[] {
-  const item = (line: number, text: string, mark = "", hidden = ""): Item => {
-    const digest = mark + hash("sha256", hidden + text.replaceAll(/\s+/g, " ").trim()).slice(0, 6);
-    return { line, text, passage, digest };
-  };
-  // A paragraph that loses its entry must be confirmed again.
-  const isStep = rows.some(({ block, repeatedAt }) => (repeatedAt ?? block) === passage.line);
-  if (passage.kind !== "code") return [item(passage.line, passage.text, "", isStep ? "step" : "")];
-  const { commands, info = "", output } = passage;
-  const running = rows.filter(({ block, isOwnText }) => block === passage.line && isOwnText).map(({ line }) => line);
-  if (running.length === 0) return [item(passage.line, passage.text, "", info)];
-  const comments = passage.text.match(/(?:^|[ \t])#(?! *$).*/gm) ?? [];
-  const notRun = commands.filter(({ line }) => !running.includes(line)).map(({ text }) => text);
-  // A `#` before a command that runs is root's prompt.
-  const prose = comments.filter(
-    (comment) => !commands.some(({ text }) => text.startsWith(comment.replace(/^\s*# /, ""))),
-  );
-  const hosts = commands.flatMap(({ host }, index) => (host === (commands[index - 1]?.host ?? null) ? [] : `${host}$`));
-  const outputLines = output.filter(({ line }) => !running.includes(line));
+  const { info = "", kind, line, text } = passage;
+  if (kind !== "code") {
+    // A paragraph that loses its entry must be confirmed again.
+    return [{ passage, line, text, digest: digestOf(text, isStep(passage, rows) ? "step" : "") }];
+  }
+
+  const runningLines = new Set(rows.filter((row) => row.block === line && row.isOwnText).map((row) => row.line));
+  if (runningLines.size === 0) return [{ passage, line, text, digest: digestOf(text, info) }];
+
+  const rest = textAroundCommands(passage, runningLines) || "A code block is new here, or has moved.";
+  const blockItem = { passage, line, text: rest, digest: digestOf(rest, info) };
+
+  const outputLines = passage.output.filter((output) => !runningLines.has(output.line));
+  if (outputLines[0] === undefined) return [blockItem];
+
+  const output = outputLines.map((outputLine) => outputLine.text).join("\n");
+  return [blockItem, { passage, line: outputLines[0].line, text: output, digest: OUTPUT_MARK + digestOf(output) }];
+}
+
+/** A block's comments, the hosts in its prompts, and its commands that do not run. */
+function textAroundCommands(block: Passage, runningLines: ReadonlySet<number>): string {
+  const { commands } = block;
+  const isRootPrompt = (comment: string): boolean =>
+    commands.some(({ text }) => text.startsWith(comment.replace(/^\s*# /, "")));
+
+  const comments = block.text.match(/(?:^|[ \t])#(?! *$).*/gm) ?? [];
+  const hostChanges = commands.filter(({ host }, index) => host !== (commands[index - 1]?.host ?? null));
+  const notRun = commands.filter(({ line }) => !runningLines.has(line));
+
   return [
-    item(
-      passage.line,
-      [...prose, ...hosts, ...notRun].join("\n") || "A code block is new here, or has moved.",
-      "",
-      info,
-    ),
-    ...outputLines
-      .slice(0, 1)
-      .map(({ line }) => item(line, outputLines.map(({ text }) => text).join("\n"), OUTPUT_MARK)),
-  ];
+    ...comments.filter((comment) => !isRootPrompt(comment)),
+    ...hostChanges.map(({ host }) => `${host}$`),
+    ...notRun.map(({ text }) => text),
+  ].join("\n");
+}
+
+/** @param context what is not shown, but must be confirmed again if it changes. */
+function digestOf(text: string, context = ""): string {
+  return hash("sha256", context + text.replaceAll(/\s+/g, " ").trim()).slice(0, 6);
 }

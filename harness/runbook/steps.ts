@@ -6,7 +6,9 @@ import type { StepCondition } from "../ledger/index.ts";
 import { UNSET_LIST_VARIABLE } from "../machine/index.ts";
 import { variablePrefix } from "../store/index.ts";
 import type { Entry, RunbookSource } from "./plan-file.ts";
-import { shellsAfter, type Plan, type Row } from "./plan.ts";
+import { shellsAfter } from "./commands/shells.ts";
+import type { Plan } from "./plan.ts";
+import type { Row } from "./row.ts";
 import { NOT_SET_MESSAGE, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
 import { expandMachineNames, isListed, type RunEnv } from "./values.ts";
 

@@ -1,10 +1,12 @@
 /** Puts a plan's values into its commands. */
 import type { Choices, Variant, RunbookPart } from "../ledger/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../store/index.ts";
+import { shellsAfter, withoutTerminalFlag } from "./commands/shells.ts";
 import { syntaxNodes } from "./commands/split.ts";
 import { excerpt } from "./passages.ts";
 import { UNANSWERED, type RunbookSource } from "./plan-file.ts";
-import { shellsAfter, wholeWord, type Row } from "./plan.ts";
+import { wholeWord } from "./plan.ts";
+import type { Row } from "./row.ts";
 import { WORKSTATION_ROLE } from "./runbook.ts";
 
 /** What a drill offers a runbook: its machines, their names, and the files and programs on them. */
@@ -76,18 +78,20 @@ export function withValues(rows: readonly Row[], source: RunbookSource, env: Run
     [...(env?.roles.preparation ?? []), ...(env?.roles.recovery ?? []), ...(env?.nodes ?? [])].map(variablePrefix),
   );
   const isOfMachine = (name: string): boolean => prefixes.has(ROLE_VARIABLE.exec(name)?.[1] ?? "");
+
   const filled: Row[] = [];
-  for (const raw of rows) {
+  for (const written of rows) {
     const row =
-      raw.how === "skipped" ? raw : { ...raw, ...markReplaced(raw, source), command: fillValues(raw, source) };
-    const unset = findUnsetVariables(
-      row,
-      filled.filter(({ on }) => on === row.on),
-    );
+      written.how === "skipped" ? written : { ...markReplaced(written, source), command: fillValues(written, source) };
+    const earlierOnMachine = filled.filter(({ on }) => on === row.on);
+    const unset = findUnsetVariables(row, earlierOnMachine);
+
     // A command may source a variable itself. Those of machines are set by the drill.
-    const listed = /(?:^|[\s;(])(?:source|eval|\.) /.test(row.command)
+    const maySetVariables = /(?:^|[\s;(])(?:source|eval|\.) /.test(row.command);
+    const listed = maySetVariables
       ? []
       : unset.filter((name) => isListed(name, source) && !(name in values) && !isOfMachine(name));
+
     const assignments = unset
       .filter((name) => Object.hasOwn(values, name))
       .map((name) => `${name}="${toRolePlaceholders(values[name] ?? "", source)}"; `);
@@ -100,28 +104,30 @@ export function withValues(rows: readonly Row[], source: RunbookSource, env: Run
 /** Changes what works only as a person types it. That counts as a departure from the text. */
 function asScript(row: Row): Row {
   // Steps have no terminal, and docker refuses -t without one.
-  let command = row.command.replace(
-    /(?<=\b(?:kubectl|oc|d8|docker|podman|crictl|nerdctl)\b.* (?:exec|run)\b(?:(?! -- ).)*) -(?:it|ti|i -t|t -i)\b/,
-    " -i",
-  );
+  let command = withoutTerminalFlag(row.command);
+
   // As under `set -e`, a false condition is no failure.
-  if (shellsAfter(row).length === row.shells.length)
+  if (shellsAfter(row).length === row.shells.length) {
     command = command.replace(/^(\[\[? [^&|\n]*?) *&& *(?! |\[|test )([^|\n]*)$/, "if $1; then $2\nfi");
+  }
+
   if (row.how === "skipped" || command === row.command) return row;
   return { ...row, command, how: "replaced", quote: row.quote ?? excerpt(row.command) };
 }
 
 /** Marks a command as `replaced` if a value of the plan changes its program or a flag, not just a name or path. */
-function markReplaced({ command, how }: Row, { plan, text }: RunbookSource): Partial<Row> {
-  const [quote] =
-    Object.entries(plan.values ?? {}).find(([key, value]) => {
-      const isName = /^(?:<.*>|\{\{.*|[A-Z_]+|(?!-)[^\s=]*[\d./@-][^\s=]*)$/.test(key) || isShellVariable(key, text);
-      return (
-        new RegExp(wholeWord(key)).test(command) &&
-        (!isName || /[;&|#\n]|(?:^|\s)-/.test(value) || command.startsWith(`${key} `))
-      );
-    }) ?? [];
-  return how === "as written" && quote !== undefined ? { how: "replaced", quote } : {};
+function markReplaced(row: Row, { plan, text }: RunbookSource): Row {
+  if (row.how !== "as written") return row;
+
+  for (const [key, value] of Object.entries(plan.values ?? {})) {
+    if (!new RegExp(wholeWord(key)).test(row.command)) continue;
+
+    const isName = /^(?:<.*>|\{\{.*|[A-Z_]+|(?!-)[^\s=]*[\d./@-][^\s=]*)$/.test(key) || isShellVariable(key, text);
+    const addsFlagOrCommand = /[;&|#\n]|(?:^|\s)-/.test(value);
+    const isProgram = row.command.startsWith(`${key} `);
+    if (!isName || addsFlagOrCommand || isProgram) return { ...row, how: "replaced", quote: key };
+  }
+  return row;
 }
 
 function isShellVariable(name: string, runbook: string): boolean {
@@ -135,61 +141,91 @@ function toRolePlaceholders(value: string, { text }: RunbookSource): string {
   });
 }
 
+interface Substitution {
+  /** The key under `values` or `machines`. */
+  readonly key: string;
+  readonly pattern: string;
+  readonly replacement: string;
+}
+
 /** Substitutes all values in one pass, longest key first, so that substituted text is never replaced again. */
 function fillValues({ command, how }: Row, source: RunbookSource): string {
-  const { machines = {}, values = {} } = source.plan;
-  const hostMappings = Object.entries(machines).filter(
-    ([words, target]) => looksLikeHost(words) && !/[ ,?]/.test(target) && !(words in values),
-  );
-  const substitutions = [
-    ...Object.entries(values)
-      .filter(([, value]) => value !== UNANSWERED)
-      .map(([key, value]) =>
-        isShellVariable(key, source.text)
-          ? {
-              key,
-              from: String.raw`(?<=(?:^|[;\s])${key}=)(?:"[^"]*"|'[^']*'|<[^>]*>|\$\(.*\)|[^\s;])*`,
-              to: `"${toRolePlaceholders(value, source)}"`,
-            }
-          : { key, from: wholeWord(key), to: toRolePlaceholders(value, source) },
-      ),
-    ...hostMappings.flatMap(([key, target]) => {
-      const hostReplacement = (suffix: string): string =>
-        target === WORKSTATION_ROLE ? target : `{{${variablePrefix(target)}_${suffix}}}`;
-      return [
-        { key, from: `(?<=//)${wholeWord(key)}(?!\\.)`, to: hostReplacement("ADDRESS") },
-        { key, from: `${wholeWord(key)}(?!\\.\\w)`, to: hostReplacement(/^[\d.]+$/.test(key) ? "ADDRESS" : "NAME") },
-      ];
-    }),
-  ].sort((a, b) => b.key.length - a.key.length);
   const text = how === "replaced" ? toRolePlaceholders(command, source) : command;
+  const substitutions = [...valueSubstitutions(source), ...hostSubstitutions(source)];
   if (substitutions.length === 0) return text;
-  const combinedPattern = new RegExp(substitutions.map(({ from }) => `(${from})`).join("|"), "g");
-  return text.replaceAll(
-    combinedPattern,
-    (match, ...groups: unknown[]) => substitutions[groups.findIndex((group) => group !== undefined)]?.to ?? match,
-  );
+
+  substitutions.sort((a, b) => b.key.length - a.key.length);
+  const anyKey = new RegExp(substitutions.map(({ pattern }) => `(${pattern})`).join("|"), "g");
+  return text.replaceAll(anyKey, (match, ...groups: unknown[]) => {
+    const index = groups.findIndex((group) => group !== undefined);
+    return substitutions[index]?.replacement ?? match;
+  });
+}
+
+function valueSubstitutions(source: RunbookSource): readonly Substitution[] {
+  const answered = Object.entries(source.plan.values ?? {}).filter(([, value]) => value !== UNANSWERED);
+
+  return answered.map(([key, value]) => {
+    const replacement = toRolePlaceholders(value, source);
+    if (!isShellVariable(key, source.text)) return { key, pattern: wholeWord(key), replacement };
+
+    // An example such as `A=<your value>` is not valid shell, so the parser cannot find its end.
+    const assignedValue = String.raw`(?<=(?:^|[;\s])${key}=)(?:"[^"]*"|'[^']*'|<[^>]*>|\$\(.*\)|[^\s;])*`;
+    return { key, pattern: assignedValue, replacement: `"${replacement}"` };
+  });
+}
+
+/** A host in a URL and an IP address become the machine's address. Any other host becomes its name. */
+function hostSubstitutions({ plan: { machines = {}, values = {} } }: RunbookSource): readonly Substitution[] {
+  return Object.entries(machines).flatMap(([key, target]) => {
+    const isSingleMachine = !/[ ,?]/.test(target);
+    if (!looksLikeHost(key) || !isSingleMachine || key in values) return [];
+
+    const variable = (suffix: string): string =>
+      target === WORKSTATION_ROLE ? target : `{{${variablePrefix(target)}_${suffix}}}`;
+    const isAddress = /^[\d.]+$/.test(key);
+    return [
+      { key, pattern: `(?<=//)${wholeWord(key)}(?!\\.)`, replacement: variable("ADDRESS") },
+      { key, pattern: `${wholeWord(key)}(?!\\.\\w)`, replacement: variable(isAddress ? "ADDRESS" : "NAME") },
+    ];
+  });
 }
 
 /** Lists the variables that the command uses and that no command before it sets in its shell. */
 export function findUnsetVariables(row: Row, previousRows: readonly Row[]): readonly string[] {
   // A function reads its variables only when it is called.
   if (row.how === "skipped" || !row.command.includes("$") || /^\w+ ?\(\)/.test(row.command)) return [];
-  const mayShareShell = ({ command, how, shells, on, part }: Row): boolean =>
-    how !== "skipped" &&
-    // A login runs in a subshell, so what it assigns does not last.
-    shellsAfter({ command, shells }).length <= shells.length &&
-    part === row.part &&
-    shells.every((shell, depth) => row.shells[depth] === shell) &&
-    (on === row.on || /each |,|null/.test(`${on}${row.on}`));
-  const script = [...previousRows.filter(mayShareShell), row].map(({ command }) => command).join("\n");
-  const usedVariables = syntaxNodes(row.command).flatMap((node) => {
+
+  const isSet = (name: string): boolean =>
+    assigns(row, name) || previousRows.some((previous) => assigns(previous, name) && mayShareShell(previous, row));
+  return variablesReadBy(row.command).filter((name) => !isSet(name));
+}
+
+/** Leaves out variables with a default, and special ones such as `$1`. */
+function variablesReadBy(command: string): readonly string[] {
+  const names = syntaxNodes(command).flatMap((node) => {
     if (node.type === "SimpleExpansion") return [node.text.slice(1)];
     return node.type === "ParameterExpansion" && node.operation?.type !== "Default" ? [node.parameter] : [];
   });
-  return [...new Set(usedVariables)].filter(
-    (name) =>
-      /^[A-Za-z_]/.test(name) &&
-      !new RegExp(String.raw`\b${name}\+?=|\b(?:for|read|mapfile|printf)\b[^;$\n]* ${name}\b`).test(script),
-  );
+  return [...new Set(names)].filter((name) => /^[A-Za-z_]/.test(name));
+}
+
+function assigns({ command }: Row, name: string): boolean {
+  if (!command.includes(name)) return false;
+
+  const assignment = new RegExp(String.raw`\b${name}\+?=`);
+  const builtin = new RegExp(String.raw`\b(?:for|read|mapfile|printf)\b[^;$\n]* ${name}\b`);
+  return assignment.test(command) || builtin.test(command);
+}
+
+/** Whether what the earlier command assigns may still be set for the later one. */
+function mayShareShell(earlier: Row, later: Row): boolean {
+  if (earlier.how === "skipped" || earlier.part !== later.part) return false;
+
+  const mayBeSeveral = ({ on }: Row): boolean => on === null || /each |,/.test(on);
+  const mayShareMachine = earlier.on === later.on || mayBeSeveral(earlier) || mayBeSeveral(later);
+  const isStillOpen = earlier.shells.every((shell, depth) => later.shells[depth] === shell);
+  // A login runs in a subshell, so what it assigns does not last.
+  const isLogin = shellsAfter(earlier).length > earlier.shells.length;
+  return mayShareMachine && isStillOpen && !isLogin;
 }

@@ -1,5 +1,5 @@
 /** Separates a code block's commands from prompts, comments and sample output. */
-import { forEachChild, parse, type SyntaxNode } from "unbash";
+import { forEachChild, parse, type ParsedScript, type SyntaxNode } from "unbash";
 
 /** One complete shell command, possibly spanning several lines. */
 export interface Command {
@@ -106,13 +106,18 @@ export function isUnfinished(text: string): boolean {
   );
 }
 
-/** Every node of the command's syntax tree, parents first. A placeholder counts as a word. */
+/** Parses a command. A placeholder counts as a word. */
+export function parseCommand(text: string): ParsedScript {
+  return parse(text.replaceAll(PLACEHOLDER, (name) => "…".repeat(name.length)));
+}
+
+/** Every node of the command's syntax tree, parents first. */
 export function syntaxNodes(text: string): readonly SyntaxNode[] {
   const nodes: SyntaxNode[] = [];
   const visit = (node: SyntaxNode): void => {
     nodes.push(node);
     forEachChild(node, visit);
   };
-  visit(parse(text.replaceAll(PLACEHOLDER, (name) => "…".repeat(name.length))));
+  visit(parseCommand(text));
   return nodes;
 }

@@ -2,7 +2,8 @@
 import { PROGRAM_PATTERN, type Command } from "../commands/split.ts";
 import { hasQuote, sectionOf, sentencesOf, stripMarkup, type Passage } from "../passages.ts";
 import { UNANSWERED, type Entry } from "../plan-file.ts";
-import { SAME_SHELL, shellsAfter } from "../plan.ts";
+import { SAME_SHELL } from "../plan.ts";
+import { shellsAfter } from "../commands/shells.ts";
 import type { RunEnv } from "../values.ts";
 import { findMachine } from "./machines.ts";
 import { findProseStep, NOT_ALWAYS, settingsCommand } from "./prose.ts";

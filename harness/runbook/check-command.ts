@@ -1,0 +1,167 @@
+/** Checks one command of a plan against real shells and the drill's machines. */
+import { ROLE_VARIABLE, variablePrefix } from "../store/index.ts";
+import { createsPath, dataDirsIn, domainsIn, etcdFilesIn, hostsIn, servicesIn, usersIn } from "./commands/mentions.ts";
+import { programsIn } from "./commands/read.ts";
+import { PLACEHOLDER } from "./commands/split.ts";
+import { definesAlias, isDeleting, isEndless, isInteractive } from "./commands/traits.ts";
+import { UNANSWERED, type RunbookSource } from "./plan-file.ts";
+import { subjectOf, topicOf, type Problem } from "./question.ts";
+import type { Row } from "./row.ts";
+import { WORKSTATION_ROLE } from "./runbook.ts";
+import { findUnsetVariables, isListed, looksLikeHost, OWN_VARIABLE, type RunEnv } from "./values.ts";
+
+/** The variables that every bash has, apart from those that begin with BASH. */
+const SHELL_VARIABLES = new Set(
+  "HOME PATH USER HOSTNAME PWD OLDPWD RANDOM SECONDS UID EUID IFS REPLY PIPESTATUS _".split(" "),
+);
+const HOSTS_OF_EVERY_DRILL = new Set([WORKSTATION_ROLE, "localhost", "127.0.0.1", "0.0.0.0"]);
+
+interface PlannedCommand {
+  readonly row: Row;
+  /** The command before the values were put in. */
+  readonly written: string;
+  readonly earlier: readonly Row[];
+  readonly source: RunbookSource;
+}
+
+interface Check extends PlannedCommand {
+  /** The command with its values, and without its comment. */
+  readonly command: string;
+  readonly earlierCommands: readonly string[];
+}
+
+/** Lists what keeps the command from running. Machines are checked only if the drill lists their files. */
+export function commandProblems(planned: PlannedCommand, env: RunEnv | null): readonly Problem[] {
+  const check = {
+    ...planned,
+    command: planned.row.command.replace(/\s+# [^"'\n]*$/, ""),
+    earlierCommands: planned.earlier.map(({ command }) => command),
+  };
+
+  const problems = [...checkPlaceholders(check, env), ...checkVariables(check), ...checkTraits(check)];
+  if (env?.files !== undefined) {
+    problems.push(
+      ...checkLogins(check, env),
+      ...checkEtcdSettings(check, env),
+      ...checkInstalled(check, env),
+      ...checkPrerequisites(check, env),
+    );
+  }
+
+  // A `?` in the plan is a question already.
+  const { values = {} } = planned.source.plan;
+  return problems.filter((problem) => topicOf(problem) !== "value" || values[subjectOf(problem) ?? ""] !== UNANSWERED);
+}
+
+function* checkPlaceholders({ command, row, source, written }: Check, env: RunEnv | null): Iterable<Problem> {
+  for (const [placeholder] of command.matchAll(PLACEHOLDER)) {
+    const variable = placeholder.slice(2, -2);
+    const isMachineVariable = ROLE_VARIABLE.test(variable) && !written.includes(placeholder);
+
+    if (isMachineVariable) {
+      yield* checkMachineVariable(variable, row, env);
+    } else if (!Object.hasOwn(source.plan.values ?? {}, placeholder)) {
+      yield { reason: "placeholder", subject: placeholder };
+    }
+  }
+}
+
+function* checkMachineVariable(variable: string, { part }: Row, env: RunEnv | null): Iterable<Problem> {
+  const name = ROLE_VARIABLE.exec(variable)?.[1];
+  if (env === null || name === undefined || OWN_VARIABLE.test(variable)) return;
+
+  const known = [...env.roles[part], ...env.nodes].map(variablePrefix);
+  if (!known.includes(name)) yield { reason: "unknown-machine-in-variable", subject: variable, name, known };
+}
+
+function* checkVariables({ earlier, row, source, written }: Check): Iterable<Problem> {
+  for (const name of findUnsetVariables(row, earlier)) {
+    const isFromPlan = !row.isOwnText || !new RegExp(String.raw`\$\{?${name}\b`).test(written);
+    const isSetByDrill = isFromPlan && OWN_VARIABLE.test(name);
+    const isSetByBash = SHELL_VARIABLES.has(name) || name.startsWith("BASH");
+
+    if (!isSetByBash && !isSetByDrill && !isListed(name, source)) yield { reason: "unset-variable", subject: name };
+  }
+}
+
+function* checkTraits({ command, row, written: subject }: Check): Iterable<Problem> {
+  if (isEndless(command)) yield { reason: "endless-command", subject };
+  if (isInteractive(command)) yield { reason: "interactive-command", subject };
+  if (row.entry.readOnly === true && isDeleting(command)) yield { reason: "not-read-only", subject };
+  if (definesAlias(command)) yield { reason: "alias", subject };
+}
+
+function* checkLogins({ command, source }: Check, { nodes }: RunEnv): Iterable<Problem> {
+  for (const host of hostsIn(command)) {
+    const isKnown = nodes.includes(host) || HOSTS_OF_EVERY_DRILL.has(host);
+    if (isKnown || source.plan.machines?.[host] === UNANSWERED) continue;
+    yield { reason: looksLikeHost(host) ? "unmapped-host" : "unknown-host", subject: host };
+  }
+
+  for (const user of usersIn(command)) {
+    if (user !== "root") yield { reason: "unknown-user", subject: user };
+  }
+}
+
+function* checkEtcdSettings(check: Check, { dataDir, files = [] }: RunEnv): Iterable<Problem> {
+  const { command, earlierCommands, source, written } = check;
+
+  for (const path of etcdFilesIn(command)) {
+    if (files.some((file) => file.startsWith(path))) continue;
+
+    const isCreated = [...earlierCommands, command].some((text) => createsPath(text, path));
+    if (!isCreated) yield { reason: "unknown-file", subject: path, known: files };
+  }
+
+  if (/http:\/\/\S+:23(?:79|80)\b/.test(command)) yield { reason: "plain-http", subject: "http://" };
+  for (const domain of domainsIn(command)) yield { reason: "unknown-domain", subject: domain };
+
+  const [namedDataDir] = dataDirsIn(command);
+  if (namedDataDir !== undefined && dataDir !== undefined && !dataDirsIn(source.text).includes(dataDir)) {
+    yield { reason: "other-data-dir", subject: namedDataDir, dataDir };
+  }
+
+  if (/\bETCD_[A-Z]/.test(command) && command.includes("etcd.conf.yml")) {
+    yield { reason: "no-environment-file", subject: written };
+  }
+}
+
+/** Checks services, paths and programs. An earlier command that mentions one may have installed it. */
+function* checkInstalled(check: Check, { files = [], hasProgram }: RunEnv): Iterable<Problem> {
+  const { command, earlierCommands, row, written: subject } = check;
+  const isMentioned = (name: string): boolean => earlierCommands.some((text) => text.includes(name));
+  const isInstalled = (name: string): boolean => files.some((file) => file.includes(name));
+
+  for (const name of servicesIn(command)) {
+    const unitFile = `/${name}.service`;
+    if (!isInstalled(unitFile) && !isMentioned(unitFile)) yield { reason: "missing-service", subject, name };
+  }
+
+  for (const [name] of command.matchAll(/\/etc\/kubernetes\b|(?<=^|\s)\.\/[\w./-]+\.sh\b/g)) {
+    const isCreatedScript = name.startsWith("./") && isMentioned(name.slice(2));
+    const exists = isCreatedScript || isInstalled(name.replace(/^\./, ""));
+    if (row.isOwnText && !exists) yield { reason: "missing-path", subject, name };
+  }
+
+  for (const name of programsIn(command)) {
+    const isMissing = hasProgram?.(name) === false && !isMentioned(name) && !command.includes(`${name}()`);
+    if (isMissing && !isInteractive(command)) yield { reason: "missing-program", subject, name };
+  }
+}
+
+/** Checks that etcdctl has its certificates, and a restore its snapshot. */
+function* checkPrerequisites(check: Check, { files = [] }: RunEnv): Iterable<Problem> {
+  const { command, earlier, earlierCommands, source } = check;
+  const script = [...earlierCommands, command].join("\n");
+
+  const needsCertificate =
+    programsIn(command).includes("etcdctl") && !/snapshot (?:restore|status)|\bversion\b|--cert\b/.test(command);
+  const hasCertificate = /ETCDCTL_CERT=|etcdctl\.env/.test(script) || isListed("ETCDCTL_CERT", source);
+  if (needsCertificate && !hasCertificate) yield { reason: "no-certificates", subject: "ETCDCTL_*" };
+
+  const mayHaveBackup =
+    earlier.some(({ part }) => part === "preparation") ||
+    /snapshot save|snap\/db/.test(script) ||
+    files.some((file) => !file.startsWith("/etc/"));
+  if (command.includes("snapshot restore") && !mayHaveBackup) yield { reason: "unsaved-snapshot", subject: command };
+}

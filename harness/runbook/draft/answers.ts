@@ -1,0 +1,68 @@
+/** Writes what a person answers or confirms into a plan. */
+import type { Document } from "yaml";
+import { UNANSWERED, type PlanPath, type RunbookSource } from "../plan-file.ts";
+import type { Plan } from "../plan.ts";
+import { describeQuestion, topicOf, type Question } from "../question.ts";
+import { formatPlan, parsePlanDocument } from "./document.ts";
+
+/** Asks a person, whose reply starts as the suggestion. */
+export type Ask = (question: string, suggestion: string) => Promise<string>;
+
+/** Returns the plan's text with the digests of the prose as it stands. */
+export function acceptPlan(planText: string, { digests }: Plan): string {
+  const document = parsePlanDocument(planText);
+  document.set("reviewed", document.createNode(digests));
+  return formatPlan(document);
+}
+
+/** Asks for each machine, each value and each `?` that is not in `asked` yet. @returns the plan's text. */
+export async function answerQuestions(
+  source: RunbookSource,
+  plan: Plan,
+  asked: Set<string>,
+  ask: Ask,
+): Promise<string> {
+  const document = parsePlanDocument(source.planText ?? "");
+  const { machines = {}, values = {} } = source.plan;
+  const questions = [
+    ...Object.keys(machines).map((name): Question => ({
+      reason: "unanswered-machine",
+      name,
+      line: ["machines", name],
+    })),
+    ...Object.keys(values).map((name): Question => ({ reason: "unanswered-value", name, line: ["values", name] })),
+    ...plan.questions.filter((question) => topicOf(question) === "answer"),
+  ];
+
+  for (const question of questions) {
+    // An entry's place changes when the draft inserts another above it.
+    const { after: _after, line: path, ...problem } = question;
+    const key = JSON.stringify(problem);
+    if (typeof path === "number" || asked.has(key)) continue;
+    asked.add(key);
+
+    const current = String(document.getIn(path));
+    const reply = await ask(promptFor(question), current === UNANSWERED ? "" : current);
+    writeReply(document, path, reply.trim());
+  }
+  return formatPlan(document);
+}
+
+function promptFor(question: Question): string {
+  if (question.reason !== "unanswered-run") return describeQuestion(question);
+  return `${describeQuestion(question, { withAdvice: false })} Or type skip: REASON.`;
+}
+
+function writeReply(document: Document, path: PlanPath, reply: string): void {
+  const skipReason = /^skip: *(.+)/.exec(reply)?.[1];
+  const isFieldOfEntry = path.length === 3;
+
+  if (skipReason !== undefined && isFieldOfEntry) {
+    const entry = path.slice(0, 2);
+    document.deleteIn([...entry, "on"]);
+    document.deleteIn([...entry, "run"]);
+    document.setIn([...entry, "skip"], skipReason);
+  } else if (reply !== "") {
+    document.setIn(path, document.createNode(reply));
+  }
+}
