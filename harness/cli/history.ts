@@ -59,7 +59,7 @@ export async function history({ out }: { readonly out: string }, { cwd, stderr, 
   const [trends, now] = [trendsOf(records), new Date()];
   // history.html quotes findings, so only its owner may read it. metrics.prom must be readable by other users.
   writeAtomically(resolve(cwd, out, "history.html"), renderHistoryPage(trends, now), 0o600);
-  writeAtomically(resolve(cwd, out, "metrics.prom"), renderMetrics(trends));
+  writeAtomically(resolve(cwd, out, "metrics.prom"), await renderMetrics(trends));
   await writeText(stdout, printableLines(renderHistory(trends, now)));
   stderr.write(
     `Added ${records.length - recordedRunIds.size} of ${records.length} runs. Wrote history.html and metrics.prom to ${out}.\n`,

@@ -3,23 +3,15 @@ import { recoveryMsOf, runRecord, type DrillResult } from "../judge/index.ts";
 import { count, formatRecoveryTime, mdEscape, markdownTable, seconds } from "../report/index.ts";
 import { hasVerdict } from "./history.ts";
 import { ALPHA, binomialCdf, medianWithCi, type MedianWithCi } from "./statistics.ts";
+import { bothHaveVerdict, type ComparedRun, type RunPair } from "./run-pair.ts";
+import { describeContributingSteps } from "./step-differences.ts";
 
-interface ComparedRun {
-  readonly result: DrillResult;
-  /** The runbook's text. */
-  readonly runbook: string;
-  /** The first line of the run's verdict. */
-  readonly summary: string;
-  /** The line that is at fault and its fix, if they are known. */
-  readonly advice?: readonly string[];
-}
 
-/** One run of each runbook version, with the same fault and seed. */
-export type RunPair = Readonly<Record<"base" | "head", ComparedRun>>;
 
-/** The possible verdicts, in order of precedence. The overall verdict is the first of these that any metric has. */
-const VERDICTS = ["worse", "inconclusive", "better", "no difference"] as const;
-type Verdict = (typeof VERDICTS)[number];
+type Verdict = "worse" | "inconclusive" | "better" | "no difference";
+
+/** The overall verdict is the first of these that any metric has. */
+const VERDICT_PRECEDENCE: readonly Verdict[] = ["worse", "inconclusive", "better", "no difference"];
 
 /** A difference counts only if its whole confidence interval exceeds this fraction of the old runbook's median. */
 const MIN_RELATIVE_DIFFERENCE = 0.05;
@@ -42,82 +34,86 @@ interface Comparison {
   readonly methodNote: string;
 }
 
-/** Whether each of the two runs ended as `passed` or `failed`, so that they can be compared. */
-export function bothHaveVerdict({ base, head }: RunPair): boolean {
-  return hasVerdict(base.result) && hasVerdict(head.result);
+
+function metricChange(pairs: readonly RunPair[], readMetric: (result: DrillResult) => number | undefined): MetricChange {
+  const valueOf = ({ result }: ComparedRun): number => readMetric(result) ?? NaN;
+  const medianOf = (read: (pair: RunPair) => number): MedianWithCi => medianWithCi(pairs.map(read).filter(Number.isFinite));
+
+  const base = medianOf((pair) => valueOf(pair.base)).median;
+  const head = medianOf((pair) => valueOf(pair.head)).median;
+  const difference = medianOf((pair) => valueOf(pair.head) - valueOf(pair.base));
+  return { base, head, difference, verdict: judgeDifference(difference, base) };
 }
 
-function metricDifference(
-  pairs: readonly RunPair[],
-  readMetric: (result: DrillResult) => number | undefined,
-): MetricChange {
-  const values = pairs.map(
-    ({ base, head }) => [readMetric(base.result) ?? NaN, readMetric(head.result) ?? NaN] as const,
-  );
-  const median = (side: 0 | 1): number => medianWithCi(values.map((pair) => pair[side]).filter(Number.isFinite)).median;
-  const [base, head] = [median(0), median(1)];
-  const difference = medianWithCi(values.map(([before, after]) => after - before).filter(Number.isFinite));
-  const meetsVerdictCondition = {
-    worse: difference.low > MIN_RELATIVE_DIFFERENCE * base,
-    better: difference.high < -MIN_RELATIVE_DIFFERENCE * base,
-    "no difference":
-      difference.high <= base &&
-      Math.abs(difference.median) <= (difference.low > 0 ? MIN_RELATIVE_DIFFERENCE : MAX_NO_DIFFERENCE_SHARE) * base,
-  };
-  const verdict =
-    VERDICTS.find((candidate) => candidate !== "inconclusive" && meetsVerdictCondition[candidate]) ?? "inconclusive";
-  return { base, head, difference, verdict };
+function judgeDifference({ high, low, median }: MedianWithCi, base: number): Verdict {
+  if (low > MIN_RELATIVE_DIFFERENCE * base) return "worse";
+  if (high < -MIN_RELATIVE_DIFFERENCE * base) return "better";
+
+  const toleratedShare = low > 0 ? MIN_RELATIVE_DIFFERENCE : MAX_NO_DIFFERENCE_SHARE;
+  const isSmall = high <= base && Math.abs(median) <= toleratedShare * base;
+  return isSmall ? "no difference" : "inconclusive";
+}
+
+function isSignificant({ verdict }: MetricChange): boolean {
+  return verdict === "worse" || verdict === "better";
 }
 
 /** Compares two runbook versions by their failures first, then by recovery time and lost writes. Ignores invalid pairs. */
 export function compareRuns(allPairs: readonly RunPair[]): Comparison {
   const pairs = allPairs.filter(bothHaveVerdict);
-  const failedRuns = (side: keyof RunPair): readonly ComparedRun[] =>
-    pairs.map((pair) => pair[side]).filter((run) => run.result.outcome === "failed");
-  const failureDiff = metricDifference(pairs, ({ outcome }) => Number(outcome === "failed"));
-  const timeDiff = metricDifference(pairs, (result) => recoveryMsOf(runRecord(result))?.high);
-  const lossDiff = metricDifference(pairs, ({ measurements }) => measurements.writes.lost?.low);
-  const reasons = (["head", "base"] as const).flatMap((side) =>
-    failedRuns(side)
-      .slice(0, 1)
-      .map(({ summary }) => `The ${side} failed ${failedRuns(side).length} of ${pairs.length} runs. ${summary}`),
-  );
-  let verdict =
-    VERDICTS.find((candidate) => candidate === timeDiff.verdict || candidate === lossDiff.verdict) ?? "inconclusive";
-  if (failureDiff.verdict === "worse" || failureDiff.verdict === "better") verdict = failureDiff.verdict;
-  else if (reasons.length > 0 && verdict !== "worse") verdict = "inconclusive";
+  const failures = metricChange(pairs, ({ outcome }) => Number(outcome === "failed"));
+  const time = metricChange(pairs, (result) => recoveryMsOf(runRecord(result))?.high);
+  const loss = metricChange(pairs, ({ measurements }) => measurements.writes.lost?.low);
+  const failureReasons = [...describeFailures(pairs, "head"), ...describeFailures(pairs, "base")];
   const caveats = findCaveats(allPairs);
-  if (caveats.length > 0 && verdict !== "worse") verdict = "inconclusive";
-  reasons.push(...caveats);
-  if (timeDiff.verdict === "worse" || timeDiff.verdict === "better")
-    reasons.push(...describeContributingSteps(timeDiff.difference.median, pairs));
-  if (lossDiff.verdict === "worse") reasons.push("The head loses more acknowledged writes.");
-  if (verdict === "inconclusive" && reasons.length === 0)
+
+  // A doubt never hides a regression.
+  const measured = isSignificant(failures) ? failures.verdict : overallVerdict([time.verdict, loss.verdict]);
+  const hasDoubt = caveats.length > 0 || (failureReasons.length > 0 && !isSignificant(failures));
+  const verdict = hasDoubt && measured !== "worse" ? "inconclusive" : measured;
+
+  const reasons = [...failureReasons, ...caveats];
+  if (isSignificant(time)) reasons.push(...describeContributingSteps(time.difference.median, pairs));
+  if (loss.verdict === "worse") reasons.push("The head loses more acknowledged writes.");
+  if (verdict === "inconclusive" && reasons.length === 0) {
     reasons.push("The runs are too few or vary too much. Raise --pairs, or use a quieter machine.");
+  }
+
+  const passes = (side: keyof RunPair): string => `${pairs.length - failedRuns(pairs, side).length} of ${pairs.length}`;
   const { drillId, seed } = allPairs[0]?.head.result ?? {};
   return {
     verdict,
     answer: verdict,
     reasons,
     rows: [
-      [
-        "runs passed",
-        ...(["base", "head"] as const).map((side) => `${pairs.length - failedRuns(side).length} of ${pairs.length}`),
-        "",
-        "",
-      ],
-      ["recovery time", ...differenceCells(timeDiff, seconds)],
-      ["lost writes", ...differenceCells(lossDiff, count)],
+      ["runs passed", passes("base"), passes("head"), "", ""],
+      ["recovery time", ...differenceCells(time, seconds)],
+      ["lost writes", ...differenceCells(loss, count)],
     ],
     methodNote: `${drillId}, ${pairs.length} valid pairs of ${allPairs.length}, seeds from ${seed}. Figures are medians. A difference counts if its whole interval lies beyond ${100 * MIN_RELATIVE_DIFFERENCE} % of the base.`,
   };
 }
 
-const ANSWER_BY_OUTCOMES: Readonly<Record<string, readonly [Verdict, string]>> = {
-  "passed passed": ["no difference", "still works"],
-  "passed failed": ["worse", "no longer works"],
-  "failed passed": ["better", "works again"],
-  "failed failed": ["inconclusive", "still fails"],
+function overallVerdict(verdicts: readonly Verdict[]): Verdict {
+  return VERDICT_PRECEDENCE.find((verdict) => verdicts.includes(verdict)) ?? "inconclusive";
+}
+
+function failedRuns(pairs: readonly RunPair[], side: keyof RunPair): readonly ComparedRun[] {
+  return pairs.map((pair) => pair[side]).filter((run) => run.result.outcome === "failed");
+}
+
+function describeFailures(pairs: readonly RunPair[], side: keyof RunPair): readonly string[] {
+  const failed = failedRuns(pairs, side);
+  const [first] = failed;
+  return first === undefined ? [] : [`The ${side} failed ${failed.length} of ${pairs.length} runs. ${first.summary}`];
+}
+
+/** The keys are the outcomes of the base and of the head. */
+const ANSWER_BY_OUTCOMES: Readonly<Record<string, Pick<Comparison, "verdict" | "answer">>> = {
+  "passed passed": { verdict: "no difference", answer: "still works" },
+  "passed failed": { verdict: "worse", answer: "no longer works" },
+  "failed passed": { verdict: "better", answer: "works again" },
+  "failed failed": { verdict: "inconclusive", answer: "still fails" },
 };
 
 /** Answers "does it still work?" from one pair: the last, unless the head has failed before. Judges no time. */
@@ -128,7 +124,12 @@ export function compareOutcomes(pairs: readonly RunPair[]): Comparison {
   const { base, head } = pair;
   const caveats = head.result.outcome === "passed" ? findCaveats([pair]) : [];
   const known = caveats.length === 0 ? ANSWER_BY_OUTCOMES[`${base.result.outcome} ${head.result.outcome}`] : undefined;
-  const [verdict, answer] = known ?? ["inconclusive", "inconclusive"];
+  const { verdict = "inconclusive", answer = "inconclusive" } = known ?? {};
+
+const reasons = [`Head: ${head.summary}`, ...(head.advice ?? [])];
+if (base.result.outcome !== "passed") reasons.push(`Base: ${base.summary}`);
+reasons.push(...caveats);
+ 
   const row = (label: string, cell: (result: DrillResult) => string): string[] => [
     label,
     cell(base.result),
@@ -137,12 +138,7 @@ export function compareOutcomes(pairs: readonly RunPair[]): Comparison {
   return {
     verdict,
     answer,
-    reasons: [
-      `Head: ${head.summary}`,
-      ...(head.advice ?? []),
-      ...(base.result.outcome === "passed" ? [] : [`Base: ${base.summary}`]),
-      ...caveats,
-    ],
+    reasons,
     rows: [
       row("outcome", ({ outcome }) => outcome),
       row("recovery time", ({ measurements }) => formatRecoveryTime(measurements.recoveryTimeMs)),
@@ -154,16 +150,17 @@ export function compareOutcomes(pairs: readonly RunPair[]): Comparison {
 
 /** Lists the reasons why these runs could hide a regression in the new runbook. */
 function findCaveats(pairs: readonly RunPair[]): readonly string[] {
-  const countInvalid = (side: keyof RunPair): number => pairs.filter((pair) => !hasVerdict(pair[side].result)).length;
-  const objectiveLimitsOf = (side: keyof RunPair): string =>
-    String(pairs[0]?.[side].result.objectives.map(({ limit }) => limit));
-  const isHeadFlakier = binomialCdf(countInvalid("base"), countInvalid("base") + countInvalid("head"), 0.5) <= ALPHA;
-  return [
-    ...(isHeadFlakier
-      ? [`${countInvalid("head")} runs of the head had no verdict, and ${countInvalid("base")} of the base.`]
-      : []),
-    ...(objectiveLimitsOf("base") === objectiveLimitsOf("head") ? [] : ["The versions promise different objectives."]),
-  ];
+  const caveats: string[] = [];
+
+  const invalidBases = pairs.filter(({ base }) => !hasVerdict(base.result)).length;
+  const invalidHeads = pairs.filter(({ head }) => !hasVerdict(head.result)).length;
+  const isHeadFlakier = binomialCdf(invalidBases, invalidBases + invalidHeads, 0.5) <= ALPHA;
+  if (isHeadFlakier) caveats.push(`${invalidHeads} runs of the head had no verdict, and ${invalidBases} of the base.`);
+
+  const limitsOf = (side: keyof RunPair): string => String(pairs[0]?.[side].result.objectives.map(({ limit }) => limit));
+  if (limitsOf("base") !== limitsOf("head")) caveats.push("The versions promise different objectives.");
+
+  return caveats;
 }
 
 function differenceCells(
@@ -180,58 +177,8 @@ function differenceCells(
   ];
 }
 
-/** Names the steps that each explain at least a quarter of the difference, largest first. */
-function describeContributingSteps(differenceMs: number, pairs: readonly RunPair[]): readonly string[] {
-  const differencesByStep = Map.groupBy(pairs.flatMap(stepDifferences), ({ name }) => name);
-  const verb = differenceMs > 0 ? "adds" : "saves";
-  const steps = [...differencesByStep]
-    .map(([name, runs]) => ({ name, ms: medianWithCi(runs.map(({ ms }) => ms)).median * Math.sign(differenceMs) }))
-    .filter(({ ms }) => ms >= Math.abs(differenceMs) / 4)
-    .sort((a, b) => b.ms - a.ms)
-    .map(({ ms, name }) => `${name} ${verb} ${seconds(ms)}.`);
-  const totalSentence = `Recovery is ${seconds(Math.abs(differenceMs))} ${differenceMs > 0 ? "slower" : "faster"}.`;
-  return [totalSentence, ...(steps.length > 0 ? steps : ["No single step explains it."])];
-}
 
-/** Returns the duration of each recovery step, summed over all machines on which the step ran. */
-function stepDurationsOf({
-  result,
-  runbook,
-}: ComparedRun): { id: string; place: string; text: string | undefined; ms: number }[] {
-  const lines = runbook.split("\n");
-  const steps = result.runbook?.steps.filter(({ part }) => part === "recovery") ?? [];
-  return [...Map.groupBy(steps, ({ file, line }) => `${file}:${line}`).values()].map((runs) => {
-    const { file, id = "", line = 0 } = runs[0] ?? {};
-    const name = file?.split("/").at(-1);
-    return {
-      id,
-      // The ledger has only the runbook's own text, not that of a role or a sourced file.
-      place: file === undefined ? `line ${line}` : `line ${line} of ${name}`,
-      text: file === undefined ? lines[line - 1]?.trim() : `${name}: ${id}`,
-      ms: runs.reduce((sum, { endMs, startMs }) => sum + (endMs === null || startMs === null ? 0 : endMs - startMs), 0),
-    };
-  });
-}
 
-/** Returns how each step's duration changed. Pairs steps by text first, since several steps share a name. */
-function stepDifferences({ base, head }: RunPair): readonly { name: string; ms: number }[] {
-  const [removedSteps, addedSteps] = [new Set(stepDurationsOf(base)), new Set(stepDurationsOf(head))];
-  const differences = [];
-  for (const key of ["text", "id"] as const) {
-    for (const step of addedSteps) {
-      const baseStep = removedSteps.values().find((candidate) => candidate[key] === step[key]);
-      if (baseStep === undefined) continue;
-      removedSteps.delete(baseStep);
-      addedSteps.delete(step);
-      differences.push({ name: `Step ${step.id} on ${step.place}`, ms: step.ms - baseStep.ms });
-    }
-  }
-  return [
-    ...differences,
-    ...addedSteps.values().map(({ id, ms, place }) => ({ name: `The new step ${id} on ${place}`, ms })),
-    ...removedSteps.values().map(({ id, ms, place }) => ({ name: `Removing ${id} from ${place}`, ms: -ms })),
-  ];
-}
 
 /** Renders the comparison as a Markdown comment for a pull request. */
 export function renderComparison(
@@ -240,5 +187,7 @@ export function renderComparison(
 ): string {
   const columns = ["", `base: ${names.base}`, `head: ${names.head}`, "difference", "95 % interval"];
   const table = markdownTable(columns.slice(0, rows[0]?.length), rows);
-  return `${[`### ${mdEscape(names.runbook)}: ${answer}`, ...reasons.map(mdEscape), table.join("\n"), mdEscape(methodNote)].join("\n\n")}\n`;
+  const heading = `### ${mdEscape(names.runbook)}: ${answer}`;
+const blocks = [heading, ...reasons.map(mdEscape), table.join("\n"), mdEscape(methodNote)];
+return `${blocks.join("\n\n")}\n`;
 }

@@ -4,12 +4,14 @@ import { sixtyNights } from "../../fixtures/reports/nights.ts";
 import { seededRandom, type Outcome } from "../core/index.ts";
 import { judge, runRecord, type DrillResult, type RunRecord } from "../judge/index.ts";
 import { readLedger } from "../ledger/index.ts";
-import { compareOutcomes, compareRuns, type RunPair } from "./compare.ts";
+import { compareOutcomes, compareRuns } from "./compare.ts";
 import { ALARM, findRecoveryTimeShifts, trendsOf } from "./history.ts";
 import { renderHistoryPage } from "./page.ts";
-import { renderHistory, renderMetrics } from "./render.ts";
+import { renderHistory } from "./render.ts";
 import { decideRto, runsNeeded } from "./rto.ts";
 import { binomialCdf, medianWithCi, mannWhitneyPValue } from "./statistics.ts";
+import { renderMetrics } from "./metrics.ts";
+import type { RunPair } from "./run-pair.ts";
 
 const PASSED = judge(
   await readLedger(join(import.meta.dirname, "../../fixtures/ledgers/recorded/etcd-two-to-one.passed.ndjson")),
@@ -90,10 +92,12 @@ describe("history", () => {
   test("the page opens with each drill's state, and marks changes, the RTO and runs without a time", () => {
     const page = renderHistoryPage(trendsOf(sixtyNights()), new Date("2026-11-30"));
     const text = page.replaceAll(/<[^>]+>/g, " ").replaceAll(/ +/g, " ");
-    expect(text).toMatch(/restore failed 2026-11-25 not recovered \(RTO 1m\).* quorum-loss passed .*% slower.* Oct 1 /);
+    expect(text).toContain("restore failed 2026-11-25 not recovered (RTO 1m)");
+expect(text).toMatch(/restore failed .* quorum-loss passed .*% slower.* Oct 1 /);
     expect(text).toContain("2026-11-10: etcd 3.5.21 became etcd 3.6.14");
     expect(text).toContain("2026-11-25: the runbook was edited");
-    expect(page).toMatch(/<title>2026-10-13: inconclusive, not measured<\/title><text[^>]*>\?<\/text><\/g>/);
+    const [, markAfterTooltip] = page.split("<title>2026-10-13: inconclusive, not measured</title>");
+expect(markAfterTooltip).toMatch(/^<text[^>]*>\?<\/text><\/g>/);
     expect(page).not.toMatch(/NaN|Infinity|<script/);
   });
 
@@ -102,8 +106,7 @@ describe("history", () => {
     expect(renderHistoryPage(trends, new Date())).not.toMatch(/NaN|Infinity|undefined/);
   });
 
-  test("metrics escape labels, omit what is unknown, and drop a retired version", () => {
-    const metrics = renderMetrics(
+  test("metrics escape labels, omit what is unknown, and drop a retired version", async () => { const metrics = await  renderMetrics(
       trendsOf([
         night(0, { programs: "retired" }),
         night(9, { runbook: { ...RUNBOOK, file: 'a"\n' }, lostWrites: null }),
@@ -120,7 +123,7 @@ function result(high: number, outcome: Outcome = "passed", lost = 0): DrillResul
   return {
     ...PASSED,
     outcome,
-    findings: findings.map((one) => (one.checkId === "converged" ? { ...one, outcome } : one)),
+    findings: findings.map((finding) => (finding.checkId === "converged" ? { ...finding, outcome } : finding)),
     measurements: { ...measurements, writes, recoveryTimeMs: { low: high, high, censored: false } },
   };
 }

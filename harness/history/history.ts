@@ -9,6 +9,8 @@ export function hasVerdict({ outcome }: Pick<RunRecord, "outcome">): boolean {
   return outcome === "passed" || outcome === "failed";
 }
 
+export const DAY_MS = 86_400_000;
+
 /** Returns the UTC date on which the run started. */
 export function dayOf({ startedAt }: RunRecord): string {
   return startedAt.slice(0, 10);
@@ -28,11 +30,15 @@ interface RecoveryTimeShift {
 /** Finds shifts in the nightly recovery times. The baseline restarts after each, so it is reported only once. */
 export function findRecoveryTimeShifts(mediansMs: readonly number[]): readonly RecoveryTimeShift[] {
   const changes: RecoveryTimeShift[] = [];
-  for (let night = 0, baselineStart = 0; night < mediansMs.length; night++) {
+  let baselineStart = 0;
+
+for (let night = 0; night < mediansMs.length; night++) {
     const nightsMs = mediansMs.slice(baselineStart, night + 1).slice(-ALARM.recentNights - ALARM.baselineNights);
-    const [baseline, recentNightsMs] = [nightsMs.slice(0, -ALARM.recentNights), nightsMs.slice(-ALARM.recentNights)];
+    const baseline = nightsMs.slice(0, -ALARM.recentNights);
+const recentNightsMs = nightsMs.slice(-ALARM.recentNights);
     if (mannWhitneyPValue(baseline, recentNightsMs) > ALARM.falseAlarmRate) continue;
-    const [oldMs, newMs] = [medianWithCi(baseline).median, medianWithCi(recentNightsMs).median];
+    const oldMs = medianWithCi(baseline).median;
+const newMs = medianWithCi(recentNightsMs).median;
     if (Math.abs(newMs - oldMs) < ALARM.minShift * oldMs) continue;
     changes.push({ night, oldMs, newMs });
     baselineStart = night + 1;
@@ -79,14 +85,9 @@ function splitConcurrentVersions(runs: readonly RunRecord[]): readonly (readonly
 
 function trendOf(runs: readonly RunRecord[]): Trend {
   const validRuns = runs.filter(hasVerdict);
-  const rerunChangedVerdict = validRuns
-    .slice(1)
-    .flatMap((run, index) =>
-      isDeepStrictEqual(run.runbook, validRuns[index]?.runbook) && run.programs === validRuns[index]?.programs
-        ? [run.outcome !== validRuns[index]?.outcome]
-        : [],
-    );
-  // Use one median per night, because runs of the same night share a host and are not independent.
+  const lastPassIndex = validRuns.findLastIndex(({ outcome }) => outcome === "passed");
+
+// Use one median per night, because runs of the same night share a host and are not independent.
   const timedRuns = validRuns.filter((run) => recoveryMsOf(run) !== null);
   const nights = [...Map.groupBy(timedRuns, dayOf)];
   const mediansMs = nights.map(
@@ -98,9 +99,24 @@ function trendOf(runs: readonly RunRecord[]): Trend {
     runs,
     last: runs.reduce((_, run) => run),
     lastValid: validRuns.at(-1),
-    failingSince: validRuns[validRuns.findLastIndex(({ outcome }) => outcome === "passed") + 1],
-    flaky: { flips: rerunChangedVerdict.filter(Boolean).length, of: rerunChangedVerdict.length },
+    failingSince: validRuns[lastPassIndex + 1],
+flaky: countFlips(validRuns),
     recoveryMs: medianWithCi(mediansMs.slice(firstNightSinceChange).slice(-ALARM.baselineNights)),
     change: change && { ...change, day: nights[change.night]?.[0] ?? "" },
   };
+}
+
+function countFlips(validRuns: readonly RunRecord[]): Trend["flaky"] {
+  let reruns = 0;
+  let flips = 0;
+
+  for (const [index, run] of validRuns.entries()) {
+    const previous = validRuns[index - 1];
+    if (previous?.programs !== run.programs || !isDeepStrictEqual(previous.runbook, run.runbook)) continue;
+
+    reruns++;
+    if (run.outcome !== previous.outcome) flips++;
+  }
+
+  return { flips, of: reruns };
 }

@@ -1,8 +1,7 @@
-/** Renders the history of runs as terminal text and as Prometheus metrics. */
-import { OUTCOMES_WORST_FIRST } from "../core/index.ts";
+/** Renders the history of runs as text, for the terminal and for history.html. */
 import { recoveryMsOf, type RunRecord } from "../judge/index.ts";
 import { count, describeData, seconds } from "../report/index.ts";
-import { ALARM, dayOf, type Trend } from "./history.ts";
+import { ALARM, DAY_MS, dayOf, type Trend } from "./history.ts";
 
 export const CHANGE_DETECTION_NOTE: string = `Changes: the last ${ALARM.recentNights} nights are tested against the ${ALARM.recentNights} to ${ALARM.baselineNights} before, with at most 1 false alarm in ${count(1 / ALARM.falseAlarmRate)} nights per drill.`;
 
@@ -26,86 +25,50 @@ export function lossText({ lostWrites }: RunRecord): string {
   return count(lostWrites?.low ?? null);
 }
 
-export function factRows(
-  { change, failingSince, flaky, last, lastValid, recoveryMs }: Trend,
-  now: Date,
-): [string, string][] {
-  const { high, low, median } = recoveryMs;
-  const ageDays = Math.floor((now.getTime() - Date.parse(lastValid?.startedAt ?? "")) / 86_400_000);
-  const confidenceText = high === Infinity ? "an interval needs 6 nights" : `95 %: ${seconds(low)} to ${seconds(high)}`;
-  const facts = {
-    "failing since": failingSince && `${dayOf(failingSince)}; ${lastValid?.messages[0]}`,
-    [change && change.newMs < change.oldMs ? "faster" : "slower"]:
-      change && `from ${seconds(change.oldMs)} to ${seconds(change.newMs)}, flagged on ${change.day}`,
-    "last run": `${verdictOf(last)} on ${dayOf(last)}; recovery time: ${recoveryText(last)}; lost writes: ${lossText(last)}`,
-    "time by part":
-      typeof last.runbookMs === "number"
-        ? `Drillbook's wait for the alert ${seconds(last.alertWaitMs ?? 0)}; runbook ${seconds(last.runbookMs)}`
-        : undefined,
-    data: describeData(last),
-    "last valid run": lastValid
-      ? new Intl.RelativeTimeFormat("en", { numeric: "auto" }).format(-ageDays, "day")
-      : "never",
-    "median recovery": Number.isNaN(median) ? undefined : `${seconds(median)} (${confidenceText})`,
-    flakiness:
-      flaky.of === 0
-        ? undefined
-        : `the verdict flipped in ${flaky.flips} of ${flaky.of} reruns of an unchanged runbook`,
-  };
-  return Object.entries(facts).flatMap(([label, value]) => (value === undefined ? [] : [[label, value]]));
+/** The facts of one drill, as the rows of a table with two columns. */
+export function factRows(trend: Trend, now: Date): [label: string, value: string][] {
+  const { change, failingSince, flaky, last, lastValid, recoveryMs } = trend;
+  const facts = new Map<string, string>();
+
+  if (failingSince) facts.set("failing since", `${dayOf(failingSince)}; ${lastValid?.messages[0]}`);
+  if (change) {
+    const direction = change.newMs < change.oldMs ? "faster" : "slower";
+    facts.set(direction, `from ${seconds(change.oldMs)} to ${seconds(change.newMs)}, flagged on ${change.day}`);
+  }
+
+  const figures = `recovery time: ${recoveryText(last)}; lost writes: ${lossText(last)}`;
+  facts.set("last run", `${verdictOf(last)} on ${dayOf(last)}; ${figures}`);
+  if (typeof last.runbookMs === "number") {
+    const alertWait = seconds(last.alertWaitMs ?? 0);
+    facts.set("time by part", `Drillbook's wait for the alert ${alertWait}; runbook ${seconds(last.runbookMs)}`);
+  }
+  facts.set("data", describeData(last));
+  facts.set("last valid run", lastValid ? describeAge(lastValid, now) : "never");
+
+  if (!Number.isNaN(recoveryMs.median)) facts.set("median recovery", describeMedian(recoveryMs));
+  if (flaky.of > 0) facts.set("flakiness", `the verdict flipped in ${flaky.flips} of ${flaky.of} reruns of an unchanged runbook`);
+
+  return [...facts];
+}
+
+function describeAge({ startedAt }: RunRecord, now: Date): string {
+  const ageDays = Math.floor((now.getTime() - Date.parse(startedAt)) / DAY_MS);
+  return new Intl.RelativeTimeFormat("en", { numeric: "auto" }).format(-ageDays, "day");
+}
+
+function describeMedian({ high, low, median }: Trend["recoveryMs"]): string {
+  const interval = high === Infinity ? "an interval needs 6 nights" : `95 %: ${seconds(low)} to ${seconds(high)}`;
+  return `${seconds(median)} (${interval})`;
 }
 
 /** Renders the trends as text for the terminal. */
 export function renderHistory(trends: readonly Trend[], now: Date): string {
-  const blocks = trends.map((trend) =>
-    [nameOf(trend.last), ...factRows(trend, now).map(([label, value]) => `  ${label.padEnd(17)}${value}`)].join("\n"),
-  );
+  const blocks = trends.map((trend) => {
+const rows = factRows(trend, now).map(([label, value]) => `  ${label.padEnd(17)}${value}`);
+return [nameOf(trend.last), ...rows].join("\n");
+});
   return `${[...blocks, CHANGE_DETECTION_NOTE].join("\n\n")}\n`;
 }
 
-type MetricSample = readonly [value: number | null | undefined, labels?: Record<string, string>];
 
-const METRICS: Readonly<Record<string, readonly [help: string, samples: (trend: Trend) => readonly MetricSample[]]>> = {
-  outcome: [
-    "1 for the outcome of the last run.",
-    ({ last }) => OUTCOMES_WORST_FIRST.map((outcome) => [Number(outcome === last.outcome), { outcome }]),
-  ],
-  failing: ["1 if the last valid run failed.", ({ failingSince }) => [[failingSince ? 1 : 0]]],
-  recovery_seconds: [
-    "Recovery time of the last valid run. Absent if it was not measured.",
-    ({ lastValid }) => [[lastValid && (recoveryMsOf(lastValid)?.high ?? NaN) / 1000]],
-  ],
-  lost_writes: ["Acknowledged writes that the last valid run lost.", ({ lastValid }) => [[lastValid?.lostWrites?.low]]],
-  // Export a timestamp and not an age, because an age would go stale once the drills stop running.
-  last_valid_timestamp_seconds: [
-    "Start of the last run that passed or failed, or 0. Subtract it from time() for its age.",
-    ({ lastValid }) => [[lastValid ? Date.parse(lastValid.startedAt) / 1000 : 0]],
-  ],
-};
 
-/** Renders Prometheus metrics. Drops configurations over a week older than the drill's last run, so alerts clear. */
-export function renderMetrics(trends: readonly Trend[]): string {
-  const isSuperseded = ({ drillId, startedAt }: RunRecord): boolean =>
-    trends.some(
-      ({ last }) => last.drillId === drillId && Date.parse(last.startedAt) - Date.parse(startedAt) > 7 * 86_400_000,
-    );
-  const lines: string[] = [];
-  for (const [name, [help, samplesOf]] of Object.entries(METRICS)) {
-    lines.push(`# HELP drillbook_${name} ${help}`, `# TYPE drillbook_${name} gauge`);
-    for (const trend of trends.filter(({ last }) => !isSuperseded(last))) {
-      const { drillId: drill, expectsFailure, programs: version, runbook, substrate } = trend.last;
-      for (const [value, extraLabels] of samplesOf(trend)) {
-        const labels = Object.entries({
-          drill,
-          version,
-          substrate,
-          runbook: runbook?.file ?? "",
-          expected: expectsFailure ? "failed" : "passed",
-          ...extraLabels,
-        }).map(([label, text]) => `${label}="${text.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n")}"`);
-        if (Number.isFinite(value)) lines.push(`drillbook_${name}{${labels.join()}} ${value}`);
-      }
-    }
-  }
-  return `${lines.join("\n")}\n`;
-}

@@ -50,47 +50,60 @@ export function isValidFor(run: DrillResult, objectiveMs: number): boolean {
 
 /** Tests if enough recoveries meet the RTO. Invalid runs are ignored, but slow invalid ones count against a pass. */
 export function decideRto(results: readonly DrillResult[], { objectiveMs, percentile, runs }: RtoClaim): RtoDecision {
-  const validRuns = results.filter((run) => isValidFor(run, objectiveMs));
+  if (results.some((run) => run.outcome === "failed" && run.fault.injectedAtMs === null)) {
+    const statement = "The runbook failed before the fault, so no recovery was measured.";
+    return { outcome: "failed", isFinal: true, statement, facts: [] };
+}
+
+const validRuns = results.filter((run) => isValidFor(run, objectiveMs));
   const times = validRuns.map(totalRecoveryMs);
   const missedCount = times.filter((ms) => ms > objectiveMs).length;
   const slowRunCount = results.filter(
     (run) => !validRuns.includes(run) && run.fault.proof === "confirmed" && totalRecoveryMs(run) > objectiveMs,
   ).length;
   const sampleSize = times.length + slowRunCount;
-  const chanceOfAtMostMisses = (missCount: number): number => binomialCdf(missCount, runs, 1 - percentile / 100);
+  
+const chanceOfAtMostMisses = (missCount: number): number => binomialCdf(missCount, runs, 1 - percentile / 100);
   const isClaimProven = sampleSize >= runs && chanceOfAtMostMisses(missedCount + slowRunCount) <= ALPHA;
   const isClaimRefuted = 1 - chanceOfAtMostMisses(missedCount - 1) <= ALPHA;
-  const outcome = isClaimProven ? "passed" : isClaimRefuted ? "failed" : "inconclusive";
-  const claimText = `${percentile} % of recoveries succeed within ${objectiveMs / 1000} s`;
+  
+const claimText = `${percentile} % of recoveries succeed within ${objectiveMs / 1000} s`;
+let outcome: RtoDecision["outcome"] = "inconclusive";
+let statement = `These runs neither prove nor refute that ${claimText}.`;
+if (isClaimProven) {
+outcome = "passed";
+statement = `With 95 % confidence, at least ${claimText}.`;
+} else if (isClaimRefuted) {
+outcome = "failed";
+statement = `With 95 % confidence, fewer than ${claimText}.`;
+}
+
+return {
+outcome,
+isFinal: isClaimRefuted || sampleSize >= runs || results.length - sampleSize >= runs,
+statement,
+    facts: [
+      ["runs", `${runs} planned; ${times.length - missedCount} met the objective, ${missedCount} missed it or failed`],
+      ["invalid runs", `${results.length - times.length}, of which ${slowRunCount} were slow and count against a pass`],
+      ...measuredFacts(results, validRuns)]};
+}
+
+function measuredFacts(results: readonly DrillResult[], validRuns: readonly DrillResult[]): RtoDecision["facts"] {
+  const times = validRuns.map(totalRecoveryMs);
+  const lostWriteCounts = results.flatMap(({ measurements }) => measurements.writes.lost?.low ?? []);
+
   const formatTime = (ms: number): string => (Number.isFinite(ms) ? seconds(ms, "up") : "no successful recovery");
   const medianOf = (part: "alertWaitMs" | "runbookMs"): string => {
     const { median } = medianWithCi(validRuns.flatMap((run) => alertAndRunbookMs(run)[part] ?? []));
     return Number.isNaN(median) ? "none" : seconds(median);
   };
-  const lostWriteCounts = results.flatMap(({ measurements }) => measurements.writes.lost?.low ?? []);
-  if (results.some((run) => run.outcome === "failed" && run.fault.injectedAtMs === null)) {
-    const statement = "The runbook failed before the fault, so no recovery was measured.";
-    return { outcome: "failed", isFinal: true, statement, facts: [] };
-  }
-  return {
-    outcome,
-    isFinal: isClaimRefuted || sampleSize >= runs || results.length - sampleSize >= runs,
-    statement: {
-      passed: `With 95 % confidence, at least ${claimText}.`,
-      failed: `With 95 % confidence, fewer than ${claimText}.`,
-      inconclusive: `These runs neither prove nor refute that ${claimText}.`,
-    }[outcome],
-    facts: [
-      ["runs", `${runs} planned; ${times.length - missedCount} met the objective, ${missedCount} missed it or failed`],
-      ["invalid runs", `${results.length - times.length}, of which ${slowRunCount} were slow and count against a pass`],
-      ["median recovery", formatTime(medianWithCi(times).median)],
+
+return [["median recovery", formatTime(medianWithCi(times).median)],
       ["longest recovery", formatTime(Math.max(...times))],
       ["wait for alert", `${medianOf("alertWaitMs")} (median); Drillbook's own, and yours may take longer`],
       ["runbook time", `${medianOf("runbookMs")} (median)`],
       ["data", results[0] === undefined ? "not known" : describeData(runRecord(results[0]))],
-      ["most lost writes", count(lostWriteCounts.length === 0 ? null : Math.max(...lostWriteCounts))],
-    ],
-  };
+      ["most lost writes", count(lostWriteCounts.length === 0 ? null : Math.max(...lostWriteCounts))]];
 }
 
 const LIMITATIONS = [
@@ -109,13 +122,15 @@ export function renderRtoPage(
   const { assumedReactionMs, drillId, environment, fault, measurements, runbook } = firstRun;
   const { cpus, drillbook, isolation, memoryBytes, os } = environment;
   const title = `Recovery time objective: ${firstRun.title}`;
-  const conditions = html.terms([
+  
+const exceptions = header.runbook?.plan?.exceptions.map(({ how, line }) => `line ${line} ${how}`) ?? [];
+const conditions = html.terms([
     ["drill", `${drillId}, ${runRecord(firstRun).programs}, seeds ${firstRun.seed} to ${lastRun.seed}`],
     ["fault", fault.effect],
     ["runbook", runbook === null ? "none: the cluster heals itself" : `${runbook.file}, SHA-256 ${runbook.sha256}`],
     [
       "not run as written",
-      header.runbook?.plan?.exceptions.map(({ how, line }) => `line ${line} ${how}`).join(", ") || "nothing",
+      exceptions.join(", ") || "nothing",
     ],
     ["measured", "from the fault until the cluster is steady again"],
     [

@@ -15,7 +15,8 @@ export interface MedianWithCi {
 export function binomialCdf(maxSuccesses: number, trials: number, p: number): number {
   let sum = 0;
   // Compute the terms as logarithms, because the first ones underflow at about a thousand trials.
-  for (let k = 0, logTerm = trials * Math.log1p(-p); k <= maxSuccesses; k++) {
+  let logTerm = trials * Math.log1p(-p);
+for (let k = 0; k <= maxSuccesses; k++) {
     sum += Math.exp(logTerm);
     logTerm += Math.log(((trials - k) / (k + 1)) * (p / (1 - p)));
   }
@@ -28,8 +29,11 @@ export function medianWithCi(values: readonly number[]): MedianWithCi {
   const lastIndex = sortedValues.length - 1;
   let lowerBoundIndex = -1;
   while (2 * binomialCdf(lowerBoundIndex + 1, sortedValues.length, 0.5) <= ALPHA) lowerBoundIndex++;
-  return {
-    median: ((sortedValues[Math.floor(lastIndex / 2)] ?? NaN) + (sortedValues[Math.ceil(lastIndex / 2)] ?? NaN)) / 2,
+  
+const lowerMiddle = sortedValues[Math.floor(lastIndex / 2)] ?? NaN;
+const upperMiddle = sortedValues[Math.ceil(lastIndex / 2)] ?? NaN;
+return {
+median: (lowerMiddle + upperMiddle) / 2,
     low: sortedValues[lowerBoundIndex] ?? -Infinity,
     high: sortedValues[lastIndex - lowerBoundIndex] ?? Infinity,
   };

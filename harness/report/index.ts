@@ -1,5 +1,5 @@
 /** Renders and writes reports. */
-export { runReport } from "./run-report.ts";
+export { runReport, stepDurationMs } from "./run-report.ts";
 export { renderSuiteVerdict, outcomeReasons, writeSuiteReports } from "./suite/suite.ts";
 export { renderVerdict, type RenderVerdictOptions } from "./verdict.ts";
 export { writeReports, writeSkippedReports, type WriteReportsOptions } from "./write.ts";

@@ -1,0 +1,21 @@
+/** The runs that `drillbook compare` compares. */
+import type { DrillResult } from "../judge/index.ts";
+import { hasVerdict } from "./history.ts";
+
+export interface ComparedRun {
+  readonly result: DrillResult;
+  /** The runbook's text. */
+  readonly runbook: string;
+  /** The first line of the run's verdict. */
+  readonly summary: string;
+  /** The line that is at fault and its fix, if they are known. */
+  readonly advice?: readonly string[];
+}
+
+/** One run of each runbook version, with the same fault and seed. */
+export type RunPair = Readonly<Record<"base" | "head", ComparedRun>>;
+
+/** Whether each of the two runs ended as `passed` or `failed`, so that they can be compared. */
+export function bothHaveVerdict({ base, head }: RunPair): boolean {
+  return hasVerdict(base.result) && hasVerdict(head.result);
+}
