@@ -1,17 +1,6 @@
 /** Evaluates polls of the members' statuses. The running drill and the later checks share this code, so they agree. */
 import { plural } from "../core/index.ts";
-import {
-  entriesOf,
-  HARNESS_STALLED,
-  type ClusterProbeEntry,
-  type EntryOf,
-  type JudgementPlan,
-  type Ledger,
-  type LedgerEntry,
-  type MemberStatus,
-  type SteadyStatePlan,
-  type UnsupportedFeatures,
-} from "../ledger/index.ts";
+import { entriesOf, type ClusterProbeEntry, type EntryOf, type Ledger, type MemberStatus, type SteadyStatePlan, type UnsupportedFeatures } from "../ledger/index.ts";
 
 export interface ClusterExpectation extends SteadyStatePlan {
   readonly nodes: readonly string[];
@@ -25,11 +14,10 @@ export function clusterProblems(probe: ClusterProbeEntry, expected: ClusterExpec
   const replies: MemberStatus[] = [];
   for (const node of expected.nodes) {
     const status = statuses.get(node);
-    if (status?.answered === true) replies.push(status);
-    else
-      problems.push(
-        `${node} does not answer${status?.reason === null || status === undefined ? "" : `: ${status.reason}`}`,
-      );
+    if (status?.answered === true) { replies.push(status); } else {
+const reason = status?.reason ?? null;
+problems.push(reason === null ? `${node} does not answer` : `${node} does not answer: ${reason}`);
+}
   }
   for (const status of probe.statuses) {
     if (status.answered && !expected.nodes.includes(status.node))
@@ -40,7 +28,12 @@ export function clusterProblems(probe: ClusterProbeEntry, expected: ClusterExpec
   const memberCount = Math.max(...replies.map((status) => status.members?.length ?? 0));
   if (memberCount > expected.nodes.length)
     problems.push(`${plural(memberCount - expected.nodes.length, "listed member")} without a node`);
-  if (!allEqual(replies.map((status) => status.clusterId))) problems.push("members report different cluster ids");
+  return [...problems, ...disagreements(replies)];
+}
+
+function disagreements(replies: readonly MemberStatus[]): readonly string[] {
+const problems: string[] = [];
+if (!allEqual(replies.map((status) => status.clusterId))) problems.push("members report different cluster ids");
   if (!allEqual(replies.map(memberListText))) problems.push("members have different member lists");
   if (!allEqual(replies.map((status) => status.leaderId))) problems.push("members name different leaders");
   const ids = replies.map((status) => status.memberId).filter((id) => id !== null);
@@ -53,12 +46,11 @@ export function clusterProblems(probe: ClusterProbeEntry, expected: ClusterExpec
 export function missingFields(probe: ClusterProbeEntry, { unsupported, nodes }: ClusterExpectation): readonly string[] {
   return probe.statuses.flatMap((status) => {
     if (!status.answered || !nodes.includes(status.node)) return [];
-    const unreportedFields = [
-      ...(status.clusterId === null && unsupported["cluster-id"] === undefined ? ["its cluster id"] : []),
-      ...(status.memberId === null ? ["its own id"] : []),
-      ...(status.alarms === null && unsupported.alarms === undefined ? ["its alarms"] : []),
-      ...(status.members === null ? ["its member list"] : []),
-    ];
+    const unreportedFields: string[] = [];
+if (status.clusterId === null && unsupported["cluster-id"] === undefined) unreportedFields.push("its cluster id");
+if (status.memberId === null) unreportedFields.push("its own id");
+if (status.alarms === null && unsupported.alarms === undefined) unreportedFields.push("its alarms");
+if (status.members === null) unreportedFields.push("its member list");
     return unreportedFields.map((field) => `${status.node} does not report ${field}`);
   });
 }
@@ -152,69 +144,10 @@ export function memberNodes(
     .map((info) => info.node);
 }
 
-// The functions below find times when the harness stalled, and so could have missed an outage between two probes.
 
-export function isInconclusiveProbe(entry: LedgerEntry): boolean {
-  return (
-    (entry.kind === "service-probe" && entry.ok === null) ||
-    (entry.kind === "cluster-probe" && entry.statuses.some((status) => status.reason === HARNESS_STALLED))
-  );
-}
 
-export interface LoopLag {
-  /** The longest event-loop lag in the period, or null if it was not measured. */
-  readonly maxMs: number | null;
-  /** The longest stretch of the period in which the lag was not measured. */
-  readonly unmeasuredMs: number;
-}
 
-export function loopLag(entries: readonly LedgerEntry[], loop: EntryOf<"loop-lag">["loop"], span: Span): LoopLag {
-  const { fromMs, untilMs } = span;
-  let maxMs: number | null = null;
-  let coveredUntilMs = fromMs;
-  let unmeasuredMs = 0;
-  for (const entry of entries) {
-    if (entry.kind !== "loop-lag" || entry.loop !== loop || entry.atMs < fromMs || entry.sinceMs > untilMs) continue;
-    maxMs = Math.max(maxMs ?? 0, entry.maxLagMs);
-    unmeasuredMs = Math.max(unmeasuredMs, entry.sinceMs - coveredUntilMs);
-    coveredUntilMs = Math.max(coveredUntilMs, entry.atMs);
-  }
-  return { maxMs, unmeasuredMs: Math.max(unmeasuredMs, untilMs - coveredUntilMs) };
-}
 
-export interface Span {
-  readonly fromMs: number;
-  readonly untilMs: number;
-}
 
-/** The longest time between two consecutive probes, minus their normal period. */
-export interface ProbeGap {
-  readonly longestMs: number;
-  /** The node whose write probes had the gap, or null if the cluster probes had it. */
-  readonly node: string | null;
-}
 
-/** Finds the longest gap between probes in the span. Ignores probes that a harness stall made invalid. */
-export function longestProbeGap(
-  entries: readonly LedgerEntry[],
-  plan: Pick<JudgementPlan, "serviceProbe" | "clusterProbe">,
-  span: Span & { readonly nodes: readonly string[] },
-): ProbeGap {
-  const sendTimesByNode = new Map<string | null, number[]>([...span.nodes, null].map((node) => [node, []]));
-  for (const entry of entries) {
-    if (entry.kind !== "service-probe" && entry.kind !== "cluster-probe") continue;
-    if (entry.sentAtMs < span.fromMs || entry.sentAtMs > span.untilMs || isInconclusiveProbe(entry)) continue;
-    sendTimesByNode.get(entry.kind === "service-probe" ? entry.node : null)?.push(entry.sentAtMs);
-  }
-  let longestGap: ProbeGap = { longestMs: 0, node: null };
-  for (const [node, sentAtMs] of sendTimesByNode) {
-    const { periodMs } = node === null ? plan.clusterProbe : plan.serviceProbe;
-    let lastProbeMs = span.fromMs;
-    for (const nextProbeMs of [...sentAtMs.sort((a, b) => a - b), span.untilMs]) {
-      const gapMs = nextProbeMs - lastProbeMs - periodMs;
-      if (gapMs > longestGap.longestMs) longestGap = { longestMs: gapMs, node };
-      lastProbeMs = nextProbeMs;
-    }
-  }
-  return longestGap;
-}
+

@@ -1,7 +1,12 @@
 /** Derives durations from a ledger. Pure: no clock or network. */
+export * from "./alert.ts";
+export * from "./blind-spots.ts";
 export * from "./cluster.ts";
 export * from "./known-commands.ts";
 export * from "./load.ts";
 export * from "./recovery.ts";
 export * from "./second-cluster.ts";
 export * from "./steady.ts";
+export * from "./steady-windows.ts";
+export * from "./time-spent.ts";
+export * from "./timeline.ts";

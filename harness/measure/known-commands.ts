@@ -56,7 +56,8 @@ function checkCommand(
   const calledProgram = programs.find(({ name }) => name === command.program);
   if (calledProgram === undefined) return;
   const { name: program, style } = calledProgram;
-  const commandHelp = style === "subcommands" ? subcommandHelp() : helpOf([]);
+  
+const commandHelp = style === "subcommands" ? subcommandHelp() : helpOf([]);
   if (commandHelp === null) return;
   for (const word of command.words) {
     if (word === "--") break;
@@ -92,13 +93,12 @@ function checkCommand(
   }
 
   function suggestFix(path: readonly string[], parentHelp: ProgramHelp): string {
-    const otherCommands = programs
-      .filter(
-        (other) => other.name !== program && other.style === "subcommands" && isHelpFor(helpOf(path, other.name), path),
-      )
-      .map(({ name }) => [name, ...path].join(" "));
-    const names = parentHelp.subcommands.map((subcommand) => subcommand.split(" ").at(path.length > 1 ? -1 : 0));
-    return otherCommands.length > 0 ? `use ${otherCommands.join(" or ")}` : `it knows ${unique(names).join(", ")}`;
+    const otherPrograms = programs.filter((other) => other.name !== program && other.style === "subcommands");
+const otherCommands = otherPrograms.filter(({ name }) => isHelpFor(helpOf(path, name), path)).map(({ name }) => [name, ...path].join(" "));
+if (otherCommands.length > 0) return `use ${otherCommands.join(" or ")}`;
+
+const names = parentHelp.subcommands.map((subcommand) => subcommand.split(" ").at(path.length > 1 ? -1 : 0));
+    return  `it knows ${unique(names).join(", ")}`;
   }
 
   function checkFlag(flag: string, help: ProgramHelp): void {
@@ -106,7 +106,8 @@ function checkCommand(
     const flagInfo = lookUpFlag(flag, help.path ?? [], help);
     if (flagInfo === "unknown") {
       const hint = stableFlagHint(flag, help) ?? similarFlagsHint(flag, help.flags);
-      addNote("unknown", `${[program, ...(help.path ?? [])].join(" ")} knows no flag ${flag}${hint}`);
+      const subcommand = [program, ...(help.path ?? [])].join(" ");
+addNote("unknown", `${subcommand} knows no flag ${flag}${hint}`);
     } else if (flagInfo?.deprecated) addNote("deprecated", `${flag}: ${flagInfo.deprecated}`);
   }
 
@@ -116,7 +117,8 @@ function checkCommand(
     if (listedFlag !== undefined) return listedFlag;
     if (flag.includes(EXPANSION_MARK)) return { takesValue: false, deprecated: null };
     // With Go's flag package, append `=` so that the flag does not take `--help` as its value.
-    const output = outputOf({ program, args: style === "flags" ? [`${flag}=`, "--help"] : [...path, "--help", flag] });
+    const args = style === "flags" ? [`${flag}=`, "--help"] : [...path, "--help", flag];
+const output = outputOf({ program, args });
     if (output === null) return null;
     if (/unknown (shorthand )?flag|flag provided but not defined/.test(output)) return "unknown";
     const deprecated = /^.*\bhas been deprecated\b.*$/m.exec(output)?.[0] ?? null;
@@ -136,8 +138,9 @@ function checkCommand(
   }
 
   function addNote(category: "unknown" | "deprecated" | "open", text: string): null {
-    if (!results[category].some((other) => other.command === command && other.text === text))
-      results[category].push({ command, text });
+    const notes = results[category];
+const isNew = !notes.some((note) => note.command === command && note.text === text);
+if (isNew) notes.push({ command, text });
     return null;
   }
 }

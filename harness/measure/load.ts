@@ -9,7 +9,7 @@ import {
   type LoadMetricType,
   type LoadSample,
 } from "../ledger/index.ts";
-import type { Timeline } from "./recovery.ts";
+import type { Timeline } from "./timeline.ts";
 
 export const LOAD_PHASES = ["before", "outage", "after"] as const;
 export type LoadPhaseName = (typeof LOAD_PHASES)[number];
@@ -43,16 +43,18 @@ export function measureLoad(
   const loadEntries = entries.filter((entry) => entry.kind === "load");
   const measurePhase = (phase: LoadPhaseName): LoadMeasurement => {
     const metrics = new Map<string, { type: LoadMetricType; samples: LoadSample[] }>();
-    let [fromMs, untilMs] = [Infinity, -Infinity];
+    let fromMs = Infinity;
+let untilMs = -Infinity;
     for (const { metric, samples, type } of loadEntries) {
       const phaseSamples = samples.filter((sample) => phaseOf(sample) === phase);
       if (phaseSamples.length === 0) continue;
       const series = metrics.get(metric) ?? { type, samples: [] };
       metrics.set(metric, series);
       for (const sample of phaseSamples) {
-        series.samples.push(sample);
-        fromMs = Math.min(fromMs, sample[0]);
-        untilMs = Math.max(untilMs, sample[1]);
+        const [beganAtMs, atMs] = sample;
+series.samples.push(sample);
+fromMs = Math.min(fromMs, beganAtMs);
+untilMs = Math.max(untilMs, atMs);
       }
     }
     return { elapsedMs: Math.max(0, untilMs - fromMs), metrics };
@@ -67,7 +69,8 @@ export function loadStatsPerPhase(entries: readonly LedgerEntry[], timeline: Tim
     const { metrics } = loadByPhase[phase];
     const valuesOf = (metric: string): readonly number[] =>
       (metrics.get(metric)?.samples ?? []).map(([, , value]) => value);
-    const [failureFlags, durationsMs] = [valuesOf(K6_FAIL_METRIC), valuesOf(K6_SUCCESS_DURATION_METRIC)];
+    const failureFlags = valuesOf(K6_FAIL_METRIC);
+const durationsMs = valuesOf(K6_SUCCESS_DURATION_METRIC);
     return {
       phase,
       requests: failureFlags.length,
@@ -88,7 +91,9 @@ export interface ParsedThreshold {
   isMet(value: number): boolean;
 }
 
-const THRESHOLD_PATTERN = /^\s*(avg|min|max|med|rate|value|p\(([\d.]+)\))\s*(<=|>=|===?|!=|<|>)\s*([-+\d.e]+)\s*$/i;
+/** An aggregation, an operator and a limit. */
+const THRESHOLD_PATTERN = /^([\w().]+)\s*([<>=!]+)\s*([-+\d.e]+)$/i;
+const NAMED_AGGREGATIONS: ReadonlySet<string> = new Set(["avg", "min", "max", "med", "rate", "value"]);
 
 const COMPARISON_BY_OPERATOR: Readonly<Record<string, (value: number, limit: number) => boolean>> = {
   "<": (value, limit) => value < limit,
@@ -105,7 +110,9 @@ const COMPARISON_BY_OPERATOR: Readonly<Record<string, (value: number, limit: num
  * length of the phase.
  */
 export function parseThreshold(expression: string): ParsedThreshold | null {
-  const [, aggregation = "", percent, operator = "", limitText = ""] = THRESHOLD_PATTERN.exec(expression) ?? [];
+  const [, aggregation = "", operator = "", limitText = ""] = THRESHOLD_PATTERN.exec(expression.trim()) ?? [];
+const percent = /^p\(([\d.]+)\)$/i.exec(aggregation)?.[1];
+if (percent === undefined && !NAMED_AGGREGATIONS.has(aggregation.toLowerCase())) return null;
   const compare = COMPARISON_BY_OPERATOR[operator];
   const limit = Number(limitText);
   if (compare === undefined || Number.isNaN(limit) || Number(percent ?? 0) > 100) return null;
@@ -134,6 +141,7 @@ function mean(values: readonly number[]): number | null {
 function percentile(values: readonly number[], percent: number): number | null {
   const sortedValues = values.toSorted((a, b) => a - b);
   const rank = (percent / 100) * (sortedValues.length - 1);
-  const [low, high] = [sortedValues[Math.floor(rank)], sortedValues[Math.ceil(rank)]];
+  const low = sortedValues[Math.floor(rank)];
+const high = sortedValues[Math.ceil(rank)];
   return low === undefined || high === undefined ? null : low + (high - low) * (rank - Math.floor(rank));
 }

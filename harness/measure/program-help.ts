@@ -60,19 +60,41 @@ function linesUnderHeading(lines: readonly string[], heading: RegExp): readonly 
   });
 }
 
-/** Matches a flag in a help text, such as `-w, --write-out string`, `--debug[=false]` or `--name 'default'`. */
-const FLAG = /^\s+(?:(-\w), )?--?([A-Za-z][\w-]*)(\[=[^\]]*\]|=\S*| '[^']*'| [a-zA-Z]\w*| \d\S*)?(?:\t|\s{2,}|$)(.*)$/;
+/** One flag in a help text. */
+interface FlagLine {
+  readonly name: string;
+  readonly shortFlag: string | undefined;
+  readonly takesValue: boolean;
+  readonly description: string;
+}
+
+/** Parses a line that starts like `-w, --write-out string`, `--debug[=false]` or `--name 'default'`. */
+function parseFlagLine(line: string): FlagLine | undefined {
+  const [, shortFlag, name, afterName = ""] = /^\s+(?:(-\w), )?--?([A-Za-z][\w-]*)(.*)$/.exec(line) ?? [];
+  if (name === undefined) return undefined;
+
+  const optionalValue = /^\[=[^\]]*\]/.exec(afterName)?.[0];
+  // A required value is shown by its default or by its type.
+  const requiredValue = /^(?:=\S*| '[^']*'| [a-zA-Z]\w*| \d\S*)/.exec(afterName)?.[0];
+  const afterValue = afterName.slice((optionalValue ?? requiredValue ?? "").length);
+
+  // The description has a column of its own. Without the gap, this is prose that starts with a flag.
+  const gap = /^(?:\t|\s{2,}|$)/.exec(afterValue)?.[0];
+  if (gap === undefined) return undefined;
+
+  return { name, shortFlag, takesValue: requiredValue !== undefined, description: afterValue.slice(gap.length) };
+}
 
 function flagsOf(lines: readonly string[]): ReadonlyMap<string, FlagHelp> {
   const flags = new Map<string, FlagHelp>();
   for (const [index, line] of lines.entries()) {
-    const match = FLAG.exec(line);
-    if (match === null) continue;
-    const [, shortFlag, name = "", value = "", description = ""] = match;
+    const flag = parseFlagLine(line);
+if (flag === undefined) continue;
+const { description, name, shortFlag, takesValue } = flag;
     const nextLine = lines[index + 1] ?? "";
     const helpText = `${description} ${/^\s*-/.test(nextLine) ? "" : nextLine}`;
     const help: FlagHelp = {
-      takesValue: value !== "" && !value.startsWith("[="),
+      takesValue,
       deprecated: DEPRECATED.test(helpText) ? helpText.trim() : null,
     };
     flags.set(`--${name}`, help);

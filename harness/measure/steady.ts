@@ -1,15 +1,16 @@
 /** Decides when the cluster is steady, i.e. passes all probes. See "How times are judged" in docs/reference/ledger.md. */
-import { formatMs } from "../core/index.ts";
-import type { ProbeSchedule, JudgementPlan, LedgerEntry } from "../ledger/index.ts";
+import type { ClusterProbeEntry, JudgementPlan, LedgerEntry, ServiceProbeEntry } from "../ledger/index.ts";
 import {
   clusterProblems,
   hashesAreComparable,
   memberNodes,
   missingFields,
-  isInconclusiveProbe,
+  
   startingNodes,
   type NodeInfo,
 } from "./cluster.ts";
+import { isInconclusiveProbe } from "./blind-spots.ts";
+import { ProbeStream, sentAt, type ProbeSample } from "./probe-stream.ts";
 
 export type SteadyPlan = Pick<JudgementPlan, "store" | "steadyState" | "holdForMs" | "serviceProbe" | "clusterProbe">;
 
@@ -89,44 +90,42 @@ export function steadyTracker(
     for (const stream of [...serviceStreams.values(), clusterProbes]) stream.forgetBefore(ms);
   };
 
-  return {
-    observe: (entry) => {
-      // Ignore a probe that the harness's own stall made unreliable.
-      if (entry.kind === "operation" || isInconclusiveProbe(entry)) return;
-      if (entry.kind === "service-probe") {
-        const { atMs, node, ok, reason, sentAtMs } = entry;
-        const problems = ok === true ? [] : [`a write through ${node} was not acknowledged: ${reason ?? "?"}`];
-        addSample(serviceStreams.get(node), { sentAtMs, atMs, errors: problems, missing: [], hashesComparable: false });
-      } else if (entry.kind === "cluster-probe") {
-        const reportedMembers = memberNodes(entry.statuses, nodeInfos);
-        if (reportedMembers !== null && entry.sentAtMs >= notBeforeMs) {
-          members = reportedMembers;
-          streams = probeStreamsOf(members);
-        }
-        const nodes = reportedMembers ?? members;
-        const expected = { ...plan.steadyState, unsupported, nodes };
-        const problems = clusterProblems(entry, expected);
-        const hashesComparable = hashesAreComparable(entry, nodes);
-        addSample(clusterProbes, {
-          ...entry,
-          errors: problems,
-          missing: missingFields(entry, expected),
-          hashesComparable,
-        });
-      } else if (
-        entry.kind === "step" &&
-        entry.mutates &&
-        entry.status !== "skipped" &&
-        entry.status !== "not-chosen"
-      ) {
-        restartTrackingAt(entry.endMs ?? entry.atMs);
-      } else if (entry.kind === "fault" && (entry.event === "lifting" || entry.event === "lifted")) {
-        restartTrackingAt(entry.atMs);
-      } else if (entry.kind === "process" && entry.actor === "runbook" && entry.event !== "exited") {
-        restartTrackingAt(entry.atMs);
-      }
-    },
-    status: () => {
+  function observeServiceProbe({ atMs, node, ok, reason, sentAtMs }: ServiceProbeEntry): void {
+const errors = ok === true ? [] : [`a write through ${node} was not acknowledged: ${reason ?? "?"}`];
+addSample(serviceStreams.get(node), { sentAtMs, atMs, errors, missing: [], hashesComparable: false });
+}
+
+function observeClusterProbe(probe: ClusterProbeEntry): void {
+const reportedMembers = memberNodes(probe.statuses, nodeInfos);
+if (reportedMembers !== null && probe.sentAtMs >= notBeforeMs) {
+members = reportedMembers;
+streams = probeStreamsOf(members);
+}
+
+const nodes = reportedMembers ?? members;
+const expected = { ...plan.steadyState, unsupported, nodes };
+addSample(clusterProbes, {
+sentAtMs: probe.sentAtMs,
+atMs: probe.atMs,
+errors: clusterProblems(probe, expected),
+missing: missingFields(probe, expected),
+hashesComparable: hashesAreComparable(probe, nodes),
+});
+}
+
+function observe(entry: LedgerEntry): void {
+// Ignore a probe that the harness's own stall made unreliable.
+if (entry.kind === "operation" || isInconclusiveProbe(entry)) return;
+
+if (entry.kind === "service-probe") { observeServiceProbe(entry); }
+else if (entry.kind === "cluster-probe") { observeClusterProbe(entry); }
+else {
+const atMs = interventionAtMs(entry);
+if (atMs !== undefined) restartTrackingAt(atMs);
+}
+}
+
+function status(): SteadyStatus {
       const steadyStart = steadySince();
       const holdEndMs = steadyStart === null ? Infinity : steadyStart.highMs + plan.holdForMs;
       const problems = streams.flatMap((stream) =>
@@ -146,134 +145,47 @@ export function steadyTracker(
         sawFailedProbe: streams.some((stream) => stream.lastBad !== null),
         lastErrors: streams.flatMap((stream) => stream.lastBad?.errors ?? []),
       };
-    },
-    endProblems: (endMs) => {
-      const failures = streams.flatMap((stream) => {
-        const last = stream.lastBad;
-        const lastReplyMs = stream.lastProbeAtMs ?? notBeforeMs;
-        if (last === null || endMs - lastReplyMs > stream.silentAfterMs) return [];
-        // If a later probe is incomplete, the cluster may have been healthy by then, so the failure may be over.
-        const ongoing = stream.streak.length === 0 && last.sentAtMs > sentAt(stream.lastIncomplete);
-        return [{ last, ongoing, late: ongoing || endMs - last.sentAtMs <= plan.holdForMs + stream.probeTimeoutMs }];
-      });
-      return {
-        ongoing: failures.filter((failure) => failure.ongoing).flatMap((failure) => failure.last.errors),
-        late: failures.filter((failure) => failure.late).flatMap((failure) => failure.last.errors),
-      };
-    },
-  };
-}
-
-function sentAt(sample: ProbeSample | null): number {
-  return sample?.sentAtMs ?? -Infinity;
-}
-
-interface ProbeSample {
-  readonly sentAtMs: number;
-  readonly atMs: number;
-  readonly errors: readonly string[];
-  /** The fields that members did not report. With any missing, the probe counts as neither healthy nor unhealthy. */
-  readonly missing: readonly string[];
-  readonly hashesComparable: boolean;
-}
-
-/** How many probes in a row may be missing without interrupting steady state. This allows for timer jitter. */
-const MAX_MISSED_PERIODS = 3;
-
-/** The probe results of one node or of the cluster. Results can arrive in another order than the probes were sent. */
-class ProbeStream {
-  readonly name: string;
-  readonly silentAfterMs: number;
-  /** The time after which any probe has either been answered or timed out. */
-  readonly probeTimeoutMs: number;
-  lastBad: ProbeSample | null = null;
-  lastIncomplete: ProbeSample | null = null;
-  lastProbeAtMs: number | null = null;
-  /** The healthy probes since the last failed or incomplete probe, in the order in which they were sent. */
-  streak: ProbeSample[] = [];
-
-  constructor(name: string, { periodMs, timeoutMs }: ProbeSchedule) {
-    this.name = name;
-    this.silentAfterMs = MAX_MISSED_PERIODS * periodMs + timeoutMs;
-    this.probeTimeoutMs = timeoutMs;
-  }
-
-  add(sample: ProbeSample): void {
-    const { atMs, errors, missing, sentAtMs } = sample;
-    this.lastProbeAtMs = Math.max(this.lastProbeAtMs ?? atMs, atMs);
-    if (errors.length + missing.length > 0) {
-      const field = errors.length > 0 ? "lastBad" : "lastIncomplete";
-      if (sentAtMs > sentAt(this[field])) this[field] = sample;
-      this.streak = this.streak.filter((other) => other.sentAtMs > sentAtMs);
-    } else if (sentAtMs > Math.max(sentAt(this.lastBad), sentAt(this.lastIncomplete))) {
-      if (sentAtMs - sentAt(this.streak.at(-1) ?? null) > this.silentAfterMs) this.streak = [];
-      this.streak.splice(this.streak.findLastIndex((other) => other.sentAtMs <= sentAtMs) + 1, 0, sample);
     }
-  }
 
-  forgetBefore(ms: number): void {
-    this.streak = this.streak.filter((sample) => sample.sentAtMs >= ms);
-    if (sentAt(this.lastBad) < ms) this.lastBad = null;
-    if (sentAt(this.lastIncomplete) < ms) this.lastIncomplete = null;
-  }
+function endProblems(endMs: number): ProblemsAtEnd {
+const ongoing: string[] = [];
+const late: string[] = [];
 
-  /** Lists why the probes do not show continuous health up to `untilMs`. Empty if they do. */
-  problems(untilMs: number): readonly string[] {
-    const lastSample = this.streak.at(-1);
-    if (lastSample === undefined) {
-      const isIncomplete = sentAt(this.lastIncomplete) > sentAt(this.lastBad);
-      const messages = isIncomplete ? this.lastIncomplete?.missing : this.lastBad?.errors;
-      return messages ?? [`${this.name}: no probe has been answered`];
-    }
-    const isHealthyLongEnough = lastSample.atMs >= untilMs + this.probeTimeoutMs || untilMs === Infinity;
-    return isHealthyLongEnough ? [] : [`${this.name}: good, but not for long enough yet`];
-  }
+for (const stream of streams) {
+const failure = stream.lastBad;
+const lastReplyMs = stream.lastProbeAtMs ?? notBeforeMs;
+if (failure === null || endMs - lastReplyMs > stream.silentAfterMs) continue;
+
+// If a later probe is incomplete, the cluster may have been healthy by then, so the failure may be over.
+const isOngoing = stream.streak.length === 0 && failure.sentAtMs > sentAt(stream.lastIncomplete);
+const isRecent = endMs - failure.sentAtMs <= plan.holdForMs + stream.probeTimeoutMs;
+if (isOngoing) ongoing.push(...failure.errors);
+if (isOngoing || isRecent) late.push(...failure.errors);
 }
 
-// A simulated monitoring alert. The drill starts the runbook when it fires; the checks replay it to verify that.
-
-export type AlertPlan = SteadyPlan & Pick<JudgementPlan, "detection">;
-
-/** Decides when the simulated alert fires. Pass entries in ledger order; unrelated kinds are ignored. */
-export interface AlertRule {
-  observe(entry: LedgerEntry): void;
-  firedAtMs(): number | null;
-  readonly description: string;
+return { ongoing, late };
 }
 
-/** Creates the simulated alert that `plan.detection` describes. It ignores probes sent before `notBeforeMs`. */
-export function alertRule(
-  plan: AlertPlan,
-  nodeInfos: readonly NodeInfo[],
-  { notBeforeMs }: { readonly notBeforeMs: number },
-): AlertRule {
-  const { detection } = plan;
-  if (detection.kind === "none")
-    return { observe: () => undefined, firedAtMs: () => null, description: detection.reason };
-  // The alert compares the cluster with its original membership, since the runbook has not run yet.
-  const steadyState = { voters: startingNodes(nodeInfos).length };
-  const tracker = steadyTracker({ ...plan, steadyState }, nodeInfos, { notBeforeMs });
-  const alertsOnOutage = detection.kind === "no-member-serves";
-  const problem = alertsOnOutage ? "no member acknowledged a write" : "the cluster was not steady";
-  let problemSinceMs = alertsOnOutage ? notBeforeMs : Infinity;
-  let firedAtMs: number | null = null;
-  return {
-    description: `${problem} for ${formatMs(detection.unavailableForMs)}`,
-    observe: (entry) => {
-      if (alertsOnOutage) {
-        // A probe with an unknown result does not indicate an outage.
-        if (entry.kind !== "service-probe" || entry.ok === null) return;
-        if (entry.ok) problemSinceMs = Math.max(problemSinceMs, entry.atMs);
-      } else {
-        tracker.observe(entry);
-        if (entry.kind !== "service-probe" && entry.kind !== "cluster-probe") return;
-        // Only failed probes raise this alert; missing or incomplete ones do not.
-        if (tracker.endProblems(entry.atMs).ongoing.length === 0) problemSinceMs = Infinity;
-        // Keep the earliest time: test writes are sent from another thread, so entries can arrive out of order.
-        else problemSinceMs = Math.min(problemSinceMs, entry.atMs);
-      }
-      if (entry.atMs - problemSinceMs >= detection.unavailableForMs) firedAtMs ??= entry.atMs;
-    },
-    firedAtMs: () => firedAtMs,
-  };
+return { observe, status, endProblems };
 }
+
+/** When the runbook or the end of the fault changed the cluster. Undefined if the entry is no such change. */
+function interventionAtMs(entry: LedgerEntry): number | undefined {
+if (entry.kind === "step") {
+const hasRun = entry.status !== "skipped" && entry.status !== "not-chosen";
+return entry.mutates && hasRun ? (entry.endMs ?? entry.atMs) : undefined;
+}
+
+const endsFault = entry.kind === "fault" && (entry.event === "lifting" || entry.event === "lifted");
+const isRunbookAction = entry.kind === "process" && entry.actor === "runbook" && entry.event !== "exited";
+return endsFault || isRunbookAction ? entry.atMs : undefined;
+}
+
+
+
+
+
+
+
+
+

@@ -17,9 +17,9 @@ import { OUTCOMES_WORST_FIRST, type Outcome } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import type { EnvironmentRecord, Ledger, StepEntry } from "../ledger/index.ts";
 import { stepOutcome, ciOutcome, type RunReport } from "./run-report.ts";
-import { mdEscape } from "./summary.ts";
+import { mdEscape } from "./markdown.ts";
 import { escapeControls, escapeLine, escapeOutput } from "./escape.ts";
-import { unwritableReportError } from "./write.ts";
+import { unwritableReportError } from "./files.ts";
 
 /** Allure's plugins for CI systems look for a folder of this name. */
 export const ALLURE_FOLDER = "allure-results";
@@ -87,15 +87,13 @@ function allureTestOfRun({ advice, logs, problems, remarks, result, summary, tip
   const { high } = measurements.recoveryTimeMs;
   const runDurationMs = Object.values(measurements.timeSpentMs).reduce((sum, ms) => sum + ms, 0);
   const versions = environment.programs.map(({ name, version }) => `${name} ${version}`).join(", ");
-  return {
-    ...allureTestWithOutcome({ id: result.runId, name: allureTestNameOf(result) }, ciOutcome(result, result), [
-      summary,
-      ...advice,
-      ...logs,
-      ...remarks,
-      ...tips,
-      ...problems.map((problem) => `check ${problem.checkId} ${problem.outcome}: ${problem.summary}`),
-    ]),
+  
+const problemLines = problems.map((problem) => `check ${problem.checkId} ${problem.outcome}: ${problem.summary}`);
+const reasons = [summary, ...advice, ...logs, ...remarks, ...tips, ...problemLines];
+const identity = { id: result.runId, name: allureTestNameOf(result) };
+
+return {
+...allureTestWithOutcome(identity, ciOutcome(result, result), reasons),
     description: `${mdEscape(result.title)}. A pass proves ${mdEscape(result.proves)}.\n\n${mdEscape(summary)}`,
     start: toEpochMs(result, startMs),
     stop: toEpochMs(result, high === null ? runDurationMs : startMs + high),
@@ -136,17 +134,19 @@ function allureTestNameOf({ control, drillId, runbookKind }: DrillResult): strin
 function allureStep(entry: StepEntry, result: DrillResult): StepResult {
   const { ok, text } = stepOutcome(entry);
   const didRun = entry.status !== "skipped" && entry.status !== "not-chosen";
-  return {
-    ...createStepResult(),
-    name: escapeLine(
-      [entry.id, ...(entry.node === null ? [] : [`on ${entry.node}`]), ...(ok ? [] : [`(${text})`])].join(" "),
-    ),
+  const nodeNote = entry.node === null ? "" : ` on ${entry.node}`;
+const failureNote = ok ? "" : ` (${text})`;
+
+const step: StepResult = {
+...createStepResult(),
+name: escapeLine(`${entry.id}${nodeNote}${failureNote}`),
     stage: Stage.FINISHED,
     status: didRun ? ALLURE_STATUS_BY_OUTCOME[ok ? "passed" : "failed"] : Status.SKIPPED,
     parameters: [{ name: "line", value: escapeLine(`${entry.file ?? result.runbook?.file}:${entry.line}`) }],
-    ...(entry.startMs === null ? {} : { start: toEpochMs(result, entry.startMs) }),
-    ...(entry.endMs === null ? {} : { stop: toEpochMs(result, entry.endMs) }),
-  };
+    };
+if (entry.startMs !== null) step.start = toEpochMs(result, entry.startMs);
+if (entry.endMs !== null) step.stop = toEpochMs(result, entry.endMs);
+return step;
 }
 
 function environmentInfo(environment: EnvironmentRecord): Record<string, string> {

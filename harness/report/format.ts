@@ -18,16 +18,15 @@ export const OUTCOME_MEANING: Readonly<Record<Outcome | "skipped", string>> = {
 /** Formats what the run's time was spent on, largest part first. */
 export function formatTimeSpent({ runbook, cluster, waits, harness }: TimeSpent): string {
   const totalMs = runbook + cluster + waits + harness;
-  const labelledDurationsMs: readonly (readonly [string, number])[] = [
-    ["steps of the runbook", runbook],
-    ["waiting for the cluster", cluster],
-    ["waits (warm-up, alert, holds)", waits],
-    ["Drillbook itself", harness],
-  ];
-  return labelledDurationsMs
-    .toSorted((a, b) => b[1] - a[1])
-    .map(([label, ms]) => `${label} ${seconds(ms)} (${totalMs === 0 ? 0 : Math.round((100 * ms) / totalMs)} %)`)
-    .join(", ");
+  const percentOf = (ms: number): number => (totalMs === 0 ? 0 : Math.round((100 * ms) / totalMs));
+const parts = [
+{ label: "steps of the runbook", ms: runbook },
+{ label: "waiting for the cluster", ms: cluster },
+{ label: "waits (warm-up, alert, holds)", ms: waits },
+{ label: "Drillbook itself", ms: harness },
+];
+
+return parts.toSorted((a, b) => b.ms - a.ms).map(({ label, ms }) => `${label} ${seconds(ms)} (${percentOf(ms)} %)`).join(", ");
 }
 
 /** Formats the recovery time as an interval (rounded outward), as a single bound, or as "not measured". */
@@ -42,12 +41,10 @@ export function describeData({
   dataBytes,
   startBackup,
 }: Pick<RunRecord, "backupAgeMs" | "dataBytes" | "startBackup">): string {
-  const size = typeof dataBytes === "number" ? formatBytes(dataBytes) : `size ${UNKNOWN_TEXT}`;
-  const source =
-    startBackup && ` from ${startBackup.file} (${formatAge(startBackup.ageMs)} old, by ${startBackup.timeSource})`;
-  const backup =
-    typeof backupAgeMs === "number" && `; the runbook's backup was ${formatAge(backupAgeMs)} old at the fault`;
-  return `${size}${source ?? ""}${backup || ""}`;
+  let text = typeof dataBytes === "number" ? formatBytes(dataBytes) : `size ${UNKNOWN_TEXT}`;
+if (startBackup) text += ` from ${startBackup.file} (${formatAge(startBackup.ageMs)} old, by ${startBackup.timeSource})`;
+if (typeof backupAgeMs === "number") text += `; the runbook's backup was ${formatAge(backupAgeMs)} old at the fault`;
+return text;
 }
 
 /** Capitalizes the text and ends it with a full stop. Names such as `n1` and `etcd` keep their case. */
@@ -69,15 +66,17 @@ export function seconds(ms: number, rounding: Rounding = "nearest"): string {
 
 /** Formats an objective as a drill declares it, e.g. "90s" or "2m", without rounding. */
 export function formatLimit(ms: number): string {
-  const units = Object.entries({ h: 3_600_000, m: 60_000 });
-  const [unit, unitMs] = units.find(([, size]) => ms > 0 && ms % size === 0) ?? ["s", 1000];
-  return `${ms / unitMs}${unit}`;
+  if (ms > 0 && ms % 3_600_000 === 0) return `${ms / 3_600_000}h`;
+if (ms > 0 && ms % 60_000 === 0) return `${ms / 60_000}m`;
+return `${ms / 1000}s`;
 }
 
 /** Formats a time like `seconds`, but without the unit. */
 export function unitlessSeconds(ms: number, rounding: Rounding = "nearest"): string {
   // toFixed(6) removes floating-point error, which could otherwise round 1.10 up to 1.11.
-  return (ROUNDING_FUNCTIONS[rounding](Number((ms / 10).toFixed(6))) / 100).toFixed(2);
+  const hundredths = Number((ms / 10).toFixed(6));
+const round = ROUNDING_FUNCTIONS[rounding];
+return (round(hundredths) / 100).toFixed(2);
 }
 
 /** Formats a time as seconds since the fault, or since the start of the run if there was no fault. */

@@ -1,9 +1,10 @@
 /** Renders and writes reports. */
 export { runReport, stepDurationMs } from "./run-report.ts";
-export { renderSuiteVerdict, outcomeReasons, writeSuiteReports } from "./suite/suite.ts";
+export { outcomeReasons } from "./suite/describe.ts";
+export { renderSuiteVerdict, writeSuiteReports } from "./suite/suite.ts";
 export { renderVerdict, type RenderVerdictOptions } from "./verdict.ts";
 export { writeReports, writeSkippedReports, type WriteReportsOptions } from "./write.ts";
 export { renderDocument } from "./html/document.ts";
 export * as html from "./html/parts.ts";
-export { mdEscape, table as markdownTable } from "./summary.ts";
+export { mdEscape, table as markdownTable } from "./markdown.ts";
 export { count, describeData, formatLimit, formatRecoveryTime, RECOVERY_TIME_CAVEAT, seconds } from "./format.ts";

@@ -25,7 +25,10 @@ export function renderJunit({
   const suite = report.testSuite().name(escapeLine(name)).timestamp(escapeLine(startedAt));
   const recoveryMs = measurements.recoveryTimeMs.high;
   if (recoveryMs !== null) suite.time(recoveryMs / 1000);
-  for (const [key, value] of [["run", runId], ["seed", String(seed)], ...facts] as const) {
+  
+suite.property("run", escapeLine(runId));
+suite.property("seed", String(seed));
+for (const [key, value] of facts) {
     suite.property(key, escapeLine(value));
   }
   const details = [
@@ -76,11 +79,11 @@ export function addTestCase(suite: TestSuite, className: string, verdict: TestCa
   const { details, outcome, summary } = verdict;
   const message = `${outcome}: ${escapeControls(summary)}`;
   const text = escapeCdata([message, ...details].join("\n"));
-  if (outcome === "passed") testCase.standardOutput(text);
-  // The builder cannot give <skipped> a message, so the reason goes into the output.
-  else if (outcome === "skipped") testCase.skipped().standardOutput(text);
-  else if (outcome === "failed") testCase.failure(message, outcome).stacktrace(text);
-  else testCase.error(message, outcome, text);
+  
+if (outcome === "passed") { testCase.standardOutput(text); } else if (outcome === "skipped") {
+// The builder cannot give <skipped> a message, so the reason goes into the output.
+testCase.skipped().standardOutput(text);
+} else if (outcome === "failed") { testCase.failure(message, outcome).stacktrace(text); } else { testCase.error(message, outcome, text); }
 }
 
 /**

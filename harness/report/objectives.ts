@@ -19,9 +19,11 @@ export function objectivesOf(result: DrillResult): readonly Objective[] {
   return [...objectives.map((objective) => describeObjective(objective, result)), describeChecks(result)];
 }
 
-function describeObjective({ id, limit, met }: ObjectiveResult, { measurements }: DrillResult): Objective {
-  const outcome = met === null ? "inconclusive" : met ? "passed" : "failed";
+function describeObjective(objective: ObjectiveResult, { measurements }: DrillResult): Objective {
+  const { id, limit } = objective;
+  const outcome = outcomeOf(objective);
   const note = limit === null ? `no ${id.toUpperCase()}` : `${id.toUpperCase()} ${formatLimit(limit)}`;
+
   if (id === "rto") {
     const { high, low } = measurements.recoveryTimeMs;
     if (high !== null)
@@ -35,6 +37,11 @@ function describeObjective({ id, limit, met }: ObjectiveResult, { measurements }
   return { label: "data loss", outcome, value, note: span + note };
 }
 
+function outcomeOf({ met }: ObjectiveResult): Objective["outcome"] {
+  if (met === null) return "inconclusive";
+  return met ? "passed" : "failed";
+}
+
 function describeChecks({ findings }: DrillResult): Objective {
   const countOf = (...outcomes: readonly string[]): number =>
     findings.filter(({ outcome }) => outcomes.includes(outcome)).length;
@@ -44,8 +51,10 @@ function describeChecks({ findings }: DrillResult): Objective {
     passed: countOf("passed"),
     skipped: countOf("skipped"),
   };
-  const [value = "none ran", ...others] = Object.entries(counts).flatMap(([name, n]) => (n > 0 ? `${n} ${name}` : []));
-  const isDecided = counts.undecided === 0 && counts.passed > 0;
-  const outcome = counts.failed > 0 ? "failed" : isDecided ? "passed" : "inconclusive";
-  return { label: "checks", outcome, value, note: others.join(", ") };
+  const tallies = Object.entries(counts).filter(([, total]) => total > 0).map(([name, total]) => `${total} ${name}`);
+const checks = { label: "checks", value: tallies[0] ?? "none ran", note: tallies.slice(1).join(", ") };
+if (counts.failed > 0) return { ...checks, outcome: "failed" };
+
+const isDecided = counts.undecided === 0 && counts.passed > 0;
+return { ...checks, outcome: isDecided ? "passed" : "inconclusive" };
 }

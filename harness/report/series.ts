@@ -4,7 +4,7 @@ import {
   isFirstOfRequest,
   K6_FAIL_METRIC,
   type ProbeSchedule,
-  type LedgerEntry,
+  type LedgerEntry, type LoadEntry,
   type OperationEntry,
   type ServiceProbeEntry,
 } from "../ledger/index.ts";
@@ -49,21 +49,17 @@ export function bucketWrites(
 
 /** Buckets the k6 requests sent in [fromMs, toMs). A failed request counts as refused. */
 export function bucketLoadRequests(entries: readonly LedgerEntry[], { fromMs, toMs }: Span): readonly WriteBucket[] {
-  const requests = entries.flatMap((entry): readonly Write[] => {
-    if (entry.kind !== "load") return [];
-    if (entry.metric === K6_SUCCESS_DURATION_METRIC)
-      return entry.samples.map(([, atMs, tookMs]) => ({ outcome: "acknowledged", scheduledAtMs: atMs - tookMs, atMs }));
-    if (entry.metric !== K6_FAIL_METRIC) return [];
-    // Give a failed request no latency, because k6 reports 0 for a refused connection.
-    return entry.samples.flatMap(([, atMs, failed]) =>
-      failed === 0 ? [] : [{ outcome: "refused", scheduledAtMs: atMs, atMs }],
-    );
-  });
-  return splitIntoBuckets(
-    requests.filter((request) => request.scheduledAtMs >= fromMs && request.scheduledAtMs < toMs),
-    BUCKET_WIDTHS_MS[0],
-    toMs,
-  );
+  const requests = entries.filter((entry) => entry.kind === "load").flatMap(requestsOf).filter(({ scheduledAtMs }) => scheduledAtMs >= fromMs && scheduledAtMs < toMs);
+return splitIntoBuckets(requests, BUCKET_WIDTHS_MS[0], toMs);
+}
+
+function requestsOf({ metric, samples }: LoadEntry): readonly Write[] {
+if (metric === K6_SUCCESS_DURATION_METRIC) return samples.map(([, atMs, tookMs]) => ({ outcome: "acknowledged", scheduledAtMs: atMs - tookMs, atMs }));
+if (metric !== K6_FAIL_METRIC) return [];
+
+// Give a failed request no latency, because k6 reports 0 for a refused connection.
+const failures = samples.filter(([, , failed]) => failed !== 0);
+return failures.map(([, atMs]) => ({ outcome: "refused", scheduledAtMs: atMs, atMs }));
 }
 
 type Write = Pick<OperationEntry, "atMs" | "outcome" | "scheduledAtMs">;
@@ -77,9 +73,13 @@ function splitIntoBuckets(writes: readonly Write[], writeIntervalMs: number, max
   const widthMs =
     BUCKET_WIDTHS_MS.find((width) => (endMs - startMs) / width <= MAX_BUCKETS) ?? (endMs - startMs) / MAX_BUCKETS;
   const bucketCount = Math.max(1, Math.floor((endMs - startMs) / widthMs));
-  const writesByBucket: Write[][] = Array.from({ length: bucketCount }, () => []);
+  
+const writesByBucket: Write[][] = Array.from({ length: bucketCount }, () => []);
   for (const write of writes)
-    writesByBucket[Math.min(bucketCount - 1, Math.floor((write.scheduledAtMs - startMs) / widthMs))]?.push(write);
+    {
+const index = Math.floor((write.scheduledAtMs - startMs) / widthMs);
+writesByBucket[Math.min(bucketCount - 1, index)]?.push(write);
+}
   return writesByBucket.map((group, index) => {
     const fromMs = startMs + index * widthMs;
     return summarizeBucket(group, fromMs, index === bucketCount - 1 ? endMs : fromMs + widthMs);
@@ -131,11 +131,15 @@ export function serviceSpans(
     if (ok === null || sentAtMs < range.fromMs || sentAtMs > range.toMs) continue;
     addGapUntil(sentAtMs);
     coveredUntilMs = Math.min(range.toMs, sentAtMs + periodMs);
-    const lastSpan = spans.at(-1);
-    const state = ok ? "up" : "down";
-    if (lastSpan !== undefined) lastSpan.toMs = lastSpan.state === state ? coveredUntilMs : sentAtMs;
-    if (lastSpan?.state !== state)
-      spans.push({ state, fromMs: lastSpan === undefined ? range.fromMs : sentAtMs, toMs: coveredUntilMs });
+    
+const lastSpan = spans.at(-1);
+const state = ok ? "up" : "down";
+if (lastSpan === undefined) { spans.push({ state, fromMs: range.fromMs, toMs: coveredUntilMs }); }
+else if (lastSpan.state === state) { lastSpan.toMs = coveredUntilMs; }
+else {
+lastSpan.toMs = sentAtMs;
+spans.push({ state, fromMs: sentAtMs, toMs: coveredUntilMs });
+}
   }
   addGapUntil(range.toMs);
   return spans;

@@ -34,26 +34,7 @@ export function renderPage(ledger: Ledger, result: DrillResult): string {
   return renderDocument({
     title: `${result.outcome.toUpperCase()}: ${result.title} (Drillbook)`,
     main: [
-      banner(result.outcome, report.verdict, result.title, [
-        h("p.meaning", report.summary),
-        h("ul.objectives", report.objectives.map(renderObjective)),
-        list("remarks", report.remarks),
-        h(
-          "p.brand",
-          `Drillbook · ${result.drillId} · seed ${result.seed} · ${result.startedAt.slice(0, 16).replace("T", " ")} UTC`,
-        ),
-      ]),
-      failureSection(report),
-      list(
-        "tips",
-        report.tips.map((tip) =>
-          h(
-            "span",
-            `Tip: ${tip}`.split("`").map((part, index) => (index % 2 ? h("code", part) : part)),
-          ),
-        ),
-      ),
-      timelineSection(ledger, result),
+      renderBanner(report), failureSection(report), list("tips", report.tips.map(renderTip)), timelineSection(ledger, result),
       section("measurements", "Measurements", [terms(report.facts)]),
       otherChecksSection(report),
       runbookSection(ledger),
@@ -63,6 +44,22 @@ export function renderPage(ledger: Ledger, result: DrillResult): string {
     ].filter((element) => element !== null),
     footer: `Drillbook ${result.environment.drillbook}. All numbers come from result.json and ledger.ndjson.`,
   });
+}
+
+function renderBanner({ objectives, remarks, result, summary, verdict }: RunReport): Element {
+const startMinute = result.startedAt.slice(0, 16).replace("T", " ");
+return banner(result.outcome, verdict, result.title, [
+h("p.meaning", summary),
+h("ul.objectives", objectives.map(renderObjective)),
+list("remarks", remarks),
+h("p.brand", `Drillbook · ${result.drillId} · seed ${result.seed} · ${startMinute} UTC`),
+]);
+}
+
+/** Shows text between backticks as code. */
+function renderTip(tip: string): Element {
+const parts = `Tip: ${tip}`.split("`").map((part, index) => (index % 2 === 1 ? h("code", part) : part));
+return h("span", parts);
 }
 
 function renderObjective({ label, note: limit, outcome, value }: Objective): Element {
@@ -119,7 +116,10 @@ function logSection({ entries }: Ledger, { timeline }: DrillResult): Element {
 function faultSection({ entries, header: { plan } }: Ledger, { fault, roles, timeline }: DrillResult): Element {
   const faultEntry = entries.findLast((entry) => entry.kind === "fault");
   const symptoms = entries.filter((entry) => entry.kind === "witness");
-  return foldedSection("fault", "Fault and roles", fault.proof !== "confirmed", [
+  const symptomRows = symptoms.map(({ atMs, detail, seen, symptom, when }) => [symptom, `${when} the injection`, describeSeen(seen), sinceFault(atMs, timeline), detail]);
+const roleRows = roles.map(({ reason, node, role }) => [role, node ?? "none", reason]);
+
+return foldedSection("fault", "Fault and roles", fault.proof !== "confirmed", [
     terms([
       ["fault", `${fault.id}: ${fault.effect}`],
       ["proof", fault.proof],
@@ -128,21 +128,11 @@ function faultSection({ entries, header: { plan } }: Ledger, { fault, roles, tim
       ["recovery point", plan.recoveryPoint.description],
     ]),
     table(
-      ["symptom", "probed", "seen", "at", "detail"],
-      symptoms.map(({ atMs, detail, seen, symptom, when }) => [
-        symptom,
-        `${when} the injection`,
-        seen === null ? "not observable" : seen ? "yes" : "no",
-        sinceFault(atMs, timeline),
-        detail,
-      ]),
-      [3],
-    ),
-    table(
-      ["role", "node", "because"],
-      roles.map(({ reason, node, role }) => [role, node ?? "none", reason]),
-    ),
-  ]);
+      ["symptom", "probed", "seen", "at", "detail"], symptomRows, [3]), table(["role", "node", "because"], roleRows)]); }
+
+function describeSeen(seen: boolean | null): string {
+if (seen === null) return "not observable";
+return seen ? "yes" : "no";
 }
 
 function environmentSection({ environment: env, measurements, runId, seed, substrate, system }: DrillResult): Element {

@@ -31,42 +31,42 @@ const MAX_OUTPUT_CHARS = 4000;
 export function runbookSection({ entries, header: { runbook } }: Ledger): Element | null {
   if (runbook === null) return null;
   const { file, form, plan, sha256, text } = runbook;
-  const steps = new Set(entries.filter((entry) => entry.kind === "step"));
-  const renderLines = (value: string, line = 0, lastLine = 0): Element => {
-    const own = [...steps].filter((step) => step.file === undefined && step.line >= line && step.line <= lastLine);
-    for (const step of own) steps.delete(step);
-    return renderBlock(`line ${line}`, value, own.length === 0 ? [note("Not run.")] : own.map(renderStepResult));
-  };
-  // Code is cut at each line that has run.
-  const cuts = unique([1, ...[...steps].flatMap((step) => (step.file === undefined ? step.line : []))]).sort(
-    (a, b) => a - b,
-  );
-  const article =
-    form === undefined
-      ? renderMarkdown(text, ({ position, value }) => renderLines(value, position?.start.line, position?.end.line))
-      : cuts.map((line, index) =>
-          renderLines(
-            text
-              .split("\n")
-              .slice(line - 1, (cuts[index + 1] ?? Infinity) - 1)
-              .join("\n"),
-            line,
-            line,
-          ),
-        );
-  const { exceptions = [], skippedSections = [] } = plan ?? {};
-  const otherSteps = [...steps].map((step) =>
+  
+// Each block takes its own steps. Those that remain are listed after the runbook.
+const remainingSteps = new Set(entries.filter((entry) => entry.kind === "step"));
+const renderCode = (code: string, firstLine = 0, lastLine = 0): Element => {
+const steps = [...remainingSteps].filter((step) => step.file === undefined && step.line >= firstLine && step.line <= lastLine);
+for (const step of steps) remainingSteps.delete(step);
+const results = steps.length === 0 ? [note("Not run.")] : steps.map(renderStepResult);
+return renderBlock(`line ${firstLine}`, code, results);
+};
+const article = form === undefined
+? renderMarkdown(text, ({ position, value }) => renderCode(value, position?.start.line, position?.end.line))
+: splitAtSteps(text, [...remainingSteps]).map(({ code, line }) => renderCode(code, line, line));
+
+const { exceptions = [], skippedSections = [] } = plan ?? {};
+  const otherSteps = [...remainingSteps].map((step) =>
     renderBlock(`${step.file ?? "line"} ${step.line}`, step.command ?? "", [renderStepResult(step)]),
   );
-  return foldedSection("runbook", "Runbook", exceptions.length > 0, [
+  const otherStepsTitle = form ? "Steps in other files" : "Steps outside the blocks";
+
+return foldedSection("runbook", "Runbook", exceptions.length > 0, [
     note(`${file}, sha256 ${sha256}${plan === undefined ? "" : `, with the plan ${plan.file}`}`),
     ...exceptions.map(({ answer, how, line, quote }) => note(`Line ${line}, “${quote}”, is ${how}: ${answer}`)),
     ...skippedSections.map((section) => note(`The section “${section}” is skipped.`)),
     h("article.runbook", ...article),
-    ...(otherSteps.length === 0
-      ? []
-      : [folded(form ? "Steps in other files" : "Steps outside the blocks", otherSteps)]),
-  ]);
+    otherSteps.length === 0 ? null : folded(otherStepsTitle, otherSteps)]); }
+
+/** Cuts a runbook that is code at each line that has run. */
+function splitAtSteps(text: string, steps: readonly StepEntry[]): { line: number; code: string }[] {
+const lines = text.split("\n");
+const stepLines = steps.filter(({ file }) => file === undefined).map(({ line }) => line);
+const firstLines = unique([1, ...stepLines]).sort((a, b) => a - b);
+
+return firstLines.map((line, index) => {
+const nextLine = firstLines[index + 1] ?? Infinity;
+return { line, code: lines.slice(line - 1, nextLine - 1).join("\n") };
+});
 }
 
 function renderBlock(caption: string, commands: string, results: Element[]): Element {
@@ -75,15 +75,23 @@ function renderBlock(caption: string, commands: string, results: Element[]): Ele
 
 function renderStepResult(step: StepEntry): Element {
   const { ok, text } = stepOutcome(step);
-  const output = keepLastChars(escapeOutput(step.outputTail), MAX_OUTPUT_CHARS).trimEnd();
-  const outputBlock = preformatted(output);
+  const chip = h("span", { className: ["chip", toneOf(step)] }, text);
   const caption = [step.node ?? step.role, formatSecondsOr(stepDurationMs(step), "not run")].join(", ");
-  const tone = step.status === "not-chosen" || step.status === "skipped" ? "skipped" : ok ? "passed" : "failed";
-  return h("div", { className: ["step"] }, [
-    h("p", [h("span", { className: ["chip", tone] }, text), " ", h("strong", `line ${step.line}`), ` ${caption}`]),
-    output === "" ? null : ok ? folded("Output", [outputBlock]) : outputBlock,
-    step.outputFile === null || output === "" ? null : note(`Full output: ${step.outputFile}`),
+  const heading = h("p", [chip, " ", h("strong", `line ${step.line}`), ` ${caption}`]);
+
+  const output = keepLastChars(escapeOutput(step.outputTail), MAX_OUTPUT_CHARS).trimEnd();
+  if (output === "") return h(".step", [heading]);
+
+  return h(".step", [
+    heading,
+    ok ? folded("Output", [preformatted(output)]) : preformatted(output),
+    step.outputFile === null ? null : note(`Full output: ${step.outputFile}`),
   ]);
+}
+
+function toneOf(step: StepEntry): "passed" | "failed" | "skipped" {
+  if (step.status === "not-chosen" || step.status === "skipped") return "skipped";
+  return stepOutcome(step).ok ? "passed" : "failed";
 }
 
 /** Converts the runbook to HTML elements, and calls `renderCode` to render each code block. */

@@ -1,41 +1,18 @@
 /** The timeline chart of the outage: service, throughput, logs and steps on one time axis. */
+import { scaleLinear, scaleSymlog } from "d3-scale";
 import type { Element } from "hast";
-import { h, s } from "hastscript";
 import type { DrillResult } from "../../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { toMemberEvent, stepOutcome } from "../run-report.ts";
 import { bucketLoadRequests, serviceSpans, bucketWrites, type Span, type WriteBucket } from "../series.ts";
 import { count, sinceFault, seconds } from "../format.ts";
 import { section } from "./parts.ts";
+import { drawTracks, type Bar, type Row, type RowGroup, type TimeAxis, type Tone } from "./tracks.ts";
 
-interface TimeAxis extends Span {
-  /** The origin of the axis: the time of the fault, or the start of the run if there was no fault. */
-  readonly zeroMs: number;
-}
 
-/** The CSS class of a colour, as defined in the style sheet in document.ts. */
-type Tone = "good" | "bad" | "warn" | "info" | "pale" | "none";
 
-/** A bar in the chart, aligned to the bottom of its row. */
-interface Bar extends Span {
-  readonly tone: Tone;
-  /** The bar's height as a fraction of the row's height. Defaults to 1. */
-  readonly height?: number;
-}
 
-interface Row {
-  readonly label: string;
-  readonly value: string;
-  /** Bars are painted colour by colour, in the order in which each colour first appears here. */
-  readonly bars: readonly Bar[];
-  readonly style?: "chart" | "marks";
-}
 
-interface RowGroup {
-  readonly title: string;
-  readonly legend: Partial<Record<Tone, string>>;
-  readonly rows: readonly Row[];
-}
 
 /** How much time the chart shows before the fault, as a fraction of the time after the fault. */
 const PRE_FAULT_SHARE = 0.2;
@@ -51,7 +28,7 @@ const EVENT_STYLES = {
   error: { tone: "bad" },
 } as const;
 
-/** Renders the timeline. Labels are HTML and only the bars stretch, so the text is readable at any width. */
+/** Renders the timeline. */
 export function timelineSection(ledger: Ledger, result: DrillResult): Element {
   const axis = timeAxis(ledger, result);
   const { writesPerSecond } = ledger.header.plan.workload;
@@ -63,12 +40,7 @@ export function timelineSection(ledger: Ledger, result: DrillResult): Element {
     runbookRowGroup(result, axis),
   ];
   const originLabel = result.timeline.injectedAtMs === null ? "start" : "fault";
-  const tickLabels = tickOffsetsMs(axis).map((ms) =>
-    h("span", { style: `left:${percentAlong(axis, axis.zeroMs + ms)}%` }, ms === 0 ? originLabel : `${ms / 1000} s`),
-  );
-  return section("timeline", "Timeline", [
-    h(".tracks", [h(".scale", tickLabels), ...groups.flatMap((group) => drawGroup(group, axis))]),
-  ]);
+  return section("timeline", "Timeline", [drawTracks(groups, axis, originLabel)]);
 }
 
 /** The axis ends when the workload stops, or when the cluster has been healthy for `holdForMs`, whichever is later. */
@@ -77,8 +49,11 @@ function timeAxis({ entries, header }: Ledger, { timeline }: DrillResult): TimeA
   const workloadEntries = entries.filter(({ kind }) => kind === "operation" || kind === "workload-stopped");
   const holdEndMs = steadyAgainSinceMs === null ? 0 : steadyAgainSinceMs + header.plan.holdForMs;
   const endMs = Math.max(workloadEntries.at(-1)?.atMs ?? 0, holdEndMs) || (entries.at(-1)?.atMs ?? 0);
-  const zeroMs = injectedAtMs ?? 0;
-  const fromMs = Math.min(zeroMs, Math.max(workloadEntries[0]?.atMs ?? 0, zeroMs - (endMs - zeroMs) * PRE_FAULT_SHARE));
+  
+const zeroMs = injectedAtMs ?? 0;
+const workloadStartMs = workloadEntries[0]?.atMs ?? 0;
+const leadMs = (endMs - zeroMs) * PRE_FAULT_SHARE;
+const fromMs = Math.min(zeroMs, Math.max(workloadStartMs, zeroMs - leadMs));
   return { fromMs, toMs: Math.max(endMs, fromMs + 1000), zeroMs };
 }
 
@@ -114,33 +89,43 @@ function serviceRowGroup(
 }
 
 function trafficRowGroups(label: string, buckets: readonly WriteBucket[]): readonly RowGroup[] {
-  /** Overlays the series in one row, scaled to the highest value. Returns no row if all values are zero. */
-  const chartRows = (unit: string, series: readonly [Tone, (bucket: WriteBucket) => number][]): readonly Row[] => {
-    const points = series.flatMap(([tone, readValue]) =>
-      buckets.map((bucket) => ({ ...bucket, tone, value: readValue(bucket) })),
-    );
-    const peak = Math.max(...points.map(({ value }) => value));
-    const scaleValue = unit === "ms" ? Math.log1p : Number;
-    const bars = points
-      .filter(({ value }) => value > 0)
-      .map((point) => ({ ...point, height: scaleValue(point.value) / scaleValue(peak) }));
-    return peak > 0 ? [{ label, value: `peak ${count(Math.ceil(peak))} ${unit}`, bars, style: "chart" }] : [];
-  };
-  const ratePerSecond = ({ fromMs, toMs }: Span, writes: number): number => (1000 * writes) / (toMs - fromMs);
-  const throughput = chartRows("per s", [
-    ["warn", (bucket) => ratePerSecond(bucket, bucket.acknowledged + bucket.refused + bucket.unknown)],
-    ["bad", (bucket) => ratePerSecond(bucket, bucket.acknowledged + bucket.refused)],
-    ["good", (bucket) => ratePerSecond(bucket, bucket.acknowledged)],
-  ]);
-  const latencyRows = chartRows("ms", [
-    ["none", (bucket) => bucket.latencyMs?.max ?? 0],
-    ["pale", (bucket) => bucket.latencyMs?.p99 ?? 0],
-    ["info", (bucket) => bucket.latencyMs?.p50 ?? 0],
-  ]);
+  const series = (tone: Tone, read: (bucket: WriteBucket) => number): Sample[] =>
+buckets.map((bucket) => ({ fromMs: bucket.fromMs, toMs: bucket.toMs, tone, value: read(bucket) }));
+
+const throughput = chartRows(label, "per s", [
+...series("warn", (bucket) => ratePerSecond(bucket, bucket.acknowledged + bucket.refused + bucket.unknown)),
+...series("bad", (bucket) => ratePerSecond(bucket, bucket.acknowledged + bucket.refused)),
+...series("good", (bucket) => ratePerSecond(bucket, bucket.acknowledged)),
+]);
+const latencyRows = chartRows(label, "ms", [
+...series("none", (bucket) => bucket.latencyMs?.max ?? 0),
+...series("pale", (bucket) => bucket.latencyMs?.p99 ?? 0),
+...series("info", (bucket) => bucket.latencyMs?.p50 ?? 0),
+]);
   return [
     { title: "Throughput", legend: { good: "acknowledged", bad: "refused", warn: "no reply" }, rows: throughput },
     { title: "Latency, log scale", legend: { info: "p50", pale: "p99", none: "max" }, rows: latencyRows },
   ];
+}
+
+function ratePerSecond({ fromMs, toMs }: Span, writes: number): number {
+return (1000 * writes) / (toMs - fromMs);
+}
+
+interface Sample extends Span {
+readonly tone: Tone;
+readonly value: number;
+}
+
+/** Overlays the samples in one row, scaled to the highest value. Returns no row if all values are zero. */
+function chartRows(label: string, unit: "ms" | "per s", samples: readonly Sample[]): readonly Row[] {
+const visibleSamples = samples.filter(({ value }) => value > 0);
+if (visibleSamples.length === 0) return [];
+
+const peak = Math.max(...visibleSamples.map(({ value }) => value));
+const heightOf = unit === "ms" ? scaleSymlog([0, peak], [0, 1]) : scaleLinear([0, peak], [0, 1]);
+const bars = visibleSamples.map((sample) => ({ ...sample, height: heightOf(sample.value) }));
+return [{ label, value: `peak ${count(Math.ceil(peak))} ${unit}`, bars, style: "chart" }];
 }
 
 function logRowGroup({ entries }: Ledger, axis: TimeAxis): RowGroup {
@@ -156,9 +141,10 @@ function logRowGroup({ entries }: Ledger, axis: TimeAxis): RowGroup {
 
 function runbookRowGroup({ runbook, timeline }: DrillResult, axis: TimeAxis): RowGroup {
   const milestoneRows = (label: string, atMs: number | null): readonly Row[] =>
-    atMs === null
-      ? []
-      : [{ label, value: `at ${sinceFault(atMs, timeline)}`, bars: [{ fromMs: atMs, toMs: atMs, tone: "warn" }] }];
+    {
+if (atMs === null) return [];
+return [{ label, value: `at ${sinceFault(atMs, timeline)}`, bars: [{ fromMs: atMs, toMs: atMs, tone: "warn" }] }];
+};
   const shownSteps = (runbook?.steps ?? []).flatMap(({ endMs: toMs, startMs: fromMs, ...step }) =>
     fromMs === null || toMs === null || toMs < axis.fromMs ? [] : { ...step, ...stepOutcome(step), fromMs, toMs },
   );
@@ -187,38 +173,10 @@ function groupByNode<T extends { readonly node: string }>(items: readonly T[]): 
   return [...Map.groupBy(items, ({ node }) => node)].toSorted(([a], [b]) => (a < b ? -1 : 1));
 }
 
-function drawGroup({ legend, rows, title }: RowGroup, axis: TimeAxis): readonly Element[] {
-  if (rows.length === 0) return [];
-  const legendItems = Object.entries(legend).map(([tone, text]) => h("span", [h(`span.key.${tone}`), ` ${text}`]));
-  return [h(".legend", [h("h3", title), ...legendItems]), ...rows.map((row) => drawRow(row, axis))];
-}
 
-/** Draws one SVG path per colour. Bars that round to the same position are drawn once, which limits the file size. */
-function drawRow({ bars, label, style, value }: Row, axis: TimeAxis): Element {
-  const barPathData = ({ fromMs, height = 1, toMs }: Bar): string =>
-    `M${percentAlong(axis, fromMs)} 100v${-Math.round(100 * height)}H${percentAlong(axis, toMs)}V100z`;
-  const paths = [...Map.groupBy(bars, ({ tone }) => tone)].map(([tone, toneBars]) =>
-    s(`path.${tone}`, { d: [...new Set(toneBars.map(barPathData))].join("") }),
-  );
-  const barsSvg = s("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none", ariaHidden: "true" }, paths);
-  return h(".track", { className: style }, [h("span.label", label), barsSvg, h("span.value", value)]);
-}
 
 function spanContains({ fromMs, toMs }: Span, atMs: number): boolean {
   return atMs >= fromMs && atMs <= toMs;
 }
 
-/** Returns the position of a time on the axis, in percent, clamped to the range 0 to 100. */
-function percentAlong({ fromMs, toMs }: Span, atMs: number): number {
-  return Number((100 * Math.min(1, Math.max(0, (atMs - fromMs) / (toMs - fromMs)))).toFixed(1));
-}
 
-/** Returns the axis ticks as round offsets from the origin, few enough to fit a phone screen. */
-function tickOffsetsMs({ fromMs, toMs, zeroMs }: TimeAxis): readonly number[] {
-  const minIntervalMs = (toMs - fromMs) / 8;
-  const magnitude = 10 ** Math.floor(Math.log10(minIntervalMs));
-  const tickIntervalMs = magnitude * ([1, 2, 5].find((factor) => factor * magnitude >= minIntervalMs) ?? 10);
-  const firstTick = Math.ceil((fromMs - zeroMs) / tickIntervalMs);
-  const lastTick = Math.floor((toMs - zeroMs) / tickIntervalMs);
-  return Array.from({ length: lastTick - firstTick + 1 }, (_, index) => (firstTick + index) * tickIntervalMs);
-}

@@ -6,7 +6,7 @@ import { md5 } from "allure-js-commons/sdk/reporter";
 import type { SuiteDrill, SuiteResult } from "../../judge/index.ts";
 import { ALLURE_FOLDER, allureTestWithOutcome, writeAllure } from "../allure.ts";
 import { OUTCOME_MEANING } from "../format.ts";
-import { drillLabel, outcomeReasons } from "./suite.ts";
+import { drillLabel, outcomeReasons } from "./describe.ts";
 
 /**
  * Writes the combined results to `dir`, a sibling of the folders of the runs and shards.
@@ -25,16 +25,21 @@ export function writeSuiteAllure({ drills }: SuiteResult, dir: string, shardFold
 
 /** Returns the Allure tests in `fromDir`, moves their attachments to `toDir`, and deletes the original results. */
 function extractAllureResults(fromDir: string, toDir: string): readonly TestResult[] {
-  const [sourceDir, targetDir] = [join(fromDir, ALLURE_FOLDER), join(toDir, ALLURE_FOLDER)];
-  if (!existsSync(sourceDir)) return [];
-  mkdirSync(targetDir, { recursive: true });
-  const files = readdirSync(sourceDir, { withFileTypes: true }).filter((entry) => entry.isFile());
-  const tests = files.flatMap(({ name }) => {
-    if (name.endsWith("-result.json")) return [JSON.parse(readFileSync(join(sourceDir, name), "utf8")) as TestResult];
-    renameSync(join(sourceDir, name), join(targetDir, name));
-    return [];
-  });
-  rmSync(sourceDir, { recursive: true });
+  const sourceDir = join(fromDir, ALLURE_FOLDER);
+if (!existsSync(sourceDir)) return [];
+
+const targetDir = join(toDir, ALLURE_FOLDER);
+mkdirSync(targetDir, { recursive: true });
+
+const tests: TestResult[] = [];
+const files = readdirSync(sourceDir, { withFileTypes: true }).filter((entry) => entry.isFile());
+for (const { name } of files) {
+const path = join(sourceDir, name);
+if (name.endsWith("-result.json")) { tests.push(JSON.parse(readFileSync(path, "utf8")) as TestResult); }
+else { renameSync(path, join(targetDir, name)); }
+}
+
+rmSync(sourceDir, { recursive: true });
   return tests;
 }
 
@@ -52,5 +57,6 @@ function allureTestOfDrill(drill: SuiteDrill, testsOfRuns: readonly TestResult[]
   ]);
   if (firstTest === undefined) return verdict;
   const { attachments, labels, parameters, steps } = firstTest;
-  return { ...firstTest, ...verdict, labels, parameters, ...(isSingleRun ? { attachments, steps } : { steps: tests }) };
+  const test = { ...firstTest, ...verdict, labels, parameters };
+return isSingleRun ? { ...test, attachments, steps } : { ...test, steps: tests };
 }

@@ -15,7 +15,7 @@ import {
   outcomeReasons,
   describeRecoveryTime,
   sortWorstFirst,
-} from "./suite.ts";
+} from "./describe.ts";
 
 /** Renders the combined report.html of several runs. */
 export function renderSuitePage(suite: SuiteResult): string {

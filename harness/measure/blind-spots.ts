@@ -1,0 +1,67 @@
+/** Finds times when the harness stalled, and so could have missed an outage between two probes. */
+import { HARNESS_STALLED, type EntryOf, type JudgementPlan, type LedgerEntry } from "../ledger/index.ts";
+
+export interface Span {
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+export function isInconclusiveProbe(entry: LedgerEntry): boolean {
+  return (
+    (entry.kind === "service-probe" && entry.ok === null) ||
+    (entry.kind === "cluster-probe" && entry.statuses.some((status) => status.reason === HARNESS_STALLED))
+  );
+}
+
+export interface LoopLag {
+  /** The longest event-loop lag in the period, or null if it was not measured. */
+  readonly maxMs: number | null;
+  /** The longest stretch of the period in which the lag was not measured. */
+  readonly unmeasuredMs: number;
+}
+
+export function loopLag(entries: readonly LedgerEntry[], loop: EntryOf<"loop-lag">["loop"], span: Span): LoopLag {
+  const { fromMs, untilMs } = span;
+  let maxMs: number | null = null;
+  let coveredUntilMs = fromMs;
+  let unmeasuredMs = 0;
+  for (const entry of entries) {
+    if (entry.kind !== "loop-lag" || entry.loop !== loop || entry.atMs < fromMs || entry.sinceMs > untilMs) continue;
+    maxMs = Math.max(maxMs ?? 0, entry.maxLagMs);
+    unmeasuredMs = Math.max(unmeasuredMs, entry.sinceMs - coveredUntilMs);
+    coveredUntilMs = Math.max(coveredUntilMs, entry.atMs);
+  }
+  return { maxMs, unmeasuredMs: Math.max(unmeasuredMs, untilMs - coveredUntilMs) };
+}
+
+/** The longest time between two consecutive probes, minus their normal period. */
+export interface ProbeGap {
+  readonly longestMs: number;
+  /** The node whose write probes had the gap, or null if the cluster probes had it. */
+  readonly node: string | null;
+}
+
+/** Finds the longest gap between probes in the span. Ignores probes that a harness stall made invalid. */
+export function longestProbeGap(
+  entries: readonly LedgerEntry[],
+  plan: Pick<JudgementPlan, "serviceProbe" | "clusterProbe">,
+  span: Span & { readonly nodes: readonly string[] },
+): ProbeGap {
+  const sendTimesByNode = new Map<string | null, number[]>([...span.nodes, null].map((node) => [node, []]));
+  for (const entry of entries) {
+    if (entry.kind !== "service-probe" && entry.kind !== "cluster-probe") continue;
+    if (entry.sentAtMs < span.fromMs || entry.sentAtMs > span.untilMs || isInconclusiveProbe(entry)) continue;
+    sendTimesByNode.get(entry.kind === "service-probe" ? entry.node : null)?.push(entry.sentAtMs);
+  }
+  let longestGap: ProbeGap = { longestMs: 0, node: null };
+  for (const [node, sentAtMs] of sendTimesByNode) {
+    const { periodMs } = node === null ? plan.clusterProbe : plan.serviceProbe;
+    let lastProbeMs = span.fromMs;
+    for (const nextProbeMs of [...sentAtMs.sort((a, b) => a - b), span.untilMs]) {
+      const gapMs = nextProbeMs - lastProbeMs - periodMs;
+      if (gapMs > longestGap.longestMs) longestGap = { longestMs: gapMs, node };
+      lastProbeMs = nextProbeMs;
+    }
+  }
+  return longestGap;
+}

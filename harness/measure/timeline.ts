@@ -1,0 +1,103 @@
+/** The moments of a recovery, and the parts into which they divide its time. */
+import { z } from "zod";
+import type { Infer, StepEntry } from "../ledger/index.ts";
+
+const ms = z.number();
+
+export const TIMELINE = z.strictObject({
+  injectedAtMs: ms.nullable(),
+  /** For a gradual fault: its first failure, or else its end. Recovery time then counts from here. */
+  tookEffectAtMs: ms.exactOptional(),
+  /** The send time of the first request that failed after the fault. */
+  firstFailureAtMs: ms.nullable(),
+  detectedAtMs: ms.nullable(),
+  /** When a temporary fault ended. Null for a permanent fault. */
+  faultEndedAtMs: ms.nullable(),
+  runbookStartedAtMs: ms.nullable(),
+  runbookEndedAtMs: ms.nullable(),
+  /** When the first write after the outage was acknowledged. */
+  firstServiceAtMs: ms.nullable(),
+  /** When the cluster became healthy and stayed so. This time gives the recovery time's upper bound. */
+  steadyAgainSinceMs: ms.nullable(),
+  /** On kubeadm: when a new pod served, or null if none did. The recovery lasts until then. */
+  podServedAtMs: ms.nullable().exactOptional(),
+});
+
+export type Timeline = Infer<typeof TIMELINE>;
+
+export const RECOVERY_PART = z.strictObject({
+  part: z.enum(["visible-after", "detection", "reaction", "runbook", "until-fault-ends", "settling", "new-pod"]),
+  durationMs: ms,
+  /** A per-step breakdown, for the runbook phase only. A null id is time between steps. */
+  steps: z.array(z.strictObject({ id: z.string().nullable(), line: z.int().positive().nullable(), durationMs: ms })),
+});
+
+export type RecoveryPart = Infer<typeof RECOVERY_PART>;
+
+export function recoveredAtMsOf({ podServedAtMs = -Infinity, steadyAgainSinceMs }: Timeline): number | null {
+  return steadyAgainSinceMs === null || podServedAtMs === null ? null : Math.max(steadyAgainSinceMs, podServedAtMs);
+}
+
+/** Converts to whole microseconds, so that durations add up without rounding errors. */
+export function toMicroseconds(durationMs: number): number {
+  return Math.round(durationMs * 1000);
+}
+
+/** Splits the recovery time into consecutive parts. If a part has no recorded end, its time goes to the next part. */
+export function recoveryParts(timeline: Timeline, steps: readonly StepEntry[] = []): readonly RecoveryPart[] {
+  const injectedAtMs = timeline.tookEffectAtMs ?? timeline.injectedAtMs;
+  const recoveredAtMs = recoveredAtMsOf(timeline);
+  if (injectedAtMs === null || recoveredAtMs === null) return [];
+
+  const totalUs = toMicroseconds(Math.max(0, recoveredAtMs - injectedAtMs));
+  const sinceInjectionUs = (atMs: number): number => Math.min(toMicroseconds(atMs - injectedAtMs), totalUs);
+  const endMsByPart = new Map<RecoveryPart["part"], number | null>([
+    ["visible-after", timeline.firstFailureAtMs],
+    ["detection", timeline.detectedAtMs],
+    ["reaction", timeline.runbookStartedAtMs],
+    ["runbook", timeline.runbookEndedAtMs],
+    ["until-fault-ends", timeline.runbookStartedAtMs === null ? timeline.faultEndedAtMs : null],
+    ["settling", timeline.steadyAgainSinceMs],
+    ["new-pod", timeline.podServedAtMs ?? null],
+  ]);
+
+  const parts: RecoveryPart[] = [];
+  let fromUs = 0;
+  for (const [part, endMs] of endMsByPart) {
+    if (endMs === null) continue;
+
+    const untilUs = Math.max(sinceInjectionUs(endMs), fromUs);
+    parts.push({
+      part,
+      durationMs: (untilUs - fromUs) / 1000,
+      steps: part === "runbook" ? splitIntoSteps({ fromUs, untilUs }, steps, sinceInjectionUs) : [],
+    });
+    fromUs = untilUs;
+  }
+  return parts;
+}
+
+/** Splits the runbook's part among its steps. Where steps overlap, the time goes to the one that started first. */
+function splitIntoSteps(
+  { fromUs, untilUs }: { readonly fromUs: number; readonly untilUs: number },
+  steps: readonly StepEntry[],
+  sinceInjectionUs: (atMs: number) => number,
+): RecoveryPart["steps"] {
+  const executedSteps = steps
+    .filter(({ part, startMs }) => part === "recovery" && startMs !== null)
+    .toSorted((a, b) => (a.startMs ?? 0) - (b.startMs ?? 0));
+  if (executedSteps.length === 0) return [];
+
+  const stepTimes = [];
+  let cursorUs = fromUs;
+  let betweenStepsUs = untilUs - fromUs;
+  for (const { atMs, endMs, id, line, startMs } of executedSteps) {
+    const beginUs = Math.max(sinceInjectionUs(startMs ?? atMs), cursorUs);
+    const endUs = Math.max(beginUs, Math.min(sinceInjectionUs(endMs ?? atMs), untilUs));
+    stepTimes.push({ id, line, durationMs: (endUs - beginUs) / 1000 });
+    betweenStepsUs -= endUs - beginUs;
+    cursorUs = endUs;
+  }
+
+  return [...stepTimes, { id: null, line: null, durationMs: betweenStepsUs / 1000 }];
+}
