@@ -19,8 +19,12 @@ export function drawSparkline(runs: readonly RunRecord[]): Element | null {
   const timesMs = runs.flatMap((run) => recoveryMsOf(run)?.high ?? []);
   if (timesMs.length < 2) return null;
 
-  const x = scaleLinear().domain([0, timesMs.length - 1]).rangeRound([0, 100]);
-  const y = scaleLinear().domain([0, Math.max(1, ...timesMs)]).rangeRound([21, 1]);
+  const x = scaleLinear()
+    .domain([0, timesMs.length - 1])
+    .rangeRound([0, 100]);
+  const y = scaleLinear()
+    .domain([0, Math.max(1, ...timesMs)])
+    .rangeRound([21, 1]);
   const points = timesMs.map((ms, index) => `${x(index)} ${y(ms)}`).join(" ");
   return s("svg.info", { width: 100, height: 22, ariaHidden: "true" }, s("polyline", { points }));
 }
@@ -65,12 +69,18 @@ function drawTimeTicks(y: Scale): Element[] {
 /** Labels a few whole days at their noon, starting with the first. */
 function drawDateTicks(x: Scale): Element[] {
   const [firstDay = 0, endDay = 0] = x.domain();
-  const offsets = scaleLinear().domain([0, endDay - 1 - firstDay]).ticks(TICK_COUNT);
+  const offsets = scaleLinear()
+    .domain([0, endDay - 1 - firstDay])
+    .ticks(TICK_COUNT);
 
   return offsets.filter(Number.isInteger).flatMap((offset) => {
     const noon = firstDay + offset + 0.5;
     const left = percent(x(noon));
-    const date = new Date(noon * DAY_MS).toLocaleDateString("en-US", { month: "short", day: "numeric", timeZone: "UTC" });
+    const date = new Date(noon * DAY_MS).toLocaleDateString("en-US", {
+      month: "short",
+      day: "numeric",
+      timeZone: "UTC",
+    });
     return [verticalLine(left, Y.top, Y.zero + 4), label(left, Y.dates, "middle", date)];
   });
 }

@@ -6,8 +6,6 @@ import { ALPHA, binomialCdf, medianWithCi, type MedianWithCi } from "./statistic
 import { bothHaveVerdict, type ComparedRun, type RunPair } from "./run-pair.ts";
 import { describeContributingSteps } from "./step-differences.ts";
 
-
-
 type Verdict = "worse" | "inconclusive" | "better" | "no difference";
 
 /** The overall verdict is the first of these that any metric has. */
@@ -34,10 +32,13 @@ interface Comparison {
   readonly methodNote: string;
 }
 
-
-function metricChange(pairs: readonly RunPair[], readMetric: (result: DrillResult) => number | undefined): MetricChange {
+function metricChange(
+  pairs: readonly RunPair[],
+  readMetric: (result: DrillResult) => number | undefined,
+): MetricChange {
   const valueOf = ({ result }: ComparedRun): number => readMetric(result) ?? NaN;
-  const medianOf = (read: (pair: RunPair) => number): MedianWithCi => medianWithCi(pairs.map(read).filter(Number.isFinite));
+  const medianOf = (read: (pair: RunPair) => number): MedianWithCi =>
+    medianWithCi(pairs.map(read).filter(Number.isFinite));
 
   const base = medianOf((pair) => valueOf(pair.base)).median;
   const head = medianOf((pair) => valueOf(pair.head)).median;
@@ -126,10 +127,10 @@ export function compareOutcomes(pairs: readonly RunPair[]): Comparison {
   const known = caveats.length === 0 ? ANSWER_BY_OUTCOMES[`${base.result.outcome} ${head.result.outcome}`] : undefined;
   const { verdict = "inconclusive", answer = "inconclusive" } = known ?? {};
 
-const reasons = [`Head: ${head.summary}`, ...(head.advice ?? [])];
-if (base.result.outcome !== "passed") reasons.push(`Base: ${base.summary}`);
-reasons.push(...caveats);
- 
+  const reasons = [`Head: ${head.summary}`, ...(head.advice ?? [])];
+  if (base.result.outcome !== "passed") reasons.push(`Base: ${base.summary}`);
+  reasons.push(...caveats);
+
   const row = (label: string, cell: (result: DrillResult) => string): string[] => [
     label,
     cell(base.result),
@@ -157,7 +158,8 @@ function findCaveats(pairs: readonly RunPair[]): readonly string[] {
   const isHeadFlakier = binomialCdf(invalidBases, invalidBases + invalidHeads, 0.5) <= ALPHA;
   if (isHeadFlakier) caveats.push(`${invalidHeads} runs of the head had no verdict, and ${invalidBases} of the base.`);
 
-  const limitsOf = (side: keyof RunPair): string => String(pairs[0]?.[side].result.objectives.map(({ limit }) => limit));
+  const limitsOf = (side: keyof RunPair): string =>
+    String(pairs[0]?.[side].result.objectives.map(({ limit }) => limit));
   if (limitsOf("base") !== limitsOf("head")) caveats.push("The versions promise different objectives.");
 
   return caveats;
@@ -177,9 +179,6 @@ function differenceCells(
   ];
 }
 
-
-
-
 /** Renders the comparison as a Markdown comment for a pull request. */
 export function renderComparison(
   { answer, methodNote, reasons, rows }: Comparison,
@@ -188,6 +187,6 @@ export function renderComparison(
   const columns = ["", `base: ${names.base}`, `head: ${names.head}`, "difference", "95 % interval"];
   const table = markdownTable(columns.slice(0, rows[0]?.length), rows);
   const heading = `### ${mdEscape(names.runbook)}: ${answer}`;
-const blocks = [heading, ...reasons.map(mdEscape), table.join("\n"), mdEscape(methodNote)];
-return `${blocks.join("\n\n")}\n`;
+  const blocks = [heading, ...reasons.map(mdEscape), table.join("\n"), mdEscape(methodNote)];
+  return `${blocks.join("\n\n")}\n`;
 }

@@ -58,8 +58,9 @@ describe("history", () => {
   test("an invalid run neither ends a failure nor counts as a drill", () => {
     const outcomes = ["passed", "failed", "passed", "failed", "broken", "failed", "inconclusive"] as const;
     const text = shown(outcomes.map((outcome, day) => night(day, { outcome })));
-    for (const fact of [/failing since +2026-01-04/, /last valid run +4 days ago/, /flipped in 3 of 4/])
+    for (const fact of [/failing since +2026-01-04/, /last valid run +4 days ago/, /flipped in 3 of 4/]) {
       expect(text).toMatch(fact);
+    }
   });
 
   test("a corrected runbook is not flaky", () => {
@@ -93,11 +94,11 @@ describe("history", () => {
     const page = renderHistoryPage(trendsOf(sixtyNights()), new Date("2026-11-30"));
     const text = page.replaceAll(/<[^>]+>/g, " ").replaceAll(/ +/g, " ");
     expect(text).toContain("restore failed 2026-11-25 not recovered (RTO 1m)");
-expect(text).toMatch(/restore failed .* quorum-loss passed .*% slower.* Oct 1 /);
+    expect(text).toMatch(/restore failed .* quorum-loss passed .*% slower.* Oct 1 /);
     expect(text).toContain("2026-11-10: etcd 3.5.21 became etcd 3.6.14");
     expect(text).toContain("2026-11-25: the runbook was edited");
     const [, markAfterTooltip] = page.split("<title>2026-10-13: inconclusive, not measured</title>");
-expect(markAfterTooltip).toMatch(/^<text[^>]*>\?<\/text><\/g>/);
+    expect(markAfterTooltip).toMatch(/^<text[^>]*>\?<\/text><\/g>/);
     expect(page).not.toMatch(/NaN|Infinity|<script/);
   });
 
@@ -106,7 +107,8 @@ expect(markAfterTooltip).toMatch(/^<text[^>]*>\?<\/text><\/g>/);
     expect(renderHistoryPage(trends, new Date())).not.toMatch(/NaN|Infinity|undefined/);
   });
 
-  test("metrics escape labels, omit what is unknown, and drop a retired version", async () => { const metrics = await  renderMetrics(
+  test("metrics escape labels, omit what is unknown, and drop a retired version", async () => {
+    const metrics = await renderMetrics(
       trendsOf([
         night(0, { programs: "retired" }),
         night(9, { runbook: { ...RUNBOOK, file: 'a"\n' }, lostWrites: null }),

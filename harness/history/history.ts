@@ -32,17 +32,19 @@ export function findRecoveryTimeShifts(mediansMs: readonly number[]): readonly R
   const changes: RecoveryTimeShift[] = [];
   let baselineStart = 0;
 
-for (let night = 0; night < mediansMs.length; night++) {
+  for (let night = 0; night < mediansMs.length; night++) {
     const nightsMs = mediansMs.slice(baselineStart, night + 1).slice(-ALARM.recentNights - ALARM.baselineNights);
     const baseline = nightsMs.slice(0, -ALARM.recentNights);
-const recentNightsMs = nightsMs.slice(-ALARM.recentNights);
+    const recentNightsMs = nightsMs.slice(-ALARM.recentNights);
     if (mannWhitneyPValue(baseline, recentNightsMs) > ALARM.falseAlarmRate) continue;
+
     const oldMs = medianWithCi(baseline).median;
-const newMs = medianWithCi(recentNightsMs).median;
+    const newMs = medianWithCi(recentNightsMs).median;
     if (Math.abs(newMs - oldMs) < ALARM.minShift * oldMs) continue;
     changes.push({ night, oldMs, newMs });
     baselineStart = night + 1;
   }
+
   return changes;
 }
 
@@ -69,6 +71,7 @@ export function trendsOf(records: readonly RunRecord[]): readonly Trend[] {
   );
   const severityRank = ({ failingSince, last }: Trend): number =>
     OUTCOMES_WORST_FIRST.findIndex((outcome) => outcome === (failingSince ?? last).outcome);
+
   return [...runsByConfiguration.values()]
     .flatMap(splitConcurrentVersions)
     .map(trendOf)
@@ -87,7 +90,7 @@ function trendOf(runs: readonly RunRecord[]): Trend {
   const validRuns = runs.filter(hasVerdict);
   const lastPassIndex = validRuns.findLastIndex(({ outcome }) => outcome === "passed");
 
-// Use one median per night, because runs of the same night share a host and are not independent.
+  // Use one median per night, because runs of the same night share a host and are not independent.
   const timedRuns = validRuns.filter((run) => recoveryMsOf(run) !== null);
   const nights = [...Map.groupBy(timedRuns, dayOf)];
   const mediansMs = nights.map(
@@ -95,12 +98,13 @@ function trendOf(runs: readonly RunRecord[]): Trend {
   );
   const change = findRecoveryTimeShifts(mediansMs).at(-1);
   const firstNightSinceChange = change === undefined ? 0 : change.night + 1 - ALARM.recentNights;
+
   return {
     runs,
     last: runs.reduce((_, run) => run),
     lastValid: validRuns.at(-1),
     failingSince: validRuns[lastPassIndex + 1],
-flaky: countFlips(validRuns),
+    flaky: countFlips(validRuns),
     recoveryMs: medianWithCi(mediansMs.slice(firstNightSinceChange).slice(-ALARM.baselineNights)),
     change: change && { ...change, day: nights[change.night]?.[0] ?? "" },
   };

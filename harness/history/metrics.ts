@@ -18,8 +18,12 @@ export async function renderMetrics(trends: readonly Trend[]): Promise<string> {
   const failing = gauge("failing", "1 if the last valid run failed.");
   const recovery = gauge("recovery_seconds", "Recovery time of the last valid run. Absent if it was not measured.");
   const lostWrites = gauge("lost_writes", "Acknowledged writes that the last valid run lost.");
+
   // Export a timestamp and not an age, because an age would go stale once the drills stop running.
-  const lastValidStart = gauge("last_valid_timestamp_seconds", "Start of the last run that passed or failed, or 0. Subtract it from time() for its age.");
+  const lastValidStart = gauge(
+    "last_valid_timestamp_seconds",
+    "Start of the last run that passed or failed, or 0. Subtract it from time() for its age.",
+  );
 
   for (const { failingSince, last, lastValid } of trends) {
     if (isSuperseded(last, trends)) continue;

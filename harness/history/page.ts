@@ -10,20 +10,20 @@ import { drawChart, drawSparkline } from "./chart.ts";
 /** How many runs the page shows per drill: three months of nightly runs. */
 const RUNS_SHOWN = 90;
 
-
 /** Renders the trends of all drills as one self-contained HTML page. */
 export function renderHistoryPage(trends: readonly Trend[], now: Date): string {
   const countOf = (outcome: string): number => trends.filter((trend) => stateOf(trend).outcome === outcome).length;
   const undecided = trends.length - countOf("passed") - countOf("failed");
   const undecidedNote = undecided > 0 ? `, ${undecided} undecided` : "";
-const title = `Drill history: ${countOf("failed")} of ${trends.length} failing${undecidedNote}`;
- 
+  const title = `Drill history: ${countOf("failed")} of ${trends.length} failing${undecidedNote}`;
+
   const columns = ["drill", "state", "since", "recovery time", "trend", "last run"];
   const rows = trends.map((trend, index) => {
     const { drillId } = trend.last;
     const isAmbiguous = trends.some((other) => other !== trend && other.last.drillId === drillId);
     return [h("a", { href: `#drill-${index}` }, isAmbiguous ? nameOf(trend.last) : drillId), ...overviewCells(trend)];
   });
+
   return renderDocument({
     title,
     main: [
@@ -79,16 +79,12 @@ function drillSection(trend: Trend, id: string, now: Date): Element {
     const text = describeChange(runs[index - 1] ?? run, run);
     return text === "" ? [] : { run, text };
   });
+
   const changedRuns = changes.map(({ run }) => run);
 
-return h("section", { id }, [
+  return h("section", { id }, [
     h("h2", [html.outcomeChip(stateOf(trend).outcome), " ", nameOf(trend.last)]),
-    h(
-      ".plot",
-      drawChart(
-        runs, changedRuns
-      ),
-    ),
+    h(".plot", drawChart(runs, changedRuns)),
     h("p.legend.note", [
       h("span.good", "● passed"),
       h("span.bad", "✕ failed"),
@@ -110,4 +106,3 @@ function describeChange(before: RunRecord, run: RunRecord): string {
   if (before.programs !== run.programs) changes.push(`${before.programs} became ${run.programs}`);
   return changes.join("; ");
 }
-

@@ -42,11 +42,14 @@ export function factRows(trend: Trend, now: Date): [label: string, value: string
     const alertWait = seconds(last.alertWaitMs ?? 0);
     facts.set("time by part", `Drillbook's wait for the alert ${alertWait}; runbook ${seconds(last.runbookMs)}`);
   }
+
   facts.set("data", describeData(last));
   facts.set("last valid run", lastValid ? describeAge(lastValid, now) : "never");
 
   if (!Number.isNaN(recoveryMs.median)) facts.set("median recovery", describeMedian(recoveryMs));
-  if (flaky.of > 0) facts.set("flakiness", `the verdict flipped in ${flaky.flips} of ${flaky.of} reruns of an unchanged runbook`);
+  if (flaky.of > 0) {
+    facts.set("flakiness", `the verdict flipped in ${flaky.flips} of ${flaky.of} reruns of an unchanged runbook`);
+  }
 
   return [...facts];
 }
@@ -64,11 +67,8 @@ function describeMedian({ high, low, median }: Trend["recoveryMs"]): string {
 /** Renders the trends as text for the terminal. */
 export function renderHistory(trends: readonly Trend[], now: Date): string {
   const blocks = trends.map((trend) => {
-const rows = factRows(trend, now).map(([label, value]) => `  ${label.padEnd(17)}${value}`);
-return [nameOf(trend.last), ...rows].join("\n");
-});
+    const rows = factRows(trend, now).map(([label, value]) => `  ${label.padEnd(17)}${value}`);
+    return [nameOf(trend.last), ...rows].join("\n");
+  });
   return `${[...blocks, CHANGE_DETECTION_NOTE].join("\n\n")}\n`;
 }
-
-
-

@@ -53,39 +53,41 @@ export function decideRto(results: readonly DrillResult[], { objectiveMs, percen
   if (results.some((run) => run.outcome === "failed" && run.fault.injectedAtMs === null)) {
     const statement = "The runbook failed before the fault, so no recovery was measured.";
     return { outcome: "failed", isFinal: true, statement, facts: [] };
-}
+  }
 
-const validRuns = results.filter((run) => isValidFor(run, objectiveMs));
+  const validRuns = results.filter((run) => isValidFor(run, objectiveMs));
   const times = validRuns.map(totalRecoveryMs);
   const missedCount = times.filter((ms) => ms > objectiveMs).length;
   const slowRunCount = results.filter(
     (run) => !validRuns.includes(run) && run.fault.proof === "confirmed" && totalRecoveryMs(run) > objectiveMs,
   ).length;
   const sampleSize = times.length + slowRunCount;
-  
-const chanceOfAtMostMisses = (missCount: number): number => binomialCdf(missCount, runs, 1 - percentile / 100);
+
+  const chanceOfAtMostMisses = (missCount: number): number => binomialCdf(missCount, runs, 1 - percentile / 100);
   const isClaimProven = sampleSize >= runs && chanceOfAtMostMisses(missedCount + slowRunCount) <= ALPHA;
   const isClaimRefuted = 1 - chanceOfAtMostMisses(missedCount - 1) <= ALPHA;
-  
-const claimText = `${percentile} % of recoveries succeed within ${objectiveMs / 1000} s`;
-let outcome: RtoDecision["outcome"] = "inconclusive";
-let statement = `These runs neither prove nor refute that ${claimText}.`;
-if (isClaimProven) {
-outcome = "passed";
-statement = `With 95 % confidence, at least ${claimText}.`;
-} else if (isClaimRefuted) {
-outcome = "failed";
-statement = `With 95 % confidence, fewer than ${claimText}.`;
-}
 
-return {
-outcome,
-isFinal: isClaimRefuted || sampleSize >= runs || results.length - sampleSize >= runs,
-statement,
+  const claimText = `${percentile} % of recoveries succeed within ${objectiveMs / 1000} s`;
+  let outcome: RtoDecision["outcome"] = "inconclusive";
+  let statement = `These runs neither prove nor refute that ${claimText}.`;
+  if (isClaimProven) {
+    outcome = "passed";
+    statement = `With 95 % confidence, at least ${claimText}.`;
+  } else if (isClaimRefuted) {
+    outcome = "failed";
+    statement = `With 95 % confidence, fewer than ${claimText}.`;
+  }
+
+  return {
+    outcome,
+    isFinal: isClaimRefuted || sampleSize >= runs || results.length - sampleSize >= runs,
+    statement,
     facts: [
       ["runs", `${runs} planned; ${times.length - missedCount} met the objective, ${missedCount} missed it or failed`],
       ["invalid runs", `${results.length - times.length}, of which ${slowRunCount} were slow and count against a pass`],
-      ...measuredFacts(results, validRuns)]};
+      ...measuredFacts(results, validRuns),
+    ],
+  };
 }
 
 function measuredFacts(results: readonly DrillResult[], validRuns: readonly DrillResult[]): RtoDecision["facts"] {
@@ -98,12 +100,14 @@ function measuredFacts(results: readonly DrillResult[], validRuns: readonly Dril
     return Number.isNaN(median) ? "none" : seconds(median);
   };
 
-return [["median recovery", formatTime(medianWithCi(times).median)],
-      ["longest recovery", formatTime(Math.max(...times))],
-      ["wait for alert", `${medianOf("alertWaitMs")} (median); Drillbook's own, and yours may take longer`],
-      ["runbook time", `${medianOf("runbookMs")} (median)`],
-      ["data", results[0] === undefined ? "not known" : describeData(runRecord(results[0]))],
-      ["most lost writes", count(lostWriteCounts.length === 0 ? null : Math.max(...lostWriteCounts))]];
+  return [
+    ["median recovery", formatTime(medianWithCi(times).median)],
+    ["longest recovery", formatTime(Math.max(...times))],
+    ["wait for alert", `${medianOf("alertWaitMs")} (median); Drillbook's own, and yours may take longer`],
+    ["runbook time", `${medianOf("runbookMs")} (median)`],
+    ["data", results[0] === undefined ? "not known" : describeData(runRecord(results[0]))],
+    ["most lost writes", count(lostWriteCounts.length === 0 ? null : Math.max(...lostWriteCounts))],
+  ];
 }
 
 const LIMITATIONS = [
@@ -122,16 +126,13 @@ export function renderRtoPage(
   const { assumedReactionMs, drillId, environment, fault, measurements, runbook } = firstRun;
   const { cpus, drillbook, isolation, memoryBytes, os } = environment;
   const title = `Recovery time objective: ${firstRun.title}`;
-  
-const exceptions = header.runbook?.plan?.exceptions.map(({ how, line }) => `line ${line} ${how}`) ?? [];
-const conditions = html.terms([
+
+  const exceptions = header.runbook?.plan?.exceptions.map(({ how, line }) => `line ${line} ${how}`) ?? [];
+  const conditions = html.terms([
     ["drill", `${drillId}, ${runRecord(firstRun).programs}, seeds ${firstRun.seed} to ${lastRun.seed}`],
     ["fault", fault.effect],
     ["runbook", runbook === null ? "none: the cluster heals itself" : `${runbook.file}, SHA-256 ${runbook.sha256}`],
-    [
-      "not run as written",
-      exceptions.join(", ") || "nothing",
-    ],
+    ["not run as written", exceptions.join(", ") || "nothing"],
     ["measured", "from the fault until the cluster is steady again"],
     [
       "reaction time",
@@ -140,6 +141,7 @@ const conditions = html.terms([
     ["workload", `${count(measurements.writes.acknowledged)} acknowledged writes in the first run`],
     ["computer", `${os}, ${cpus} CPUs, ${Math.round(memoryBytes / 2 ** 30)} GiB, nodes in ${isolation}`],
   ]);
+
   const limitationItems = LIMITATIONS.map((limit) => h("li", limit));
   return renderDocument({
     title,

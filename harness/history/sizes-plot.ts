@@ -48,8 +48,11 @@ export function renderSizesPlot(sizes: readonly PlottedSize[], objectiveMs: numb
     label(AREA.right, LEGEND_TOP, `objective: ${objectiveMs / 1000} s`, "end", COLORS.objective),
   ];
 
-  const plot = s("svg", { xmlns: "http://www.w3.org/2000/svg", viewBox: `0 0 ${WIDTH} ${HEIGHT}`, fontFamily: "sans-serif", fontSize: 12 },
-    [s("rect", { width: WIDTH, height: HEIGHT, fill: "white" }), ...axes, ...series, ...legend]);
+  const plot = s(
+    "svg",
+    { xmlns: "http://www.w3.org/2000/svg", viewBox: `0 0 ${WIDTH} ${HEIGHT}`, fontFamily: "sans-serif", fontSize: 12 },
+    [s("rect", { width: WIDTH, height: HEIGHT, fill: "white" }), ...axes, ...series, ...legend],
+  );
   return `${toHtml(plot, { space: "svg" })}\n`;
 }
 

@@ -34,16 +34,22 @@ export function renderSizes(
 ): { readonly outcome: Point["outcome"]; readonly markdown: string; readonly svg: string } {
   const points = samples.map((sample) => pointOf(sample, objectiveMs)).sort((a, b) => a.gigabytes - b.gigabytes);
   const table = tableOf(points);
-const sentences = [...conclusionOf(points, objectiveMs), ...points.flatMap((point) => breaksAt(point, points))];
+  const sentences = [...conclusionOf(points, objectiveMs), ...points.flatMap((point) => breaksAt(point, points))];
   const note = "Recovery is the range of all runs, and no confidence interval. The other times are medians.";
   return {
     outcome: worstOutcome(points.map(({ outcome }) => outcome)) as Point["outcome"],
     markdown: `${[...sentences.map(mdEscape), table.join("\n"), note].join("\n\n")}\n`,
-    svg: renderSizesPlot(points, objectiveMs) }; }
+    svg: renderSizesPlot(points, objectiveMs),
+  };
+}
 
 function tableOf(points: readonly Point[]): readonly string[] {
   const row = (label: string, cell: (point: Point) => string): string[] => [label, ...points.map(cell)];
-  const medianRow = (label: string, format: (value: number) => string, read: (result: DrillResult) => number | null | undefined): string[] =>
+  const medianRow = (
+    label: string,
+    format: (value: number) => string,
+    read: (result: DrillResult) => number | null | undefined,
+  ): string[] =>
     row(label, ({ results }) => {
       const values = results.flatMap((result) => read(result) ?? []);
       return values.length === 0 ? "" : format(medianWithCi(values).median);
@@ -91,9 +97,9 @@ function pointOf(sample: SizeSample, objectiveMs: number): Point {
     ...results.map((run) => (run.measurements.recoveryTimeMs.low ?? 0) + (run.assumedReactionMs ?? 0)),
   );
   const point = { ...sample, results, lowMs, highMs };
-if (highMs > objectiveMs) return { ...point, outcome: "failed" };
+  if (highMs > objectiveMs) return { ...point, outcome: "failed" };
 
-// As in `decideRto`, a slow run without a verdict counts against a pass.
+  // As in `decideRto`, a slow run without a verdict counts against a pass.
   const isMet =
     results.length > 0 && all.every((run) => run.fault.proof !== "confirmed" || totalRecoveryMs(run) <= objectiveMs);
   return { ...point, outcome: isMet ? "passed" : "inconclusive" };
@@ -102,11 +108,12 @@ if (highMs > objectiveMs) return { ...point, outcome: "failed" };
 /** The size at which the line through the slowest runs of the smallest and the largest size reaches the objective. */
 function extrapolate(points: readonly Point[], objectiveMs: number): number | null {
   const first = points[0];
-const last = points.at(-1);
-if (!first || !last || points.some(({ outcome }) => outcome !== "passed")) return null;
+  const last = points.at(-1);
+  if (!first || !last || points.some(({ outcome }) => outcome !== "passed")) return null;
 
-// If the ranges overlap, or are those of single runs, the slope may be noise.
-if (last.lowMs <= first.highMs || first.results.length < 2 || last.results.length < 2) return null;
+  // If the ranges overlap, or are those of single runs, the slope may be noise.
+  if (last.lowMs <= first.highMs || first.results.length < 2 || last.results.length < 2) return null;
+
   const msPerGigabyte = (last.highMs - first.highMs) / (last.gigabytes - first.gigabytes);
   return last.gigabytes + (objectiveMs - last.highMs) / msPerGigabyte;
 }
@@ -116,12 +123,17 @@ function conclusionOf(points: readonly Point[], objectiveMs: number): readonly s
   const held = points.slice(0, next && points.indexOf(next)).at(-1);
   const objective = `The objective of ${objectiveMs / 1000} s`;
   const reach = extrapolate(points, objectiveMs);
-  
-const sentences: string[] = [];
-if (held) sentences.push(`${objective} held in every run up to ${held.gigabytes} GB.`);
-if (next) sentences.push(`${objective} is ${next.outcome === "failed" ? "missed" : "not decided"} at ${next.gigabytes} GB.`);
-if (reach !== null) sentences.push(`Extrapolated, not measured: it holds up to about ${Number(reach.toPrecision(2))} GB.`);
-return sentences;
+
+  const sentences: string[] = [];
+  if (held) sentences.push(`${objective} held in every run up to ${held.gigabytes} GB.`);
+  if (next) {
+    sentences.push(`${objective} is ${next.outcome === "failed" ? "missed" : "not decided"} at ${next.gigabytes} GB.`);
+  }
+  if (reach !== null) {
+    sentences.push(`Extrapolated, not measured: it holds up to about ${Number(reach.toPrecision(2))} GB.`);
+  }
+
+  return sentences;
 }
 
 /** Names the check or step that fails at this size. If a smaller size recovers, also a fixed wait at that step. */
@@ -132,25 +144,27 @@ function breaksAt({ gigabytes, runs }: Point, points: readonly Point[]): readonl
     const failure = runs.flatMap(({ result }) => result.findings).find(({ outcome }) => outcome === "failed");
     return failure ? [`At ${gigabytes} GB, check ${failure.checkId} failed: ${failure.summary}`] : [];
   }
+
   const place = `At ${gigabytes} GB, line ${step.line}`;
-  if (step.status === "timed-out")
+  if (step.status === "timed-out") {
     return [
       `${place} timed out after ${seconds((step.endMs ?? 0) - (step.startMs ?? 0))}. Set its timeout in the plan.`,
     ];
+  }
+
   const worksSmaller = points.some((other) => other.gigabytes < gigabytes && Number.isFinite(other.highMs));
   if (!worksSmaller) return [`${place} fails.`];
 
-const previousStep = steps[steps.indexOf(step) - 1];
-const hint = fixedWaitHint(step) ?? fixedWaitHint(previousStep) ?? "";
-return [`${place} fails, but not with less data.${hint}`];
+  const previousStep = steps[steps.indexOf(step) - 1];
+  const hint = fixedWaitHint(step) ?? fixedWaitHint(previousStep) ?? "";
+  return [`${place} fails, but not with less data.${hint}`];
 }
 
 function fixedWaitHint(step: StepEntry | undefined): string | undefined {
-const wait = step?.command?.match(FIXED_WAIT)?.[0];
-return wait && ` The fixed wait in line ${step?.line} may be too short: ${wait}.`;
+  const wait = step?.command?.match(FIXED_WAIT)?.[0];
+  return wait && ` The fixed wait in line ${step?.line} may be too short: ${wait}.`;
 }
 
 function hasFailed(step: StepEntry): boolean {
   return step.startMs !== null && !hasSucceeded(step);
 }
-

@@ -34,10 +34,10 @@ export function describeContributingSteps(differenceMs: number, pairs: readonly 
 
 /** Returns how each step's duration changed. Pairs steps by text first, since several steps share a name. */
 function stepDifferences({ base, head }: RunPair): readonly StepDifference[] {
-const removedSteps = new Set(stepDurationsOf(base));
-const addedSteps = new Set(stepDurationsOf(head));
+  const removedSteps = new Set(stepDurationsOf(base));
+  const addedSteps = new Set(stepDurationsOf(head));
 
-const differences: StepDifference[] = [];
+  const differences: StepDifference[] = [];
   for (const key of ["text", "id"] as const) {
     for (const step of addedSteps) {
       const baseStep = removedSteps.values().find((candidate) => candidate[key] === step[key]);
@@ -47,6 +47,7 @@ const differences: StepDifference[] = [];
       differences.push({ name: `Step ${step.id} on ${step.place}`, ms: step.ms - baseStep.ms });
     }
   }
+
   return [
     ...differences,
     ...addedSteps.values().map(({ id, ms, place }) => ({ name: `The new step ${id} on ${place}`, ms })),

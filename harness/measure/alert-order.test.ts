@@ -7,7 +7,8 @@ test("the alert counts from the earliest failure, although another thread record
   const ledger = healthyLedger();
   const plan = { ...ledger.header.plan, detection: { kind: "not-steady", unavailableForMs: 300 } } as const;
   const rule = alertRule(plan, entriesOf(ledger, "node"), { notBeforeMs: 0 });
-  for (const atMs of [11, 1, 100, 200, 305])
+  for (const atMs of [11, 1, 100, 200, 305]) {
     rule.observe({ kind: "service-probe", node: "n1", sentAtMs: atMs, atMs, ok: false, reason: "deadline" });
+  }
   expect(rule.firedAtMs()).toBe(305);
 });

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { entriesOf, healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { peerUrl } from "../../fixtures/ledgers/header.ts";
 import type { ClusterProbeEntry, DetectionPlan, LedgerEntry } from "../ledger/index.ts";
-import { alertRule } from "./steady.ts";
+import { alertRule } from "./alert.ts";
 
 const NODES = ["n1", "n2", "n3"];
 const PLACES = NODES.map((node) => ({ node, peerUrl: peerUrl(node), initialRole: "member" as const }));
@@ -88,8 +88,10 @@ describe("not-steady", () => {
   });
 
   test("fires when one member falters while the other does not serve again yet", () => {
-    const ok = (node: string, at: number): boolean =>
-      node === "n2" ? at < 500 || at > 1200 : node === "n3" ? at < 1000 : true;
+    const ok = (node: string, at: number): boolean => {
+      if (node === "n2") return at < 500 || at > 1200;
+      return node !== "n3" || at < 1000;
+    };
     expect(firedAt(UNSTEADY, probes(3000, ok))).toBe(1800);
   });
 

@@ -20,13 +20,15 @@ export function alertRule(
   { notBeforeMs }: { readonly notBeforeMs: number },
 ): AlertRule {
   const { detection } = plan;
-  if (detection.kind === "none")
+  if (detection.kind === "none") {
     return { observe: () => undefined, firedAtMs: () => null, description: detection.reason };
+  }
+
   // The alert compares the cluster with its original membership, since the runbook has not run yet.
   const steadyState = { voters: startingNodes(nodeInfos).length };
   const tracker = steadyTracker({ ...plan, steadyState }, nodeInfos, { notBeforeMs });
-  
-const alertsOnOutage = detection.kind === "no-member-serves";
+
+  const alertsOnOutage = detection.kind === "no-member-serves";
   const problem = alertsOnOutage ? "no member acknowledged a write" : "the cluster was not steady";
   let problemSinceMs = alertsOnOutage ? notBeforeMs : Infinity;
   let firedAtMs: number | null = null;
@@ -40,10 +42,11 @@ const alertsOnOutage = detection.kind === "no-member-serves";
       } else {
         tracker.observe(entry);
         if (entry.kind !== "service-probe" && entry.kind !== "cluster-probe") return;
+
         // Only failed probes raise this alert; missing or incomplete ones do not.
         const isFailing = tracker.endProblems(entry.atMs).ongoing.length > 0;
-// Keep the earliest time: test writes are sent from another thread, so entries can arrive out of order.
-problemSinceMs = isFailing ? Math.min(problemSinceMs, entry.atMs) : Infinity;
+        // Keep the earliest time: test writes are sent from another thread, so entries can arrive out of order.
+        problemSinceMs = isFailing ? Math.min(problemSinceMs, entry.atMs) : Infinity;
       }
       if (entry.atMs - problemSinceMs >= detection.unavailableForMs) firedAtMs ??= entry.atMs;
     },

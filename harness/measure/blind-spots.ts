@@ -31,6 +31,7 @@ export function loopLag(entries: readonly LedgerEntry[], loop: EntryOf<"loop-lag
     unmeasuredMs = Math.max(unmeasuredMs, entry.sinceMs - coveredUntilMs);
     coveredUntilMs = Math.max(coveredUntilMs, entry.atMs);
   }
+
   return { maxMs, unmeasuredMs: Math.max(unmeasuredMs, untilMs - coveredUntilMs) };
 }
 
@@ -53,6 +54,7 @@ export function longestProbeGap(
     if (entry.sentAtMs < span.fromMs || entry.sentAtMs > span.untilMs || isInconclusiveProbe(entry)) continue;
     sendTimesByNode.get(entry.kind === "service-probe" ? entry.node : null)?.push(entry.sentAtMs);
   }
+
   let longestGap: ProbeGap = { longestMs: 0, node: null };
   for (const [node, sentAtMs] of sendTimesByNode) {
     const { periodMs } = node === null ? plan.clusterProbe : plan.serviceProbe;
@@ -63,5 +65,6 @@ export function longestProbeGap(
       lastProbeMs = nextProbeMs;
     }
   }
+
   return longestGap;
 }

@@ -1,6 +1,14 @@
 /** Evaluates polls of the members' statuses. The running drill and the later checks share this code, so they agree. */
 import { plural } from "../core/index.ts";
-import { entriesOf, type ClusterProbeEntry, type EntryOf, type Ledger, type MemberStatus, type SteadyStatePlan, type UnsupportedFeatures } from "../ledger/index.ts";
+import {
+  entriesOf,
+  type ClusterProbeEntry,
+  type EntryOf,
+  type Ledger,
+  type MemberStatus,
+  type SteadyStatePlan,
+  type UnsupportedFeatures,
+} from "../ledger/index.ts";
 
 export interface ClusterExpectation extends SteadyStatePlan {
   readonly nodes: readonly string[];
@@ -14,26 +22,33 @@ export function clusterProblems(probe: ClusterProbeEntry, expected: ClusterExpec
   const replies: MemberStatus[] = [];
   for (const node of expected.nodes) {
     const status = statuses.get(node);
-    if (status?.answered === true) { replies.push(status); } else {
-const reason = status?.reason ?? null;
-problems.push(reason === null ? `${node} does not answer` : `${node} does not answer: ${reason}`);
-}
+    if (status?.answered === true) {
+      replies.push(status);
+    } else {
+      const reason = status?.reason ?? null;
+      problems.push(reason === null ? `${node} does not answer` : `${node} does not answer: ${reason}`);
+    }
   }
+
   for (const status of probe.statuses) {
-    if (status.answered && !expected.nodes.includes(status.node))
+    if (status.answered && !expected.nodes.includes(status.node)) {
       problems.push(`${status.node} answers but is not a member`);
+    }
   }
   if (replies.length === 0) return problems;
+
   for (const status of replies) problems.push(...statusProblems(status, expected));
   const memberCount = Math.max(...replies.map((status) => status.members?.length ?? 0));
-  if (memberCount > expected.nodes.length)
+  if (memberCount > expected.nodes.length) {
     problems.push(`${plural(memberCount - expected.nodes.length, "listed member")} without a node`);
+  }
+
   return [...problems, ...disagreements(replies)];
 }
 
 function disagreements(replies: readonly MemberStatus[]): readonly string[] {
-const problems: string[] = [];
-if (!allEqual(replies.map((status) => status.clusterId))) problems.push("members report different cluster ids");
+  const problems: string[] = [];
+  if (!allEqual(replies.map((status) => status.clusterId))) problems.push("members report different cluster ids");
   if (!allEqual(replies.map(memberListText))) problems.push("members have different member lists");
   if (!allEqual(replies.map((status) => status.leaderId))) problems.push("members name different leaders");
   const ids = replies.map((status) => status.memberId).filter((id) => id !== null);
@@ -46,11 +61,12 @@ if (!allEqual(replies.map((status) => status.clusterId))) problems.push("members
 export function missingFields(probe: ClusterProbeEntry, { unsupported, nodes }: ClusterExpectation): readonly string[] {
   return probe.statuses.flatMap((status) => {
     if (!status.answered || !nodes.includes(status.node)) return [];
+
     const unreportedFields: string[] = [];
-if (status.clusterId === null && unsupported["cluster-id"] === undefined) unreportedFields.push("its cluster id");
-if (status.memberId === null) unreportedFields.push("its own id");
-if (status.alarms === null && unsupported.alarms === undefined) unreportedFields.push("its alarms");
-if (status.members === null) unreportedFields.push("its member list");
+    if (status.clusterId === null && unsupported["cluster-id"] === undefined) unreportedFields.push("its cluster id");
+    if (status.memberId === null) unreportedFields.push("its own id");
+    if (status.alarms === null && unsupported.alarms === undefined) unreportedFields.push("its alarms");
+    if (status.members === null) unreportedFields.push("its member list");
     return unreportedFields.map((field) => `${status.node} does not report ${field}`);
   });
 }
@@ -74,21 +90,26 @@ function statusProblems(status: MemberStatus, { unsupported, voters }: ClusterEx
   // A member reports its leader together with its ids. If the ids are missing too, the status is just incomplete.
   const hasClusterId = status.clusterId !== null || unsupported["cluster-id"] !== undefined;
   if (status.leaderId === null && hasClusterId && status.memberId !== null) problems.push(`${node} has no leader`);
-  if (status.alarms !== null && status.alarms.length > 0)
+  if (status.alarms !== null && status.alarms.length > 0) {
     problems.push(`${node} has alarms: ${status.alarms.join(", ")}`);
+  }
   if (members === null) return problems;
   if (members.length !== voters) problems.push(`${node} lists ${members.length} members, not ${voters}`);
   const learners = members.filter((member) => member.isLearner);
   if (learners.length > 0) problems.push(`${node} lists ${plural(learners.length, "learner")}`);
   const storeHasMemberNames = unsupported["member-names"] === undefined;
   const neverStarted = members.filter((member) => storeHasMemberNames && member.name === "");
-  if (neverStarted.length > 0)
+  if (neverStarted.length > 0) {
     problems.push(`${node} lists ${plural(neverStarted.length, "member")} that never started`);
+  }
+
   const ids = new Set(members.map((member) => member.memberId));
   if (ids.size !== members.length) problems.push(`${node} lists the same member id twice`);
   if (status.memberId !== null && !ids.has(status.memberId)) problems.push(`${node} is not in its own member list`);
-  if (status.leaderId !== null && !ids.has(status.leaderId))
+  if (status.leaderId !== null && !ids.has(status.leaderId)) {
     problems.push(`the leader that ${node} names is not in its list`);
+  }
+
   return problems;
 }
 
@@ -136,6 +157,7 @@ export function memberNodes(
 ): readonly string[] | null {
   const listedMembers = statuses.flatMap((status) => (status.answered ? (status.members ?? []) : []));
   if (listedMembers.length === 0) return null;
+
   const urls = new Set(listedMembers.flatMap((member) => member.peerUrls));
   const ids = new Set(listedMembers.map((member) => member.memberId));
   const memberIdByNode = new Map(statuses.map((status) => [status.node, status.memberId]));
@@ -143,11 +165,3 @@ export function memberNodes(
     .filter(({ node, peerUrl }) => urls.has(peerUrl) || ids.has(memberIdByNode.get(node) ?? ""))
     .map((info) => info.node);
 }
-
-
-
-
-
-
-
-

@@ -55,10 +55,12 @@ function checkCommand(
   const programs = results.runbook?.programs ?? [];
   const calledProgram = programs.find(({ name }) => name === command.program);
   if (calledProgram === undefined) return;
+
   const { name: program, style } = calledProgram;
-  
-const commandHelp = style === "subcommands" ? subcommandHelp() : helpOf([]);
+
+  const commandHelp = style === "subcommands" ? subcommandHelp() : helpOf([]);
   if (commandHelp === null) return;
+
   for (const word of command.words) {
     if (word === "--") break;
     if (/^-./.test(word)) checkFlag(flagNameOf(word, style), commandHelp);
@@ -73,20 +75,24 @@ const commandHelp = style === "subcommands" ? subcommandHelp() : helpOf([]);
       if (word.startsWith("-")) {
         const flag = lookUpFlag(flagNameOf(word, style), path, help);
         if (flag === null) return null;
+
         const hasInlineValue = /=|^-[A-Za-z]./.test(word);
         if (flag !== "unknown" && flag.takesValue && !hasInlineValue) index++;
         continue;
       }
-      if (word.includes(EXPANSION_MARK))
+      if (word.includes(EXPANSION_MARK)) {
         return addNote("open", `not read: the subcommand ${word} depends on shell expansion`);
+      }
+
       const parentHelp = help;
       path.push(word);
       help = helpOf(path);
-      if (help !== null && !isHelpFor(help, path))
+      if (help !== null && !isHelpFor(help, path)) {
         return addNote(
           "unknown",
           `${program} knows no subcommand "${path.join(" ")}": ${suggestFix(path, parentHelp)}`,
         );
+      }
     }
     if (help?.deprecated) addNote("deprecated", help.deprecated);
     return help?.path === null ? addNote("open", `${program} printed no usage`) : help;
@@ -94,11 +100,13 @@ const commandHelp = style === "subcommands" ? subcommandHelp() : helpOf([]);
 
   function suggestFix(path: readonly string[], parentHelp: ProgramHelp): string {
     const otherPrograms = programs.filter((other) => other.name !== program && other.style === "subcommands");
-const otherCommands = otherPrograms.filter(({ name }) => isHelpFor(helpOf(path, name), path)).map(({ name }) => [name, ...path].join(" "));
-if (otherCommands.length > 0) return `use ${otherCommands.join(" or ")}`;
+    const otherCommands = otherPrograms
+      .filter(({ name }) => isHelpFor(helpOf(path, name), path))
+      .map(({ name }) => [name, ...path].join(" "));
+    if (otherCommands.length > 0) return `use ${otherCommands.join(" or ")}`;
 
-const names = parentHelp.subcommands.map((subcommand) => subcommand.split(" ").at(path.length > 1 ? -1 : 0));
-    return  `it knows ${unique(names).join(", ")}`;
+    const names = parentHelp.subcommands.map((subcommand) => subcommand.split(" ").at(path.length > 1 ? -1 : 0));
+    return `it knows ${unique(names).join(", ")}`;
   }
 
   function checkFlag(flag: string, help: ProgramHelp): void {
@@ -107,8 +115,10 @@ const names = parentHelp.subcommands.map((subcommand) => subcommand.split(" ").a
     if (flagInfo === "unknown") {
       const hint = stableFlagHint(flag, help) ?? similarFlagsHint(flag, help.flags);
       const subcommand = [program, ...(help.path ?? [])].join(" ");
-addNote("unknown", `${subcommand} knows no flag ${flag}${hint}`);
-    } else if (flagInfo?.deprecated) addNote("deprecated", `${flag}: ${flagInfo.deprecated}`);
+      addNote("unknown", `${subcommand} knows no flag ${flag}${hint}`);
+    } else if (flagInfo?.deprecated) {
+      addNote("deprecated", `${flag}: ${flagInfo.deprecated}`);
+    }
   }
 
   /** Looks up a flag. Help texts omit hidden and global flags, so an unlisted flag is tried on the program itself. */
@@ -116,11 +126,13 @@ addNote("unknown", `${subcommand} knows no flag ${flag}${hint}`);
     const listedFlag = help.flags.get(flag);
     if (listedFlag !== undefined) return listedFlag;
     if (flag.includes(EXPANSION_MARK)) return { takesValue: false, deprecated: null };
+
     // With Go's flag package, append `=` so that the flag does not take `--help` as its value.
     const args = style === "flags" ? [`${flag}=`, "--help"] : [...path, "--help", flag];
-const output = outputOf({ program, args });
+    const output = outputOf({ program, args });
     if (output === null) return null;
     if (/unknown (shorthand )?flag|flag provided but not defined/.test(output)) return "unknown";
+
     const deprecated = /^.*\bhas been deprecated\b.*$/m.exec(output)?.[0] ?? null;
     return { takesValue: /flag needs an argument/.test(output), deprecated };
   }
@@ -139,8 +151,8 @@ const output = outputOf({ program, args });
 
   function addNote(category: "unknown" | "deprecated" | "open", text: string): null {
     const notes = results[category];
-const isNew = !notes.some((note) => note.command === command && note.text === text);
-if (isNew) notes.push({ command, text });
+    const isNew = !notes.some((note) => note.command === command && note.text === text);
+    if (isNew) notes.push({ command, text });
     return null;
   }
 }

@@ -44,19 +44,21 @@ export function measureLoad(
   const measurePhase = (phase: LoadPhaseName): LoadMeasurement => {
     const metrics = new Map<string, { type: LoadMetricType; samples: LoadSample[] }>();
     let fromMs = Infinity;
-let untilMs = -Infinity;
+    let untilMs = -Infinity;
     for (const { metric, samples, type } of loadEntries) {
       const phaseSamples = samples.filter((sample) => phaseOf(sample) === phase);
       if (phaseSamples.length === 0) continue;
+
       const series = metrics.get(metric) ?? { type, samples: [] };
       metrics.set(metric, series);
       for (const sample of phaseSamples) {
         const [beganAtMs, atMs] = sample;
-series.samples.push(sample);
-fromMs = Math.min(fromMs, beganAtMs);
-untilMs = Math.max(untilMs, atMs);
+        series.samples.push(sample);
+        fromMs = Math.min(fromMs, beganAtMs);
+        untilMs = Math.max(untilMs, atMs);
       }
     }
+
     return { elapsedMs: Math.max(0, untilMs - fromMs), metrics };
   };
   return { before: measurePhase("before"), outage: measurePhase("outage"), after: measurePhase("after") };
@@ -64,13 +66,15 @@ untilMs = Math.max(untilMs, atMs);
 
 export function loadStatsPerPhase(entries: readonly LedgerEntry[], timeline: Timeline): readonly LoadPhase[] | null {
   if (!entries.some(({ kind }) => kind === "load" || kind === "load-ended")) return null;
+
   const loadByPhase = measureLoad(entries, timeline);
   return LOAD_PHASES.map((phase): LoadPhase => {
     const { metrics } = loadByPhase[phase];
     const valuesOf = (metric: string): readonly number[] =>
       (metrics.get(metric)?.samples ?? []).map(([, , value]) => value);
     const failureFlags = valuesOf(K6_FAIL_METRIC);
-const durationsMs = valuesOf(K6_SUCCESS_DURATION_METRIC);
+    const durationsMs = valuesOf(K6_SUCCESS_DURATION_METRIC);
+
     return {
       phase,
       requests: failureFlags.length,
@@ -111,8 +115,9 @@ const COMPARISON_BY_OPERATOR: Readonly<Record<string, (value: number, limit: num
  */
 export function parseThreshold(expression: string): ParsedThreshold | null {
   const [, aggregation = "", operator = "", limitText = ""] = THRESHOLD_PATTERN.exec(expression.trim()) ?? [];
-const percent = /^p\(([\d.]+)\)$/i.exec(aggregation)?.[1];
-if (percent === undefined && !NAMED_AGGREGATIONS.has(aggregation.toLowerCase())) return null;
+  const percent = /^p\(([\d.]+)\)$/i.exec(aggregation)?.[1];
+  if (percent === undefined && !NAMED_AGGREGATIONS.has(aggregation.toLowerCase())) return null;
+
   const compare = COMPARISON_BY_OPERATOR[operator];
   const limit = Number(limitText);
   if (compare === undefined || Number.isNaN(limit) || Number(percent ?? 0) > 100) return null;
@@ -126,6 +131,7 @@ if (percent === undefined && !NAMED_AGGREGATIONS.has(aggregation.toLowerCase()))
       if (aggregation === "min") return percentile(values, 0);
       if (aggregation === "max") return percentile(values, 100);
       if (aggregation === "value") return values.at(-1) ?? null;
+
       // A counter's rate is per second.
       return type === "counter" ? (mean(values) ?? 0) * (values.length / (elapsedMs / 1000)) : mean(values);
     },
@@ -142,6 +148,6 @@ function percentile(values: readonly number[], percent: number): number | null {
   const sortedValues = values.toSorted((a, b) => a - b);
   const rank = (percent / 100) * (sortedValues.length - 1);
   const low = sortedValues[Math.floor(rank)];
-const high = sortedValues[Math.ceil(rank)];
+  const high = sortedValues[Math.ceil(rank)];
   return low === undefined || high === undefined ? null : low + (high - low) * (rank - Math.floor(rank));
 }

@@ -61,7 +61,8 @@ describe("the members' nodes", () => {
   });
 
   test("are of all lists together, where they differ", () => {
-    const [one, other] = [look(["n1"], list("n1", "n2")), look(["n4"], list("n4"))];
+    const one = look(["n1"], list("n1", "n2"));
+    const other = look(["n4"], list("n4"));
     const statuses = one.statuses.map((status, index) =>
       status.answered ? status : (other.statuses[index] ?? status),
     );
@@ -106,7 +107,7 @@ describe("the steady-state rule", () => {
     seen: ClusterProbeEntry,
   ): LedgerEntry[] => {
     const all: LedgerEntry[] = [];
-    for (let at = fromMs; at < toMs; at += 100)
+    for (let at = fromMs; at < toMs; at += 100) {
       for (const { node } of PLACES) {
         const ok = serving.includes(node);
         all.push({
@@ -118,6 +119,7 @@ describe("the steady-state rule", () => {
           reason: ok ? null : "connect-refused",
         });
       }
+    }
     for (let at = fromMs; at < toMs; at += 250) all.push({ ...seen, atMs: at + 5, sentAtMs: at });
     return all.sort((a, b) => a.atMs - b.atMs);
   };

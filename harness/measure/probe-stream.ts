@@ -45,7 +45,7 @@ export class ProbeStream {
     } else if (sentAtMs > Math.max(sentAt(this.lastBad), sentAt(this.lastIncomplete))) {
       if (sentAtMs - sentAt(this.streak.at(-1) ?? null) > this.silentAfterMs) this.streak = [];
       const previousIndex = this.streak.findLastIndex((other) => other.sentAtMs <= sentAtMs);
-this.streak.splice(previousIndex + 1, 0, sample);
+      this.streak.splice(previousIndex + 1, 0, sample);
     }
   }
 
@@ -63,6 +63,7 @@ this.streak.splice(previousIndex + 1, 0, sample);
       const messages = isIncomplete ? this.lastIncomplete?.missing : this.lastBad?.errors;
       return messages ?? [`${this.name}: no probe has been answered`];
     }
+
     const isHealthyLongEnough = lastSample.atMs >= untilMs + this.probeTimeoutMs || untilMs === Infinity;
     return isHealthyLongEnough ? [] : [`${this.name}: good, but not for long enough yet`];
   }

@@ -54,6 +54,7 @@ function subcommandPathOf(usageLine: string): readonly string[] {
 function linesUnderHeading(lines: readonly string[], heading: RegExp): readonly string[] {
   return lines.flatMap((line, start) => {
     if (!heading.test(line)) return [];
+
     const laterLines = lines.slice(start + 1);
     const end = laterLines.findIndex((text) => text.trim() === "");
     return end === -1 ? laterLines : laterLines.slice(0, end);
@@ -89,8 +90,9 @@ function flagsOf(lines: readonly string[]): ReadonlyMap<string, FlagHelp> {
   const flags = new Map<string, FlagHelp>();
   for (const [index, line] of lines.entries()) {
     const flag = parseFlagLine(line);
-if (flag === undefined) continue;
-const { description, name, shortFlag, takesValue } = flag;
+    if (flag === undefined) continue;
+
+    const { description, name, shortFlag, takesValue } = flag;
     const nextLine = lines[index + 1] ?? "";
     const helpText = `${description} ${/^\s*-/.test(nextLine) ? "" : nextLine}`;
     const help: FlagHelp = {
@@ -100,6 +102,7 @@ const { description, name, shortFlag, takesValue } = flag;
     flags.set(`--${name}`, help);
     if (shortFlag !== undefined) flags.set(shortFlag, help);
   }
+
   return flags;
 }
 
@@ -110,6 +113,7 @@ export function stableFlagHint(flag: string, { flags, features }: ProgramHelp): 
   const stableFlag = flag.replace(/^--experimental-/, "--");
   if (stableFlag === flag) return null;
   if (flags.has(stableFlag)) return `: it is ${stableFlag} now`;
+
   const words = wordsOf(stableFlag).filter((word) => word !== "enable" && word !== "enabled");
   const featureGate = words.map((word) => `${word.slice(0, 1).toUpperCase()}${word.slice(1)}`).join("");
   return features.includes(featureGate) ? `: it is --feature-gates=${featureGate}=true now` : null;

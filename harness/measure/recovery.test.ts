@@ -13,7 +13,8 @@ import {
 import { RECOVERY_STEPS } from "../../fixtures/ledgers/world.ts";
 import type { LedgerEntry, OperationEntry } from "../ledger/index.ts";
 import { loopLag, measureRecovery, type Timeline } from "./index.ts";
-import { firstFailureAtMs as firstFailureIn, recoveryParts } from "./recovery.ts";
+import { firstFailureAtMs as firstFailureIn } from "./recovery.ts";
+import { recoveryParts } from "./timeline.ts";
 
 const healthy = healthyLedger();
 

@@ -7,8 +7,6 @@ import { recoveredAtMsOf, recoveryParts, toMicroseconds, type RecoveryPart, type
 
 const ms = z.number();
 
-
-
 export const RECOVERY_TIME = z.strictObject({
   /** The lower bound of the recovery time. Null if no fault was injected. */
   low: ms.nullable(),
@@ -100,7 +98,12 @@ function recoveryWithoutFault(ledger: Ledger): Recovery {
   };
 }
 
-function timelineOf(ledger: Ledger, waitEntries: readonly LedgerEntry[], injectedAtMs: number, status: SteadyStatus): Timeline {
+function timelineOf(
+  ledger: Ledger,
+  waitEntries: readonly LedgerEntry[],
+  injectedAtMs: number,
+  status: SteadyStatus,
+): Timeline {
   const faultEntries = waitEntries.filter((entry) => entry.kind === "fault");
   const runbookStartedAtMs = runbookEventAtMs(ledger, "started");
   const runbookEndedAtMs = runbookEventAtMs(ledger, "ended");
@@ -140,13 +143,13 @@ function newPodOf(
     .filter((entry) => entry.kind === "kubernetes-check")
     .filter(({ check }) => check === "new-pods-run" || check === "services-routed");
   if (tries.length === 0) return undefined;
+
   const successes = tries.filter(({ holds }) => holds === true);
   return {
     lowMs: tries.findLast(({ holds }) => holds === false)?.sentAtMs ?? -Infinity,
     highMs: successes[1]?.atMs ?? null,
   };
 }
-
 
 /** Whether this entry marks the start of the fault, from which the recovery time is measured. */
 export function isInjectionStart(entry: LedgerEntry): boolean {
@@ -172,12 +175,14 @@ export function firstFailureAtMs(
     if (!isFailure || entry.sentAtMs < injectedAtMs) continue;
     if (earliestSentAtMs === null || entry.sentAtMs < earliestSentAtMs) earliestSentAtMs = entry.sentAtMs;
   }
+
   return earliestSentAtMs;
 }
 
 /** Returns the time of the first successful write probe after an outage longer than the probe timeout. */
 function firstServiceAtMs(ledger: Ledger, entries: readonly LedgerEntry[], injectedAtMs: number): number | null {
   if (!entriesOf(ledger, "service-probe").some(({ atMs, ok }) => ok === true && atMs <= injectedAtMs)) return null;
+
   const { timeoutMs } = ledger.header.plan.serviceProbe;
   let lastServedAtMs = injectedAtMs;
   for (const entry of entries) {
@@ -185,16 +190,6 @@ function firstServiceAtMs(ledger: Ledger, entries: readonly LedgerEntry[], injec
     if (entry.atMs - lastServedAtMs > timeoutMs && entry.sentAtMs > lastServedAtMs) return entry.atMs;
     lastServedAtMs = Math.max(lastServedAtMs, entry.atMs);
   }
+
   return null;
 }
-
-
-
-
-
-
-
-
-
-
-

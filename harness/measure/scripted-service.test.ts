@@ -149,8 +149,9 @@ test("the interval holds the true value in every case, or claims no end", { time
       const { high, low, trueMs } = await play(one);
       cases++;
       expect(low).toBeLessThanOrEqual(trueMs + 0.001);
-      if (high === null) censored++;
-      else {
+      if (high === null) {
+        censored++;
+      } else {
         expect(high).toBeGreaterThanOrEqual(trueMs - 0.001);
         held++;
         // Nor is it true by being wide: a look of the slow grid, a probe of the fast one, and an answer.

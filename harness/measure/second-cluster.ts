@@ -24,8 +24,10 @@ export function secondClusterLedger({ entries, header, tornTail }: Ledger, check
   return {
     header: { ...header, plan: secondClusterPlan(header.plan, check) },
     entries: entries.flatMap((entry): readonly LedgerEntry[] => {
-      if (entry.kind === "second-cluster")
+      if (entry.kind === "second-cluster") {
         return entry.cluster === check.cluster && entry.entry.kind !== "process" ? [entry.entry] : [];
+      }
+
       const isShared = RUN_WIDE_ENTRY_KINDS.has(entry.kind) || (entry.kind === "fault" && entry.event === "injecting");
       return isShared ? [entry] : [];
     }),

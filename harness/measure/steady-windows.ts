@@ -13,11 +13,10 @@ export interface SteadyWindow {
 }
 
 /** Replays the probes from before the fault, and returns the steady state that they show for the initial members. */
-export const replayPreFaultProbes = memoize((ledger: Ledger) =>
-  {
-const injectionIndex = ledger.entries.findIndex(isInjectionStart);
-const voters = startingNodes(nodeInfosOf(ledger)).length;
-return steadyWindowUntil(ledger, injectionIndex, 0, voters);
+export const replayPreFaultProbes = memoize((ledger: Ledger) => {
+  const injectionIndex = ledger.entries.findIndex(isInjectionStart);
+  const voters = startingNodes(nodeInfosOf(ledger)).length;
+  return steadyWindowUntil(ledger, injectionIndex, 0, voters);
 });
 
 /** Evaluates the cluster's health after the fault, for the runs that omit the runbook and expect it to stay down. */
@@ -25,6 +24,7 @@ export function healthWithoutRunbook(ledger: Ledger): SteadyWindow | null {
   const index = ledger.entries.findIndex(isInjectionStart);
   const injection = ledger.entries[index];
   if (injection === undefined) return null;
+
   const endIndex = ledger.entries.findIndex((entry, position) => position > index && endsRecoveryWait(entry));
   return steadyWindowUntil(ledger, endIndex, injection.atMs);
 }
@@ -48,13 +48,15 @@ function steadyWindowUntil(ledger: Ledger, endIndex: number, notBeforeMs: number
   const endMs = (ledger.entries[endIndex] ?? entries.at(-1))?.atMs ?? notBeforeMs;
   const steadyState = { voters: voters ?? plan.steadyState.voters };
   const tracker = steadyTracker({ ...plan, steadyState }, nodeInfosOf(ledger), { notBeforeMs });
-  
-let wasSteady = false;
+
+  let wasSteady = false;
   for (const entry of entries) {
     tracker.observe(entry);
+
     // Only a cluster probe (a poll of all members' statuses) can confirm steady state, so check only after one.
     if (!wasSteady && entry.kind === "cluster-probe") wasSteady = tracker.status().isSteadyLongEnough;
   }
+
   const status = tracker.status();
   return { status, wasSteady: wasSteady || status.isSteadyLongEnough, endProblems: tracker.endProblems(endMs) };
 }

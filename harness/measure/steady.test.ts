@@ -133,14 +133,16 @@ describe("the hold", () => {
 
   test("a probe that proves nothing, since the harness stood still, neither breaks it nor carries it", () => {
     const asleep = (entry: LedgerEntry): LedgerEntry => {
-      if (entry.kind === "service-probe" && entry.node === "n2" && entry.sentAtMs >= 500 && entry.sentAtMs < 700)
+      if (entry.kind === "service-probe" && entry.node === "n2" && entry.sentAtMs >= 500 && entry.sentAtMs < 700) {
         return { ...entry, ok: null, reason: HARNESS_STALLED };
+      }
       const status = GOOD.statuses[0];
-      if (entry.kind === "cluster-probe" && entry.sentAtMs === 500 && status !== undefined)
+      if (entry.kind === "cluster-probe" && entry.sentAtMs === 500 && status !== undefined) {
         return {
           ...entry,
           statuses: [{ ...status, answered: false, reason: HARNESS_STALLED }, ...GOOD.statuses.slice(1)],
         };
+      }
       return entry;
     };
     expect(feed(tracker(), grid(0, 3000).map(asleep)).status()).toMatchObject({

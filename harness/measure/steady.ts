@@ -5,7 +5,6 @@ import {
   hashesAreComparable,
   memberNodes,
   missingFields,
-  
   startingNodes,
   type NodeInfo,
 } from "./cluster.ts";
@@ -72,12 +71,14 @@ export function steadyTracker(
 
   const steadySince = (): SteadyStatus["since"] => {
     if (members.length === 0 || streams.some((stream) => stream.streak.length === 0 || isSilent(stream))) return null;
+
     const highMs = Math.max(notBeforeMs, ...streams.map(({ streak }) => streak[0]?.atMs ?? notBeforeMs));
     return { lowMs: earliestSteadyAtMs(), highMs };
   };
 
   const addSample = (stream: ProbeStream | undefined, sample: ProbeSample): void => {
     if (stream === undefined || sample.sentAtMs < notBeforeMs) return;
+
     const isFailure = sample.errors.length > 0 && streams.includes(stream);
     if (isFailure && sample.sentAtMs >= (steadySince()?.highMs ?? Infinity)) laterOutages++;
     stream.add(sample);
@@ -91,101 +92,95 @@ export function steadyTracker(
   };
 
   function observeServiceProbe({ atMs, node, ok, reason, sentAtMs }: ServiceProbeEntry): void {
-const errors = ok === true ? [] : [`a write through ${node} was not acknowledged: ${reason ?? "?"}`];
-addSample(serviceStreams.get(node), { sentAtMs, atMs, errors, missing: [], hashesComparable: false });
-}
+    const errors = ok === true ? [] : [`a write through ${node} was not acknowledged: ${reason ?? "?"}`];
+    addSample(serviceStreams.get(node), { sentAtMs, atMs, errors, missing: [], hashesComparable: false });
+  }
 
-function observeClusterProbe(probe: ClusterProbeEntry): void {
-const reportedMembers = memberNodes(probe.statuses, nodeInfos);
-if (reportedMembers !== null && probe.sentAtMs >= notBeforeMs) {
-members = reportedMembers;
-streams = probeStreamsOf(members);
-}
-
-const nodes = reportedMembers ?? members;
-const expected = { ...plan.steadyState, unsupported, nodes };
-addSample(clusterProbes, {
-sentAtMs: probe.sentAtMs,
-atMs: probe.atMs,
-errors: clusterProblems(probe, expected),
-missing: missingFields(probe, expected),
-hashesComparable: hashesAreComparable(probe, nodes),
-});
-}
-
-function observe(entry: LedgerEntry): void {
-// Ignore a probe that the harness's own stall made unreliable.
-if (entry.kind === "operation" || isInconclusiveProbe(entry)) return;
-
-if (entry.kind === "service-probe") { observeServiceProbe(entry); }
-else if (entry.kind === "cluster-probe") { observeClusterProbe(entry); }
-else {
-const atMs = interventionAtMs(entry);
-if (atMs !== undefined) restartTrackingAt(atMs);
-}
-}
-
-function status(): SteadyStatus {
-      const steadyStart = steadySince();
-      const holdEndMs = steadyStart === null ? Infinity : steadyStart.highMs + plan.holdForMs;
-      const problems = streams.flatMap((stream) =>
-        isSilent(stream) ? [`${stream.name}: no probe result for too long`] : stream.problems(holdEndMs),
-      );
-      // Require one probe in which all members' data hashes match. Without hashes, the keys are compared later.
-      const hashesAgree =
-        unsupported["state-hash"] !== undefined || clusterProbes.streak.some((sample) => sample.hashesComparable);
-      if (problems.length === 0 && !hashesAgree) problems.push("the hashes of the members could not be compared yet");
-      return {
-        steady: steadyStart !== null,
-        since: steadyStart,
-        earliestSteadyAtMs: earliestSteadyAtMs(),
-        isSteadyLongEnough: steadyStart !== null && problems.length === 0,
-        problems: members.length === 0 ? ["no node is known"] : problems,
-        laterOutages,
-        sawFailedProbe: streams.some((stream) => stream.lastBad !== null),
-        lastErrors: streams.flatMap((stream) => stream.lastBad?.errors ?? []),
-      };
+  function observeClusterProbe(probe: ClusterProbeEntry): void {
+    const reportedMembers = memberNodes(probe.statuses, nodeInfos);
+    if (reportedMembers !== null && probe.sentAtMs >= notBeforeMs) {
+      members = reportedMembers;
+      streams = probeStreamsOf(members);
     }
 
-function endProblems(endMs: number): ProblemsAtEnd {
-const ongoing: string[] = [];
-const late: string[] = [];
+    const nodes = reportedMembers ?? members;
+    const expected = { ...plan.steadyState, unsupported, nodes };
+    addSample(clusterProbes, {
+      sentAtMs: probe.sentAtMs,
+      atMs: probe.atMs,
+      errors: clusterProblems(probe, expected),
+      missing: missingFields(probe, expected),
+      hashesComparable: hashesAreComparable(probe, nodes),
+    });
+  }
 
-for (const stream of streams) {
-const failure = stream.lastBad;
-const lastReplyMs = stream.lastProbeAtMs ?? notBeforeMs;
-if (failure === null || endMs - lastReplyMs > stream.silentAfterMs) continue;
+  function observe(entry: LedgerEntry): void {
+    // Ignore a probe that the harness's own stall made unreliable.
+    if (entry.kind === "operation" || isInconclusiveProbe(entry)) return;
 
-// If a later probe is incomplete, the cluster may have been healthy by then, so the failure may be over.
-const isOngoing = stream.streak.length === 0 && failure.sentAtMs > sentAt(stream.lastIncomplete);
-const isRecent = endMs - failure.sentAtMs <= plan.holdForMs + stream.probeTimeoutMs;
-if (isOngoing) ongoing.push(...failure.errors);
-if (isOngoing || isRecent) late.push(...failure.errors);
-}
+    if (entry.kind === "service-probe") {
+      observeServiceProbe(entry);
+    } else if (entry.kind === "cluster-probe") {
+      observeClusterProbe(entry);
+    } else {
+      const atMs = interventionAtMs(entry);
+      if (atMs !== undefined) restartTrackingAt(atMs);
+    }
+  }
 
-return { ongoing, late };
-}
+  function status(): SteadyStatus {
+    const steadyStart = steadySince();
+    const holdEndMs = steadyStart === null ? Infinity : steadyStart.highMs + plan.holdForMs;
+    const problems = streams.flatMap((stream) =>
+      isSilent(stream) ? [`${stream.name}: no probe result for too long`] : stream.problems(holdEndMs),
+    );
 
-return { observe, status, endProblems };
+    // Require one probe in which all members' data hashes match. Without hashes, the keys are compared later.
+    const hashesAgree =
+      unsupported["state-hash"] !== undefined || clusterProbes.streak.some((sample) => sample.hashesComparable);
+    if (problems.length === 0 && !hashesAgree) problems.push("the hashes of the members could not be compared yet");
+    return {
+      steady: steadyStart !== null,
+      since: steadyStart,
+      earliestSteadyAtMs: earliestSteadyAtMs(),
+      isSteadyLongEnough: steadyStart !== null && problems.length === 0,
+      problems: members.length === 0 ? ["no node is known"] : problems,
+      laterOutages,
+      sawFailedProbe: streams.some((stream) => stream.lastBad !== null),
+      lastErrors: streams.flatMap((stream) => stream.lastBad?.errors ?? []),
+    };
+  }
+
+  function endProblems(endMs: number): ProblemsAtEnd {
+    const ongoing: string[] = [];
+    const late: string[] = [];
+
+    for (const stream of streams) {
+      const failure = stream.lastBad;
+      const lastReplyMs = stream.lastProbeAtMs ?? notBeforeMs;
+      if (failure === null || endMs - lastReplyMs > stream.silentAfterMs) continue;
+
+      // If a later probe is incomplete, the cluster may have been healthy by then, so the failure may be over.
+      const isOngoing = stream.streak.length === 0 && failure.sentAtMs > sentAt(stream.lastIncomplete);
+      const isRecent = endMs - failure.sentAtMs <= plan.holdForMs + stream.probeTimeoutMs;
+      if (isOngoing) ongoing.push(...failure.errors);
+      if (isOngoing || isRecent) late.push(...failure.errors);
+    }
+
+    return { ongoing, late };
+  }
+
+  return { observe, status, endProblems };
 }
 
 /** When the runbook or the end of the fault changed the cluster. Undefined if the entry is no such change. */
 function interventionAtMs(entry: LedgerEntry): number | undefined {
-if (entry.kind === "step") {
-const hasRun = entry.status !== "skipped" && entry.status !== "not-chosen";
-return entry.mutates && hasRun ? (entry.endMs ?? entry.atMs) : undefined;
+  if (entry.kind === "step") {
+    const hasRun = entry.status !== "skipped" && entry.status !== "not-chosen";
+    return entry.mutates && hasRun ? (entry.endMs ?? entry.atMs) : undefined;
+  }
+
+  const endsFault = entry.kind === "fault" && (entry.event === "lifting" || entry.event === "lifted");
+  const isRunbookAction = entry.kind === "process" && entry.actor === "runbook" && entry.event !== "exited";
+  return endsFault || isRunbookAction ? entry.atMs : undefined;
 }
-
-const endsFault = entry.kind === "fault" && (entry.event === "lifting" || entry.event === "lifted");
-const isRunbookAction = entry.kind === "process" && entry.actor === "runbook" && entry.event !== "exited";
-return endsFault || isRunbookAction ? entry.atMs : undefined;
-}
-
-
-
-
-
-
-
-
-

@@ -42,8 +42,8 @@ export function timeSpent(
     (entry) => entry.kind === "runbook" && entry.part === "preparation" && entry.event === "ended",
   );
   const isSteadyAfterRestart = entries.some((entry) => entry.kind === "restart" && entry.event === "steady-again");
-  
-const spentUs = { runbook: 0, cluster: 0, waits: 0 };
+
+  const spentUs = { runbook: 0, cluster: 0, waits: 0 };
   for (const [index, { phase, atMs: fromMs }] of phases.entries()) {
     const untilMs = phases[index + 1]?.atMs ?? totalUs / 1000;
     const plannedWaitMs: Partial<Record<Phase, number>> = {
@@ -58,16 +58,17 @@ const spentUs = { runbook: 0, cluster: 0, waits: 0 };
       watches: plan.checks.find((check) => check.id === "watches-complete")?.deliverWithinMs ?? 0,
       "rolling-restart": isSteadyAfterRestart ? plan.holdForMs : 0,
     };
-    
-const stepsUs = stepTimeUs(steps, { fromMs, untilMs });
-const phaseUs = toMicroseconds(untilMs) - toMicroseconds(fromMs);
+
+    const stepsUs = stepTimeUs(steps, { fromMs, untilMs });
+    const phaseUs = toMicroseconds(untilMs) - toMicroseconds(fromMs);
     const waitsUs = Math.min(phaseUs, toMicroseconds(plannedWaitMs[phase] ?? 0));
     const runbookUs = Math.min(phaseUs - waitsUs, stepsUs);
-    
-spentUs.waits += waitsUs;
+
+    spentUs.waits += waitsUs;
     spentUs.runbook += runbookUs;
     if (PHASES_WAITING_FOR_CLUSTER.has(phase)) spentUs.cluster += phaseUs - waitsUs - runbookUs;
   }
+
   const { runbook, cluster, waits } = spentUs;
   const harness = totalUs - runbook - cluster - waits;
   return { runbook: runbook / 1000, cluster: cluster / 1000, waits: waits / 1000, harness: harness / 1000 };
@@ -81,5 +82,6 @@ function stepTimeUs(steps: readonly StepEntry[], { fromMs, untilMs }: Span): num
       totalUs += toMicroseconds(Math.min(endMs ?? atMs, untilMs)) - toMicroseconds(startMs);
     }
   }
+
   return totalUs;
 }

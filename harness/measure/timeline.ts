@@ -74,6 +74,7 @@ export function recoveryParts(timeline: Timeline, steps: readonly StepEntry[] = 
     });
     fromUs = untilUs;
   }
+
   return parts;
 }
 

@@ -96,7 +96,10 @@ test("what did not pass is in the message, and the same record gives the same fi
   const findings = [...others, { ...finding, outcome: "inconclusive" as const, summary: "nobody was asked" }];
   const result = sampleResult({ outcome: "inconclusive", findings, notes: ["a note"] });
   const { drill, writer } = written(result);
-  expect(drill.statusDetails.message).toMatch(/^inconclusive: A note\..*\ncheck \S+ inconclusive: nobody was asked$/);
+  expect(drill.statusDetails.message?.split("\n")).toEqual([
+    expect.stringMatching(/^inconclusive: A note\./),
+    expect.stringMatching(/^check \S+ inconclusive: nobody was asked$/),
+  ]);
   expect(written(result).writer).toEqual(writer);
 });
 

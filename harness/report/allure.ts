@@ -16,7 +16,8 @@ import { createStepResult, createTestResult, FileSystemWriter, md5, type Writer 
 import { OUTCOMES_WORST_FIRST, type Outcome } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import type { EnvironmentRecord, Ledger, StepEntry } from "../ledger/index.ts";
-import { stepOutcome, ciOutcome, type RunReport } from "./run-report.ts";
+import { stepOutcome } from "./steps.ts";
+import { ciOutcome, type RunReport } from "./run-report.ts";
 import { mdEscape } from "./markdown.ts";
 import { escapeControls, escapeLine, escapeOutput } from "./escape.ts";
 import { unwritableReportError } from "./files.ts";
@@ -87,13 +88,13 @@ function allureTestOfRun({ advice, logs, problems, remarks, result, summary, tip
   const { high } = measurements.recoveryTimeMs;
   const runDurationMs = Object.values(measurements.timeSpentMs).reduce((sum, ms) => sum + ms, 0);
   const versions = environment.programs.map(({ name, version }) => `${name} ${version}`).join(", ");
-  
-const problemLines = problems.map((problem) => `check ${problem.checkId} ${problem.outcome}: ${problem.summary}`);
-const reasons = [summary, ...advice, ...logs, ...remarks, ...tips, ...problemLines];
-const identity = { id: result.runId, name: allureTestNameOf(result) };
 
-return {
-...allureTestWithOutcome(identity, ciOutcome(result, result), reasons),
+  const problemLines = problems.map((problem) => `check ${problem.checkId} ${problem.outcome}: ${problem.summary}`);
+  const reasons = [summary, ...advice, ...logs, ...remarks, ...tips, ...problemLines];
+  const identity = { id: result.runId, name: allureTestNameOf(result) };
+
+  return {
+    ...allureTestWithOutcome(identity, ciOutcome(result, result), reasons),
     description: `${mdEscape(result.title)}. A pass proves ${mdEscape(result.proves)}.\n\n${mdEscape(summary)}`,
     start: toEpochMs(result, startMs),
     stop: toEpochMs(result, high === null ? runDurationMs : startMs + high),
@@ -135,18 +136,18 @@ function allureStep(entry: StepEntry, result: DrillResult): StepResult {
   const { ok, text } = stepOutcome(entry);
   const didRun = entry.status !== "skipped" && entry.status !== "not-chosen";
   const nodeNote = entry.node === null ? "" : ` on ${entry.node}`;
-const failureNote = ok ? "" : ` (${text})`;
+  const failureNote = ok ? "" : ` (${text})`;
 
-const step: StepResult = {
-...createStepResult(),
-name: escapeLine(`${entry.id}${nodeNote}${failureNote}`),
+  const step: StepResult = {
+    ...createStepResult(),
+    name: escapeLine(`${entry.id}${nodeNote}${failureNote}`),
     stage: Stage.FINISHED,
     status: didRun ? ALLURE_STATUS_BY_OUTCOME[ok ? "passed" : "failed"] : Status.SKIPPED,
     parameters: [{ name: "line", value: escapeLine(`${entry.file ?? result.runbook?.file}:${entry.line}`) }],
-    };
-if (entry.startMs !== null) step.start = toEpochMs(result, entry.startMs);
-if (entry.endMs !== null) step.stop = toEpochMs(result, entry.endMs);
-return step;
+  };
+  if (entry.startMs !== null) step.start = toEpochMs(result, entry.startMs);
+  if (entry.endMs !== null) step.stop = toEpochMs(result, entry.endMs);
+  return step;
 }
 
 function environmentInfo(environment: EnvironmentRecord): Record<string, string> {

@@ -19,14 +19,17 @@ export const OUTCOME_MEANING: Readonly<Record<Outcome | "skipped", string>> = {
 export function formatTimeSpent({ runbook, cluster, waits, harness }: TimeSpent): string {
   const totalMs = runbook + cluster + waits + harness;
   const percentOf = (ms: number): number => (totalMs === 0 ? 0 : Math.round((100 * ms) / totalMs));
-const parts = [
-{ label: "steps of the runbook", ms: runbook },
-{ label: "waiting for the cluster", ms: cluster },
-{ label: "waits (warm-up, alert, holds)", ms: waits },
-{ label: "Drillbook itself", ms: harness },
-];
+  const parts = [
+    { label: "steps of the runbook", ms: runbook },
+    { label: "waiting for the cluster", ms: cluster },
+    { label: "waits (warm-up, alert, holds)", ms: waits },
+    { label: "Drillbook itself", ms: harness },
+  ];
 
-return parts.toSorted((a, b) => b.ms - a.ms).map(({ label, ms }) => `${label} ${seconds(ms)} (${percentOf(ms)} %)`).join(", ");
+  return parts
+    .toSorted((a, b) => b.ms - a.ms)
+    .map(({ label, ms }) => `${label} ${seconds(ms)} (${percentOf(ms)} %)`)
+    .join(", ");
 }
 
 /** Formats the recovery time as an interval (rounded outward), as a single bound, or as "not measured". */
@@ -42,9 +45,11 @@ export function describeData({
   startBackup,
 }: Pick<RunRecord, "backupAgeMs" | "dataBytes" | "startBackup">): string {
   let text = typeof dataBytes === "number" ? formatBytes(dataBytes) : `size ${UNKNOWN_TEXT}`;
-if (startBackup) text += ` from ${startBackup.file} (${formatAge(startBackup.ageMs)} old, by ${startBackup.timeSource})`;
-if (typeof backupAgeMs === "number") text += `; the runbook's backup was ${formatAge(backupAgeMs)} old at the fault`;
-return text;
+  if (startBackup) {
+    text += ` from ${startBackup.file} (${formatAge(startBackup.ageMs)} old, by ${startBackup.timeSource})`;
+  }
+  if (typeof backupAgeMs === "number") text += `; the runbook's backup was ${formatAge(backupAgeMs)} old at the fault`;
+  return text;
 }
 
 /** Capitalizes the text and ends it with a full stop. Names such as `n1` and `etcd` keep their case. */
@@ -67,16 +72,16 @@ export function seconds(ms: number, rounding: Rounding = "nearest"): string {
 /** Formats an objective as a drill declares it, e.g. "90s" or "2m", without rounding. */
 export function formatLimit(ms: number): string {
   if (ms > 0 && ms % 3_600_000 === 0) return `${ms / 3_600_000}h`;
-if (ms > 0 && ms % 60_000 === 0) return `${ms / 60_000}m`;
-return `${ms / 1000}s`;
+  if (ms > 0 && ms % 60_000 === 0) return `${ms / 60_000}m`;
+  return `${ms / 1000}s`;
 }
 
 /** Formats a time like `seconds`, but without the unit. */
 export function unitlessSeconds(ms: number, rounding: Rounding = "nearest"): string {
   // toFixed(6) removes floating-point error, which could otherwise round 1.10 up to 1.11.
   const hundredths = Number((ms / 10).toFixed(6));
-const round = ROUNDING_FUNCTIONS[rounding];
-return (round(hundredths) / 100).toFixed(2);
+  const round = ROUNDING_FUNCTIONS[rounding];
+  return (round(hundredths) / 100).toFixed(2);
 }
 
 /** Formats a time as seconds since the fault, or since the start of the run if there was no fault. */

@@ -1,5 +1,6 @@
 /** Renders and writes reports. */
-export { runReport, stepDurationMs } from "./run-report.ts";
+export { runReport } from "./run-report.ts";
+export { stepDurationMs } from "./steps.ts";
 export { outcomeReasons } from "./suite/describe.ts";
 export { renderSuiteVerdict, writeSuiteReports } from "./suite/suite.ts";
 export { renderVerdict, type RenderVerdictOptions } from "./verdict.ts";

@@ -25,12 +25,13 @@ export function renderJunit({
   const suite = report.testSuite().name(escapeLine(name)).timestamp(escapeLine(startedAt));
   const recoveryMs = measurements.recoveryTimeMs.high;
   if (recoveryMs !== null) suite.time(recoveryMs / 1000);
-  
-suite.property("run", escapeLine(runId));
-suite.property("seed", String(seed));
-for (const [key, value] of facts) {
-    suite.property(key, escapeLine(value));
+
+  suite.property("run", escapeLine(runId));
+  suite.property("seed", String(seed));
+  for (const { label, value } of facts) {
+    suite.property(label, escapeLine(value));
   }
+
   const details = [
     ...advice,
     ...(source?.lines ?? []),
@@ -39,11 +40,13 @@ for (const [key, value] of facts) {
     ...remarks,
     ...tips,
   ];
+
   const verdict = { name: "verdict", outcome: ciOutcome(result, result), summary, details: [...details, result.title] };
   addTestCase(suite, name, verdict, recoveryMs);
   for (const finding of findings) {
     addTestCase(suite, name, { ...finding, outcome: ciOutcome(result, finding), name: finding.checkId }, null);
   }
+
   return report.build();
 }
 
@@ -79,11 +82,17 @@ export function addTestCase(suite: TestSuite, className: string, verdict: TestCa
   const { details, outcome, summary } = verdict;
   const message = `${outcome}: ${escapeControls(summary)}`;
   const text = escapeCdata([message, ...details].join("\n"));
-  
-if (outcome === "passed") { testCase.standardOutput(text); } else if (outcome === "skipped") {
-// The builder cannot give <skipped> a message, so the reason goes into the output.
-testCase.skipped().standardOutput(text);
-} else if (outcome === "failed") { testCase.failure(message, outcome).stacktrace(text); } else { testCase.error(message, outcome, text); }
+
+  if (outcome === "passed") {
+    testCase.standardOutput(text);
+  } else if (outcome === "skipped") {
+    // The builder cannot give <skipped> a message, so the reason goes into the output.
+    testCase.skipped().standardOutput(text);
+  } else if (outcome === "failed") {
+    testCase.failure(message, outcome).stacktrace(text);
+  } else {
+    testCase.error(message, outcome, text);
+  }
 }
 
 /**

@@ -1,20 +1,20 @@
 /** What a pass does not cover. It stands in the verdict's first lines. */
 import { unique } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
-import { entriesOf, TOO_LARGE_TO_HASH, type Ledger } from "../ledger/index.ts";
+import { entriesOf, TOO_LARGE_TO_HASH, type Ledger, type StepEntry } from "../ledger/index.ts";
 
 export function limitsOfPass(ledger: Ledger, { control, environment, outcome, runbook }: DrillResult): string[] {
   if (outcome !== "passed" || control !== "none" || runbook === null) return [];
+
+  const limits = [...fixedNamesNote(ledger), ...newTimersNote(ledger), ...changedFilesNote(ledger)];
+
   const oneUser = environment.absentCapabilities.find(({ capability }) => capability === "several-users");
-  return [
-    ...fixedNamesNote(ledger),
-    ...newTimersNote(ledger),
-    ...changedFilesNote(ledger),
-    ...(oneUser ? [`File ownership was not checked: ${oneUser.reason}.`] : []),
-    ...(ledger.header.plan.store.unsupported["state-hash"] === TOO_LARGE_TO_HASH
-      ? [`The members were compared key by key, not by hash: ${TOO_LARGE_TO_HASH}.`]
-      : []),
-  ];
+  if (oneUser) limits.push(`File ownership was not checked: ${oneUser.reason}.`);
+  if (ledger.header.plan.store.unsupported["state-hash"] === TOO_LARGE_TO_HASH) {
+    limits.push(`The members were compared key by key, not by hash: ${TOO_LARGE_TO_HASH}.`);
+  }
+
+  return limits;
 }
 
 function newTimersNote(ledger: Ledger): string[] {
@@ -44,23 +44,31 @@ function fixedNamesNote(ledger: Ledger): string[] {
   const members = entriesOf(ledger, "node").flatMap(({ initialRole, node }) => (initialRole === "member" ? node : []));
   const { rationale = "", targets = [] } = entriesOf(ledger, "fault")[0] ?? {};
   if (targets.length >= members.length || rationale.endsWith("by name")) return [];
+
   const lines = ledger.header.runbook?.text.split("\n") ?? [];
   const steps = entriesOf(ledger, "step").filter(({ mutates, startMs }) => mutates && startMs !== null);
   // The same command for each of the members singles out none.
   const anyName = new RegExp(members.map((member) => RegExp.escape(member)).join("|"), "gi");
-  const named = [...Map.groupBy(steps, ({ command = "" }) => command.replaceAll(anyName, "")).values()].flatMap(
-    (group) => {
-      const names = members.filter((member) => {
-        const pattern = new RegExp(`(?<![\\w-])${RegExp.escape(member)}(?![a-z\\d-])`, "i");
-        return group.some(({ command = "", file, line, role }) => {
-          const written = lines.slice(line - 1, line + command.split("\n").length - 1).join("\n");
-          return file === undefined && (role === member || pattern.test(written));
-        });
-      });
-      return names.length < members.length ? names : [];
-    },
-  );
+  const stepsByCommand = Map.groupBy(steps, ({ command = "" }) => command.replaceAll(anyName, ""));
+  const named = [...stepsByCommand.values()].flatMap((group) => {
+    const names = members.filter((member) => group.some((step) => namesMember(step, member, lines)));
+    return names.length < members.length ? names : [];
+  });
   if (named.length === 0) return [];
+
   const list = members.filter((member) => named.includes(member)).join(" and ");
   return [`The runbook or its plan names ${list}, so the pass holds only for a fault on ${targets.join(" and ")}.`];
+}
+
+function namesMember(
+  { command = "", file, line, role }: StepEntry,
+  member: string,
+  runbookLines: readonly string[],
+): boolean {
+  if (file !== undefined) return false;
+
+  const lastLine = line + command.split("\n").length - 1;
+  const written = runbookLines.slice(line - 1, lastLine).join("\n");
+  const wholeName = new RegExp(`(?<![\\w-])${RegExp.escape(member)}(?![a-z\\d-])`, "i");
+  return role === member || wholeName.test(written);
 }

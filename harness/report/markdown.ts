@@ -14,7 +14,11 @@ export function codeBlock(lines: readonly string[] = []): string {
   return lines.map((line) => `    ${escapeLine(line)}`).join("\n");
 }
 
-export function collapsedTable(title: string, columnTitles: readonly string[], rows: readonly (readonly string[])[]): string {
+export function collapsedTable(
+  title: string,
+  columnTitles: readonly string[],
+  rows: readonly (readonly string[])[],
+): string {
   if (rows.length === 0) return "";
   return [`<details><summary>${title}</summary>`, "", ...table(columnTitles, rows), "", "</details>"].join("\n");
 }

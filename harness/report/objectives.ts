@@ -26,11 +26,14 @@ function describeObjective(objective: ObjectiveResult, { measurements }: DrillRe
 
   if (id === "rto") {
     const { high, low } = measurements.recoveryTimeMs;
-    if (high !== null)
+    if (high !== null) {
       return { label: "recovery time", outcome, value: seconds(high, "up"), note: `${note}; machine time only` };
+    }
+
     const value = low === null ? "not measured" : `not recovered after ${seconds(low, "down")}`;
     return { label: "recovery time", outcome, value, note };
   }
+
   const { acknowledged, lost, lostTimeMs } = measurements.writes;
   const value = lost === null ? UNKNOWN_TEXT : `${count(lost.low)} of ${count(acknowledged)} writes`;
   const span = lost?.low && lostTimeMs !== null ? `${seconds(lostTimeMs, "up")} of data; ` : "";
@@ -51,10 +54,13 @@ function describeChecks({ findings }: DrillResult): Objective {
     passed: countOf("passed"),
     skipped: countOf("skipped"),
   };
-  const tallies = Object.entries(counts).filter(([, total]) => total > 0).map(([name, total]) => `${total} ${name}`);
-const checks = { label: "checks", value: tallies[0] ?? "none ran", note: tallies.slice(1).join(", ") };
-if (counts.failed > 0) return { ...checks, outcome: "failed" };
 
-const isDecided = counts.undecided === 0 && counts.passed > 0;
-return { ...checks, outcome: isDecided ? "passed" : "inconclusive" };
+  const tallies = Object.entries(counts)
+    .filter(([, total]) => total > 0)
+    .map(([name, total]) => `${total} ${name}`);
+  const checks = { label: "checks", value: tallies[0] ?? "none ran", note: tallies.slice(1).join(", ") };
+  if (counts.failed > 0) return { ...checks, outcome: "failed" };
+
+  const isDecided = counts.undecided === 0 && counts.passed > 0;
+  return { ...checks, outcome: isDecided ? "passed" : "inconclusive" };
 }

@@ -7,7 +7,8 @@ import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { judge, type DrillResult, type Finding, type WriteTotals } from "../judge/index.ts";
 import { readLedger } from "../ledger/index.ts";
 import { count, formatRecoveryTime, unitlessSeconds, toSentence } from "./format.ts";
-import { runReport, stepOutcome } from "./run-report.ts";
+import { runReport } from "./run-report.ts";
+import { stepOutcome } from "./steps.ts";
 
 const LEDGER = healthyLedger();
 const report = (changes: Partial<DrillResult> = {}) => runReport(LEDGER, sampleResult(changes));
@@ -27,7 +28,8 @@ test("a bound is rounded so that what is printed is still true", () => {
   expect(unitlessSeconds(1100, "up")).toBe("1.10");
   fc.assert(
     fc.property(fc.double({ min: 0, max: 1e7, noNaN: true }), (ms) => {
-      const [low, high] = [Number(unitlessSeconds(ms, "down")), Number(unitlessSeconds(ms, "up"))];
+      const low = Number(unitlessSeconds(ms, "down"));
+      const high = Number(unitlessSeconds(ms, "up"));
       expect(low * 1000).toBeLessThanOrEqual(ms + 1e-4);
       expect(high * 1000).toBeGreaterThanOrEqual(ms - 1e-4);
       expect(high - low).toBeLessThan(0.011);
@@ -84,7 +86,8 @@ test("the step that failed is the reason, with its place in the runbook and what
     one.id === "replace-first" ? { ...one, exitCode: 7, outputTail: "\u001b[31mno quorum\u001b[0m\n" } : one,
   );
   const { failedStep, problems, summary, undecided } = runReport(ledger, judge(ledger));
-  expect(summary).toMatch(/^Step "replace-first" failed on n2: exit 7 \(.*\.md:\d+\)\. Recovered in /);
+  expect(summary).toMatch(/^Step "replace-first" failed on n2: exit 7 \(/);
+  expect(summary).toMatch(/exit 7 \(.*\.md:\d+\)\. Recovered in /);
   expect(failedStep?.output).toBe("no quorum");
   expect(problems.map(({ outcome }) => outcome)).toEqual(["failed"]);
   expect(undecided).toEqual([]);
@@ -110,8 +113,9 @@ test("a run that broke says why, once, and does not blame the runbook", () => {
 test("only a step that ran and exited with 0 is good", () => {
   expect(stepOutcome({ status: "ran", exitCode: 0 }).ok).toBe(true);
   expect(stepOutcome({ status: "ran", exitCode: 1 })).toEqual({ text: "exit 1", ok: false });
-  for (const status of ["ran", "timed-out", "skipped", "session-ended"] as const)
+  for (const status of ["ran", "timed-out", "skipped", "session-ended"] as const) {
     expect(stepOutcome({ status, exitCode: null }).ok).toBe(false);
+  }
 });
 
 test("a recovery time that the harness's own delays spoiled is not stated as if it were sound", () => {
@@ -164,7 +168,7 @@ test("a failure shows the last fatal line of a member, unless the member accepte
   entries.sort((a, b) => a.atMs - b.atMs);
   entries.push({ kind: "phase", atMs: AT.end, phase: "rejoin" }, fatal("n3", "panic: provoked"));
   expect(runReport({ ...down, entries }, sampleResult({ outcome: "failed" })).logs).toEqual([
-    expect.stringMatching(/^\+[\d.]+ s {2}etcd on n3 exited: discovery failed: no name "x"$/),
+    expect.stringMatching(/^\+[\d.]+ s  etcd on n3 exited: discovery failed: no name "x"$/),
   ]);
   expect(runReport({ ...down, entries }, sampleResult()).logs).toEqual([]);
 });

@@ -39,16 +39,18 @@ test("every write is in exactly one bucket, and reads are in none", () => {
         const sum = buckets.reduce((total, one) => total + one[name], 0);
         expect(sum).toBe(all.filter(([, outcome, op]) => outcome === name && op !== "get").length);
       }
-      for (const [index, one] of buckets.entries())
+      for (const [index, one] of buckets.entries()) {
         expect(one.fromMs).toBeCloseTo(buckets[index - 1]?.toMs ?? one.fromMs, 6);
+      }
     }),
   );
 });
 
 test("an even schedule is an even rate, to its last bucket", () => {
   const writes = Array.from({ length: 2345 }, (_, index) => write(500 + index * 10));
-  for (const one of bucketWrites(writes, ALL))
+  for (const one of bucketWrites(writes, ALL)) {
     expect((one.acknowledged * 1000) / (one.toMs - one.fromMs)).toBeCloseTo(100, 6);
+  }
 });
 
 test("latency counts from the scheduled instant, of acknowledged writes only", () => {
@@ -106,10 +108,11 @@ test("every probe lies in a span of its own state, and spans neither overlap nor
         GRID,
         WHOLE,
       );
-      for (const [atMs, ok] of all)
+      for (const [atMs, ok] of all) {
         expect(spans.find(({ fromMs, toMs }) => fromMs <= atMs && (atMs < toMs || toMs === 1000))?.state).toBe(
           ok ? "up" : "down",
         );
+      }
       for (const [index, one] of spans.entries()) {
         expect(one.toMs).toBeGreaterThanOrEqual(one.fromMs);
         expect(one.fromMs).toBeGreaterThanOrEqual(spans[index - 1]?.toMs ?? 0);

@@ -4,7 +4,8 @@ import {
   isFirstOfRequest,
   K6_FAIL_METRIC,
   type ProbeSchedule,
-  type LedgerEntry, type LoadEntry,
+  type LedgerEntry,
+  type LoadEntry,
   type OperationEntry,
   type ServiceProbeEntry,
 } from "../ledger/index.ts";
@@ -49,17 +50,22 @@ export function bucketWrites(
 
 /** Buckets the k6 requests sent in [fromMs, toMs). A failed request counts as refused. */
 export function bucketLoadRequests(entries: readonly LedgerEntry[], { fromMs, toMs }: Span): readonly WriteBucket[] {
-  const requests = entries.filter((entry) => entry.kind === "load").flatMap(requestsOf).filter(({ scheduledAtMs }) => scheduledAtMs >= fromMs && scheduledAtMs < toMs);
-return splitIntoBuckets(requests, BUCKET_WIDTHS_MS[0], toMs);
+  const requests = entries
+    .filter((entry) => entry.kind === "load")
+    .flatMap(requestsOf)
+    .filter(({ scheduledAtMs }) => scheduledAtMs >= fromMs && scheduledAtMs < toMs);
+  return splitIntoBuckets(requests, BUCKET_WIDTHS_MS[0], toMs);
 }
 
 function requestsOf({ metric, samples }: LoadEntry): readonly Write[] {
-if (metric === K6_SUCCESS_DURATION_METRIC) return samples.map(([, atMs, tookMs]) => ({ outcome: "acknowledged", scheduledAtMs: atMs - tookMs, atMs }));
-if (metric !== K6_FAIL_METRIC) return [];
+  if (metric === K6_SUCCESS_DURATION_METRIC) {
+    return samples.map(([, atMs, tookMs]) => ({ outcome: "acknowledged", scheduledAtMs: atMs - tookMs, atMs }));
+  }
+  if (metric !== K6_FAIL_METRIC) return [];
 
-// Give a failed request no latency, because k6 reports 0 for a refused connection.
-const failures = samples.filter(([, , failed]) => failed !== 0);
-return failures.map(([, atMs]) => ({ outcome: "refused", scheduledAtMs: atMs, atMs }));
+  // Give a failed request no latency, because k6 reports 0 for a refused connection.
+  const failures = samples.filter(([, , failed]) => failed !== 0);
+  return failures.map(([, atMs]) => ({ outcome: "refused", scheduledAtMs: atMs, atMs }));
 }
 
 type Write = Pick<OperationEntry, "atMs" | "outcome" | "scheduledAtMs">;
@@ -67,19 +73,20 @@ type Write = Pick<OperationEntry, "atMs" | "outcome" | "scheduledAtMs">;
 /** Groups writes into time buckets. They end `writeIntervalMs` after the last write, at `maxEndMs` at the latest. */
 function splitIntoBuckets(writes: readonly Write[], writeIntervalMs: number, maxEndMs: number): readonly WriteBucket[] {
   if (writes.length === 0) return [];
+
   const startMs = writes.reduce((earliestMs, write) => Math.min(earliestMs, write.scheduledAtMs), Infinity);
   const lastMs = writes.reduce((latestMs, write) => Math.max(latestMs, write.scheduledAtMs), -Infinity);
   const endMs = Math.min(lastMs + writeIntervalMs, maxEndMs);
   const widthMs =
     BUCKET_WIDTHS_MS.find((width) => (endMs - startMs) / width <= MAX_BUCKETS) ?? (endMs - startMs) / MAX_BUCKETS;
   const bucketCount = Math.max(1, Math.floor((endMs - startMs) / widthMs));
-  
-const writesByBucket: Write[][] = Array.from({ length: bucketCount }, () => []);
-  for (const write of writes)
-    {
-const index = Math.floor((write.scheduledAtMs - startMs) / widthMs);
-writesByBucket[Math.min(bucketCount - 1, index)]?.push(write);
-}
+
+  const writesByBucket: Write[][] = Array.from({ length: bucketCount }, () => []);
+  for (const write of writes) {
+    const index = Math.floor((write.scheduledAtMs - startMs) / widthMs);
+    writesByBucket[Math.min(bucketCount - 1, index)]?.push(write);
+  }
+
   return writesByBucket.map((group, index) => {
     const fromMs = startMs + index * widthMs;
     return summarizeBucket(group, fromMs, index === bucketCount - 1 ? endMs : fromMs + widthMs);
@@ -123,24 +130,28 @@ export function serviceSpans(
   const spans: { state: ServiceSpan["state"]; fromMs: number; toMs: number }[] = [];
   let coveredUntilMs = range.fromMs;
   const addGapUntil = (toMs: number): void => {
-    if (toMs - coveredUntilMs > MAX_MISSED_PROBES * periodMs)
+    if (toMs - coveredUntilMs > MAX_MISSED_PROBES * periodMs) {
       spans.push({ state: "not-probed", fromMs: coveredUntilMs, toMs });
+    }
   };
   for (const { ok, sentAtMs } of probes.toSorted((a, b) => a.sentAtMs - b.sentAtMs)) {
     // `ok` is null if the harness itself stalled during the probe, which makes the result unreliable.
     if (ok === null || sentAtMs < range.fromMs || sentAtMs > range.toMs) continue;
     addGapUntil(sentAtMs);
     coveredUntilMs = Math.min(range.toMs, sentAtMs + periodMs);
-    
-const lastSpan = spans.at(-1);
-const state = ok ? "up" : "down";
-if (lastSpan === undefined) { spans.push({ state, fromMs: range.fromMs, toMs: coveredUntilMs }); }
-else if (lastSpan.state === state) { lastSpan.toMs = coveredUntilMs; }
-else {
-lastSpan.toMs = sentAtMs;
-spans.push({ state, fromMs: sentAtMs, toMs: coveredUntilMs });
-}
+
+    const lastSpan = spans.at(-1);
+    const state = ok ? "up" : "down";
+    if (lastSpan === undefined) {
+      spans.push({ state, fromMs: range.fromMs, toMs: coveredUntilMs });
+    } else if (lastSpan.state === state) {
+      lastSpan.toMs = coveredUntilMs;
+    } else {
+      lastSpan.toMs = sentAtMs;
+      spans.push({ state, fromMs: sentAtMs, toMs: coveredUntilMs });
+    }
   }
+
   addGapUntil(range.toMs);
   return spans;
 }

@@ -18,7 +18,8 @@ function typesOf(node: Nodes): readonly string[] {
 }
 
 function textOf(node: Nodes): string {
-  return "value" in node ? node.value : "children" in node ? node.children.map(textOf).join("") : "";
+  if ("value" in node) return node.value;
+  return "children" in node ? node.children.map(textOf).join("") : "";
 }
 
 const CHECKED = sampleResult().findings.length;
@@ -44,8 +45,9 @@ test("what a failed step printed is code, whatever it is", () => {
       failed,
       mapEntries(LEDGER, "step", (one) => ({ ...one, exitCode: 1, outputTail })),
     );
-  for (const text of HOSTILE_STRINGS)
+  for (const text of HOSTILE_STRINGS) {
     expect(typesOf(fromMarkdown(printed(`x ${text}\n\`\`\`\n# y`)))).toEqual(typesOf(fromMarkdown(printed("x"))));
+  }
 });
 
 test("long lists are cut, and say so", () => {

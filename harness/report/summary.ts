@@ -3,7 +3,8 @@
  * text is escaped, so it cannot create links, HTML elements or table cells.
  */
 import { formatSecondsOr } from "./format.ts";
-import { stepDurationMs, stepOutcome, type RunReport } from "./run-report.ts";
+import { stepDurationMs, stepOutcome } from "./steps.ts";
+import type { RunReport } from "./run-report.ts";
 import { keepFirstItems } from "./escape.ts";
 import { codeBlock, collapsedTable, joinMarkdownBlocks, mdEscape, table } from "./markdown.ts";
 
@@ -20,6 +21,7 @@ export function renderSummary(report: RunReport): string {
     stepOutcome(step).text,
     formatSecondsOr(stepDurationMs(step), ""),
   ]);
+
   const otherCheckRows = [...consequences, ...undecided, ...skipped].map((finding) => [
     finding.checkId,
     finding.outcome,
@@ -28,6 +30,9 @@ export function renderSummary(report: RunReport): string {
   const details = problems.flatMap((finding) =>
     keepFirstItems(finding.details, MAX_DETAILS_PER_CHECK).map((text) => [finding.checkId, text]),
   );
+
+  const factRows = report.facts.map(({ label, value }) => [label, value]);
+
   return joinMarkdownBlocks([
     `## ${report.verdict.toUpperCase()}: ${mdEscape(result.title)}`,
     `**${mdEscape(report.summary)}**`,
@@ -38,14 +43,9 @@ export function renderSummary(report: RunReport): string {
     ...[...report.remarks, ...report.tips].map((text) => `> ${mdEscape(text)}`),
     ...problems.map((item) => `- check ${mdEscape(item.checkId)} **${item.outcome}**: ${mdEscape(item.summary)}`),
     collapsedTable("Details", ["check", "detail"], details),
-    table(["measurement", "value"], report.facts).join("\n"),
+    table(["measurement", "value"], factRows).join("\n"),
     collapsedTable("Other checks that did not pass", ["check", "outcome", "reason"], otherCheckRows),
     collapsedTable("Steps", ["step", "line", "node", "result", "duration"], stepRows),
     `Fault: ${mdEscape(result.fault.effect)} (${result.fault.proof}). Run ${mdEscape(result.runId)}, seed ${result.seed}, ${mdEscape(result.system)} on ${mdEscape(result.substrate)}.`,
   ]);
 }
-
-
-
-
-

@@ -68,11 +68,10 @@ test.for([
 });
 
 test("a failed drill names the failed checks and counts those that could not be decided", () => {
-  const findings = sampleResult().findings.map((one, index) => ({
-    ...one,
-    outcome:
-      index === 3 ? ("inconclusive" as const) : one.checkId === "every-step-ran" ? ("failed" as const) : one.outcome,
-  }));
+  const findings = sampleResult().findings.map((finding, index) => {
+    if (index === 3) return { ...finding, outcome: "inconclusive" as const };
+    return finding.checkId === "every-step-ran" ? { ...finding, outcome: "failed" as const } : finding;
+  });
   const text = verdictOf(sampleResult({ outcome: "failed", findings, notes: ["the record was cut"] }));
   expect(text).toContain("check every-step-ran failed");
   expect(text).toContain("✗ checks         1 failed (1 undecided, ");

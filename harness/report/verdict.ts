@@ -30,45 +30,69 @@ const TEXT_STYLE_BY_OUTCOME: Readonly<Record<Outcome | "skipped", Parameters<typ
 
 /** Renders the verdict with a trailing newline. */
 export function renderVerdict(report: RunReport, options: RenderVerdictOptions): string {
-  const { consequences, failedStep, problems, result, source } = report;
-  const colorize = (outcome: Outcome | "skipped", text: string): string =>
-    options.color ? styleText(TEXT_STYLE_BY_OUTCOME[outcome], text, { validateStream: false }) : text;
-  const indentLines = (lines: readonly string[] = []): readonly string[] =>
-    lines.map((line) => `    ${toSafeLine(line)}`);
-  const output = failedStep?.output.split("\n").filter((line) => line !== "");
-  const omittedCount = problems.length - MAX_FINDINGS;
-  // The figures of --reaction, --load and --data. The report has all others.
-  const wasAskedFor = (label: string): boolean =>
-    /^(?:with people|load, )/.test(label) || (label === "data" && result.startBackup !== undefined);
-  const lines = [
-    `${colorize(result.outcome, report.verdict.toUpperCase())}  ${toSafeLine(result.title)} (${toSafeLine(result.drillId)}, seed ${result.seed})`,
-    escapeLine(keepFirstChars(report.summary, 2 * MAX_TEXT_CHARS)),
-    ...report.advice.map((text) => `  ${toSafeLine(text)}`),
-    ...indentLines(keepFirstItems(source?.lines ?? [], MAX_EXCERPT_LINES)),
-    ...indentLines(output?.slice(-MAX_EXCERPT_LINES)),
-    ...[...report.logs, ...report.remarks].map((text) => `  ${toSafeLine(text)}`),
-    ...problems
-      .slice(0, MAX_FINDINGS)
-      .flatMap(({ checkId, details, outcome, summary }, index) => [
-        `  check ${toSafeLine(checkId)} ${colorize(outcome, outcome)}${report.summary.startsWith(summary) ? "" : `: ${toSafeLine(summary)}`}`,
-        ...indentLines(index === 0 && source === null ? keepFirstItems(details, MAX_EXCERPT_LINES) : []),
-      ]),
-    ...(omittedCount > 0 ? [`  and ${omittedCount} more, in the report`] : []),
-    ...(consequences.length > 0
-      ? [`  failed as a result: ${consequences.map(({ checkId }) => checkId).join(", ")}`]
-      : []),
-    "",
-    ...report.objectives.map(({ label, note, outcome, value }) =>
-      formatRow(colorize(outcome, SIGN_BY_OUTCOME[outcome]), label, note === "" ? value : `${value} (${note})`),
-    ),
-    ...report.facts
-      .filter(([label]) => wasAskedFor(label))
-      .map(([label, text]) => formatRow(" ", label, toSafeLine(text))),
-    formatRow(" ", "report", options.reportFile === null ? "not written" : escapeLine(options.reportFile)),
-    ...(report.tips.length > 0 ? [""] : []),
-    ...report.tips.map((tip) => `Tip: ${toSafeLine(tip)}`),
+  const paragraphs = [
+    [...explanationLines(report, options), ...problemLines(report, options)],
+    tableLines(report, options),
+    report.tips.map((tip) => `Tip: ${toSafeLine(tip)}`),
   ];
-  return `${lines.join("\n")}\n`;
+
+  const texts = paragraphs.filter((lines) => lines.length > 0).map((lines) => lines.join("\n"));
+  return `${texts.join("\n\n")}\n`;
+}
+
+function explanationLines(report: RunReport, options: RenderVerdictOptions): readonly string[] {
+  const { failedStep, result, source } = report;
+  const verdict = colorize(result.outcome, report.verdict.toUpperCase(), options);
+  const output = failedStep?.output.split("\n").filter((line) => line !== "") ?? [];
+
+  return [
+    `${verdict}  ${toSafeLine(result.title)} (${toSafeLine(result.drillId)}, seed ${result.seed})`,
+    escapeLine(keepFirstChars(report.summary, 2 * MAX_TEXT_CHARS)),
+    ...indent(2, report.advice),
+    ...indent(4, keepFirstItems(source?.lines ?? [], MAX_EXCERPT_LINES)),
+    ...indent(4, output.slice(-MAX_EXCERPT_LINES)),
+    ...indent(2, report.logs),
+    ...indent(2, report.remarks),
+  ];
+}
+
+function problemLines(report: RunReport, options: RenderVerdictOptions): readonly string[] {
+  const { consequences, problems, source } = report;
+  const lines: string[] = [];
+
+  for (const [index, { checkId, details, outcome, summary }] of problems.slice(0, MAX_FINDINGS).entries()) {
+    const heading = `  check ${toSafeLine(checkId)} ${colorize(outcome, outcome, options)}`;
+    const isRepetition = report.summary.startsWith(summary);
+    lines.push(isRepetition ? heading : `${heading}: ${toSafeLine(summary)}`);
+    if (index === 0 && source === null) lines.push(...indent(4, keepFirstItems(details, MAX_EXCERPT_LINES)));
+  }
+
+  if (problems.length > MAX_FINDINGS) lines.push(`  and ${problems.length - MAX_FINDINGS} more, in the report`);
+  if (consequences.length > 0) {
+    lines.push(`  failed as a result: ${consequences.map(({ checkId }) => checkId).join(", ")}`);
+  }
+  return lines;
+}
+
+function tableLines({ facts, objectives }: RunReport, options: RenderVerdictOptions): readonly string[] {
+  const objectiveRows = objectives.map(({ label, note, outcome, value }) => {
+    const sign = colorize(outcome, SIGN_BY_OUTCOME[outcome], options);
+    return formatRow(sign, label, note === "" ? value : `${value} (${note})`);
+  });
+  const factRows = facts
+    .filter(({ wasAskedFor }) => wasAskedFor)
+    .map(({ label, value }) => formatRow(" ", label, toSafeLine(value)));
+  const reportFile = options.reportFile === null ? "not written" : escapeLine(options.reportFile);
+
+  return [...objectiveRows, ...factRows, formatRow(" ", "report", reportFile)];
+}
+
+function colorize(outcome: Outcome | "skipped", text: string, { color }: RenderVerdictOptions): string {
+  return color ? styleText(TEXT_STYLE_BY_OUTCOME[outcome], text, { validateStream: false }) : text;
+}
+
+function indent(spaces: number, lines: readonly string[]): readonly string[] {
+  return lines.map((line) => " ".repeat(spaces) + toSafeLine(line));
 }
 
 function formatRow(sign: string, label: string, text: string): string {

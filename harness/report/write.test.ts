@@ -17,7 +17,8 @@ async function folder(): Promise<string> {
 
 test("the three files lie in the run's folder", async () => {
   const runDir = join(await folder(), "new");
-  const [ledger, result] = [healthyLedger(), sampleResult()];
+  const ledger = healthyLedger();
+  const result = sampleResult();
   await writeReports({ ledger, result, runDir });
   const read = (name: string): Promise<string> => readFile(join(runDir, name), "utf8");
   expect(await read("report.html")).toBe(await renderHtml(ledger, result));

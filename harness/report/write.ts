@@ -47,5 +47,3 @@ export async function writeSkippedReports(
   const { allureTestWithOutcome, writeAllure } = await import("./allure.ts");
   writeAllure(runDir, (writer) => writer.writeResult(allureTestWithOutcome({ id, name }, "skipped", [reason])));
 }
-
-

@@ -42,7 +42,13 @@ const HARMLESS = new Set(
     "ul ol li dl dt dd div table thead tbody tr th td details summary svg path"
   ).split(" "),
 );
-const RUNS_OR_FETCHES = /^(on|src|xlink|action|formAction|background|data$|poster|ping)/i;
+const ACTIVE_ATTRIBUTE_PREFIXES = ["on", "src", "xlink", "action", "formaction", "background", "poster", "ping"];
+
+function runsOrFetches(attribute: string): boolean {
+  const name = attribute.toLowerCase();
+  return name === "data" || ACTIVE_ATTRIBUTE_PREFIXES.some((prefix) => name.startsWith(prefix));
+}
+
 const PLACE = /^(left|width|flex-grow|background):[\w\d.%();:-]*$/;
 
 /** Nothing that runs, and nothing that is fetched. */
@@ -53,7 +59,7 @@ function expectInert(html: string): void {
     for (const [name, value] of Object.entries(properties)) {
       const text = String(value);
       const isBad =
-        RUNS_OR_FETCHES.test(name) ||
+        runsOrFetches(name) ||
         (name === "href" && !/^(https?:|mailto:)/.test(text)) ||
         (name === "style" && !PLACE.test(text));
       // In SVG an attribute such as `fill` may fetch; other attributes that say url( are only text.

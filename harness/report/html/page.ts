@@ -3,7 +3,8 @@ import type { Element } from "hast";
 import { h } from "hastscript";
 import type { DrillResult, Finding } from "../../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
-import { toMemberEvent, runReport, type RunReport } from "../run-report.ts";
+import { toMemberEvent } from "../member-events.ts";
+import { runReport, type RunReport } from "../run-report.ts";
 import { keepFirstItems } from "../escape.ts";
 import { sinceFault, formatTimeSpent } from "../format.ts";
 import { SIGN_BY_OUTCOME, type Objective } from "../objectives.ts";
@@ -34,8 +35,11 @@ export function renderPage(ledger: Ledger, result: DrillResult): string {
   return renderDocument({
     title: `${result.outcome.toUpperCase()}: ${result.title} (Drillbook)`,
     main: [
-      renderBanner(report), failureSection(report), list("tips", report.tips.map(renderTip)), timelineSection(ledger, result),
-      section("measurements", "Measurements", [terms(report.facts)]),
+      renderBanner(report),
+      failureSection(report),
+      list("tips", report.tips.map(renderTip)),
+      timelineSection(ledger, result),
+      section("measurements", "Measurements", [terms(report.facts.map(({ label, value }) => [label, value]))]),
       otherChecksSection(report),
       runbookSection(ledger),
       logSection(ledger, result),
@@ -47,19 +51,19 @@ export function renderPage(ledger: Ledger, result: DrillResult): string {
 }
 
 function renderBanner({ objectives, remarks, result, summary, verdict }: RunReport): Element {
-const startMinute = result.startedAt.slice(0, 16).replace("T", " ");
-return banner(result.outcome, verdict, result.title, [
-h("p.meaning", summary),
-h("ul.objectives", objectives.map(renderObjective)),
-list("remarks", remarks),
-h("p.brand", `Drillbook · ${result.drillId} · seed ${result.seed} · ${startMinute} UTC`),
-]);
+  const startMinute = result.startedAt.slice(0, 16).replace("T", " ");
+  return banner(result.outcome, verdict, result.title, [
+    h("p.meaning", summary),
+    h("ul.objectives", objectives.map(renderObjective)),
+    list("remarks", remarks),
+    h("p.brand", `Drillbook · ${result.drillId} · seed ${result.seed} · ${startMinute} UTC`),
+  ]);
 }
 
 /** Shows text between backticks as code. */
 function renderTip(tip: string): Element {
-const parts = `Tip: ${tip}`.split("`").map((part, index) => (index % 2 === 1 ? h("code", part) : part));
-return h("span", parts);
+  const parts = `Tip: ${tip}`.split("`").map((part, index) => (index % 2 === 1 ? h("code", part) : part));
+  return h("span", parts);
 }
 
 function renderObjective({ label, note: limit, outcome, value }: Objective): Element {
@@ -116,10 +120,17 @@ function logSection({ entries }: Ledger, { timeline }: DrillResult): Element {
 function faultSection({ entries, header: { plan } }: Ledger, { fault, roles, timeline }: DrillResult): Element {
   const faultEntry = entries.findLast((entry) => entry.kind === "fault");
   const symptoms = entries.filter((entry) => entry.kind === "witness");
-  const symptomRows = symptoms.map(({ atMs, detail, seen, symptom, when }) => [symptom, `${when} the injection`, describeSeen(seen), sinceFault(atMs, timeline), detail]);
-const roleRows = roles.map(({ reason, node, role }) => [role, node ?? "none", reason]);
+  const symptomRows = symptoms.map(({ atMs, detail, seen, symptom, when }) => [
+    symptom,
+    `${when} the injection`,
+    describeSeen(seen),
+    sinceFault(atMs, timeline),
+    detail,
+  ]);
 
-return foldedSection("fault", "Fault and roles", fault.proof !== "confirmed", [
+  const roleRows = roles.map(({ reason, node, role }) => [role, node ?? "none", reason]);
+
+  return foldedSection("fault", "Fault and roles", fault.proof !== "confirmed", [
     terms([
       ["fault", `${fault.id}: ${fault.effect}`],
       ["proof", fault.proof],
@@ -127,12 +138,14 @@ return foldedSection("fault", "Fault and roles", fault.proof !== "confirmed", [
       ["may affect", faultEntry?.blastRadius.join("; ") ?? "nothing"],
       ["recovery point", plan.recoveryPoint.description],
     ]),
-    table(
-      ["symptom", "probed", "seen", "at", "detail"], symptomRows, [3]), table(["role", "node", "because"], roleRows)]); }
+    table(["symptom", "probed", "seen", "at", "detail"], symptomRows, [3]),
+    table(["role", "node", "because"], roleRows),
+  ]);
+}
 
 function describeSeen(seen: boolean | null): string {
-if (seen === null) return "not observable";
-return seen ? "yes" : "no";
+  if (seen === null) return "not observable";
+  return seen ? "yes" : "no";
 }
 
 function environmentSection({ environment: env, measurements, runId, seed, substrate, system }: DrillResult): Element {

@@ -11,7 +11,7 @@ import { type State, toHast } from "mdast-util-to-hast";
 import { unique } from "../../core/index.ts";
 import { FRONT_MATTER, type Ledger, type StepEntry } from "../../ledger/index.ts";
 import { formatSecondsOr } from "../format.ts";
-import { stepDurationMs, stepOutcome } from "../run-report.ts";
+import { stepDurationMs, stepOutcome } from "../steps.ts";
 import { keepLastChars, escapeOutput } from "../escape.ts";
 import { folded, foldedSection, note, preformatted } from "./parts.ts";
 
@@ -30,43 +30,50 @@ const MAX_OUTPUT_CHARS = 4000;
 /** Renders the runbook with the result of each step. Returns null if the drill has no runbook. */
 export function runbookSection({ entries, header: { runbook } }: Ledger): Element | null {
   if (runbook === null) return null;
-  const { file, form, plan, sha256, text } = runbook;
-  
-// Each block takes its own steps. Those that remain are listed after the runbook.
-const remainingSteps = new Set(entries.filter((entry) => entry.kind === "step"));
-const renderCode = (code: string, firstLine = 0, lastLine = 0): Element => {
-const steps = [...remainingSteps].filter((step) => step.file === undefined && step.line >= firstLine && step.line <= lastLine);
-for (const step of steps) remainingSteps.delete(step);
-const results = steps.length === 0 ? [note("Not run.")] : steps.map(renderStepResult);
-return renderBlock(`line ${firstLine}`, code, results);
-};
-const article = form === undefined
-? renderMarkdown(text, ({ position, value }) => renderCode(value, position?.start.line, position?.end.line))
-: splitAtSteps(text, [...remainingSteps]).map(({ code, line }) => renderCode(code, line, line));
 
-const { exceptions = [], skippedSections = [] } = plan ?? {};
+  const { file, form, plan, sha256, text } = runbook;
+
+  // Each block takes its own steps. Those that remain are listed after the runbook.
+  const remainingSteps = new Set(entries.filter((entry) => entry.kind === "step"));
+  const renderCode = (code: string, firstLine = 0, lastLine = 0): Element => {
+    const steps = [...remainingSteps].filter(
+      (step) => step.file === undefined && step.line >= firstLine && step.line <= lastLine,
+    );
+    for (const step of steps) remainingSteps.delete(step);
+    const results = steps.length === 0 ? [note("Not run.")] : steps.map(renderStepResult);
+    return renderBlock(`line ${firstLine}`, code, results);
+  };
+
+  const article =
+    form === undefined
+      ? renderMarkdown(text, ({ position, value }) => renderCode(value, position?.start.line, position?.end.line))
+      : splitAtSteps(text, [...remainingSteps]).map(({ code, line }) => renderCode(code, line, line));
+
+  const { exceptions = [], skippedSections = [] } = plan ?? {};
   const otherSteps = [...remainingSteps].map((step) =>
     renderBlock(`${step.file ?? "line"} ${step.line}`, step.command ?? "", [renderStepResult(step)]),
   );
   const otherStepsTitle = form ? "Steps in other files" : "Steps outside the blocks";
 
-return foldedSection("runbook", "Runbook", exceptions.length > 0, [
+  return foldedSection("runbook", "Runbook", exceptions.length > 0, [
     note(`${file}, sha256 ${sha256}${plan === undefined ? "" : `, with the plan ${plan.file}`}`),
     ...exceptions.map(({ answer, how, line, quote }) => note(`Line ${line}, “${quote}”, is ${how}: ${answer}`)),
     ...skippedSections.map((section) => note(`The section “${section}” is skipped.`)),
     h("article.runbook", ...article),
-    otherSteps.length === 0 ? null : folded(otherStepsTitle, otherSteps)]); }
+    otherSteps.length === 0 ? null : folded(otherStepsTitle, otherSteps),
+  ]);
+}
 
 /** Cuts a runbook that is code at each line that has run. */
 function splitAtSteps(text: string, steps: readonly StepEntry[]): { line: number; code: string }[] {
-const lines = text.split("\n");
-const stepLines = steps.filter(({ file }) => file === undefined).map(({ line }) => line);
-const firstLines = unique([1, ...stepLines]).sort((a, b) => a - b);
+  const lines = text.split("\n");
+  const stepLines = steps.filter(({ file }) => file === undefined).map(({ line }) => line);
+  const firstLines = unique([1, ...stepLines]).sort((a, b) => a - b);
 
-return firstLines.map((line, index) => {
-const nextLine = firstLines[index + 1] ?? Infinity;
-return { line, code: lines.slice(line - 1, nextLine - 1).join("\n") };
-});
+  return firstLines.map((line, index) => {
+    const nextLine = firstLines[index + 1] ?? Infinity;
+    return { line, code: lines.slice(line - 1, nextLine - 1).join("\n") };
+  });
 }
 
 function renderBlock(caption: string, commands: string, results: Element[]): Element {
@@ -110,6 +117,7 @@ function renderMarkdown(markdown: string, renderCode: (code: Code) => Element): 
       },
     },
   });
+
   const replaceCodeBlocks = (node: ElementContent): ElementContent => {
     if (node.type !== "element") return node;
     // Every `pre` element comes from a code block, and its start line identifies that block.

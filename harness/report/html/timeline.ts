@@ -3,16 +3,12 @@ import { scaleLinear, scaleSymlog } from "d3-scale";
 import type { Element } from "hast";
 import type { DrillResult } from "../../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
-import { toMemberEvent, stepOutcome } from "../run-report.ts";
+import { toMemberEvent } from "../member-events.ts";
+import { stepOutcome } from "../steps.ts";
 import { bucketLoadRequests, serviceSpans, bucketWrites, type Span, type WriteBucket } from "../series.ts";
 import { count, sinceFault, seconds } from "../format.ts";
 import { section } from "./parts.ts";
 import { drawTracks, type Bar, type Row, type RowGroup, type TimeAxis, type Tone } from "./tracks.ts";
-
-
-
-
-
 
 /** How much time the chart shows before the fault, as a fraction of the time after the fault. */
 const PRE_FAULT_SHARE = 0.2;
@@ -39,6 +35,7 @@ export function timelineSection(ledger: Ledger, result: DrillResult): Element {
     logRowGroup(ledger, axis),
     runbookRowGroup(result, axis),
   ];
+
   const originLabel = result.timeline.injectedAtMs === null ? "start" : "fault";
   return section("timeline", "Timeline", [drawTracks(groups, axis, originLabel)]);
 }
@@ -49,11 +46,11 @@ function timeAxis({ entries, header }: Ledger, { timeline }: DrillResult): TimeA
   const workloadEntries = entries.filter(({ kind }) => kind === "operation" || kind === "workload-stopped");
   const holdEndMs = steadyAgainSinceMs === null ? 0 : steadyAgainSinceMs + header.plan.holdForMs;
   const endMs = Math.max(workloadEntries.at(-1)?.atMs ?? 0, holdEndMs) || (entries.at(-1)?.atMs ?? 0);
-  
-const zeroMs = injectedAtMs ?? 0;
-const workloadStartMs = workloadEntries[0]?.atMs ?? 0;
-const leadMs = (endMs - zeroMs) * PRE_FAULT_SHARE;
-const fromMs = Math.min(zeroMs, Math.max(workloadStartMs, zeroMs - leadMs));
+
+  const zeroMs = injectedAtMs ?? 0;
+  const workloadStartMs = workloadEntries[0]?.atMs ?? 0;
+  const leadMs = (endMs - zeroMs) * PRE_FAULT_SHARE;
+  const fromMs = Math.min(zeroMs, Math.max(workloadStartMs, zeroMs - leadMs));
   return { fromMs, toMs: Math.max(endMs, fromMs + 1000), zeroMs };
 }
 
@@ -85,23 +82,25 @@ function serviceRowGroup(
       bars: [{ fromMs, toMs: fromMs + (high ?? low), tone: "warn" }],
     });
   }
+
   return { title: "Service", legend: { good: "accepts writes", bad: "down", none: "not probed" }, rows };
 }
 
 function trafficRowGroups(label: string, buckets: readonly WriteBucket[]): readonly RowGroup[] {
   const series = (tone: Tone, read: (bucket: WriteBucket) => number): Sample[] =>
-buckets.map((bucket) => ({ fromMs: bucket.fromMs, toMs: bucket.toMs, tone, value: read(bucket) }));
+    buckets.map((bucket) => ({ fromMs: bucket.fromMs, toMs: bucket.toMs, tone, value: read(bucket) }));
 
-const throughput = chartRows(label, "per s", [
-...series("warn", (bucket) => ratePerSecond(bucket, bucket.acknowledged + bucket.refused + bucket.unknown)),
-...series("bad", (bucket) => ratePerSecond(bucket, bucket.acknowledged + bucket.refused)),
-...series("good", (bucket) => ratePerSecond(bucket, bucket.acknowledged)),
-]);
-const latencyRows = chartRows(label, "ms", [
-...series("none", (bucket) => bucket.latencyMs?.max ?? 0),
-...series("pale", (bucket) => bucket.latencyMs?.p99 ?? 0),
-...series("info", (bucket) => bucket.latencyMs?.p50 ?? 0),
-]);
+  const throughput = chartRows(label, "per s", [
+    ...series("warn", (bucket) => ratePerSecond(bucket, bucket.acknowledged + bucket.refused + bucket.unknown)),
+    ...series("bad", (bucket) => ratePerSecond(bucket, bucket.acknowledged + bucket.refused)),
+    ...series("good", (bucket) => ratePerSecond(bucket, bucket.acknowledged)),
+  ]);
+  const latencyRows = chartRows(label, "ms", [
+    ...series("none", (bucket) => bucket.latencyMs?.max ?? 0),
+    ...series("pale", (bucket) => bucket.latencyMs?.p99 ?? 0),
+    ...series("info", (bucket) => bucket.latencyMs?.p50 ?? 0),
+  ]);
+
   return [
     { title: "Throughput", legend: { good: "acknowledged", bad: "refused", warn: "no reply" }, rows: throughput },
     { title: "Latency, log scale", legend: { info: "p50", pale: "p99", none: "max" }, rows: latencyRows },
@@ -109,23 +108,23 @@ const latencyRows = chartRows(label, "ms", [
 }
 
 function ratePerSecond({ fromMs, toMs }: Span, writes: number): number {
-return (1000 * writes) / (toMs - fromMs);
+  return (1000 * writes) / (toMs - fromMs);
 }
 
 interface Sample extends Span {
-readonly tone: Tone;
-readonly value: number;
+  readonly tone: Tone;
+  readonly value: number;
 }
 
 /** Overlays the samples in one row, scaled to the highest value. Returns no row if all values are zero. */
 function chartRows(label: string, unit: "ms" | "per s", samples: readonly Sample[]): readonly Row[] {
-const visibleSamples = samples.filter(({ value }) => value > 0);
-if (visibleSamples.length === 0) return [];
+  const visibleSamples = samples.filter(({ value }) => value > 0);
+  if (visibleSamples.length === 0) return [];
 
-const peak = Math.max(...visibleSamples.map(({ value }) => value));
-const heightOf = unit === "ms" ? scaleSymlog([0, peak], [0, 1]) : scaleLinear([0, peak], [0, 1]);
-const bars = visibleSamples.map((sample) => ({ ...sample, height: heightOf(sample.value) }));
-return [{ label, value: `peak ${count(Math.ceil(peak))} ${unit}`, bars, style: "chart" }];
+  const peak = Math.max(...visibleSamples.map(({ value }) => value));
+  const heightOf = unit === "ms" ? scaleSymlog([0, peak], [0, 1]) : scaleLinear([0, peak], [0, 1]);
+  const bars = visibleSamples.map((sample) => ({ ...sample, height: heightOf(sample.value) }));
+  return [{ label, value: `peak ${count(Math.ceil(peak))} ${unit}`, bars, style: "chart" }];
 }
 
 function logRowGroup({ entries }: Ledger, axis: TimeAxis): RowGroup {
@@ -140,14 +139,14 @@ function logRowGroup({ entries }: Ledger, axis: TimeAxis): RowGroup {
 }
 
 function runbookRowGroup({ runbook, timeline }: DrillResult, axis: TimeAxis): RowGroup {
-  const milestoneRows = (label: string, atMs: number | null): readonly Row[] =>
-    {
-if (atMs === null) return [];
-return [{ label, value: `at ${sinceFault(atMs, timeline)}`, bars: [{ fromMs: atMs, toMs: atMs, tone: "warn" }] }];
-};
+  const milestoneRows = (label: string, atMs: number | null): readonly Row[] => {
+    if (atMs === null) return [];
+    return [{ label, value: `at ${sinceFault(atMs, timeline)}`, bars: [{ fromMs: atMs, toMs: atMs, tone: "warn" }] }];
+  };
   const shownSteps = (runbook?.steps ?? []).flatMap(({ endMs: toMs, startMs: fromMs, ...step }) =>
     fromMs === null || toMs === null || toMs < axis.fromMs ? [] : { ...step, ...stepOutcome(step), fromMs, toMs },
   );
+
   // The commands under one heading, or the rounds of a loop, share a row.
   const stepRows = [...Map.groupBy(shownSteps, ({ id, node }) => `${id} · ${node}`)].map(([label, steps]): Row => {
     const failure = steps.find(({ ok }) => !ok);
@@ -173,10 +172,6 @@ function groupByNode<T extends { readonly node: string }>(items: readonly T[]): 
   return [...Map.groupBy(items, ({ node }) => node)].toSorted(([a], [b]) => (a < b ? -1 : 1));
 }
 
-
-
 function spanContains({ fromMs, toMs }: Span, atMs: number): boolean {
   return atMs >= fromMs && atMs <= toMs;
 }
-
-

@@ -40,10 +40,16 @@ type Scale = ScaleLinear<number, number>;
 const TICK_COUNT = 5;
 
 /** Draws the axis and the rows. Labels are HTML and only the bars stretch, so the text is readable at any width. */
-export function drawTracks(groups: readonly RowGroup[], { fromMs, toMs, zeroMs }: TimeAxis, originLabel: string): Element {
+export function drawTracks(
+  groups: readonly RowGroup[],
+  { fromMs, toMs, zeroMs }: TimeAxis,
+  originLabel: string,
+): Element {
   const x = scaleLinear([fromMs, toMs], [0, 100]).clamp(true);
 
-  const offsetsMs = scaleLinear().domain([fromMs - zeroMs, toMs - zeroMs]).ticks(TICK_COUNT);
+  const offsetsMs = scaleLinear()
+    .domain([fromMs - zeroMs, toMs - zeroMs])
+    .ticks(TICK_COUNT);
   const ticks = offsetsMs.map((ms) => {
     const text = ms === 0 ? originLabel : `${ms / 1000} s`;
     return h("span", { style: `left:${roundedPosition(x, zeroMs + ms)}%` }, text);
@@ -54,6 +60,7 @@ export function drawTracks(groups: readonly RowGroup[], { fromMs, toMs, zeroMs }
 
 function drawGroup({ legend, rows, title }: RowGroup, x: Scale): readonly Element[] {
   if (rows.length === 0) return [];
+
   const legendItems = Object.entries(legend).map(([tone, text]) => h("span", [h(`span.key.${tone}`), ` ${text}`]));
   return [h(".legend", [h("h3", title), ...legendItems]), ...rows.map((row) => drawRow(row, x))];
 }

@@ -26,20 +26,23 @@ export function writeSuiteAllure({ drills }: SuiteResult, dir: string, shardFold
 /** Returns the Allure tests in `fromDir`, moves their attachments to `toDir`, and deletes the original results. */
 function extractAllureResults(fromDir: string, toDir: string): readonly TestResult[] {
   const sourceDir = join(fromDir, ALLURE_FOLDER);
-if (!existsSync(sourceDir)) return [];
+  if (!existsSync(sourceDir)) return [];
 
-const targetDir = join(toDir, ALLURE_FOLDER);
-mkdirSync(targetDir, { recursive: true });
+  const targetDir = join(toDir, ALLURE_FOLDER);
+  mkdirSync(targetDir, { recursive: true });
 
-const tests: TestResult[] = [];
-const files = readdirSync(sourceDir, { withFileTypes: true }).filter((entry) => entry.isFile());
-for (const { name } of files) {
-const path = join(sourceDir, name);
-if (name.endsWith("-result.json")) { tests.push(JSON.parse(readFileSync(path, "utf8")) as TestResult); }
-else { renameSync(path, join(targetDir, name)); }
-}
+  const tests: TestResult[] = [];
+  const files = readdirSync(sourceDir, { withFileTypes: true }).filter((entry) => entry.isFile());
+  for (const { name } of files) {
+    const path = join(sourceDir, name);
+    if (name.endsWith("-result.json")) {
+      tests.push(JSON.parse(readFileSync(path, "utf8")) as TestResult);
+    } else {
+      renameSync(path, join(targetDir, name));
+    }
+  }
 
-rmSync(sourceDir, { recursive: true });
+  rmSync(sourceDir, { recursive: true });
   return tests;
 }
 
@@ -50,13 +53,15 @@ function allureTestOfDrill(drill: SuiteDrill, testsOfRuns: readonly TestResult[]
   const [firstTest] = tests;
   const isSingleRun = tests.length === 1;
   if (isSingleRun && firstTest?.statusDetails.message?.startsWith(`${outcome}:`) === true) return firstTest;
+
   const name = drillLabel(drill);
   const verdict = allureTestWithOutcome({ id: runs[0]?.runId ?? name, name }, outcome, [
     OUTCOME_MEANING[outcome],
     ...outcomeReasons(drill),
   ]);
   if (firstTest === undefined) return verdict;
+
   const { attachments, labels, parameters, steps } = firstTest;
   const test = { ...firstTest, ...verdict, labels, parameters };
-return isSingleRun ? { ...test, attachments, steps } : { ...test, steps: tests };
+  return isSingleRun ? { ...test, attachments, steps } : { ...test, steps: tests };
 }

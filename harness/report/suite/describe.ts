@@ -29,13 +29,13 @@ export function drillLabel({ drillId, version }: Pick<SuiteDrill, "drillId" | "v
 /** Describes a run and its outcome in one line, e.g. "seed 7, control no-fault: passed". */
 export function describeRun({ control, expectsFailure, interruption, outcome, runbook, seed }: RunRecord): string {
   const labels = [seed === null ? "no result" : `seed ${seed}`];
-if (control !== "none") labels.push(`control ${control}`);
-if (interruption) labels.push(`interrupted after ${interruption.after}`);
-if (runbook !== null && runbook.kind !== "as-written") labels.push(`${runbook.kind} runbook`);
+  if (control !== "none") labels.push(`control ${control}`);
+  if (interruption) labels.push(`interrupted after ${interruption.after}`);
+  if (runbook !== null && runbook.kind !== "as-written") labels.push(`${runbook.kind} runbook`);
 
-const failedAsExpected = expectsFailure && outcome === "passed";
-const verdict = failedAsExpected ? "failed as expected" : (interruption?.secondStart ?? outcome);
-return `${labels.join(", ")}: ${verdict}`;
+  const failedAsExpected = expectsFailure && outcome === "passed";
+  const verdict = failedAsExpected ? "failed as expected" : (interruption?.secondStart ?? outcome);
+  return `${labels.join(", ")}: ${verdict}`;
 }
 
 /** Lists the reasons for a drill's outcome: the drill's own, then the messages and problems of each run. */
@@ -63,6 +63,7 @@ export function describeRecoveryTime({ recovery: { bound, medianMs, runs }, runs
   const data = sized === undefined ? "" : `; data ${describeData(sized)}`;
   const median = medianMs === null ? UNKNOWN_TEXT : formatRecoveryTime(medianMs);
   if (runs <= 1) return median + data;
+
   const boundText =
     bound === null
       ? "no upper bound"

@@ -25,6 +25,7 @@ export function renderSuitePage(suite: SuiteResult): string {
     return foldedSection(outcome, `${group.length} ${outcome}`, isOpen, group.map(renderDrillCard));
   });
   const [columns, ...rows] = interruptionTable(suite);
+
   return renderDocument({
     title: `${suite.outcome.toUpperCase()}: ${suiteHeadline(suite)} (Drillbook)`,
     main: [
@@ -45,6 +46,7 @@ function renderDrillCard(drill: SuiteDrill): Element {
   const { lostWrites: lost } = drill;
   const noReplyNote = lost?.low === lost?.high ? "" : ` (${formatCountRange(lost)} if writes without a reply counted)`;
   const proves = drill.runs[0]?.proves ?? null;
+
   return h(`.finding.${drill.outcome}`, [
     h("p", [outcomeChip(drill.outcome), " ", h("strong", drillLabel(drill))]),
     list("details", [...outcomeReasons(drill), ...runItems]),

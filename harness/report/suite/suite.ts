@@ -4,17 +4,17 @@ import { addTestCase, newJunitReport } from "../junit.ts";
 import { joinMarkdownBlocks, mdEscape, table } from "../markdown.ts";
 import { escapeLine } from "../escape.ts";
 import { writeReport } from "../files.ts";
-import { describeRecoveryTime, describeRun, drillLabel, interruptionTable, lossText, needsAttention, outcomeReasons, sortWorstFirst, suiteHeadline } from "./describe.ts";
-
-
-
-
-
-
-
-
-
-
+import {
+  describeRecoveryTime,
+  describeRun,
+  drillLabel,
+  interruptionTable,
+  lossText,
+  needsAttention,
+  outcomeReasons,
+  sortWorstFirst,
+  suiteHeadline,
+} from "./describe.ts";
 
 /** Renders the result of several runs for a terminal: the overall verdict, then each drill with its reasons. */
 export function renderSuiteVerdict(suite: SuiteResult): string {
@@ -46,6 +46,7 @@ export function renderSuiteSummary(suite: SuiteResult): string {
     const reasons = outcomeReasons(drill).map((text) => `\n  - ${mdEscape(text)}`);
     return reasons.length === 0 ? "" : `- **${drill.outcome}** ${mdEscape(drillLabel(drill))}${reasons.join("")}`;
   };
+
   return joinMarkdownBlocks([
     `## ${suite.outcome.toUpperCase()}: ${mdEscape(suiteHeadline(suite))}`,
     ...drills.filter(needsAttention).map(formatReasons),
@@ -65,6 +66,7 @@ export function renderSuiteJunit({ drills, suiteId }: SuiteResult): string {
     const verdict = { name: drillLabel(drill), outcome: drill.outcome, summary, details };
     addTestCase(suite, "drillbook", verdict, drill.recovery.medianMs?.high ?? null);
   }
+
   return report.build();
 }
 

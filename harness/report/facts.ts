@@ -1,0 +1,173 @@
+/** A report's table of measurements. */
+import type { DrillResult, Finding, LoadPhase, ObjectiveResult, RecoveryPart } from "../judge/index.ts";
+import { count, describeData, formatLimit, formatRecoveryTime, seconds, UNKNOWN_TEXT } from "./format.ts";
+import { stepDurationMs } from "./steps.ts";
+
+export interface Fact {
+  readonly label: string;
+  readonly value: string;
+  /** True for the figures of --reaction, --load and --data, which the terminal shows too. */
+  readonly wasAskedFor?: boolean;
+}
+
+const MAX_SLOWEST_STEPS_SHOWN = 3;
+
+const RECOVERY_PART_LABELS: Readonly<Record<RecoveryPart["part"], string>> = {
+  "visible-after": "fault to first error",
+  detection: "Drillbook's wait for the alert",
+  reaction: "wait for first step",
+  runbook: "runbook",
+  "until-fault-ends": "wait for the fault to end",
+  settling: "settling",
+  "new-pod": "new pod",
+};
+
+export function factsOf(result: DrillResult): readonly Fact[] {
+  const { findings, load = [], measurements, runbook, startBackup } = result;
+  const facts: Fact[] = [
+    ...recoveryFacts(result),
+    ...reactionFacts(result),
+    { label: "data", value: describeData({ ...result, ...measurements }), wasAskedFor: startBackup !== undefined },
+    { label: "acknowledged writes lost", value: `${describeLostWriteCounts(result)}${objectiveNote(result, "rpo")}` },
+    {
+      label: "other writes",
+      value: `${count(measurements.writes.refused)} refused; ${describeUnansweredWrites(result)}`,
+    },
+  ];
+
+  for (const phase of load) {
+    facts.push({ label: `load, ${phase.phase}`, value: describeLoadPhase(phase), wasAskedFor: true });
+  }
+  if (runbook !== null) facts.push({ label: "slowest steps", value: describeSlowestSteps(result) });
+  facts.push({ label: "checks", value: describeChecks(findings) });
+  return facts;
+}
+
+function recoveryFacts(result: DrillResult): readonly Fact[] {
+  const { measurements, timeline } = result;
+  const facts: Fact[] = [];
+
+  const writableMs = timeAfterFaultMs(timeline.firstServiceAtMs, timeline);
+  if (writableMs !== undefined) facts.push({ label: "writes possible again", value: seconds(writableMs, "up") });
+
+  const waitsForPod = timeline.podServedAtMs !== undefined;
+  const steadyMs = timeAfterFaultMs(timeline.steadyAgainSinceMs, timeline);
+  if (waitsForPod && steadyMs !== undefined) {
+    facts.push({ label: "control plane healthy", value: seconds(Math.max(0, steadyMs), "up") });
+  }
+
+  facts.push({ label: waitsForPod ? "a new pod serves" : "full recovery", value: describeRecoveryTime(result) });
+
+  const phases = measurements.parts.map(
+    ({ durationMs, part }) => `${RECOVERY_PART_LABELS[part]} ${seconds(durationMs)}`,
+  );
+  if (phases.length > 0) facts.push({ label: "time by phase", value: phases.join(" + ") });
+  return facts;
+}
+
+/** The time from when the fault took effect until `atMs`. Undefined if either did not happen. */
+export function timeAfterFaultMs(atMs: number | null, timeline: DrillResult["timeline"]): number | undefined {
+  if (atMs === null || timeline.injectedAtMs === null) return undefined;
+  return atMs - (timeline.tookEffectAtMs ?? timeline.injectedAtMs);
+}
+
+function describeRecoveryTime(result: DrillResult): string {
+  const time = result.measurements.recoveryTimeMs;
+  const text =
+    time.censored && time.low !== null
+      ? `not confirmed when observation ended; still missing at ${seconds(time.low, "down")}`
+      : formatRecoveryTime(time);
+  const caveat = time.high === null ? "" : unreliableTimeNote(result);
+  return `${text}${objectiveNote(result, "rto")}${caveat}`;
+}
+
+function reactionFacts({ assumedReactionMs, measurements }: DrillResult): readonly Fact[] {
+  const time = measurements.recoveryTimeMs;
+  if (time.low === null) return [];
+  if (assumedReactionMs === null) return [{ label: "not included", value: "the time that people need to react" }];
+
+  const high = time.high === null ? null : time.high + assumedReactionMs;
+  const totalTime = formatRecoveryTime({ ...time, low: time.low + assumedReactionMs, high });
+  const value = `${totalTime}, if they take ${seconds(assumedReactionMs)} to react (assumed, not measured)`;
+  return [{ label: "with people", value, wasAskedFor: true }];
+}
+
+function describeChecks(findings: readonly Finding[]): string {
+  if (findings.length === 0) return "none ran";
+
+  const { passed = [], skipped = [] } = Object.groupBy(findings, ({ outcome }) => outcome);
+  const skippedNote = skipped.length === 0 ? "" : `, ${skipped.length} skipped`;
+  return `${passed.length} of ${findings.length} passed${skippedNote}`;
+}
+
+/** Returns a warning if the recovery time may be unreliable. The extra runs of `--controls` never get one. */
+export function unreliableTimeNote({ control, findings, interruption }: DrillResult): string {
+  if (interruption) return " (both starts, and Drillbook's searches for copies)";
+
+  const isTrustworthy = findings.some(({ checkId, outcome }) => checkId === "timing-reliable" && outcome === "passed");
+  return isTrustworthy || control !== "none" ? "" : " (unreliable: see timing-reliable)";
+}
+
+function objectiveNote({ objectives }: DrillResult, id: ObjectiveResult["id"]): string {
+  const objective = objectives.find((candidate) => candidate.id === id);
+  if (objective === undefined) return "";
+
+  const { limit, met } = objective;
+  const name = `${id.toUpperCase()} ${limit === null ? "none" : formatLimit(limit)}`;
+  if (met === null) return ` (${name}: not decided)`;
+  return ` (${name}: ${met ? "met" : "missed"})`;
+}
+
+function describeLostWriteCounts({ measurements: { writes } }: DrillResult): string {
+  const { acknowledged, lost, lostTimeMs, lostGuaranteed } = writes;
+  if (lost === null) {
+    return `${UNKNOWN_TEXT}, since not every member could be read; ${count(acknowledged)} were acknowledged`;
+  }
+
+  const lostTimeNote = lost.low === 0 || lostTimeMs === null ? "" : ` (${seconds(lostTimeMs, "up")} of data)`;
+  const lossText = `${count(lost.low)} of ${count(acknowledged)}${lostTimeNote}`;
+  if (lost.low === 0) return lossText;
+  if (lostGuaranteed === null) return `${lossText}; how many should have survived is ${UNKNOWN_TEXT}`;
+  if (lostGuaranteed.low === 0) return `${lossText}, as the recovery point allows`;
+
+  const guaranteed = lostGuaranteed.low === lost.low ? "all" : count(lostGuaranteed.low);
+  return `${lossText}; ${guaranteed} of the lost writes should have survived`;
+}
+
+/** Describes the writes that got no reply. They do not count as lost, because they may never have been applied. */
+function describeUnansweredWrites({ measurements: { writes } }: DrillResult): string {
+  const { unknown, unknownKept } = writes;
+  if (unknown === 0) return "0 got no reply";
+
+  const appliedNote = unknownKept === null ? "" : `, of which ${count(unknownKept)} took effect`;
+  return `${count(unknown)} got no reply${appliedNote}. These never count as lost`;
+}
+
+function describeLoadPhase({ checks, failedShare, medianMs, p95Ms, requests }: LoadPhase): string {
+  if (requests === 0) return "no request";
+  return [
+    `${count(requests)} requests`,
+    `${formatPercent(failedShare ?? 0)} failed`,
+    ...(medianMs === null || p95Ms === null ? [] : [`median ${medianMs.toFixed(1)} ms, p95 ${p95Ms.toFixed(1)} ms`]),
+    ...checks.map(({ name, passedShare }) => `${name}: ${formatPercent(passedShare)}`),
+  ].join(", ");
+}
+
+/** Formats a fraction as a percentage. Shows 0 % and 100 % only if they are exact. */
+function formatPercent(share: number): string {
+  const text = (share * 100).toFixed(1);
+  if (text === "0.0" && share > 0) return "< 0.1 %";
+  if (text === "100.0" && share < 1) return "> 99.9 %";
+  return `${text.replace(/\.0$/, "")} %`;
+}
+
+function describeSlowestSteps({ runbook }: DrillResult): string {
+  const timedSteps = (runbook?.steps ?? []).flatMap((step) => {
+    const durationMs = stepDurationMs(step);
+    return durationMs === null || step.part === "preparation" ? [] : [{ ...step, durationMs }];
+  });
+  const slowestSteps = timedSteps.toSorted((a, b) => b.durationMs - a.durationMs).slice(0, MAX_SLOWEST_STEPS_SHOWN);
+  return slowestSteps.length === 0
+    ? "no step ran"
+    : slowestSteps.map(({ durationMs, id, line }) => `${id} (line ${line}) ${seconds(durationMs)}`).join("; ");
+}

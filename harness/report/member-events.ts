@@ -1,0 +1,62 @@
+/** The starts, stops and errors of the members, as reports show them. */
+import type { DrillResult } from "../judge/index.ts";
+import type { Ledger, LedgerEntry } from "../ledger/index.ts";
+import { sinceFault } from "./format.ts";
+
+interface MemberEvent {
+  readonly atMs: number;
+  readonly node: string;
+  readonly type: "start" | "stop" | "error";
+  readonly text: string;
+}
+
+/** Converts a ledger entry into a member's start, stop or error event. Returns null for other entries. */
+export function toMemberEvent(entry: LedgerEntry): MemberEvent | null {
+  if (entry.kind === "cluster-id-mismatch") {
+    return {
+      ...entry,
+      type: "error",
+      text: `${entry.node} logged: cluster ID mismatch (its own is ${entry.clusterId})`,
+    };
+  }
+  if (entry.kind !== "log-line" && entry.kind !== "process") return null;
+
+  const event = (type: MemberEvent["type"], text: string): MemberEvent => ({
+    ...entry,
+    type,
+    text: `${entry.process} on ${entry.node} ${text}`,
+  });
+  if (entry.kind === "log-line") {
+    return event("error", `exited: ${messageOfLogLine(entry.line)}`);
+  }
+  if (entry.event !== "exited") return entry.event === "started" ? event("start", "started") : null;
+  if (entry.actor !== null) return event("stop", `was stopped by the ${entry.actor}`);
+
+  const status = entry.signal ?? entry.exitCode;
+  return status === null || status === 0 ? event("stop", "exited") : event("error", `exited with status ${status}`);
+}
+
+/** Joins `msg` and `error` of a JSON log line, even of one that is cut off. Returns any other line as it is. */
+function messageOfLogLine(line: string): string {
+  const messages = [...line.matchAll(/"(?:msg|error)":"((?:[^"\\]|\\.)*)/g)].map(([, text]) => text);
+  return messages.join(": ").replaceAll('\\"', '"') || line;
+}
+
+export function lastMemberErrors({ entries }: Ledger, { timeline }: DrillResult): readonly string[] {
+  const lastErrorByKindAndNode = new Map<string, MemberEvent>();
+  const lastWriteMs = new Map<string, number>();
+  let expectsErrors = false;
+  for (const entry of entries) {
+    // Ignore the phases in which errors are expected: teardown, and restarting a lost member on its pre-fault data.
+    if (entry.kind === "phase") expectsErrors = entry.phase === "rejoin" || entry.phase === "teardown";
+    const event = expectsErrors ? null : toMemberEvent(entry);
+
+    // The key includes the entry's kind, so that an exit code does not replace the log line that explains the exit.
+    if (event?.type === "error") lastErrorByKindAndNode.set(`${entry.kind} ${event.node}`, event);
+    if (entry.kind === "service-probe" && entry.ok === true) lastWriteMs.set(entry.node, entry.sentAtMs);
+  }
+  return [...lastErrorByKindAndNode.values()]
+    .filter(({ atMs, node }) => atMs >= (lastWriteMs.get(node) ?? 0))
+    .toSorted((a, b) => a.atMs - b.atMs)
+    .map(({ atMs, text }) => `${sinceFault(atMs, timeline)}  ${text}`);
+}

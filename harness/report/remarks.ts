@@ -1,0 +1,99 @@
+/** The caveats that follow a report's summary. */
+import type { DrillResult } from "../judge/index.ts";
+import { entriesOf, type ControlKind, type Ledger } from "../ledger/index.ts";
+import { seconds, toSentence } from "./format.ts";
+
+/** Lists the caveats. `notes` are those of the result that the summary has not used. */
+export function remarksOf(ledger: Ledger, result: DrillResult, notes: readonly string[]): readonly string[] {
+  const remarks = [
+    controlNote(result),
+    expectedFailureNote(result),
+    ...notes,
+    harmfulStepNote(ledger, result),
+    laterOutagesNote(ledger, result),
+  ];
+  return remarks.filter((remark) => remark !== null);
+}
+
+/** What a pass shows for each of the extra runs of `--controls`, which omit the fault or the runbook. */
+const CONTROL_MEANING: Readonly<Record<ControlKind, string>> = {
+  "no-fault": "the cluster stays steady when nothing is broken",
+  "no-recovery": "the cluster does not recover by itself",
+  "restart-only": "a mere restart does not recover it without loss",
+  "recovery-only": "on a healthy cluster, the runbook does only the harm that the scenario declares",
+};
+
+function controlNote({ control }: DrillResult): string | null {
+  return control === "none" ? null : `Control run “${control}”: a pass shows that ${CONTROL_MEANING[control]}.`;
+}
+
+/** Says whether the run failed as the drill expects, or that it followed the corrected runbook. Otherwise null. */
+function expectedFailureNote({ expected, runbookKind }: DrillResult): string | null {
+  if (expected === null) {
+    return runbookKind === "corrected" ? "The corrected runbook was followed, not the one as written." : null;
+  }
+
+  const { asExpected, reason, docsHeading, details: expectationDetails } = expected;
+  const cause = `${toSentence(reason)} See docs/explanation/findings.md, “${docsHeading}”.`;
+  if (asExpected === true) return `Expected failure: ${cause}`;
+
+  const verdict =
+    asExpected === null ? "It is not certain that this is the expected failure." : "This is not the expected failure.";
+  return `${verdict} ${expectationDetails.join(" ")} Expected failure: ${cause}`;
+}
+
+/** Names the step after which the cluster stopped accepting writes for good. */
+function harmfulStepNote({ entries, header }: Ledger, { outcome, timeline }: DrillResult): string | null {
+  if (outcome !== "failed" || timeline.steadyAgainSinceMs !== null) return null;
+
+  const lastWriteMs = entries.findLast((entry) => entry.kind === "service-probe" && entry.ok === true)?.atMs ?? 0;
+  const { periodMs, timeoutMs } = header.plan.serviceProbe;
+  const steps = entries
+    .filter((entry) => entry.kind === "step")
+    .filter(({ mutates, part }) => mutates && part === "recovery");
+
+  // List every step that ran within one probe interval of the last write, since the probes cannot tell them apart.
+  const suspectSteps = steps
+    .filter(({ endMs }) => (endMs ?? 0) >= lastWriteMs - periodMs)
+    .filter(({ startMs }, index) => startMs !== null && startMs <= lastWriteMs + (index === 0 ? timeoutMs : periodMs));
+  const stayedDown = entries.some(
+    (entry) => entry.kind === "service-probe" && entry.ok === false && entry.sentAtMs > lastWriteMs + timeoutMs,
+  );
+  const stoppedWithFault = lastWriteMs < (timeline.injectedAtMs ?? 0) + timeoutMs;
+  if (suspectSteps.length === 0 || !stayedDown || stoppedWithFault) return null;
+
+  const stepNames = suspectSteps
+    .map(({ file, id, line }) => `"${id}" (${file ?? header.runbook?.file}:${line})`)
+    .join(" or ");
+  return `The cluster took writes until step ${stepNames}, and none after it.`;
+}
+
+/** Describes outages after writes first resumed, e.g. from a restart or `member add`. Null if there were none. */
+function laterOutagesNote(ledger: Ledger, { outcome, timeline }: DrillResult): string | null {
+  if (outcome !== "passed" && outcome !== "failed") return null;
+
+  const { firstServiceAtMs, injectedAtMs, steadyAgainSinceMs } = timeline;
+  if (firstServiceAtMs === null || injectedAtMs === null || steadyAgainSinceMs === null) return null;
+
+  const probes = entriesOf(ledger, "service-probe").filter(
+    ({ atMs }) => atMs >= firstServiceAtMs && atMs <= steadyAgainSinceMs,
+  );
+
+  let lastWriteMs = Infinity;
+  let hasFailedSinceLastWrite = false;
+  let downMs = 0;
+  let lastOutageEndMs = 0;
+  for (const { atMs, ok } of probes) {
+    hasFailedSinceLastWrite ||= ok === false;
+    if (ok !== true) continue;
+    if (hasFailedSinceLastWrite && atMs - lastWriteMs > ledger.header.plan.serviceProbe.timeoutMs) {
+      downMs += atMs - lastWriteMs;
+      lastOutageEndMs = atMs;
+    }
+
+    lastWriteMs = atMs;
+    hasFailedSinceLastWrite = false;
+  }
+  if (downMs === 0) return null;
+  return `Service was back for good ${seconds(lastOutageEndMs - injectedAtMs, "up")} after the fault. Writes had resumed earlier, but stopped again for ${seconds(downMs)} in total.`;
+}

@@ -1,0 +1,93 @@
+/** Describes the steps of a runbook: how each ended, which failed, and how many ran as written. */
+import { hasSucceeded, type Ledger, type StepEntry } from "../ledger/index.ts";
+import { escapeOutput, keepLastChars } from "./escape.ts";
+import { UNKNOWN_TEXT } from "./format.ts";
+
+/** A failed step and the tail of its output. */
+export interface FailedStep {
+  readonly step: StepEntry;
+  /** The step's location in the runbook, as `file:line`. */
+  readonly at: string;
+  readonly output: string;
+}
+
+/** How many characters of the failed step's output a summary shows. */
+const MAX_OUTPUT_CHARS = 1000;
+
+const TEXT_BY_STATUS = {
+  "timed-out": "timed out",
+  "not-chosen": "not chosen",
+  "session-ended": "the shell ended",
+  skipped: "skipped",
+};
+
+/** Describes how a step ended, e.g. "exit 1" or "timed out", and whether that counts as success. */
+export function stepOutcome(step: Pick<StepEntry, "exitCode" | "expect" | "status">): {
+  readonly text: string;
+  readonly ok: boolean;
+} {
+  const { exitCode, expect, status } = step;
+  if (status !== "ran") return { text: TEXT_BY_STATUS[status], ok: status === "not-chosen" };
+
+  const ok = hasSucceeded(step);
+  let text = exitCode === null ? `exit code ${UNKNOWN_TEXT}` : `exit ${exitCode}`;
+  if (expect === "failure") {
+    text += ok ? ", as expected" : ", but it must fail";
+  } else if (ok && exitCode !== 0) {
+    text += ", tolerated";
+  }
+
+  return { text, ok };
+}
+
+/** Duration of a step; null when it did not run or did not end. */
+export function stepDurationMs({ endMs, startMs }: Pick<StepEntry, "endMs" | "startMs">): number | null {
+  return startMs === null || endMs === null ? null : endMs - startMs;
+}
+
+export function failedStepOf({ entries, header }: Ledger): FailedStep | null {
+  const step = entries.find(
+    // When the drill lacks something, the step that is cut off has not failed.
+    (entry): entry is StepEntry => entry.kind === "step" && entry.expect !== "handled" && !stepOutcome(entry).ok,
+  );
+  if (step === undefined) return null;
+
+  const output = keepLastChars(escapeOutput(step.outputTail), MAX_OUTPUT_CHARS).replaceAll("\t", "  ").trimEnd();
+  const at =
+    step.planLine === undefined
+      ? `${step.file ?? header.runbook?.file}:${step.line}`
+      : `${header.runbook?.plan?.file}:${step.planLine}`;
+  return { step, at, output };
+}
+
+/** Counts where the run departed from the runbook, because those parts were not tested. */
+export function describeStepCoverage({ entries, header }: Ledger): readonly string[] {
+  const plan = header.runbook?.plan;
+  const recorded = entries.filter((entry) => entry.kind === "step");
+  const steps = recorded.filter(({ status }) => status !== "not-chosen");
+  if (plan === undefined || steps.length === 0) return [];
+
+  // A run that ends early has no entries for its remaining steps.
+  const { preparationSteps = 0, steps: recoverySteps = 0 } =
+    entries.findLast((entry) => entry.kind === "runbook") ?? {};
+  const total = steps.length + Math.max(0, preparationSteps + recoverySteps - recorded.length);
+  const started = steps.filter(({ status }) => status !== "skipped");
+  const skipped = plan.exceptions.filter(({ how }) => how === "skipped").length;
+  const asWritten = started.filter(({ replaced }) => replaced === undefined).length;
+
+  const sections = plan.skippedSections.length === 1 ? "section" : "sections";
+  const countByDeparture = {
+    "from the plan": started.length - asWritten,
+    skipped,
+    "never reached": total - started.length,
+    "failed and tolerated": started.filter((step) => hasSucceeded(step) && step.exitCode !== 0).length,
+    "in parallel": started.filter(({ parallel }) => parallel !== undefined).length,
+    [`${sections} skipped`]: plan.skippedSections.length,
+  };
+
+  const departures = Object.entries(countByDeparture)
+    .filter(([, count]) => count !== 0)
+    .map(([departure, count]) => `${count} ${departure}`);
+  const note = departures.length === 0 ? "" : ` (${departures.join(", ")})`;
+  return [`${asWritten} of ${total + skipped} steps ran as written${note}.`];
+}
