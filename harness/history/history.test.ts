@@ -27,7 +27,7 @@ const NOISE = {
   "a second election now and then": () => 10_000 + 300 * normal() + (random.next() < 0.3 ? 5000 : 0),
 };
 
-test("the statistics agree with published tables", () => {
+test("computes statistics that match published tables", () => {
   expect([5, 6, 9, 20].map((n) => medianWithCi(times(n, (index) => index + 1)).low)).toEqual([-Infinity, 1, 2, 6]);
   expect(mannWhitneyPValue([19, 22, 16, 29, 24], [20, 11, 17, 12])).toBeCloseTo(1 / 9, 9);
   expect(mannWhitneyPValue([1, 1, 1, 1], [1, 1, 1, 1])).toBe(1);
@@ -36,13 +36,13 @@ test("the statistics agree with published tables", () => {
 });
 
 describe("history", () => {
-  test.for(Object.entries(NOISE))("1,000 quiet histories with %s keep the false-alarm rate", ([, draw]) => {
+  test.for(Object.entries(NOISE))("keeps the false-alarm rate in 1,000 unchanged histories with %s", ([, draw]) => {
     const alarms = times(1000, () => findRecoveryTimeShifts(times(60, draw))).flat();
     const testedNights = 1000 * (60 - 2 * ALARM.recentNights + 1);
     expect(alarms.length).toBeLessThanOrEqual(ALARM.falseAlarmRate * testedNights);
   });
 
-  test("a slowdown of 30 % is flagged within seven nights, 95 times in 100", () => {
+  test("flags a slowdown of 30 % within seven nights, 95 times in 100", () => {
     const histories = times(1000, () => times(35, (night) => NOISE["10 % noise"]() * (night < 28 ? 1 : 1.3)));
     const flagged = histories.filter((nights) => findRecoveryTimeShifts(nights).some(({ night }) => night >= 28));
     expect(flagged.length).toBeGreaterThanOrEqual(950);
@@ -55,7 +55,7 @@ describe("history", () => {
   });
   const shown = (records: readonly RunRecord[]): string => renderHistory(trendsOf(records), new Date("2026-01-10"));
 
-  test("an invalid run neither ends a failure nor counts as a drill", () => {
+  test("ignores invalid runs when it dates a failure and the last valid run", () => {
     const outcomes = ["passed", "failed", "passed", "failed", "broken", "failed", "inconclusive"] as const;
     const text = shown(outcomes.map((outcome, day) => night(day, { outcome })));
     for (const fact of [/failing since +2026-01-04/, /last valid run +4 days ago/, /flipped in 3 of 4/]) {
@@ -63,13 +63,13 @@ describe("history", () => {
     }
   });
 
-  test("a corrected runbook is not flaky", () => {
+  test("counts no flip when the runbook was edited", () => {
     expect(shown([night(0, { outcome: "failed", runbook: { ...RUNBOOK, sha256: "old" } }), night(1, {})])).not.toMatch(
       /flipped|failing/,
     );
   });
 
-  test("seven slow nights are a change, and seven slow repeats in one night are not", () => {
+  test("flags seven slow nights, but not seven slow runs in one night", () => {
     const slowFrom = (lastDay: number): RunRecord[] =>
       times(35, (day) =>
         night(Math.min(day, lastDay), { recoveryTimeMs: { low: 0, high: day < 28 ? 1000 : 2000, censored: false } }),
@@ -79,35 +79,36 @@ describe("history", () => {
   });
 
   test.for([
-    ["an upgrade continues the history", ["3.5", "3.5", "3.6"], 1],
-    ["versions that alternate have a history each", ["3.5", "3.6", "3.5"], 2],
+    ["continues the history after an upgrade", ["3.5", "3.5", "3.6"], 1],
+    ["keeps a history for each version when versions alternate", ["3.5", "3.6", "3.5"], 2],
   ] as const)("%s", ([, versions, count]) => {
     expect(trendsOf(versions.map((programs, day) => night(day, { programs })))).toHaveLength(count);
   });
 
-  test("a version that passes does not hide one that failed in the same night", () => {
+  test("shows a failed version when another passes in the same night", () => {
     const trends = trendsOf([night(0, { programs: "3.5", outcome: "failed" }), night(0, { programs: "3.6" })]);
     expect(trends.map(({ last }) => last.outcome)).toEqual(["failed", "passed"]);
   });
 
-  test("the page opens with each drill's state, and marks changes, the RTO and runs without a time", () => {
+  test("shows each drill's state first, and marks changes, the RTO and runs without a time", () => {
     const page = renderHistoryPage(trendsOf(sixtyNights()), new Date("2026-11-30"));
     const text = page.replaceAll(/<[^>]+>/g, " ").replaceAll(/ +/g, " ");
     expect(text).toContain("restore failed 2026-11-25 not recovered (RTO 1m)");
     expect(text).toMatch(/restore failed .* quorum-loss passed .*% slower.* Oct 1 /);
     expect(text).toContain("2026-11-10: etcd 3.5.21 became etcd 3.6.14");
     expect(text).toContain("2026-11-25: the runbook was edited");
+
     const [, markAfterTooltip] = page.split("<title>2026-10-13: inconclusive, not measured</title>");
     expect(markAfterTooltip).toMatch(/^<text[^>]*>\?<\/text><\/g>/);
     expect(page).not.toMatch(/NaN|Infinity|<script/);
   });
 
-  test("the page shows a single run without a time", () => {
+  test("renders the page for a single run without a time", () => {
     const trends = trendsOf([night(0, { outcome: "broken", recoveryTimeMs: null, rtoMs: undefined })]);
     expect(renderHistoryPage(trends, new Date())).not.toMatch(/NaN|Infinity|undefined/);
   });
 
-  test("metrics escape labels, omit what is unknown, and drop a retired version", async () => {
+  test("escapes metric labels, omits unknown values and drops a retired version", async () => {
     const metrics = await renderMetrics(
       trendsOf([
         night(0, { programs: "retired" }),
@@ -163,7 +164,7 @@ describe("compare", () => {
       () => ({ base: run(100, "failed"), head: { ...run(100), result: { ...result(100), objectives: [] } } }),
     ],
     ["starved", "inconclusive", () => ({ base: run(100), head: run(900, "inconclusive") })],
-  ])("a head that is %s: %s", ([, verdict, pair]) => {
+  ])("judges a head that is %s as %s", ([, verdict, pair]) => {
     expect(compareRuns(times(6, pair)).verdict).toBe(verdict);
   });
 
@@ -176,15 +177,16 @@ describe("compare", () => {
     ["passed broken, passed passed", "no difference", "still works"],
     ["broken failed, passed failed", "worse", "no longer works"],
     ["broken failed, passed passed", "inconclusive", "inconclusive"],
-  ] as const)("without --pairs, base and head %s: %s", ([outcomes, verdict, answer]) => {
+  ] as const)("judges the outcomes %s as %s without --pairs", ([outcomes, verdict, answer]) => {
     const pairs = outcomes.split(", ").map((pair) => {
       const [base, head] = pair.split(" ") as Outcome[];
       return { base: run(100, base), head: run(900, head) };
     });
+
     expect(compareOutcomes(pairs)).toMatchObject({ verdict, answer });
   });
 
-  test("an inserted step is named, although it takes the id of another", () => {
+  test("names an inserted step even when it takes the id of another", () => {
     const sleeping = (...durations: number[]): RunPair["base"] => {
       const same = { part: "recovery", role: "", node: "n1", status: "ran", exitCode: 0, startMs: 0 } as const;
       const steps = durations.map((endMs, at) => ({ ...same, id: `sleep-${at + 1}`, line: at + 1, endMs }));
@@ -195,6 +197,7 @@ describe("compare", () => {
         summary: "",
       };
     };
+
     const { reasons } = compareRuns(times(6, () => ({ base: sleeping(5000), head: sleeping(2000, 5000) })));
     expect(reasons).toEqual(["Recovery is 2.00 s slower.", "The new step sleep-1 on line 1 adds 2.00 s."]);
   });
@@ -210,12 +213,12 @@ test.for<[string, number, DrillResult[], string, boolean]>([
   ["invalid slow runs", 52, times(7, () => result(2000, "inconclusive")), "inconclusive", true],
   ["six late", 0, times(6, () => result(2000)), "inconclusive", false],
   ["seven late", 0, times(7, () => result(2000)), "failed", true],
-])("rto with %s", ([, inTime, others, outcome, isFinal]) => {
+])("decides the RTO with %s", ([, inTime, others, outcome, isFinal]) => {
   const results = [...times(inTime, () => result(1000)), ...others];
   expect(decideRto(results, { objectiveMs: 1000, percentile: 95, runs: 59 })).toMatchObject({ outcome, isFinal });
 });
 
-test("rto states no confidence if no cluster was broken", () => {
+test("states no confidence in the RTO when no fault was injected", () => {
   const refused = { ...PASSED, outcome: "failed", fault: { ...PASSED.fault, injectedAtMs: null } } as const;
   const { isFinal, statement } = decideRto([refused], { objectiveMs: 1000, percentile: 95, runs: 59 });
   expect([isFinal, statement]).toEqual([true, expect.not.stringContaining("confidence")]);

@@ -31,7 +31,7 @@ const HEALTH = { ...SLEEP, line: 31, command: "etcdctl endpoint health", exitCod
 
 test.for<[string, SizeSample[], string, RegExp]>([
   [
-    "extrapolates",
+    "extrapolates when the time grows with the size",
     [sample(2, [19, 20]), sample(1, [9, 10])],
     "passed",
     /up to 2 GB\.\s+Extrapolated, not measured: .* about 6 GB/,

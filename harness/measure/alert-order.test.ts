@@ -3,12 +3,13 @@ import { healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { entriesOf } from "../ledger/index.ts";
 import { alertRule } from "./index.ts";
 
-test("the alert counts from the earliest failure, although another thread recorded it later", () => {
+test("counts from the earliest failure when another thread records it later", () => {
   const ledger = healthyLedger();
   const plan = { ...ledger.header.plan, detection: { kind: "not-steady", unavailableForMs: 300 } } as const;
   const rule = alertRule(plan, entriesOf(ledger, "node"), { notBeforeMs: 0 });
   for (const atMs of [11, 1, 100, 200, 305]) {
     rule.observe({ kind: "service-probe", node: "n1", sentAtMs: atMs, atMs, ok: false, reason: "deadline" });
   }
+
   expect(rule.firedAtMs()).toBe(305);
 });

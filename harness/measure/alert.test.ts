@@ -5,7 +5,7 @@ import type { ClusterProbeEntry, DetectionPlan, LedgerEntry } from "../ledger/in
 import { alertRule } from "./alert.ts";
 
 const NODES = ["n1", "n2", "n3"];
-const PLACES = NODES.map((node) => ({ node, peerUrl: peerUrl(node), initialRole: "member" as const }));
+const NODE_INFOS = NODES.map((node) => ({ node, peerUrl: peerUrl(node), initialRole: "member" as const }));
 const GOOD = entriesOf(healthyLedger(), "cluster-probe")[0] as ClusterProbeEntry;
 
 const service = (node: string, sentAtMs: number, ok: boolean | null): LedgerEntry => ({
@@ -17,7 +17,7 @@ const service = (node: string, sentAtMs: number, ok: boolean | null): LedgerEntr
   reason: ok === true ? null : "deadline",
 });
 
-/** All probes of the grids in [0, toMs), as they are answered. */
+/** The scheduled probes in [0, toMs), in the order of their replies. */
 function probes(toMs: number, ok: (node: string, atMs: number) => boolean | null): readonly LedgerEntry[] {
   const entries: LedgerEntry[] = [];
   for (let at = 0; at < toMs; at += 100) for (const node of NODES) entries.push(service(node, at, ok(node, at)));
@@ -34,7 +34,8 @@ function firedAt(detection: DetectionPlan, entries: readonly LedgerEntry[]): num
     clusterProbe: { periodMs: 250, timeoutMs: 400 },
     detection,
   };
-  const rule = alertRule(plan, PLACES, { notBeforeMs: 0 });
+
+  const rule = alertRule(plan, NODE_INFOS, { notBeforeMs: 0 });
   for (const entry of entries) rule.observe(entry);
   return rule.firedAtMs();
 }
@@ -43,7 +44,7 @@ const OUTAGE: DetectionPlan = { kind: "no-member-serves", unavailableForMs: 1000
 const UNSTEADY: DetectionPlan = { kind: "not-steady", unavailableForMs: 1000 };
 
 describe("no-member-serves", () => {
-  test("fires once nobody has served for the time, and not while one member does", () => {
+  test("fires after no member has served for the delay, and not while one serves", () => {
     expect(
       firedAt(
         OUTAGE,
@@ -58,7 +59,7 @@ describe("no-member-serves", () => {
     ).toBeNull();
   });
 
-  test("a probe of which nobody knows is no sign", () => {
+  test("ignores probes with an unknown result", () => {
     expect(
       firedAt(
         OUTAGE,
@@ -69,7 +70,7 @@ describe("no-member-serves", () => {
 });
 
 describe("not-steady", () => {
-  test("fires for one member alone, counted from when its first failure was heard", () => {
+  test("fires when a single member fails, counting from its first recorded failure", () => {
     expect(
       firedAt(
         UNSTEADY,
@@ -78,7 +79,7 @@ describe("not-steady", () => {
     ).toBe(1800);
   });
 
-  test("does not fire for failures between which all was well", () => {
+  test("does not fire when the cluster is healthy between failures", () => {
     expect(
       firedAt(
         UNSTEADY,
@@ -87,7 +88,7 @@ describe("not-steady", () => {
     ).toBeNull();
   });
 
-  test("fires when one member falters while the other does not serve again yet", () => {
+  test("fires when the outages of two members overlap", () => {
     const ok = (node: string, at: number): boolean => {
       if (node === "n2") return at < 500 || at > 1200;
       return node !== "n3" || at < 1000;
@@ -95,14 +96,14 @@ describe("not-steady", () => {
     expect(firedAt(UNSTEADY, probes(3000, ok))).toBe(1800);
   });
 
-  test("silence and probes of which nobody knows raise no alert", () => {
-    const told = probes(3000, (node, at) => (node === "n2" && at >= 500 ? null : true));
-    expect(firedAt(UNSTEADY, told)).toBeNull();
-    const silent = told.filter((entry) => !(entry.kind === "service-probe" && entry.ok === null));
+  test("does not fire for missing probes or unknown results", () => {
+    const probeEntries = probes(3000, (node, at) => (node === "n2" && at >= 500 ? null : true));
+    expect(firedAt(UNSTEADY, probeEntries)).toBeNull();
+    const silent = probeEntries.filter((entry) => !(entry.kind === "service-probe" && entry.ok === null));
     expect(firedAt(UNSTEADY, silent)).toBeNull();
   });
 
-  test("fires for what a look at the cluster shows, such as an alarm", () => {
+  test("fires when a cluster probe shows an alarm", () => {
     const entries = probes(3000, () => true).map((entry) =>
       entry.kind === "cluster-probe" && entry.sentAtMs >= 500
         ? { ...entry, statuses: entry.statuses.map((status) => ({ ...status, alarms: ["NOSPACE"] })) }
@@ -112,7 +113,7 @@ describe("not-steady", () => {
   });
 });
 
-test("nobody is alerted where nobody is to be", () => {
+test("never fires when the drill has no detection", () => {
   expect(
     firedAt(
       { kind: "none", reason: "maintenance" },

@@ -5,33 +5,34 @@ import { longestProbeGap } from "./index.ts";
 
 const healthy = healthyLedger();
 const span = { nodes: NODES, fromMs: 18_000, untilMs: 20_000 };
-const unwatched = (ledger = healthy): unknown => longestProbeGap(ledger.entries, ledger.header.plan, span);
+const longestGap = (ledger = healthy): unknown => longestProbeGap(ledger.entries, ledger.header.plan, span);
 
-describe("what nobody watched", () => {
-  test("is nothing on a whole grid", () => expect(unwatched()).toEqual({ longestMs: 0, node: null }));
+describe("longestProbeGap", () => {
+  test("finds no gap when every probe was sent", () => expect(longestGap()).toEqual({ longestMs: 0, node: null }));
 
-  test("is what is missing beyond the period, of the stream that missed most", () => {
+  test("returns the longest gap of any stream, minus its period", () => {
     const gap = without(
       healthy,
       "service-probe",
-      (one) => one.node === "n2" && one.sentAtMs > 18_500 && one.sentAtMs < 19_000,
+      (probe) => probe.node === "n2" && probe.sentAtMs > 18_500 && probe.sentAtMs < 19_000,
     );
-    expect(unwatched(gap)).toEqual({ longestMs: 400, node: "n2" });
-    const noLook = without(gap, "cluster-probe", (one) => one.sentAtMs > 18_100 && one.sentAtMs < 19_900);
-    expect(unwatched(noLook)).toEqual({ longestMs: 1500, node: null });
+    expect(longestGap(gap)).toEqual({ longestMs: 400, node: "n2" });
+
+    const clusterProbeGap = without(gap, "cluster-probe", (probe) => probe.sentAtMs > 18_100 && probe.sentAtMs < 19_900);
+    expect(longestGap(clusterProbeGap)).toEqual({ longestMs: 1500, node: null });
   });
 
-  test("a stream without any probe was not watched at all", () => {
-    expect(unwatched(without(healthy, "service-probe", (one) => one.node === "n3"))).toEqual({
+  test("counts the whole span when a node has no probes", () => {
+    expect(longestGap(without(healthy, "service-probe", (probe) => probe.node === "n3"))).toEqual({
       longestMs: 1900,
       node: "n3",
     });
   });
 
-  test("a probe that proves nothing is no look", () => {
-    const asleep = mapEntries(healthy, "service-probe", (one) =>
-      one.node === "n1" && one.sentAtMs === 19_000 ? { ...one, ok: null, reason: HARNESS_STALLED } : one,
+  test("counts inconclusive probes as missing", () => {
+    const stalled = mapEntries(healthy, "service-probe", (probe) =>
+      probe.node === "n1" && probe.sentAtMs === 19_000 ? { ...probe, ok: null, reason: HARNESS_STALLED } : probe,
     );
-    expect(unwatched(asleep)).toEqual({ longestMs: 100, node: "n1" });
+    expect(longestGap(stalled)).toEqual({ longestMs: 100, node: "n1" });
   });
 });

@@ -7,7 +7,7 @@ const expected = { unsupported: {} as const, nodes: NODES, voters: 3 };
 const good = entriesOf(healthyLedger(), "cluster-probe")[0] as ClusterProbeEntry;
 
 /** The good probe with one node's view changed. */
-function withView(node: string, change: Partial<MemberStatus>): ClusterProbeEntry {
+function withStatus(node: string, change: Partial<MemberStatus>): ClusterProbeEntry {
   return {
     ...good,
     statuses: good.statuses.map((status) => (status.node === node ? { ...status, ...change } : status)),
@@ -38,31 +38,31 @@ const hash = (revision: string, compactRevision: string, value: string): Partial
 const own = good.statuses[0]?.stateHash;
 
 describe("clusterProblems", () => {
-  test("a whole cluster has none", () => expect(clusterProblems(good, expected)).toEqual([]));
+  test("finds none in a healthy cluster", () => expect(clusterProblems(good, expected)).toEqual([]));
 
-  const flawed: readonly (readonly [string, ClusterProbeEntry, RegExp])[] = [
+  const unhealthyProbes: readonly (readonly [string, ClusterProbeEntry, RegExp])[] = [
     [
       "a node that does not answer",
-      withView("n2", { answered: false, reason: "refused" }),
+      withStatus("n2", { answered: false, reason: "refused" }),
       /^n2 does not answer: refused$/,
     ],
     ["a node that was not asked", { ...good, statuses: good.statuses.slice(1) }, /^n1 does not answer$/],
-    ["no view at all", { ...good, statuses: [] }, /n1 does not answer/],
-    ["another cluster id", withView("n2", { clusterId: "2" }), /different cluster ids/],
-    ["no leader", withView("n3", { leaderId: null }), /n3 has no leader/],
-    ["another leader", withView("n3", { leaderId: "12" }), /different leaders/],
-    ["alarms", withView("n1", { alarms: ["NOSPACE"] }), /n1 has alarms: NOSPACE/],
-    ["an own id that is not in the list", withView("n1", { memberId: "99" }), /n1 is not in its own member list/],
-    ["two nodes that are one member", withView("n2", { memberId: "11" }), /two nodes answer as the same member/],
+    ["no status at all", { ...good, statuses: [] }, /n1 does not answer/],
+    ["another cluster id", withStatus("n2", { clusterId: "2" }), /different cluster ids/],
+    ["no leader", withStatus("n3", { leaderId: null }), /n3 has no leader/],
+    ["another leader", withStatus("n3", { leaderId: "12" }), /different leaders/],
+    ["alarms", withStatus("n1", { alarms: ["NOSPACE"] }), /n1 has alarms: NOSPACE/],
+    ["an own id that is not in the list", withStatus("n1", { memberId: "99" }), /n1 is not in its own member list/],
+    ["two nodes that are one member", withStatus("n2", { memberId: "11" }), /two nodes answer as the same member/],
     ["a member too few everywhere", withList(NODES, (list) => list.slice(0, 2)), /lists 2 members, not 3/],
-    ["a member too few on one", withList(["n3"], (list) => list.slice(0, 2)), /different member lists/],
-    ["another name on one", withList(["n3"], firstChanged({ name: "other" })), /different member lists/],
+    ["a member too few on one node", withList(["n3"], (list) => list.slice(0, 2)), /different member lists/],
+    ["another name on one node", withList(["n3"], firstChanged({ name: "other" })), /different member lists/],
     [
-      "another peer URL on one",
+      "another peer URL on one node",
       withList(["n3"], firstChanged({ peerUrls: ["https://127.0.0.9:1"] })),
       /different member lists/,
     ],
-    ["another client URL on one", withList(["n3"], firstChanged({ clientUrls: [] })), /different member lists/],
+    ["another client URL on one node", withList(["n3"], firstChanged({ clientUrls: [] })), /different member lists/],
     ["a learner", withList(NODES, firstChanged({ isLearner: true })), /lists 1 learner/],
     ["a member that never started", withList(NODES, firstChanged({ name: "" })), /never started/],
     ["one member twice", withList(NODES, firstChanged({ memberId: "12" })), /the same member id twice/],
@@ -71,26 +71,26 @@ describe("clusterProblems", () => {
       { ...good, statuses: good.statuses.map((status) => ({ ...status, leaderId: "77" })) },
       /not in its list/,
     ],
-    ["hashes that differ", withView("n2", hash(own?.revision ?? "", "0", "other")), /hold different data/],
+    ["hashes that differ", withStatus("n2", hash(own?.revision ?? "", "0", "other")), /hold different data/],
   ];
-  test.each(flawed)("%s", (_what, probe, message) =>
+  test.each(unhealthyProbes)("reports a problem: %s", (_what, probe, message) =>
     expect(clusterProblems(probe, expected).join("\n")).toMatch(message),
   );
 
   test.each<readonly [string, Partial<MemberStatus>, string]>([
     ["cluster id", { clusterId: null }, "its cluster id"],
-    ["cluster id, nor anything else of its status", { clusterId: null, leaderId: null }, "its cluster id"],
+    ["cluster id and leader", { clusterId: null, leaderId: null }, "its cluster id"],
     ["own id", { memberId: null }, "its own id"],
     ["alarms", { alarms: null }, "its alarms"],
     ["list", { members: null }, "its member list"],
-  ])("a member that does not tell its %s is no flaw, and is named", (_what, change, what) => {
-    expect(clusterProblems(withView("n2", change), expected)).toEqual([]);
-    expect(missingFields(withView("n2", change), expected)).toEqual([`n2 does not report ${what}`]);
-    expect(missingFields(withView("n2", { ...change, answered: false }), expected)).toEqual([]);
-    expect(missingFields(withView("n2", change), { ...expected, nodes: ["n1"] })).toEqual([]);
+  ])("lists an unreported %s as missing, not as a problem", (_what, change, what) => {
+    expect(clusterProblems(withStatus("n2", change), expected)).toEqual([]);
+    expect(missingFields(withStatus("n2", change), expected)).toEqual([`n2 does not report ${what}`]);
+    expect(missingFields(withStatus("n2", { ...change, answered: false }), expected)).toEqual([]);
+    expect(missingFields(withStatus("n2", change), { ...expected, nodes: ["n1"] })).toEqual([]);
   });
 
-  test("the order of a member list does not matter", () => {
+  test("ignores the order of a member list", () => {
     expect(
       clusterProblems(
         withList(["n2"], (list) => list.toReversed()),
@@ -99,21 +99,22 @@ describe("clusterProblems", () => {
     ).toEqual([]);
   });
 
-  test("a hash that is absent or of another revision is no flaw, and no proof", () => {
+  test("treats a missing hash or one of another revision as not comparable", () => {
     for (const probe of [
-      withView("n2", { stateHash: null }),
-      withView("n2", hash("1", "0", "other")),
-      withView("n2", hash(own?.revision ?? "", "1", "other")),
+      withStatus("n2", { stateHash: null }),
+      withStatus("n2", hash("1", "0", "other")),
+      withStatus("n2", hash(own?.revision ?? "", "1", "other")),
     ]) {
       expect(clusterProblems(probe, expected)).toEqual([]);
       expect(hashesAreComparable(probe, NODES)).toBe(false);
     }
+
     expect(hashesAreComparable(good, NODES)).toBe(true);
     expect(hashesAreComparable({ ...good, statuses: [] }, NODES)).toBe(false);
   });
 
-  test("two members with different hashes are a flaw, also while the third gives none", () => {
-    const probe = withView("n2", hash(own?.revision ?? "", "0", "other"));
+  test("reports two different hashes even when the third member has none", () => {
+    const probe = withStatus("n2", hash(own?.revision ?? "", "0", "other"));
     const statuses = probe.statuses.map((status) => (status.node === "n3" ? { ...status, stateHash: null } : status));
     expect(clusterProblems({ ...probe, statuses }, expected).join()).toMatch(/different data/);
   });

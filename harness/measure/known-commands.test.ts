@@ -49,10 +49,10 @@ const PROGRAMS = [
   { name: "dqlite", style: "posix-flags" },
 ] as const;
 
-/** Asks until nothing is left to be asked, as the live part does. */
-function examined(line: string, unread: string | null = null) {
+/** Supplies help output until none is needed, as the preflight does. */
+function validate(line: string, parseError: string | null = null) {
   const [program = "", ...words] = line.split(" ");
-  const command: RunbookCommand = { step: "one", line: 4, program, text: line, words, parseError: unread };
+  const command: RunbookCommand = { step: "one", line: 4, program, text: line, words, parseError: parseError };
   const entries: LedgerEntry[] = [
     { kind: "runbook-commands", atMs: 0, programs: PROGRAMS, steps: 1, commands: [command] },
   ];
@@ -61,6 +61,7 @@ function examined(line: string, unread: string | null = null) {
     const known = checkCommands(entries);
     if (known.neededHelp.length === 0) {
       const texts = (list: typeof known.unknown) => list.map(({ text }) => text);
+
       return {
         args: asked,
         unknown: texts(known.unknown),
@@ -68,6 +69,7 @@ function examined(line: string, unread: string | null = null) {
         open: texts(known.open),
       };
     }
+
     for (const question of known.neededHelp) {
       const call = [question.program, ...question.args].join(" ");
       asked.push(call);
@@ -83,7 +85,7 @@ function examined(line: string, unread: string | null = null) {
   }
 }
 
-describe("commands that are known", () => {
+describe("known commands", () => {
   test.each([
     "etcdctl member add n1 --learner --peer-urls=x",
     "etcdctl member add n1 --peer-urls x -w table",
@@ -97,12 +99,12 @@ describe("commands that are known", () => {
     "etcdctl member li",
     "etcd --name=x -force-new-cluster",
     "etcd --secret",
-  ])("%s", (line) => {
-    expect(examined(line)).toMatchObject({ unknown: [], deprecated: [], open: [] });
+  ])("accepts %s", (line) => {
+    expect(validate(line)).toMatchObject({ unknown: [], deprecated: [], open: [] });
   });
 });
 
-describe("commands that are not", () => {
+describe("unknown commands", () => {
   test.each([
     ["etcdctl snapshot restore f", 'etcdctl knows no subcommand "snapshot restore": use etcdutl snapshot restore'],
     ["etcdctl member lst", 'etcdctl knows no subcommand "member lst": it knows add, list'],
@@ -116,41 +118,41 @@ describe("commands that are not", () => {
       "etcd --experimental-compact-hash-check-enabled",
       "etcd knows no flag --experimental-compact-hash-check-enabled: it is --feature-gates=CompactHashCheck=true now",
     ],
-  ])("%s", (line, said) => {
-    expect(examined(line)).toMatchObject({ unknown: [said], open: [] });
+  ])("rejects %s", (line, messages) => {
+    expect(validate(line)).toMatchObject({ unknown: [messages], open: [] });
   });
 });
 
-test("of a program without subcommands a short flag is no long one, and other words are anything", () => {
-  expect(examined("dqlite -s file://x --format json demo .cluster").unknown).toEqual([]);
-  expect(examined("dqlite -x demo").unknown).toEqual([expect.stringContaining("dqlite knows no flag -x")]);
+test("tells short flags from long ones and ignores other words when a program has no subcommands", () => {
+  expect(validate("dqlite -s file://x --format json demo .cluster").unknown).toEqual([]);
+  expect(validate("dqlite -x demo").unknown).toEqual([expect.stringContaining("dqlite knows no flag -x")]);
 });
 
 test.each([
   ["etcdctl snapshot status f", "snapshot status - [deprecated] Gets it"],
   ["etcdctl member add n --hidden", "--hidden: Flag --hidden has been deprecated, use --shown"],
   ["etcd --old=x", "--old: Deprecated in v3.6."],
-])("what is out of date is a remark: %s", (line, said) => {
-  expect(examined(line)).toMatchObject({ unknown: [], deprecated: [said] });
+])("notes a deprecation in %s", (line, messages) => {
+  expect(validate(line)).toMatchObject({ unknown: [], deprecated: [messages] });
 });
 
 test.each([
   ["etcdctl … add", "not read: the subcommand … depends on shell expansion"],
   ["etcdctl member add --…", "not read: the flag --… depends on shell expansion"],
   ["etcdctl defrag --cluster", "etcdctl could not be asked: not there"],
-])("what is not known stays open: %s", (line, said) => {
-  const { open, unknown } = examined(line);
-  expect(open).toContain(said);
+])("leaves %s undecided", (line, messages) => {
+  const { open, unknown } = validate(line);
+  expect(open).toContain(messages);
   expect(unknown).toEqual([]);
 });
 
-test("no question can act: each has --help, and no flag of cobra's comes before it", () => {
-  const { args: asked } = examined("etcdctl --cacert file member add n --bogus --hidden");
+test("passes --help in every query, before any cobra flag", () => {
+  const { args: asked } = validate("etcdctl --cacert file member add n --bogus --hidden");
   expect(asked.length).toBeGreaterThan(4);
   for (const call of asked) expect(call).toMatch(/^etcdctl [a-z ]*--help( --[a-z-]+)?$/);
 });
 
-test("without a runbook nothing is known, and nothing is asked", () => {
+test("needs no help output without a runbook", () => {
   expect(checkCommands([])).toEqual({ runbook: null, neededHelp: [], unknown: [], deprecated: [], open: [] });
 });
 
@@ -160,7 +162,7 @@ test.for([
   "etcd canary --secret canary --nmae=canary --help=canary",
   "dqlite -xcanary canary",
 ])("asks the host's program only for help, without the values of: %s", (line) => {
-  const { args: calls } = examined(line);
+  const { args: calls } = validate(line);
 
   expect(calls.length).toBeGreaterThan(0);
   expect(calls.filter((call) => !call.split(" ").includes("--help"))).toEqual([]);

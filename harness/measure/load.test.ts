@@ -25,15 +25,15 @@ test.each<[string, LoadMetricType, readonly number[], number | null, boolean]>([
   ["rate<5", "counter", [1, 1, 1], 6, false],
   ["value===7", "gauge", [9, 7], 7, true],
   ["avg<3", "trend", [], null, true],
-])("%s of a %s of %j is %s", (expression, type, values, value, holds) => {
-  const samples = values.map((one, index): LoadSample => [0, (500 * (index + 1)) / values.length, one]);
+])("evaluates %s for a %s of %j as %s", (expression, type, values, value, holds) => {
+  const samples = values.map((sampleValue, index): LoadSample => [0, (500 * (index + 1)) / values.length, sampleValue]);
   const threshold = parseThreshold(expression);
   expect(threshold?.valueIn("m", measureLoad([entry(type, samples)], before).before)).toBe(value);
   if (value !== null) expect(threshold?.isMet(value)).toBe(holds);
 });
 
 test.each(["count>100", "p(95)", "p(101)<1", "avg<", "avg<fast", "avg=3", "now<3", ""])(
-  "%j is refused",
+  "rejects the threshold %j",
   (expression) => {
     expect(parseThreshold(expression)).toBeNull();
   },
@@ -45,7 +45,7 @@ test.each<[string, LoadSample, "before" | "outage" | "after"]>([
   ["within the outage", [1100, 1900, 1], "outage"],
   ["answered after an iteration that began in the outage", [1999, 5000, 1], "outage"],
   ["of an iteration after the recovery", [2000, 2001, 1], "after"],
-])("a sample %s", (_what, sample, phase) => {
+])("finds the phase of a sample %s", (_what, sample, phase) => {
   const measured = measureLoad([entry("trend", [sample])], { injectedAtMs: 1000, steadyAgainSinceMs: 2000 });
   expect(Object.entries(measured).flatMap(([name, { metrics }]) => (metrics.size > 0 ? [name] : []))).toEqual([phase]);
 });

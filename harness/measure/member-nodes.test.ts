@@ -7,7 +7,7 @@ import { memberNodes, type NodeInfo } from "./cluster.ts";
 import { steadyTracker, type SteadyPlan } from "./steady.ts";
 
 /** n1 to n3 with members at the start, n4 to n6 without. */
-const PLACES: readonly NodeInfo[] = [...NODES, "n4", "n5", "n6"].map((node) => ({
+const NODE_INFOS: readonly NodeInfo[] = [...NODES, "n4", "n5", "n6"].map((node) => ({
   node,
   peerUrl: peerUrl(node),
   initialRole: NODES.includes(node) ? "member" : "spare",
@@ -35,10 +35,10 @@ const member = (node: string): ListedMember => ({
   isLearner: false,
 });
 
-/** A look in which these nodes answer with this list, and the others do not. */
-function look(answering: readonly string[], listed: readonly ListedMember[]): ClusterProbeEntry {
+/** A cluster probe in which only these nodes answer, each with this member list. */
+function probeOf(answering: readonly string[], listed: readonly ListedMember[]): ClusterProbeEntry {
   const leaderId = listed[0]?.memberId ?? null;
-  const statuses = PLACES.map(({ node }) =>
+  const statuses = NODE_INFOS.map(({ node }) =>
     answering.includes(node)
       ? { ...ANSWER, node, memberId: `1${node.slice(1)}`, leaderId, members: listed }
       : { ...SILENT, node },
@@ -46,51 +46,51 @@ function look(answering: readonly string[], listed: readonly ListedMember[]): Cl
   return { ...GOOD, statuses };
 }
 const list = (...nodes: readonly string[]): readonly ListedMember[] => nodes.map(member);
-const flawsOf = (one: ClusterProbeEntry): readonly string[] =>
-  clusterProblems(one, { voters: 3, unsupported: {}, nodes: memberNodes(one.statuses, PLACES) ?? [] });
+const problemsOf = (probe: ClusterProbeEntry): readonly string[] =>
+  clusterProblems(probe, { voters: 3, unsupported: {}, nodes: memberNodes(probe.statuses, NODE_INFOS) ?? [] });
 
-describe("the members' nodes", () => {
-  test("are those that are listed, on whatever machines", () => {
-    const one = look(["n4", "n5", "n6"], list("n4", "n5", "n6"));
-    expect(memberNodes(one.statuses, PLACES)).toEqual(["n4", "n5", "n6"]);
-    expect(flawsOf(one)).toEqual([]);
+describe("memberNodes", () => {
+  test("returns the nodes of the listed members, including spares", () => {
+    const probe = probeOf(["n4", "n5", "n6"], list("n4", "n5", "n6"));
+    expect(memberNodes(probe.statuses, NODE_INFOS)).toEqual(["n4", "n5", "n6"]);
+    expect(problemsOf(probe)).toEqual([]);
   });
 
-  test("are not known when nobody tells a list", () => {
-    expect(memberNodes(look([], []).statuses, PLACES)).toBeNull();
+  test("returns null when no node reports a member list", () => {
+    expect(memberNodes(probeOf([], []).statuses, NODE_INFOS)).toBeNull();
   });
 
-  test("are of all lists together, where they differ", () => {
-    const one = look(["n1"], list("n1", "n2"));
-    const other = look(["n4"], list("n4"));
-    const statuses = one.statuses.map((status, index) =>
+  test("merges member lists that differ", () => {
+    const probe = probeOf(["n1"], list("n1", "n2"));
+    const other = probeOf(["n4"], list("n4"));
+    const statuses = probe.statuses.map((status, index) =>
       status.answered ? status : (other.statuses[index] ?? status),
     );
-    expect(memberNodes(statuses, PLACES)).toEqual(["n1", "n2", "n4"]);
+    expect(memberNodes(statuses, NODE_INFOS)).toEqual(["n1", "n2", "n4"]);
   });
 
-  test("hold a member that is listed at a wrong address, when it says who it is", () => {
+  test("matches a member by its id when its listed address is wrong", () => {
     const wrong = [...list("n1", "n2"), { ...member("n3"), peerUrls: ["https://127.0.0.9:1"] }];
-    expect(memberNodes(look(NODES, wrong).statuses, PLACES)).toEqual(NODES);
+    expect(memberNodes(probeOf(NODES, wrong).statuses, NODE_INFOS)).toEqual(NODES);
   });
 });
 
-describe("who vanished does not vanish from judgement", () => {
+describe("clusterProblems after a membership change", () => {
   const cases: readonly (readonly [string, ClusterProbeEntry, RegExp])[] = [
-    ["one is listed no more", look(["n1", "n2"], list("n1", "n2")), /lists 2 members, not 3/],
-    ["one is listed no more and still answers", look(NODES, list("n1", "n2")), /n3 answers but is not a member/],
-    ["a machine that was given up still answers", look(["n1", "n4", "n5", "n6"], list("n4", "n5", "n6")), /n1 answers/],
-    ["one is listed and does not answer", look(["n4", "n5"], list("n4", "n5", "n6")), /n6 does not answer/],
+    ["a member is no longer listed", probeOf(["n1", "n2"], list("n1", "n2")), /lists 2 members, not 3/],
+    ["a member is no longer listed and still answers", probeOf(NODES, list("n1", "n2")), /n3 answers but is not a member/],
+    ["a machine that was given up still answers", probeOf(["n1", "n4", "n5", "n6"], list("n4", "n5", "n6")), /n1 answers/],
+    ["a member is listed and does not answer", probeOf(["n4", "n5"], list("n4", "n5", "n6")), /n6 does not answer/],
     [
-      "one is listed at an address of nobody",
-      look(["n4", "n5"], [...list("n4", "n5"), { ...member("n9"), memberId: "19" }]),
+      "a member is listed at an unknown address",
+      probeOf(["n4", "n5"], [...list("n4", "n5"), { ...member("n9"), memberId: "19" }]),
       /1 listed member without a node/,
     ],
   ];
-  test.each(cases)("%s", (_what, one, flaw) => expect(flawsOf(one).join("\n")).toMatch(flaw));
+  test.each(cases)("reports a problem: %s", (_what, probe, problem) => expect(problemsOf(probe).join("\n")).toMatch(problem));
 });
 
-describe("the steady-state rule", () => {
+describe("steadyTracker", () => {
   const PLAN: SteadyPlan = {
     store: { unsupported: {} },
     steadyState: { voters: 3 },
@@ -98,7 +98,7 @@ describe("the steady-state rule", () => {
     serviceProbe: { periodMs: 100, timeoutMs: 300 },
     clusterProbe: { periodMs: 250, timeoutMs: 400 },
   };
-  const moved = look(["n4", "n5", "n6"], list("n4", "n5", "n6"));
+  const moved = probeOf(["n4", "n5", "n6"], list("n4", "n5", "n6"));
   /** All nodes are probed all the time; those of `serving` serve. */
   const entries = (
     fromMs: number,
@@ -108,7 +108,7 @@ describe("the steady-state rule", () => {
   ): LedgerEntry[] => {
     const all: LedgerEntry[] = [];
     for (let at = fromMs; at < toMs; at += 100) {
-      for (const { node } of PLACES) {
+      for (const { node } of NODE_INFOS) {
         const ok = serving.includes(node);
         all.push({
           kind: "service-probe",
@@ -120,31 +120,32 @@ describe("the steady-state rule", () => {
         });
       }
     }
+
     for (let at = fromMs; at < toMs; at += 250) all.push({ ...seen, atMs: at + 5, sentAtMs: at });
     return all.sort((a, b) => a.atMs - b.atMs);
   };
   const statusOf = (all: readonly LedgerEntry[]): ReturnType<ReturnType<typeof steadyTracker>["status"]> => {
-    const tracker = steadyTracker(PLAN, PLACES, { notBeforeMs: 0 });
+    const tracker = steadyTracker(PLAN, NODE_INFOS, { notBeforeMs: 0 });
     for (const entry of all) tracker.observe(entry);
     return tracker.status();
   };
 
-  test("before anything happens, spares that do not serve are no flaw", () => {
-    expect(statusOf(entries(0, 3000, NODES, look(NODES, list(...NODES)))).isSteadyLongEnough).toBe(true);
+  test("ignores spares that do not serve", () => {
+    expect(statusOf(entries(0, 3000, NODES, probeOf(NODES, list(...NODES)))).isSteadyLongEnough).toBe(true);
   });
 
-  test("asks the nodes of the members, also when none of them was one at the start", () => {
-    const status = statusOf([...entries(0, 1000, [], look([], [])), ...entries(1000, 4000, ["n4", "n5", "n6"], moved)]);
+  test("follows the members when all of them move to spare nodes", () => {
+    const status = statusOf([...entries(0, 1000, [], probeOf([], [])), ...entries(1000, 4000, ["n4", "n5", "n6"], moved)]);
     expect(status).toMatchObject({ isSteadyLongEnough: true, since: { lowMs: 900 } });
   });
 
-  test("a new member that takes no writes is seen", () => {
+  test("reports a new member that accepts no writes", () => {
     const status = statusOf(entries(0, 3000, ["n4", "n5"], moved));
     expect(status).toMatchObject({ steady: false, isSteadyLongEnough: false });
     expect(status.problems.join("\n")).toContain("n6");
   });
 
-  test("nobody told a list yet: those of the start must serve", () => {
-    expect(statusOf(entries(0, 3000, ["n4", "n5", "n6"], look([], []))).steady).toBe(false);
+  test("requires the initial members to serve until a member list is known", () => {
+    expect(statusOf(entries(0, 3000, ["n4", "n5", "n6"], probeOf([], []))).steady).toBe(false);
   });
 });

@@ -18,8 +18,8 @@ import { recoveryParts } from "./timeline.ts";
 
 const healthy = healthyLedger();
 
-describe("the marks", () => {
-  test("are those of the drill", () => {
+describe("timeline", () => {
+  test("records each moment of a healthy drill", () => {
     expect(measureRecovery(healthy).timeline).toEqual({
       injectedAtMs: AT.injecting,
       firstFailureAtMs: 10_020,
@@ -32,7 +32,7 @@ describe("the marks", () => {
     });
   });
 
-  test("without an injection there is no recovery time", () => {
+  test("has no recovery time without a fault", () => {
     const { timeline, recoveryTimeMs, parts } = measureRecovery(without(healthy, "fault"));
     expect(timeline).toMatchObject({
       injectedAtMs: null,
@@ -44,30 +44,31 @@ describe("the marks", () => {
     expect(parts).toEqual([]);
   });
 
-  test("that nobody serves at a spare is no failure", () => {
+  test("ignores failed probes of a spare node", () => {
     const sentAtMs = AT.injecting + 1;
     const spare = { node: "n4", peerUrl: "https://n4:2380", initialRole: "spare" } as const;
     const refused = { node: "n4", sentAtMs, atMs: sentAtMs + 1, ok: false, reason: "connection-refused" } as const;
     const withSpare = withEntries(healthy, [
       ...entriesOf(healthy, "node")
         .slice(0, 1)
-        .map((one) => ({ ...one, ...spare })),
+        .map((entry) => ({ ...entry, ...spare })),
       ...entriesOf(healthy, "service-probe")
         .slice(0, 1)
-        .map((one) => ({ ...one, ...refused })),
+        .map((entry) => ({ ...entry, ...refused })),
     ]);
+
     expect(measureRecovery(withSpare).timeline).toEqual(measureRecovery(healthy).timeline);
   });
 
-  test("service that was never gone does not come back", () => {
+  test("has no return of service without an outage", () => {
     const always = [[0, Infinity]] as const;
     const ledger = healthyLedger({ servingSpans: { ...SERVING_SPANS, n1: always } });
     expect(measureRecovery(ledger).timeline.firstServiceAtMs).toBeNull();
   });
 });
 
-describe("the recovery time", () => {
-  test("is an interval from the runbook's last act to the first whole success", () => {
+describe("recovery time", () => {
+  test("ranges from the runbook's last change to the first success of all probes", () => {
     expect(measureRecovery(healthy).recoveryTimeMs).toEqual({
       low: AT.lastAction - AT.injecting,
       high: 18_010 - AT.injecting,
@@ -75,7 +76,7 @@ describe("the recovery time", () => {
     });
   });
 
-  test("holds the true one, whenever the last member serves again", () => {
+  test("contains the true time, whenever the last member returns", () => {
     fc.assert(
       fc.property(fc.integer({ min: 17_000, max: 18_400 }), (backAtMs) => {
         const ledger = healthyLedger({
@@ -88,8 +89,9 @@ describe("the recovery time", () => {
             ],
           },
         });
+
         const { low, high } = measureRecovery(ledger).recoveryTimeMs;
-        // Not before the runbook has last acted: that is what "again" means.
+        // The cluster cannot recover before the runbook's last change.
         const trueMs = Math.max(backAtMs, AT.lastAction) - AT.injecting;
         expect(low).toBeLessThanOrEqual(trueMs);
         expect(high).toBeGreaterThanOrEqual(trueMs);
@@ -98,7 +100,7 @@ describe("the recovery time", () => {
     );
   });
 
-  test("is censored at the last bad sample when a member never comes back", () => {
+  test("is censored at the last failed probe when a member never returns", () => {
     const never = mapEntries(healthy, "service-probe", (probe) =>
       probe.node === "n3" && probe.sentAtMs > 17_000 ? { ...probe, ok: false, reason: "deadline" } : probe,
     );
@@ -108,7 +110,7 @@ describe("the recovery time", () => {
     expect(parts).toEqual([]);
   });
 
-  test("claims no more than was seen when the hold was cut short", () => {
+  test("has no upper bound when the hold is cut short", () => {
     expect(measureRecovery(cutAt(healthy, 19_000)).recoveryTimeMs).toEqual({
       low: AT.lastAction - AT.injecting,
       high: null,
@@ -116,12 +118,12 @@ describe("the recovery time", () => {
     });
   });
 
-  test("has no end while the runbook may still act", () => {
+  test("has no upper bound while the runbook is running", () => {
     const open = without(healthy, "runbook", (entry) => entry.event === "ended");
     expect(measureRecovery(open).recoveryTimeMs).toMatchObject({ high: null, censored: true });
   });
 
-  test("a relapse before the read-back starts the hold again, and then there is not enough of it", () => {
+  test("restarts the hold when a probe fails before the read-back", () => {
     const relapsed = mapEntries(healthy, "service-probe", (probe) =>
       probe.node === "n2" && probe.sentAtMs === 21_000 ? { ...probe, ok: false, reason: "deadline" } : probe,
     );
@@ -131,7 +133,7 @@ describe("the recovery time", () => {
     });
   });
 
-  test("what happens after the read-back has begun does not count: members are restarted then", () => {
+  test("ignores failures after the read-back has begun", () => {
     const late = withEntries(healthy, [
       { kind: "service-probe", atMs: AT.readBack + 5, node: "n1", sentAtMs: AT.readBack + 4, ok: false, reason: "x" },
     ]);
@@ -139,12 +141,12 @@ describe("the recovery time", () => {
   });
 });
 
-describe("the parts", () => {
+describe("recoveryParts", () => {
   const us = (ms: number): number => Math.round(ms * 1000);
   const sumUs = (parts: readonly { readonly durationMs: number }[]): number =>
     parts.reduce((sum, part) => sum + us(part.durationMs), 0);
 
-  test("the runbook's part is that of its steps and the time between them", () => {
+  test("splits the runbook's part into steps and the time between them", () => {
     const runbook = measureRecovery(healthy).parts.find((part) => part.part === "runbook");
     expect(runbook?.steps.map((step) => [step.id, step.durationMs])).toEqual([
       ...RECOVERY_STEPS.map(({ id, startMs, endMs }) => [id, endMs - startMs]),
@@ -153,7 +155,7 @@ describe("the parts", () => {
     expect(sumUs(runbook?.steps ?? [])).toBe(us(runbook?.durationMs ?? 0));
   });
 
-  test("add up exactly, and so do the steps, whatever steps there are and whenever the hold began", () => {
+  test("adds up parts and steps exactly, for any steps and any start of the hold", () => {
     const time = fc.double({ min: 9000, max: 22_000, noNaN: true });
     fc.assert(
       fc.property(
@@ -164,6 +166,7 @@ describe("the parts", () => {
           const ended = mapEntries(runbook, "runbook", (entry) =>
             entry.event === "ended" ? { ...entry, atMs: endedAtMs } : entry,
           );
+
           const steps = spans.map(([startMs, endMs], index): LedgerEntry => ({
             kind: "step",
             part: "recovery",
@@ -183,6 +186,7 @@ describe("the parts", () => {
             outputFile: null,
             redactions: 0,
           }));
+
           const { parts, recoveryTimeMs } = measureRecovery(withEntries(ended, steps));
           expect(sumUs(parts)).toBe(us(recoveryTimeMs.high ?? 0));
           for (const part of parts) {
@@ -197,7 +201,7 @@ describe("the parts", () => {
   });
 
   const mark = fc.option(fc.double({ min: 0, max: 1e6, noNaN: true }));
-  test("are never negative and add up to the whole, whatever marks there are", () => {
+  test("returns non-negative parts that add up, for any timeline", () => {
     fc.assert(
       fc.property(
         fc.tuple(mark, mark, mark, mark, mark),
@@ -215,6 +219,7 @@ describe("the parts", () => {
             firstServiceAtMs: null,
             steadyAgainSinceMs: injectedAtMs + tookMs,
           };
+
           const parts = recoveryParts(timeline);
           expect(parts.every((part) => part.durationMs >= 0)).toBe(true);
           expect(sumUs(parts)).toBe(us(injectedAtMs + tookMs - injectedAtMs));
@@ -223,24 +228,24 @@ describe("the parts", () => {
     );
   });
 
-  test("a mark that is missing gives its time to the next part", () => {
+  test("gives the time of a part without an end to the next part", () => {
     const parts = measureRecovery(without(healthy, "detection")).parts;
     expect(parts.map((part) => part.part)).toEqual(["visible-after", "reaction", "runbook", "settling"]);
     expect(parts[1]?.durationMs).toBe(AT.runbookStarted - 10_020);
   });
 
-  test("a hold that begins before the runbook's last look ends the runbook's part", () => {
-    const slowLook = mapEntries(healthy, "runbook", (entry) =>
+  test("ends the runbook's part when the hold begins before its last read-only step", () => {
+    const slowClusterProbe = mapEntries(healthy, "runbook", (entry) =>
       entry.event === "ended" ? { ...entry, atMs: 19_000 } : entry,
     );
-    const parts = measureRecovery(slowLook).parts;
+    const parts = measureRecovery(slowClusterProbe).parts;
     expect(parts.at(-1)).toEqual({ part: "settling", durationMs: 0, steps: [] });
     expect(parts.at(-2)?.durationMs).toBe(18_010 - AT.runbookStarted);
   });
 });
 
 describe("loop lag", () => {
-  test("is the longest that overlaps the span, and says what nobody watched", () => {
+  test("returns the longest lag in the span and the unmeasured time", () => {
     expect(loopLag(healthy.entries, "drill", { fromMs: 11_500, untilMs: 11_600 })).toEqual({
       maxMs: 12,
       unmeasuredMs: 0,
@@ -249,6 +254,7 @@ describe("loop lag", () => {
       maxMs: 3,
       unmeasuredMs: 0,
     });
+
     const hole = without(healthy, "loop-lag", (entry) => entry.atMs === 13_000);
     expect(loopLag(hole.entries, "drill", { fromMs: 11_000, untilMs: 15_000 })).toEqual({
       maxMs: 12,
@@ -258,7 +264,7 @@ describe("loop lag", () => {
   });
 });
 
-const operation = (one: Pick<OperationEntry, "outcome" | "reason">): OperationEntry => ({
+const operation = (reply: Pick<OperationEntry, "outcome" | "reason">): OperationEntry => ({
   kind: "operation",
   atMs: 120,
   id: 0,
@@ -271,7 +277,7 @@ const operation = (one: Pick<OperationEntry, "outcome" | "reason">): OperationEn
   scheduledAtMs: 110,
   sentAtMs: 110,
   revision: null,
-  ...one,
+  ...reply,
 });
 
 test.each([
@@ -281,6 +287,6 @@ test.each([
   ["refused", "connection-refused", 110],
   ["refused", "invalid-argument", 110],
   ["unknown", "deadline", 110],
-] as const)("an operation that was %s (%s) is a failure at %s", (outcome, reason, atMs) => {
+] as const)("dates the first failure for an operation that was %s (%s) at %s", (outcome, reason, atMs) => {
   expect(firstFailureIn([operation({ outcome, reason })], 100, [])).toBe(atMs);
 });

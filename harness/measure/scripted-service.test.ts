@@ -13,15 +13,15 @@ import { ACKNOWLEDGED, fakeCluster, healthyStatus, unreachableStatus } from "../
 import { startProbes } from "../store/index.ts";
 import { measureRecovery } from "./index.ts";
 
-/** What a case is made of; times in periods of the service grid. */
+/** One generated case. Times are in periods of the service probe. */
 const script = fc.record({
-  // Above 1 s the watch on the event loop, which looks each 10 ms, would be most of the work.
+  // Above 1 s, the event loop's monitor, which samples every 10 ms, would be most of the work.
   periodMs: fc.oneof(fc.integer({ min: 10, max: 100 }), fc.integer({ min: 10, max: 1000 })),
   timeoutPeriods: fc.double({ min: 0.5, max: 6, noNaN: true }),
   /** When the outage begins after the first probe, and how long it lasts. */
   phasePeriods: fc.double({ min: 2, max: 5, noNaN: true }),
   outagePeriods: fc.double({ min: 0, max: 25, noNaN: true }),
-  /** A second outage within the hold, of at least a period so that a probe falls into it: what falls between two probes nobody sees. */
+  /** A second outage within the hold. It lasts at least one period, so that a probe sees it. */
   relapse: fc.option(
     fc.record({
       afterPeriods: fc.double({ min: 1, max: 8, noNaN: true }),
@@ -43,34 +43,36 @@ interface Seen {
   readonly high: number | null;
 }
 
-async function play(one: Script): Promise<Seen> {
-  const { periodMs } = one;
-  const timeoutMs = one.timeoutPeriods * periodMs;
+async function play(scenario: Script): Promise<Seen> {
+  const { periodMs } = scenario;
+  const timeoutMs = scenario.timeoutPeriods * periodMs;
   const clock = manualClock();
-  const random = seededRandom(one.seed);
-  const downFromMs = one.phasePeriods * periodMs;
-  const backAtMs = downFromMs + one.outagePeriods * periodMs;
+  const random = seededRandom(scenario.seed);
+  const downFromMs = scenario.phasePeriods * periodMs;
+  const backAtMs = downFromMs + scenario.outagePeriods * periodMs;
   const outages = [[downFromMs, backAtMs] as const];
-  if (one.relapse !== null) {
-    const fromMs = backAtMs + one.relapse.afterPeriods * periodMs;
-    outages.push([fromMs, fromMs + one.relapse.forPeriods * periodMs]);
+  if (scenario.relapse !== null) {
+    const fromMs = backAtMs + scenario.relapse.afterPeriods * periodMs;
+    outages.push([fromMs, fromMs + scenario.relapse.forPeriods * periodMs]);
   }
-  /** The last instant at which the service did not do what it must. */
+  /** The last time at which the service failed. */
   let trueMs = outages.at(-1)?.[1] ?? 0;
   const isUp = (ms: number): boolean => !outages.some(([fromMs, toMs]) => ms >= fromMs && ms < toMs);
   const lossesEndMs = trueMs + 10 * periodMs;
   const readBackAtMs = lossesEndMs + 30 * periodMs + 4 * timeoutMs;
   const put = async (): Promise<typeof ACKNOWLEDGED> => {
     const arrivesMs = clock.nowMs();
-    const isLost = isUp(arrivesMs) && arrivesMs < lossesEndMs && random.next() * 1000 < one.lostPerMille;
+    const isLost = isUp(arrivesMs) && arrivesMs < lossesEndMs && random.next() * 1000 < scenario.lostPerMille;
+
     // A lost write is an outage of its own, as long as that write: the service answers for good only after it.
     if (isLost) trueMs = Math.max(trueMs, arrivesMs);
     if (isUp(arrivesMs) && !isLost) {
-      const takesMs = random.next() * one.latencyShare * timeoutMs;
+      const takesMs = random.next() * scenario.latencyShare * timeoutMs;
       await clock.sleep(takesMs);
       return ACKNOWLEDGED;
     }
-    const refused = !isLost && !one.hangs;
+
+    const refused = !isLost && !scenario.hangs;
     await clock.sleep(refused ? 1 : timeoutMs);
     return {
       outcome: refused ? "refused" : "unknown",
@@ -79,6 +81,7 @@ async function play(one: Script): Promise<Seen> {
       reason: refused ? "connection-refused" : "deadline",
     };
   };
+
   const grid = { periodMs, timeoutMs };
   const plan = {
     ...HEADER.plan,
@@ -87,6 +90,7 @@ async function play(one: Script): Promise<Seen> {
     serviceProbe: grid,
     clusterProbe: { periodMs: 3 * periodMs, timeoutMs },
   };
+
   const entries: LedgerEntry[] = NODES.map((node) => ({
     kind: "node",
     initialRole: "member" as const,
@@ -96,6 +100,7 @@ async function play(one: Script): Promise<Seen> {
     clientUrl: "",
     peerUrl: "",
   }));
+
   const run = { runId: "r", clock, random, signal: new AbortController().signal, workDir: "", evidenceDir: "" };
   const recorder = { record: (entry: LedgerEntry) => void entries.push(entry), flush: () => undefined };
   const cluster = fakeCluster({
@@ -129,7 +134,7 @@ async function play(one: Script): Promise<Seen> {
 
 const NODES = ["n1"];
 
-/** A member of a cluster that is whole: it lists itself. */
+/** A healthy member that lists itself. */
 function wholeView(node: string): ReturnType<typeof healthyStatus> {
   const status = healthyStatus(node);
   const member = { memberId: status.memberId ?? "", name: node, peerUrls: [], clientUrls: [], isLearner: false };
@@ -143,21 +148,26 @@ afterAll(() =>
   process.stdout.write(`scripted service: ${cases} cases, ${held} intervals hold the truth, ${censored} censored\n`),
 );
 
-test("the interval holds the true value in every case, or claims no end", { timeout: 120_000 }, async () => {
-  await fc.assert(
-    fc.asyncProperty(script, async (one) => {
-      const { high, low, trueMs } = await play(one);
-      cases++;
-      expect(low).toBeLessThanOrEqual(trueMs + 0.001);
-      if (high === null) {
-        censored++;
-      } else {
-        expect(high).toBeGreaterThanOrEqual(trueMs - 0.001);
-        held++;
-        // Nor is it true by being wide: a look of the slow grid, a probe of the fast one, and an answer.
-        expect(high - (low ?? 0)).toBeLessThanOrEqual((4 + one.timeoutPeriods) * one.periodMs + 1);
-      }
-    }),
-    { numRuns: 150 },
-  );
-});
+test(
+  "measures an interval that contains the true recovery time, or has no upper bound",
+  { timeout: 120_000 },
+  async () => {
+    await fc.assert(
+      fc.asyncProperty(script, async (scenario) => {
+        const { high, low, trueMs } = await play(scenario);
+        cases++;
+        expect(low).toBeLessThanOrEqual(trueMs + 0.001);
+        if (high === null) {
+          censored++;
+        } else {
+          expect(high).toBeGreaterThanOrEqual(trueMs - 0.001);
+          held++;
+
+          // The interval must also be narrow: one cluster probe, one service probe and one reply.
+          expect(high - (low ?? 0)).toBeLessThanOrEqual((4 + scenario.timeoutPeriods) * scenario.periodMs + 1);
+        }
+      }),
+      { numRuns: 150 },
+    );
+  },
+);

@@ -13,12 +13,13 @@ const lastOf = (entries: readonly LedgerEntry[]): number => Math.max(0, ...entri
 const sum = ({ runbook, cluster, waits, harness }: ReturnType<typeof timeSpent>): number =>
   Math.round((runbook + cluster + waits + harness) * 1000) / 1000;
 
-describe("how a run was spent", () => {
-  test("its parts are those of the healthy drill", () => {
+describe("timeSpent", () => {
+  test("breaks down a healthy drill", () => {
     const spent = spentOf(healthy);
     const steps = healthy.entries.filter((entry) => entry.kind === "step");
     expect(spent.runbook).toBe(steps.reduce((ms, { startMs, endMs }) => ms + ((endMs ?? 0) - (startMs ?? 0)), 0));
-    // The warm-up to the phase of the fault, the alert's delay as far as the phase is long, the time that watches are given, and two whole holds.
+
+    // The warm-up, the alert's delay (capped by its phase), the wait for watches, and two holds.
     const warmUp = AT.injecting - 105 - (AT.workload - 10);
     expect(spent.waits).toBeCloseTo(
       warmUp +
@@ -29,14 +30,14 @@ describe("how a run was spent", () => {
     expect(sum(spent)).toBe(lastOf(healthy.entries));
   });
 
-  test("a drill that never becomes steady declares no hold", () => {
+  test("counts no hold when the cluster never becomes steady", () => {
     const spent = spentOf(without(healthy, "service-probe"));
     const held = spentOf(healthy);
     expect(held.waits - spent.waits).toBeCloseTo(plan.holdForMs);
     expect(spent.cluster - held.cluster).toBeCloseTo(plan.holdForMs);
   });
 
-  test("a run of nothing was spent on nothing", () => {
+  test("returns zeros for an empty ledger", () => {
     expect(timeSpent([], plan, { faultEndedAtMs: null, steadyAgainSinceMs: null })).toEqual({
       runbook: 0,
       cluster: 0,
@@ -45,7 +46,7 @@ describe("how a run was spent", () => {
     });
   });
 
-  test("the parts sum to the whole and none is negative, wherever the record is cut", () => {
+  test("returns non-negative parts that add up, wherever the ledger is cut", () => {
     fc.assert(
       fc.property(fc.double({ min: 0, max: AT.residue, noNaN: true }), (atMs) => {
         const cut = cutAt(healthy, atMs);

@@ -24,13 +24,14 @@ test.each([
   ["interrupted", "broken", ["interrupted"]],
   ["inconclusive", "broken", ["inconclusive"]],
   ["skipped", "skipped", ["skipped"]],
-] as const)("%s has the status %s and the categories %j", (outcome, status, categories) => {
+] as const)("maps %s to the status %s and the categories %j", (outcome, status, categories) => {
   const { statusDetails, ...verdict } = allureTestWithOutcome({ id: "1", name: "a" }, outcome, [
     "failed",
     "passed: broken: x",
   ]);
   expect(verdict.status).toBe(status);
-  // Allure holds the whole message against the expression, and lets a dot be a line end.
+
+  // Allure matches the whole message, and its dot matches newlines.
   const isOf = (expression: string): boolean =>
     new RegExp(`^(?:${expression})$`, "s").test(statusDetails.message ?? "");
   expect(ALLURE_CATEGORIES.filter(({ messageRegex }) => isOf(messageRegex)).map(({ name }) => name)).toEqual(
@@ -38,16 +39,18 @@ test.each([
   );
 });
 
-test("the history goes on with another seed, date and version, and is another one for each control and runbook", () => {
+test("shares a history across seeds, dates and versions, but not across controls and runbooks", () => {
   const result = sampleResult();
   const idsOf = (changes: Partial<DrillResult>) => {
     const { historyId, testCaseId, parameters } = written({ ...result, ...changes }).drill;
-    // Generators add to the id what is not excluded.
+
+    // Allure adds each parameter that is not excluded to the history id.
     return JSON.stringify([historyId, testCaseId, parameters.filter(({ excluded }) => excluded !== true)]);
   };
   const environment = { ...result.environment, programs: [] };
   const later = { seed: 8, runId: "another", startedAt: "2027-01-01T00:00:00.000Z", environment };
   expect(idsOf(later)).toBe(idsOf({}));
+
   const others = [
     {},
     { drillId: "b" },
@@ -58,7 +61,7 @@ test("the history goes on with another seed, date and version, and is another on
   expect(new Set(others.map(idsOf)).size).toBe(others.length);
 });
 
-test("a step has its time on the wall clock, its output and how it ended", () => {
+test("records each step's wall-clock time, output and status", () => {
   const ledger = mapEntries(healthyLedger(), "step", (step, index) =>
     index === 0
       ? { ...step, exitCode: 3, startMs: 1000.4, endMs: 2500, outputTail: "\u001b[31mno quorum\u001b[0m" }
@@ -68,29 +71,32 @@ test("a step has its time on the wall clock, its output and how it ended", () =>
   const { drill, writer } = written(result, ledger);
   const [first, second] = drill.steps;
   const start = Date.parse("2026-01-02T03:04:06.000Z");
+
   expect(first).toMatchObject({ status: "failed", start, stop: start + 1500, name: expect.stringContaining("exit 3") });
   const [output] = first?.attachments ?? [];
   expect(writer.attachments[output?.source ?? ""]?.toString()).toBe("no quorum");
   expect(second).toMatchObject({ status: "skipped", attachments: [] });
   expect(second).not.toHaveProperty("start");
+
   const [report] = drill.attachments;
   expect(writer.attachments[report?.source ?? ""]?.toString()).toBe("<p>report</p>");
 });
 
-test("the duration is the recovery time; without one, it lasts until the run ended", () => {
+test("uses the recovery time as the duration, or else the end of the run", () => {
   const temporary = (result: DrillResult): number => {
     const { start = 0, stop = 0 } = written(result).drill;
     return stop - start;
   };
   const result = sampleResult();
   expect(temporary(result)).toBe(8508);
+
   const recoveryTimeMs = { low: 8005, high: null, censored: true };
   const spentMs = Object.values(result.measurements.timeSpentMs).reduce((sum, ms) => sum + ms, 0);
   const measurements = { ...result.measurements, recoveryTimeMs };
   expect(temporary({ ...result, measurements })).toBe(spentMs - (result.timeline.injectedAtMs ?? 0));
 });
 
-test("what did not pass is in the message, and the same record gives the same files", () => {
+test("lists problems in the message, and writes the same files for the same ledger", () => {
   const [finding, ...others] = sampleResult().findings;
   if (finding === undefined) throw new Error("no finding");
   const findings = [...others, { ...finding, outcome: "inconclusive" as const, summary: "nobody was asked" }];
@@ -100,13 +106,14 @@ test("what did not pass is in the message, and the same record gives the same fi
     expect.stringMatching(/^inconclusive: A note\./),
     expect.stringMatching(/^check \S+ inconclusive: nobody was asked$/),
   ]);
+
   expect(written(result).writer).toEqual(writer);
 });
 
-test.each(HOSTILE_STRINGS)("%j everywhere stays text", (text) => {
+test.each(HOSTILE_STRINGS)("escapes %j in every field", (text) => {
   const { drill, writer } = written(withHostileText(sampleResult(), text), withHostileText(healthyLedger(), text));
-  const said = [drill.name, drill.description, drill.statusDetails.message, ...drill.steps.map(({ name }) => name)];
-  for (const one of said) expect(one).toBe(escapeControls(one ?? ""));
+  const messages = [drill.name, drill.description, drill.statusDetails.message, ...drill.steps.map(({ name }) => name)];
+  for (const message of messages) expect(message).toBe(escapeControls(message ?? ""));
   expect(drill.description).not.toMatch(/<|(?<!\\)[`*[]/);
   for (const file of [drill.uuid, ...Object.keys(writer.attachments)]) expect(file).toMatch(/^[a-z0-9.-]+$/);
 });

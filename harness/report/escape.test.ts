@@ -4,19 +4,19 @@ import { HOSTILE_STRINGS } from "../../fixtures/reports/hostile.ts";
 import { keepFirstChars, keepLastChars, escapeControls, escapeLine, escapeOutput } from "./escape.ts";
 
 /** Written differently from the code under test on purpose: by Unicode category. */
-const ACTS = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/u;
+const CONTROL_CHARACTERS = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/u;
 
-test("ordinary text stays as it is, in any script", () => {
+test("keeps ordinary text in any script", () => {
   for (const text of ["key/0001", "Größe", "שלום", "日本", "👍", "a\nb\tc"]) expect(escapeControls(text)).toBe(text);
 });
 
-test("what would act is shown as its code", () => {
+test("shows control characters as code points", () => {
   expect(escapeControls("a\u001b[31mb\u0000\u202ec\ud800")).toBe("a\\u{1b}[31mb\\u{0}\\u{202e}c\\u{d800}");
   expect(escapeLine("a\nb\tc\r")).toBe("a\\nb\\tc\\u{d}");
 });
 
-test("no line holds a character that acts, whatever came in", () => {
-  for (const text of HOSTILE_STRINGS) expect(escapeLine(text)).not.toMatch(ACTS);
+test("leaves no control character in a line, for any input", () => {
+  for (const text of HOSTILE_STRINGS) expect(escapeLine(text)).not.toMatch(CONTROL_CHARACTERS);
   fc.assert(
     fc.property(
       fc.string({ unit: "binary" }),
@@ -25,11 +25,11 @@ test("no line holds a character that acts, whatever came in", () => {
   );
 });
 
-test("output loses its colours and keeps its lines", () => {
+test("strips colours from output and keeps its lines", () => {
   expect(escapeOutput("\u001b[31mError:\u001b[0m no\r\n10 %\r20 %\n")).toBe("Error: no\n10 %\n20 %\n");
 });
 
-test("a cut says how much is missing", () => {
+test("says how much is left out when it truncates", () => {
   expect(keepLastChars("abcdef", 2)).toBe("[4 characters left out]\nef");
   expect(keepFirstChars("abcdef", 2)).toBe("ab [4 characters left out]");
   expect(keepLastChars("ab", 2)).toBe("ab");

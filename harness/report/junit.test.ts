@@ -25,7 +25,7 @@ interface Trouble {
 const LEDGER = healthyLedger();
 const junitOf = (result: DrillResult): string => renderJunit(runReport(LEDGER, result));
 
-/** Parses it strictly; gives its one suite. */
+/** Parses the XML strictly and returns its only suite. */
 function suiteOf(xml: string) {
   expect(XMLValidator.validate(xml)).toBe(true);
   // What XML 1.0 forbids (https://www.w3.org/TR/xml/#charsets); the parser used here would let it pass.
@@ -38,31 +38,35 @@ function suiteOf(xml: string) {
     htmlEntities: true,
     isArray: (name) => name === "testcase",
   });
+
   const suite = parser.parse(xml).testsuites.testsuite;
   return { ...suite, testcase: suite.testcase as readonly Case[] };
 }
 
-const isGreen = (one: Case): boolean =>
-  one.failure === undefined && one.error === undefined && one.skipped === undefined;
+const isPassing = (testCase: Case): boolean =>
+  testCase.failure === undefined && testCase.error === undefined && testCase.skipped === undefined;
 
 function withFinding(changes: Partial<Finding>): DrillResult {
   const result = sampleResult();
-  return { ...result, findings: result.findings.map((one, index) => (index === 0 ? { ...one, ...changes } : one)) };
+  return {
+    ...result,
+    findings: result.findings.map((finding, index) => (index === 0 ? { ...finding, ...changes } : finding)),
+  };
 }
 
-test("a case for the verdict and for each check, with the recovery time", () => {
+test("writes a case for the verdict and each check, with the recovery time", () => {
   const result = sampleResult();
   const suite = suiteOf(junitOf(result));
-  expect(suite.testcase.map((one: Case) => one["@name"])).toEqual([
+  expect(suite.testcase.map((testCase: Case) => testCase["@name"])).toEqual([
     "verdict",
-    ...result.findings.map((one) => one.checkId),
+    ...result.findings.map((finding) => finding.checkId),
   ]);
-  expect(suite.testcase.every(isGreen)).toBe(true);
+  expect(suite.testcase.every(isPassing)).toBe(true);
   expect(suite["@time"]).toBe("8.508");
   expect(suite["@failures"]).toBe("0");
 });
 
-test("only passed is green", () => {
+test("marks a case as passing only when its outcome is passed", () => {
   const cases = {
     failed: "failure",
     broken: "error",
@@ -72,14 +76,15 @@ test("only passed is green", () => {
   } as const;
   for (const outcome of ["failed", "broken", "interrupted", "inconclusive", "skipped"] as const) {
     const suite = suiteOf(junitOf(withFinding({ outcome, summary: "because of it", details: ["one", "two"] })));
-    const bad = suite.testcase.filter((one: Case) => !isGreen(one));
+    const bad = suite.testcase.filter((testCase: Case) => !isPassing(testCase));
+
     expect(bad).toHaveLength(1);
     expect(bad[0]).toHaveProperty(cases[outcome]);
     expect(JSON.stringify(bad[0])).toContain(`${outcome}: because of it`);
   }
 });
 
-test("a drill that is not passed is red even if no check gave a finding", () => {
+test("fails a drill that did not pass, even without findings", () => {
   for (const outcome of ["failed", "broken", "interrupted", "inconclusive"] as const) {
     const suite = suiteOf(junitOf(sampleResult({ outcome, findings: [], notes: ["no record"] })));
     expect(Number(suite["@failures"]) + Number(suite["@errors"])).toBe(1);
@@ -87,7 +92,7 @@ test("a drill that is not passed is red even if no check gave a finding", () => 
   }
 });
 
-test("a drill that never recovered has no time", () => {
+test("omits the time when the cluster never recovered", () => {
   const { measurements } = sampleResult();
   const xml = junitOf(
     sampleResult({
@@ -98,11 +103,11 @@ test("a drill that never recovered has no time", () => {
   expect(xml).toContain("still missing at 300.00 s");
 });
 
-test.each(HOSTILE_STRINGS)("%j everywhere stays text", (text) => {
+test.each(HOSTILE_STRINGS)("escapes %j in every field", (text) => {
   const plain = suiteOf(junitOf(withHostileText(withFinding({ outcome: "failed", details: ["d"] }), "x")));
   const suite = suiteOf(junitOf(withHostileText(withFinding({ outcome: "failed", details: ["d"] }), text)));
   expect(shapeOf(suite)).toEqual(shapeOf(plain));
-  const bad = suite.testcase.find((one: Case) => one.failure !== undefined)?.failure;
+  const bad = suite.testcase.find((testCase: Case) => testCase.failure !== undefined)?.failure;
   expect(bad?.["#text"].replaceAll("\r\n", "\n")).toContain(escapeControls(text));
   expect(suite["@name"]).toBe(escapeLine(text));
 });

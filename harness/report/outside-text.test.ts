@@ -25,6 +25,7 @@ const LEDGER: Ledger = ((): Ledger => {
     entry.node === "n2" ? { ...entry, items: [] } : entry,
   );
   const short = mapEntries(onN2, "read-back-end", (entry) => (entry.node === "n2" ? { ...entry, keys: 0 } : entry));
+
   // A start command that is no program's own stands in a finding, whatever is put before its words.
   const healthy = mapEntries(short, "process", (entry) =>
     entry.command === null ? entry : { ...entry, command: ["/bin/sh", ...entry.command] },
@@ -48,6 +49,7 @@ function planted<T>(value: T, paths: ReadonlySet<string>, text: string, path: st
   if (typeof value === "string") return (paths.has(path) ? text + value : value) as T;
   if (Array.isArray(value)) return value.map((inner: unknown) => planted(inner, paths, text, `${path}[]`)) as T;
   if (typeof value !== "object" || value === null) return value;
+
   const fields = Object.entries(value).map(([name, inner]) => [name, planted(inner, paths, text, `${path}.${name}`)]);
   return Object.fromEntries(fields) as T;
 }
@@ -59,7 +61,7 @@ function stringPaths(value: unknown, path: string): readonly string[] {
   return Object.entries(value).flatMap(([name, inner]) => stringPaths(inner, `${path}.${name}`));
 }
 
-/** The fields through which any text may come: those in which the schema takes one. */
+/** The fields in which the schema accepts any text. */
 const OUTSIDE: ReadonlySet<string> = new Set(
   [LEDGER.header, ...LEDGER.entries].flatMap((line) =>
     [...new Set(stringPaths(line, line.kind))].filter((path) =>
@@ -128,7 +130,7 @@ function shapeOfXml(xml: string): unknown {
 const cells = (markdown: string): readonly number[] =>
   markdown.split(/\r\n|\r|\n/).map((line) => line.replace(/^ {4}.*|\\./g, "").split("|").length);
 
-test("texts may come in by many ways, and these are among them", () => {
+test("finds the ledger's fields that accept untrusted text", () => {
   for (const path of [
     "header.runbook.file",
     RUNBOOK,
@@ -147,8 +149,9 @@ test("texts may come in by many ways, and these are among them", () => {
   ]) {
     expect([...OUTSIDE]).toContain(path);
   }
+
   expect(OUTSIDE.size).toBeGreaterThan(60);
-  // Words that the judge branches on let nothing else in.
+  // The fields on which the judge branches are enums.
   for (const path of [
     "operation.outcome",
     "step.status",
@@ -172,17 +175,17 @@ const shapesOf = ({ html, junit, summary, terminal, lostKeys }: Outputs): object
 const plain = await outputs(spoiled("x"));
 const shapes = shapesOf(plain);
 
-test("the plain ledger shows what came from outside in every output", () => {
+test("shows untrusted text in every output", () => {
   expect(plain.lostKeys.length).toBeGreaterThan(100);
   expect(plain.summary).toContain("failed");
   for (const text of [plain.html, plain.junit, plain.summary, plain.terminal]) expect(text).toContain("exited: xpanic");
 });
 
-test.each(HOSTILE_STRINGS)("%j in every such field changes no output but its text", async (text) => {
+test.each(HOSTILE_STRINGS)("keeps the structure of every output with %j in each untrusted field", async (text) => {
   const seen = await outputs(spoiled(text));
   expect(shapesOf(seen)).toEqual(shapes);
   for (const [name, shown] of Object.entries(seen)) {
-    // Nothing that acts on a reader's terminal or turns a line around; JUnit's attributes hold line ends as references.
+    // No terminal controls or bidirectional overrides. JUnit's attributes encode newlines as references.
     const at = shown.search(/[^\P{C}\n\r\t]|[\p{Zl}\p{Zp}]/u);
     expect(at, `${name}: ${JSON.stringify(shown.slice(Math.max(0, at - 60), at + 1))}`).toBe(-1);
   }
@@ -190,13 +193,14 @@ test.each(HOSTILE_STRINGS)("%j in every such field changes no output but its tex
 
 const result = judge(LEDGER);
 
-test.each(HOSTILE_STRINGS)("%j as the runbook brings in nothing that runs or is fetched", async (text) => {
+test.each(HOSTILE_STRINGS)("runs and fetches nothing when the runbook is %j", async (text) => {
   const runbook = { ...RUNBOOK_RECORD, text };
   const html = await renderHtml({ ...LEDGER, header: { ...LEDGER.header, runbook } }, result);
   const all = tags(fromHtml(html));
   const running = new Set(["script", "img", "iframe", "object", "embed", "link", "base", "form", "evil"]);
   expect(all.filter(({ tagName }) => running.has(tagName))).toEqual([]);
-  const properties = all.flatMap((one) => Object.entries(one.properties));
+
+  const properties = all.flatMap((element) => Object.entries(element.properties));
   expect(properties.filter(([name]) => /^(on|src)/i.test(name))).toEqual([]);
   const links = properties.flatMap(([name, value]) => (name === "href" ? [String(value)] : []));
   expect(links.filter((link) => !/^(https?:|mailto:|#)/.test(link))).toEqual([]);

@@ -13,7 +13,7 @@ import { stepOutcome } from "./steps.ts";
 const LEDGER = healthyLedger();
 const report = (changes: Partial<DrillResult> = {}) => runReport(LEDGER, sampleResult(changes));
 const fact = (label: string, changes: Partial<DrillResult> = {}): string | undefined =>
-  new Map(report(changes).facts).get(label);
+  report(changes).facts.find((row) => row.label === label)?.value;
 
 function withWrites(changes: Partial<WriteTotals>): Pick<DrillResult, "measurements"> {
   const { measurements } = sampleResult();
@@ -21,10 +21,12 @@ function withWrites(changes: Partial<WriteTotals>): Pick<DrillResult, "measureme
 }
 
 function withFinding(checkId: string, outcome: Finding["outcome"], summary = "it is so"): readonly Finding[] {
-  return sampleResult().findings.map((one) => (one.checkId === checkId ? { ...one, outcome, summary } : one));
+  return sampleResult().findings.map((finding) =>
+    finding.checkId === checkId ? { ...finding, outcome, summary } : finding,
+  );
 }
 
-test("a bound is rounded so that what is printed is still true", () => {
+test("rounds bounds outward", () => {
   expect(unitlessSeconds(1100, "up")).toBe("1.10");
   fc.assert(
     fc.property(fc.double({ min: 0, max: 1e7, noNaN: true }), (ms) => {
@@ -37,25 +39,25 @@ test("a bound is rounded so that what is printed is still true", () => {
   );
 });
 
-test("a recovery time is an interval, a bound, or not there", () => {
+test("formats a recovery time as an interval, a bound or not measured", () => {
   expect(formatRecoveryTime({ low: 8005, high: 8508, censored: false })).toBe("8.00 to 8.51 s");
   expect(formatRecoveryTime({ low: 299_999, high: null, censored: true })).toBe("more than 299.99 s");
   expect(formatRecoveryTime({ low: null, high: null, censored: false })).toBe("not measured");
 });
 
-test("a pass says how long the recovery took and that nothing was lost", () => {
+test("summarizes a pass with its recovery time and its loss", () => {
   expect(report().summary).toBe(
     "Recovered in 8.51 s; writes were possible after 4.60 s. No acknowledged write was lost.",
   );
   expect(fact("full recovery")).toBe("8.00 to 8.51 s (RTO 1m: met)");
 });
 
-test("a write without a reply is never called lost", () => {
+test("never counts a write without a reply as lost", () => {
   expect(fact("acknowledged writes lost")).toMatch(/^0 of 907 /);
   expect(fact("other writes")).toBe("211 refused; 123 got no reply, of which 1 took effect. These never count as lost");
 });
 
-test("lost writes come first, unless the recovery point allows them", () => {
+test("puts lost writes first, unless the recovery point allows them", () => {
   const lost = { low: 12, high: 134 };
   const bad = withWrites({ lost, lostGuaranteed: { low: 3, high: 3 }, lostTimeMs: 1234 });
   expect(report({ outcome: "failed", ...bad }).summary).toBe(
@@ -69,11 +71,11 @@ test("lost writes come first, unless the recovery point allows them", () => {
   );
 });
 
-test("what is not known is never zero", () => {
+test("never shows an unknown value as zero", () => {
   expect(count(null)).toBe("not known");
-  const unread = withWrites({ lost: null, kept: null, lostGuaranteed: null, unknownKept: null });
-  expect(report(unread).summary).not.toContain("lost");
-  expect(fact("acknowledged writes lost", unread)).toMatch(/^not known/);
+  const parseError = withWrites({ lost: null, kept: null, lostGuaranteed: null, unknownKept: null });
+  expect(report(parseError).summary).not.toContain("lost");
+  expect(fact("acknowledged writes lost", parseError)).toMatch(/^not known/);
   expect(
     fact("acknowledged writes lost", withWrites({ lost: { low: 2, high: 2 }, lostGuaranteed: null, lostTimeMs: null })),
   ).toMatch(/^2 of 907; how many should have survived is not known/);
@@ -81,9 +83,9 @@ test("what is not known is never zero", () => {
   expect(fact("full recovery", { objectives })).toContain("RTO 1s: not decided");
 });
 
-test("the step that failed is the reason, with its place in the runbook and what it printed", () => {
-  const ledger = mapEntries(LEDGER, "step", (one) =>
-    one.id === "replace-first" ? { ...one, exitCode: 7, outputTail: "\u001b[31mno quorum\u001b[0m\n" } : one,
+test("gives the failed step as the reason, with its line and output", () => {
+  const ledger = mapEntries(LEDGER, "step", (step) =>
+    step.id === "replace-first" ? { ...step, exitCode: 7, outputTail: "\u001b[31mno quorum\u001b[0m\n" } : step,
   );
   const { failedStep, problems, summary, undecided } = runReport(ledger, judge(ledger));
   expect(summary).toMatch(/^Step "replace-first" failed on n2: exit 7 \(/);
@@ -93,24 +95,25 @@ test("the step that failed is the reason, with its place in the runbook and what
   expect(undecided).toEqual([]);
 });
 
-test("without a failed step, the check that failed is the reason", () => {
+test("gives the failed check as the reason when no step failed", () => {
   const failed = {
     outcome: "failed",
     findings: withFinding("configuration-kept", "failed", "n1 keeps the flag"),
   } as const;
   expect(report(failed).summary).toMatch(/^n1 keeps the flag\. Recovered in/);
+
   const open = { outcome: "inconclusive", findings: withFinding("members-agree", "inconclusive") } as const;
   expect(report(open).summary).toMatch(/^It is so\. Recovered in/);
   expect(report(open).problems).toHaveLength(1);
 });
 
-test("a run that broke says why, once, and does not blame the runbook", () => {
+test("explains a broken run once, without blaming the runbook", () => {
   const { remarks, summary } = report({ outcome: "broken", notes: ["fault: no space left", "another"] });
   expect(summary).toMatch(/^Fault: no space left\. .* says nothing about the runbook\./);
   expect(remarks).toEqual(["another"]);
 });
 
-test("only a step that ran and exited with 0 is good", () => {
+test("counts a step as successful only when it ran and exited with 0", () => {
   expect(stepOutcome({ status: "ran", exitCode: 0 }).ok).toBe(true);
   expect(stepOutcome({ status: "ran", exitCode: 1 })).toEqual({ text: "exit 1", ok: false });
   for (const status of ["ran", "timed-out", "skipped", "session-ended"] as const) {
@@ -118,39 +121,40 @@ test("only a step that ran and exited with 0 is good", () => {
   }
 });
 
-test("a recovery time that the harness's own delays spoiled is not stated as if it were sound", () => {
+test("marks the recovery time as unreliable when the harness stalled", () => {
   for (const outcome of ["inconclusive", "failed", "skipped"] as const) {
     const findings = withFinding("timing-reliable", outcome);
     expect(report({ findings }).summary).toContain("unreliable");
     expect(fact("full recovery", { findings })).toContain("unreliable");
   }
+
   expect(report({ findings: [] }).summary).toContain("unreliable");
 });
 
-test("where nobody acts, the recovery time says how long it took after the fault had ended", () => {
+test("adds the time since the fault ended when there is no runbook", () => {
   const timeline = { ...sampleResult().timeline, faultEndedAtMs: 15_000 };
   expect(report({ runbook: null, timeline }).summary).toContain("8.51 s, 0.57 s after the fault had ended;");
 });
 
-test("an assumed reaction time stands beside the measured one, and never in it", () => {
+test("shows an assumed reaction time apart from the measured time", () => {
   const assumed = { assumedReactionMs: 300_000 };
   expect(fact("full recovery", assumed)).toBe(fact("full recovery"));
   expect(fact("with people", assumed)).toMatch(/^308\.00 to 308\.51 s, .*assumed, not measured/);
 });
 
-test("each phase of the user's own load has its numbers", () => {
+test("reports the k6 load for each phase", () => {
   const ledger = ledgerWithLoad();
-  const facts = new Map(runReport(ledger, judge(ledger)).facts);
+  const facts = new Map(runReport(ledger, judge(ledger)).facts.map(({ label, value }) => [label, value]));
   expect(facts.get("load, before")).toMatch(/^50 requests, .*paid: 100 %/);
   expect(facts.get("load, outage")).toMatch(/^67 requests, .*paid: 0 %/);
 });
 
-test("a text becomes a sentence only where it is none", () => {
+test("capitalizes and ends a sentence only where needed", () => {
   expect(toSentence("the leader survives")).toBe("The leader survives.");
   expect(toSentence("Done! ")).toBe("Done!");
 });
 
-test("what follows from a cause is folded beneath it, and lost data never is", () => {
+test("lists consequences apart from their cause, except for lost data", () => {
   const ids = ["configuration-kept", "survives-rolling-restart", "acknowledged-writes-kept"] as const;
   const findings = ids.map((checkId): Finding => ({ checkId, outcome: "failed", summary: checkId, details: [] }));
   expect(report({ outcome: "failed", findings })).toMatchObject({
@@ -159,7 +163,7 @@ test("what follows from a cause is folded beneath it, and lost data never is", (
   });
 });
 
-test("a failure shows the last fatal line of a member, unless the member accepted writes afterwards", () => {
+test("shows a member's last fatal line, unless it accepted writes afterwards", () => {
   const fatal = (node: string, line: string) =>
     ({ kind: "log-line", atMs: AT.detected, notBeforeMs: 0, node, process: "etcd", line }) as const;
   const json = JSON.stringify({ level: "fatal", msg: "discovery failed", error: 'no name "x"', stacktrace: "main" });
@@ -167,25 +171,25 @@ test("a failure shows the last fatal line of a member, unless the member accepte
   const entries = [...down.entries, fatal("n1", "panic: healed"), fatal("n3", "panic: earlier"), fatal("n3", json)];
   entries.sort((a, b) => a.atMs - b.atMs);
   entries.push({ kind: "phase", atMs: AT.end, phase: "rejoin" }, fatal("n3", "panic: provoked"));
-  expect(runReport({ ...down, entries }, sampleResult({ outcome: "failed" })).logs).toEqual([
-    expect.stringMatching(/^\+[\d.]+ s  etcd on n3 exited: discovery failed: no name "x"$/),
-  ]);
+  const { logs } = runReport({ ...down, entries }, sampleResult({ outcome: "failed" }));
+expect(logs.map((line) => line.split("  "))).toEqual([[expect.stringMatching(/^\+[\d.]+ s$/), 'etcd on n3 exited: discovery failed: no name "x"']]);
+
   expect(runReport({ ...down, entries }, sampleResult()).logs).toEqual([]);
 });
 
-test("a status check that may fail shows its own exit code", () => {
+test("shows the exit code of a tolerated failure", () => {
   expect(stepOutcome({ status: "ran", exitCode: 1, expect: "any" })).toEqual({ text: "exit 1, tolerated", ok: true });
 });
 
 test.for([
   ["ledgers/recorded/etcd-quorum-loss.passed", true],
   ["verdicts/ledgers/snapshot-restore", false],
-] as const)("%s has a second outage: %s", async ([name, hasOne]) => {
+] as const)("decides whether %s has a second outage: %s", async ([name, hasOne]) => {
   const ledger = await readLedger(`${import.meta.dirname}/../../fixtures/${name}.ndjson`);
   expect(runReport(ledger, judge(ledger)).remarks.join().includes("stopped again")).toBe(hasOne);
 });
 
-test("the excerpt has three lines before and after the failure", async () => {
+test("shows three lines before and after the failed step", async () => {
   const ledger = await readLedger(join(import.meta.dirname, "../../fixtures/verdicts/ledgers/no-bump.ndjson.gz"));
   const { after = [], before = [], lines = [] } = runReport(ledger, judge(ledger)).source ?? {};
   const numbers = [before, lines, after].map((part) => part.map((line) => parseInt(line)));

@@ -25,7 +25,7 @@ function write(scheduledAtMs: number, changes: Partial<OperationEntry> = {}): Op
 
 const ALL = { fromMs: 0, toMs: Infinity, writesPerSecond: 100 };
 
-test("every write is in exactly one bucket, and reads are in none", () => {
+test("puts every write into exactly one bucket, and skips reads", () => {
   const outcomes = fc.constantFrom("acknowledged", "refused", "unknown");
   const ops = fc.constantFrom("put", "delete", "get");
   const some = fc.array(fc.tuple(fc.double({ min: 0, max: 1e6, noNaN: true }), outcomes, ops));
@@ -35,37 +35,39 @@ test("every write is in exactly one bucket, and reads are in none", () => {
         all.map(([atMs, outcome, op]) => write(atMs, { outcome, op })),
         ALL,
       );
+
       for (const name of ["acknowledged", "refused", "unknown"] as const) {
-        const sum = buckets.reduce((total, one) => total + one[name], 0);
+        const sum = buckets.reduce((total, bucket) => total + bucket[name], 0);
         expect(sum).toBe(all.filter(([, outcome, op]) => outcome === name && op !== "get").length);
       }
-      for (const [index, one] of buckets.entries()) {
-        expect(one.fromMs).toBeCloseTo(buckets[index - 1]?.toMs ?? one.fromMs, 6);
+
+      for (const [index, bucket] of buckets.entries()) {
+        expect(bucket.fromMs).toBeCloseTo(buckets[index - 1]?.toMs ?? bucket.fromMs, 6);
       }
     }),
   );
 });
 
-test("an even schedule is an even rate, to its last bucket", () => {
+test("shows an even schedule as an even rate, including the last bucket", () => {
   const writes = Array.from({ length: 2345 }, (_, index) => write(500 + index * 10));
-  for (const one of bucketWrites(writes, ALL)) {
-    expect((one.acknowledged * 1000) / (one.toMs - one.fromMs)).toBeCloseTo(100, 6);
+  for (const bucket of bucketWrites(writes, ALL)) {
+    expect((bucket.acknowledged * 1000) / (bucket.toMs - bucket.fromMs)).toBeCloseTo(100, 6);
   }
 });
 
-test("latency counts from the scheduled instant, of acknowledged writes only", () => {
+test("measures the latency of acknowledged writes from their scheduled time", () => {
   const latencies = Array.from({ length: 100 }, (_, index) => index + 1);
   const writes = latencies.map((latencyMs) => write(10, { sentAtMs: 10.5, atMs: 10 + latencyMs }));
   const [bucket] = bucketWrites([...writes, write(10, { outcome: "unknown", atMs: 910 })], ALL);
   expect(bucket?.latencyMs).toEqual({ p50: 50, p99: 99, max: 100 });
 });
 
-test("a bucket without an answer has no latency, not zero", () => {
+test("gives null latency to a bucket without replies", () => {
   const [bucket] = bucketWrites([write(0, { outcome: "refused" })], ALL);
   expect(bucket).toMatchObject({ latencyMs: null, refused: 1 });
 });
 
-test("without writes there is no series", () => {
+test("returns no buckets without writes", () => {
   expect(bucketWrites([write(0, { op: "get" })], ALL)).toEqual([]);
   expect(bucketWrites([write(5)], { ...ALL, fromMs: 6 })).toEqual([]);
 });
@@ -77,7 +79,7 @@ function probe(sentAtMs: number, ok: boolean): ServiceProbeEntry {
   return { kind: "service-probe", atMs: sentAtMs + 1, node: "n1", sentAtMs, ok, reason: ok ? null : "deadline" };
 }
 
-test("equal answers are one span, and a change begins where the probe was sent", () => {
+test("merges equal probe results, and starts a new span at the probe's send time", () => {
   const probes = [0, 100, 200, 300, 400, 500, 600, 700, 800, 900].map((atMs) => probe(atMs, atMs < 300 || atMs >= 600));
   expect(serviceSpans(probes, GRID, WHOLE)).toEqual([
     { state: "up", fromMs: 0, toMs: 300 },
@@ -86,7 +88,7 @@ test("equal answers are one span, and a change begins where the probe was sent",
   ]);
 });
 
-test("where no probe was sent, nothing is said to be up", () => {
+test("marks a period without probes as not probed", () => {
   const spans = serviceSpans([probe(300, true), probe(700, true)], GRID, WHOLE);
   expect(spans.map(({ fromMs, state, toMs }) => [state, fromMs, toMs])).toEqual([
     ["not-probed", 0, 300],
@@ -94,10 +96,10 @@ test("where no probe was sent, nothing is said to be up", () => {
     ["not-probed", 400, 700],
     ["up", 700, 800],
   ]);
-  expect(serviceSpans([], GRID, WHOLE).map((one) => one.state)).toEqual(["not-probed"]);
+  expect(serviceSpans([], GRID, WHOLE).map((span) => span.state)).toEqual(["not-probed"]);
 });
 
-test("every probe lies in a span of its own state, and spans neither overlap nor run backwards", () => {
+test("puts every probe into a span of its state, in order and without overlaps", () => {
   const some = fc.uniqueArray(fc.tuple(fc.integer({ min: 0, max: 1000 }), fc.boolean()), {
     selector: ([atMs]) => atMs,
   });
@@ -108,14 +110,16 @@ test("every probe lies in a span of its own state, and spans neither overlap nor
         GRID,
         WHOLE,
       );
+
       for (const [atMs, ok] of all) {
         expect(spans.find(({ fromMs, toMs }) => fromMs <= atMs && (atMs < toMs || toMs === 1000))?.state).toBe(
           ok ? "up" : "down",
         );
       }
-      for (const [index, one] of spans.entries()) {
-        expect(one.toMs).toBeGreaterThanOrEqual(one.fromMs);
-        expect(one.fromMs).toBeGreaterThanOrEqual(spans[index - 1]?.toMs ?? 0);
+
+      for (const [index, span] of spans.entries()) {
+        expect(span.toMs).toBeGreaterThanOrEqual(span.fromMs);
+        expect(span.fromMs).toBeGreaterThanOrEqual(spans[index - 1]?.toMs ?? 0);
       }
     }),
   );

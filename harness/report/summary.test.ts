@@ -25,32 +25,33 @@ function textOf(node: Nodes): string {
 const CHECKED = sampleResult().findings.length;
 const failed = sampleResult({
   outcome: "failed",
-  findings: sampleResult().findings.map((one) => ({ ...one, outcome: "failed", details: ["detail"] })),
+  findings: sampleResult().findings.map((finding) => ({ ...finding, outcome: "failed", details: ["detail"] })),
   notes: ["note"],
 });
 
-test("says outcome, numbers, and what did not pass", () => {
+test("shows the outcome, the measurements and the failed checks", () => {
   const text = textOf(fromMarkdown(summaryOf(sampleResult())));
   for (const part of ["PASSED: etcd loses its quorum for good", "8.00 to 8.51 s", `${CHECKED} of ${CHECKED} passed`]) {
     expect(text).toContain(part);
   }
+
   const bad = textOf(fromMarkdown(summaryOf(failed)));
   expect(bad).toContain("check acknowledged-writes-kept failed: acknowledged-writes-kept holds.");
   expect(bad).toMatch(/^FAILED.*note.*acknowledged-writes-kept.*full recovery/s);
 });
 
-test("what a failed step printed is code, whatever it is", () => {
+test("renders any output of a failed step as code", () => {
   const printed = (outputTail: string) =>
     summaryOf(
       failed,
-      mapEntries(LEDGER, "step", (one) => ({ ...one, exitCode: 1, outputTail })),
+      mapEntries(LEDGER, "step", (step) => ({ ...step, exitCode: 1, outputTail })),
     );
   for (const text of HOSTILE_STRINGS) {
     expect(typesOf(fromMarkdown(printed(`x ${text}\n\`\`\`\n# y`)))).toEqual(typesOf(fromMarkdown(printed("x"))));
   }
 });
 
-test("long lists are cut, and say so", () => {
+test("truncates long lists with a note", () => {
   const [first] = sampleResult().findings;
   if (first === undefined) throw new Error("the hand-made result has findings");
   const details = Array.from({ length: 1000 }, (_, index) => `key-${index}`);
@@ -59,10 +60,10 @@ test("long lists are cut, and say so", () => {
   expect(text.length).toBeLessThan(5000);
 });
 
-test.each(HOSTILE_STRINGS)("%j everywhere stays text", (text) => {
+test.each(HOSTILE_STRINGS)("escapes %j in every field", (text) => {
   const markdown = summaryOf(withHostileText(failed, text));
   expect(typesOf(fromMarkdown(markdown))).toEqual(typesOf(fromMarkdown(summaryOf(withHostileText(failed, "x")))));
-  // Nothing that GitHub makes something of by itself, and no cell or line more than with a plain text.
+  // No automatic links or mentions, and no more cells or lines than with plain text.
   expect(markdown.replaceAll(/^<details><summary>[\w ]+<\/summary>$|^<\/details>$/gm, "")).not.toMatch(
     /[@<]|:\/\/|www\./i,
   );

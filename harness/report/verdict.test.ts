@@ -16,9 +16,11 @@ const PLAIN = { color: false, reportFile: "reports/run/report.html" };
 const verdictOf = (result: DrillResult, options: RenderVerdictOptions = PLAIN, ledger = LEDGER): string =>
   renderVerdict(runReport(ledger, result), options);
 
-test("a pass shows its summary, the objectives, the report, and then tips", () => {
-  const findings = sampleResult().findings.map((one) =>
-    one.checkId === "can-be-upgraded" ? { ...one, outcome: "skipped" as const, summary: "Try --upgrade." } : one,
+test("shows the summary, objectives, report and tips of a pass, in this order", () => {
+  const findings = sampleResult().findings.map((finding) =>
+    finding.checkId === "can-be-upgraded"
+      ? { ...finding, outcome: "skipped" as const, summary: "Try --upgrade." }
+      : finding,
   );
   expect(verdictOf(sampleResult({ findings })).replace(`${CHECKED - 1} passed`, "N passed")).toMatchInlineSnapshot(`
     "PASSED  etcd loses its quorum for good (etcd-quorum-loss, seed 7)
@@ -39,7 +41,7 @@ test.for([
   [true, "✓"],
   [false, "✗"],
   [null, "?"],
-] as const)("an objective that is met: %s has the sign %s", ([met, sign]) => {
+] as const)("marks an objective whose met is %s with %s", ([met, sign]) => {
   const objectives = [{ id: "rto", limit: 90_000, measured: 8508, met }] as const;
   expect(verdictOf(sampleResult({ objectives: [...objectives] }))).toContain(`${sign} recovery time  8.51 s (RTO 90s`);
 });
@@ -47,7 +49,7 @@ test.for([
 test.for([
   ["Ctrl-C", "run: stopped at restore.md:31 on n1", /^Stopped at restore\.md:31 on n1\. /m],
   ["a kill", "run: The run was killed", /^Stopped after \S+\.md:\d+\. The run was killed\. /m],
-] as const)("after %s, names the line and counts no steps", async ([, note, says]) => {
+] as const)("names the line and counts no steps after %s", async ([, note, says]) => {
   const recorded = await readLedger(
     join(import.meta.dirname, "../../fixtures/ledgers/recorded/etcd-quorum-loss.passed.ndjson.gz"),
   );
@@ -60,14 +62,14 @@ test.for([
 test.for([
   [TOO_LARGE_TO_HASH, true],
   ["no dqlite member hashes its data", false],
-] as const)("a pass without hashes, because %s, says so: %s", ([reason, says]) => {
+] as const)("decides whether a pass mentions hashes that are missing because %s: %s", ([reason, says]) => {
   const { header } = LEDGER;
   const plan = { ...header.plan, store: { unsupported: { "state-hash": reason } } };
   const [, summary = ""] = verdictOf(sampleResult(), PLAIN, { ...LEDGER, header: { ...header, plan } }).split("\n");
   expect(summary.includes("The members were compared key by key, not by hash")).toBe(says);
 });
 
-test("a failed drill names the failed checks and counts those that could not be decided", () => {
+test("names the failed checks and counts the undecided ones", () => {
   const findings = sampleResult().findings.map((finding, index) => {
     if (index === 3) return { ...finding, outcome: "inconclusive" as const };
     return finding.checkId === "every-step-ran" ? { ...finding, outcome: "failed" as const } : finding;
@@ -79,30 +81,30 @@ test("a failed drill names the failed checks and counts those that could not be 
   expect(text).toContain("the record was cut");
 });
 
-test("the source of a failed step and the end of its output follow the reason", () => {
+test("shows a failed step's source and last output after the reason", () => {
   const outputTail = `${"first\n".repeat(9)}no \u001b[31mquorum\n`;
-  const ledger = mapEntries(LEDGER, "step", (one) => ({ ...one, exitCode: 1, outputTail }));
+  const ledger = mapEntries(LEDGER, "step", (step) => ({ ...step, exitCode: 1, outputTail }));
   const text = verdictOf(sampleResult({ outcome: "failed" }), PLAIN, ledger);
   expect(text).toMatch(/\nStep .*\n(    \d+ \| .*\n)+(    first\n){4}    no quorum\n/);
 });
 
-test("a control run says that it is one", () => {
+test("labels a control run", () => {
   expect(verdictOf(sampleResult({ control: "no-fault" }))).toContain("Control run “no-fault”");
 });
 
-test("colour is an addition, and only on request", () => {
+test("adds colour only on request, without changing the text", () => {
   const colored = verdictOf(sampleResult(), { ...PLAIN, color: true });
   expect(colored).toContain("\u001b[");
   expect(stripVTControlCharacters(colored)).toBe(verdictOf(sampleResult()));
 });
 
-test.each(HOSTILE_STRINGS)("%j everywhere neither acts on the terminal nor adds a line", (text) => {
+test.each(HOSTILE_STRINGS)("prints no control character or extra line for %j", (text) => {
   const failed = sampleResult({ outcome: "failed", notes: ["note"] });
   const spoil = (by: string): string => verdictOf(withHostileText(failed, by));
   expect(spoil(text)).not.toMatch(/[^\P{C}\n]|[\p{Zl}\p{Zp}]/u);
   expect(spoil(text).split("\n").length).toBe(spoil("x").split("\n").length);
 });
 
-test("a text of a megabyte is cut", () => {
+test("truncates a megabyte of text", () => {
   expect(verdictOf(withHostileText(sampleResult(), "x".repeat(1_000_000))).length).toBeLessThan(10_000);
 });

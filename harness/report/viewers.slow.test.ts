@@ -83,17 +83,19 @@ async function expectReadable(page: Page): Promise<void> {
   expect(Math.min(...(await rgb("color")))).toBeGreaterThan(200);
 
   await page.setViewportSize({ width: 400, height: 800 });
-  await page.evaluate(`document.querySelectorAll("details").forEach((one) => (one.open = true))`);
+  await page.evaluate(`document.querySelectorAll("details").forEach((locator) => (locator.open = true))`);
   expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(400);
 }
 
 /** The distinct horizontal extents of the scale and of all rows. */
 async function timeAxes(page: Page): Promise<ReadonlySet<string>> {
-  const boxes = await Promise.all((await page.locator(".scale, svg").all()).map(async (one) => one.boundingBox()));
+  const boxes = await Promise.all(
+    (await page.locator(".scale, svg").all()).map(async (locator) => locator.boundingBox()),
+  );
   return new Set(boxes.map((box) => `${box?.x} ${box?.width}`));
 }
 
-test.for(RECORDED)("%s opens offline, on paper, in the dark and on a phone", async ([name, outcome], context) => {
+test.for(RECORDED)("opens %s offline, in print, in dark mode and on a phone", async ([name, outcome], context) => {
   const { page, noise } = await open(context, (await recorded(name)).runId);
   expect(await page.locator(".outcome").textContent()).toBe(outcome);
   expect(await page.locator(".finding.passed:visible").count()).toBe(0);
@@ -107,7 +109,7 @@ test.for([
   ["never-copies-the-snapshot", ["72 | etcdutl snapshot restore", "snapshot.db: no such file or directory"]],
   ["unsafe-but-healthy", ["114 | sed -i 's/client-cert-auth: true"]],
   ["other-token", ["n3 logged: cluster ID mismatch"]],
-] as const)("%s shows its cause without scrolling", async ([name, texts], context) => {
+] as const)("shows the cause of %s without scrolling", async ([name, texts], context) => {
   const { page } = await open(context, (await recorded(name)).runId);
   for (const text of texts) {
     const box = await page.locator("#failure").getByText(text).boundingBox();
@@ -115,12 +117,13 @@ test.for([
   }
 });
 
-test("the report of 100,000 operations stays under 2 MB", async (context) => {
+test("keeps the report of 100,000 operations under 2 MB", async (context) => {
   const file = join(root, "long.ndjson");
   await writeFile(file, Array.from(longLedger(100_000), (line) => `${JSON.stringify(line)}\n`).join(""));
   const { runId } = await reported(file);
   const { size } = await stat(join(root, runId, "report.html"));
   expect(size).toBeLessThan(2_000_000);
+
   const { page, noise } = await open(context, runId);
   const loadMs = await page.evaluate<number>(`performance.getEntriesByType("navigation")[0].duration`);
   await context.annotate(`${size} bytes, loaded in ${Math.round(loadMs)} ms`);
@@ -128,7 +131,7 @@ test("the report of 100,000 operations stays under 2 MB", async (context) => {
   expect(noise).toEqual([]);
 });
 
-test("a history of 60 nights opens offline, on paper, in the dark and on a phone", async (context) => {
+test("opens a history of 60 nights offline, in print, in dark mode and on a phone", async (context) => {
   await mkdir(join(root, "history"));
   await writeFile(join(root, "history/report.html"), renderHistoryPage(trendsOf(sixtyNights()), new Date()));
   const { page, noise } = await open(context, "history");
@@ -136,7 +139,7 @@ test("a history of 60 nights opens offline, on paper, in the dark and on a phone
   expect(noise).toEqual([]);
 });
 
-test("a suite opens with its failure, which links to the run", async (context) => {
+test("opens a suite at its failure, which links to the run", async (context) => {
   const { page, noise } = await open(context, await suite());
   expect(await page.locator(".chip:visible").allTextContents()).toEqual(["failed", "inconclusive"]);
   await expectReadable(page);
@@ -145,10 +148,11 @@ test("a suite opens with its failure, which links to the run", async (context) =
   expect(await page.locator("#failure").textContent()).toContain("no such file or directory");
 });
 
-test("Allure reads the JUnit XML of a run and of a suite", async (context) => {
+test("writes JUnit XML that Allure reads, for a run and for a suite", async (context) => {
   await programOrSkip(context, "java", "default-jre-headless");
   const { findings, runId } = await recorded("never-copies-the-snapshot");
   const site = join(root, "site");
+
   // Allure does not descend into allure-results/, so junit.xml is all that it reads.
   const folders = [join(root, runId), join(root, await suite())];
   await execa({ preferLocal: true, env: { ALLURE_NO_ANALYTICS: "true" } })`allure generate -o ${site} ${folders}`;
@@ -161,6 +165,7 @@ test("Allure reads the JUnit XML of a run and of a suite", async (context) => {
     "etcd-quorum-loss-snapshot-restore.live-member": "failed",
     "rke-image-store-lost": "broken",
   });
+
   expect(await read(`data/test-cases/${cases.find(({ name }) => name === "verdict")?.uid}.json`)).toMatchObject({
     statusMessage: expect.stringContaining("never-copies-the-snapshot.md:72"),
     statusTrace: expect.stringContaining("no such file or directory"),

@@ -15,7 +15,7 @@ async function folder(): Promise<string> {
   return dir;
 }
 
-test("the three files lie in the run's folder", async () => {
+test("writes the reports to the run's folder", async () => {
   const runDir = join(await folder(), "new");
   const ledger = healthyLedger();
   const result = sampleResult();
@@ -26,7 +26,7 @@ test("the three files lie in the run's folder", async () => {
   expect(await read("summary.md")).toBe(renderSummary(runReport(ledger, result)));
 });
 
-test("a folder that cannot be written is trouble of the environment, said with its path", async () => {
+test("throws an environment error with the path when the folder is unwritable", async () => {
   const runDir = join(await folder(), "file");
   await writeFile(runDir, "");
   const written = writeReports({ ledger: healthyLedger(), result: sampleResult(), runDir });

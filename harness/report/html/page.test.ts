@@ -25,13 +25,14 @@ function elements(node: Nodes): readonly Element[] {
 function textOf(node: Nodes): string {
   if (node.type === "text") return node.value;
   if (node.type === "element" && node.tagName === "style") return "";
+
   const separator =
     node.type === "element" && ["td", "p", "li", "dd", "dt", "tr", "pre"].includes(node.tagName) ? "\n" : " ";
   return "children" in node ? node.children.map(textOf).join("") + separator : "";
 }
 
 function byId(html: string, id: string): string {
-  const found = elements(parsed(html)).find((one) => one.properties["id"] === id);
+  const found = elements(parsed(html)).find((element) => element.properties["id"] === id);
   if (found === undefined) throw new Error(`no element with the id ${id}`);
   return textOf(found).replace(/\s+/g, " ");
 }
@@ -62,28 +63,31 @@ function expectInert(html: string): void {
         runsOrFetches(name) ||
         (name === "href" && !/^(https?:|mailto:)/.test(text)) ||
         (name === "style" && !PLACE.test(text));
+
       // In SVG an attribute such as `fill` may fetch; other attributes that say url( are only text.
       const fetches = name !== "ariaLabel" && /url\((?!#)/.test(text);
       if (isBad || fetches) wrong.push(`${tagName} ${name}=${text}`);
     }
   }
+
   expect(wrong).toEqual([]);
 }
 
-test("the page is inert, whole, and the same every time", () => {
+test("renders a complete, reproducible page without scripts or requests", () => {
   const html = renderPage(LEDGER, sampleResult());
   expectInert(html);
-  const policy = elements(parsed(html)).find((one) => one.properties["httpEquiv"] !== undefined);
+  const policy = elements(parsed(html)).find((element) => element.properties["httpEquiv"] !== undefined);
   expect(policy?.properties["content"]).toMatch(/^default-src 'none';/);
   expect(renderPage(LEDGER, sampleResult()) === html).toBe(true);
-  const ids = elements(parsed(html)).flatMap((one) => one.properties["id"] ?? []);
+
+  const ids = elements(parsed(html)).flatMap((element) => element.properties["id"] ?? []);
   expect(new Set(ids).size).toBe(ids.length);
 });
 
-test("sections come in the order in which they are read, and what is green is folded", () => {
+test("orders the sections and collapses those that passed", () => {
   const all = elements(parsed(renderPage(LEDGER, sampleResult())));
   const sections = all.filter(({ tagName }) => tagName === "section" || tagName === "header");
-  expect(sections.map((one) => one.properties["id"])).toEqual([
+  expect(sections.map((element) => element.properties["id"])).toEqual([
     undefined,
     "timeline",
     "measurements",
@@ -93,27 +97,29 @@ test("sections come in the order in which they are read, and what is green is fo
     "fault",
     "environment",
   ]);
+
   expect(all.filter(({ properties, tagName }) => tagName === "details" && properties["open"] === true)).toEqual([]);
 });
 
-test("the numbers are those of the result", () => {
+test("shows the numbers of the result", () => {
   const whole = textOf(parsed(renderPage(LEDGER, sampleResult()))).replace(/\s+/g, " ");
   for (const part of ["8.00 to 8.51 s", "0 of 907 (RPO", "211 refused; 123 got no reply"]) {
     expect(whole).toContain(part);
   }
 });
 
-test("a failed step opens the page with its source lines and its output, and each step has its result in the runbook", () => {
-  const ledger = mapEntries(LEDGER, "step", (one) =>
-    one.id === "replace-first" ? { ...one, exitCode: 7, outputTail: "\u001b[31mit failed\u001b[0m" } : one,
+test("opens with the failed step's source and output, and shows each step's result in the runbook", () => {
+  const ledger = mapEntries(LEDGER, "step", (step) =>
+    step.id === "replace-first" ? { ...step, exitCode: 7, outputTail: "\u001b[31mit failed\u001b[0m" } : step,
   );
   const html = renderPage(ledger, judge(ledger));
-  const { line } = ledger.entries.find((one) => one.kind === "step" && one.id === "replace-first") as StepEntry;
+  const { line } = ledger.entries.find((step) => step.kind === "step" && step.id === "replace-first") as StepEntry;
   const [fence = "", command = ""] = RUNBOOK_RECORD.text.split("\n").slice(line - 1);
   expect(byId(html, "failure")).toContain(`${line} | ${fence} ${line + 1} | ${command}`);
   expect(byId(html, "failure")).toContain("Output of replace-first it failed ");
-  const blocks = elements(parsed(html)).filter((one) => String(one.properties["className"]) === "block");
-  const texts = blocks.map((one) => textOf(one).replace(/\s+/g, " "));
+
+  const blocks = elements(parsed(html)).filter((element) => String(element.properties["className"]) === "block");
+  const texts = blocks.map((element) => textOf(element).replace(/\s+/g, " "));
   expect(texts).toHaveLength(8);
   expect(texts[1]).toContain("systemctl stop etcd");
   expect(texts[1]).toContain("exit 0 line 11 n1, 0.60 s");
@@ -121,12 +127,12 @@ test("a failed step opens the page with its source lines and its output, and eac
   expect(texts[6]).toContain("Not run.");
 });
 
-test("a step without a record is not said to have run", () => {
-  const missing = without(LEDGER, "step", (one) => one.id === "look");
+test("shows a step without a ledger entry as not run", () => {
+  const missing = without(LEDGER, "step", (step) => step.id === "look");
   expect(byId(renderPage(missing, sampleResult()), "runbook")).toContain("Not run.");
 });
 
-test("Markdown of the runbook cannot bring in elements", () => {
+test("sanitizes the runbook's Markdown", () => {
   const text = [
     "# Page",
     "<script>alert(1)</script>",
@@ -137,40 +143,43 @@ test("Markdown of the runbook cannot bring in elements", () => {
     "```sh\n<script>alert(2)</script>\n```",
     "- list\n\n  ```sh\n  nested\n  ```",
   ].join("\n\n");
+
   const ledger: Ledger = { ...LEDGER, header: { ...LEDGER.header, runbook: { ...RUNBOOK_RECORD, text } } };
   const html = renderPage(ledger, sampleResult());
   expectInert(html);
-  const links = elements(parsed(html)).flatMap((one) => one.properties["href"] ?? []);
+  const links = elements(parsed(html)).flatMap((element) => element.properties["href"] ?? []);
   expect(links).toEqual(["https://example.invalid/d"]);
+
   const page = byId(html, "runbook");
   for (const part of ["<script>alert(1)</script>", "<script>alert(2)</script>", "[picture: picture]", "nested"]) {
     expect(page).toContain(part);
   }
 });
 
-describe("text from outside", () => {
+describe("untrusted text", () => {
   const result = sampleResult({
     outcome: "failed",
     notes: ["note"],
-    findings: sampleResult().findings.map((one) => ({ ...one, outcome: "failed", details: ["detail"] })),
+    findings: sampleResult().findings.map((finding) => ({ ...finding, outcome: "failed", details: ["detail"] })),
   });
   const trouble = { kind: "run-error", atMs: 1, outcome: "broken", phase: "fault", message: "m" } as const;
   const ledger: Ledger = { ...LEDGER, entries: [...LEDGER.entries, trouble] };
   const spoil = (by: string): string => renderPage(withHostileText(ledger, by), withHostileText(result, by));
-  const namesOf = (html: string): readonly string[] => elements(parsed(html)).map((one) => one.tagName);
+  const namesOf = (html: string): readonly string[] => elements(parsed(html)).map((element) => element.tagName);
   const plain = namesOf(spoil("x"));
 
-  test.each(HOSTILE_STRINGS)("%j everywhere stays text", (text) => {
+  test.each(HOSTILE_STRINGS)("escapes %j in every field", (text) => {
     const html = spoil(text);
     expectInert(html);
     expect(namesOf(html)).toEqual(plain);
-    // No character that acts on the reader is left (but line ends and tabs).
+
+    // No control character is left, except newlines and tabs.
     expect(html.match(/[^\P{C}\n\t]|[\p{Zl}\p{Zp}]/u)).toBeNull();
   });
 });
 
-test("output of a megabyte and ten thousand details are cut, and say so", () => {
-  const ledger = mapEntries(LEDGER, "step", (one) => ({ ...one, outputTail: `${"x".repeat(1_000_000)} the end` }));
+test("truncates a megabyte of output and ten thousand details with a note", () => {
+  const ledger = mapEntries(LEDGER, "step", (step) => ({ ...step, outputTail: `${"x".repeat(1_000_000)} the end` }));
   const [first] = sampleResult().findings;
   if (first === undefined) throw new Error("the hand-made result has findings");
   const details = Array.from({ length: 10_000 }, (_, index) => `key-${index}`);
@@ -181,7 +190,7 @@ test("output of a megabyte and ten thousand details are cut, and say so", () => 
   expect(html).toContain("and 9800 more");
 });
 
-test("a run that was cut anywhere gives a page that says so, and never a pass", () => {
+test("never shows a pass for a ledger that is cut short", () => {
   const instants = [
     0,
     1,
@@ -196,11 +205,12 @@ test("a run that was cut anywhere gives a page that says so, and never a pass", 
     AT.marker + 15,
     AT.end - 1,
   ];
+
   for (const atMs of instants) {
     const ledger = { ...cutAt(LEDGER, atMs), tornTail: true };
     const result = judge(ledger);
     const html = renderPage(ledger, result);
-    expect(elements(parsed(html)).find((one) => one.tagName === "header")?.properties["className"]).toEqual([
+    expect(elements(parsed(html)).find((element) => element.tagName === "header")?.properties["className"]).toEqual([
       "verdict",
       result.outcome,
     ]);
@@ -211,7 +221,7 @@ test("a run that was cut anywhere gives a page that says so, and never a pass", 
   }
 });
 
-test("entries missing at random never break the page", () => {
+test("renders a ledger with random entries missing", () => {
   fc.assert(
     fc.property(fc.integer({ min: 2, max: 50 }), fc.nat(50), (every, offset) => {
       const ledger = { ...LEDGER, entries: LEDGER.entries.filter((_, index) => (index + offset) % every !== 0) };
@@ -221,16 +231,17 @@ test("entries missing at random never break the page", () => {
   );
 });
 
-test("service, throughput, logs and steps are drawn to the same scale", () => {
+test("draws service, throughput, logs and steps to the same scale", () => {
   const log = { kind: "cluster-id-mismatch", atMs: AT.detected, node: "n1", clusterId: "1" } as const;
   const html = renderPage({ ...LEDGER, entries: [...LEDGER.entries, log] }, judge(LEDGER));
   expect(byId(html, "timeline")).toMatch(/Service.*Throughput.*Latency.*Logs.*Steps/);
-  const having = (node: Nodes, name: string) =>
-    elements(node).filter((one) => String(one.properties["className"]).split(",").includes(name));
+  const elementsWithClass = (node: Nodes, name: string) =>
+    elements(node).filter((element) => String(element.properties["className"]).split(",").includes(name));
   const startOf = (label: RegExp, tone: string): number => {
-    const rows = having(parsed(html), "track").filter((row) => label.test(textOf(row)));
-    return parseFloat(String(rows.flatMap((row) => having(row, tone))[0]?.properties["d"]).slice(1));
+    const rows = elementsWithClass(parsed(html), "track").filter((row) => label.test(textOf(row)));
+    return parseFloat(String(rows.flatMap((row) => elementsWithClass(row, tone))[0]?.properties["d"]).slice(1));
   };
+
   const fault = startOf(/^recovery time/, "warn");
   expect(html).toContain(`left:${fault}%">fault<`);
   expect(Math.abs(startOf(/^n2.*down/, "bad") - fault)).toBeLessThan(2);
@@ -238,14 +249,14 @@ test("service, throughput, logs and steps are drawn to the same scale", () => {
   expect(startOf(/^n1.*errors/, "bad")).toBe(startOf(/^alert/, "warn"));
 });
 
-test("100,000 log lines do not bloat the page", () => {
+test("stays small with 100,000 log lines", () => {
   const crash = { kind: "log-line", notBeforeMs: 0, node: "n1", process: "etcd", line: "panic: x" } as const;
   const lines = Array.from({ length: 100_000 }, (_, index) => ({ ...crash, atMs: AT.injected + index / 10 }));
   const html = renderPage({ ...LEDGER, entries: [...LEDGER.entries, ...lines] }, sampleResult({ outcome: "failed" }));
   expect(html.length).toBeLessThan(200_000);
 });
 
-test("a k6 load gets rows in the timeline; a drill without one has none", () => {
+test("adds k6 rows to the timeline only when the drill has a load", () => {
   const ledger = ledgerWithLoad();
   const html = renderPage(ledger, judge(ledger));
   expectInert(html);

@@ -9,7 +9,7 @@ export interface TimeAxis extends Span {
   readonly zeroMs: number;
 }
 
-/** The CSS class of a colour, as defined in the style sheet in document.ts. */
+/** The CSS class of a colour, as defined in style.css. */
 export type Tone = "good" | "bad" | "warn" | "info" | "pale" | "none";
 
 /** A bar in the chart, aligned to the bottom of its row. */

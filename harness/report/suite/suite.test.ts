@@ -29,7 +29,7 @@ const suite = suiteOf(
 );
 
 describe("the reports of several drills", () => {
-  test("say what each came to and why, and that one was not run", () => {
+  test("give each drill's outcome and reason, including drills that did not run", () => {
     for (const text of [renderSuiteSummary(suite), renderSuitePage(suite), renderSuiteVerdict(suite)]) {
       expect(text).toMatch(/8\.00 to 8\.51 s/);
       expect(text).toMatch(/4 drills: 1 failed, 1 inconclusive, 1 passed, 1 skipped/);
@@ -50,23 +50,23 @@ describe("the reports of several drills", () => {
     expect(renderSuiteSummary(suite)).toContain("| a | passed | 8.00 to 8.51 s | 0 |");
   });
 
-  test("hold nothing from outside that acts", () => {
+  test("escape untrusted text", () => {
     for (const text of [renderSuitePage(suite), renderSuiteSummary(suite)]) expect(text).not.toContain("<script>");
     expect(renderSuiteJunit(suite)).toContain("]]]]><![CDATA[>");
     expect(renderSuiteJunit(suite)).not.toContain("\u202e");
   });
 
-  test("are green for CI only where a drill passed", () => {
+  test("mark only passed drills as passing in JUnit", () => {
     const junit = renderSuiteJunit(suite);
     expect(junit.match(/<testcase/g)).toHaveLength(4);
     expect(junit.match(/<(failure|error|skipped)\b/g)).toHaveLength(3);
   });
 });
 
-test("of several runs they say the median, and what that proves", () => {
+test("give the median and an upper bound for several runs", () => {
   const runs = [1, 2].map((seed) => runRecord(sampleResult({ drillId: "a", seed }), run));
-  const said = "median 8.00 to 8.51 s of 2 runs; at least 22 of 100 recoveries take at most 8.51 s (95 % confidence)";
-  expect(renderSuiteVerdict(suiteOf(["a"], runs, 2))).toContain(said);
+  const messages = "median 8.00 to 8.51 s of 2 runs; at least 22 of 100 recoveries take at most 8.51 s (95 % confidence)";
+  expect(renderSuiteVerdict(suiteOf(["a"], runs, 2))).toContain(messages);
   expect(renderSuiteVerdict(suiteOf(["a"], runs, 3))).toContain("no upper bound");
 });
 
