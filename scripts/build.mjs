@@ -26,7 +26,7 @@ const ENTRY_POINTS = [
 /** Files read at run time. */
 const ASSETS = [
   "harness/cli/drillbook.js",
-  "harness/**/*.{py,sh,pl}",
+  "harness/**/*.{py,sh,pl,css}",
   "scenarios/**/*.{md,sh,yaml,yml}",
   "docs/**/*.{md,json,png,svg,yml}",
   "harness/{platforms,cli/templates,tools/images,tools/programs}/**",

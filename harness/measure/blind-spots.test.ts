@@ -18,7 +18,11 @@ describe("longestProbeGap", () => {
     );
     expect(longestGap(gap)).toEqual({ longestMs: 400, node: "n2" });
 
-    const clusterProbeGap = without(gap, "cluster-probe", (probe) => probe.sentAtMs > 18_100 && probe.sentAtMs < 19_900);
+    const clusterProbeGap = without(
+      gap,
+      "cluster-probe",
+      (probe) => probe.sentAtMs > 18_100 && probe.sentAtMs < 19_900,
+    );
     expect(longestGap(clusterProbeGap)).toEqual({ longestMs: 1500, node: null });
   });
 

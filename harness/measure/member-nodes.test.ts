@@ -78,8 +78,16 @@ describe("memberNodes", () => {
 describe("clusterProblems after a membership change", () => {
   const cases: readonly (readonly [string, ClusterProbeEntry, RegExp])[] = [
     ["a member is no longer listed", probeOf(["n1", "n2"], list("n1", "n2")), /lists 2 members, not 3/],
-    ["a member is no longer listed and still answers", probeOf(NODES, list("n1", "n2")), /n3 answers but is not a member/],
-    ["a machine that was given up still answers", probeOf(["n1", "n4", "n5", "n6"], list("n4", "n5", "n6")), /n1 answers/],
+    [
+      "a member is no longer listed and still answers",
+      probeOf(NODES, list("n1", "n2")),
+      /n3 answers but is not a member/,
+    ],
+    [
+      "a machine that was given up still answers",
+      probeOf(["n1", "n4", "n5", "n6"], list("n4", "n5", "n6")),
+      /n1 answers/,
+    ],
     ["a member is listed and does not answer", probeOf(["n4", "n5"], list("n4", "n5", "n6")), /n6 does not answer/],
     [
       "a member is listed at an unknown address",
@@ -87,7 +95,9 @@ describe("clusterProblems after a membership change", () => {
       /1 listed member without a node/,
     ],
   ];
-  test.each(cases)("reports a problem: %s", (_what, probe, problem) => expect(problemsOf(probe).join("\n")).toMatch(problem));
+  test.each(cases)("reports a problem: %s", (_what, probe, problem) =>
+    expect(problemsOf(probe).join("\n")).toMatch(problem),
+  );
 });
 
 describe("steadyTracker", () => {
@@ -135,7 +145,10 @@ describe("steadyTracker", () => {
   });
 
   test("follows the members when all of them move to spare nodes", () => {
-    const status = statusOf([...entries(0, 1000, [], probeOf([], [])), ...entries(1000, 4000, ["n4", "n5", "n6"], moved)]);
+    const status = statusOf([
+      ...entries(0, 1000, [], probeOf([], [])),
+      ...entries(1000, 4000, ["n4", "n5", "n6"], moved),
+    ]);
     expect(status).toMatchObject({ isSteadyLongEnough: true, since: { lowMs: 900 } });
   });
 

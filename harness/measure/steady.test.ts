@@ -222,7 +222,9 @@ describe("the hold", () => {
 
   test("completes only after a cluster probe with comparable hashes", () => {
     const statuses = GOOD.statuses.map((status) => (status.node === "n3" ? { ...status, stateHash: null } : status));
-    const withoutHashes = grid(0, 3000).map((entry) => (entry.kind === "cluster-probe" ? { ...entry, statuses } : entry));
+    const withoutHashes = grid(0, 3000).map((entry) =>
+      entry.kind === "cluster-probe" ? { ...entry, statuses } : entry,
+    );
     const steadiness = feed(tracker(), withoutHashes);
     expect(steadiness.status()).toMatchObject({
       steady: true,

@@ -172,7 +172,9 @@ test("shows a member's last fatal line, unless it accepted writes afterwards", (
   entries.sort((a, b) => a.atMs - b.atMs);
   entries.push({ kind: "phase", atMs: AT.end, phase: "rejoin" }, fatal("n3", "panic: provoked"));
   const { logs } = runReport({ ...down, entries }, sampleResult({ outcome: "failed" }));
-expect(logs.map((line) => line.split("  "))).toEqual([[expect.stringMatching(/^\+[\d.]+ s$/), 'etcd on n3 exited: discovery failed: no name "x"']]);
+  expect(logs.map((line) => line.split("  "))).toEqual([
+    [expect.stringMatching(/^\+[\d.]+ s$/), 'etcd on n3 exited: discovery failed: no name "x"'],
+  ]);
 
   expect(runReport({ ...down, entries }, sampleResult()).logs).toEqual([]);
 });

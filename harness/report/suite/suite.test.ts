@@ -65,7 +65,8 @@ describe("the reports of several drills", () => {
 
 test("give the median and an upper bound for several runs", () => {
   const runs = [1, 2].map((seed) => runRecord(sampleResult({ drillId: "a", seed }), run));
-  const messages = "median 8.00 to 8.51 s of 2 runs; at least 22 of 100 recoveries take at most 8.51 s (95 % confidence)";
+  const messages =
+    "median 8.00 to 8.51 s of 2 runs; at least 22 of 100 recoveries take at most 8.51 s (95 % confidence)";
   expect(renderSuiteVerdict(suiteOf(["a"], runs, 2))).toContain(messages);
   expect(renderSuiteVerdict(suiteOf(["a"], runs, 3))).toContain("no upper bound");
 });
