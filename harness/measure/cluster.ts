@@ -2,12 +2,9 @@
 import { plural } from "../core/index.ts";
 import {
   entriesOf,
-  HARNESS_STALLED,
   type ClusterProbeEntry,
   type EntryOf,
-  type JudgementPlan,
   type Ledger,
-  type LedgerEntry,
   type MemberStatus,
   type SteadyStatePlan,
   type UnsupportedFeatures,
@@ -25,21 +22,32 @@ export function clusterProblems(probe: ClusterProbeEntry, expected: ClusterExpec
   const replies: MemberStatus[] = [];
   for (const node of expected.nodes) {
     const status = statuses.get(node);
-    if (status?.answered === true) replies.push(status);
-    else
-      problems.push(
-        `${node} does not answer${status?.reason === null || status === undefined ? "" : `: ${status.reason}`}`,
-      );
+    if (status?.answered === true) {
+      replies.push(status);
+    } else {
+      const reason = status?.reason ?? null;
+      problems.push(reason === null ? `${node} does not answer` : `${node} does not answer: ${reason}`);
+    }
   }
+
   for (const status of probe.statuses) {
-    if (status.answered && !expected.nodes.includes(status.node))
+    if (status.answered && !expected.nodes.includes(status.node)) {
       problems.push(`${status.node} answers but is not a member`);
+    }
   }
   if (replies.length === 0) return problems;
+
   for (const status of replies) problems.push(...statusProblems(status, expected));
   const memberCount = Math.max(...replies.map((status) => status.members?.length ?? 0));
-  if (memberCount > expected.nodes.length)
+  if (memberCount > expected.nodes.length) {
     problems.push(`${plural(memberCount - expected.nodes.length, "listed member")} without a node`);
+  }
+
+  return [...problems, ...disagreements(replies)];
+}
+
+function disagreements(replies: readonly MemberStatus[]): readonly string[] {
+  const problems: string[] = [];
   if (!allEqual(replies.map((status) => status.clusterId))) problems.push("members report different cluster ids");
   if (!allEqual(replies.map(memberListText))) problems.push("members have different member lists");
   if (!allEqual(replies.map((status) => status.leaderId))) problems.push("members name different leaders");
@@ -53,12 +61,12 @@ export function clusterProblems(probe: ClusterProbeEntry, expected: ClusterExpec
 export function missingFields(probe: ClusterProbeEntry, { unsupported, nodes }: ClusterExpectation): readonly string[] {
   return probe.statuses.flatMap((status) => {
     if (!status.answered || !nodes.includes(status.node)) return [];
-    const unreportedFields = [
-      ...(status.clusterId === null && unsupported["cluster-id"] === undefined ? ["its cluster id"] : []),
-      ...(status.memberId === null ? ["its own id"] : []),
-      ...(status.alarms === null && unsupported.alarms === undefined ? ["its alarms"] : []),
-      ...(status.members === null ? ["its member list"] : []),
-    ];
+
+    const unreportedFields: string[] = [];
+    if (status.clusterId === null && unsupported["cluster-id"] === undefined) unreportedFields.push("its cluster id");
+    if (status.memberId === null) unreportedFields.push("its own id");
+    if (status.alarms === null && unsupported.alarms === undefined) unreportedFields.push("its alarms");
+    if (status.members === null) unreportedFields.push("its member list");
     return unreportedFields.map((field) => `${status.node} does not report ${field}`);
   });
 }
@@ -82,21 +90,26 @@ function statusProblems(status: MemberStatus, { unsupported, voters }: ClusterEx
   // A member reports its leader together with its ids. If the ids are missing too, the status is just incomplete.
   const hasClusterId = status.clusterId !== null || unsupported["cluster-id"] !== undefined;
   if (status.leaderId === null && hasClusterId && status.memberId !== null) problems.push(`${node} has no leader`);
-  if (status.alarms !== null && status.alarms.length > 0)
+  if (status.alarms !== null && status.alarms.length > 0) {
     problems.push(`${node} has alarms: ${status.alarms.join(", ")}`);
+  }
   if (members === null) return problems;
   if (members.length !== voters) problems.push(`${node} lists ${members.length} members, not ${voters}`);
   const learners = members.filter((member) => member.isLearner);
   if (learners.length > 0) problems.push(`${node} lists ${plural(learners.length, "learner")}`);
   const storeHasMemberNames = unsupported["member-names"] === undefined;
   const neverStarted = members.filter((member) => storeHasMemberNames && member.name === "");
-  if (neverStarted.length > 0)
+  if (neverStarted.length > 0) {
     problems.push(`${node} lists ${plural(neverStarted.length, "member")} that never started`);
+  }
+
   const ids = new Set(members.map((member) => member.memberId));
   if (ids.size !== members.length) problems.push(`${node} lists the same member id twice`);
   if (status.memberId !== null && !ids.has(status.memberId)) problems.push(`${node} is not in its own member list`);
-  if (status.leaderId !== null && !ids.has(status.leaderId))
+  if (status.leaderId !== null && !ids.has(status.leaderId)) {
     problems.push(`the leader that ${node} names is not in its list`);
+  }
+
   return problems;
 }
 
@@ -144,77 +157,11 @@ export function memberNodes(
 ): readonly string[] | null {
   const listedMembers = statuses.flatMap((status) => (status.answered ? (status.members ?? []) : []));
   if (listedMembers.length === 0) return null;
+
   const urls = new Set(listedMembers.flatMap((member) => member.peerUrls));
   const ids = new Set(listedMembers.map((member) => member.memberId));
   const memberIdByNode = new Map(statuses.map((status) => [status.node, status.memberId]));
   return nodeInfos
     .filter(({ node, peerUrl }) => urls.has(peerUrl) || ids.has(memberIdByNode.get(node) ?? ""))
     .map((info) => info.node);
-}
-
-// The functions below find times when the harness stalled, and so could have missed an outage between two probes.
-
-export function isInconclusiveProbe(entry: LedgerEntry): boolean {
-  return (
-    (entry.kind === "service-probe" && entry.ok === null) ||
-    (entry.kind === "cluster-probe" && entry.statuses.some((status) => status.reason === HARNESS_STALLED))
-  );
-}
-
-export interface LoopLag {
-  /** The longest event-loop lag in the period, or null if it was not measured. */
-  readonly maxMs: number | null;
-  /** The longest stretch of the period in which the lag was not measured. */
-  readonly unmeasuredMs: number;
-}
-
-export function loopLag(entries: readonly LedgerEntry[], loop: EntryOf<"loop-lag">["loop"], span: Span): LoopLag {
-  const { fromMs, untilMs } = span;
-  let maxMs: number | null = null;
-  let coveredUntilMs = fromMs;
-  let unmeasuredMs = 0;
-  for (const entry of entries) {
-    if (entry.kind !== "loop-lag" || entry.loop !== loop || entry.atMs < fromMs || entry.sinceMs > untilMs) continue;
-    maxMs = Math.max(maxMs ?? 0, entry.maxLagMs);
-    unmeasuredMs = Math.max(unmeasuredMs, entry.sinceMs - coveredUntilMs);
-    coveredUntilMs = Math.max(coveredUntilMs, entry.atMs);
-  }
-  return { maxMs, unmeasuredMs: Math.max(unmeasuredMs, untilMs - coveredUntilMs) };
-}
-
-export interface Span {
-  readonly fromMs: number;
-  readonly untilMs: number;
-}
-
-/** The longest time between two consecutive probes, minus their normal period. */
-export interface ProbeGap {
-  readonly longestMs: number;
-  /** The node whose write probes had the gap, or null if the cluster probes had it. */
-  readonly node: string | null;
-}
-
-/** Finds the longest gap between probes in the span. Ignores probes that a harness stall made invalid. */
-export function longestProbeGap(
-  entries: readonly LedgerEntry[],
-  plan: Pick<JudgementPlan, "serviceProbe" | "clusterProbe">,
-  span: Span & { readonly nodes: readonly string[] },
-): ProbeGap {
-  const sendTimesByNode = new Map<string | null, number[]>([...span.nodes, null].map((node) => [node, []]));
-  for (const entry of entries) {
-    if (entry.kind !== "service-probe" && entry.kind !== "cluster-probe") continue;
-    if (entry.sentAtMs < span.fromMs || entry.sentAtMs > span.untilMs || isInconclusiveProbe(entry)) continue;
-    sendTimesByNode.get(entry.kind === "service-probe" ? entry.node : null)?.push(entry.sentAtMs);
-  }
-  let longestGap: ProbeGap = { longestMs: 0, node: null };
-  for (const [node, sentAtMs] of sendTimesByNode) {
-    const { periodMs } = node === null ? plan.clusterProbe : plan.serviceProbe;
-    let lastProbeMs = span.fromMs;
-    for (const nextProbeMs of [...sentAtMs.sort((a, b) => a - b), span.untilMs]) {
-      const gapMs = nextProbeMs - lastProbeMs - periodMs;
-      if (gapMs > longestGap.longestMs) longestGap = { longestMs: gapMs, node };
-      lastProbeMs = nextProbeMs;
-    }
-  }
-  return longestGap;
 }

@@ -3,7 +3,8 @@ import type { Element } from "hast";
 import { h } from "hastscript";
 import type { DrillResult, Finding } from "../../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
-import { toMemberEvent, runReport, type RunReport } from "../run-report.ts";
+import { toMemberEvent } from "../member-events.ts";
+import { runReport, type RunReport } from "../run-report.ts";
 import { keepFirstItems } from "../escape.ts";
 import { sinceFault, formatTimeSpent } from "../format.ts";
 import { SIGN_BY_OUTCOME, type Objective } from "../objectives.ts";
@@ -34,27 +35,11 @@ export function renderPage(ledger: Ledger, result: DrillResult): string {
   return renderDocument({
     title: `${result.outcome.toUpperCase()}: ${result.title} (Drillbook)`,
     main: [
-      banner(result.outcome, report.verdict, result.title, [
-        h("p.meaning", report.summary),
-        h("ul.objectives", report.objectives.map(renderObjective)),
-        list("remarks", report.remarks),
-        h(
-          "p.brand",
-          `Drillbook · ${result.drillId} · seed ${result.seed} · ${result.startedAt.slice(0, 16).replace("T", " ")} UTC`,
-        ),
-      ]),
+      renderBanner(report),
       failureSection(report),
-      list(
-        "tips",
-        report.tips.map((tip) =>
-          h(
-            "span",
-            `Tip: ${tip}`.split("`").map((part, index) => (index % 2 ? h("code", part) : part)),
-          ),
-        ),
-      ),
+      list("tips", report.tips.map(renderTip)),
       timelineSection(ledger, result),
-      section("measurements", "Measurements", [terms(report.facts)]),
+      section("measurements", "Measurements", [terms(report.facts.map(({ label, value }) => [label, value]))]),
       otherChecksSection(report),
       runbookSection(ledger),
       logSection(ledger, result),
@@ -63,6 +48,22 @@ export function renderPage(ledger: Ledger, result: DrillResult): string {
     ].filter((element) => element !== null),
     footer: `Drillbook ${result.environment.drillbook}. All numbers come from result.json and ledger.ndjson.`,
   });
+}
+
+function renderBanner({ objectives, remarks, result, summary, verdict }: RunReport): Element {
+  const startMinute = result.startedAt.slice(0, 16).replace("T", " ");
+  return banner(result.outcome, verdict, result.title, [
+    h("p.meaning", summary),
+    h("ul.objectives", objectives.map(renderObjective)),
+    list("remarks", remarks),
+    h("p.brand", `Drillbook · ${result.drillId} · seed ${result.seed} · ${startMinute} UTC`),
+  ]);
+}
+
+/** Shows text between backticks as code. */
+function renderTip(tip: string): Element {
+  const parts = `Tip: ${tip}`.split("`").map((part, index) => (index % 2 === 1 ? h("code", part) : part));
+  return h("span", parts);
 }
 
 function renderObjective({ label, note: limit, outcome, value }: Objective): Element {
@@ -119,6 +120,16 @@ function logSection({ entries }: Ledger, { timeline }: DrillResult): Element {
 function faultSection({ entries, header: { plan } }: Ledger, { fault, roles, timeline }: DrillResult): Element {
   const faultEntry = entries.findLast((entry) => entry.kind === "fault");
   const symptoms = entries.filter((entry) => entry.kind === "witness");
+  const symptomRows = symptoms.map(({ atMs, detail, seen, symptom, when }) => [
+    symptom,
+    `${when} the injection`,
+    describeSeen(seen),
+    sinceFault(atMs, timeline),
+    detail,
+  ]);
+
+  const roleRows = roles.map(({ reason, node, role }) => [role, node ?? "none", reason]);
+
   return foldedSection("fault", "Fault and roles", fault.proof !== "confirmed", [
     terms([
       ["fault", `${fault.id}: ${fault.effect}`],
@@ -127,22 +138,14 @@ function faultSection({ entries, header: { plan } }: Ledger, { fault, roles, tim
       ["may affect", faultEntry?.blastRadius.join("; ") ?? "nothing"],
       ["recovery point", plan.recoveryPoint.description],
     ]),
-    table(
-      ["symptom", "probed", "seen", "at", "detail"],
-      symptoms.map(({ atMs, detail, seen, symptom, when }) => [
-        symptom,
-        `${when} the injection`,
-        seen === null ? "not observable" : seen ? "yes" : "no",
-        sinceFault(atMs, timeline),
-        detail,
-      ]),
-      [3],
-    ),
-    table(
-      ["role", "node", "because"],
-      roles.map(({ reason, node, role }) => [role, node ?? "none", reason]),
-    ),
+    table(["symptom", "probed", "seen", "at", "detail"], symptomRows, [3]),
+    table(["role", "node", "because"], roleRows),
   ]);
+}
+
+function describeSeen(seen: boolean | null): string {
+  if (seen === null) return "not observable";
+  return seen ? "yes" : "no";
 }
 
 function environmentSection({ environment: env, measurements, runId, seed, substrate, system }: DrillResult): Element {

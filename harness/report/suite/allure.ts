@@ -6,7 +6,7 @@ import { md5 } from "allure-js-commons/sdk/reporter";
 import type { SuiteDrill, SuiteResult } from "../../judge/index.ts";
 import { ALLURE_FOLDER, allureTestWithOutcome, writeAllure } from "../allure.ts";
 import { OUTCOME_MEANING } from "../format.ts";
-import { drillLabel, outcomeReasons } from "./suite.ts";
+import { drillLabel, outcomeReasons } from "./describe.ts";
 
 /**
  * Writes the combined results to `dir`, a sibling of the folders of the runs and shards.
@@ -25,15 +25,23 @@ export function writeSuiteAllure({ drills }: SuiteResult, dir: string, shardFold
 
 /** Returns the Allure tests in `fromDir`, moves their attachments to `toDir`, and deletes the original results. */
 function extractAllureResults(fromDir: string, toDir: string): readonly TestResult[] {
-  const [sourceDir, targetDir] = [join(fromDir, ALLURE_FOLDER), join(toDir, ALLURE_FOLDER)];
+  const sourceDir = join(fromDir, ALLURE_FOLDER);
   if (!existsSync(sourceDir)) return [];
+
+  const targetDir = join(toDir, ALLURE_FOLDER);
   mkdirSync(targetDir, { recursive: true });
+
+  const tests: TestResult[] = [];
   const files = readdirSync(sourceDir, { withFileTypes: true }).filter((entry) => entry.isFile());
-  const tests = files.flatMap(({ name }) => {
-    if (name.endsWith("-result.json")) return [JSON.parse(readFileSync(join(sourceDir, name), "utf8")) as TestResult];
-    renameSync(join(sourceDir, name), join(targetDir, name));
-    return [];
-  });
+  for (const { name } of files) {
+    const path = join(sourceDir, name);
+    if (name.endsWith("-result.json")) {
+      tests.push(JSON.parse(readFileSync(path, "utf8")) as TestResult);
+    } else {
+      renameSync(path, join(targetDir, name));
+    }
+  }
+
   rmSync(sourceDir, { recursive: true });
   return tests;
 }
@@ -45,12 +53,15 @@ function allureTestOfDrill(drill: SuiteDrill, testsOfRuns: readonly TestResult[]
   const [firstTest] = tests;
   const isSingleRun = tests.length === 1;
   if (isSingleRun && firstTest?.statusDetails.message?.startsWith(`${outcome}:`) === true) return firstTest;
+
   const name = drillLabel(drill);
   const verdict = allureTestWithOutcome({ id: runs[0]?.runId ?? name, name }, outcome, [
     OUTCOME_MEANING[outcome],
     ...outcomeReasons(drill),
   ]);
   if (firstTest === undefined) return verdict;
+
   const { attachments, labels, parameters, steps } = firstTest;
-  return { ...firstTest, ...verdict, labels, parameters, ...(isSingleRun ? { attachments, steps } : { steps: tests }) };
+  const test = { ...firstTest, ...verdict, labels, parameters };
+  return isSingleRun ? { ...test, attachments, steps } : { ...test, steps: tests };
 }
