@@ -18,11 +18,12 @@ export interface SkippedRun {
 /** Signals that the drill cannot run without Docker. */
 export class NeedsContainersError extends DrillError {}
 
-type NeedyDrill = Pick<Drill, "fault" | "needs"> & { readonly system: Pick<Drill["system"], "needs"> };
+type NeedyDrill = Pick<Drill, "allowOutside" | "fault" | "needs"> & { readonly system: Pick<Drill["system"], "needs"> };
 
 /** Lists the capabilities that a drill, its fault and its cluster need. */
-export function needsOf({ fault, needs, system }: NeedyDrill): readonly Capability[] {
-  return unique([...(fault.needs ?? []), ...(needs ?? []), ...system.needs]);
+export function needsOf({ allowOutside, fault, needs, system }: NeedyDrill): readonly Capability[] {
+  const networkNeeds: readonly Capability[] = allowOutside ? ["outside-network"] : [];
+  return unique([...(fault.needs ?? []), ...(needs ?? []), ...system.needs, ...networkNeeds]);
 }
 
 /**

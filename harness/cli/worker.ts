@@ -229,7 +229,7 @@ async function runWithLedger(prepared: PreparedRun, payload: StartPayload, filte
         image,
         run,
         recorder: ledger,
-        hasGateway: drill.system.needs.includes("containers"),
+        allowOutside: drill.allowOutside,
       }),
     programs: Object.fromEntries(programs.map(({ name, path }) => [name, path])),
     context: request.kubeContext,

@@ -102,6 +102,7 @@ const PLATFORM_SCHEMA = z
       .strictObject({
         config: z.looseObject({}),
         images: z.array(text),
+        podImages: z.array(text.regex(/^[^@]+$/, "a loaded image loses its digest. Name it by its tag.")),
         version: text,
         workers: z.int().min(0).max(9),
         files: z.record(path, z.string()),

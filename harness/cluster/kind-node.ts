@@ -49,6 +49,5 @@ export async function connectWorkstation(workstation: Host, nodes: readonly Clus
   const hosts = nodes.map(({ machine }) => `${machine.address} ${machine.name}`);
   await workstation.run(`echo '${hosts.join("\n")}' >>/etc/hosts
     ip route add ${SERVICE_SUBNET} via ${nodes.at(-1)?.machine.address}
-    sed -i 's/^hosts: files/& dns/' /etc/nsswitch.conf
     printf '%s\\n' 'nameserver 10.96.0.10' 'search svc.cluster.local' 'options ndots:2 timeout:1' >/etc/resolv.conf`);
 }

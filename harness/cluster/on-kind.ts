@@ -56,7 +56,7 @@ export async function asStaticPods(request: NodeRequest): Promise<Nodes> {
       for (const [path, content] of Object.entries(files)) await writeFile(join(folder, basename(path)), content);
       const volumes = Object.keys(files).map((path) => `--volume=${join(folder, basename(path))}:${path}:ro`);
       const flags = [`--label=${RUN_LABEL}=${run.runId}`, `--network=${network.name}`, `--ip=${address}`];
-      await runDocker(engine, ["run", "--detach", ...flags, ...volumes, image]);
+      await runDocker(engine, ["run", "--detach", ...flags, ...network.containerFlags, ...volumes, image]);
       return address;
     },
     restart: async (node) => {

@@ -56,6 +56,8 @@ export interface KindSettings {
   readonly config?: object | undefined;
   /** The images that `startContainer` needs. Default: none. */
   readonly images?: readonly string[] | undefined;
+  /** Images for pods, by tag. The host pulls them and loads them into every node, replacements too. Default: none. */
+  readonly podImages?: readonly string[] | undefined;
   /** The version of Kubernetes, for which `kindest/node` must have an image. Default: kind's own. */
   readonly version?: string | undefined;
   /** For static pods: the number of workers, named `worker-0`... Default: 0. */

@@ -58,7 +58,6 @@ export function systemOf(platform: Platform): System {
   const { kind, member, members, secondCluster, spares = [], store, workloadKind = "keys" } = definePlatform(platform);
   const { features } = runtimeOf(member);
   const [isOnKind, isOnAnyCluster] = [features.includes("pods"), !features.includes("files")];
-  const hasLoadBalancer = "staticPod" in member.runsAs && members.length > 1;
   const programs = Object.entries(platform.programs).map(([name, source]) => ({
     name,
     source: Object(source) as Exclude<typeof source, string>,
@@ -112,9 +111,7 @@ export function systemOf(platform: Platform): System {
             : []),
       ...(platform.addresses ? ["own-addresses" as const] : []),
     ],
-    images: isOnKind
-      ? [kindNodeImage(kind?.version), ...(hasLoadBalancer ? [LOAD_BALANCER_IMAGE] : []), ...(kind?.images ?? [])]
-      : [],
+    images: isOnKind ? kindImagesOf(platform) : [],
     nodeNames: [...members, ...spares],
     memberNames: members,
     workerNames: Array.from({ length: kind?.workers ?? 0 }, (_, index) => `worker-${index}`),
@@ -135,6 +132,13 @@ export function systemOf(platform: Platform): System {
     provision: async (options) => provision(platform, system.settings.steadyWithinMs ?? START_TIMEOUT_MS, options),
   };
   return system;
+}
+
+/** Lists the images that the host must have before it starts kind. */
+function kindImagesOf({ kind = {}, member, members }: Platform): readonly string[] {
+  const { images = [], podImages = [], version } = kind;
+  const loadBalancerImages = "staticPod" in member.runsAs && members.length > 1 ? [LOAD_BALANCER_IMAGE] : [];
+  return [kindNodeImage(version), ...loadBalancerImages, ...images, ...podImages];
 }
 
 function dataLimitOf({ etcdFlags = [], member: { disk } }: Platform): NonNullable<System["data"]>["limit"] {

@@ -23,7 +23,7 @@ const SHELL_BUILTIN =
 
 /** Lists the machines and role names (e.g. `survivor`) that a runbook can use. `sharesHostUsr` is false in Docker. */
 export function runEnvOf(
-  { choices, fault, preparation, variant, roles, system }: Drill,
+  { allowOutside, choices, fault, preparation, variant, roles, system }: Drill,
   sharesHostUsr: boolean,
 ): RunEnv {
   const { addresses, dataDir, files, memberNames: members, nodeNames: nodes, programs } = system;
@@ -47,6 +47,7 @@ export function runEnvOf(
     workers: system.workerNames,
     members,
     addresses,
+    allowOutside,
     dataDir,
     files,
     hasProgram,

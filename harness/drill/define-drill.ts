@@ -88,6 +88,7 @@ const FIELD_SCHEMAS = {
   runbook: procedureSchema.nullable(),
   backup: procedureSchema,
   needs: z.array(z.enum(CAPABILITIES)),
+  allowOutside: z.boolean(),
   choices: z.record(text, z.array(text)),
   variant: z.record(text, text),
   preparation: rolesSchema.nullable(),
@@ -140,6 +141,11 @@ export function defineDrill(definition: DrillDefinition): DeclaredDrill {
   const unknownNode = fault.nodes?.find((node) => !cluster.nodeNames.includes(node));
   if (unknownNode !== undefined)
     throw badInput(`defineDrill: fault: ${unknownName("node", unknownNode, cluster.nodeNames)}`);
+  if (fields.allowOutside && platform.addresses !== undefined) {
+    throw badInput(
+      "defineDrill: allowOutside: needs Docker, where machines cannot have given addresses. Remove either.",
+    );
+  }
   const hasNoRunbook = runbook === null;
   if (backup !== undefined && fields.recoveryPoint === undefined && (objectives?.rpo ?? "0s") === "0s")
     throw badInput('defineDrill: objectives.rpo: writes after the backup are lost. Allow that, e.g. with "1h".');

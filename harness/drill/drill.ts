@@ -28,6 +28,8 @@ export interface Drill {
   readonly fault: Fault;
   /** Host capabilities that the runbook needs, in addition to those that the fault needs. Default: none. */
   readonly needs?: readonly Capability[];
+  /** Lets machines, nodes and pods reach this computer and its networks. Needs Docker. The verdict says so. Default: false. */
+  readonly allowOutside?: boolean;
   /** The runbook or its `.plan.yaml`, relative to the drill's folder. Default: `runbook.md`. Null for no runbook. */
   readonly runbook: string | null;
   /** How the runbook is called, if it is code. It also holds for a `--runbook` of the same form. */

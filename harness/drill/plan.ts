@@ -41,6 +41,7 @@ export function judgementPlan(
     control,
     runbookKind,
     variant: drill.variant ?? null,
+    ...(drill.allowOutside && { allowOutside: true }),
     expected: expectedOutcome(drill, control),
     store: { unsupported: drill.system.unsupported },
     checks: checksOf({ ...drillSpecOf(drill, control, settings, load?.plan ?? null), interruptAfter }),

@@ -70,8 +70,8 @@ async function probeNetwork(node: Target & Pick<ClusterNode, "machine">, impairm
     return { seen: loss >= impairment.share * MIN_EFFECT_RATIO, detail: `${Math.round(loss * 100)} % packet loss` };
   }
   const bytes = Math.max(MIN_TRANSFER_BYTES, Math.ceil(impairment.bitsPerSecond / 8));
-  const { harnessAddress } = node.machine.network;
-  const rate = await measureBandwidth(node, { bytes, harnessAddress, withinMs: RECEIVE_WITHIN_MS });
+  const { harnessAddress, openHarnessPort } = node.machine.network;
+  const rate = await measureBandwidth(node, { bytes, harnessAddress, openHarnessPort, withinMs: RECEIVE_WITHIN_MS });
   return { seen: rate <= impairment.bitsPerSecond / MIN_EFFECT_RATIO, detail: `${Math.round(rate / 1000)} kbit/s` };
 }
 
@@ -91,10 +91,8 @@ const PAUSE_BETWEEN_BURSTS_MS = 2;
 const LAST_DATAGRAM_WAIT_MS = 200;
 const COMMAND_TIMEOUT_MS = 15_000;
 
-interface TransferOptions {
+interface TransferOptions extends Pick<Node["network"], "harnessAddress" | "openHarnessPort"> {
   readonly bytes: number;
-  /** The host's IP address on the machine's network. */
-  readonly harnessAddress: string;
   /** The time limit, counted from when the connection opens. Bytes that arrive later are ignored. */
   readonly withinMs: number;
 }
@@ -124,7 +122,7 @@ export async function measurePacketLoss({ machine, signal }: Target): Promise<nu
  */
 export async function measureBandwidth(
   { machine, signal }: Target,
-  { bytes, harnessAddress, withinMs }: TransferOptions,
+  { bytes, harnessAddress, openHarnessPort, withinMs }: TransferOptions,
 ): Promise<number> {
   let receivedBytes = 0;
   let firstByteMs = NaN;
@@ -146,6 +144,7 @@ export async function measureBandwidth(
   server.listen(0, harnessAddress);
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
+  await using _opening = await openHarnessPort?.(port);
   const pendingSend = runOn(machine, `head -c ${bytes} /dev/zero >/dev/tcp/${harnessAddress}/${port}`, {
     signal,
     timeoutMs: COMMAND_TIMEOUT_MS,

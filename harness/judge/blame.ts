@@ -1,6 +1,7 @@
 /** Decides whether the runbook is responsible for a failure, or whether the harness or the host may have caused it. */
 import { formatMs } from "../core/index.ts";
 import { replayPreFaultProbes, type Span } from "../measure/index.ts";
+import { isStoppedByBlock } from "./blocked-requests.ts";
 import type { CheckResult } from "./check.ts";
 import { isFailedStep, spanOfStep, type Evidence } from "./evidence.ts";
 import type { FaultProof } from "./result.ts";
@@ -67,6 +68,7 @@ function describeFailedPrecondition(evidence: Evidence): string | null {
   if (ledgerProblems(evidence).length > 0) return "its ledger is inconsistent";
   if (evidence.all("run-error").some(({ outcome }) => outcome === "broken"))
     return "the harness or its host failed during the run";
+  if (isStoppedByBlock(evidence)) return "a request to the outside was blocked";
   const planLine = evidence.all("step").find(isFailedStep)?.planLine;
   if (planLine !== undefined && evidence.all("step").find(isFailedStep)?.node !== null)
     return `the plan's own command failed (${evidence.ledger.header.runbook?.plan?.file}:${planLine})`;

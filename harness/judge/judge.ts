@@ -7,6 +7,7 @@ import type { Ledger, StepEntry } from "../ledger/index.ts";
 import { loadStatsPerPhase, loopLag, timeSpent } from "../measure/index.ts";
 import { asExpected, type Reason } from "./as-expected.ts";
 import { faultProof, ledgerProblems } from "./blame.ts";
+import { blockedDestinationsOf } from "./blocked-requests.ts";
 import { causeOf } from "./cause.ts";
 import { applyCheck } from "./checks/index.ts";
 import { evidenceOf, findStoppingStep, type Evidence } from "./evidence.ts";
@@ -42,6 +43,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
   const overallOutcome = worstOutcome([...outcomes, ...reasons.map(({ outcome }) => outcome)]);
   const gapsOf = (finding: Finding): readonly Gap[] => gapsByFinding.get(finding) ?? [];
   const stop = findStoppingStep(evidence);
+  const blockedDestinations = blockedDestinationsOf(evidence);
   const load = loadStatsPerPhase(ledger.entries, timeline);
   const interruption = interruptionOf(evidence, findings, overallOutcome === "passed");
   // The rules for causes expect each step once.
@@ -61,8 +63,10 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
     control: header.plan.control.kind,
     runbookKind: header.plan.runbookKind,
     variant: header.plan.variant,
+    ...(header.plan.allowOutside && { allowOutside: true }),
     // If the drill expects a failure, a run that passes all checks counts as failed.
     outcome: overallOutcome === "passed" && expected !== null ? "failed" : overallOutcome,
+    ...(blockedDestinations.length > 0 && { blockedDestinations }),
     ...(cause && { cause }),
     ...(interruption && { interruption }),
     expected,

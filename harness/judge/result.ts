@@ -174,6 +174,10 @@ const DRILL_RESULT_SCHEMA = z.strictObject({
   runbookKind: z.enum(RUNBOOK_KINDS),
   /** The value chosen for each decision that the runbook leaves to the operator. Null if there are none. */
   variant: z.record(text, text).nullable(),
+  /** Set if the drill let its machines reach the host and its networks. */
+  allowOutside: z.literal(true).exactOptional(),
+  /** What failed steps tried to reach outside the drill. Omitted if nothing. */
+  blockedDestinations: z.array(text).exactOptional(),
   /** The actual outcome, which is `failed` even if the failure was expected. */
   outcome,
   /** Why the run failed. Omitted unless the ledger proves a known mistake and its line. */

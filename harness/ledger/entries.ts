@@ -477,6 +477,13 @@ export const ENTRY_SCHEMAS = {
       /** Path of the output file, relative to the run folder. The file is truncated at 10 MB, with a note. */
       outputFile: marked(text, "dispensable").nullable(),
     },
+    /** A machine, node or pod tried to reach something outside the drill. */
+    "blocked-request": {
+      /** `ADDRESS:PORT`, or the name that was looked up. */
+      destination: marked(text, "quoted"),
+      /** Equal for equal destinations. The judge compares this, because the text may be filtered. */
+      destinationId: id,
+    },
     /** Rolling restart progress: one member restarted, or the final wait for steady state ended. */
     restart: {
       event: z.enum(["restarted", "failed", "all-restarted", "steady-again", "not-steady"]),

@@ -70,6 +70,7 @@ test("what is written is read back, every kind of entry", async () => {
   };
   const stranger: LedgerEntry = { kind: "cluster-id-mismatch", atMs: 3, node: "n1", clusterId: "5d" };
   const unwatched: LedgerEntry = { kind: "no-watches", atMs: 3, reason: "it has none" };
+  const blocked: LedgerEntry = { kind: "blocked-request", atMs: 3, destination: "a.test", destinationId: 0 };
   const stretch: LedgerEntry = { kind: "measurement-window", atMs: 3, event: "begins", lost: ["n2"] };
   const read = {
     kind: "service-read",
@@ -101,6 +102,7 @@ test("what is written is read back, every kind of entry", async () => {
     fatal,
     stranger,
     unwatched,
+    blocked,
     stretch,
     read,
     beside,

@@ -264,6 +264,8 @@ const plan = z.strictObject({
   runbookKind: z.enum(RUNBOOK_KINDS),
   /** The value chosen for each decision that the runbook leaves to the operator. Null if there are none. */
   variant: z.record(choiceName, choiceName).nullable(),
+  /** Set if the drill let its machines reach the host and its networks. */
+  allowOutside: z.literal(true).exactOptional(),
   /** The expected outcome. Always a pass for the extra runs of `--controls` and for a user-supplied runbook. */
   expected,
   /** The features that the datastore lacks, e.g. watches in dqlite. Checks that need one are skipped. */

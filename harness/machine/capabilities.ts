@@ -26,6 +26,8 @@ export const CAPABILITIES = [
   "several-users",
   /** Machines with addresses that the platform chooses (`MachineOptions.addresses`). */
   "own-addresses",
+  /** A route out of the drill, for `allowOutside`. */
+  "outside-network",
 ] as const;
 export type Capability = (typeof CAPABILITIES)[number];
 
@@ -56,6 +58,7 @@ const NEEDS_IMAGE = "it needs the tools of a container image: use `--substrate d
 export const DOCKER_ONLY: Readonly<Partial<Record<Capability, string>>> = {
   "packet-loss": NEEDS_IMAGE,
   bandwidth: NEEDS_IMAGE,
+  "outside-network": "allowOutside needs Docker's network: use `--substrate docker`",
   containers: "it needs a Docker engine: use `--substrate docker`",
   "own-engines": "it needs a Docker engine on each machine: use `--substrate docker`",
 };

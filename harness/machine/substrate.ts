@@ -123,6 +123,8 @@ export type Impairment =
 export interface NodeNetwork {
   /** The IP address from which the harness connects to the node. */
   readonly harnessAddress: string;
+  /** Lets machines connect to a TCP port at that address, until the result is disposed. Unset if they always can. */
+  readonly openHarnessPort?: ((port: number) => Promise<AsyncDisposable>) | undefined;
   /**
    * Blocks outbound packets to an address, replacing any earlier rule. Inbound packets still arrive, but TCP cannot connect
    * either way.

@@ -102,6 +102,7 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
     result,
     verdict: result.expected?.asExpected === true ? `${result.outcome} as expected` : result.outcome,
     summary: [
+      describeOutside(result),
       cause?.summary ?? "",
       ...reasons,
       ...allowedHarm,
@@ -340,6 +341,18 @@ function harmfulStepNote({ entries, header }: Ledger, { outcome, timeline }: Dri
     .map(({ file, id, line }) => `"${id}" (${file ?? header.runbook?.file}:${line})`)
     .join(" or ");
   return `The cluster took writes until step ${stepNames}, and none after it.`;
+}
+
+function describeOutside({ allowOutside, blockedDestinations = [] }: DrillResult): string {
+  if (allowOutside) {
+    return "The machines were allowed to reach the outside (allowOutside).";
+  }
+
+  const destination = blockedDestinations.at(-1);
+  if (destination === undefined) {
+    return "";
+  }
+  return `Drillbook blocked a request to ${destination}. To let it through, set \`allowOutside: true\` in the drill.`;
 }
 
 /** Returns the `reasons` for the outcome, failures first, and the result's `notes` that were not used as a reason. */

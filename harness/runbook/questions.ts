@@ -169,6 +169,8 @@ function checkMachines(
   const askCommand = (message: string): void =>
     ask("command", written, `${message} Replace the command with "run", or skip it.`);
   for (const host of matches(HOST_IN_COMMAND_PATTERN)) {
+    const mayBeOutside = env.allowOutside && host.includes(".");
+    if (mayBeOutside) continue;
     if (
       [...nodes, WORKSTATION_ROLE, "localhost", "127.0.0.1", "0.0.0.0"].includes(host) ||
       machines[host] === UNANSWERED

@@ -16,6 +16,8 @@ export interface RunEnv {
   readonly roles: Readonly<Record<RunbookPart, readonly string[]>>;
   /** The members' data folder. Defaults to `/var/lib/etcd`. */
   readonly dataDir?: string | undefined;
+  /** Whether the runbook may call addresses that no machine has. */
+  readonly allowOutside?: boolean | undefined;
   /** The machines' addresses by name, if the platform chooses them. */
   readonly addresses?: Readonly<Record<string, string>> | undefined;
   /** The choices that the drill leaves to the operator. */

@@ -188,7 +188,7 @@ async function saveComponentImages({ docker, pathOf, tmpDir }: BuildContext, ima
   }
   await build(ETCD_IMAGE, ETCD_PROGRAMS.map(pathOf));
   await build(STORAGE_IMAGE, [pathOf("local-path-provisioner")]);
-  await docker("save", "--output", join(tmpDir, IMAGE_ARCHIVE_NAME), TOOLS_IMAGE, STORAGE_IMAGE, ETCD_IMAGE, ...images);
+  await docker("save", "--output", join(tmpDir, IMAGE_ARCHIVE_NAME), TOOLS_IMAGE, STORAGE_IMAGE, ...images);
 }
 
 /** Builds kind's node image, as yet without the Kubernetes images that get preloaded into it. */

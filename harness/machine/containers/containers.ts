@@ -10,6 +10,7 @@ import { bootMachine } from "../namespaces/boot.ts";
 import type { Slot } from "../namespaces/machines.ts";
 import { ip, createSwitchPort } from "../namespaces/network.ts";
 import { createSubstrate, type SubstrateOptions } from "../namespaces/create-substrate.ts";
+import { closeGateway, hostResolvConf, type ClosedGateway } from "../outside/gateway.ts";
 import { runOnHost } from "../process/paths.ts";
 import type { Substrate } from "../substrate.ts";
 import {
@@ -29,22 +30,32 @@ export interface DockerSubstrateOptions extends SubstrateOptions {
 
 /** Sets up Docker to run a drill's machines. Disposing removes the run's containers, networks and temporary folder. */
 export async function openDockerSubstrate(options: DockerSubstrateOptions): Promise<Substrate> {
-  const { engine, hasGateway = false, run } = options;
+  const { allowOutside = false, engine, recorder, run } = options;
   return createSubstrate({ engine, absentCapabilities: capabilitiesNotInDocker() }, options, async () => {
+    await using cleanup = new AsyncDisposableStack();
     const network = await makeRunNetwork(engine, run.runId, {
       name: `drillbook-${run.runId}`,
-      isInternal: !hasGateway,
+      allowOutside,
     });
+    cleanup.defer(async () => void (await removeRunResources(engine, run.runId)));
+    const gateway = allowOutside ? undefined : cleanup.use(await closeGateway(network, run, recorder));
+
+    const resources = cleanup.move();
     let machineCount = 0;
     return {
       network,
-      newSlot: () => containerSlot(options, network, network.address(++machineCount)),
-      [Symbol.asyncDispose]: async () => void (await removeRunResources(engine, run.runId)),
+      newSlot: () => containerSlot(options, network, network.address(++machineCount), gateway),
+      [Symbol.asyncDispose]: async () => resources.disposeAsync(),
     };
   });
 }
 
-function containerSlot({ engine, image, run }: DockerSubstrateOptions, network: DockerNetwork, address: string): Slot {
+function containerSlot(
+  { allowOutside, engine, image, run }: DockerSubstrateOptions,
+  network: DockerNetwork,
+  address: string,
+  gateway: ClosedGateway | undefined,
+): Slot {
   const port = createSwitchPort(address, network.harnessAddress, { canImpair: true });
   const boot: Slot["boot"] = async (options, { mountPoints, hasDocker }) => {
     const name = `drillbook-${run.runId}-${options.name}`;
@@ -56,6 +67,9 @@ function containerSlot({ engine, image, run }: DockerSubstrateOptions, network: 
     for (const folder of mountPoints)
       await runOnHost(`cannot mount ${folder} in a container`, ["perl", "-e", COPY_MOUNT_SCRIPT, folder, String(pid)]);
     if (hasDocker) await installDockerUnit(folderDisk(options.diskFolder));
+    if (allowOutside) {
+      await folderDisk(options.diskFolder).write("/etc/resolv.conf", hostResolvConf());
+    }
     const machine = await bootMachine({
       ...options,
       isPrivileged: hasDocker,
@@ -74,7 +88,7 @@ function containerSlot({ engine, image, run }: DockerSubstrateOptions, network: 
       },
     };
   };
-  return { address, network: port.network, boot };
+  return { address, network: { ...port.network, openHarnessPort: gateway?.openHarnessPort }, boot };
 }
 
 /** Starts a container, without testcontainers' automatic cleanup. Returns the host pid of its init process. */

@@ -5,6 +5,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { exec, DrillError, messageOf } from "../../core/index.ts";
+import { BLOCKED_NAME_SERVER, type Bridge } from "../outside/firewall.ts";
 
 /** How to reach a Docker engine. Must be serializable, because it is sent to the child process that runs the drill. */
 export interface EngineAddress {
@@ -97,9 +98,10 @@ async function thawContainer(engine: EngineAddress, name: string): Promise<void>
     await writeFile(stateFile, "THAWED").catch(() => {});
 }
 
-export interface DockerNetwork {
+export interface DockerNetwork extends Bridge {
   readonly name: string;
-  readonly harnessAddress: string;
+  /** The flags of `docker run` that every container on this network needs. */
+  readonly containerFlags: readonly string[];
   /** The address of the nth machine, starting at 1. */
   address(number: number): string;
 }
@@ -114,20 +116,32 @@ export function gatewayOf(address: string): string {
   return address.replace(/\d+$/, "254");
 }
 
-/** Creates a Docker network on a free subnet. With `isInternal`, the network has no route to the outside. */
+/** Without a server of its own, Docker's DNS may pass a query on from the host's side, where no filter sees it. */
+const CLOSED_DNS_FLAGS = [`--dns=${BLOCKED_NAME_SERVER}`, "--dns-search=."];
+
+/** Creates a Docker network on a free subnet. Without `allowOutside`, the caller must also close its gateway. */
 export async function makeRunNetwork(
   engine: EngineAddress,
   runId: string,
-  { isInternal, name }: { readonly name: string; readonly isInternal: boolean },
+  { allowOutside, name }: { readonly name: string; readonly allowOutside: boolean },
 ): Promise<DockerNetwork> {
-  const createArgs = ["network", "create", ...(isInternal ? ["--internal"] : []), "--label", `${RUN_LABEL}=${runId}`];
+  // An `--internal` network would not do: it reaches the host, and lacks the gateway that kind needs.
+  const masquerade = `--opt=com.docker.network.bridge.enable_ip_masquerade=${allowOutside}`;
+  const createArgs = ["network", "create", masquerade, "--label", `${RUN_LABEL}=${runId}`];
   for (let attempt = 1; ; attempt++) {
     // Ignore the run's seed here, so that concurrent runs with the same seed pick different subnets.
     const firstOctets = `${SUBNET_PREFIX}.${randomInt(256)}`;
     try {
       const harnessAddress = gatewayOf(`${firstOctets}.0`);
-      await runDocker(engine, [...createArgs, "--subnet", `${firstOctets}.0/24`, "--gateway", harnessAddress, name]);
-      return { name, harnessAddress, address: (number) => `${firstOctets}.${number}` };
+      const addressFlags = ["--subnet", `${firstOctets}.0/24`, "--gateway", harnessAddress];
+      const id = await runDocker(engine, [...createArgs, ...addressFlags, name]);
+      return {
+        name,
+        harnessAddress,
+        device: `br-${id.slice(0, 12)}`,
+        containerFlags: allowOutside ? [] : CLOSED_DNS_FLAGS,
+        address: (number) => `${firstOctets}.${number}`,
+      };
     } catch (error) {
       if (attempt === MAX_SUBNET_ATTEMPTS || !/overlap/i.test(messageOf(error))) throw error;
     }

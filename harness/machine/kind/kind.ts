@@ -12,6 +12,7 @@ import {
   type EngineAddress,
 } from "../containers/engine.ts";
 import { builtImageReference, kindNodeImage } from "../../tools/index.ts";
+import { loadImages } from "./load-images.ts";
 
 /** The timeout for creating one control plane node, which takes one to two minutes on two cores. */
 const CREATE_TIMEOUT_MS = 300_000;
@@ -30,8 +31,10 @@ export interface KindOptions {
   readonly version?: string | undefined;
   /** What each control plane has before kubeadm runs: content by absolute path. Default: nothing. */
   readonly files?: Readonly<Record<string, string>> | undefined;
-  /** It must have a gateway. Default: a new one. */
+  /** The drill's network. Default: a new one that is open, for a cluster that is no part of a drill. */
   readonly network?: DockerNetwork | undefined;
+  /** Images of the engine to load into every node. Default: none. */
+  readonly podImages?: readonly string[] | undefined;
   /** Further machines that the nodes know by name. Default: none. */
   readonly hosts?: readonly { readonly name: string; readonly address: string }[];
   /** Extra fields for kind's configuration file, e.g. `kubeadmConfigPatches`. Default: none. */
@@ -69,7 +72,7 @@ export interface KindCluster extends KindNode {
 
 /** Creates a kind cluster and waits until its nodes are ready. @throws DrillError `environment` if kind fails. */
 export async function createKindCluster(options: KindOptions): Promise<KindCluster> {
-  const { config, engine, files = {}, nodeCount = 1, programs, run, version, workers = 0 } = options;
+  const { config, engine, files = {}, nodeCount = 1, podImages = [], programs, run, version, workers = 0 } = options;
   if (engine === null)
     throw new DrillError("environment", "provision", "kind needs a Docker engine: --substrate docker");
   const folder = join(run.workDir, "kind");
@@ -77,7 +80,8 @@ export async function createKindCluster(options: KindOptions): Promise<KindClust
   // Use a hash of the run id, because host names have at most 63 characters.
   const clusterName = `drill-${createHash("sha256").update(run.runId).digest("hex").slice(0, 8)}`;
   const network =
-    options.network ?? (await makeRunNetwork(engine, run.runId, { name: `drillbook-${run.runId}`, isInternal: false }));
+    options.network ??
+    (await makeRunNetwork(engine, run.runId, { name: `drillbook-${run.runId}`, allowOutside: true }));
   const hostsOf = (role: string, prefix: string, count: number, firstAddress: number) =>
     Array.from({ length: count }, (_, index) => ({
       role,
@@ -105,7 +109,7 @@ export async function createKindCluster(options: KindOptions): Promise<KindClust
   const dockerWrapperScript = `#!/bin/bash
 docker=$(PATH=\${PATH#*:} command -v '${engine.client}')
 [ "$1" = run ] || exec "$docker" "$@"
-args=(run --label '${RUN_LABEL}=${run.runId}')
+args=(run --label '${RUN_LABEL}=${run.runId}' ${network.containerFlags.join(" ")})
 while shift && [ $# -gt 0 ]; do
   case "$1 $2" in
 ${[...hosts, loadBalancer].map(({ address, container, name }) => `  "--hostname ${container}") args+=(--hostname ${name} --ip ${address} ${hostFlagsOf(name)}); container=$2; shift ;;`).join("\n")}
@@ -148,6 +152,11 @@ flock --shared "$0" "$docker" "\${args[@]}" || exit
     hosts.length * CREATE_TIMEOUT_MS,
     JSON.stringify({ kind: "Cluster", apiVersion: "kind.x-k8s.io/v1alpha4", nodes: nodeConfigs, ...config }),
   );
+
+  for (const { container } of hosts) {
+    await loadImages(engine, container, podImages, run.signal);
+  }
+
   const inspectNode = async ({ address, container, name }: typeof loadBalancer): Promise<KindNode> => {
     const inspect = async (): Promise<Pick<KindNode, "containerId" | "pid">> => {
       const format = "--format={{.Id}} {{.State.Pid}}";
@@ -162,6 +171,7 @@ flock --shared "$0" "$docker" "\${args[@]}" || exit
         await runDocker(engine, (await readFile(join(folder, `docker.${container}`), "utf8")).split("\0").slice(0, -1));
         const awaitBoot = "until systemctl is-active --quiet containerd; do sleep 0.2; done 2>/dev/null";
         await runDocker(engine, ["exec", container, "sh", "-c", awaitBoot]);
+        await loadImages(engine, container, podImages, run.signal);
         Object.assign(node, await inspect());
       },
     };

@@ -15,8 +15,8 @@ import { openBridge } from "./network.ts";
 export interface SubstrateOptions {
   readonly run: RunContext;
   readonly recorder: Recorder;
-  /** Gives Docker's network a gateway, which kind's nodes need. The other machines get no route to it. Default: false. */
-  readonly hasGateway?: boolean;
+  /** Lets machines reach the host and its networks (capability `outside-network`). Default: false. */
+  readonly allowOutside?: boolean | undefined;
 }
 
 /** Sets up what a run's machines need. Disposing stops them all and removes their work folder, but not the reports. */
@@ -56,7 +56,7 @@ async function claimWorkFolder({ runId, workDir }: RunContext): Promise<() => Pr
 /** Runs a drill's machines without Docker, in Linux namespaces nested in those of this process (isolation.ts). */
 export async function processSubstrate(options: SubstrateOptions): Promise<Substrate> {
   return createSubstrate({ engine: null, absentCapabilities: capabilitiesNotInNamespaces() }, options, async () => {
-    const bridge = await openBridge();
+    const bridge = await openBridge(options.run, options.recorder);
     const newSlot = ({ addresses = {}, name }: MachineOptions): Slot => {
       const { address, network, attach } = bridge.newPort(addresses[name], Object.values(addresses));
       return { address, network, boot: async (machine) => bootMachine({ ...machine, attach }) };

@@ -4,6 +4,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Disk } from "../disk/disk.ts";
 import { RUN_LABEL_VARIABLE } from "../../core/index.ts";
+import { BLOCKED_NAME_SERVER } from "../outside/firewall.ts";
 import { SYSTEM_PATH } from "../process/paths.ts";
 import { UNSET_LIST_VARIABLE } from "../shell-driver.ts";
 
@@ -113,7 +114,8 @@ export async function populateDisk(disk: Disk, name: string, runId: string, key:
     writeAccounts("group", "root:x:0:\netcd:x:991:\n"),
     disk.write("/etc/shadow", "root:*:19000:0:99999:7:::\n", 0o600),
     disk.write("/etc/sudoers", SUDOERS, 0o400),
-    disk.write("/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files\n"),
+    disk.write("/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n"),
+    disk.write("/etc/resolv.conf", `nameserver ${BLOCKED_NAME_SERVER}\nsearch .\n`),
     disk.write("/etc/hostname", `${name}\n`),
     disk.write("/etc/fstab", ""),
     disk.write("/etc/machine-id", `${crypto.randomUUID().replaceAll("-", "")}\n`),

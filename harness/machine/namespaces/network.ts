@@ -1,5 +1,7 @@
 /** The machines' network: addresses, partitions, packet loss and bandwidth limits. */
-import { DrillError } from "../../core/index.ts";
+import { DrillError, type RunContext } from "../../core/index.ts";
+import type { Recorder } from "../../ledger/index.ts";
+import { refuseRequests } from "../outside/refuse-requests.ts";
 import { runOnHost } from "../process/paths.ts";
 import type { PartitionMode, Impairment, NodeNetwork } from "../substrate.ts";
 import { enterNetnsPrefix } from "./enter.ts";
@@ -28,10 +30,23 @@ link set ${BRIDGE_NAME} up
 let vethCount = 0;
 
 /** Creates the bridge that connects the machines. @throws DrillError `environment` if that fails. */
-export async function openBridge(): Promise<
-  AsyncDisposable & { newPort(address?: string, givenAddresses?: readonly string[]): SwitchPort }
-> {
+export async function openBridge(
+  run: RunContext,
+  recorder: Recorder,
+): Promise<AsyncDisposable & { newPort(address?: string, givenAddresses?: readonly string[]): SwitchPort }> {
+  await using cleanup = new AsyncDisposableStack();
   await ip([], BRIDGE_COMMANDS);
+  cleanup.defer(async () => ip([], `link del ${BRIDGE_NAME}`));
+  // This bridge needs no firewall, because the drill's network namespace has no other link.
+  cleanup.use(
+    await refuseRequests({
+      run,
+      recorder,
+      device: BRIDGE_NAME,
+      isAllowed: ({ address }) => address === HARNESS_ADDRESS,
+    }),
+  );
+
   let machineCount = 0;
   const newPort = (address?: string, givenAddresses: readonly string[] = []): SwitchPort => {
     machineCount++;
@@ -52,7 +67,9 @@ export async function openBridge(): Promise<
     };
     return { ...port, attach };
   };
-  return { newPort, [Symbol.asyncDispose]: async () => ip([], `link del ${BRIDGE_NAME}`) };
+
+  const resources = cleanup.move();
+  return { newPort, [Symbol.asyncDispose]: async () => resources.disposeAsync() };
 }
 
 /** An unused MAC address: packets sent to it vanish silently. */
@@ -101,6 +118,7 @@ export function createSwitchPort(
         "link set lo up",
         `addr add ${address}/24 dev eth0`,
         "link set eth0 up",
+        `route add default via ${harnessAddress} dev eth0 onlink`,
         ...partitionCommands,
       );
       await applyImpairment(impairment, "start");

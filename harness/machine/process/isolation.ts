@@ -27,6 +27,7 @@ const ISOLATION_TEST_TIMEOUT_MS = 60_000;
 const PACKAGE_BY_REQUIRED_COMMAND: Readonly<Record<string, string>> = {
   ip: "iproute2",
   nsenter: "util-linux",
+  perl: "perl",
   unshare: "util-linux",
   journalctl: "systemd",
   "ssh-keygen": "openssh-client",

@@ -63,6 +63,7 @@ export function druid(options: WorkloadOptions = {}): Platform {
     store: "etcd",
     workloadKind,
     secondCluster: EVENTS,
+    kind: { podImages: [ETCD_IMAGE] },
     programs: Object.fromEntries(["kubectl", ...IMAGE_PROGRAMS].map((name) => [name, "built-in"])),
     // A recovery under etcd-druid takes minutes, so the drill can afford lower rates and longer timeouts.
     settings: { ...hostedSettings(workloadKind), ...LOW_RATE_SETTINGS },

@@ -37,6 +37,7 @@ export function hypershift(options: WorkloadOptions = {}): Platform {
       dataDir: "/data",
       apiServer: API_SERVER,
     },
+    kind: { podImages: [ETCD_IMAGE] },
     programs: {
       kubectl: "built-in",
       oc: { file: fileOf("commands/oc") },

@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { z } from "zod";
 import { definePlatform, parseKubeconfig, parseOptions, type Platform, type Site } from "../../api.ts";
 import { fileOfCaller, numberedNames } from "../shared.ts";
+import { imagesOf, MANIFEST_SCHEMA } from "./manifest-images.ts";
 
 /** The options of `kind()`. */
 export interface KindOptions {
@@ -17,6 +18,8 @@ export interface KindOptions {
   readonly encryptSecrets?: boolean;
   /** Files for `kubectl apply` before the drill, relative to the calling file. The namespace `shop` is taken. */
   readonly manifests?: readonly string[];
+  /** Images that the host pulls and loads into every node, besides those of `manifests`. By tag. Default: none. */
+  readonly images?: readonly string[];
   /** Extra flags of etcd by name, e.g. `{ "quota-backend-bytes": "33554432" }`. Default: none. */
   readonly etcdFlags?: Readonly<Record<string, string>>;
 }
@@ -46,6 +49,7 @@ export function kind(options: KindOptions = {}): Platform {
     controlPlanes = 1,
     encryptSecrets = false,
     etcdFlags = {},
+    images = [],
     manifests = [],
     version,
     workers = 1,
@@ -56,7 +60,8 @@ export function kind(options: KindOptions = {}): Platform {
       .regex(/^1\.\d+\.\d+$/, "expected a whole version such as 1.33.4.")
       .optional(),
     encryptSecrets: z.boolean().optional(),
-    manifests: z.array(fileOfCaller()).optional(),
+    manifests: z.array(fileOfCaller().pipe(MANIFEST_SCHEMA)).optional(),
+    images: z.array(z.string().regex(/^\w[\w./:-]*$/, "expected a name and a tag, such as redis:7.4.")).optional(),
     controlPlanes: z.literal([1, 3]).optional(),
     etcdFlags: z
       .record(z.string().regex(/^[a-z][\w-]*$/), z.string(), "expected a flag's name without dashes.")
@@ -77,6 +82,7 @@ export function kind(options: KindOptions = {}): Platform {
       config: { kubeadmConfigPatches: [JSON.stringify(patch)] },
       version,
       workers,
+      podImages: [...new Set([...images, ...manifests.flatMap(imagesOf)])],
       files: encryptSecrets ? { [ENCRYPTION_FILE]: encryptionConfig() } : {},
     },
     programs: { kubectl: "built-in", crictl: "built-in", etcdctl: "built-in", etcdutl: "built-in" },

@@ -29,7 +29,7 @@ export function codeQuestions(code: Code, part: RunbookPart, env: RunEnv, hasBac
   }
   for (const { line, text: command } of commands) {
     for (const [address] of command.replaceAll(/\s#.*/g, "").matchAll(ADDRESS))
-      if (!(address in hosts) && !Object.values(env.addresses ?? {}).includes(address))
+      if (!env.allowOutside && !(address in hosts) && !Object.values(env.addresses ?? {}).includes(address))
         ask(line, `No machine has the address ${address}. Give it to one with etcd({ hosts }), or map it in "hosts".`);
     const hasSnapshot = hasBackup || /snapshot save|snap\/db/.test(text) || /\.(?:db|snap)\b/.test(String(env.files));
     if (/snapshot restore/.test(command) && !hasSnapshot && !String(args).includes("./"))

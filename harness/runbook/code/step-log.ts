@@ -39,7 +39,7 @@ export interface Ending extends Pick<StepEntry, "exitCode"> {
 
 /** Output which shows that the drill lacks a program, a host or a variable, whatever the code does next. */
 const LACKING =
-  /(?<=(?:line \d+|sh: \d+|^sudo): )\S+: (?:command )?not found|Could not resolve host(?:name|:) [\w.-]+|lookup [\w.-]+(?= on \S+:53)|(?<=connect to host )\S+ port \d+: Network is unreachable|(?<=\[Errno 2\] )No such file or directory: b'[\w.-]+'|Failed to (?:import the required Python library|find required executable) \S+/m;
+  /(?<=(?:line \d+|sh: \d+|^sudo): )\S+: (?:command )?not found|Could not resolve host(?:name [\w.-]+|: [\w-]+\s*?$)|lookup [\w.-]+(?= on \S+:53)|(?<=connect to host )\S+ port \d+: Network is unreachable|(?<=\[Errno 2\] )No such file or directory: b'[\w.-]+'|Failed to (?:import the required Python library|find required executable) \S+/m;
 
 /** The same, if the step stops the code. */
 const LACKING_AT_FAILURE =

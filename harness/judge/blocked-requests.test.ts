@@ -1,0 +1,39 @@
+import { expect, test } from "vitest";
+import { healthyLedger, patchEntries } from "../../fixtures/ledgers/build.ts";
+import { entriesOf, type Ledger } from "../ledger/index.ts";
+import { judge } from "./judge.ts";
+
+const STEP = { id: "replace-first" };
+const healthy = healthyLedger();
+const stopped = patchEntries(healthy, "step", STEP, { exitCode: 7 });
+const startMs = entriesOf(healthy, "step").find(({ id }) => id === STEP.id)?.startMs ?? NaN;
+
+function withRequest(ledger: Ledger, atMs: number, destinationId = 0): Ledger {
+  const request = { kind: "blocked-request", atMs, destination: "hooks.example.test", destinationId } as const;
+  return { ...ledger, entries: [...ledger.entries, request].toSorted((left, right) => left.atMs - right.atMs) };
+}
+
+test("does not blame a step that fails after a blocked request, despite other background traffic", () => {
+  const result = judge(withRequest(withRequest(stopped, 0, 1), startMs));
+
+  expect(result.outcome).toBe("inconclusive");
+  expect(result.blockedDestinations).toEqual(["hooks.example.test"]);
+});
+
+test("fails a step if the same destination was also requested while no step ran", () => {
+  expect(judge(withRequest(withRequest(stopped, 0), startMs)).outcome).toBe("failed");
+});
+
+test("fails a step if the request came before it", () => {
+  expect(judge(withRequest(stopped, startMs - 1)).outcome).toBe("failed");
+});
+
+test("fails a step that went on long after the request", () => {
+  const slow = patchEntries(stopped, "step", STEP, { endMs: startMs + 6000 });
+
+  expect(judge(withRequest(slow, startMs)).outcome).toBe("failed");
+});
+
+test("passes a runbook that gets over a blocked request", () => {
+  expect(judge(withRequest(healthy, startMs)).outcome).toBe("passed");
+});

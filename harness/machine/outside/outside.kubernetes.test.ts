@@ -1,0 +1,55 @@
+import { expect, test } from "vitest";
+import { systemProgramsOrSkip } from "../../../fixtures/live/programs.ts";
+import { scratchRun } from "../../../fixtures/machine/scratch-run.ts";
+import { startOutside } from "../../../fixtures/outside/outside.ts";
+import { systemOf } from "../../cluster/index.ts";
+import { kind } from "../../index.ts";
+import { runOn, SUBSTRATES } from "../index.ts";
+
+test.for([
+  { title: "blocks nodes and pods, and loads images into a node and its replacement", allowOutside: false },
+  { title: "lets nodes and pods through with allowOutside", allowOutside: true },
+])("$title", async ({ allowOutside }, context) => {
+  await using outside = await startOutside(context);
+  await using scratch = scratchRun();
+  const { signal } = scratch.run;
+  const manifests = ["../../../fixtures/outside/pod.yaml"];
+  const system = systemOf(kind({ workers: 0, manifests, images: ["debian:bookworm-slim"] }));
+  const programs = await systemProgramsOrSkip(context, system);
+  const { engine, prepare } = await SUBSTRATES.docker.find();
+  const { image } = await prepare({
+    progress: console.error,
+    signal,
+    nestedDocker: false,
+    images: system.images ?? [],
+  });
+
+  await using substrate = await SUBSTRATES.docker.open({ ...scratch, engine, image, allowOutside });
+  await using cluster = await system.provision({ ...scratch, substrate, programs });
+  const { machine } = cluster.nodes[0] ?? expect.unreachable();
+  const onNode = async (command: string) => runOn(machine, command, { signal, timeoutMs: 240_000 });
+  const inPod = async (command: string) => onNode(`kubectl exec daemonset/caller -- bash -c '${command}'`);
+  await onNode("kubectl rollout status daemonset/caller");
+
+  const socket = `/dev/tcp/${outside.endpoint.replace(":", "/")}`;
+  await inPod(`(exec 3<>${socket} && printf "GET /pod HTTP/1.0\\r\\n\\r\\n" >&3 && read <&3) || true`);
+  await onNode(`iptables -F; curl ${outside.endpoint}/node || true`);
+  expect(outside.requests).toEqual(allowOutside ? ["/pod", "/node"] : []);
+  if (allowOutside) {
+    return;
+  }
+
+  // Docker's DNS must send these queries over the bridge, and not from the host.
+  await onNode("kubectl rollout status --namespace=kube-system deployment/coredns");
+  await onNode("getent ahostsv4 node.example.test || true");
+  await inPod("getent ahostsv4 pod.example.test || true");
+  const blocked = scratch.entries.flatMap((entry) => (entry.kind === "blocked-request" ? entry.destination : []));
+  expect(new Set(blocked)).toEqual(new Set([outside.endpoint, "node.example.test", "pod.example.test"]));
+
+  const loadedImages = /debian +bookworm-slim[^]*debian +trixie-slim/;
+  expect(await onNode("crictl images")).toMatch(loadedImages);
+  await machine.deleteMachine("fault");
+  await machine.installMachine();
+  expect(await onNode("crictl images")).toMatch(loadedImages);
+  await expect(onNode(`curl ${outside.endpoint}/replacement`)).rejects.toThrow("exited with 7");
+});

@@ -1,0 +1,27 @@
+import { expect, test } from "vitest";
+import { verdictOf } from "../../../fixtures/live/own-drill.ts";
+
+const FAULT = `fault: kill({ targets: "all", temporary: null })`;
+
+test("does not blame a script whose webhook was blocked", async (context) => {
+  const script = "#!/bin/bash\nset -e\ncurl hooks.example.test\nssh n1 systemctl start etcd\n";
+
+  const verdict = await verdictOf(context, `cluster: etcd({ members: 1 }), ${FAULT}, runbook: "restore.sh"`, {
+    "restore.sh": script,
+  });
+
+  expect(verdict).toMatch(/^INCONCLUSIVE .*\n.*to hooks.example.test.*allowOutside/m);
+  expect(verdict).toContain("does not count against the runbook: a request to the outside");
+});
+
+test("does not blame a Markdown step whose request to an address was blocked", async (context) => {
+  const cluster = `etcd({ members: 1, files: { "/opt/notify.sh": "notify.sh" } })`;
+
+  const verdict = await verdictOf(context, `cluster: ${cluster}, ${FAULT}`, {
+    "notify.sh": "curl --silent 203.0.113.7:8080",
+    "runbook.md": "# Restore\n```sh\nbash /opt/notify.sh\nsystemctl start etcd\n```\n",
+    "runbook.plan.yaml": "runbook: runbook.md\nsteps: [{ block: notify, on: n1 }]",
+  });
+
+  expect(verdict).toMatch(/^INCONCLUSIVE .*\n.*to 203.0.113.7:8080.*allowOutside/m);
+});

@@ -1,0 +1,32 @@
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { kind } from "./kind.ts";
+
+function podImagesOf(manifest: string): readonly string[] | undefined {
+  using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-test-"));
+  const file = join(folder.path, "app.yaml");
+  writeFileSync(file, manifest);
+  return kind({ manifests: [file], images: ["tool:1"] }).kind?.podImages;
+}
+
+test("lists each image of the option and of all containers once", () => {
+  const manifest = `
+spec: { template: { spec: { initContainers: [{ image: "init:2" }], containers: [{ image: "tool:1" }] } } }
+---
+spec: { containers: [{ image: web, imagePullPolicy: IfNotPresent }] }
+---
+data: { image: logo.png }`;
+
+  expect(podImagesOf(manifest)).toEqual(["tool:1", "init:2", "web"]);
+});
+
+test.for([
+  { container: 'image: "registry.test:5000/web"', message: "IfNotPresent" },
+  { container: 'image: "web:1", imagePullPolicy: Always', message: "IfNotPresent" },
+  { container: 'image: "web@sha256:00"', message: "by its tag" },
+  { container: "image: [", message: "at line 1" },
+])("rejects a manifest with $container", ({ container, message }) => {
+  expect(() => podImagesOf(`spec: { containers: [{ ${container} }] }`)).toThrow(message);
+});
