@@ -57,5 +57,5 @@ export function requiredImages(platform: Platform): readonly string[] {
   const { kind, member, members } = platform;
   const images = [kindNodeImage(kind?.version)];
   if ("staticPod" in member.runsAs && members.length > 1) images.push(LOAD_BALANCER_IMAGE);
-  return [...images, ...(kind?.images ?? [])];
+  return [...images, ...(kind?.images ?? []), ...(kind?.podImages ?? [])];
 }

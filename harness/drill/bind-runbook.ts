@@ -24,7 +24,7 @@ const SHELL_BUILTIN =
 
 /** Lists the machines and role names (e.g. `survivor`) that a runbook can use. `sharesHostUsr` is false in Docker. */
 export function runEnvOf(
-  { choices, fault, preparation, variant, roles, platform }: Drill,
+  { allowOutside, choices, fault, preparation, variant, roles, platform }: Drill,
   sharesHostUsr: boolean,
 ): RunEnv {
   const { addresses, files, members } = platform;
@@ -51,6 +51,7 @@ export function runEnvOf(
     workers,
     members,
     addresses,
+    allowOutside,
     dataDir: hasFeature(platform, "machines") ? platform.member.dataDir : undefined,
     files,
     hasProgram,

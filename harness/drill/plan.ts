@@ -42,6 +42,7 @@ export function judgementPlan(
     control,
     runbookKind,
     variant: drill.variant ?? null,
+    ...(drill.allowOutside && { allowOutside: true }),
     expected: expectedOutcome(drill, control),
     store: { unsupported: unsupportedOn(drill.platform) },
     checks: checksOf({ ...drillSpecOf(drill, control, settings, load?.plan ?? null), interruptAfter }),

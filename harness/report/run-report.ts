@@ -62,6 +62,7 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
     result,
     verdict: result.expected?.asExpected === true ? `${result.outcome} as expected` : result.outcome,
     summary: [
+      describeOutside(result),
       cause?.summary ?? "",
       ...reasons,
       ...allowedHarm,
@@ -91,4 +92,16 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
 /** Returns the outcome for JUnit and Allure. An expected failure shows as skipped, so that it does not fail the CI job. */
 export function ciOutcome({ expected }: DrillResult, finding: Pick<Finding, "outcome">): Outcome | "skipped" {
   return expected?.asExpected === true && finding.outcome !== "passed" ? "skipped" : finding.outcome;
+}
+
+function describeOutside({ allowOutside, blockedDestinations = [] }: DrillResult): string {
+  if (allowOutside) {
+    return "The machines were allowed to reach the outside (allowOutside).";
+  }
+
+  const destination = blockedDestinations.at(-1);
+  if (destination === undefined) {
+    return "";
+  }
+  return `Drillbook blocked a request to ${destination}. To let it through, set \`allowOutside: true\` in the drill.`;
 }

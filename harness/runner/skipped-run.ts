@@ -19,11 +19,12 @@ export interface SkippedRun {
 /** Signals that the drill cannot run without Docker. */
 export class NeedsContainersError extends DrillError {}
 
-type NeedyDrill = Pick<Drill, "fault" | "needs" | "platform">;
+type NeedyDrill = Pick<Drill, "allowOutside" | "fault" | "needs" | "platform">;
 
 /** Lists the capabilities that a drill, its fault and its cluster need. */
-export function needsOf({ fault, needs, platform }: NeedyDrill): readonly Capability[] {
-  return unique([...(fault.needs ?? []), ...(needs ?? []), ...requiredCapabilities(platform)]);
+export function needsOf({ allowOutside, fault, needs, platform }: NeedyDrill): readonly Capability[] {
+  const networkNeeds: readonly Capability[] = allowOutside ? ["outside-network"] : [];
+  return unique([...(fault.needs ?? []), ...(needs ?? []), ...requiredCapabilities(platform), ...networkNeeds]);
 }
 
 /**

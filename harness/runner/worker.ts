@@ -235,7 +235,7 @@ async function runWithLedger(prepared: PreparedRun, payload: StartPayload, filte
         image,
         run,
         recorder: ledger,
-        hasGateway: requiredCapabilities(drill.platform).includes("containers"),
+        allowOutside: drill.allowOutside,
       }),
     programs: Object.fromEntries(programs.map(({ name, path }) => [name, path])),
     ...plan,
