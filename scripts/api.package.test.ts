@@ -34,28 +34,33 @@ beforeAll(async () => {
   rmSync(join(project, "drills/restore"), { recursive: true });
   for (const [path, text] of FILES) write(path, text);
   await shell("npm pkg set type=module");
-  for (const drill of ["onekube", "config-lost"])
+  for (const drill of ["onekube", "config-lost"]) {
     await shell(`npx --no-install drillbook read drills/${drill}/runbook.md --accept`);
-  for (const name of ["vitest", ".bin/allure", "@types"])
+  }
+
+  for (const name of ["vitest", ".bin/allure", "@types"]) {
     symlinkSync(join(ROOT, "node_modules", name), join(project, "node_modules", name));
+  }
 });
+
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
-test("the examples are short, and an editor accepts them", async () => {
+test("keeps the examples short, and type-checks them", async () => {
   const lineCount = (path: string): number => FILES.get(path)?.split("\n").length ?? Infinity;
   expect(lineCount("drills/onekube/platform.ts") + lineCount("drills/onekube/onekube")).toBeLessThan(150);
   expect(lineCount("drills/config-lost/fault.ts")).toBeLessThan(30);
+
   const flags = "--noEmit --strict --module nodenext --allowImportingTsExtensions --types node --skipLibCheck";
   expect(await shell(`${ROOT}/node_modules/.bin/tsc ${flags} *.ts drills/*/*.ts`)).toEqual({ exitCode: 0, all: "" });
 });
 
-test("a platform of the user's own recovers from a loss of quorum", async (context) => {
+test("recovers a custom platform from a loss of quorum", async (context) => {
   expect(await run(context, "drillbook run onekube")).toEqual(
     ending(0, /^PASSED .*\n.*No acknowledged write was lost/m),
   );
 });
 
-test("it fails with an empty runbook", async (context) => {
+test("fails a custom platform with an empty runbook", async (context) => {
   write("empty.md", "```sh\ntrue\n```\n");
   write("empty.plan.yaml", "runbook: empty.md\nsteps: [{ block: true, on: survivor }]");
   expect(await run(context, "drillbook run onekube --runbook empty.md")).toEqual(
@@ -63,29 +68,31 @@ test("it fails with an empty runbook", async (context) => {
   );
 });
 
-test("a fault and a check of the user's own pass through runDrill, and Allure shows the run", async (context) => {
+test("runs a custom fault and check through runDrill, and writes an Allure report", async (context) => {
   expect(await run(context, "node nightly.ts")).toEqual(ending(0, /^PASSED [^]*censored: false/));
   if ((await shell("java -version")).exitCode !== 0) context.skip("Allure needs Java");
   expect(await run(context, "drillbook report --allure reports/*config-lost*")).toEqual(ending(0, /allure-report/));
 });
 
-test("in Vitest a drill passes, and the user's check fails a careless runbook", async (context) => {
-  for (const [path, text] of FILES)
-    if (path.includes("config-lost"))
+test("passes a drill in Vitest, and fails a runbook that breaks a custom check", async (context) => {
+  for (const [path, text] of FILES) {
+    if (path.includes("config-lost")) {
       write(path.replace("config-lost", "careless"), text.replace("systemctl start", "chmod 666 /etc/etcd/*.yml\n$&"));
+    }
+  }
+
   await shell("npx --no-install drillbook read drills/careless/runbook.md --accept");
   const { all } = await shell(
     "NO_COLOR=1 npx --no-install node node_modules/vitest/vitest.mjs run config-lost careless",
   );
   if (isUndecided(all)) context.skip(all.slice(-1000));
-  const check =
-    /^Verdict: FAILED .*careless(?:.*\n){2,5} +check user-checks failed: Your check "the settings are not wor/m;
-  expect(all).toMatch(check);
+  const [, lines] = /^Verdict: FAILED .*careless.*\n.*\n((?:.*\n){1,4})/m.exec(all) ?? [];
+  expect(lines, all).toContain(' check user-checks failed: Your check "the settings are not wor');
   expect(all).toMatch(/Tests +1 failed \| 1 passed/);
 });
 
 test.for(["microk8s()", "kind({ controlPlanes: 1 })"])(
-  "a drill on %s passes",
+  "passes a drill on %s",
   { timeout: 900_000 },
   async (cluster, context) => {
     const fault = `pause({ targets: "one", temporary: { forMs: 5000 } })`;
@@ -94,6 +101,7 @@ test.for(["microk8s()", "kind({ controlPlanes: 1 })"])(
       "drills/hang/drill.ts",
       `import { defineDrill, kind, microk8s, pause } from "drillbook";\nexport default defineDrill({ ${fields} });`,
     );
+
     expect(await run(context, "drillbook run hang")).toEqual(ending(0, /^PASSED /m));
   },
 );

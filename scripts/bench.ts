@@ -23,6 +23,7 @@ const BENCHMARKS: Readonly<Record<string, (folder: string, rounds: number) => Pr
   tracing: benchTracing,
   inspect: benchInspect,
 };
+
 /** The fewest rounds that `--write` accepts. */
 const MIN_ROUNDS = 5;
 
@@ -35,8 +36,10 @@ if (publishes && rounds < MIN_ROUNDS) throw new Error(`medians of fewer than ${M
 
 for (const name of options.only.split(",")) {
   const benchmark = BENCHMARKS[name];
-  if (benchmark === undefined)
+  if (benchmark === undefined) {
     throw new Error(`there is no part "${name}"; there are ${Object.keys(BENCHMARKS).join(", ")}`);
+  }
+
   await using folder = await mkdtempDisposable(join(tmpdir(), "drillbook-bench-"));
   const caption = `Medians of ${rounds} rounds (lowest to highest), Node ${process.versions.node}, ${cpus().length} processors.`;
   const rows = await benchmark(folder.path, rounds);

@@ -64,6 +64,7 @@ test("lists every bundled package with its licence in CycloneDX", () => {
 
   expect(bomFormat).toBe("CycloneDX");
   expect(folders).toContain("node_modules/undici");
+
   for (const folder of folders) {
     const { license, name, version } = JSON.parse(readFileSync(join(ROOT, folder, "package.json"), "utf8"));
     const licenses = [{ expression: license ?? expect.stringMatching(/\w/) }];

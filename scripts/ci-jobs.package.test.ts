@@ -28,6 +28,7 @@ async function job(lines: readonly (string | undefined)[], env: object): ReturnT
     .join("\n")
     .replace(/^.*nightly.sh system$/m, "")
     .replace(/^.*nightly.sh site$/m, "if command -v java; then $& && ls reports/site/{.,allure}/index.html; fi");
+
   return shell(script, mkdtempSync(join(ci, "job-")), { ...env, XDG_CACHE_HOME: mkdtempSync(join(ci, "cache-")) });
 }
 
@@ -38,7 +39,8 @@ async function pipeline(
   report: readonly string[],
   history: readonly string[],
 ): ReturnType<typeof shell> {
-  const [artifacts, checkout] = [mkdtempSync(join(ci, "artifacts-")), `git clone -q --depth 1 file://${project} .`];
+  const artifacts = mkdtempSync(join(ci, "artifacts-"));
+  const checkout = `git clone -q --depth 1 file://${project} .`;
   const upload = `trap 'cp -r shards/* ${artifacts}' EXIT`;
   const logs = await Promise.all(
     shards.map(async (env) => job([checkout, restoreCache(".drillbook-cache"), upload, ...drills], env)),
@@ -57,18 +59,20 @@ async function pipeline(
 
 beforeAll(async () => {
   expect(await installPackage()).toMatchObject({ exitCode: 0 });
+
   rmSync(join(project, "drills"), { recursive: true });
   writeQuickDrills();
   const inits = "for ci in github gitlab kubernetes; do npx --no-install drillbook init --ci $ci; done";
   expect(await shell(`${inits}; git init -q; ${COMMIT}`)).toMatchObject({ exitCode: 0 });
 });
+
 afterAll(() => [ci, project].forEach((folder) => rmSync(folder, { recursive: true, force: true })));
 
-test("GitHub: a green night fills the job summary", async (context) => {
+test("fills GitHub's job summary when all drills pass", async (context) => {
   type Job = { steps: { run?: string }[]; strategy: { matrix: { shard: number[] } } };
   const { jobs } = read(".github/workflows/drills.yml") as { jobs: Record<"drill" | "report" | "history", Job> };
-  const steps = (one: Job): string[] =>
-    one.steps.flatMap((step) => step.run?.replace(/\{\{ \S+\W(\w+) \}\}/g, "$1") ?? []);
+  const steps = (definition: Job): string[] =>
+    definition.steps.flatMap((step) => step.run?.replace(/\{\{ \S+\W(\w+) \}\}/g, "$1") ?? []);
   const shards = jobs.drill.strategy.matrix.shard.map((shard, _, all) => ({ shard, total: all.length }));
   const { all, exitCode } = await pipeline(shards, steps(jobs.drill), steps(jobs.report), steps(jobs.history));
   if (isUndecided(all)) context.skip(all.slice(-1000));
@@ -76,7 +80,7 @@ test("GitHub: a green night fills the job summary", async (context) => {
   expect(readFileSync(join(ci, "summary.md"), "utf8")).toMatch(/PASSED[^]*first[^]*second[^]*History/);
 });
 
-test("GitHub: a pull request that breaks a runbook is red, and its comment names the line", async (context) => {
+test("fails a GitHub pull request that breaks a runbook, and names the line", async (context) => {
   type Workflow = { jobs: { drill: { steps: { run?: string }[] } } };
   const steps = (read(".github/workflows/runbooks.yml") as Workflow).jobs.drill.steps.map(({ run }) => run);
   const change = `sed -i 's/start etcd/&\\nfalse/' drills/second/runbook.md; ${COMMIT}`;
@@ -86,6 +90,7 @@ test("GitHub: a pull request that breaks a runbook is red, and its comment names
     restoreCache(".drillbook-cache"),
     "trap 'cat comment.md' EXIT",
   ];
+
   const { all, exitCode } = await job([...prepare, ...steps], {});
   if (isUndecided(all)) context.skip(all.slice(-1000));
   expect(exitCode, all).toBe(1);
@@ -93,7 +98,7 @@ test("GitHub: a pull request that breaks a runbook is red, and its comment names
   expect(all).toMatch(/^Head: .*drills\/second\/runbook\.md:3/m);
 });
 
-test("GitLab: a red night is added to the history branch", async (context) => {
+test("adds a failed GitLab run to the history branch", async (context) => {
   const records = async (): Promise<number> => Number((await shell("git ls-tree -r drill-history 2>&- | wc -l")).all);
   const before = await records();
   await shell(`sed -i 's/start etcd/&\\nfalse/' drills/second/runbook.md; ${COMMIT}`);
@@ -111,7 +116,7 @@ test("GitLab: a red night is added to the history branch", async (context) => {
   expect(all).toMatch(/^ {4}second .*\s+failing since/m);
 });
 
-test("Kubernetes: a shard that dies makes the night red, and the volume keeps the other's results", async (context) => {
+test("fails the CronJob if a shard dies, and keeps the other shard's results", async (context) => {
   type CronJob = { spec: { jobTemplate: { spec: { template: { spec: { containers: [{ args: [string] }] } } } } } };
   const [{ args }] = (read("drills.cronjob.yml") as CronJob).spec.jobTemplate.spec.template.spec.containers;
   // As in the image, drillbook is on PATH.
@@ -125,6 +130,7 @@ test("Kubernetes: a shard that dies makes the night red, and the volume keeps th
   const { all, exitCode } = await pod(2);
   expect(exitCode, first.all + all).toBe(4);
   expect(all).toMatch(/second +inconclusive.*\n +Shard 2\/2 died[^]*first +passed/);
+
   const check = "ls $DATA/{drill-history/first,reports/metrics.prom} && drillbook report $DATA/reports/*-first-*";
   expect(await shell(check, project, env)).toEqual({ exitCode: 0, all: expect.stringContaining("PASSED") });
 });

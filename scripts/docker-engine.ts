@@ -14,29 +14,25 @@ const log = (line: string): void => void process.stderr.write(`${line}\n`);
 const interruption = new AbortController();
 // Use `on`, not `once`. Without a listener of ours, a second Ctrl-C would exit before the cleanup is done.
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => interruption.abort());
+
 const options = { progress: log, signal: interruption.signal };
 
-const COMMANDS: Readonly<Record<string, () => Promise<number>>> = {
+const COMMANDS: Readonly<Record<string, () => Promise<number> | number>> = {
   start: startEngine,
-  stop: async () => {
-    const statusBeforeStop = engineStatus().kind;
-    await stopPrivateEngine();
-    log(
-      statusBeforeStop === "stopped"
-        ? "no private engine was there"
-        : `the private engine is gone, after ${elapsedText()}`,
-    );
-    return 0;
-  },
-  status: async () => Promise.resolve(printStatus()),
+  stop: stopEngine,
+  status: printStatus,
 };
+
 const startedMs = performance.now();
 const command = COMMANDS[process.argv[2] ?? ""];
+
 try {
   if (command === undefined) {
     log("usage: npm run docker-engine -- start|stop|status");
     process.exitCode = 2;
-  } else process.exitCode = await command();
+  } else {
+    process.exitCode = await command();
+  }
 } catch (error) {
   log(`docker-engine: ${messageOf(error)}`);
   process.exitCode = interruption.signal.aborted ? 130 : 3;
@@ -49,11 +45,13 @@ async function startEngine(): Promise<number> {
     if (engine.origin === "private") process.stdout.write(`DOCKER_HOST=${PRIVATE_DOCKER_HOST}\n`);
     return 0;
   }
+
   const reason = whyEngineUnavailable(localHost());
   if (reason !== undefined) {
     log(`no Docker engine answers (${engine.reason}), and none can be started: ${reason}. Or set DOCKER_HOST to one.`);
     return 4;
   }
+
   const statusBeforeStart = engineStatus().kind;
   if (statusBeforeStart === "starting") {
     throw new Error("another start of the private engine is under way; wait for its end");
@@ -62,9 +60,18 @@ async function startEngine(): Promise<number> {
     log("a private engine was left; cleaning up");
     await stopPrivateEngine();
   }
+
   const { version } = await startPrivateEngine(options);
   log(`a private Docker engine ${version} answers after ${elapsedText()}`);
   process.stdout.write(`DOCKER_HOST=${PRIVATE_DOCKER_HOST}\n`);
+  return 0;
+}
+
+async function stopEngine(): Promise<number> {
+  const wasStopped = engineStatus().kind === "stopped";
+  await stopPrivateEngine();
+
+  log(wasStopped ? "no private engine was there" : `the private engine is gone, after ${elapsedText()}`);
   return 0;
 }
 
@@ -76,8 +83,10 @@ function printStatus(): number {
     crashed: "a private engine died without cleaning up; run: npm run docker-engine -- stop",
     stopped: "no private engine runs",
   };
+
   log(messages[state]);
   if (state !== "running") return 4;
+
   process.stdout.write(`DOCKER_HOST=${PRIVATE_DOCKER_HOST}\n`);
   return 0;
 }

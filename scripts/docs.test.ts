@@ -7,16 +7,16 @@ import * as api from "../harness/index.ts";
 import { GENERATED_PAGES, render } from "./record.ts";
 import { deadLinks } from "./record/links.ts";
 
-test.for(Object.entries(GENERATED_PAGES))("%s.md is up to date (npm run docs)", async ([name, page]) => {
+test.for(Object.entries(GENERATED_PAGES))("keeps %s.md up to date (npm run docs)", async ([name, page]) => {
   await expect(await render(page)).toMatchFileSnapshot(`../docs/reference/${name}.md`);
 });
 
-test("the API reference has every export", async () => {
+test("lists every export in the API reference", async () => {
   const page = await render(GENERATED_PAGES.api);
   expect(Object.keys(api).filter((name) => !RegExp(`^(function|const|class) ${name}\\b`, "m").test(page))).toEqual([]);
 });
 
-test("no link is dead", () => {
+test("has no dead links", () => {
   expect(deadLinks(dirname(import.meta.dirname))).toEqual([]);
 });
 

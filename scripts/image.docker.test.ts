@@ -40,21 +40,21 @@ test("has the programs of drills and runbooks", { timeout: 900_000 }, async () =
   expect(await dockerRun(["--entrypoint=bash"], "-ec", script)).toMatchObject({ exitCode: 0 });
 });
 
-test("drills the user's folder, and she owns the reports", async () => {
+test("drills the mounted folder, and gives the reports to its owner", async () => {
   expect(await dockerRun([], "init")).toMatchObject({ exitCode: 0 });
   const { all, exitCode } = await dockerRun(["--privileged"], "run", "quorum-loss", "--rate", "50");
   expect(exitCode, all).toBe(0);
   expect([globSync(join(project, "reports/*/report.html")).length, owners()]).toEqual([1, [OWNER]]);
 });
 
-test("Ctrl-C stops the drill gracefully, and she owns its report too", async () => {
+test("stops gracefully on Ctrl-C, and gives the report to the folder's owner", async () => {
   const run = dockerRun(["--privileged"], "run", "etcd-quorum-loss", "--rate", "50");
   run.stdout.on("data", (chunk) => String(chunk).includes("workload ...") && run.kill("SIGINT"));
   expect(await run).toMatchObject({ exitCode: 130, all: expect.stringContaining("INTERRUPTED") });
   expect(owners()).toEqual([OWNER]);
 });
 
-test("without --privileged, the drill is skipped and says so", async () => {
+test("skips the drill with a reason without --privileged", async () => {
   const { all, exitCode } = await dockerRun([], "run", "etcd-quorum-loss");
   expect([exitCode, all]).toEqual([4, expect.stringContaining("start this container with --privileged")]);
 });

@@ -17,39 +17,61 @@ export async function buildImage(engine: DockerEngine, tag = "drillbook"): Promi
   const options = { progress: console.error, signal: new AbortController().signal };
   console.error(`building the image ${tag}: a few minutes the first time`);
   await ensureBaseImage(engine, "trixie", options);
+
   using context = mkdtempDisposableSync(join(tmpdir(), "drillbook-image-"));
   cpSync(join(ROOT, "scripts/image"), context.path, { recursive: true });
   await execa(process.execPath, ["scripts/build.mjs", join(context.path, "dist")], { cwd: ROOT });
 
   const engineArch = outputOf("docker version", await dockerCommand(engine, ["version", "--format={{.Server.Arch}}"]));
   const arch = engineArch === "amd64" ? "x64" : engineArch;
-  const { optionalDependencies } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
-  const nodePackage = `node-linux-${arch}@${optionalDependencies[`node-linux-${arch}`]}`;
-  const { stdout: tarball } = await execa("npm", ["pack", "--silent", nodePackage], { cwd: context.path });
-  renameSync(join(context.path, tarball), join(context.path, "node.tgz"));
+  await downloadNode(arch, context.path);
 
   // The image has no Go and no micromamba. So where this computer's programs fit, pass them on through the cache.
-  mkdirSync(join(context.path, "cache"));
-  const fits = process.platform === "linux" && process.arch === arch;
-  for (const { path, source } of fits ? await resolvePrograms(["etcd", "k6"], options) : [])
-    if (source !== "path")
-      cpSync(dirname(path), join(context.path, "cache", basename(dirname(path))), { recursive: true });
+  const cacheDir = join(context.path, "cache");
+  mkdirSync(cacheDir);
+  if (process.platform === "linux" && process.arch === arch) {
+    await copyCachedPrograms(cacheDir);
+  }
 
-  // Build on the host network, because containers of Drillbook's private engine have no outside access.
+  // Containers of Drillbook's private engine have no outside access, and Testcontainers' builder has no `--network`.
   await execa(engine.client, ["build", "--quiet", "--network", "host", "--tag", tag, context.path], {
     env: engineEnvironment(engine),
   });
   console.error(`built the image ${tag}`);
 }
 
-if (import.meta.main) {
-  const engine = await findEngine();
-  try {
-    if ("version" in engine) await buildImage(engine);
-    else console.error(`No Docker engine answers: ${engine.reason}. To have one: ${engine.remedy}.`);
-    process.exitCode = "version" in engine ? 0 : 4;
-  } catch (error) {
-    console.error(messageOf(error));
-    process.exitCode = 3;
+async function downloadNode(arch: string, folder: string): Promise<void> {
+  const { optionalDependencies } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
+  const name = `node-linux-${arch}`;
+  const version = optionalDependencies[name];
+
+  const { stdout: tarball } = await execa("npm", ["pack", "--silent", `${name}@${version}`], { cwd: folder });
+  renameSync(join(folder, tarball), join(folder, "node.tgz"));
+}
+
+async function copyCachedPrograms(cacheDir: string): Promise<void> {
+  const programs = await resolvePrograms(["etcd", "k6"], { progress: console.error });
+
+  for (const { path } of programs.filter(({ source }) => source !== "path")) {
+    const folder = dirname(path);
+    cpSync(folder, join(cacheDir, basename(folder)), { recursive: true });
   }
 }
+
+async function main(): Promise<number> {
+  const engine = await findEngine();
+  if (!("version" in engine)) {
+    console.error(`No Docker engine answers: ${engine.reason}. To have one: ${engine.remedy}.`);
+    return 4;
+  }
+
+  try {
+    await buildImage(engine);
+    return 0;
+  } catch (error) {
+    console.error(messageOf(error));
+    return 3;
+  }
+}
+
+if (import.meta.main) process.exitCode = await main();

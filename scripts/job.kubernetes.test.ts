@@ -13,6 +13,7 @@ import { buildImage } from "./image.ts";
 const TAG = "drillbook:test";
 const engine = await findEngine();
 if (!("version" in engine)) throw new Error(`No Docker engine answers; ${engine.remedy}`);
+
 const scratch = scratchRun();
 afterAll(async () => {
   await removeRunResources(engine, scratch.run.runId);
@@ -31,7 +32,9 @@ ${process.execPath} ${ROOT}/harness/cli/main.ts init --ci kubernetes
 git init -q; ${COMMIT}
 ${engine.client} cp .git ${containerId}:/repository
 ${engine.client} save ${TAG} | ${engine.client} exec -i ${containerId} ctr --namespace=k8s.io images import -`;
+
 expect(await shell(setup, project, engineEnvironment(engine))).toMatchObject({ exitCode: 0 });
+
 // The node stands in for a git server, and has no two CPUs to spare.
 const manifest = readFileSync(join(project, "drills.cronjob.yml"), "utf8")
   .replace("registry.example.com/drillbook", TAG)
@@ -39,6 +42,7 @@ const manifest = readFileSync(join(project, "drills.cronjob.yml"), "utf8")
   .replace("  schedule:", "  suspend: true\n$&")
   .replace(/^( +)- \{ name: data, pers/m, "$1- { name: git, hostPath: { path: /repository } }\n$&")
   .replace("volumeMounts: [", "$&{ name: git, mountPath: /repository }, ");
+
 await kubectl(["create", "secret", "generic", "drills", "--from-literal=REPOSITORY=file:///repository"]);
 await kubectl(["apply", "--filename=-"], manifest);
 
@@ -53,11 +57,12 @@ async function endOf(night: string): Promise<{ readonly condition: string; reado
   const condition = async (): Promise<string> =>
     kubectl(["get", "job", night, "--output=jsonpath={.status.conditions[*].type}"]);
   await expect.poll(condition, WAIT).toMatch(/Complete|Failed/);
+
   const logs = await Promise.all([0, 1, 2].map(async (index) => logOf(night, index)));
   return { condition: await condition(), logs: logs.join("\n") };
 }
 
-test("two shards are merged into one verdict", async ({ skip }) => {
+test("merges two shards into one verdict", async ({ skip }) => {
   await kubectl(["create", "job", "green", "--from=cronjob/drills"]);
   const { condition, logs } = await endOf("green");
   if (!/^SKIPPED/m.test(logs) && isUndecided(logs)) skip(logs.slice(-1000));
@@ -65,9 +70,10 @@ test("two shards are merged into one verdict", async ({ skip }) => {
   expect(logs).toMatch(/^PASSED +2 drills/m);
 });
 
-test("a shard that dies makes the night red, with its name", async () => {
+test("fails the Job and names the shard if a shard dies", async () => {
   await kubectl(["create", "job", "red", "--from=cronjob/drills"]);
   await expect.poll(async () => logOf("red", 1), WAIT).toContain("Starting the cluster");
+
   await kubectl(["delete", "pod", "--now", podOf("red", 1)]);
   const { condition, logs } = await endOf("red");
   expect(condition, logs).toContain("Failed");

@@ -6,6 +6,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 
+const SYSTEMS = new Set(["android", "darwin", "freebsd", "linux", "openharmony", "win32"]);
+const CPUS = new Set(["arm64", "arm", "x64", "ia32", "ppc64", "riscv64", "s390x"]);
+
 /** The relevant fields of a lockfile entry. */
 interface LockedPackage {
   readonly dev?: boolean;
@@ -22,6 +25,7 @@ export function missingLockEntries(lock: Lockfile): Readonly<Record<string, obje
   const missingEntries: Record<string, object> = {};
   for (const [path, parent] of Object.entries(lock.packages)) {
     if (path === "") continue;
+
     for (const [name, version] of Object.entries(parent.optionalDependencies ?? {})) {
       const nestedPath = `${path}/node_modules/${name}`;
       const hoistedPath = `node_modules/${name}`;
@@ -29,6 +33,7 @@ export function missingLockEntries(lock: Lockfile): Readonly<Record<string, obje
       missingEntries[hoistedPath] = lockfileEntry(name, version, parent.dev === true);
     }
   }
+
   return missingEntries;
 }
 
@@ -37,12 +42,18 @@ function lockfileEntry(name: string, version: string, dev: boolean): object {
   if (!/^\d+\.\d+\.\d+/.test(version)) {
     throw new Error(`${name}@${version} is no exact version: it can only be locked where it can be looked up.`);
   }
-  const platformMatch =
-    /(android|darwin|freebsd|linux|openharmony|win32)-(arm64|arm|x64|ia32|ppc64|riscv64|s390x)(.*)$/.exec(name);
-  if (platformMatch === null) throw new Error(`${name}: its platform cannot be read from its name.`);
-  const [, os = "", cpu = "", abi = ""] = platformMatch;
-  const libc = os !== "linux" || abi === "" ? {} : { libc: [abi.includes("musl") ? "musl" : "glibc"] };
-  return { version, cpu: [cpu], ...(dev ? { dev } : {}), ...libc, optional: true, os: [os] };
+
+  const words = name.split(/[/-]/);
+  const osIndex = words.findIndex((word) => SYSTEMS.has(word));
+  const [os, cpu = "", abi] = words.slice(osIndex);
+  if (osIndex < 0 || !CPUS.has(cpu)) throw new Error(`${name}: its platform cannot be read from its name.`);
+
+  // The keys are in npm's order.
+  const entry: Record<string, unknown> = { version, cpu: [cpu] };
+  if (dev) entry["dev"] = true;
+  if (os === "linux" && abi !== undefined) entry["libc"] = [abi.includes("musl") ? "musl" : "glibc"];
+
+  return { ...entry, optional: true, os: [os] };
 }
 
 if (import.meta.main) {

@@ -6,11 +6,11 @@ import { missingLockEntries, type Lockfile } from "./lock-gaps.ts";
 const text = readFileSync(new URL("../package-lock.json", import.meta.url), "utf8");
 const lock = JSON.parse(text) as Lockfile;
 
-test("no optional package of another platform is missing (else: node scripts/lock-gaps.ts --fill)", () => {
+test("locks the optional packages of every platform (node scripts/lock-gaps.ts --fill)", () => {
   expect(Object.keys(missingLockEntries(lock))).toEqual([]);
 });
 
-test("a missing one would be seen, with its platform", () => {
+test("detects a missing optional package and its platform", () => {
   const path = "node_modules/@oxlint/binding-linux-x64-musl";
   const { [path]: taken, ...packages } = lock.packages;
   const version = taken !== undefined && "version" in taken ? taken.version : undefined;
@@ -20,14 +20,14 @@ test("a missing one would be seen, with its platform", () => {
   });
 });
 
-test("no package says where it was fetched from", () => {
+test("stores no registry address", () => {
   expect(Object.entries(lock.packages).filter(([, entry]) => "resolved" in entry)).toEqual([]);
 });
 
-test("Node is pinned by checksum, as is each package that drills run with", () => {
+test("pins Node and every runtime package by checksum", () => {
   const used = Object.entries(lock.packages).filter(([path, { dev }]) => path !== "" && dev !== true);
   expect(used.filter(([, entry]) => !("integrity" in entry)).map(([path]) => path)).toEqual([]);
-  // Its package for each platform; the package `node` would fetch one of them when it is installed, by its name alone.
+  // Pin each platform's package. The package `node` would fetch one at install time, without a checksum.
   expect(used.map(([path]) => path)).toEqual(
     expect.arrayContaining(
       ["linux-arm64", "linux-x64", "bin-darwin-arm64", "darwin-x64"].map((name) => `node_modules/node-${name}`),

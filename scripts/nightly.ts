@@ -33,6 +33,7 @@ const USAGE = `Usage: npm run nightly -- [--only '3,deckhouse-*'] [--slices N] [
   --slices   stop after this many
   --seed     repeat a run (default: a new seed for each slice)
   --list     print the slices, the stalest first`;
+
 const options = parseScriptOptions(USAGE, { only: "**", slices: "", seed: "" }, ["list", "of-this-commit"]);
 if (!/^\d*$/.test(options.slices + options.seed)) exitWithUsage("--slices and --seed take a number.");
 
@@ -42,12 +43,20 @@ const REPORTS_DIR = join(ROOT, "reports/nightly");
 
 /** If any of these has changed since the last drill on kind, CI runs `KIND_DRILL`. */
 const KUBERNETES_CODE = [
-  ...["kind", "hosted", "druid", "hypershift"].map((name) => `harness/platforms/${name}`),
-  ...["cluster", "store/kubernetes", "machine/kind", "machine/containers", "tools/images"].map(
-    (name) => `harness/${name}`,
-  ),
-  ...["harness/tools/kind-images.ts", "scripts/docker-engine", ":!*.test.ts"],
+  "harness/platforms/kind",
+  "harness/platforms/hosted",
+  "harness/platforms/druid",
+  "harness/platforms/hypershift",
+  "harness/cluster",
+  "harness/store/kubernetes",
+  "harness/machine/kind",
+  "harness/machine/containers",
+  "harness/tools/images",
+  "harness/tools/kind-images.ts",
+  "scripts/docker-engine",
+  ":!*.test.ts",
 ];
+
 const KIND_DRILL = "deckhouse-quota-full";
 
 interface Result {
@@ -60,8 +69,16 @@ interface Result {
 // Ctrl-C also reaches the running job, which then cleans up. Wait for it, and start no other.
 let isInterrupted = false;
 const termination = new AbortController();
-process.on("SIGINT", () => (isInterrupted = true));
-for (const signal of ["SIGTERM", "SIGHUP"]) process.on(signal, () => ((isInterrupted = true), termination.abort()));
+process.on("SIGINT", () => {
+  isInterrupted = true;
+});
+
+for (const signal of ["SIGTERM", "SIGHUP"]) {
+  process.on(signal, () => {
+    isInterrupted = true;
+    termination.abort();
+  });
+}
 
 const git = async (...args: readonly string[]): Promise<string> => (await execa("git", args, { cwd: ROOT })).stdout;
 const readTable = (): Table => parseTable(tryOr(() => readFileSync(TABLE_FILE, "utf8"), ""));
@@ -69,7 +86,8 @@ const commit = await git("rev-parse", "--short=8", "HEAD");
 const environment: Record<string, string> = {};
 
 using scratch = mkdtempDisposableSync(join(tmpdir(), "drillbook-nightly-"));
-const [checkout, project] = [join(scratch.path, "checkout"), join(scratch.path, "project")];
+const checkout = join(scratch.path, "checkout");
+const project = join(scratch.path, "project");
 const cli = join(project, "node_modules/drillbook/harness/cli/drillbook.js");
 await using cleanup = new AsyncDisposableStack();
 process.exitCode = await main().catch((error: unknown) => {
@@ -79,24 +97,31 @@ process.exitCode = await main().catch((error: unknown) => {
 
 async function main(): Promise<number> {
   await installHead();
-  const cases = JSON.parse(
-    (await execa(process.execPath, [cli, "list", "--json"], { cwd: project })).stdout,
-  ) as ListedCase[];
+
+  const listing = await execa(process.execPath, [cli, "list", "--json"], { cwd: project });
+  const cases = JSON.parse(listing.stdout) as ListedCase[];
   const testFiles = (name: string): string[] =>
     globSync(`{harness,scenarios,fixtures,scripts}/**/*.${name}.test.ts`, { cwd: checkout });
   const allSlices = slicesOf(cases, testFiles);
+
   const slices = options["of-this-commit"] ? await slicesOfThisCommit(allSlices) : selectedSlices(allSlices);
-  if (options.list) for (const { name, rows } of slices) console.log(`${name}: ${rows.join(" ")}`);
-  if (options.list) return slices.length === 0 ? 2 : 0;
+
+  if (options.list) {
+    for (const { name, rows } of slices) console.log(`${name}: ${rows.join(" ")}`);
+    return slices.length === 0 ? 2 : 0;
+  }
+
   const results: Result[] = [];
   for (const slice of slices) {
     if (isInterrupted) break;
+
     const seed = options.seed || String(randomInt(2 ** 32));
     console.log(
       `\n=== Slice ${slice.name} at ${commit}. To repeat it: npm run nightly -- --only ${slice.name} --seed ${seed}`,
     );
     results.push(...(await runSlice(slice, seed, allSlices)));
   }
+
   if (!isInterrupted && existsSync(REPORTS_DIR)) await node([cli, "history", "--out", REPORTS_DIR], ROOT);
   return slices.length === 0 ? 2 : summarize(results);
 }
@@ -112,6 +137,7 @@ async function runSlice(slice: Slice, seed: string, allSlices: readonly Slice[])
     results.push(...jobResults);
     record(jobResults, allSlices);
   }
+
   if (isInterrupted) return results;
 
   // Neither an obstacle nor a job that died may leave an old pass in the table.
@@ -125,14 +151,18 @@ async function runSlice(slice: Slice, seed: string, allSlices: readonly Slice[])
 
 /** Copies HEAD to `checkout`, packs it, and installs the package in `project`. */
 async function installHead(): Promise<void> {
-  if ((await git("status", "--porcelain", "--", ".", ":!docs")) !== "")
+  if ((await git("status", "--porcelain", "--", ".", ":!docs")) !== "") {
     console.log(`Uncommitted changes are not tested.`);
+  }
+
   console.log(`Packing ${commit}`);
   await git("-c", "advice.detachedHead=false", "clone", "--quiet", "--shared", ".", checkout);
+
   // Setup installs the packages anew if they cannot be linked, or if they differ from the commit's.
   await execa("cp", ["-al", join(ROOT, "node_modules"), checkout], { reject: false });
   rmSync(join(checkout, "node_modules/.drillbook-setup"), { force: true });
   await execa("npm", ["run", "--silent", "build"], { cwd: checkout });
+
   mkdirSync(project);
   const { stdout: tarball } = await execa("npm", ["pack", "--silent", join(checkout, "dist")], { cwd: project });
   await execa("npm", ["install", "--silent", "--offline", "--prefix", ".", `./${tarball}`], { cwd: project });
@@ -142,20 +172,29 @@ function selectedSlices(slices: readonly Slice[]): readonly Slice[] {
   const patterns = options.only.split(",");
   // A pattern finds no single cases, or the default would run each of them twice.
   const known = [...slices, ...singleCasesOf(slices).filter(({ name }) => patterns.includes(name))];
+
   const unmatched = patterns.find((pattern) => !known.some(({ name }) => picomatch.isMatch(name, pattern)));
-  const names = slices.flatMap(({ name, rows }) => [name, ...rows]);
-  if (unmatched !== undefined) console.error(`--only: ${unknownName("slice", unmatched, [...new Set(names)])}`);
-  const selected = unmatched === undefined ? known.filter(({ name }) => picomatch.isMatch(name, patterns)) : [];
-  return stalestFirst(selected, readTable()).slice(0, options.slices === "" ? undefined : Number(options.slices));
+  if (unmatched !== undefined) {
+    const names = new Set(slices.flatMap(({ name, rows }) => [name, ...rows]));
+    console.error(`--only: ${unknownName("slice", unmatched, [...names])}`);
+    return [];
+  }
+
+  const selected = known.filter(({ name }) => picomatch.isMatch(name, patterns));
+  const limit = options.slices === "" ? Infinity : Number(options.slices);
+  return stalestFirst(selected, readTable()).slice(0, limit);
 }
 
 /** The numbered slice that the number of commits picks, and a drill on kind if its code has changed. */
 async function slicesOfThisCommit(slices: readonly Slice[]): Promise<readonly Slice[]> {
-  const names = [String((Number(await git("rev-list", "--count", "HEAD")) % NUMBERED_SLICES) + 1)];
+  const commitCount = Number(await git("rev-list", "--count", "HEAD"));
+  const names = [String((commitCount % NUMBERED_SLICES) + 1)];
+
   const table = readTable();
   const kindRuns = slices.flatMap(({ name, needs }) => (needs === "kind" ? (table.get(name) ?? []) : []));
   const passes = kindRuns.filter(({ outcome }) => outcome === "passed");
   const lastCommit = passes.toSorted((a, b) => a.time.localeCompare(b.time)).at(-1)?.commit ?? "none";
+
   // git also fails for a commit that it does not know, which then counts as a change.
   const { failed } = await execa("git", ["diff", "--quiet", lastCommit, "HEAD", "--", ...KUBERNETES_CODE], {
     cwd: ROOT,
@@ -163,6 +202,7 @@ async function slicesOfThisCommit(slices: readonly Slice[]): Promise<readonly Sl
   });
   if (failed) names.push(KIND_DRILL);
   else console.log(`Skipped: a drill on kind. Its code has not changed since its last run, at ${lastCommit}.`);
+
   console.log(`Skipped: all slices but ${names.join(" and ")}. \`npm run nightly\` runs them; see docs/last-runs.md.`);
   return slices.filter(({ name }) => names.includes(name));
 }
@@ -170,9 +210,11 @@ async function slicesOfThisCommit(slices: readonly Slice[]): Promise<readonly Sl
 /** Provides a Docker engine and images if the slice needs them. Returns why the slice cannot run, or null. */
 async function prepare({ needs }: Slice): Promise<Omit<Result, "row"> | null> {
   if (needs === "nothing") return null;
+
   const engineOptions = { cwd: checkout, env: environment, stderr: ["inherit", "pipe"], reject: false } as const;
   const engine = async (command: string) =>
     execa(process.execPath, ["scripts/docker-engine.ts", command], engineOptions);
+
   const wasRunning = (await engine("status")).exitCode === 0;
   const start = await engine("start");
   const [, host] = /^DOCKER_HOST=(.*)/.exec(start.stdout) ?? [];
@@ -180,22 +222,25 @@ async function prepare({ needs }: Slice): Promise<Omit<Result, "row"> | null> {
   if (host !== undefined && !wasRunning) cleanup.defer(async () => void (await engine("stop")));
   const imageArgs = [cli, "install", needs === "kind" ? "kind-images" : "images"];
   const last = start.failed ? start : await execa(process.execPath, imageArgs, { ...engineOptions, stdout: "inherit" });
+
   // Vendors' runbooks that lie beside the clone need no download.
-  for (const file of globSync(join(ROOT, "../shared/pages/markdown/*.md")))
+  for (const file of globSync(join(ROOT, "../shared/pages/markdown/*.md"))) {
     copyFileSync(file, join(ownFolder("cache"), `runbook-${hash("sha256", readFileSync(file))}`));
-  return last.failed
-    ? { outcome: last.exitCode === 4 ? "skipped" : "broken", note: last.stderr.split("\n").at(-1) ?? "" }
-    : null;
+  }
+
+  if (!last.failed) return null;
+
+  return { outcome: last.exitCode === 4 ? "skipped" : "broken", note: last.stderr.split("\n").at(-1) ?? "" };
 }
 
 async function node(args: readonly string[], cwd: string, stdout: "inherit" | "pipe" = "inherit") {
-  const stopping = { cancelSignal: termination.signal, forceKillAfterDelay: false } as const;
   return execa(process.execPath, args, {
     cwd,
     env: environment,
     stdio: ["ignore", stdout, "inherit"],
     reject: false,
-    ...stopping,
+    cancelSignal: termination.signal,
+    forceKillAfterDelay: false,
   });
 }
 
@@ -203,13 +248,12 @@ async function runDrills(
   { args, rowSuffix = "" }: Extract<Job, { kind: "drills" }>,
   seed: string,
 ): Promise<readonly Result[]> {
-  const { exitCode, stdout } = await node(
-    [cli, "run", ...args, "--seed", seed, "--out", REPORTS_DIR, "--json"],
-    project,
-    "pipe",
-  );
-  if (!stdout)
+  const command = [cli, "run", ...args, "--seed", seed, "--out", REPORTS_DIR, "--json"];
+  const { exitCode, stdout } = await node(command, project, "pipe");
+  if (!stdout) {
     return [{ row: args[0] ?? "", outcome: "broken", note: `\`drillbook run\` exited with ${exitCode} and no result` }];
+  }
+
   return parseSuite(stdout).drills.map((drill) => {
     const note = [`seed ${seed}`, ...(drill.outcome === "passed" ? [] : outcomeReasons(drill))].join("; ");
     // A busy host says nothing about the commit. The case runs first next time.
@@ -226,15 +270,20 @@ async function runTests(file: string): Promise<readonly Result[]> {
     "--reporter=json",
     `--outputFile.json=${reportFile}`,
   ];
+
   const { failed } = await node(["node_modules/vitest/vitest.mjs", "run", file, ...reporters], checkout);
+
   const report = tryOr(() => JSON.parse(readFileSync(reportFile, "utf8")) as JsonTestResults, null);
   const { assertionResults: tests = [], status } = report?.testResults[0] ?? {};
   if (isInterrupted) return [{ row: file, outcome: "interrupted", note: "" }];
-  if (status === undefined || (failed && status !== "failed"))
+  if (status === undefined || (failed && status !== "failed")) {
     return [{ row: file, outcome: "broken", note: "Vitest failed outside any test" }];
+  }
+
   const skipped = tests.filter((test) => test.status !== "passed" && test.status !== "failed").length;
   const failures = tests.filter((test) => test.status === "failed").map(({ title }) => `"${title}"`);
   if (status === "failed") return [{ row: file, outcome: status, note: failures.join(", ") || "no test ran" }];
+
   const outcome = skipped === tests.length ? "skipped" : status;
   return [{ row: file, outcome, note: skipped === 0 ? "" : `${skipped} of ${tests.length} skipped` }];
 }
@@ -243,25 +292,26 @@ function record(results: readonly Result[], slices: readonly Slice[]): void {
   const time = `${new Date().toISOString().slice(0, 16)}Z`;
   const table = new Map(readTable());
   for (const { note, outcome, row } of results) table.set(row, { outcome, commit, time, note });
-  writeFileSync(
-    TABLE_FILE,
-    formatTable(
-      slices.flatMap(({ rows }) => rows),
-      table,
-    ),
-  );
+
+  const allRows = slices.flatMap(({ rows }) => rows);
+  writeFileSync(TABLE_FILE, formatTable(allRows, table));
 }
 
 /** Repeats what did not pass, and why. Returns the exit code. */
 function summarize(results: readonly Result[]): number {
   const { passed = [], skipped = [] } = Object.groupBy(results, ({ outcome }) => outcome);
   const failedCount = results.length - passed.length - skipped.length;
+
   console.log();
-  for (const { note, outcome, row } of results)
+  for (const { note, outcome, row } of results) {
     if (outcome !== "passed") console.log(`${outcome.toUpperCase()}  ${row}: ${note}`);
+  }
+
   console.log(`${passed.length} passed, ${failedCount} failed, ${skipped.length} skipped`);
   if (isInterrupted) return 130;
-  return failedCount > 0 ? 1 : passed.length === 0 ? 4 : 0;
+  if (failedCount > 0) return 1;
+
+  return passed.length === 0 ? 4 : 0;
 }
 
 function exitWithUsage(message: string): never {

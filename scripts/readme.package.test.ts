@@ -25,19 +25,20 @@ let installed: Awaited<ReturnType<typeof shell>>;
 beforeAll(async () => void (installed = await installPackage()));
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
-test("the README's commands are those of CI and of the tutorial, and all of these are tested", () => {
+test("uses only the tested commands of CI and the tutorial in the README", () => {
   const commands = examplesOf("README.md", "sh").flatMap((block) => block.replaceAll(/ +#.*/g, "").split("\n"));
   expect(commands).toEqual(["npm start", "npm test", init?.split("\n").at(-1), accept, run]);
   expect(untested).toEqual([]);
 });
 
-test("no link in the package is dead", () => {
+test("has no dead links in the package", () => {
   expect(deadLinks(join(project, "node_modules/drillbook"))).toEqual([]);
 });
 
-test("init writes the tutorial's drill and plan, and read confirms the plan", async () => {
+test("writes the tutorial's drill and plan with init, and confirms the plan with read", async () => {
   expect(installed).toEqual({ exitCode: 0, all: expect.stringContaining("Nobody has confirmed the plan") });
   expect(readFileSync(drillFile, "utf8").trim()).toBe(drill);
+
   const [plan = ""] = examplesOf(TUTORIAL, "yaml");
   expect(parse(readFileSync(join(project, "restore.plan.yaml"), "utf8"))).toEqual(parse(plan));
   expect((await shell("npx --no-install drillbook read restore.md")).exitCode).toBe(3);
@@ -54,27 +55,27 @@ test.for([
   expect(await shell(run)).toEqual({ exitCode: 2, all: expect.stringContaining(hint) });
 });
 
-test("an editor needs no other package to accept the drill, and marks a wrong option", async () => {
+test("type-checks the drill without other packages, and rejects a wrong option", async () => {
   writeFileSync(drillFile, drill.replace('"leader"', '"leeder"'));
   expect((await shell(`${tsc} ${drillFile}`)).all).toMatch(/^.*Did you mean '"leader"'\?$/);
   writeFileSync(drillFile, drill);
 });
 
-test("the drill passes", async (context) => {
+test("passes the tutorial's drill", async (context) => {
   const { all, exitCode } = await shell(run);
   if (isUndecided(all)) context.skip(all.slice(-1000));
   expect({ all, exitCode }).toEqual({ all: expect.stringMatching(/^PASSED /m), exitCode: 0 });
   expect(all).toContain("15 of 15 steps ran as written (3 in parallel).");
 });
 
-test("without chown it fails, and names the fix", async (context) => {
+test("fails without chown, and names the fix", async (context) => {
   const { all, exitCode } = await shell(breakAndRun);
   if (isUndecided(all)) context.skip(all.slice(-1000));
   for (const line of sampleLinesOf(TUTORIAL)) expect(all).toContain(line);
   expect(exitCode).toBe(1);
 });
 
-test("the kubeadm tutorial gets as far as it can without Docker", async () => {
+test("follows the kubeadm tutorial up to where it needs Docker", async () => {
   const [prepare = ""] = examplesOf("docs/tutorials/kubeadm.md", "sh");
   expect(await shell(prepare)).toEqual({
     exitCode: 0,
@@ -82,19 +83,23 @@ test("the kubeadm tutorial gets as far as it can without Docker", async () => {
   });
 });
 
-test("every TypeScript example type-checks", async () => {
+test("type-checks every TypeScript example", async () => {
   const folder = join(project, "examples");
   const generated = Object.keys(GENERATED_PAGES).map((name) => `docs/reference/${name}.md`);
-  for (const page of globSync(["*.md", "docs/**/*.md"], { cwd: ROOT, exclude: generated }))
+  for (const page of globSync(["*.md", "docs/**/*.md"], { cwd: ROOT, exclude: generated })) {
     for (const [index, example] of examplesOf(page, "ts").entries()) {
       // An example that others import names its file in its first line.
       const file = join(folder, page, /^\/\/ (\S+\.ts)\n/.exec(example)?.[1] ?? `${index + 1}.ts`);
       mkdirSync(dirname(file), { recursive: true });
       writeFileSync(file, example);
     }
+  }
+
   writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
-  for (const name of ["vitest", "@types"])
+  for (const name of ["vitest", "@types"]) {
     symlinkSync(join(ROOT, "node_modules", name), join(project, "node_modules", name));
+  }
+
   const flags = "--allowImportingTsExtensions --types node --skipLibCheck";
   expect(await shell(`${tsc} ${flags} $(find examples -name '*.ts')`)).toEqual({ exitCode: 0, all: "" });
 });

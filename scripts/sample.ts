@@ -15,26 +15,32 @@ const USAGE = `Usage: npm run sample -- [--start] [--kubeadm RUN]
 
 const { kubeadm, start } = parseScriptOptions(USAGE, { kubeadm: "" }, ["start"]);
 if (!start && kubeadm === "") throw new Error(USAGE);
+
 using scratch = mkdtempDisposableSync(join(tmpdir(), "drillbook-sample-"));
 
 if (start) {
   const output = await outputOf("scripts/start.ts");
   showInReadme("start", /^PASSED[^]*report\.html$/m, output.replaceAll(`${scratch.path}/`, ""));
+
   const [run = ""] = globSync(join(scratch.path, "reports/*etcd-quorum-loss*"));
-  for (const file of ["junit.xml", "report.html", "result.json", "summary.md"])
+  for (const file of ["junit.xml", "report.html", "result.json", "summary.md"]) {
     cpSync(join(run, file), join(ROOT, "reports/sample", file));
+  }
 }
 
 if (kubeadm !== "") {
   // Write the report again, in a copy, so that it looks as today's do.
   cpSync(resolve(kubeadm), join(scratch.path, "run"), { recursive: true });
   showInReadme("kubeadm", /^FAILED[^]*?^ +Fix: .*/m, await outputOf("harness/cli/main.ts", "report", "run"));
+
   const { stdout: executablePath } = await execa("which", ["chromium"]);
   await using browser = await chromium.launch({ executablePath });
   const page = await browser.newPage({ viewport: { width: 1100, height: 682 } });
   await page.goto(pathToFileURL(join(scratch.path, "run/report.html")).href);
+
   const picture = await page.screenshot();
   if (picture.length > MAX_PICTURE_BYTES) throw new Error(`The picture is too large: ${picture.length} bytes.`);
+
   writeFileSync(join(ROOT, "docs/report.png"), picture);
 }
 
@@ -51,6 +57,7 @@ function showInReadme(name: string, part: RegExp, output: string): void {
   const block = RegExp(`(?<=<!-- sample:${name} -->\n\`{3}text\n)[^]*?(?=\n\`{3})`);
   if (sample === undefined) throw new Error(`The output does not match ${part}:\n${output}`);
   if (!block.test(readme)) throw new Error(`README.md has no block for the sample "${name}".`);
+
   writeFileSync(
     join(ROOT, "README.md"),
     readme.replace(block, () => sample),

@@ -14,6 +14,7 @@ export function parseScriptOptions<const ValueOptionName extends string, const F
     ...Object.entries<string>(defaults).map(([name, value]) => [name, { type: "string", default: value }] as const),
     ...[...flags, "help"].map((name) => [name, { type: "boolean", default: false }] as const),
   ]);
+
   try {
     const values: Readonly<Record<string, unknown>> = parseArgs({ options, strict: true }).values;
     if (values["help"] !== true) return values as Record<ValueOptionName, string> & Record<FlagName, boolean>;
@@ -22,5 +23,6 @@ export function parseScriptOptions<const ValueOptionName extends string, const F
     console.error(`${error instanceof Error ? error.message : String(error)}\n${usage}`);
     process.exit(2);
   }
+
   process.exit(0);
 }

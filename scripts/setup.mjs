@@ -32,6 +32,7 @@ async function install() {
         "See that `npm config get omit` does not name optional packages, and start again.",
     );
   }
+
   writeFileSync(stampFile, expectedStamp);
 }
 
@@ -39,23 +40,28 @@ async function install() {
 function installMatchesLockfile() {
   const installedLock = readIfExists(join(modulesDir, ".package-lock.json"));
   if (installedLock === undefined) return false;
+
   const installed = JSON.parse(installedLock).packages;
   const { "": rootPackage, ...locked } = JSON.parse(lockfileText).packages;
   const dependenciesOf = ({ dependencies, devDependencies, optionalDependencies }) =>
     JSON.stringify([dependencies, devDependencies, optionalDependencies]);
-  return (
-    dependenciesOf(rootPackage) === dependenciesOf(JSON.parse(packageJsonText)) &&
-    Object.entries(installed).every(([path, entry]) => locked[path]?.version === entry.version) &&
-    Object.entries(locked).every(([path, entry]) => installed[path] !== undefined || entry.optional === true)
-  );
+
+  const isLockCurrent = dependenciesOf(rootPackage) === dependenciesOf(JSON.parse(packageJsonText));
+  const versionsMatch = Object.entries(installed).every(([path, entry]) => locked[path]?.version === entry.version);
+  const isComplete = Object.entries(locked).every(([path, entry]) => path in installed || entry.optional === true);
+
+  return isLockCurrent && versionsMatch && isComplete;
 }
 
 async function npmCi() {
+  // Not execa, which is not installed yet.
   const { spawn } = await import("node:child_process");
+
   const count = Object.keys(JSON.parse(lockfileText).packages).length - 1;
   log(`Setting up: npm ci, ${count} packages (Node 24 among them). Only the first time, and when they change.`);
   const startedMs = performance.now();
   const elapsedText = () => `${((performance.now() - startedMs) / 1000).toFixed(0)} s`;
+
   // Hide engine warnings: the required Node version is installed as a dependency.
   const args = ["ci", "--no-audit", "--no-fund", "--loglevel=error"];
   // Send npm's output to stderr, to keep the command's stdout clean.

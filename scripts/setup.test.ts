@@ -1,5 +1,4 @@
-/** When `npm ci` runs and when not, on a made-up clone with an npm of bash. */
-import { execFile } from "node:child_process";
+/** Checks when setup runs `npm ci`, in a fake clone with a fake npm. */
 import {
   chmodSync,
   copyFileSync,
@@ -13,6 +12,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { execa } from "execa";
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 let root: string;
@@ -25,6 +25,7 @@ beforeEach(() => {
   lock("1.0.0");
   npm(`mkdir -p node_modules/.bin; touch node_modules/.bin/node`);
 });
+
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
 function lock(version: string): void {
@@ -37,36 +38,34 @@ function npm(script: string): void {
   chmodSync(join(root, "bin/npm"), 0o755);
 }
 
-/** Runs the setup; says its exit code, and how often npm has been called up to now. */
-function setup(): Promise<{ code: number | null; npmCalls: number; stderr: string }> {
-  return new Promise((resolve) => {
-    const env = { ...process.env, PATH: `${join(root, "bin")}:/usr/bin:/bin` };
-    const child = execFile(process.execPath, [join(root, "scripts/setup.mjs")], { env }, (_error, _stdout, stderr) => {
-      const calls = join(root, "npm-calls");
-      const npmCalls = existsSync(calls) ? readFileSync(calls, "utf8").trim().split("\n").length : 0;
-      resolve({ code: child.exitCode, npmCalls, stderr });
-    });
-  });
+/** Runs the setup. Returns its exit code and the number of npm calls so far. */
+async function setup(): Promise<{ code: number | undefined; npmCalls: number; stderr: string }> {
+  const env = { PATH: `${join(root, "bin")}:/usr/bin:/bin` };
+  const { exitCode, stderr } = await execa(process.execPath, [join(root, "scripts/setup.mjs")], { env, reject: false });
+
+  const callLog = join(root, "npm-calls");
+  const npmCalls = existsSync(callLog) ? readFileSync(callLog, "utf8").trim().split("\n").length : 0;
+  return { code: exitCode, npmCalls, stderr };
 }
 
-test("a fresh clone is set up once, and the second start does nothing and says nothing", async () => {
+test("installs once in a fresh clone, and is silent on the second start", async () => {
   expect(await setup()).toMatchObject({ code: 0, npmCalls: 1, stderr: expect.stringContaining("npm ci, 1 packages") });
   expect(await setup()).toEqual({ code: 0, npmCalls: 1, stderr: "" });
 });
 
-test("another lock is set up anew", async () => {
+test("installs again when the lockfile changes", async () => {
   await setup();
   lock("1.0.1");
   expect(await setup()).toMatchObject({ code: 0, npmCalls: 2 });
 });
 
-test("a failed npm ci is not taken for done", async () => {
+test("installs again after npm ci has failed", async () => {
   npm("exit 1");
   expect(await setup()).toMatchObject({ code: 3, npmCalls: 1, stderr: expect.stringContaining("start again") });
   expect(await setup()).toMatchObject({ code: 3, npmCalls: 2 });
 });
 
-test("an npm ci that brought no Node, says for which computers there is one", async () => {
+test("names the supported platforms if npm ci installs no Node", async () => {
   npm("mkdir -p node_modules");
   expect(await setup()).toMatchObject({
     code: 3,
@@ -77,7 +76,7 @@ test("an npm ci that brought no Node, says for which computers there is one", as
 test.each([
   ["the locked versions", "1.0.0", 0],
   ["another version", "0.9.9", 1],
-])("what was installed by hand is looked at: %s", async (_name, version, npmCalls) => {
+])("compares a manual install with the lockfile: %s", async (_name, version, npmCalls) => {
   mkdirSync(join(root, "node_modules/.bin"), { recursive: true });
   writeFileSync(join(root, "node_modules/.bin/node"), "");
   const packages = { "node_modules/one": { version } };

@@ -13,15 +13,19 @@ const ROOT = dirname(import.meta.dirname);
 const wantsImage = process.argv.includes("--image");
 const runArgs = ["run", "etcd-quorum-loss", ...process.argv.slice(2).filter((arg) => arg !== "--image")];
 
-const obstacle = wantsImage ? null : await detectIsolation().then(() => null, messageOf);
-if (!wantsImage && obstacle === null) exec(process.execPath, [join(ROOT, "harness/cli/drillbook.js"), ...runArgs]);
+if (!wantsImage) {
+  const obstacle = await detectIsolation().then(() => undefined, messageOf);
+  if (obstacle === undefined) exec(process.execPath, [join(ROOT, "harness/cli/drillbook.js"), ...runArgs]);
 
-if (obstacle !== null) console.error(`The drill cannot run on this computer: ${obstacle}.`);
+  console.error(`The drill cannot run on this computer: ${obstacle}.`);
+}
+
 const engine = await findEngine();
 if (!("version" in engine)) {
   console.error(`Drillbook's image needs Docker, and no engine answers (${engine.reason}).`);
   process.exit(exitCodeOf("inconclusive"));
 }
+
 console.error(
   "Drillbook's image runs the drill in a privileged container, which is root on the computer or VM that runs Docker.",
 );
@@ -29,21 +33,20 @@ if (!wantsImage && !(await isConfirmed())) {
   console.error("To build the image and run the drill in it: npm start -- --image");
   process.exit(exitCodeOf("inconclusive"));
 }
-await (await import("./image.ts")).buildImage(engine).catch((error: unknown) => {
+
+const { buildImage } = await import("./image.ts");
+await buildImage(engine).catch((error: unknown) => {
   console.error(messageOf(error));
   process.exit(exitCodeOf("broken"));
 });
-const dockerFlags = [
-  "--rm",
-  "--privileged",
-  ...(process.stdin.isTTY && process.stdout.isTTY ? ["-it"] : []),
-  "-v",
-  `${ROOT}:/project`,
-];
+
+const dockerFlags = ["--rm", "--privileged", "-v", `${ROOT}:/project`];
+if (process.stdin.isTTY && process.stdout.isTTY) dockerFlags.push("-it");
 exec(engine.client, ["run", ...dockerFlags, "drillbook", ...runArgs], engineEnvironment(engine));
 
 async function isConfirmed(): Promise<boolean> {
   if (!process.stdin.isTTY) return false;
+
   const prompt = createInterface(process.stdin, process.stderr);
   const answer = await prompt.question("Build the image and run the drill in it? [y/N] ").catch(() => "");
   prompt.close();

@@ -12,7 +12,7 @@ import {
 
 const TUTORIAL = "docs/tutorials/kubeadm.md";
 
-test("the plain restore fails, and passes with a revision bump", { timeout: 1_800_000 }, async (context) => {
+test("fails the plain restore, and passes it with a revision bump", { timeout: 1_800_000 }, async (context) => {
   context.onTestFinished(() => rmSync(project, { recursive: true, force: true }));
   const [prepare = "", run = "", fixAndRun = "", ...untested] = examplesOf(TUTORIAL, "sh");
   expect(untested).toEqual([]);

@@ -27,7 +27,7 @@ function readYaml(file: string): unknown {
   return parse(readFileSync(join(ROOT, file), "utf8"));
 }
 
-test.for(WORKFLOWS)("%s gives a write token only to jobs that install nothing", (file) => {
+test.for(WORKFLOWS)("gives a write token only to jobs that install nothing in %s", (file) => {
   const workflow = readYaml(file) as { permissions: unknown; jobs: Record<string, GitHubJob> };
   const writingJobs = Object.values(workflow.jobs).filter((job) => JSON.stringify([job.permissions]).includes("write"));
   const steps = writingJobs.flatMap((job) => job.steps).map((step) => step.run ?? step.uses?.split("@")[0] ?? "");
@@ -36,7 +36,7 @@ test.for(WORKFLOWS)("%s gives a write token only to jobs that install nothing", 
   expect(steps.filter((step) => !TRUSTED_STEPS.has(step))).toEqual([]);
 });
 
-test("GitLab gives the token's environment only to a job that installs nothing", () => {
+test("gives GitLab's token only to a job that installs nothing", () => {
   const jobs = readYaml("harness/cli/templates/gitlab.yml") as Record<string, { environment?: unknown }>;
   const writingJobs = Object.values(jobs).filter((job) => job.environment !== undefined);
 

@@ -24,38 +24,53 @@ export async function ensureBaseImage(
   release: string,
   { progress, signal }: { progress(line: string): void; readonly signal: AbortSignal },
 ): Promise<void> {
-  const { machine } = engine;
   const image = `debian:${release}-slim`;
   if ((await imageId(engine, image, signal)) !== undefined) return;
+
   progress(`pulling ${image}`);
-  if ((await dockerCommand(engine, ["pull", "--quiet", image], { signal, timeoutMs: PULL_TIMEOUT_MS })).ok) return;
+  const pullResult = await dockerCommand(engine, ["pull", "--quiet", image], { signal, timeoutMs: PULL_TIMEOUT_MS });
+  if (pullResult.ok) return;
+
   progress(`no registry gives it; making it with debootstrap (half a minute to a minute)`);
+  await bootstrapImage(engine, release, image, signal);
+}
+
+async function bootstrapImage(
+  engine: DockerEngine,
+  release: string,
+  image: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const { machine } = engine;
   mkdirSync(machine.cacheDir, { recursive: true });
   using scratch = mkdtempDisposableSync(join(machine.cacheDir, ".unfinished-"));
   const workDir = scratch.path;
+
   // debootstrap is a shell script, so it runs without being installed.
   const [unpacked] = await unpackPackages(machine, { release, packages: ["debootstrap"], folder: workDir, signal });
   const debootstrapDir = unpacked?.folder ?? workDir;
   const environment = { DEBOOTSTRAP_DIR: join(debootstrapDir, "usr/share/debootstrap") };
+
   const runOrThrow = async (file: string, ...args: readonly string[]): Promise<void> => {
     const result = await runCommand(machine, file, args, { environment, signal, timeoutMs: BUILD_TIMEOUT_MS });
     if (result.ok) return;
+
     // debootstrap prints errors to stdout.
     const reason = /^E: .*$/m.exec(result.stdout)?.[0] ?? result.error;
     throw new DrillError("environment", "images", `No registry gives ${image}, and ${file} failed: ${reason}`);
   };
+
   const rootfsDir = join(workDir, "root");
   const debootstrapPath = join(debootstrapDir, "usr/sbin/debootstrap");
-  await runOrThrow(
-    "unshare",
-    // Run debootstrap in its own namespaces, so that its mounts and processes go away even after a crash.
-    ...["--mount", "--pid", "--fork", "--kill-child"],
-    ...[debootstrapPath, "--variant=minbase", "--force-check-gpg", release, rootfsDir, debianMirrorOf(machine)],
-  );
+  const debootstrapArgs = ["--variant=minbase", "--force-check-gpg", release, rootfsDir, debianMirrorOf(machine)];
+  // Run debootstrap in its own namespaces, so that its mounts and processes go away even after a crash.
+  await runOrThrow("unshare", "--mount", "--pid", "--fork", "--kill-child", debootstrapPath, ...debootstrapArgs);
   writeFileSync(join(rootfsDir, "etc/apt/apt.conf.d/50drillbook"), APT_SETTINGS);
+
   const archive = join(workDir, "base.tar");
   const excludeFlags = [...EXCLUDED_DOC_GLOBS, ...APT_CACHE_GLOBS].map((pattern) => `--exclude=${pattern}`);
   await runOrThrow("tar", "--create", "--file", archive, "--directory", rootfsDir, ...excludeFlags, ".");
+
   const importResult = await dockerCommand(engine, ["import", archive, image], { signal });
   if (!importResult.ok) throw new DrillError("environment", "images", `docker import failed: ${importResult.error}`);
 }

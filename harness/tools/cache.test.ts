@@ -5,10 +5,11 @@ import { expect, test } from "vitest";
 import { fakeMachine } from "../../fixtures/tools/fake-machine.ts";
 import { readCachedMetadata, stampProgram, trySaveProgramMetadata } from "./cache.ts";
 
-test("a cached wrapper script stays valid when an image layer or a CI cache changes its time", async () => {
+test("keeps a cached wrapper script valid when only its mtime changes", async () => {
   using machine = fakeMachine();
   using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-cache-"));
-  const [wrapper, metadata] = [join(folder.path, "sudo"), join(folder.path, "programs.json")];
+  const wrapper = join(folder.path, "sudo");
+  const metadata = join(folder.path, "programs.json");
   writeFileSync(wrapper, "#!/bin/sh\n");
   const pkg = { version: "1", libraries: [], binary: "/bin/true" };
   trySaveProgramMetadata(metadata, [

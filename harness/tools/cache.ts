@@ -66,15 +66,23 @@ export async function stampProgram(
   const result = await runCommand(machine, file, versionArguments, { signal, timeoutMs: 20_000 });
   const command = [path, ...versionArguments].join(" ");
   const output = `${outputOf(command, result)}\n${result.stderr}`;
+
   const version = versionPattern === undefined ? pkg?.version : versionPattern.exec(output)?.[1];
   if (version === undefined) {
     const detail = versionPattern === undefined ? "no Debian package owns it" : output.trim().slice(0, 200);
     throw new DrillError("environment", "programs", `${command} reports no version: ${detail}`);
   }
-  const sha256 = await fileHash(pkg?.binary ?? path);
-  const wrapper = pkg?.binary !== undefined && { wrapperSha256: await fileHash(path) };
-  const libraries = pkg?.libraries ?? [];
-  return { name, version, sha256, dataBytes: stat.size, modifiedAtMs: stat.mtimeMs, libraries, ...wrapper };
+
+  const stamp = {
+    name,
+    version,
+    sha256: await fileHash(pkg?.binary ?? path),
+    dataBytes: stat.size,
+    modifiedAtMs: stat.mtimeMs,
+    libraries: pkg?.libraries ?? [],
+  };
+
+  return pkg?.binary === undefined ? stamp : { ...stamp, wrapperSha256: await fileHash(path) };
 }
 
 /** Returns the cached metadata, or undefined if a program's content has changed. A new mtime alone does not count. */
@@ -88,10 +96,13 @@ export async function readCachedMetadata(
     const stamp = stamps.find((candidate) => candidate.name === name);
     const stat = statSync(path, { throwIfNoEntry: false });
     if (stamp === undefined || stat?.size !== stamp.dataBytes) return undefined;
+
     const isUnchanged = stat.mtimeMs === stamp.modifiedAtMs;
     if (!isUnchanged && (await fileHash(path)) !== (stamp.wrapperSha256 ?? stamp.sha256)) return undefined;
+
     currentStamps.push(isUnchanged ? stamp : { ...stamp, modifiedAtMs: stat.mtimeMs });
   }
+
   if (currentStamps.some((stamp) => !stamps.includes(stamp))) trySaveProgramMetadata(file, currentStamps);
   return currentStamps;
 }
@@ -142,21 +153,24 @@ export async function addToCache(entry: CacheEntry, options: ObtainOptions, inst
   const { group, machine, name, source, version } = entry;
   const folder = join(machine.cacheDir, name);
   const tempDir = createTempFolder(machine.cacheDir);
+
   try {
     const packageInfos = await install(tempDir, options);
+
     const stamps: ProgramStamp[] = [];
-    for (const kind of group.programs) {
-      const stampOptions = { signal: options.signal, pkg: packageInfos?.get(kind.name) ?? { version, libraries: [] } };
-      const stamp = await stampProgram(kind, join(tempDir, kind.name), machine, stampOptions);
-      if (version !== undefined && stamp.version !== version)
-        throw new DrillError("harness", "programs", `Built ${kind.name} ${version}, but it reports ${stamp.version}.`);
+    for (const spec of group.programs) {
+      const pkg = packageInfos?.get(spec.name) ?? { version, libraries: [] };
+      const stamp = await stampProgram(spec, join(tempDir, spec.name), machine, { signal: options.signal, pkg });
+      if (version !== undefined && stamp.version !== version) {
+        throw new DrillError("harness", "programs", `Built ${spec.name} ${version}, but it reports ${stamp.version}.`);
+      }
+
       stamps.push(stamp);
     }
+
     writeStamps(join(tempDir, PROGRAM_METADATA_FILE), stamps);
-    return (
-      (await moveIntoPlace(tempDir, folder, entry)) ??
-      stamps.map((stamp) => toResolvedProgram(stamp, source, join(folder, stamp.name)))
-    );
+    const programsOfOtherRun = await moveIntoPlace(tempDir, folder, entry);
+    return programsOfOtherRun ?? stamps.map((stamp) => toResolvedProgram(stamp, source, join(folder, stamp.name)));
   } finally {
     rmSync(tempDir, { recursive: true, force: true });
   }
@@ -172,6 +186,7 @@ async function moveIntoPlace(tempDir: string, folder: string, entry: CacheEntry)
       const existingPrograms = await readCachedPrograms(entry);
       if (existingPrograms !== undefined) return existingPrograms;
       if (attempt === 10 || !existsSync(folder)) throw cacheError(folder, error);
+
       // The existing folder is invalid. Rename it before deleting it, so that no run sees it half removed. Ignore
       // errors, since a concurrent run may be doing the same.
       tryOr(() => renameSync(folder, `${tempDir}.discarded`), null);
@@ -186,9 +201,11 @@ function createTempFolder(cacheDir: string): string {
     for (const name of cachedFolders({ cacheDir }, TEMP_PREFIX)) {
       const path = join(cacheDir, name);
       const stat = statSync(path, { throwIfNoEntry: false });
-      if (stat !== undefined && Date.now() - stat.mtimeMs > TEMP_MAX_AGE_MS)
+      if (stat !== undefined && Date.now() - stat.mtimeMs > TEMP_MAX_AGE_MS) {
         rmSync(path, { recursive: true, force: true });
+      }
     }
+
     return mkdtempSync(join(cacheDir, TEMP_PREFIX));
   } catch (error) {
     throw cacheError(cacheDir, error);

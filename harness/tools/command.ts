@@ -30,6 +30,7 @@ export async function runCommand(
   const { cwd = process.cwd(), environment, onErrorLine, signal, timeoutMs = 0 } = options;
   const abortError = new DrillError("interrupted", "programs", `Stopped while running ${file}.`);
   if (signal?.aborted === true) throw abortError;
+
   const { execa } = await import("execa");
   const child = execa(file, args, {
     cwd,
@@ -45,9 +46,13 @@ export async function runCommand(
   });
   if (onErrorLine !== undefined) createInterface(child.stderr).on("line", onErrorLine);
   const { failed, isCanceled, shortMessage = "it failed", stdout, ...result } = await child;
-  const stderr = result.stderr ?? "";
   if (isCanceled) throw abortError;
-  return { ok: !failed, stdout, stderr, error: failed ? stderr.trim().split("\n").at(-1) || shortMessage : "" };
+
+  const stderr = result.stderr ?? "";
+  if (!failed) return { ok: true, stdout, stderr, error: "" };
+
+  const lastErrorLine = stderr.trim().split("\n").at(-1);
+  return { ok: false, stdout, stderr, error: lastErrorLine || shortMessage };
 }
 
 /** Returns the trimmed stdout. @throws DrillError `environment` if the command failed. */
@@ -74,11 +79,20 @@ export async function runAndCaptureOutput(
   signal: AbortSignal,
 ): Promise<ProgramOutput> {
   if (path === undefined) return { exitCode: null, output: "no such program was resolved" };
+
   const { execa } = await import("execa");
-  const options = { extendEnv: false, stdin: "ignore", reject: false, stripFinalNewline: false } as const;
-  const result = await execa(path, args, { ...options, cancelSignal: signal, timeout: QUICK_COMMAND_TIMEOUT_MS });
+  const result = await execa(path, args, {
+    extendEnv: false,
+    stdin: "ignore",
+    reject: false,
+    stripFinalNewline: false,
+    cancelSignal: signal,
+    timeout: QUICK_COMMAND_TIMEOUT_MS,
+  });
+
   const { exitCode = null, shortMessage = "", stderr, stdout } = result;
-  return { exitCode, output: (exitCode === null ? shortMessage : stdout + stderr).slice(0, MAX_OUTPUT_CHARACTERS) };
+  const output = exitCode === null ? shortMessage : stdout + stderr;
+  return { exitCode, output: output.slice(0, MAX_OUTPUT_CHARACTERS) };
 }
 
 export async function inspectK6Script(
@@ -89,9 +103,9 @@ export async function inspectK6Script(
   // With --execution-requirements, k6 also validates the thresholds.
   const args = ["inspect", "--execution-requirements", "--include-system-env-vars", "--log-format=raw", file];
   const result = await runCommand(localHost(), program, args, { environment, signal });
-  return result.ok
-    ? { options: JSON.parse(result.stdout) as K6Options }
-    : { refusal: result.stderr.trim() || result.error };
+  if (!result.ok) return { refusal: result.stderr.trim() || result.error };
+
+  return { options: JSON.parse(result.stdout) as K6Options };
 }
 
 export interface K6Options {

@@ -9,6 +9,7 @@ beforeEach(() => {
   aptDir = mkdtempSync(join(tmpdir(), "drillbook-apt-"));
   mkdirSync(join(aptDir, "sources.list.d"));
 });
+
 afterEach(() => rmSync(aptDir, { recursive: true, force: true }));
 
 const MIRROR = "http://mirror.invalid/debian";
@@ -45,7 +46,7 @@ test.each([
   ],
   ["sources.list.d/off.sources", `Enabled: no\nTypes: deb\nURIs: ${MIRROR}\nSuites: bookworm\nComponents: main\n`],
   ["sources.list.d/debian.sources.bak", `Types: deb\nURIs: ${MIRROR}\nSuites: bookworm\nComponents: main\n`],
-])("takes no other archive and no disabled file for it: %s %j", (file, text) => {
+])("ignores other archives and disabled sources: %s %j", (file, text) => {
   writeFileSync(join(aptDir, file), text);
   expect(findMirror(aptDir)).toBeUndefined();
 });

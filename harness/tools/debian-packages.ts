@@ -10,6 +10,17 @@ import { findOnPath, type LibraryRecord, type ToolHost } from "./program.ts";
 
 const DEBIAN_KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg";
 const DPKG_QUERY_TIMEOUT_MS = 20_000;
+const DEBIAN_SUITES = new Set([
+  "bullseye",
+  "bookworm",
+  "trixie",
+  "forky",
+  "sid",
+  "oldstable",
+  "stable",
+  "testing",
+  "unstable",
+]);
 
 export interface UnpackedPackage {
   readonly name: string;
@@ -26,7 +37,8 @@ export function debianReleaseOf({ osReleaseFile }: ToolHost): string | undefined
 /** Says how to install packages, given their names in Debian. */
 export function installCommand(host: Pick<ToolHost, "searchPath">, packages: readonly string[]): string {
   if (findOnPath(host, "apt-get") === undefined) return `install the packages that Debian calls ${packages.join(", ")}`;
-  return `run \`${process.getuid?.() === 0 ? "" : "sudo "}apt-get install ${packages.join(" ")}\``;
+  const sudo = process.getuid?.() === 0 ? "" : "sudo ";
+  return `run \`${sudo}apt-get install ${packages.join(" ")}\``;
 }
 
 export function whyAptUnavailable(host: ToolHost): string | undefined {
@@ -49,9 +61,11 @@ export async function unpackPackages(
   const environment = { APT_CONFIG: writeAptConfiguration(folder, debianMirrorOf(host), release) };
   const run = async (file: string, ...args: string[]): Promise<string> =>
     outputOf([file, ...args].join(" "), await runCommand(host, file, args, { cwd: folder, environment, signal }));
+
   // Without this flag, apt-get only warns if the mirror cannot be reached.
   await run("apt-get", "update", "--error-on=any");
   await run("apt-get", "download", "-t", release, ...packages);
+
   const unpackedPackages: UnpackedPackage[] = [];
   for (const file of readdirSync(folder).filter((fileName) => fileName.endsWith(".deb"))) {
     const output = await run("dpkg-deb", "--show", "--showformat=${Package} ${Version}", file);
@@ -59,6 +73,7 @@ export async function unpackPackages(
     await run("dpkg", "-x", file, join("unpacked", name));
     unpackedPackages.push({ name, version, folder: join(folder, "unpacked", name) });
   }
+
   return unpackedPackages;
 }
 
@@ -71,12 +86,13 @@ export function debianMirrorOf(host: ToolHost): string {
 /** Finds a Debian mirror in apt's sources. Supports both formats of sources.list(5). */
 export function findMirror(aptDir: string): string | undefined {
   const files = globSync("{sources.list,sources.list.d/*.{list,sources}}", { cwd: aptDir }).toSorted();
-  return files
-    .flatMap((file) => {
-      const text = readFileSync(join(aptDir, file), "utf8");
-      return file.endsWith(".sources") ? text.split(/\n\s*\n/).map(readStanza) : text.split("\n").map(parseSourceLine);
-    })
-    .find(isDebianMirror)?.uri;
+  const sources = files.flatMap((file) => readSources(join(aptDir, file)));
+  return sources.find(isDebianMirror)?.uri;
+}
+
+function readSources(file: string): readonly AptSource[] {
+  const text = readFileSync(file, "utf8");
+  return file.endsWith(".sources") ? text.split(/\n\s*\n/).map(readStanza) : text.split("\n").map(parseSourceLine);
 }
 
 interface AptSource {
@@ -88,7 +104,7 @@ interface AptSource {
 
 /** Whether an apt source is a Debian mirror. Other archives also have a `stable` suite, so check the key or the URI. */
 function isDebianMirror({ components, signedBy, suites, uri }: AptSource): boolean {
-  const isRelease = /(^|\s)(bullseye|bookworm|trixie|forky|sid|oldstable|stable|testing|unstable)(\s|$)/.test(suites);
+  const isRelease = suites.split(/\s+/).some((suite) => DEBIAN_SUITES.has(suite));
   const isFromDebian = signedBy === undefined ? uri.includes("debian") : signedBy.includes("/debian-archive-");
   return isRelease && isFromDebian && /\bmain\b/.test(components);
 }
@@ -111,9 +127,11 @@ function writeAptConfiguration(stateDir: string, mirror: string, release: string
   for (const folder of ["lists/partial", "cache/archives/partial", "none", "unpacked"]) {
     mkdirSync(join(stateDir, folder), { recursive: true });
   }
+
   writeFileSync(join(stateDir, "sources.list"), `deb [signed-by=${DEBIAN_KEYRING}] ${mirror} ${release} main\n`);
   // With an empty dpkg status file, apt treats no package as installed.
   writeFileSync(join(stateDir, "status"), "");
+
   const settings: Record<string, string> = {
     "Dir::Etc::sourcelist": join(stateDir, "sources.list"),
     "Dir::Etc::sourceparts": join(stateDir, "none"),
@@ -128,6 +146,7 @@ function writeAptConfiguration(stateDir: string, mirror: string, release: string
     // Download as root, because apt's default user `_apt` cannot write to our private folder.
     "APT::Sandbox::User": "root",
   };
+
   const file = join(stateDir, "apt.conf");
   const lines = Object.entries(settings).map(([key, value]) => `${key} "${value}";\n`);
   writeFileSync(file, lines.join(""));
@@ -140,14 +159,20 @@ export async function installedPackageInfo(
   program: string,
   packages: readonly string[] = [],
 ): Promise<PackageInfo> {
-  const ownerName = (await dpkgQuery(host, "-S", program))?.split(": ")[0]?.split(",")[0];
+  const ownerLine = await dpkgQuery(host, "-S", program);
+  // The line has the form `PACKAGE, PACKAGE: PATH`.
+  const ownerName = ownerLine?.split(/,|: /)[0];
+
   const libraryRecords: LibraryRecord[] = [];
   for (const name of packages) {
-    const [version, files] = [await versionOf(host, name), await dpkgQuery(host, "-L", name)];
+    const version = await versionOf(host, name);
+    const files = await dpkgQuery(host, "-L", name);
     if (version === undefined || files === undefined) continue;
+
     const libraries = files.split("\n").filter((file) => /\/lib[^/]*\.so\.[^/]*$/.test(file));
     libraryRecords.push({ name, version, sha256: sha256OfFiles(libraries) });
   }
+
   return { version: ownerName === undefined ? undefined : await versionOf(host, ownerName), libraries: libraryRecords };
 }
 

@@ -6,97 +6,108 @@ import { inspectDocker } from "./inspect.ts";
 
 const DOCKERFILE = "FROM debian:trixie-slim\nRUN true\n";
 
-async function found(machine: FakeEngine): Promise<DockerEngine> {
+async function engineOf(machine: FakeEngine): Promise<DockerEngine> {
   const engine = await findEngine(machine);
   if ("version" in engine) return engine;
   throw new Error(engine.reason);
 }
 
-async function image(machine: FakeEngine, signal?: AbortSignal) {
+async function buildNodeImage(machine: FakeEngine, signal?: AbortSignal) {
   const progress: string[] = [];
   const options = { progress: (line: string) => void progress.push(line), signal };
-  return { ...(await ensureImageBuilt(await found(machine), "node", options)), progress };
+  return { ...(await ensureImageBuilt(await engineOf(machine), "node", options)), progress };
 }
 
 test.each<readonly [string, readonly string[], string | undefined, object]>([
-  ["the client's own", ["default", PRIVATE_DOCKER_HOST], undefined, { origin: "default", host: null }],
+  ["the default engine first", ["default", PRIVATE_DOCKER_HOST], undefined, { origin: "default", host: null }],
   [
-    "the private one, though nobody named it",
+    "the private engine if the default one is down",
     [PRIVATE_DOCKER_HOST],
     undefined,
     { origin: "private", host: PRIVATE_DOCKER_HOST },
   ],
-  ["the one that is named", ["tcp://x", "default"], "tcp://x", { origin: "named", host: "tcp://x" }],
+  ["the engine that DOCKER_HOST names", ["tcp://x", "default"], "tcp://x", { origin: "named", host: "tcp://x" }],
   [
-    "the private one by its name",
+    "the private engine if DOCKER_HOST names it",
     [PRIVATE_DOCKER_HOST],
     PRIVATE_DOCKER_HOST,
     { origin: "private", host: PRIVATE_DOCKER_HOST },
   ],
   [
-    "no other than the one that is named",
+    "no engine if the one in DOCKER_HOST is down",
     ["default", PRIVATE_DOCKER_HOST],
     "tcp://x",
     { reason: "Cannot connect to tcp://x" },
   ],
-  ["none", [], undefined, { reason: "Cannot connect to default", remedy: expect.stringContaining("docker-engine") }],
-])("which engine: %s", async (_name, reachableHosts, dockerHost, expected) => {
+  [
+    "no engine if none answers",
+    [],
+    undefined,
+    { reason: "Cannot connect to default", remedy: expect.stringContaining("docker-engine") },
+  ],
+])("finds %s", async (_name, reachableHosts, dockerHost, expected) => {
   using engine = fakeEngine({ reachableHosts, ...(dockerHost === undefined ? {} : { dockerHost }) });
   expect(await findEngine(engine)).toMatchObject(expected);
 });
 
-test("an image is built once, and found from then on without a word; another Dockerfile gives another one", async () => {
+test("builds an image once, and again when its Dockerfile changes", async () => {
   using engine = fakeEngine();
   engine.addImageFile("node/Dockerfile", DOCKERFILE);
-  const first = await image(engine);
+  const first = await buildNodeImage(engine);
   expect(first.reference).toMatch(/^drillbook\/node:[0-9a-f]{12}$/);
   expect(first.id).toBe("sha256:built");
-  expect(await image(engine)).toEqual({ ...first, progress: [] });
+  expect(await buildNodeImage(engine)).toEqual({ ...first, progress: [] });
   expect(engine.calls().filter((call) => call.startsWith("build"))).toEqual([
     `build --tag ${first.reference} --network host ${engine.imagesDir}/node`,
   ]);
+
   engine.addImageFile("node/Dockerfile", `${DOCKERFILE}RUN false\n`);
-  expect((await image(engine)).reference).not.toBe(first.reference);
+  expect((await buildNodeImage(engine)).reference).not.toBe(first.reference);
 });
 
-test("a build that fails is told with its last words, and what to do where no registry answers", async () => {
-  using engine = fakeEngine({ buildError: "E: Unable to locate package nothing" });
+test("reports a failed build with its last output and a remedy", async () => {
+  using engine = fakeEngine({ buildError: "E: No such package" });
   engine.addImageFile("node/Dockerfile", DOCKERFILE);
-  await expect(image(engine)).rejects.toMatchObject({
+  await expect(buildNodeImage(engine)).rejects.toMatchObject({
     code: "environment",
-    message: expect.stringMatching(/failed: E: Unable to locate package nothing\n.*drillbook install images/),
+    message: expect.stringMatching(/failed: E: No such package\n.*drillbook install images/),
   });
 });
 
-test("an aborted signal ends it, and builds nothing", async () => {
+test("builds nothing if the signal has aborted", async () => {
   using engine = fakeEngine();
   engine.addImageFile("node/Dockerfile", DOCKERFILE);
-  await expect(image(engine, AbortSignal.abort())).rejects.toMatchObject({ code: "interrupted" });
+  await expect(buildNodeImage(engine, AbortSignal.abort())).rejects.toMatchObject({ code: "interrupted" });
   expect(engine.calls()).toEqual([]);
 });
 
-test("an image of a registry is pulled once; where none answers, drills that need it are skipped", async () => {
+test("pulls an image once, and skips the drill if no registry answers", async () => {
   const progress = (): void => undefined;
   using engine = fakeEngine({ pulledImage: {} });
-  for (let round = 0; round < 2; round++) await ensureImagePulled(await found(engine), "kindest/node:v1", { progress });
+  for (let round = 0; round < 2; round++) {
+    await ensureImagePulled(await engineOf(engine), "kindest/node:v1", { progress });
+  }
+
   expect(engine.calls().filter((call) => call.startsWith("pull"))).toEqual(["pull --quiet kindest/node:v1"]);
+
   using other = fakeEngine();
-  await expect(ensureImagePulled(await found(other), "kindest/node:v1", { progress })).rejects.toMatchObject({
+  await expect(ensureImagePulled(await engineOf(other), "kindest/node:v1", { progress })).rejects.toMatchObject({
     code: "skipped",
     message: expect.stringContaining("(no such host). Where no registry answers"),
   });
 });
 
-test("what doctor says of an engine, and where none answers", async () => {
+test("reports the engine to doctor, or why there is none", async () => {
   using engine = fakeEngine();
   const base = { reference: "debian:trixie-slim", id: null };
-  const { client } = await found(engine);
+  const { client } = await engineOf(engine);
   expect(await inspectDocker(engine)).toEqual({
     client,
     engine: { version: "26.1.5", clientVersion: "28.2.2", origin: "default" },
     error: null,
     base,
   });
+
   using machine = fakeMachine();
   expect(await inspectDocker(machine)).toMatchObject({
     client: null,

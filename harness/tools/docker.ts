@@ -47,18 +47,28 @@ export interface NoDockerEngine {
 export async function findEngine(machine: ToolHost = localHost()): Promise<DockerEngine | NoDockerEngine> {
   const client = dockerClient(machine);
   if (client === undefined) return { reason: "no docker client on PATH", remedy: NO_DOCKER_REMEDY };
+
   const envHost = machine.environment["DOCKER_HOST"] ?? "";
+  const hosts = envHost === "" ? [null, PRIVATE_DOCKER_HOST] : [envHost];
   const errors: string[] = [];
-  for (const host of envHost === "" ? [null, PRIVATE_DOCKER_HOST] : [envHost]) {
-    const engineKind = host === null ? "default" : host === PRIVATE_DOCKER_HOST ? "private" : "named";
-    const engine = { machine, client, host, origin: engineKind } as const;
+
+  for (const host of hosts) {
+    const engine = { machine, client, host, origin: originOf(host) };
     const format = "{{.Client.Version}} {{.Server.Version}}";
     const result = await dockerCommand(engine, ["version", "--format", format], { timeoutMs: RESPONSE_TIMEOUT_MS });
+
     const [clientVersion = "", version = ""] = result.stdout.trim().split(" ");
     if (result.ok && version !== "") return { ...engine, clientVersion, version };
+
     errors.push(result.ok ? "it says no version" : result.error);
   }
+
   return { reason: errors[0] ?? "", remedy: NO_DOCKER_REMEDY };
+}
+
+function originOf(host: string | null): DockerEngine["origin"] {
+  if (host === null) return "default";
+  return host === PRIVATE_DOCKER_HOST ? "private" : "named";
 }
 
 export function dockerClient(machine: ToolHost = localHost()): string | undefined {
@@ -101,6 +111,7 @@ export function builtImageReference(
 /** Builds an image of Drillbook, or pulls another, if it is missing. @throws DrillError `skipped` if that fails. */
 export async function ensureImage(engine: DockerEngine, image: string, options: ObtainOptions): Promise<void> {
   if (!image.startsWith(OWN_IMAGE_PREFIX)) return ensureImagePulled(engine, image, options);
+
   await ensureImageBuilt(engine, image.slice(OWN_IMAGE_PREFIX.length), options).catch((error: unknown) => {
     if (!(error instanceof DrillError && error.code === "environment")) throw error;
     throw new DrillError("skipped", "docker", `${messageOf(error.cause)}\n${NO_REGISTRY_REMEDY}`);
@@ -121,18 +132,60 @@ export async function ensureImageBuilt(
   const reference = builtImageReference(OWN_IMAGE_PREFIX + name, engine.machine);
   const existingId = await imageId(engine, reference, signal);
   if (existingId !== undefined) return { reference, id: existingId };
+
   progress(`building ${reference}`);
   const baseFlags = base === undefined ? [] : ["--build-arg", `BASE=${base}`];
-  // Build on the host network, because containers of Drillbook's private engine have no outside access.
-  const args = ["build", "--tag", reference, "--network", "host", ...baseFlags, folder];
+  const args = onlineBuildArgs(reference, folder, baseFlags);
   const { ok, stderr, stdout, error } = await dockerCommand(engine, args, { signal, timeoutMs: IMAGE_TIMEOUT_MS });
   const id = ok ? await imageId(engine, reference, signal) : undefined;
   if (id !== undefined) return { reference, id };
+
   // Docker's classic builder writes errors to both stdout and stderr.
   const lines = `${stdout}\n${stderr}`.split("\n").filter((line) => line.trim() !== "");
   const cause = `docker build of ${folder} failed: ${lines.slice(-6).join("\n") || error}`;
   const remedy = `Where no registry gives ${BASE_IMAGE}: \`${PROGRAM} install images\` builds it.`;
   throw new DrillError("environment", "docker", `${cause}\n${remedy}`, { cause });
+}
+
+/**
+ * The arguments of `docker` for a build that installs packages. It needs the host's network, because containers of
+ * Drillbook's private engine have no outside access. Testcontainers' builder has no option for that. It also discards
+ * the output that explains a failed download, and cannot be aborted.
+ */
+export function onlineBuildArgs(tag: string, context: string, flags: readonly string[] = []): readonly string[] {
+  return ["build", "--tag", tag, "--network", "host", ...flags, context];
+}
+
+/**
+ * Builds an image that needs no network, with Testcontainers. It replaces any image with that tag.
+ * @throws DrillError `environment` if the build fails.
+ */
+export async function buildOfflineImage(
+  engine: DockerEngine,
+  tag: string,
+  context: string,
+  signal?: AbortSignal,
+): Promise<void> {
+  // Testcontainers checks only that the tag exists afterwards, so an older image would hide a failure.
+  await dockerCommand(engine, ["image", "rm", "--force", tag], { signal });
+
+  // Testcontainers takes these settings only from the environment. Ryuk would have to come from a registry.
+  process.env["TESTCONTAINERS_RYUK_DISABLED"] = "true";
+  if (engine.host !== null) process.env["DOCKER_HOST"] = engine.host;
+
+  const { GenericContainer } = await import("testcontainers");
+
+  try {
+    await GenericContainer.fromDockerfile(context).build(tag, { deleteOnExit: false });
+
+    // Testcontainers remembers every tag that it has seen, so ask the engine too.
+    if ((await imageId(engine, tag)) === undefined) {
+      throw new Error("the build left no image");
+    }
+  } catch (cause) {
+    const message = `${tag}: ${messageOf(cause)}. To see the build's output, set DEBUG=testcontainers:build.`;
+    throw new DrillError("environment", "images", message, { cause });
+  }
 }
 
 /** Pulls the image if it is missing. @throws DrillError `skipped` if the pull fails. */
@@ -142,9 +195,11 @@ export async function ensureImagePulled(
   { progress, signal }: ObtainOptions,
 ): Promise<void> {
   if ((await imageId(engine, reference, signal)) !== undefined) return;
+
   progress(`pulling ${reference}`);
   const result = await dockerCommand(engine, ["pull", "--quiet", reference], { signal, timeoutMs: IMAGE_TIMEOUT_MS });
   if (result.ok) return;
+
   throw new DrillError(
     "skipped",
     "docker",

@@ -1,13 +1,13 @@
-import { execFileSync } from "node:child_process";
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { execaSync } from "execa";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { fakeMachine, type FakeMachine } from "../../fixtures/tools/fake-machine.ts";
 import { DQLITE } from "./families.ts";
 import { inspectTools } from "./inspect.ts";
 import { resolvePrograms } from "./resolve.ts";
-import { extract } from "./sources.ts";
+import { extract } from "./source-debian.ts";
 
 let folder: string;
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "drillbook-dqlite-"))));
@@ -16,9 +16,10 @@ afterEach(() => rmSync(folder, { recursive: true }));
 const NAMES = ["dqlite-demo", "dqlite"];
 const QUIET = { progress() {} };
 
-/** Programs that run and say no version; a package manager that knows the packages of some. */
+/** Adds programs that print no version, and a fake dpkg-query. */
 function withInstalled(machine: FakeMachine, known: boolean): void {
   for (const name of NAMES) machine.addProgram(name, `echo 'usage: ${name}'`);
+
   const library = join(folder, "libdqlite.so.0");
   writeFileSync(library, "the library");
   machine.addProgram(
@@ -33,7 +34,7 @@ function withInstalled(machine: FakeMachine, known: boolean): void {
   );
 }
 
-test("on PATH, the version is that of the package, and the library is on record", async () => {
+test("records the package's version and library for a program on PATH", async () => {
   using machine = fakeMachine();
   withInstalled(machine, true);
   const programs = await resolvePrograms(NAMES, { ...QUIET, machine });
@@ -41,17 +42,17 @@ test("on PATH, the version is that of the package, and the library is on record"
     { name: "libdqlite0", version: "1.11.1-1", sha256: expect.stringMatching(/^[0-9a-f]{64}$/) as string },
   ];
   expect(programs).toMatchObject(NAMES.map((name) => ({ name, version: "1.11.5-1", source: "path", libraries })));
-  // From the stamps, and the same.
+  // The second lookup reads the cached stamps.
   expect(await resolvePrograms(NAMES, { ...QUIET, machine })).toEqual(programs);
 });
 
-test("a program of which nothing says the version is not taken", async () => {
+test("rejects a program whose version is unknown", async () => {
   using machine = fakeMachine();
   withInstalled(machine, false);
   await expect(resolvePrograms(NAMES, { ...QUIET, machine })).rejects.toThrow(/reports no version[^]*go-dqlite/);
 });
 
-test("a machine without them is told of as such, and can drill etcd all the same", async () => {
+test("reports dqlite as missing but optional", async () => {
   using machine = fakeMachine();
   machine.addEtcd("3.6.14");
   const dqlite = (await inspectTools(machine)).find(({ family }) => family === "dqlite");
@@ -59,7 +60,7 @@ test("a machine without them is told of as such, and can drill etcd all the same
   expect(dqlite?.sources.map(({ source }) => source)).toEqual(["path", "debian"]);
 });
 
-/** As `dpkg -x` leaves it. */
+/** Writes a package's files as `dpkg -x` would. */
 function unpacked(
   name: string,
   files: Readonly<Record<string, string>>,
@@ -70,20 +71,22 @@ function unpacked(
     writeFileSync(path, text);
     chmodSync(path, 0o755);
   }
+
   return { name, version: `${name}-version`, folder: join(folder, "unpacked", name) };
 }
 
-test("an unpacked program finds the libraries beside it, also when it is called by a link", () => {
+test("runs an unpacked program with its libraries, also through a symlink", () => {
   const script = '#!/bin/sh\necho "$(basename "$0") $* $(cat "$LD_LIBRARY_PATH/libdqlite.so.0")"\n';
   const packages = [
     unpacked("go-dqlite", { "usr/bin/dqlite": script, "usr/bin/dqlite-demo": script }),
     unpacked("libdqlite0", { "usr/lib/arch/libdqlite.so.0": "library", "usr/share/doc/libdqlite.so.7/x": "" }),
   ];
+
   const told = extract(DQLITE, packages, folder);
   symlinkSync(join(folder, "dqlite-demo"), join(folder, "unpacked", "dqlite-demo"));
-  expect(execFileSync(join(folder, "unpacked", "dqlite-demo"), ["--dir", "a b"], { encoding: "utf8" })).toBe(
-    "dqlite-demo --dir a b library\n",
-  );
+  const { stdout } = execaSync(join(folder, "unpacked", "dqlite-demo"), ["--dir", "a b"]);
+  expect(stdout).toBe("dqlite-demo --dir a b library");
+
   const demo = told.get("dqlite-demo");
   expect(demo).toMatchObject({
     version: "go-dqlite-version",
@@ -92,7 +95,7 @@ test("an unpacked program finds the libraries beside it, also when it is called 
   expect(readFileSync(demo?.binary ?? "", "utf8")).toBe(script);
 });
 
-test("packages that lack a program are refused", () => {
+test("rejects packages that lack a program", () => {
   expect(() => extract(DQLITE, [unpacked("go-dqlite", { "usr/bin/dqlite": "" })], folder)).toThrow(
     "hold no dqlite-demo",
   );

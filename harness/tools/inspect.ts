@@ -18,17 +18,20 @@ async function inspectProgramGroup(group: ProgramGroup, host: ToolHost) {
     reason: messageOf(error),
     remedy: "reinstall Drillbook",
   });
+
   let usedLookup: Exclude<Lookup, { kind: "absent" }> | undefined;
   const sources = [];
   for (const source of group.sources) {
     const { isPinned, reason, lookUp, title } = SOURCES[source];
     const lookup = await lookUp(group, host).catch(lookupFromError);
+
     // A tested version in the cache is used before any download or build.
     if (lookup.kind === "ready" && isPinned && usedLookup?.kind !== "ready") usedLookup = lookup;
     if (lookup.kind !== "absent") usedLookup ??= lookup;
     const remedy = lookup.kind === "absent" ? lookup.remedy : null;
     sources.push({ source, title, reason, state: lookup.kind, detail: describeLookup(lookup), remedy });
   }
+
   return {
     family: group.name,
     programs: group.programs.map(({ name }) => name),
@@ -55,13 +58,15 @@ export async function inspectDocker(host: ToolHost = localHost()): Promise<Docke
   const engine = await findEngine(host);
   const client = dockerClient(host) ?? null;
   if (!("version" in engine)) return { client, engine: null, error: engine, base: { reference: BASE_IMAGE, id: null } };
+
   const { clientVersion, version, origin } = engine;
   const id = (await imageId(engine, BASE_IMAGE)) ?? null;
   return { client, engine: { version, clientVersion, origin }, error: null, base: { reference: BASE_IMAGE, id } };
 }
 
 function describeLookup(lookup: Lookup): string {
-  if (lookup.kind !== "ready") return lookup.kind === "absent" ? lookup.reason : lookup.how;
+  if (lookup.kind === "absent") return lookup.reason;
+  if (lookup.kind === "obtainable") return lookup.how;
   const components = [...lookup.programs, ...lookup.programs.flatMap(({ libraries }) => libraries)];
   return [...new Set(components.map(({ name, version }) => `${name} ${version}`))].join(", ");
 }

@@ -2,14 +2,22 @@
  * Builds kind's node image from Debian packages and Go modules, for hosts without registry access. Like `kind build node-image`, it
  * preloads the component images into the node's containerd.
  */
-import { cpSync, mkdirSync, mkdtempDisposableSync, mkdtempSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempDisposableSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { DrillError } from "../core/index.ts";
 import { runCommand, type CommandResult } from "./command.ts";
 import { unpackPackages } from "./debian-packages.ts";
-import { dockerCommand, ensureImageBuilt, imageId, LOAD_BALANCER_IMAGE, type DockerEngine } from "./docker.ts";
+import {
+  buildOfflineImage,
+  dockerCommand,
+  ensureImageBuilt,
+  imageId,
+  LOAD_BALANCER_IMAGE,
+  onlineBuildArgs,
+  type DockerEngine,
+} from "./docker.ts";
 import type { GoBuild, ProgramGroup, ProgramSpec } from "./program.ts";
 import { resolveGroup, resolvePrograms } from "./resolve.ts";
 import { ensureBaseImage } from "./base-image.ts";
@@ -114,21 +122,28 @@ async function makeKindNode(engine: DockerEngine, options: ImageBuildOptions): P
   for (const [image, recipe] of Object.entries(RECIPE_BY_SERVICE_IMAGE)) {
     if ((await imageId(engine, image, signal)) !== undefined) continue;
     progress(`making ${image}`);
-    using context = mkdtempDisposableSync(join(engine.machine.cacheDir, ".unfinished-"));
-    writeFileSync(join(context.path, "Dockerfile"), `FROM ${BASE_IMAGE}\n${APT_INSTALL_INSTRUCTION} ${recipe}\n`);
-    const args = ["build", "--network", "host", "--tag", image, context.path];
-    stdoutOrThrow("docker", await dockerCommand(engine, args, { signal }), args);
+    await buildDebianImage(engine, image, recipe, signal);
   }
+
   if ((await imageId(engine, NODE_BASE_IMAGE, signal)) === undefined) await makeNodeBase(engine, options);
   await ensureImageBuilt(engine, "kind-node", { ...options, base: NODE_BASE_IMAGE });
 }
 
+/** `recipe` is a line of Debian packages, then the rest of the Dockerfile. */
+async function buildDebianImage(engine: DockerEngine, tag: string, recipe: string, signal: AbortSignal): Promise<void> {
+  using context = mkdtempDisposableSync(join(engine.machine.cacheDir, ".unfinished-"));
+  writeFileSync(join(context.path, "Dockerfile"), `FROM ${BASE_IMAGE}\n${APT_INSTALL_INSTRUCTION} ${recipe}\n`);
+
+  const args = onlineBuildArgs(tag, context.path);
+  stdoutOrThrow("docker", await dockerCommand(engine, args, { signal }), args);
+}
+
 async function makeNodeBase(engine: DockerEngine, options: ImageBuildOptions): Promise<void> {
   const { progress, signal } = options;
-  const programs = [
-    ...(await resolvePrograms([...KUBERNETES_COMPONENTS, ...NODE_PROGRAMS, ...ETCD_PROGRAMS], options)),
-  ];
+  const names = [...KUBERNETES_COMPONENTS, ...NODE_PROGRAMS, ...ETCD_PROGRAMS];
+  const programs = [...(await resolvePrograms(names, options))];
   for (const addon of ADDON_PROGRAM_GROUPS) programs.push(...(await resolveGroup(addon, engine.machine, options)));
+
   using scratch = mkdtempDisposableSync(join(engine.machine.cacheDir, ".unfinished-"));
   const tmpDir = scratch.path;
   const build: BuildContext = {
@@ -138,12 +153,14 @@ async function makeNodeBase(engine: DockerEngine, options: ImageBuildOptions): P
     pathOf: (name) => programs.find((program) => program.name === name)?.path ?? name,
     docker: async (...args) => stdoutOrThrow("docker", await dockerCommand(engine, args, { signal }), args),
   };
+
   progress("making the images of Kubernetes' components and of the node (1 to 2 minutes)");
   const kubeadmPath = build.pathOf("kubeadm");
   const runKubeadm = async (...args: readonly string[]): Promise<string> =>
     stdoutOrThrow("kubeadm", await runCommand(engine.machine, kubeadmPath, args, { signal }), args);
   const version = await runKubeadm("version", "--output=short");
   const images = (await runKubeadm("config", "images", "list", `--kubernetes-version=${version}`)).split("\n");
+
   await saveComponentImages(build, images);
   await buildBareNodeImage(build, version);
   await preloadComponentImages(build);
@@ -155,37 +172,48 @@ function stdoutOrThrow(program: string, result: CommandResult, args: readonly st
   throw new DrillError("environment", "images", `${program} ${args.slice(0, 2).join(" ")} failed: ${result.error}`);
 }
 
-/** Builds the kubeadm, storage and network images, and saves them as one archive. */
-async function saveComponentImages({ docker, pathOf, tmpDir }: BuildContext, images: readonly string[]): Promise<void> {
-  /** Builds an image that contains `programs`, with the first program as its entrypoint. */
-  const build = async (
-    tag: string,
-    programs: readonly string[],
-    baseImage = TOOLS_IMAGE,
-    runInstruction = "",
-  ): Promise<void> => {
-    const context = mkdtempSync(join(tmpDir, "image-"));
-    mkdirSync(join(context, "bin"));
-    for (const path of programs) cpSync(path, join(context, "bin", basename(path)));
+/** Builds an image that contains `programs`, with the first program as its entrypoint. */
+async function buildProgramImage(
+  { engine, signal, tmpDir }: BuildContext,
+  tag: string,
+  programs: readonly string[],
+): Promise<void> {
+  const context = mkdtempSync(join(tmpDir, "image-"));
+  mkdirSync(join(context, "bin"));
+  for (const path of programs) cpSync(path, join(context, "bin", basename(path)));
+
+  const [entrypoint = ""] = programs;
+  const instructions = [
+    `FROM ${TOOLS_IMAGE}`,
     // kubeadm expects kube-proxy in /usr/local/bin, and HyperShift's runbook expects etcdctl in /usr/bin.
-    const copyInstructions = "COPY bin /usr/local/bin/\nRUN ln -s /usr/local/bin/* /usr/bin/";
-    const entrypoint =
-      programs[0] === undefined ? "" : `${copyInstructions}\nENTRYPOINT ["/usr/bin/${basename(programs[0])}"]`;
-    writeFileSync(join(context, "Dockerfile"), `FROM ${baseImage}\n${runInstruction}\n${entrypoint}\n`);
-    await docker("build", "--network", "host", "--tag", tag, context);
-  };
-  await build(TOOLS_IMAGE, [], BASE_IMAGE, `${APT_INSTALL_INSTRUCTION} conntrack iproute2 iptables`);
+    "COPY bin /usr/local/bin/",
+    "RUN ln -s /usr/local/bin/* /usr/bin/",
+    `ENTRYPOINT ["/usr/bin/${basename(entrypoint)}"]`,
+  ];
+
+  writeFileSync(join(context, "Dockerfile"), `${instructions.join("\n")}\n`);
+
+  await buildOfflineImage(engine, tag, context, signal);
+}
+
+/** Builds the kubeadm, storage and network images, and saves them as one archive. */
+async function saveComponentImages(context: BuildContext, images: readonly string[]): Promise<void> {
+  const { docker, engine, pathOf, signal, tmpDir } = context;
+  const build = async (tag: string, programs: readonly string[]) => buildProgramImage(context, tag, programs);
+  await buildDebianImage(engine, TOOLS_IMAGE, "conntrack iproute2 iptables", signal);
+
   const pauseScript = join(tmpDir, "pause");
-  // Trap SIGTERM, because a plain sleep would ignore it as PID 1.
-  writeFileSync(pauseScript, "#!/bin/sh\ntrap 'exit 0' INT TERM\nsleep infinity &\nwait\n", { mode: 0o755 });
+  writeFileSync(pauseScript, readFileSync(new URL("pause.sh", import.meta.url)), { mode: 0o755 });
   const programsByImageName: Readonly<Record<string, readonly string[]>> = {
     etcd: ETCD_PROGRAMS.map(pathOf),
     pause: [pauseScript],
   };
+
   for (const image of images) {
     const [name = ""] = basename(image).split(":");
     await build(image, programsByImageName[name] ?? [pathOf(name)]);
   }
+
   await build(ETCD_IMAGE, ETCD_PROGRAMS.map(pathOf));
   await build(STORAGE_IMAGE, [pathOf("local-path-provisioner")]);
   await docker("save", "--output", join(tmpDir, IMAGE_ARCHIVE_NAME), TOOLS_IMAGE, STORAGE_IMAGE, ETCD_IMAGE, ...images);
@@ -201,45 +229,47 @@ async function buildBareNodeImage(
   writeFileSync(join(context, "files/kind/version"), `${version}\n`);
   mkdirSync(join(context, "programs"));
   for (const name of NODE_PROGRAMS) cpSync(pathOf(name), join(context, "programs", name));
+
   // Take containerd from Debian trixie, since bookworm's is too old. Keep bookworm's runc: trixie's needs a newer libc.
   const folder = join(tmpDir, "apt");
   mkdirSync(folder);
   const unpackOptions = { release: "trixie", packages: ["containerd"], folder, signal };
   const [containerd] = await unpackPackages(engine.machine, unpackOptions);
-  for (const name of ["containerd", "ctr", "containerd-shim-runc-v2"])
+  for (const name of ["containerd", "ctr", "containerd-shim-runc-v2"]) {
     cpSync(join(containerd?.folder ?? folder, "usr/bin", name), join(context, "programs", name));
-  await docker("build", "--network", "host", "--tag", BARE_NODE_IMAGE, context);
+  }
+
+  await docker(...onlineBuildArgs(BARE_NODE_IMAGE, context));
 }
 
 /** Starts the bare node image, imports the Kubernetes images into its containerd, and commits it as kind's image. */
 async function preloadComponentImages({ docker, engine, tmpDir }: BuildContext): Promise<void> {
   const name = `drillbook-kind-node-${process.pid}`;
+  const archive = `/${IMAGE_ARCHIVE_NAME}`;
+  const mounts = ["--tmpfs", "/run", "--tmpfs", "/tmp", "--volume", `${join(tmpDir, archive)}:${archive}:ro`];
+
   try {
-    await docker(
-      ...["run", "--detach", "--privileged", "--name", name, "--tmpfs", "/run", "--tmpfs", "/tmp"],
-      ...["--volume", `${join(tmpDir, IMAGE_ARCHIVE_NAME)}:/${IMAGE_ARCHIVE_NAME}:ro`, BARE_NODE_IMAGE, "containerd"],
-    );
-    for (const untilMs = performance.now() + CONTAINERD_START_TIMEOUT_MS; ; await delay(500)) {
-      const versionResult = await dockerCommand(engine, ["exec", name, "ctr", "version"]);
-      if (versionResult.ok) break;
-      if (performance.now() > untilMs)
-        throw new DrillError("environment", "images", `containerd: ${versionResult.error}`);
-    }
+    await docker("run", "--detach", "--privileged", "--name", name, ...mounts, BARE_NODE_IMAGE, "containerd");
+    await waitForContainerd(engine, name);
+
     const importFlags = ["--all-platforms", "--no-unpack", "--digests"];
-    await docker(
-      "exec",
-      name,
-      "ctr",
-      "--namespace=k8s.io",
-      "images",
-      "import",
-      ...importFlags,
-      `/${IMAGE_ARCHIVE_NAME}`,
-    );
+    await docker("exec", name, "ctr", "--namespace=k8s.io", "images", "import", ...importFlags, archive);
     await docker("stop", name);
+
     const entrypoint = `ENTRYPOINT ["/usr/local/bin/entrypoint", "/sbin/init"]`;
     await docker("commit", "--change", entrypoint, "--change", "CMD []", name, NODE_BASE_IMAGE);
   } finally {
     await dockerCommand(engine, ["rm", "--force", "--volumes", name]);
+  }
+}
+
+async function waitForContainerd(engine: DockerEngine, container: string): Promise<void> {
+  const deadlineMs = performance.now() + CONTAINERD_START_TIMEOUT_MS;
+
+  for (;;) {
+    const { error, ok } = await dockerCommand(engine, ["exec", container, "ctr", "version"]);
+    if (ok) return;
+    if (performance.now() > deadlineMs) throw new DrillError("environment", "images", `containerd: ${error}`);
+    await delay(500);
   }
 }

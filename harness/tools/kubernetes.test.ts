@@ -11,15 +11,15 @@ import { readPins } from "./source-go.ts";
 const NAMES = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"];
 const PINNED = readPins(KUBERNETES, localHost()).version;
 
-/** With the project's own pins, and a Go whose programs say what the linker was told, as the real ones do. */
-function withGo(machine: FakeMachine, told = "$1"): ToolHost {
+/** A host with the real pins, and a fake Go whose programs report the version from the linker flags. */
+function withGo(machine: FakeMachine, linkerFlags = "$1"): ToolHost {
   machine.addProgram(
     "go",
     `if [ "$1" = version ]; then echo "go version go1.26.8 linux/amd64"; exit; fi
-     said() { local version=${told}; version=\${version##*"$2.gitVersion="}; echo "\${version%% *}"; }
+     version_in() { local version=${linkerFlags}; version=\${version##*"$2.gitVersion="}; echo "\${version%% *}"; }
      for word; do case "$word" in -ldflags=*) flags=$word ;; esac; done
-     server=$(said "$flags" k8s.io/component-base/version)
-     client=$(said "$flags" k8s.io/client-go/pkg/version)
+     server=$(version_in "$flags" k8s.io/component-base/version)
+     client=$(version_in "$flags" k8s.io/client-go/pkg/version)
      [ "$server" = "$client" ] || { echo "server $server, client $client" >&2; exit 1; }
      while [ "$1" != -o ]; do shift; done; folder=$2; shift 2
      for package; do
@@ -28,34 +28,39 @@ function withGo(machine: FakeMachine, told = "$1"): ToolHost {
        printf '#!/bin/bash\\necho "%s %s"\\n' "$label" "$server" >"$folder/$name"; chmod +x "$folder/$name"
      done`,
   );
+
   return { ...machine, pinsDir: localHost().pinsDir };
 }
 
-test("every module that Kubernetes publishes apart is pinned at the same release", () => {
+test("pins all Kubernetes modules to the same release", () => {
   const manifest = readFileSync(join(readPins(KUBERNETES, localHost()).folder, "go.mod"), "utf8");
   const replaced = [...manifest.matchAll(/^\t(\S+) => (\S+) v(\S+)$/gm)].map(([, from, to, version]) => ({
     same: from === to,
     version,
   }));
+
   expect(replaced.length).toBeGreaterThan(20);
+
   const release = PINNED.replace(/^1\./, "0.");
   expect(replaced.filter(({ same, version }) => !same || version !== release)).toEqual([]);
 });
 
-test("the programs are built with the pinned version in them, and doctor shows them", async () => {
+test("builds the pinned version into the programs, and reports it to doctor", async () => {
   using fake = fakeMachine();
   const machine = withGo(fake);
   const before = (await inspectTools(machine)).find(({ family }) => family === "kubernetes");
   expect(before).toMatchObject({ state: "obtainable", isOptional: true, buildsUnpinned: false });
+
   const programs = await resolvePrograms(NAMES, { progress() {}, machine });
   expect(programs.map(({ name, version, source }) => [name, version, source])).toEqual(
     NAMES.map((name) => [name, PINNED, "cache"]),
   );
+
   const after = (await inspectTools(machine)).find(({ family }) => family === "kubernetes");
   expect(after).toMatchObject({ state: "ready", versions: [{ version: PINNED, built: true, pinned: true }] });
 });
 
-test("conda-forge's packages are taken where micromamba is, each by its checksum, so that nothing is built", async () => {
+test("prefers conda-forge's pinned packages to a build if micromamba is on PATH", async () => {
   using machine = fakeMachine();
   machine.addGo("1.26.8");
   machine.addProgram(
@@ -67,6 +72,7 @@ test("conda-forge's packages are taken where micromamba is, each by its checksum
        printf '#!/bin/bash\necho "%s v%s"\n' "$label" "\${version%%,*}" >"$2/bin/$name"; chmod +x "$2/bin/$name"
      done`,
   );
+
   const programs = await resolvePrograms(NAMES, { progress() {}, machine });
   expect(programs.map(({ version, source }) => `${source} ${version}`)).toEqual(
     NAMES.map(() => `conda ${KUBERNETES.conda?.version}`),
@@ -74,21 +80,23 @@ test("conda-forge's packages are taken where micromamba is, each by its checksum
   expect(machine.count("go build")).toBe(0);
 });
 
-test("programs that do not know their version are refused and not kept", async () => {
+test("discards a build that does not report its version", async () => {
   using fake = fakeMachine();
   const machine = withGo(fake, "v0.0.0-master");
   await expect(resolvePrograms(NAMES, { progress() {}, machine })).rejects.toMatchObject({ code: "harness" });
+
   const report = (await inspectTools(machine)).find(({ family }) => family === "kubernetes");
   expect(report).toMatchObject({ state: "obtainable", resolved: [] });
 });
 
-test("a version that is not pinned is refused with the one that is", async () => {
+test("rejects an unpinned version, and names the pinned one", async () => {
   using fake = fakeMachine();
   const resolving = resolvePrograms(NAMES, {
     progress() {},
     machine: withGo(fake),
     versions: { kubernetes: "1.36.3" },
   });
+
   await expect(resolving).rejects.toMatchObject({ code: "usage" });
   await expect(resolving).rejects.toThrow(`the pinned versions are ${PINNED}.`);
 });

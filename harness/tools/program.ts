@@ -142,9 +142,11 @@ export const IMAGES_DIR: string = fileURLToPath(new URL("./images", import.meta.
 const SBIN_DIRS = ["/usr/local/sbin", "/usr/sbin", "/sbin"];
 
 export function localHost(environment: NodeJS.ProcessEnv = process.env): ToolHost {
+  // Ignore relative PATH entries, which depend on the working directory.
+  const pathDirs = (environment["PATH"] ?? "").split(delimiter).filter((folder) => isAbsolute(folder));
+
   return {
-    // Ignore relative PATH entries, which depend on the working directory.
-    searchPath: [...(environment["PATH"] ?? "").split(delimiter).filter((folder) => isAbsolute(folder)), ...SBIN_DIRS],
+    searchPath: [...pathDirs, ...SBIN_DIRS],
     cacheDir: ownFolder("cache", environment),
     pinsDir: fileURLToPath(new URL("./programs", import.meta.url)),
     imagesDir: IMAGES_DIR,
@@ -159,7 +161,13 @@ export function findOnPath(host: Pick<ToolHost, "searchPath">, name: string): st
     accessSync(path, constants.X_OK);
     return statSync(path).isFile();
   };
+
   return host.searchPath.map((folder) => join(folder, name)).find((path) => tryOr(() => isProgram(path), false));
+}
+
+/** True if all programs have `version`, or if no version is requested. */
+export function haveVersion(programs: Programs, version: string | undefined): boolean {
+  return version === undefined || programs.every((program) => program.version === version);
 }
 
 /** True when `version` is `minimum` or later. Only leading numbers count: `3.6.0-rc.1` is at least `3.6`. */
@@ -169,6 +177,7 @@ export function isAtLeast(version: string, minimum: string): boolean {
     const part = versionParts[index] ?? 0;
     if (part !== minimumPart) return part > minimumPart;
   }
+
   return true;
 }
 

@@ -26,6 +26,7 @@ async function resolve(machine: FakeMachine, signal?: AbortSignal) {
     machine,
     ...(signal === undefined ? {} : { signal }),
   });
+
   return { programs, progress };
 }
 
@@ -38,8 +39,8 @@ function kept(machine: FakeMachine): readonly string[] {
   return existsSync(machine.cacheDir) ? readdirSync(machine.cacheDir).filter((name) => name !== "stamps") : [];
 }
 
-describe("the order", () => {
-  test("a new enough Go wins over PATH: only it gives the pinned version", async () => {
+describe("source order", () => {
+  test("prefers a Go build to PATH", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
     machine.addEtcd("3.5.21");
@@ -49,7 +50,7 @@ describe("the order", () => {
     expect(progress.join("\n")).toContain(`building etcd, etcdctl, etcdutl ${PINNED_VERSION}`);
   });
 
-  test("without Go, PATH, with the version that the programs say", async () => {
+  test("falls back to PATH without Go", async () => {
     using machine = fakeMachine();
     machine.addEtcd("3.5.21");
     const { programs } = await resolve(machine);
@@ -57,7 +58,7 @@ describe("the order", () => {
     expect(programs.every(({ sha256 }) => /^[0-9a-f]{64}$/.test(sha256))).toBe(true);
   });
 
-  test("with a Go that is too old, PATH", async () => {
+  test("falls back to PATH if Go is too old", async () => {
     using machine = fakeMachine();
     machine.addGo("1.24.9");
     machine.addEtcd("3.5.21");
@@ -66,7 +67,7 @@ describe("the order", () => {
     expect(machine.count("go build")).toBe(0);
   });
 
-  test("when the build fails, PATH, and the reason is told", async () => {
+  test("falls back to PATH and reports why if the build fails", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
     machine.addProgram("go", "echo 'no route to the modules' >&2; exit 1");
@@ -77,39 +78,42 @@ describe("the order", () => {
     expect(kept(machine)).toEqual([]);
   });
 
-  test("a PATH that is too old, or lacks one of the three, is not taken in part", async () => {
+  test("takes nothing from PATH if a program is too old or missing", async () => {
     using machine = fakeMachine();
     machine.addEtcd("3.4.30");
     await expect(resolve(machine)).rejects.toThrow("is 3.4.30; 3.5 is needed");
+
     machine.addEtcd("3.6.1");
     rmSync(join(machine.searchPath[0] ?? "", "etcdutl"));
     await expect(resolve(machine)).rejects.toThrow("no etcdutl on PATH");
   });
 });
 
-describe("nothing anywhere", () => {
-  test("the error names what is needed and every place's remedy", async () => {
+describe("unavailable programs", () => {
+  test("names the programs and each source's remedy", async () => {
     using machine = fakeMachine();
     const error = await resolve(machine).then(
       () => undefined,
       (thrown: unknown) => thrown,
     );
+
     expect(error).toBeInstanceOf(DrillError);
     expect(error).toMatchObject({ code: "environment" });
+
     const message = String(error);
     for (const part of ["etcd, etcdctl, etcdutl", "install Go 1.25", "3.5 or later on PATH", "Debian"]) {
       expect(message).toContain(part);
     }
   });
 
-  test("an unknown program is refused with the nearest name", async () => {
+  test("rejects an unknown program, and suggests the nearest name", async () => {
     using machine = fakeMachine();
     await expect(resolvePrograms(["kubctl"], { progress() {}, machine })).rejects.toThrow("Did you mean kubectl?");
   });
 });
 
 describe("the cache", () => {
-  test("a second start builds nothing and asks no program", async () => {
+  test("builds and runs nothing on a second start", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
     const first = await resolve(machine);
@@ -121,17 +125,18 @@ describe("the cache", () => {
     expect(second.programs.every(({ path }) => existsSync(path))).toBe(true);
   });
 
-  test("a program on PATH is asked once, and again when its file has changed", async () => {
+  test("reads the version of a program on PATH again only if its file changes", async () => {
     using machine = fakeMachine();
     machine.addEtcd("3.5.21");
     await resolve(machine);
     await resolve(machine);
     expect(machine.count("etcd asked")).toBe(1);
+
     machine.addEtcd("3.5.22-later");
     expect(sources((await resolve(machine)).programs)).toEqual(["path 3.5.22-later"]);
   });
 
-  test("other bytes in a kept program are never taken for the pinned build", async () => {
+  test("distrusts a cached program whose content has changed", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
     const first = await resolve(machine);
@@ -144,7 +149,7 @@ describe("the cache", () => {
     expect(machine.count("go build")).toBe(2);
   });
 
-  test("the same bytes with another time, as a restored cache has them, are believed without a build", async () => {
+  test("reuses a cached program if only its mtime has changed", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
     const first = await resolve(machine);
@@ -156,7 +161,7 @@ describe("the cache", () => {
   test.each([
     ["go.sum", "etcd/go.sum", "other sums\n"],
     ["go.mod", "etcd/go.mod", `require go.etcd.io/etcd/server/v3 v${PINNED_VERSION} // again\n`],
-  ])("a change of %s builds anew", async (_name, file, text) => {
+  ])("rebuilds after a change of %s", async (_name, file, text) => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
     await resolve(machine);
@@ -166,30 +171,32 @@ describe("the cache", () => {
         ? `module x\nrequire (\n\tgo.etcd.io/etcd/server/v3 v${PINNED_VERSION}\n)\n// ${text}`
         : text,
     );
+
     await resolve(machine);
     expect(machine.count("go build")).toBe(2);
     expect(kept(machine)).toHaveLength(2);
   });
 
-  test("another Go builds anew; without any Go the kept build is still good", async () => {
+  test("rebuilds with another Go version, and reuses the build without Go", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
     await resolve(machine);
     machine.addGo("1.26.9");
     await resolve(machine);
     expect(machine.count("go build")).toBe(2);
+
     rmSync(join(machine.searchPath[0] ?? "", "go"));
     expect(sources((await resolve(machine)).programs)).toEqual([`cache ${PINNED_VERSION}`]);
   });
 
-  test("a build that gives another version than the pinned one is refused and not kept", async () => {
+  test("discards a build that reports another version than the pinned one", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8", "3.6.13");
     await expect(resolve(machine)).rejects.toMatchObject({ code: "harness" });
     expect(kept(machine)).toEqual([]);
   });
 
-  test("an aborted build leaves nothing", async () => {
+  test("leaves nothing behind if a build is aborted", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
     const started = join(machine.cacheDir, "..", "started");
@@ -197,12 +204,13 @@ describe("the cache", () => {
     const abort = new AbortController();
     const resolving = resolve(machine, abort.signal);
     await expect.poll(() => existsSync(started), { timeout: 30_000 }).toBe(true);
+
     abort.abort();
     await expect(resolving).rejects.toMatchObject({ code: "interrupted" });
     expect(kept(machine)).toEqual([]);
   });
 
-  test("many starts at once get the same programs and leave one folder", async () => {
+  test("gives concurrent starts the same programs in one folder", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
     const all = await Promise.all(Array.from({ length: 6 }, () => resolve(machine)));
@@ -211,7 +219,7 @@ describe("the cache", () => {
     expect(kept(machine)).toHaveLength(1);
   });
 
-  test("a cache that cannot be written is said to be that", async () => {
+  test("reports a cache that is not writable", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
     writeFileSync(machine.cacheDir, "a file where the folder should be");
@@ -249,7 +257,7 @@ describe("sudo", () => {
 });
 
 describe("inspectTools", () => {
-  test("shows every place in the order of asking, and makes nothing", async () => {
+  test("lists the sources in order, and builds nothing", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
     machine.addEtcd("3.5.21");
@@ -266,11 +274,12 @@ describe("inspectTools", () => {
     expect(kept(machine)).toEqual([]);
   });
 
-  test("says missing when no place has them, and ready with the versions when one has", async () => {
+  test("reports missing without a source, and ready with one", async () => {
     using machine = fakeMachine();
     // A first request that gets no answer rules out the official release.
     await expect(resolve(machine)).rejects.toThrow("no source has them all");
     expect((await inspectTools(machine))[0]).toMatchObject({ state: "missing", resolved: [] });
+
     machine.addEtcd("3.5.21");
     const [report] = await inspectTools(machine);
     expect(report?.state).toBe("ready");

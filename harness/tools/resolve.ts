@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import { badInput, DrillError, fileHash, messageOf, PROGRAM, unique, unknownName } from "../core/index.ts";
 import { PROGRAM_GROUPS } from "./families.ts";
 import {
+  haveVersion,
   isAtLeast,
   nextMinor,
   localHost,
@@ -14,8 +15,9 @@ import {
   type ToolHost,
 } from "./program.ts";
 import { knownVersions } from "./source-go.ts";
+import { copyProgramsFromImage } from "./source-image.ts";
 import { ChecksumError, lookUpRelease } from "./source-release.ts";
-import { cachedPinnedPrograms, copyProgramsFromImage, SOURCES } from "./sources.ts";
+import { cachedPinnedPrograms, SOURCES } from "./sources.ts";
 
 export interface ResolveOptions extends ObtainOptions {
   /** The host on which to look for programs. Default: this one. */
@@ -37,30 +39,39 @@ export interface ResolveOptions extends ObtainOptions {
  */
 export async function resolvePrograms(names: readonly string[], options: ResolveOptions): Promise<Programs> {
   const { machine = localHost(), versions = {} } = options;
-  const ownPrograms = Object.entries(options.own ?? {}).filter(
-    ([name, source]) => !("image" in source && PROGRAM_GROUPS.some((group) => group.name === name)),
-  );
+  const ownPrograms = Object.entries(options.own ?? {}).filter(([name, source]) => !isImageOfGroup(name, source));
   const builtInNames = names.filter((name) => ownPrograms.every(([ownName]) => ownName !== name));
   const unversionedNames = builtInNames.filter((name) => !name.includes("@"));
   validateVersions(versions, unversionedNames);
+
   const programsByName = new Map<string, ResolvedProgram>();
   for (const name of builtInNames) {
     if (programsByName.has(name)) continue;
+
     const [baseName = name, tag] = name.split("@");
     const group = programGroupOf(baseName);
     if (tag === undefined) {
       for (const program of await resolveGroup(group, machine, options)) programsByName.set(program.name, program);
       continue;
     }
+
     const baseProgram = programsByName.get(baseName);
-    const version =
-      tag === "next" && baseProgram !== undefined ? await findNextMinorRelease(baseProgram, machine, options) : tag;
-    if (version === undefined || version === "next") continue;
-    for (const program of await resolveGroup(group, machine, { ...options, versions: { [group.name]: version } }))
+    const version = tag === "next" ? await findNextMinorRelease(baseProgram, machine, options) : tag;
+    if (version === undefined) continue;
+
+    const programs = await resolveGroup(group, machine, { ...options, versions: { [group.name]: version } });
+    for (const program of programs) {
       programsByName.set(`${program.name}@${tag}`, { ...program, name: `${program.name}-${tag}` });
+    }
   }
+
   for (const [name, source] of ownPrograms) programsByName.set(name, await resolveOwn(name, source, machine, options));
   return unique(names).flatMap((name) => programsByName.get(name) ?? []);
+}
+
+/** Such an image gives all programs of a built-in group, so `resolveGroup` handles it. */
+function isImageOfGroup(name: string, source: OwnProgram): boolean {
+  return "image" in source && PROGRAM_GROUPS.some((group) => group.name === name);
 }
 
 /** Provides a platform's own program. It is not asked for its version, so its origin stands for that. */
@@ -75,17 +86,20 @@ async function resolveOwn(
     const sha256 = await fileHash(path);
     return { name, version: sha256.slice(0, 12), source: "file", sha256, path, libraries: [] };
   }
+
   const minimum = { version: "0", reason: "" };
   const group = { name, programs: [{ name, versionArguments: [] }], minimum, sources: [], isOptional: true };
-  if ("image" in source)
-    return (
-      await copyProgramsFromImage(group, source.image, host, { ...options, version: source.image })
-    )[0] as ResolvedProgram;
+  if ("image" in source) {
+    const [program] = await copyProgramsFromImage(group, source.image, host, { ...options, version: source.image });
+    return program as ResolvedProgram;
+  }
+
   const { sha256, url } = source;
   const release = { url: () => url, checksumsUrl: () => url, sha256: { [sha256]: { amd64: sha256, arm64: sha256 } } };
   // The address may answer even if the official ones do not.
   const lookup = await lookUpRelease({ ...group, release }, host, sha256, { isOfficial: false });
   if (lookup.kind === "absent") throw new DrillError("environment", "programs", `${name}: ${lookup.reason}`);
+
   const [program] = lookup.kind === "ready" ? lookup.programs : await lookup.obtain(options);
   return { ...(program as ResolvedProgram), version: sha256.slice(0, 12) };
 }
@@ -95,24 +109,29 @@ export async function installedPrograms(name: string, version?: string): Promise
   const group = programGroupOf(name);
   for (const source of group.sources) {
     const lookup = await SOURCES[source].lookUp(group, localHost(), version);
-    if (lookup.kind === "ready" && lookup.programs.every((program) => program.version === (version ?? program.version)))
+    if (lookup.kind === "ready" && haveVersion(lookup.programs, version)) {
       return lookup.programs;
+    }
   }
+
   return [];
 }
 
 /** Returns the latest known release of the next minor version. Without `buildNext`, only cached releases count. */
 async function findNextMinorRelease(
-  baseProgram: ResolvedProgram,
+  baseProgram: ResolvedProgram | undefined,
   machine: ToolHost,
   { buildNext = false, progress }: ResolveOptions,
-) {
+): Promise<string | undefined> {
+  if (baseProgram === undefined) return undefined;
+
   const group = programGroupOf(baseProgram.name);
   const nextMinorVersion = nextMinor(baseProgram.version);
   for (const { version } of knownVersions(group, machine).toReversed()) {
     if (!version.startsWith(`${nextMinorVersion}.`)) continue;
     if (buildNext || (await cachedPinnedPrograms(group, machine, version)) !== undefined) return version;
   }
+
   if (buildNext) progress(`No version of ${group.name} ${nextMinorVersion} is known here.`);
   return undefined;
 }
@@ -123,6 +142,7 @@ function programGroupOf(name: string): ProgramGroup {
     const names = PROGRAM_GROUPS.flatMap(({ programs }) => programs.map((program) => program.name));
     throw badInput(unknownName("program", name, names));
   }
+
   return group;
 }
 
@@ -132,12 +152,11 @@ function validateVersions(versions: Readonly<Record<string, string>>, names: rea
   for (const [name, version] of Object.entries(versions)) {
     const group = usedGroups.find((candidate) => candidate.name === name);
     if (group === undefined) {
-      const groupDescriptions = usedGroups.map(
-        (entry) => `${entry.name} (${entry.programs.map((program) => program.name).join(", ")})`,
-      );
-      const message = `The drill does not use ${name}, so it cannot run with ${name} ${version}. It uses ${groupDescriptions.join(", ") || "no program"}.`;
+      const used = usedGroups.map((usedGroup) => `${usedGroup.name} (${programNamesOf(usedGroup)})`).join(", ");
+      const message = `The drill does not use ${name}, so it cannot run with ${name} ${version}. It uses ${used || "no program"}.`;
       throw new DrillError("usage", "programs", message);
     }
+
     const { minimum } = group;
     if (!isAtLeast(version, minimum.version)) {
       const message = `${name} ${version} cannot be drilled: ${minimum.version} is needed, because ${minimum.reason}.`;
@@ -166,6 +185,7 @@ export async function resolveGroup(group: ProgramGroup, machine: ToolHost, optio
 
     const result = await trySource(source, group, machine, options);
     if ("programs" in result) return result.programs;
+
     failures.push(`  ${SOURCES[source].title}: ${result.reason}`);
   }
 
@@ -176,6 +196,7 @@ export async function resolveGroup(group: ProgramGroup, machine: ToolHost, optio
     cause,
     `Any one of these remedies is enough; \`${PROGRAM} doctor\` checks again.`,
   ];
+
   throw new DrillError("environment", "programs", lines.join("\n"), { cause });
 }
 

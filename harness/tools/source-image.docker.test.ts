@@ -10,12 +10,14 @@ import { dockerCommand, findEngine } from "./docker.ts";
 import { localHost } from "./program.ts";
 import { resolvePrograms } from "./resolve.ts";
 
-test("etcd is taken out of the user's image", async (context) => {
+test("copies etcd out of the user's image", async (context) => {
   const engine = await findEngine();
   if (!("version" in engine)) return context.skip(engine.reason);
+
   const { etcd = "", etcdctl = "", etcdutl = "" } = await programsOrSkip(context, "etcd", "etcdctl", "etcdutl");
   using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-image-"));
-  const [archive, image] = [join(folder.path, "image.tar"), `drillbook/test:${randomUUID()}`];
+  const archive = join(folder.path, "image.tar");
+  const image = `drillbook/test:${randomUUID()}`;
   await execa("tar", ["-cf", archive, "--transform=s|.*/|usr/bin/|", etcd, etcdctl, etcdutl]);
   await dockerCommand(engine, ["import", archive, image]);
   context.onTestFinished(async () => void (await dockerCommand(engine, ["rmi", image])));

@@ -1,11 +1,11 @@
 /** Downloads of official releases, from a local server that stands in as their mirror. */
-import { execFileSync } from "node:child_process";
 import { hash } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
+import { execaSync } from "execa";
 import { describe, expect, test as baseTest } from "vitest";
 import { fakeMachine, PINNED_VERSION, type FakeMachine } from "../../fixtures/tools/fake-machine.ts";
 import { PROGRAM_GROUPS } from "./families.ts";
@@ -34,7 +34,9 @@ interface Mirror {
 const test = baseTest.extend<{ readonly mirror: Mirror }>({
   mirror: async ({ skip }, use) => {
     skip(process.platform !== "linux", "releases are downloaded only on Linux");
-    const [answers, requests, lines] = [new Map<string, Answer>(), [] as string[], [] as string[]];
+    const answers = new Map<string, Answer>();
+    const requests: string[] = [];
+    const lines: string[] = [];
     const prefix = `/${crypto.randomUUID()}`;
     const server = createServer(({ url = "" }, response) => {
       requests.push(url.replace(prefix, ""));
@@ -42,6 +44,7 @@ const test = baseTest.extend<{ readonly mirror: Mirror }>({
       if (typeof answer === "function") answer(response);
       else response.writeHead(answer === undefined ? 404 : 200).end(answer);
     });
+
     await once(server.listen(0, "127.0.0.1"), "listening");
     using machine = fakeMachine(`http://127.0.0.1:${(server.address() as AddressInfo).port}${prefix}`);
     const archive = etcdArchive(machine, VERSION);
@@ -50,26 +53,33 @@ const test = baseTest.extend<{ readonly mirror: Mirror }>({
       CHECKSUMS,
       `${"0".repeat(64)}  etcd-v${VERSION}-darwin.zip\n${hash("sha256", archive)}  ${archiveOf(VERSION)}\n`,
     );
+
     const resolve: Mirror["resolve"] = async (name = `etcd@${VERSION}`, options = {}) => {
       const [program] = await resolvePrograms([name], { machine, progress: (line) => lines.push(line), ...options });
       return `${program?.source} ${program?.version}`;
     };
+
     await use({ machine, answers, requests, lines, resolve });
     server.close().closeAllConnections();
   },
 });
 
 function etcdArchive({ cacheDir }: FakeMachine, version: string): Buffer {
-  const [parent, name] = [join(cacheDir, ".."), `etcd-v${version}-linux-${ARCH}`];
+  const parent = join(cacheDir, "..");
+  const name = `etcd-v${version}-linux-${ARCH}`;
   mkdirSync(join(parent, name));
-  for (const [program, label] of Object.entries({ etcd: "Version", etcdctl: "version", etcdutl: "version" }))
+  for (const [program, label] of Object.entries({ etcd: "Version", etcdctl: "version", etcdutl: "version" })) {
     writeFileSync(join(parent, name, program), `#!/bin/sh\necho "${program} ${label}: ${version}"`);
-  return execFileSync("tar", ["-cz", "-C", parent, name]);
+  }
+
+  return Buffer.from(
+    execaSync("tar", ["-cz", "-C", parent, name], { encoding: "buffer", stripFinalNewline: false }).stdout,
+  );
 }
 
 const cached = ({ cacheDir }: FakeMachine): string[] => (existsSync(cacheDir) ? readdirSync(cacheDir) : []);
 
-test("the release is preferred to a build, and downloaded once", async ({ mirror }) => {
+test("prefers the release to a build, and downloads it once", async ({ mirror }) => {
   mirror.machine.addGo("1.26.8", VERSION);
   expect([await mirror.resolve(), await mirror.resolve()]).toEqual([`release ${VERSION}`, `release ${VERSION}`]);
   expect(mirror.requests).toEqual([CHECKSUMS, ARCHIVE]);
@@ -82,32 +92,31 @@ test("the release is preferred to a build, and downloaded once", async ({ mirror
   ]);
 });
 
-test("a redirect is followed", async ({ mirror }) => {
+test("follows a redirect", async ({ mirror }) => {
   mirror.answers.set("/asset", mirror.answers.get(ARCHIVE) ?? "");
   mirror.answers.set(ARCHIVE, (response) => response.writeHead(302, { location: "/asset" }).end());
   expect(await mirror.resolve()).toBe(`release ${VERSION}`);
 });
 
-test("a program that is no archive is checked against a file with only its digest", async ({ mirror }) => {
-  const [path, script] = [
-    `/dl.k8s.io/release/v1.35.0/bin/linux/${ARCH}/kubectl`,
-    "#!/bin/sh\necho Client Version: v1.35.0",
-  ];
+test("verifies a plain binary against a file with only its digest", async ({ mirror }) => {
+  const path = `/dl.k8s.io/release/v1.35.0/bin/linux/${ARCH}/kubectl`;
+  const script = "#!/bin/sh\necho Client Version: v1.35.0";
   mirror.answers.set(path, script).set(`${path}.sha256`, hash("sha256", script));
   expect(await mirror.resolve("kubectl@1.35.0")).toBe("release 1.35.0");
 });
 
-describe("a wrong checksum stops with an error, although Go could build etcd", () => {
-  test("if the published one differs", async ({ mirror }) => {
+describe("wrong checksums", () => {
+  test("fails instead of building if the published digest differs", async ({ mirror }) => {
     mirror.machine.addGo("1.26.8", VERSION);
     mirror.answers.set(ARCHIVE, "something else");
     await expect(mirror.resolve()).rejects.toThrow(`has the sha256 ${hash("sha256", "something else")}, not`);
     expect(cached(mirror.machine)).toEqual([]);
   });
 
-  test("if the pinned one differs, even where the published one agrees", async ({ mirror }) => {
+  test("fails if the pinned digest differs, although the published one matches", async ({ mirror }) => {
     mirror.machine.addGo("1.26.8");
-    const [archive, name] = [etcdArchive(mirror.machine, PINNED_VERSION), archiveOf(PINNED_VERSION)];
+    const archive = etcdArchive(mirror.machine, PINNED_VERSION);
+    const name = archiveOf(PINNED_VERSION);
     mirror.answers.set(`${releaseOf(PINNED_VERSION)}/${name}`, archive);
     mirror.answers.set(`${releaseOf(PINNED_VERSION)}/SHA256SUMS`, `${hash("sha256", archive)}  ${name}\n`);
     await expect(mirror.resolve("etcd")).rejects.toThrow(/has the sha256 \w+, not/);
@@ -123,25 +132,26 @@ test.for<readonly [string, string, Answer, string]>([
   ["a connection that breaks", ARCHIVE, cutOff, "cannot download"],
   ["a login page in place of the checksums", CHECKSUMS, "<html>Sign in</html>", "lists no etcd-"],
   ["endless redirects", ARCHIVE, (response) => response.writeHead(302, { location: ARCHIVE }).end(), "redirects"],
-])("after %s, etcd is built, and nothing of the download stays", async ([, path, answer, reason], { mirror }) => {
+])("discards the download and builds etcd after %s", async ([, path, answer, reason], { mirror }) => {
   mirror.machine.addGo("1.26.8", VERSION);
   mirror.answers.set(path, answer);
   expect(await mirror.resolve()).toBe(`cache ${VERSION}`);
   expect(mirror.lines[1]).toContain(reason);
   expect(cached(mirror.machine)).toEqual([expect.stringMatching(/-go1\.26\.8$/)]);
+
   const { length } = mirror.requests;
   await mirror.resolve();
   expect(mirror.requests).toHaveLength(length);
 });
 
-test("a network that does not answer is waited for once, not once for each program", async ({ mirror }) => {
+test("waits only once for a network that does not answer", async ({ mirror }) => {
   mirror.answers.set(CHECKSUMS, () => {});
   await expect(mirror.resolve()).rejects.toThrow("no answer");
   await expect(mirror.resolve("kind")).rejects.toThrow("DRILLBOOK_DOWNLOAD_MIRROR");
   expect(mirror.requests).toEqual([CHECKSUMS]);
 });
 
-test("Ctrl-C ends a download, which shows one status line, and leaves nothing", async ({ mirror }) => {
+test("shows a download's status, and leaves nothing behind on Ctrl-C", async ({ mirror }) => {
   mirror.answers.set(ARCHIVE, (response) => response.writeHead(200, { "content-length": 5e6 }).write("the start"));
   const interrupt = new AbortController();
   const status = (line: string): void => interrupt.abort(line);
@@ -152,7 +162,7 @@ test("Ctrl-C ends a download, which shows one status line, and leaves nothing", 
 });
 
 baseTest.for(PROGRAM_GROUPS.filter(({ release }) => release?.sha256))(
-  "the default version of $name has a pinned digest",
+  "pins a digest for the default version of $name",
   (group) => {
     expect(group.release?.sha256?.[readPins(group, localHost()).version]?.amd64).toMatch(/^[0-9a-f]{64}$/);
   },

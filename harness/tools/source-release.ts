@@ -43,13 +43,18 @@ export async function lookUpRelease(
   const entry = { group, machine: host, source: "release", name, version } as const;
   const programs = await readCachedPrograms(entry);
   if (programs !== undefined) return { kind: "ready", programs };
+
   const { release } = group;
   const arch = ARCH_BY_NODE_ARCH[process.arch];
-  if (release === undefined || arch === undefined || process.platform !== "linux")
+  if (release === undefined || arch === undefined || process.platform !== "linux") {
     return { kind: "absent", reason: "there is none for this platform", remedy: "use Linux on x86-64 or arm64" };
+  }
+
   const offlineReason = offlineReasons.get(mirrorOf(host));
-  if (isOfficial && offlineReason !== undefined)
+  if (isOfficial && offlineReason !== undefined) {
     return { kind: "absent", reason: offlineReason, remedy: `connect to the internet, or set ${MIRROR_VARIABLE}` };
+  }
+
   return lookupToObtain(entry, `download ${group.name} ${version}`, async (folder, options) => {
     options.progress(`downloading ${group.name} ${version.slice(0, 16)}`);
 

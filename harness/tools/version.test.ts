@@ -11,6 +11,6 @@ test.each([
   ["v4.0", "3.5", true],
   ["3.6.0-rc.1", "3.6", true],
   ["devel", "1.25", false],
-])("%s is at least %s: %s", (version, minimum, expected) => {
+])("compares %s with the minimum %s: %s", (version, minimum, expected) => {
   expect(isAtLeast(version, minimum)).toBe(expected);
 });

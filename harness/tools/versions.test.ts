@@ -13,13 +13,14 @@ const resolve = (machine: FakeMachine, versions: Readonly<Record<string, string>
 const said = async (resolving: ReturnType<typeof resolve>) =>
   (await resolving).map(({ name, version, source }) => `${name} ${version} ${source}`);
 
-describe("a version that is asked for", () => {
-  test("is built from its pins, once, beside the other ones", async () => {
+describe("requested versions", () => {
+  test("builds a pinned version once, beside the other versions", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
     await resolve(machine, {});
     machine.addGo("1.26.8", "3.5.21");
     expect(await said(resolve(machine, { etcd: "3.5.21" }))).toEqual(NAMES.map((name) => `${name} 3.5.21 cache`));
+
     await resolve(machine, { etcd: "3.5.21" });
     expect(machine.count("go build")).toBe(2);
     expect(machine.count("go list")).toBe(0);
@@ -29,18 +30,20 @@ describe("a version that is asked for", () => {
     expect(machine.count("go build")).toBe(2);
   });
 
-  test("is built without pins when its modules are published, and what Go required stays beside it", async () => {
+  test("builds an unpinned version if it is published, and keeps its go.mod", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8", "3.5.0");
     const [etcd] = await resolve(machine, { etcd: "3.5.0" });
     expect(etcd?.version).toBe("3.5.0");
     expect(machine.count("go list")).toBe(1);
+
     const manifest = readFileSync(join(dirname(etcd?.path ?? ""), "go.mod"), "utf8");
-    for (const part of ["server", "etcdctl", "etcdutl"])
+    for (const part of ["server", "etcdctl", "etcdutl"]) {
       expect(manifest).toContain(`go.etcd.io/etcd/${part}/v3 v3.5.0`);
+    }
   });
 
-  test("of one program is put beside the drill's own, under a name that says so", async () => {
+  test("adds a second version under a versioned name", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
     await resolve(machine, {});
@@ -53,7 +56,7 @@ describe("a version that is asked for", () => {
     expect(new Set(programs.map(({ path }) => path)).size).toBe(4);
   });
 
-  test("that is not published is refused with those that are", async () => {
+  test("rejects an unpublished version, and lists the published ones", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
     const refused = resolve(machine, { etcd: "3.5.99" });
@@ -62,14 +65,14 @@ describe("a version that is asked for", () => {
     expect(machine.count("go build")).toBe(0);
   });
 
-  test("that is too old is refused with the reason, and nobody is asked", async () => {
+  test("rejects a version below the minimum before any lookup", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
     await expect(resolve(machine, { etcd: "3.4.30" })).rejects.toThrow(/3\.5 is needed, because etcdutl/);
     expect(machine.count("go list")).toBe(0);
   });
 
-  test("of a program that the drill does not use is refused with those that it does", async () => {
+  test("rejects a version of a program that the drill does not use", async () => {
     using machine = fakeMachine();
     await expect(resolve(machine, { k6: "1.8.1" })).rejects.toMatchObject({
       code: "usage",
@@ -78,14 +81,14 @@ describe("a version that is asked for", () => {
     await expect(resolve(machine, { etcdctl: "3.5.21" })).rejects.toMatchObject({ code: "usage" });
   });
 
-  test("is taken from PATH where only that has it, and never another one", async () => {
+  test("uses PATH only if it has exactly that version", async () => {
     using machine = fakeMachine();
     machine.addEtcd("3.5.21");
     expect(await said(resolve(machine, { etcd: "3.5.21" }))).toEqual(NAMES.map((name) => `${name} 3.5.21 path`));
     await expect(resolve(machine, { etcd: "3.5.16" })).rejects.toThrow("etcd is 3.5.21 there");
   });
 
-  test("whose build gives another version is refused and not kept", async () => {
+  test("discards a build that reports another version", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8", PINNED_VERSION);
     await expect(resolve(machine, { etcd: "3.5.21" })).rejects.toMatchObject({ code: "harness" });
@@ -99,17 +102,18 @@ describe("the next minor version", () => {
       ({ name, version }) => (NAMES.includes(name) ? [] : `${name} ${version}`),
     );
 
-  test("is taken where it is built already, and left out where it is not", async () => {
+  test("is used only if it is already built", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8", "3.5.21");
     expect(await withNext(machine, false)).toEqual([]);
     expect(machine.count("go build")).toBe(1);
+
     machine.addGo("1.26.8");
     await resolve(machine, {});
     expect(await withNext(machine, false)).toEqual([`etcd-next ${PINNED_VERSION}`]);
   });
 
-  test("is built from its pins when that is asked for; of one that nobody knows there is none", async () => {
+  test("is built with buildNext, and left out if no such version is known", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8", "3.5.21");
     await resolve(machine, { etcd: "3.5.21" });
@@ -120,7 +124,7 @@ describe("the next minor version", () => {
   });
 });
 
-test("doctor says which versions are built and which are pinned", async () => {
+test("lists the built and the pinned versions for doctor", async () => {
   using machine = fakeMachine();
   machine.addGo("1.26.8", "3.5.0");
   await resolve(machine, { etcd: "3.5.0" });

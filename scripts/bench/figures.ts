@@ -8,9 +8,16 @@ export function resultRow(label: string, values: readonly number[], unit: string
   const middle = median(values);
   const range = values.length > 1 ? ` (${format(Math.min(...values))} to ${format(Math.max(...values))})` : "";
   const limit = "atMost" in target ? `at most ${format(target.atMost)}` : `at least ${format(target.atLeast)}`;
-  const isMet = "atMost" in target ? middle <= target.atMost : middle >= target.atLeast;
-  const verdict = Number.isNaN(middle) ? "not known" : isMet ? "met" : "**not met**";
-  return `| ${label} | ${format(middle)} ${unit}${range}${note && `; ${note}`} | ${limit} ${unit} | ${verdict} |`;
+
+  const measured = `${format(middle)} ${unit}${range}${note && `; ${note}`}`;
+  return `| ${label} | ${measured} | ${limit} ${unit} | ${verdictOf(middle, target)} |`;
+}
+
+function verdictOf(value: number, target: Target): string {
+  if (Number.isNaN(value)) return "not known";
+
+  const isMet = "atMost" in target ? value <= target.atMost : value >= target.atLeast;
+  return isMet ? "met" : "**not met**";
 }
 
 /** Measures and prints each round. Returns the values of all rounds by name. */
@@ -22,8 +29,12 @@ export async function measureRounds<Name extends string>(
   for (let round = 1; round <= rounds; round++) {
     const values = await measure(round);
     console.log(`round ${round}: ${JSON.stringify(values)}`);
-    for (const [name, value] of Object.entries<number>(values)) (valuesByName[name] ??= []).push(value);
+    for (const [name, value] of Object.entries<number>(values)) {
+      valuesByName[name] ??= [];
+      valuesByName[name].push(value);
+    }
   }
+
   return valuesByName;
 }
 

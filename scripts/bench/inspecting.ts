@@ -22,6 +22,7 @@ export async function benchInspect(folder: string, rounds: number): Promise<read
     const { durationMs, stderr } = await execaNode(cli, ["inspect", file], { nodeOptions: ["--import", PRINT_PEAK] });
     return { seconds: durationMs / 1000, ratio: durationMs / sha256sum.durationMs, peakMb: Number(stderr) * 1.024e-3 };
   });
+
   const label = `inspecting ${(statSync(file).size / 1e9).toFixed(2)} GB with ${KEYS.toLocaleString("en")} keys / sha256sum`;
   return [
     resultRow(label, measured.ratio, "times", { atMost: 2 }, `${median(measured.seconds).toFixed(1)} s`),
@@ -37,8 +38,10 @@ async function writeSnapshot(folder: string): Promise<string> {
     "--unsafe-no-fsync",
     "--election-timeout=1000",
   );
+
   await etcd.isUp;
   const value = randomBytes(VALUE_BYTES).toString("base64");
+
   for (let first = 0; first < KEYS; first += KEYS_PER_REQUEST) {
     const success = Array.from({ length: Math.min(KEYS_PER_REQUEST, KEYS - first) }, (_, index) => ({
       requestPut: { key: btoa(`/registry/pods/production/checkout-7d9c5b6f4-${first + index}`), value },
@@ -47,6 +50,7 @@ async function writeSnapshot(folder: string): Promise<string> {
     const reply = await response.text();
     if (!response.ok) throw new Error(reply);
   }
+
   await etcd.ctl("snapshot", "save", join(folder, "snapshot.db"));
   return join(folder, "snapshot.db");
 }

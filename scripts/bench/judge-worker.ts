@@ -7,13 +7,16 @@ export type JudgeReport = typeof report;
 const startMs = performance.now();
 const ledger = await readLedger(process.argv[2] ?? "");
 const readMs = performance.now() - startMs;
+
 const result = judge(ledger);
 serializeResult(result);
 lostKeysText(ledger);
+
 const report = {
   readMs,
   judgeMs: performance.now() - startMs - readMs,
   peakBytes: process.resourceUsage().maxRSS * 1024,
   outcome: result.outcome,
 };
+
 process.stdout.write(`${JSON.stringify(report)}\n`);

@@ -12,9 +12,11 @@ export async function benchJudging(folder: string, rounds: number): Promise<read
   const smallFile = await writeLedger(folder, 100_000);
   const largeFile = await writeLedger(folder, 1_000_000);
   const measured = await measureRounds(rounds, async () => {
-    const [small, large] = [await judgeInWorker(smallFile), await judgeInWorker(largeFile)];
+    const small = await judgeInWorker(smallFile);
+    const large = await judgeInWorker(largeFile);
     return { ...large, smallSeconds: small.seconds, smallMb: small.peakMb, growth: large.seconds / small.seconds };
   });
+
   const readingTimeNote = `${median(measured.readSeconds).toFixed(1)} s of that for reading`;
   return [
     resultRow("judging 100,000 operations", measured.smallSeconds, "s", { atMost: 0.7 }),

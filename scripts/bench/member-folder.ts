@@ -9,7 +9,7 @@ import { etcdClient } from "../../harness/store/etcd/client.ts";
 import { etcdConfiguration, LAYOUT, type MemberAddress } from "../../harness/platforms/etcd/layout.ts";
 
 /** The flag that starts etcd with the configuration in a member's folder. */
-export const CONFIG_FILE_FLAG: string = `--config-file=${LAYOUT.configuration}`;
+export const CONFIG_FILE_FLAG: string = `--config-file=${withRelativePaths(LAYOUT.configuration)}`;
 
 /** A loopback subnet that drills do not use. */
 export const SUBNET_PREFIX = "127.0.77";
@@ -23,8 +23,10 @@ export async function createMemberFolders(folder: string, count: number): Promis
     const address = `${SUBNET_PREFIX}.${index + 1}`;
     return { name: `n${index + 1}`, address, clientUrl: `https://${address}:2379`, peerUrl: `https://${address}:2380` };
   });
+
   const authority = await makeAuthority("bench");
   const client = await authority.issue({ name: "client" });
+
   for (const member of nodes) {
     const { certificate, key } = await authority.issue({ name: member.name, addresses: [member.address, "127.0.0.1"] });
     const files = {
@@ -35,22 +37,26 @@ export async function createMemberFolders(folder: string, count: number): Promis
       [LAYOUT.clientCertificate]: client.certificate,
       [LAYOUT.clientKey]: client.key,
     };
+
     for (const [path, content] of Object.entries(files)) {
       await mkdir(join(folder, member.name, dirname(path)), { recursive: true });
       await writeFile(join(folder, member.name, path), content, { mode: 0o600 });
     }
   }
+
   return nodes;
 }
 
 /** Connects to member n1 with the etcd client that drills use for their writes. */
 export function connectToN1(folder: string): ReturnType<typeof etcdClient> {
-  const paths = [LAYOUT.authority, LAYOUT.clientCertificate, LAYOUT.clientKey];
-  const [ca, cert, key] = paths.map((path) => readFileSync(join(folder, "n1", path)));
-  return etcdClient(
-    openChannel({ clientUrl: N1_CLIENT_URL, credentials: createSecureContext({ ca, cert, key }) }),
-    5000,
-  );
+  const read = (path: string): Buffer => readFileSync(join(folder, "n1", path));
+  const credentials = createSecureContext({
+    ca: read(LAYOUT.authority),
+    cert: read(LAYOUT.clientCertificate),
+    key: read(LAYOUT.clientKey),
+  });
+
+  return etcdClient(openChannel({ clientUrl: N1_CLIENT_URL, credentials }), 5000);
 }
 
 /** Makes etcd's paths relative to a member's folder. */

@@ -10,5 +10,6 @@ export async function publishFigures(name: string, text: string): Promise<void> 
   const beginIndex = page.indexOf(beginMarker);
   const endIndex = page.indexOf(`<!-- ${name}:end -->`);
   if (beginIndex < 0 || endIndex < beginIndex) throw new Error(`${PAGE} has no markers for ${name}`);
+
   await writeFile(PAGE, `${page.slice(0, beginIndex + beginMarker.length)}\n\n${text}\n\n${page.slice(endIndex)}`);
 }

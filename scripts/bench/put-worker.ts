@@ -28,9 +28,11 @@ const {
   slices = 1,
   extraEntryCount = 0,
 } = JSON.parse(process.argv[2] ?? "") as PutOptions;
+
 using ledger = openLedger(join(folder, `ledger-${process.pid}.ndjson`), HEADER);
 const report = { putsPerSlice: Array.from({ length: slices }, () => 0), appended: 0, appendMs: 0, elapsedMs: 0 };
 const clients = Array.from({ length: connections }, () => connectToN1(folder));
+
 const startMs = performance.now();
 const nowMs = (): number => performance.now() - startMs;
 let nextId = 0;
@@ -43,13 +45,16 @@ async function sendPuts(connection: ReturnType<typeof connectToN1>, index: numbe
     const id = nextId++;
     const key = `drillbook/key/c${index}/${id}`;
     const value = `bench/${id}/`.padEnd(128, ".");
+
     const sentAtMs = nowMs();
     const { outcome, revision, reason } = await store.put(key, value);
     if (outcome !== "acknowledged") throw new Error(`a put was not acknowledged: ${reason}`);
+
     const atMs = nowMs();
     const sliceIndex = Math.min(slices - 1, Math.floor((atMs / durationMs) * slices));
     report.putsPerSlice[sliceIndex] = (report.putsPerSlice[sliceIndex] ?? 0) + 1;
     if (sliceIndex % 2 === 1) continue;
+
     const valueHash = hashValue(value);
     lastEntry = {
       ...commonFields,
@@ -63,6 +68,7 @@ async function sendPuts(connection: ReturnType<typeof connectToN1>, index: numbe
       revision,
       reason,
     };
+
     ledger.record(lastEntry);
   }
 }
@@ -70,7 +76,11 @@ async function sendPuts(connection: ReturnType<typeof connectToN1>, index: numbe
 async function appendBursts(): Promise<void> {
   while (report.appended < extraEntryCount && nowMs() < durationMs) {
     const fromMs = nowMs();
-    for (let entry = 0; entry < 1000 && lastEntry !== undefined; entry++, report.appended++) ledger.record(lastEntry);
+    for (let entry = 0; entry < 1000 && lastEntry !== undefined; entry++) {
+      ledger.record(lastEntry);
+      report.appended++;
+    }
+
     report.appendMs += nowMs() - fromMs;
     await setImmediate();
   }

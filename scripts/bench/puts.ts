@@ -20,10 +20,12 @@ export async function benchAppend(folder: string, rounds: number): Promise<reado
   const { cost: lostThroughputPercent, rate } = await measureRounds(rounds, async () => {
     const { appended, appendMs } = await runPutWorker({ folder, durationMs: 2000, extraEntryCount: 200_000 });
     const { putsPerSlice } = await runPutWorker({ folder, durationMs: 5000, slices: 20 });
+
     // The first two slices are the warm-up.
     const puts = (parity: number): number => sum(putsPerSlice.filter((_, slice) => slice > 1 && slice % 2 === parity));
     return { rate: appended / (appendMs / 1000), cost: 100 * (1 - puts(0) / puts(1)) };
   });
+
   return [
     resultRow("appending to the ledger while the workload runs", rate, "entries/s", { atLeast: 100_000 }),
     resultRow("throughput lost to recording, slice by slice in one run", lostThroughputPercent, "%", { atMost: 5 }),
@@ -45,11 +47,14 @@ export async function benchK6(folder: string, rounds: number): Promise<readonly 
     // Make k6 use HTTP/1.1, which is faster for it than HTTP/2 in this benchmark.
     GODEBUG: "http2client=0",
   };
+
   const { cpu: cpuRatio, rate } = await measureRounds(rounds, async () => {
     const workloadReport = await runPutWorker({ folder, durationMs: 5000 });
+
     const command = [k6?.path ?? "k6", "run", "--quiet", "--no-usage-report", K6_SCRIPT];
     const k6Report = await runTimed<{ acknowledged: number; others: number; elapsedMs: number }>(command, env);
     if (k6Report.others !== 0) throw new Error(`${k6Report.others} puts of k6 were not acknowledged`);
+
     const puts = sum(workloadReport.putsPerSlice);
     const putCountRatio = puts / k6Report.acknowledged;
     return {
@@ -58,6 +63,7 @@ export async function benchK6(folder: string, rounds: number): Promise<readonly 
       cpu: workloadReport.cpuMs / k6Report.cpuMs / putCountRatio,
     };
   });
+
   return [
     resultRow(`recorded puts a second / k6 ${k6?.version} (${CONNECTIONS} connections)`, rate, "times", { atLeast: 1 }),
     resultRow("CPU time per put / k6", cpuRatio, "times", { atMost: 1 }),
@@ -80,6 +86,7 @@ async function startEtcd(folder: string): Promise<AsyncDisposable> {
   const [program] = await resolvePrograms(["etcd"], { progress: console.log });
   await createMemberFolders(folder, 1);
   const etcd = execa(program?.path ?? "etcd", [CONFIG_FILE_FLAG], { cwd: join(folder, "n1"), reject: false });
+
   await using store = connectToN1(folder);
   const signal = AbortSignal.timeout(30_000);
   while ((await store.put("bench/ready", "")).outcome !== "acknowledged") await delay(50, null, { signal });

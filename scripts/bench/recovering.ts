@@ -22,24 +22,36 @@ export async function benchRecovery(outDir: string, rounds: number): Promise<rea
     drillRounds.push(withTimeBetweenSteps(await timeDrillSteps(outDir, round)));
     console.log(`round ${round}:`, { bare: bashRounds.at(-1), drill: drillRounds.at(-1) });
   }
-  let [drillMs, bareMs] = [0, 0];
+
+  let drillMs = 0;
+  let bareMs = 0;
+
   for (const step of Object.keys({ ...drillRounds[0], ...bashRounds[0] })) {
-    const drillAndBareTimes = [drillRounds, bashRounds].map((samples) =>
-      samples.flatMap((msByStep) => msByStep[step] ?? []),
-    );
-    const electionCutoffMs = Math.min(...drillAndBareTimes.flat()) + MIN_ELECTION_DELAY_MS;
-    const timesWithoutElection = drillAndBareTimes.map((samples) => samples.filter((ms) => ms < electionCutoffMs));
-    const timesWithElection = drillAndBareTimes.map((samples) => samples.filter((ms) => ms >= electionCutoffMs));
-    const smallerSampleSize = (sampleLists: number[][]): number => Math.min(...sampleLists.map(({ length }) => length));
-    const [drillTimes = [], bareTimes = []] =
-      smallerSampleSize(timesWithElection) > smallerSampleSize(timesWithoutElection)
-        ? timesWithElection
-        : timesWithoutElection;
-    drillMs += median(drillTimes);
-    bareMs += median(bareTimes);
+    const timesOf = (samples: readonly StepTimes[]): number[] => samples.flatMap((msByStep) => msByStep[step] ?? []);
+    const { drill, bare } = comparableTimes({ drill: timesOf(drillRounds), bare: timesOf(bashRounds) });
+    drillMs += median(drill);
+    bareMs += median(bare);
   }
+
   const note = `${drillMs.toFixed(0)} ms / ${bareMs.toFixed(0)} ms`;
   return [resultRow("recovery in a drill / by a bash script", [drillMs / bareMs], "times", { atMost: 1.02 }, note)];
+}
+
+/** One step's durations in each round, in milliseconds. */
+interface Samples {
+  readonly drill: readonly number[];
+  readonly bare: readonly number[];
+}
+
+/** Keeps the rounds with an election or those without one, whichever leaves more to compare. */
+function comparableTimes({ drill, bare }: Samples): Samples {
+  const cutoffMs = Math.min(...drill, ...bare) + MIN_ELECTION_DELAY_MS;
+  const select = (keep: (ms: number) => boolean): Samples => ({ drill: drill.filter(keep), bare: bare.filter(keep) });
+  const withElection = select((ms) => ms >= cutoffMs);
+  const withoutElection = select((ms) => ms < cutoffMs);
+
+  const sizeOf = (samples: Samples): number => Math.min(samples.drill.length, samples.bare.length);
+  return sizeOf(withElection) > sizeOf(withoutElection) ? withElection : withoutElection;
 }
 
 /** Adds the time between the steps as an extra step named `gaps`. */
@@ -50,9 +62,13 @@ function withTimeBetweenSteps({ total = NaN, ...steps }: StepTimes): StepTimes {
 /** Runs the etcd-quorum-loss drill and returns the duration of each runbook step. Throws unless the drill passes. */
 async function timeDrillSteps(outDir: string, seed: number): Promise<StepTimes> {
   const args = ["harness/cli/drillbook.js", "run", "etcd-quorum-loss", `--seed=${seed}`, `--out=${outDir}`, "--json"];
-  const { runbook, timeline } = parseResult((await execa(process.execPath, args)).stdout);
+  const { stdout } = await execa(process.execPath, args);
+  const { runbook, timeline } = parseResult(stdout);
+
   const msByStep: StepTimes = { total: (timeline.runbookEndedAtMs ?? NaN) - (timeline.runbookStartedAtMs ?? NaN) };
-  for (const { line, startMs, endMs } of runbook?.steps ?? [])
+  for (const { line, startMs, endMs } of runbook?.steps ?? []) {
     msByStep[`line-${line}`] = (msByStep[`line-${line}`] ?? 0) + (endMs ?? NaN) - (startMs ?? NaN);
+  }
+
   return msByStep;
 }

@@ -2,24 +2,26 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { execa } from "execa";
-import { readLedger } from "../../harness/ledger/index.ts";
+import { entriesOf, readLedger, type Ledger } from "../../harness/ledger/index.ts";
 import { resultRow, measureRounds } from "./figures.ts";
 
-/** Times the startup of the etcd-quorum-loss drill `rounds` times, interrupting it once its cluster is healthy. */
+/** Times the startup of the etcd-quorum-loss drill `rounds` times, from its ledger. */
 export async function benchStartup(folder: string, rounds: number): Promise<readonly string[]> {
   const measured = await measureRounds(rounds, async (round) => {
     const outDir = join(folder, String(round));
-    const startedMs = performance.now();
     const args = ["harness/cli/drillbook.js", "run", "etcd-quorum-loss", "--out", outDir];
-    const drill = execa(process.execPath, args, { reject: false });
-    let firstPhaseMs = NaN;
-    for await (const line of drill) {
-      if (line.endsWith("Checking the runbook ...")) firstPhaseMs = performance.now() - startedMs;
-      if (line.endsWith("workload ...")) drill.kill("SIGINT");
-    }
+    // The wall clock is the only one that this process shares with the ledger.
+    const launchedAtMs = performance.timeOrigin + performance.now();
+    await execa(process.execPath, args, { reject: false });
+
     const [runName = ""] = readdirSync(outDir);
-    return { firstPhaseMs, serveMs: await timeToReadyMs(join(outDir, runName, "ledger.ndjson")) };
+    const ledger = await readLedger(join(outDir, runName, "ledger.ndjson"));
+    const [firstPhase] = entriesOf(ledger, "phase");
+    const firstPhaseAtMs = Date.parse(ledger.header.startedAt) + (firstPhase?.atMs ?? NaN);
+
+    return { firstPhaseMs: firstPhaseAtMs - launchedAtMs, serveMs: timeToReadyMs(ledger) };
   });
+
   return [
     resultRow("start: command to first phase", measured.firstPhaseMs, "ms", { atMost: 500 }),
     resultRow("start: three machines booted, until each member has taken a write", measured.serveMs, "ms", {
@@ -28,8 +30,7 @@ export async function benchStartup(folder: string, rounds: number): Promise<read
   ];
 }
 
-async function timeToReadyMs(file: string): Promise<number> {
-  const { entries } = await readLedger(file);
+function timeToReadyMs({ entries }: Ledger): number {
   const provisionStartMs = entries.find((entry) => entry.kind === "phase" && entry.phase === "provision")?.atMs ?? NaN;
   const nodes = entries.filter((entry) => entry.kind === "node").map((entry) => entry.node);
   const firstWriteTimesMs = nodes.map(

@@ -1,33 +1,24 @@
 /** Measures how much tracing slows a restore script. */
-import { cpSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { execa } from "execa";
 import { parseResult } from "../../harness/judge/index.ts";
 import { entriesOf, readLedger } from "../../harness/ledger/index.ts";
 import { median, resultRow } from "./figures.ts";
 
-/** A script that is sourced is traced, and a child is not. Killing the members first spares their hand-over. */
-const scriptOf = (rounds: number): string => `set -e
-time_it() {
-  for host in n1 n2 n3; do ssh $host 'systemctl kill --signal=KILL etcd; systemctl stop etcd; rm -rf /var/lib/etcd'; done
-  start=$EPOCHREALTIME
-  ("$@" <<<yes >/dev/null 2>&1)
-  echo "took $1 $start $EPOCHREALTIME"
-}
-for round in $(seq ${rounds}); do
-  time_it source ./runbook.sh "$1"
-  time_it bash ./runbook.sh "$1"
-done
-`;
+const SCRIPT_TEMPLATE = new URL("tracing.sh", import.meta.url);
 
 /** Runs the script of etcd-restore-as-code in one drill, with and without tracing in turns. The verdict is ignored. */
 export async function benchTracing(folder: string, rounds: number): Promise<readonly string[]> {
-  const [runbook, out] = [join(folder, "ops/bench.sh"), join(folder, "out")];
+  const runbook = join(folder, "ops/bench.sh");
+  const out = join(folder, "out");
   cpSync("scenarios/etcd/restore-as-code", join(folder, "ops"), { recursive: true });
-  writeFileSync(runbook, scriptOf(rounds));
+  writeFileSync(runbook, readFileSync(SCRIPT_TEMPLATE, "utf8").replace("@ROUNDS@", String(rounds)));
+
   const args = ["run", "etcd-restore-as-code.script", `--runbook=${runbook}`, `--out=${out}`, "--rate=50", "--json"];
   const { stdout } = await execa(process.execPath, ["harness/cli/drillbook.js", ...args], { reject: false });
   const { runId, timeline } = parseResult(stdout);
+
   const ledger = await readLedger(join(out, runId, "ledger.ndjson"));
   const steps = entriesOf(ledger, "step").filter(({ part }) => part === "recovery");
   const output = steps.map(({ outputTail }) => outputTail).join("");
@@ -35,10 +26,13 @@ export async function benchTracing(folder: string, rounds: number): Promise<read
     [...output.matchAll(new RegExp(`took ${how} (\\S+) (\\S+)`, "g"))].map(
       ([, from, to]) => (Number(to) - Number(from)) * 1000,
     );
+
   // Copying the folder and opening the terminal count too.
   const setupMs = (steps[0]?.startMs ?? NaN) - (timeline.runbookStartedAtMs ?? NaN);
-  const [traced, plain] = [timesOf("source"), timesOf("bash")];
+  const traced = timesOf("source");
+  const plain = timesOf("bash");
   const ratios = plain.map((ms, round) => (setupMs + (traced[round] ?? NaN)) / ms);
+
   const note = `(${setupMs.toFixed(0)} + ${median(traced).toFixed(0)}) ms / ${median(plain).toFixed(0)} ms`;
   return [resultRow("a restore script with tracing / without", ratios, "times", { atMost: 1.05 }, note)];
 }

@@ -46,9 +46,10 @@ export function enginePids(kernel: KernelFolders): readonly number[] {
 /** Unfreezes the cgroups. Killing a container during exec can leave a frozen `runc init` that blocks `docker rm`. */
 export function thawEngineCgroups(kernel: KernelFolders): void {
   for (const folder of folderAndDescendants(engineCgroupPath(kernel))) {
-    const [file, thawedValue] = existsSync(join(folder, "freezer.state"))
-      ? [join(folder, "freezer.state"), "THAWED"]
-      : [join(folder, "cgroup.freeze"), "0"];
+    const isV1 = existsSync(join(folder, "freezer.state"));
+    const file = join(folder, isV1 ? "freezer.state" : "cgroup.freeze");
+    const thawedValue = isV1 ? "THAWED" : "0";
+
     const state = readOrEmpty(file).trim();
     if (state !== "" && state !== thawedValue) tryOr(() => writeFileSync(file, thawedValue), undefined);
   }
@@ -61,10 +62,12 @@ export async function killEngineProcesses(kernel: KernelFolders, timeoutMs: numb
     thawEngineCgroups(kernel);
     const remainingPids = enginePids(kernel);
     if (remainingPids.length === 0 || performance.now() > deadlineMs) return remainingPids;
+
     for (const pid of remainingPids) {
       // Check the pid's cgroup again, because another process may have reused the pid.
       if (isInEngineCgroup(kernel, pid)) tryOr(() => process.kill(pid, "SIGKILL"), false);
     }
+
     await delay(POLL_MS);
   }
 }

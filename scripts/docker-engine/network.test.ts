@@ -1,4 +1,4 @@
-/** What is told to `ip` and `iptables`; the programs are made up. */
+/** Checks the calls to fakes of `ip` and `iptables`. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,7 +12,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(data, { recursive: true, force: true }));
 
-/** Answers by the beginning of the command; what has none gives an empty one. */
+/** Chooses the output by the command's prefix. Other commands print nothing. */
 function world(answers: Readonly<Record<string, string>>) {
   const calls: string[] = [];
   const run: CommandRunner = (file, ...args) => {
@@ -21,12 +21,13 @@ function world(answers: Readonly<Record<string, string>>) {
     const stdout = Object.entries(answers).find(([begin]) => call.startsWith(begin))?.[1] ?? "";
     return Promise.resolve({ ok: true, stdout, stderr: "", error: "" });
   };
+
   return { run, calls };
 }
 
 const RULE = "-A FORWARD -s 198.18.0.0/15 -m comment --comment drillbook-engine -j ACCEPT";
 
-test("where forwarding is allowed, no rule is made", async () => {
+test("adds no rule if forwarding is allowed", async () => {
   const { run, calls } = world({ "iptables-nft -w -S": "-P FORWARD ACCEPT\n" });
   await setUpNetwork(run);
   expect(calls).toContain(`ip link add ${DEFAULT_BRIDGE} type bridge`);
@@ -42,24 +43,27 @@ test("allows bridged traffic if forwarding is blocked", async () => {
 test.each([
   ["its addresses", { "ip -4 route": "198.19.0.0/24 dev other0 proto kernel\n" }, "198.19.0.0/24 dev other0"],
   ["its name", { "ip link show": "7: drillbook0: <UP>\n" }, "taken: drillbook0"],
-])("refused when another has %s, and nothing is made", async (_name, answers, message) => {
+])("creates nothing if something else has %s", async (_name, answers, message) => {
   const { run, calls } = world(answers);
   await expect(setUpNetwork(run)).rejects.toThrow(message);
   expect(calls.filter((call) => / (add|set|-I) /.test(call))).toEqual([]);
 });
 
-test("what is taken away: its bridges and each rule that bears its comment, nobody else's", async () => {
+test("removes only the engine's own bridges and rules", async () => {
   mkdirSync(join(data, "network/files"), { recursive: true });
   writeFileSync(
     join(data, "network/files/local-kv.db"),
     `\0\u0001{"BridgeName":"${DEFAULT_BRIDGE}"}\0{"ID":"x","BridgeName":"br-0123456789ab"}{"BridgeName":"br-0123456789ab"}`,
   );
+
   expect(dockerNetworkBridges(data)).toEqual(["br-0123456789ab"]);
+
   const theirs = "-A FORWARD -m comment --comment drillbook-engine-of-others -j ACCEPT";
   const { run, calls } = world({
     "iptables-nft -w -S": `-P FORWARD DROP\n${RULE}\n${theirs}\n${RULE}\n`,
     "ip link show": "7: it is there\n",
   });
+
   await tearDownNetwork(run, data);
   expect(calls.filter((call) => / (delete|-D) /.test(call))).toEqual([
     `ip link delete ${DEFAULT_BRIDGE}`,

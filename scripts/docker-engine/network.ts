@@ -27,15 +27,22 @@ const RULE_COMMENT = "drillbook-engine";
  * policy to DROP, and br_netfilter applies that policy to bridges too.
  */
 const ACCEPT_BRIDGED_RULE = [
-  ...["-s", RFC_2544_RANGE, "-d", RFC_2544_RANGE, "-m", "physdev", "--physdev-is-bridged"],
-  ...["-m", "comment", "--comment", RULE_COMMENT, "-j", "ACCEPT"],
-];
+  ["-s", RFC_2544_RANGE, "-d", RFC_2544_RANGE],
+  ["-m", "physdev", "--physdev-is-bridged"],
+  ["-m", "comment", "--comment", RULE_COMMENT],
+  ["-j", "ACCEPT"],
+].flat();
 
 /**
  * Creates Docker's default bridge, and an iptables rule that allows its traffic if forwarding is blocked.
  * @throws if the bridge name or its addresses are in use, or a command fails.
  */
 export async function setUpNetwork(run: CommandRunner): Promise<void> {
+  await createBridge(run);
+  await allowBridgedTraffic(run);
+}
+
+async function createBridge(run: CommandRunner): Promise<void> {
   const ipRouteResult = await run("ip", "-4", "route", "show", "root", BRIDGE_RANGE);
   const conflicts = ipRouteResult.stdout.split("\n").filter((line) => line.trim() !== "");
   if (conflicts.length > 0 || (await hasBridge(run, DEFAULT_BRIDGE))) {
@@ -44,14 +51,18 @@ export async function setUpNetwork(run: CommandRunner): Promise<void> {
         `If a private engine left them: npm run docker-engine -- stop. Otherwise remove them (ip link delete NAME), or set DOCKER_HOST.`,
     );
   }
-  for (const args of [
-    ["link", "add", DEFAULT_BRIDGE, "type", "bridge"],
-    ["addr", "add", BRIDGE_ADDRESS, "dev", DEFAULT_BRIDGE],
-    ["link", "set", DEFAULT_BRIDGE, "up"],
-  ]) {
+
+  const ip = async (...args: readonly string[]): Promise<void> => {
     const result = await run("ip", ...args);
     if (!result.ok) throw new Error(`ip ${args.join(" ")} failed: ${result.error}`);
-  }
+  };
+
+  await ip("link", "add", DEFAULT_BRIDGE, "type", "bridge");
+  await ip("addr", "add", BRIDGE_ADDRESS, "dev", DEFAULT_BRIDGE);
+  await ip("link", "set", DEFAULT_BRIDGE, "up");
+}
+
+async function allowBridgedTraffic(run: CommandRunner): Promise<void> {
   for (const iptables of iptablesVariants()) {
     const forwardChain = await run(iptables, "-w", "-S", "FORWARD");
     if (!/^-P FORWARD (DROP|REJECT)/m.test(forwardChain.stdout)) continue;
@@ -70,6 +81,7 @@ export async function tearDownNetwork(run: CommandRunner, dataFolder: string): P
     if (await hasBridge(run, name)) await run("ip", "link", "delete", name);
     if (await hasBridge(run, name)) remainingBridges.push(name);
   }
+
   for (const iptables of iptablesVariants()) {
     // Remove every matching rule, since a `start` command that was killed can leave duplicates.
     const rules = (await run(iptables, "-w", "-S", "FORWARD")).stdout.split("\n");
@@ -77,6 +89,7 @@ export async function tearDownNetwork(run: CommandRunner, dataFolder: string): P
       await run(iptables, "-w", "-D", ...rule.split(" ").slice(1));
     }
   }
+
   return remainingBridges;
 }
 
@@ -99,5 +112,5 @@ async function hasBridge(run: CommandRunner, name: string): Promise<boolean> {
 function iptablesVariants(): readonly string[] {
   const tableListPath = "/proc/net/ip_tables_names";
   const usesLegacy = existsSync(tableListPath) && readFileSync(tableListPath, "utf8").split("\n").includes("filter");
-  return ["iptables-nft", ...(usesLegacy ? ["iptables-legacy"] : [])];
+  return usesLegacy ? ["iptables-nft", "iptables-legacy"] : ["iptables-nft"];
 }

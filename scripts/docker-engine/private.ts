@@ -1,4 +1,5 @@
 /** Starts, stops and inspects the private Docker engine: a dockerd that runs from the cache, without installation. */
+// Not execa: dockerd outlives this script, so it must write straight to the descriptor of its log file.
 import { spawn } from "node:child_process";
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -50,10 +51,13 @@ export type EngineStatus =
 export function engineStatus(): EngineStatus {
   const state = readJson(stateFile) as EngineState | undefined;
   const starterProcess = readJson(startingProcessFile) as ProcessIdentity | undefined;
-  if (starterProcess !== undefined && starterProcess.pid !== process.pid && isAlive(starterProcess))
+  if (starterProcess !== undefined && starterProcess.pid !== process.pid && isAlive(starterProcess)) {
     return { kind: "starting" };
+  }
+
   const pids = enginePids(KERNEL_FOLDERS);
   if (state !== undefined && isAlive(state) && pids.includes(state.pid)) return { kind: "running", state };
+
   return existsSync(runtimeFolder) || pids.length > 0 ? { kind: "crashed", state } : { kind: "stopped" };
 }
 
@@ -66,9 +70,10 @@ export async function startPrivateEngine(options: {
   mkdirSync(defaultDataRoot(), { recursive: true });
   mkdirSync(runtimeFolder, { mode: 0o700 });
   writeFileSync(startingProcessFile, JSON.stringify(identityOf(process.pid)));
+
   try {
     await setUpNetwork(commandRunner());
-    const engine = await launchDockerd(options.signal);
+    const engine = await waitForEngine(launchDockerd(), options.signal);
     await pruneEngine(engine);
     options.signal.throwIfAborted();
     rmSync(startingProcessFile);
@@ -79,37 +84,50 @@ export async function startPrivateEngine(options: {
   }
 }
 
-async function launchDockerd(signal: AbortSignal): Promise<DockerEngine> {
+function launchDockerd(): ProcessIdentity {
   const dataFolder = defaultDataRoot();
   const settingsFile = join(runtimeFolder, "daemon.json");
   writeFileSync(settingsFile, JSON.stringify(daemonSettings(dataFolder), null, 2));
   mkdirSync(SHIM_FOLDER, { recursive: true });
+
   const logDescriptor = openSync(logFile, "a");
+  const script = join(import.meta.dirname, "dockerd.sh");
+  const command = ["sh", script, createDaemonsCgroup(KERNEL_FOLDERS), SHIM_FOLDER, settingsFile];
+
   // A separate mount namespace cleans up the engine's mounts, even after a crash.
-  const script = `echo $$ >'${createDaemonsCgroup(KERNEL_FOLDERS)}' && mount -t tmpfs none ${SHIM_FOLDER} && exec dockerd --config-file '${settingsFile}'`;
-  const child = spawn("unshare", ["--mount", "--propagation", "slave", "sh", "-c", script], {
+  const child = spawn("unshare", ["--mount", "--propagation", "slave", ...command], {
     cwd: "/",
     detached: true,
     stdio: ["ignore", logDescriptor, logDescriptor],
     env: { ...process.env, ...engineEnvironment(localHost()) },
   });
+
   child.on("error", () => {
     // Ignore the error event. A failed spawn has no pid, which is reported below.
   });
   closeSync(logDescriptor);
   child.unref();
+
   const identity = child.pid === undefined ? null : identityOf(child.pid);
   if (identity === null) throw new Error("unshare, of util-linux, could not be started.");
+
   const state: EngineState = { ...identity, dataFolder };
   writeFileSync(stateFile, JSON.stringify(state));
+  return identity;
+}
+
+async function waitForEngine(identity: ProcessIdentity, signal: AbortSignal): Promise<DockerEngine> {
   const deadlineMs = performance.now() + START_TIMEOUT_MS;
   for (;;) {
     const engine = await findPrivateEngine();
     if (engine !== undefined) return engine;
+
     signal.throwIfAborted();
     if (!isAlive(identity) || performance.now() >= deadlineMs) break;
+
     await delay(POLL_MS);
   }
+
   const logTail = readFileSync(logFile, "utf8").trim().split("\n").slice(-8).join("\n");
   throw new Error(`dockerd did not come up. End of its log:\n${logTail}`);
 }
@@ -138,37 +156,44 @@ function daemonSettings(dataFolder: string): object {
  * @throws with a list of any leftovers.
  */
 export async function stopPrivateEngine(): Promise<void> {
-  const statusBeforeStop = engineStatus();
-  const dataFolder =
-    ("state" in statusBeforeStop ? statusBeforeStop.state?.dataFolder : undefined) ?? defaultDataRoot();
-  if (statusBeforeStop.kind === "running" && statusBeforeStop.state !== undefined) {
-    const thawTimer = setInterval(() => thawEngineCgroups(KERNEL_FOLDERS), POLL_MS);
-    await pruneEngine(await findPrivateEngine());
-    if (isAlive(statusBeforeStop.state)) process.kill(statusBeforeStop.state.pid, "SIGTERM");
-    const deadlineMs = performance.now() + EXIT_TIMEOUT_MS;
-    while (enginePids(KERNEL_FOLDERS).length > 0 && performance.now() < deadlineMs) await delay(POLL_MS);
-    clearInterval(thawTimer);
+  const status = engineStatus();
+  const state = "state" in status ? status.state : undefined;
+  if (status.kind === "running" && state !== undefined) {
+    await stopGracefully(state);
   }
+
+  const dataFolder = state?.dataFolder ?? defaultDataRoot();
   const pids = await killEngineProcesses(KERNEL_FOLDERS, EXIT_TIMEOUT_MS);
-  const remainingCgroups = removeEngineCgroups(KERNEL_FOLDERS);
-  const remainingBridges = await tearDownNetwork(commandRunner(), dataFolder);
-  const mounts = readFileSync("/proc/self/mounts", "utf8").split("\n");
-  const leftovers = [
-    ...pids.map((pid) => `process ${pid}`),
-    ...remainingCgroups,
-    ...remainingBridges,
-    ...mounts
-      .map((line) => line.split(" ")[1] ?? "")
-      .filter((mountPoint) => mountPoint.startsWith(`${dataFolder}/`) || mountPoint.startsWith(`${runtimeFolder}/`)),
-  ];
+  const cgroups = removeEngineCgroups(KERNEL_FOLDERS);
+  const bridges = await tearDownNetwork(commandRunner(), dataFolder);
+  const mounts = mountPointsBelow([dataFolder, runtimeFolder]);
+
+  const leftovers = [...pids.map((pid) => `process ${pid}`), ...cgroups, ...bridges, ...mounts];
   if (leftovers.length > 0) {
     throw new Error(`The private engine left behind: ${leftovers.join(", ")}. Run stop again.`);
   }
+
   // Delete Docker's network database, or the next start would recreate the old bridges.
   rmSync(join(dataFolder, "network"), { recursive: true, force: true });
   rmSync(runtimeFolder, { recursive: true, force: true });
   // Fails harmlessly if another containerd uses the folder.
   tryOr(() => rmdirSync(SHIM_FOLDER), undefined);
+}
+
+async function stopGracefully(dockerd: ProcessIdentity): Promise<void> {
+  using _thawTimer = setInterval(() => thawEngineCgroups(KERNEL_FOLDERS), POLL_MS);
+  await pruneEngine(await findPrivateEngine());
+  if (isAlive(dockerd)) process.kill(dockerd.pid, "SIGTERM");
+
+  const deadlineMs = performance.now() + EXIT_TIMEOUT_MS;
+  while (enginePids(KERNEL_FOLDERS).length > 0 && performance.now() < deadlineMs) await delay(POLL_MS);
+}
+
+function mountPointsBelow(folders: readonly string[]): readonly string[] {
+  const mounts = readFileSync("/proc/self/mounts", "utf8").split("\n");
+  const mountPoints = mounts.map((line) => line.split(" ")[1] ?? "");
+
+  return mountPoints.filter((path) => folders.some((folder) => path.startsWith(`${folder}/`)));
 }
 
 /** The data root for a newly started engine. state.json records the root in use, since the cache path can change. */
@@ -190,12 +215,14 @@ async function findPrivateEngine(): Promise<DockerEngine | undefined> {
     ...machine,
     environment: { ...machine.environment, DOCKER_HOST: PRIVATE_DOCKER_HOST },
   });
+
   return "version" in engine ? engine : undefined;
 }
 
 /** Removes all containers, networks and volumes, but no images. Ignores errors, since leftovers are checked later. */
 async function pruneEngine(engine: DockerEngine | undefined): Promise<void> {
   if (engine === undefined) return;
+
   const docker = (...args: readonly string[]) => dockerCommand(engine, args, { timeoutMs: REMOVAL_TIMEOUT_MS });
   const containers = (await docker("ps", "--all", "--quiet")).stdout.split("\n").filter(Boolean);
   if (containers.length > 0) await docker("rm", "--force", "--volumes", ...containers);

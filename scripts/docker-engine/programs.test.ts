@@ -8,7 +8,7 @@ import { ensureBaseImage } from "../../harness/tools/base-image.ts";
 import type { KernelFolders } from "./group.ts";
 import { whyEngineUnavailable } from "./programs.ts";
 
-/** With all that a private engine takes, nothing of which runs. */
+/** A host with fakes of everything that a private engine needs. */
 function ableMachine(): { machine: FakeMachine; kernel: KernelFolders } {
   const machine = fakeMachine();
   for (const name of ["ip", "unshare", "mount", "apt-get", "dpkg", "dpkg-deb"]) machine.addProgram(name, "exit 1");
@@ -20,25 +20,29 @@ function ableMachine(): { machine: FakeMachine; kernel: KernelFolders } {
   return { machine, kernel: { cgroupFolder, procFolder: "/proc" } };
 }
 
-test("nothing keeps a Debian with root and control groups of either kind from a private engine", () => {
+test("accepts Debian with root and either cgroup version", () => {
   const { machine, kernel } = ableMachine();
   using _machine = machine;
   expect(whyEngineUnavailable(machine, kernel, 0)).toBeUndefined();
+
   rmSync(join(kernel.cgroupFolder, "freezer"), { recursive: true });
   writeFileSync(join(kernel.cgroupFolder, "cgroup.controllers"), "");
   expect(whyEngineUnavailable(machine, kernel, 0)).toBeUndefined();
 });
 
-test("what does is said, with what to do", () => {
+test("names each obstacle and its remedy", () => {
   const { machine, kernel } = ableMachine();
   using _machine = machine;
   expect(whyEngineUnavailable(machine, kernel, 1000)).toContain("not root");
   expect(whyEngineUnavailable(machine, { ...kernel, cgroupFolder: "/nowhere" }, 0)).toContain("no control groups");
+
   rmSync(machine.aptDir, { recursive: true });
   expect(whyEngineUnavailable(machine, kernel, 0)).toContain("names no mirror of Debian");
+
   // Nothing is downloaded then.
   mkdirSync(privateProgramsFolder(machine), { recursive: true });
   expect(whyEngineUnavailable(machine, kernel, 0)).toBeUndefined();
+
   rmSync(join(machine.searchPath[0] ?? "", "ip"));
   expect(whyEngineUnavailable(machine, kernel, 0)).toBe(
     "no ip on PATH. To have them: apt-get install iproute2 util-linux mount",
@@ -46,13 +50,14 @@ test("what does is said, with what to do", () => {
 });
 
 test.each([
-  ["is left as it is when the engine has it", true, undefined, []],
-  ["is pulled where a registry answers", false, {}, ["pull --quiet debian:trixie-slim"]],
-])("the base image %s", async (_name, isThere, pulledImage, expected) => {
+  ["keeps the base image if the engine has it", true, undefined, []],
+  ["pulls the base image if a registry answers", false, {}, ["pull --quiet debian:trixie-slim"]],
+])("%s", async (_name, isThere, pulledImage, expected) => {
   using machine = fakeEngine(pulledImage === undefined ? {} : { pulledImage });
   if (isThere) machine.addImage("debian:trixie-slim", {});
   const engine = await findEngine(machine);
   if (!("version" in engine)) throw new Error(engine.reason);
+
   await ensureBaseImage(engine, "trixie", { progress: () => undefined, signal: new AbortController().signal });
   expect(machine.calls().filter((call) => !call.startsWith("image inspect"))).toEqual(expected);
 });

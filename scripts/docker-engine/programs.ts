@@ -14,8 +14,15 @@ import { cgroupHierarchyPath, KERNEL_FOLDERS, type KernelFolders } from "./group
 const PACKAGES_BY_RELEASE: Readonly<Record<string, readonly string[]>> = {
   trixie: ["docker.io", "docker-cli", "containerd", "tini"],
   bookworm: [
-    ...["runc", "libseccomp2"],
-    ...["iptables", "libip4tc2", "libip6tc2", "libxtables12", "libmnl0", "libnetfilter-conntrack3", "libnfnetlink0"],
+    "runc",
+    "libseccomp2",
+    "iptables",
+    "libip4tc2",
+    "libip6tc2",
+    "libxtables12",
+    "libmnl0",
+    "libnetfilter-conntrack3",
+    "libnfnetlink0",
     "libnftnl11",
   ],
 };
@@ -27,11 +34,15 @@ export function whyEngineUnavailable(
   uid: number | undefined = process.getuid?.(),
 ): string | undefined {
   if (uid !== 0) return "an engine is root's, and this is not root";
-  if (cgroupHierarchyPath(kernel) === undefined)
+  if (cgroupHierarchyPath(kernel) === undefined) {
     return `${kernel.cgroupFolder} has no control groups for containers. Mount them, e.g. mount -t cgroup2 none ${kernel.cgroupFolder}`;
+  }
+
   const missing = ["ip", "unshare", "mount"].filter((name) => findOnPath(machine, name) === undefined);
-  if (missing.length > 0)
+  if (missing.length > 0) {
     return `no ${missing.join(", no ")} on PATH. To have them: apt-get install iproute2 util-linux mount`;
+  }
+
   const reason = existsSync(privateProgramsFolder(machine)) ? undefined : whyAptUnavailable(machine);
   return reason === undefined ? undefined : `the engine's programs are Debian's, and ${reason}`;
 }
@@ -43,21 +54,33 @@ export async function fetchPrograms(
 ): Promise<void> {
   const folder = privateProgramsFolder(machine);
   if (existsSync(folder)) return;
+
   mkdirSync(dirname(folder), { recursive: true });
   using scratch = mkdtempDisposableSync(join(dirname(folder), ".unfinished-"));
   const workDir = scratch.path;
   const stagingDir = join(workDir, "programs");
+
   for (const [release, packages] of Object.entries(PACKAGES_BY_RELEASE)) {
     progress(`downloading ${packages.join(", ")} of Debian ${release}; nothing is installed`);
-    for (const unpacked of await unpackPackages(machine, { release, packages, folder: join(workDir, release), signal }))
+    const unpackedPackages = await unpackPackages(machine, {
+      release,
+      packages,
+      folder: join(workDir, release),
+      signal,
+    });
+
+    for (const unpacked of unpackedPackages) {
       await cp(unpacked.folder, stagingDir, { recursive: true, verbatimSymlinks: true, force: true });
+    }
   }
+
   // Create the symlinks that installing the package would create.
   for (const name of ["iptables", "ip6tables"]) {
     const link = join(stagingDir, "usr/sbin", name);
     rmSync(link, { force: true });
     symlinkSync("xtables-nft-multi", link);
   }
+
   // Another `start` command may have created the folder in the meantime.
   if (!existsSync(folder)) renameSync(stagingDir, folder);
 }

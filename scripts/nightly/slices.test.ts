@@ -12,10 +12,12 @@ const slices = slicesOf(cases, (project) => [`one.${project}.test.ts`]);
 /** The cases that `drillbook run` picks for a job. */
 async function casesRunBy(job: Job): Promise<readonly string[]> {
   if (job.kind === "tests") return [job.file];
+
   const selectors = job.args.slice(
     0,
     job.args.findIndex((arg) => arg.startsWith("--")),
   );
+
   const [index = 0, of = 0] = job.args[job.args.indexOf("--shard") + 1]?.split("/").map(Number) ?? [];
   const selected = await selectDrills(selectors, {
     known: listScenariosIn(),
@@ -23,17 +25,18 @@ async function casesRunBy(job: Job): Promise<readonly string[]> {
     expandCases: true,
     loadDrills: async ([scenario]) => drills.filter(({ file }) => file === scenario?.file),
   });
+
   return selected
     .filter((_, position) => isInShard(position, { index, of }))
     .map(({ id }) => id + (job.rowSuffix ?? ""));
 }
 
-test("each case is in exactly one slice", () => {
+test("puts each case into exactly one slice", () => {
   const rows = slices.flatMap((slice) => slice.rows).filter((row) => !/@|\.test\.ts$/.test(row));
   expect(rows.toSorted()).toEqual(cases.map(({ drillId }) => drillId).toSorted());
 });
 
-test("the ten numbered slices have every case that needs no Docker", () => {
+test("puts every case that needs no Docker into a numbered slice", () => {
   const rows = new Set(slices.filter(({ name }) => /^([1-9]|10)$/.test(name)).flatMap((slice) => slice.rows));
   const others = cases
     .filter(({ drillId }) => !rows.has(drillId))
@@ -41,12 +44,13 @@ test("the ten numbered slices have every case that needs no Docker", () => {
   expect([...new Set(others)]).toEqual(["deckhouse", "druid", "etcd-bad-network", "hypershift", "kubeadm", "rke"]);
 });
 
-test("each slice runs the cases of its rows", async () => {
-  for (const { jobs, rows } of [...slices, ...singleCasesOf(slices)])
+test("runs the cases that a slice's rows name", async () => {
+  for (const { jobs, rows } of [...slices, ...singleCasesOf(slices)]) {
     expect((await Promise.all(jobs.map(casesRunBy))).flat()).toEqual(rows);
+  }
 });
 
-test("each row can run alone", () => {
+test("offers a slice for each single row", () => {
   const alone = [...slices, ...singleCasesOf(slices)].filter(({ name, rows }) => name === rows.join());
   expect(alone.map(({ name }) => name).toSorted()).toEqual(slices.flatMap(({ rows }) => rows).toSorted());
 });
@@ -57,17 +61,18 @@ const TABLE: Table = new Map([
   ["c", { outcome: "passed", commit: "4e5f6a7b", time: "2026-12-02T10:00Z", note: "1 of 5 skipped" }],
 ]);
 
-test("the table lists a new case as never run, and forgets a deleted one", () => {
+test("lists a new case as never run, and drops a deleted case", () => {
   const text = formatTable(["new", "c", "b"], TABLE);
   expect(text).toContain("| `new` | never ran |");
   expect([...parseTable(text)]).toEqual([...TABLE].slice(1));
 });
 
-test("the slice with the oldest row runs first, after those with a case that never ran", () => {
+test("orders slices by their oldest row, after those that never ran", () => {
   const order = stalestFirst(
     [["c"], ["a", "b"], ["a", "new"]].map((rows) => ({ rows })),
     TABLE,
   );
+
   expect(order.map(({ rows }) => rows.join())).toEqual(["a,new", "a,b", "c"]);
 });
 

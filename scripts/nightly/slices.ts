@@ -35,16 +35,17 @@ const TEST_PROJECTS = { slow: "nothing", package: "nothing", docker: "docker", k
 export function slicesOf(cases: readonly ListedCase[], testFiles: (project: string) => readonly string[]): Slice[] {
   const needsDocker = ({ needs }: ListedCase): boolean => needs.some((need) => need in DOCKER_ONLY);
   const plainCases = cases.filter((drill) => !needsDocker(drill));
-  return [
-    ...Array.from({ length: NUMBERED_SLICES }, (_, index) => numberedSlice(index + 1, plainCases)),
-    ...ALSO_IN_DOCKER.map((id) => caseSlice(id, "docker", "@docker")),
-    ...cases
-      .filter(needsDocker)
-      .map(({ drillId, needs }) => caseSlice(drillId, needs.includes("containers") ? "kind" : "docker")),
-    ...Object.entries(TEST_PROJECTS).flatMap(([project, needs]) =>
-      testFiles(project).map((file): Slice => ({ name: file, rows: [file], needs, jobs: [{ kind: "tests", file }] })),
-    ),
-  ];
+
+  const numbered = Array.from({ length: NUMBERED_SLICES }, (_, index) => numberedSlice(index + 1, plainCases));
+  const alsoInDocker = ALSO_IN_DOCKER.map((id) => caseSlice(id, "docker", "@docker"));
+  const onlyInDocker = cases
+    .filter(needsDocker)
+    .map(({ drillId, needs }) => caseSlice(drillId, needs.includes("containers") ? "kind" : "docker"));
+  const tests = Object.entries(TEST_PROJECTS).flatMap(([project, needs]) =>
+    testFiles(project).map((file) => testSlice(file, needs)),
+  );
+
+  return [...numbered, ...alsoInDocker, ...onlyInDocker, ...tests];
 }
 
 /** A slice for each case of the numbered slices, so that one of them can run again alone. */
@@ -63,18 +64,24 @@ function numberedSlice(index: number, cases: readonly ListedCase[]): Slice {
     ...idsOf((system) => !["etcd", "microk8s"].includes(system)),
     ...idsOf((system) => system === "etcd"),
   ];
-  const parts = Object.entries({ 2: inPairs, 1: idsOf((system) => system === "microk8s") }).flatMap(([jobs, ids]) => {
+
+  const groups = [
+    { ids: idsOf((system) => system === "microk8s"), atOnce: "1" },
+    { ids: inPairs, atOnce: "2" },
+  ];
+
+  const rows: string[] = [];
+  const jobs: Job[] = [];
+  for (const { ids, atOnce } of groups) {
     // `run` refuses more shards than cases.
     const shard = { index, of: Math.min(NUMBERED_SLICES, ids.length) };
-    const job: Job = { kind: "drills", args: [...ids, "--shard", `${index}/${shard.of}`, "--jobs", jobs, ...MAX_RATE] };
-    return index > shard.of ? [] : [{ job, rows: ids.filter((_, position) => isInShard(position, shard)) }];
-  });
-  return {
-    name: String(index),
-    rows: parts.flatMap(({ rows }) => rows),
-    needs: "nothing",
-    jobs: parts.map(({ job }) => job),
-  };
+    if (index > shard.of) continue;
+
+    rows.push(...ids.filter((_, position) => isInShard(position, shard)));
+    jobs.push({ kind: "drills", args: [...ids, "--shard", `${index}/${shard.of}`, "--jobs", atOnce, ...MAX_RATE] });
+  }
+
+  return { name: String(index), rows, needs: "nothing", jobs };
 }
 
 function caseSlice(id: string, needs: Slice["needs"], rowSuffix = ""): Slice {
@@ -82,4 +89,8 @@ function caseSlice(id: string, needs: Slice["needs"], rowSuffix = ""): Slice {
   // With `--shard`, even one run gives a suite.json.
   const args = [id, ...substrate, "--shard", "1/1", ...MAX_RATE];
   return { name: id + rowSuffix, rows: [id + rowSuffix], needs, jobs: [{ kind: "drills", args, rowSuffix }] };
+}
+
+function testSlice(file: string, needs: Slice["needs"]): Slice {
+  return { name: file, rows: [file], needs, jobs: [{ kind: "tests", file }] };
 }

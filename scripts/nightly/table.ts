@@ -63,6 +63,7 @@ export function stalestFirst<T extends { readonly rows: readonly string[] }>(ite
     const run = table.get(id);
     return run?.outcome === "passed" ? run.time : "";
   };
+
   const oldest = ({ rows }: T): string => rows.map(passedAt).toSorted()[0] ?? "";
 
   return items.toSorted((a, b) => oldest(a).localeCompare(oldest(b)));

@@ -26,36 +26,71 @@ interface Declaration {
   readonly text: string;
 }
 
+type Statement = ReturnType<typeof parseSync>["program"]["body"][number];
+type NameFilter = (name: string) => boolean;
+
+interface Module {
+  readonly file: string;
+  readonly code: string;
+  readonly statements: readonly Statement[];
+}
+
 /** Returns what a module exports, each with the types of its own file that it mentions. */
-function exportsOf(file: string, wants = (_name: string): boolean => true): Declaration[] {
+function exportsOf(file: string, wants: NameFilter = () => true): Declaration[] {
+  const text = readFileSync(file.replace(/\.[jt]s$/, ".d.ts"), "utf8");
   // The first comment is about the file.
-  const code = readFileSync(file.replace(/\.[jt]s$/, ".d.ts"), "utf8").replace(
-    /^\/\*\*[^]*?\*\/\n(?=import|\/\*\*)/,
-    "",
-  );
-  const { body } = parseSync("module.d.ts", code).program;
-  const own = body.flatMap((node, index) => {
-    const [, name] =
-      /^(?:export )?(?:declare )?(?:function|const|class|type|interface) (\w+)/.exec(code.slice(node.start)) ?? [];
-    const text = code.slice(body[index - 1]?.end ?? 0, node.end).replaceAll(/^export |(?<=^|^export )declare /gm, "");
-    return name === undefined ? [] : { file, name, text, isExported: node.type === "ExportNamedDeclaration" };
+  const code = text.replace(/^\/\*\*[^]*?\*\/\n(?=import|\/\*\*)/, "");
+  const module = { file, code, statements: parseSync("module.d.ts", code).program.body };
+
+  const reExports = module.statements.flatMap((statement) => reExportsOf(statement, module, wants));
+  return [...ownExportsOf(module, wants), ...reExports];
+}
+
+function ownExportsOf({ code, file, statements }: Module, wants: NameFilter): Declaration[] {
+  const declarations = statements.flatMap((statement, index) => {
+    const name = declaredName(statement);
+    if (name === undefined) return [];
+
+    const withComment = code.slice(statements[index - 1]?.end ?? 0, statement.end);
+    const text = withComment.replaceAll(/^export |(?<=^|^export )declare /gm, "");
+    return { file, name, text, isExported: statement.type === "ExportNamedDeclaration" };
   });
-  const shown = new Set(own.filter(({ isExported, name }) => isExported && wants(name)));
-  for (const { text } of shown)
-    for (const type of own)
-      if (/^[A-Z][a-z]/.test(type.name) && RegExp(`\\b${type.name}\\b`).test(text)) shown.add(type);
-  const passedOn = body.flatMap((node) => {
-    if (node.type === "ExportAllDeclaration") {
-      const from = join(dirname(file), node.source.value);
-      if (node.exported?.type !== "Identifier") return exportsOf(from, wants);
-      const prefix = `$1 ${node.exported.name}.`;
-      return exportsOf(from).map((one) => ({ ...one, text: one.text.replace(/^(function|const) /m, prefix) }));
+
+  const types = declarations.filter(({ name }) => /^[A-Z][a-z]/.test(name));
+  const shown = new Set(declarations.filter(({ isExported, name }) => isExported && wants(name)));
+
+  // The loop also visits the types that it adds.
+  for (const { text } of shown) {
+    for (const type of types) {
+      if (RegExp(`\\b${type.name}\\b`).test(text)) shown.add(type);
     }
-    if (node.type !== "ExportNamedDeclaration" || node.source === null) return [];
-    const names = node.specifiers.map(({ local }) => code.slice(local.start, local.end)).filter(wants);
-    return names.length === 0 ? [] : exportsOf(join(dirname(file), node.source.value), (name) => names.includes(name));
-  });
-  return [...shown, ...passedOn];
+  }
+
+  return [...shown];
+}
+
+function declaredName(statement: Statement): string | undefined {
+  const declaration = statement.type === "ExportNamedDeclaration" ? statement.declaration : statement;
+  const named = declaration?.type === "VariableDeclaration" ? declaration.declarations[0] : declaration;
+
+  return named && "id" in named && named.id?.type === "Identifier" ? named.id.name : undefined;
+}
+
+function reExportsOf(statement: Statement, { code, file }: Module, wants: NameFilter): Declaration[] {
+  if (statement.type === "ExportAllDeclaration") {
+    const from = join(dirname(file), statement.source.value);
+    if (statement.exported?.type !== "Identifier") return exportsOf(from, wants);
+
+    const prefix = `$1 ${statement.exported.name}.`;
+    return exportsOf(from).map((member) => ({ ...member, text: member.text.replace(/^(function|const) /m, prefix) }));
+  }
+
+  if (statement.type !== "ExportNamedDeclaration" || statement.source === null) return [];
+
+  const names = statement.specifiers.map(({ local }) => code.slice(local.start, local.end)).filter(wants);
+  if (names.length === 0) return [];
+
+  return exportsOf(join(dirname(file), statement.source.value), (name) => names.includes(name));
 }
 
 export async function apiPage(): Promise<string[]> {
@@ -63,6 +98,7 @@ export async function apiPage(): Promise<string[]> {
   const flags = "--ignoreConfig --declaration --emitDeclarationOnly --noCheck --strict --module nodenext --types node";
   const files = ["--rootDir", ".", "--outDir", folder.path, "harness/index.ts", "harness/vitest.ts"];
   await execa(join(ROOT, "node_modules/.bin/tsc"), [...flags.split(" "), ...files], { cwd: ROOT });
+
   const harness = join(folder.path, "harness");
   // `DrillDefinition` takes most of its fields from `Drill`.
   const all = [
@@ -70,10 +106,12 @@ export async function apiPage(): Promise<string[]> {
     ...exportsOf(join(harness, "drill/drill.ts"), (name) => name === "Drill"),
     ...exportsOf(join(harness, "vitest.ts")),
   ];
+
   const bySection = Object.groupBy(
     all,
     ({ file }) => Object.entries(SECTIONS).find(([, pattern]) => pattern.test(file))?.[0] ?? "",
   );
+
   return [
     "# API",
     "What `drillbook` exports; `drills` is in `drillbook/vitest`. Start with [Write a drill](../how-to/write-a-drill.md).",

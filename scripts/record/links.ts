@@ -12,20 +12,28 @@ export function anchorOf(heading: string): string {
     .replaceAll(" ", "-");
 }
 
-const flatten = (node: Nodes): Nodes[] => [node, ...("children" in node ? node.children.flatMap(flatten) : [])];
+function urlsIn(node: Nodes): string[] {
+  const nestedUrls = "children" in node ? node.children.flatMap(urlsIn) : [];
+  return "url" in node ? [node.url, ...nestedUrls] : nestedUrls;
+}
 
 /** Returns `PAGE: LINK` for each relative link below `root` whose file or heading is missing. */
 export function deadLinks(root: string): string[] {
-  const exists = (page: string, url: string): boolean => {
-    const [path = "", anchor] = url.split("#");
-    const file = path === "" ? join(root, page) : join(root, dirname(page), path);
-    if (!existsSync(file) || anchor === undefined) return existsSync(file);
-    const headings = readFileSync(file, "utf8").match(/(?<=^#+ ).+/gm) ?? [];
-    return headings.map(anchorOf).includes(anchor);
-  };
-  return globSync(["*.md", "{docs,scenarios}/**/*.md"], { cwd: root }).flatMap((page) =>
-    flatten(fromMarkdown(readFileSync(join(root, page), "utf8"))).flatMap((node) =>
-      "url" in node && !URL.canParse(node.url) && !exists(page, node.url) ? `${page}: ${node.url}` : [],
-    ),
-  );
+  return globSync(["*.md", "{docs,scenarios}/**/*.md"], { cwd: root }).flatMap((page) => {
+    const file = join(root, page);
+    const urls = urlsIn(fromMarkdown(readFileSync(file, "utf8")));
+    const deadUrls = urls.filter((url) => !URL.canParse(url) && !targetExists(file, url));
+
+    return deadUrls.map((url) => `${page}: ${url}`);
+  });
+}
+
+function targetExists(pageFile: string, url: string): boolean {
+  const [path = "", anchor] = url.split("#");
+  const file = path === "" ? pageFile : join(dirname(pageFile), path);
+  if (!existsSync(file)) return false;
+  if (anchor === undefined) return true;
+
+  const headings = readFileSync(file, "utf8").match(/(?<=^#+ ).+/gm) ?? [];
+  return headings.map(anchorOf).includes(anchor);
 }

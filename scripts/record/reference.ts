@@ -17,10 +17,13 @@ export function commandsPage(): string[] {
   const program = defineCommands({} as Terminal, {}, () => {});
   const sections = [program, ...program.commands].map((command) => {
     let help = "";
-    const writeOut = (text: string): void => void (help += text);
+    const writeOut = (text: string): void => {
+      help += text;
+    };
     command.configureOutput({ writeOut, getOutHelpWidth: () => 110, getOutHasColors: () => false }).outputHelp();
     return `## ${command.name()}\n\n\`\`\`text\n${help}\`\`\``;
   });
+
   return ["# Commands", "In your project, start each command with `npx --no-install`.", ...sections];
 }
 
@@ -33,25 +36,26 @@ interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>;
 }
 
+function fieldTable({ properties = {} }: Schema = {}): string {
+  const rows = Object.entries(properties).map(([name, field]) => {
+    const values = field.const === undefined ? field.enum : [field.const];
+    const type = values?.map((value) => `\`${value}\``).join(", ") ?? field.type ?? "";
+    return [`\`${name}\``, type, field.description ?? ""];
+  });
+
+  return table(["field", "value", "meaning"], rows);
+}
+
 export function planPage(): string[] {
-  const fields = ({ properties = {} }: Schema = {}): string =>
-    table(
-      ["field", "value", "meaning"],
-      Object.entries(properties).map(([name, field]) => {
-        const values = field.const === undefined ? field.enum : [field.const];
-        const type = values?.map((value) => `\`${value}\``).join(", ") ?? field.type ?? "";
-        return [`\`${name}\``, type, field.description ?? ""];
-      }),
-    );
   const plan: Schema = planJsonSchema();
   return [
     "# The plan",
     "`NAME.plan.yaml` says how to follow `NAME.md`. See [the guide](../how-to/drill-a-runbook.md) and [the schema](plan.schema.json).",
-    fields(plan),
+    fieldTable(plan),
     "## Entries of `before` and `steps`",
-    fields(plan.properties?.["steps"]?.items),
+    fieldTable(plan.properties?.["steps"]?.items),
     "## Promises",
-    fields(plan.properties?.["promises"]),
+    fieldTable(plan.properties?.["promises"]),
   ];
 }
 
@@ -61,6 +65,7 @@ export function checksPage(): string[] {
     proves,
     `${reason} ([source](${source.replace(/^docs\//, "../")}))`,
   ]);
+
   return [
     "# Checks",
     "Each check is a pure function of the ledger, and has a [planted bug](planted-bugs.md#mutants) that fails it. Without its data a check is inconclusive.",
@@ -75,8 +80,10 @@ export async function drillsPage(): Promise<string[]> {
       if (expected.kind === "passed") return line;
       return `${line} **Fails as written** ([why](../explanation/findings.md#${anchorOf(expected.docsHeading)})).`;
     });
+
     return `## ${scenario.id}\n\n${lines.join("\n")}`;
   });
+
   return [
     "# Built-in drills",
     "Run one in a clone with `npm run drill -- run NAME`. [Last runs](../last-runs.md) says when each came out as expected.",
