@@ -32,8 +32,9 @@ export function compareStores(stores: readonly StoreReport[]): Comparison {
   const rankableStores = rankingObstacles.length > 0 ? [] : stores;
   const freshest = furthestStores(rankableStores, (store) => (isDamaged(store) ? null : store.last));
   const [bestStore] = freshest;
-  if (bestStore === undefined && rankingObstacles.length === 0)
+  if (bestStore === undefined && rankingObstacles.length === 0) {
     rankingObstacles.push(stores.every(isDamaged) ? "every store is damaged" : "no undamaged store has an entry");
+  }
   return {
     freshest: freshest.map(({ folder }) => folder),
     furthest: furthestStores(rankableStores, lastReadableEntry).map(({ folder }) => folder),
@@ -65,14 +66,18 @@ function furthestStores(stores: readonly StoreReport[], logEndOf: typeof lastRea
 
 function* warningsOf(stores: readonly StoreReport[], bestStore: StoreReport): Generator<string> {
   for (const store of stores) {
-    if (isDamaged(store) && isAhead(lastReadableEntry(store), bestStore.last))
+    if (isDamaged(store) && isAhead(lastReadableEntry(store), bestStore.last)) {
       yield `${store.folder} is damaged, but has later entries than the freshest undamaged store`;
-    if (store !== bestStore && store.last !== null && lastMatchingIndex(store, bestStore) === 0n)
+    }
+    if (store !== bestStore && store.last !== null && lastMatchingIndex(store, bestStore) === 0n) {
       yield `${store.folder} has no entry in common with the freshest, so it is unknown where they diverge`;
+    }
   }
-  for (const [a, b] of allPairs(stores))
-    if (a.identity.memberId !== null && a.identity.memberId === b.identity.memberId)
+  for (const [a, b] of allPairs(stores)) {
+    if (a.identity.memberId !== null && a.identity.memberId === b.identity.memberId) {
       yield `${a.folder} and ${b.folder} are copies of the same member`;
+    }
+  }
 }
 
 /** Reasons why these data folders cannot be ranked by freshness. */
@@ -85,12 +90,15 @@ function* rankingObstaclesOf(stores: readonly StoreReport[]): Generator<string> 
     if (clusterIdsDiffer(a, b)) yield `${names} belong to two clusters (${ids}), so their logs cannot be compared`;
     // dqlite has no cluster id. Assume that two stores belong to one cluster if they share a log entry or a member.
     const haveCommonMember = a.servers.some((x) => b.servers.some((y) => x.id === y.id && x.address === y.address));
-    if (a.store === "dqlite" && a.last && b.last && !haveCommonMember && lastMatchingIndex(a, b) === 0n)
+    if (a.store === "dqlite" && a.last && b.last && !haveCommonMember && lastMatchingIndex(a, b) === 0n) {
       yield `${names} share no entry and no member: they may belong to two clusters`;
+    }
   }
-  for (const { folder, last, forcedReconfigIndex } of stores)
-    if (stores.length > 1 && last?.index === forcedReconfigIndex)
+  for (const { folder, last, forcedReconfigIndex } of stores) {
+    if (stores.length > 1 && last?.index === forcedReconfigIndex) {
       yield `${folder} ends with a forced membership change, whose term cannot be compared with the others`;
+    }
+  }
 }
 
 function clusterIdsDiffer({ identity: a }: StoreReport, { identity: b }: StoreReport): boolean {
@@ -150,10 +158,12 @@ function contradictionOf(a: StoreReport, b: StoreReport): string | null {
     `${a.folder} and ${b.folder}: ${description}. Possible causes: two clusters, a forced new cluster, damage that no checksum covers, or a missing segment before an open one`;
   const match = lastMatchingIndex(a, b);
   for (const [{ digest, index, term }, other] of commonEntries(a, b)) {
-    if (term === other.term && digest && other.digest && digest !== other.digest)
+    if (term === other.term && digest && other.digest && digest !== other.digest) {
       return addCauses(`entry ${index} of term ${term} differs in its content`);
-    if (term !== other.term && index < match)
+    }
+    if (term !== other.term && index < match) {
       return addCauses(`entry ${index} has terms ${term} and ${other.term}, though entry ${match} is the same in both`);
+    }
   }
   return null;
 }

@@ -91,9 +91,13 @@ async function startOf(demo: string, copy: string, variables: Readonly<Record<st
     const answer = await answerOf("GET", key);
     if (answer === `${valueOf(key)}\n`) {
       if (lost > 0) return "serves damaged data";
-    } else if (answer === NO_SUCH_KEY) lost++;
+    } else if (answer === NO_SUCH_KEY) {
+      lost++;
+    }
     // A read of it fails, or the process ends of it.
-    else return "serves damaged data";
+    else {
+      return "serves damaged data";
+    }
   }
   return lost === 0 ? "serves all" : "serves without the end";
 }
@@ -155,8 +159,9 @@ test.for<readonly [damage: StoreDamage | null, start: Start]>([
   try {
     execFileSync("cc", ["-shared", "-fPIC", "-o", library, source, "-ldl"]);
   } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "ENOENT")
+    if (error instanceof Error && "code" in error && error.code === "ENOENT") {
       context.skip("no C compiler (cc) in PATH");
+    }
     throw error;
   }
   const [demo, made] = await storeOf(context);

@@ -39,8 +39,9 @@ async function call(at: number, path: string, body: object): Promise<Record<stri
 
 async function put(from: number, count: number): Promise<void> {
   const base64 = (text: string): string => Buffer.from(text).toString("base64");
-  for (let key = from; key < from + count; key++)
+  for (let key = from; key < from + count; key++) {
     await call(0, "kv/put", { key: base64(`key${key}`), value: base64(`value ${key}`) });
+  }
 }
 
 interface Status {

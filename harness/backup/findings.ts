@@ -13,8 +13,9 @@ const MAX_DAMAGE_LINES = 3;
 /** Says what a restore with this version of etcd would do. Without one, any new enough version is assumed. */
 export function findingsOf({ contents, damage, sizeBytes }: Backup, etcdVersion: string | undefined): BackupFinding[] {
   const failed = (text: string): BackupFinding => ({ outcome: "failed", text });
-  if (contents === null || damage.length > 0)
+  if (contents === null || damage.length > 0) {
     return damage.slice(0, MAX_DAMAGE_LINES).map((text) => failed(`The backup cannot be restored: ${text}.`));
+  }
   const findings = contents.alarms.map((alarm) =>
     failed(
       alarm === "NOSPACE"
@@ -24,17 +25,20 @@ export function findingsOf({ contents, damage, sizeBytes }: Backup, etcdVersion:
   );
   const tooOld = versionProblem(contents.etcdVersion, etcdVersion);
   // etcd 3.5 keeps the cluster's version in a file that a restore writes anew, and so does not notice.
-  if (tooOld !== null && etcdVersion?.startsWith("3.5.") === true)
+  if (tooOld !== null && etcdVersion?.startsWith("3.5.") === true) {
     findings.push({
       outcome: "passed",
       text: `etcd ${etcdVersion} starts on it, but that is a downgrade, which etcd does not support this way.`,
     });
-  else if (tooOld !== null) findings.push(failed(`It ${tooOld}.`));
-  if (!contents.hasHash)
+  } else if (tooOld !== null) {
+    findings.push(failed(`It ${tooOld}.`));
+  }
+  if (!contents.hasHash) {
     findings.push({
       outcome: "inconclusive",
       text: `It has no hash, ${sizeBytes % 512 === 0 ? "like a copy of member/snap/db" : "and its size shows that it was cut or extended"}. A restore needs --skip-hash-check, and a changed value would go unnoticed. Take backups with \`etcdctl snapshot save\`.`,
     });
+  }
   if (contents.keys === 0) {
     const text = "It holds no key. Check that the job saves the right cluster, and that etcd did not start empty.";
     findings.push({ outcome: "inconclusive", text });

@@ -50,8 +50,9 @@ async function start(program: string, args: string[], timeoutMs: number, isReady
   let [output, hasEnded] = ["", false];
   child.stderr.on("data", (chunk) => (output = (output + String(chunk)).slice(-2000)));
   child.on("close", () => (hasEnded = true));
-  for (const deadline = AbortSignal.timeout(timeoutMs); !hasEnded && !deadline.aborted; await delay(100))
+  for (const deadline = AbortSignal.timeout(timeoutMs); !hasEnded && !deadline.aborted; await delay(100)) {
     if (await isReady?.().catch(() => false)) return;
+  }
   if (isReady === undefined && child.exitCode === 0) return;
   const isProven = child.exitCode !== null && !output.includes("no space left");
   await finish({ failure: { program, isProven, output } });
@@ -92,7 +93,7 @@ async function listEverything(): Promise<ApiReport> {
   );
   const { groups } = JSON.parse(await get("/apis")) as { groups: { name: string; versions: { version: string }[] }[] };
   const lists: ApiReport["lists"][number][] = [];
-  for (const { name: group, versions } of [{ name: "", versions: [{ version: "v1" }] }, ...groups])
+  for (const { name: group, versions } of [{ name: "", versions: [{ version: "v1" }] }, ...groups]) {
     for (const { version } of aggregated.includes(group) ? [] : versions) {
       const base = group === "" ? "/api/v1" : `/apis/${group}/${version}`;
       const { resources } = JSON.parse(await get(base)) as { resources: { name: string; verbs: string[] }[] };
@@ -112,6 +113,7 @@ async function listEverything(): Promise<ApiReport> {
         lists.push({ resource, group, ...result });
       }
     }
+  }
   const minorOf = (version: string): string => /\d+\.\d+/.exec(version)?.[0] ?? "";
   const kubeletVersions = await list(
     "/api/v1/nodes",

@@ -84,9 +84,11 @@ export async function tryRestore(
       .flatMap(({ providers }) => providers.flatMap((provider) => Object.entries(provider)))
       .flatMap(([kind, provider]) => provider?.keys?.map(({ name }) => `${kind}:${name}`) ?? []),
   );
-  for (const key of config === null ? [] : unique(kubernetes.resources.flatMap((item) => item.encryptionKeys)))
-    if (!isKms(key) && !givenKeys.has(key))
+  for (const key of config === null ? [] : unique(kubernetes.resources.flatMap((item) => item.encryptionKeys))) {
+    if (!isKms(key) && !givenKeys.has(key)) {
       findings.push({ outcome: "failed", text: `${options.encryptionConfig} lacks the key ${key}.` });
+    }
+  }
   if (api === undefined) {
     const text = failure
       ? `${apiServer} did not answer${reason(failure.output)}`
@@ -130,20 +132,28 @@ function* apiFindings(
     const matches = lists.filter(({ group, resource }) => name === resource || name === `${resource}.${group}`);
     const error = matches.find((list) => list.error !== null)?.error ?? null;
     const unchecked = (why: string): BackupFinding => ({ outcome: "inconclusive", text: `${count} ${name}: ${why}` });
-    if (matches.length === 0) yield note(`Not checked: ${count} ${name}, which this API server does not serve.`);
-    else if (error === null) {
+    if (matches.length === 0) {
+      yield note(`Not checked: ${count} ${name}, which this API server does not serve.`);
+    } else if (error === null) {
       if (encryptionKeys.length > 0) yield note(`All ${count} ${name} were decrypted.`);
-    } else if (encryptionKeys.some(isKms)) yield unchecked("not checked, because they need a KMS plugin.");
-    else if (encryptionKeys.length > 0 && !hasConfig) yield unchecked("they are encrypted. Add --encryption-config.");
-    else if (converted.includes(name)) yield unchecked("not checked, because they need their conversion webhook.");
-    else if (encryptionKeys.length === 0 && isOtherVersion)
+    } else if (encryptionKeys.some(isKms)) {
+      yield unchecked("not checked, because they need a KMS plugin.");
+    } else if (encryptionKeys.length > 0 && !hasConfig) {
+      yield unchecked("they are encrypted. Add --encryption-config.");
+    } else if (converted.includes(name)) {
+      yield unchecked("not checked, because they need their conversion webhook.");
+    } else if (encryptionKeys.length === 0 && isOtherVersion) {
       yield unchecked(`this version cannot list them${reason(error)}`);
-    else yield { outcome: "failed", text: `The API server cannot read all ${name}${reason(error)}` };
+    } else {
+      yield { outcome: "failed", text: `The API server cannot read all ${name}${reason(error)}` };
+    }
   }
   if (converted.length > 0) yield note(`Not checked: the conversion webhooks of ${converted.join(", ")}.`);
-  if (aggregated.length > 0)
+  if (aggregated.length > 0) {
     yield note(`Not checked: ${plural(aggregated.length, "aggregated API")}: ${aggregated.join(", ")}.`);
+  }
   if (kubeletVersions.length === 0) yield note("The backup has no node, so its version of Kubernetes is not known.");
-  if (isOtherVersion)
+  if (isOtherVersion) {
     yield note(`Its nodes ran Kubernetes ${kubeletVersions.join(" and ")}. Choose it with --with kubernetes=VERSION.`);
+  }
 }

@@ -80,8 +80,9 @@ async function makeBackups(etcds: Record<string, string>): Promise<void> {
 
 function withoutPagesOf(database: Buffer, text: string): Buffer {
   const bytes = Buffer.from(database);
-  for (let found = bytes.indexOf(text); found >= 0; found = bytes.indexOf(text))
+  for (let found = bytes.indexOf(text); found >= 0; found = bytes.indexOf(text)) {
     bytes.fill(0, found - (found % 4096), found - (found % 4096) + 4096);
+  }
   return bytes;
 }
 
@@ -201,8 +202,9 @@ test(
       async (name, edits, cut) => {
         const original = readFileSync(at(name === "rehashed" ? "good.db" : name));
         let bytes: Buffer = Buffer.from(original);
-        for (const { byte, offset, page } of edits)
+        for (const { byte, offset, page } of edits) {
           bytes[((page % Math.ceil(bytes.length / 4096)) * 4096 + offset + bytes.length) % bytes.length] = byte;
+        }
         if (name === "rehashed") bytes = withHash(bytes.subarray(0, -32));
         else if (cut !== null) bytes = bytes.subarray(0, cut % bytes.length);
         writeFileSync(at("fuzzed"), bytes);

@@ -34,10 +34,12 @@ export async function inspectBackup(path: string, flags: InspectFlags, terminal:
     const progress = (line: string): void => void terminal.stderr.write(`${line}\n`);
     findings.push(...(await tryRestore(backup.path, contents, { ...flags, cwd: terminal.cwd, progress })));
   }
-  if (flags.maxAge !== undefined && ageMs > flags.maxAge)
+  if (flags.maxAge !== undefined && ageMs > flags.maxAge) {
     findings.push({ outcome: "failed", text: `It is older than ${formatAge(flags.maxAge)}, by ${timeSource}.` });
-  if (flags.maxAge !== undefined && ageMs < -CLOCK_SKEW_MS)
+  }
+  if (flags.maxAge !== undefined && ageMs < -CLOCK_SKEW_MS) {
     findings.push({ outcome: "inconclusive", text: `Its age is not known: ${timeSource} lies in the future.` });
+  }
   for (const text of notes) findings.push({ outcome: "passed", text });
 
   // The hash covers the file as it was saved, so damage from before that may show only when etcd starts.
@@ -68,10 +70,11 @@ function factsOf({ ageMs, contents, damage, takenAt, timeSource }: Backup): read
     ["alarms", list(alarms)],
     ["authentication", isAuthEnabled ? "on" : "off"],
   ];
-  if (kubernetes !== null)
+  if (kubernetes !== null) {
     facts.push(
       ["Kubernetes", list(kubernetes.resources.map(({ count, name }) => `${count} ${name}`))],
       ["encryption keys", list(unique(kubernetes.resources.flatMap(({ encryptionKeys }) => encryptionKeys)))],
     );
+  }
   return facts;
 }

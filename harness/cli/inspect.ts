@@ -57,10 +57,12 @@ function inspectFolder(path: string, shownPath: string): StoreReport {
   using folder = openStoreFolder(path, shownPath);
   const names = folder.files.map(({ name }) => name);
   const [store, secondStore] = detectStoreKinds(names);
-  if (store === undefined)
+  if (store === undefined) {
     throw badInput(`${shownPath} holds no store of dqlite or etcd. ${suggestStoreFolder(folder, names)}`);
-  if (secondStore !== undefined)
+  }
+  if (secondStore !== undefined) {
     throw badInput(`${shownPath} holds files of dqlite and of etcd: name the folder of one store.`);
+  }
   const report = inspectStore(folder, store);
   const changedFile = folder.findChangedFile();
   if (changedFile === undefined) return report;

@@ -47,7 +47,8 @@ function describeZodIssue(issue: z.core.$ZodRawIssue): string | undefined {
     const fields = Object.keys((issue.inst as z.ZodObject).shape);
     return issue.keys.map((key) => unknownName("field", key, fields)).join(" ");
   }
-  if (issue.code === "invalid_value" && typeof issue.input === "string")
+  if (issue.code === "invalid_value" && typeof issue.input === "string") {
     return unknownName("value", issue.input, issue.values.map(String));
+  }
   return issue.code === "invalid_union" ? issue.errors[0]?.[0]?.message : undefined;
 }

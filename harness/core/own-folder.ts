@@ -22,20 +22,23 @@ export function ownFolder(kind: keyof typeof XDG_FOLDERS, environment: NodeJS.Pr
   } catch (error) {
     throw folderError(`Cannot make ${folder}: ${messageOf(error)}. ${XDG_ADVICE}.`, error);
   }
-  if (lstatSync(folder).isSymbolicLink())
+  if (lstatSync(folder).isSymbolicLink()) {
     throw folderError(`${folder} is a link, which is not followed. ${XDG_ADVICE}.`);
+  }
   const realPath = realpathSync(folder);
   const ancestors = ancestorsOf(realPath);
   const foreignOwnedPath = isOwnedByUser(realPath)
     ? ancestors.find((path) => !isOwnedByUser(path) && !isOwnedByRoot(path))
     : realPath;
-  if (foreignOwnedPath !== undefined)
+  if (foreignOwnedPath !== undefined) {
     throw folderError(`${foreignOwnedPath} belongs to another user, who could change ${folder}. ${XDG_ADVICE}.`);
+  }
   const writablePaths = [realPath, ...ancestors].filter((path) => canOthersWrite(path, path !== realPath));
-  if (writablePaths.length > 0)
+  if (writablePaths.length > 0) {
     throw folderError(
       `Others can write ${writablePaths.join(", ")}. Run: chmod go-w ${writablePaths.join(" ")}; or: ${XDG_ADVICE}.`,
     );
+  }
   return realPath;
 }
 

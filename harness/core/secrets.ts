@@ -226,8 +226,9 @@ function mergeOverlaps(spans: readonly SecretSpan[]): readonly SecretSpan[] {
   const result: SecretSpan[] = [];
   for (const span of spans.toSorted((a, b) => a.start - b.start || b.end - a.end)) {
     const lastSpan = result.at(-1);
-    if (lastSpan === undefined || span.start >= lastSpan.end) result.push(span);
-    else {
+    if (lastSpan === undefined || span.start >= lastSpan.end) {
+      result.push(span);
+    } else {
       const [from, end] = [Math.min(lastSpan.from, span.from), Math.max(lastSpan.end, span.end)];
       result[result.length - 1] = { ...lastSpan, from, end };
     }

@@ -65,8 +65,9 @@ export function startProbes(options: ProbeOptions): AsyncDisposable {
       const access = cluster.probeAccess(name);
       return access === null ? [] : [{ node: name, access }];
     });
-    if (members.length === cluster.nodes.length && baseInstantNs !== null)
+    if (members.length === cluster.nodes.length && baseInstantNs !== null) {
       return [...tasks, runProbeThread({ ...context, members, schedule, baseInstantNs })];
+    }
     const { timeoutMs } = schedule;
     const clients = cluster.nodes.map(({ name }) => ({ node: name, client: cluster.openClient(name, { timeoutMs }) }));
     return [...tasks, runServiceProbes(clients, schedule, context, lagMonitor)];

@@ -45,10 +45,13 @@ export async function runServiceProbes(
     const sentAtMs = clock.nowMs();
     const { outcome, reason } = await client.put(`${PROBE_PREFIX}${node}`, String(sentAtMs));
     const entry = { kind: "service-probe", atMs: clock.nowMs(), node, sentAtMs } as const;
-    if (outcome === "acknowledged") record({ ...entry, ok: true, reason: null });
-    else if (stalledTooLong(stalledMs() - stalledBeforeSendMs, schedule.timeoutMs))
+    if (outcome === "acknowledged") {
+      record({ ...entry, ok: true, reason: null });
+    } else if (stalledTooLong(stalledMs() - stalledBeforeSendMs, schedule.timeoutMs)) {
       record({ ...entry, ok: null, reason: HARNESS_STALLED });
-    else record({ ...entry, ok: false, reason });
+    } else {
+      record({ ...entry, ok: false, reason });
+    }
   };
   await settleAllOrThrow(
     members.map(async (member) => {

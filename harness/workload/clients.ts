@@ -78,8 +78,9 @@ export function clientKeys(client: string, random: Random, unsupported: Unsuppor
   const planSingleWrite = (): PlannedWrite => {
     const diceRoll = random.next();
     const reusedKey = diceRoll < OVERWRITE_SHARE + DELETE_SHARE ? takeIdleKey() : undefined;
-    if (reusedKey !== undefined)
+    if (reusedKey !== undefined) {
       return { op: diceRoll < DELETE_SHARE && unsupported.deletes === undefined ? "delete" : "put", key: reusedKey };
+    }
     return { op: "put", key: `${WORKLOAD_PREFIX}${client}/${String(keyCount++).padStart(7, "0")}` };
   };
 

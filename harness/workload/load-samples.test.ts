@@ -19,8 +19,9 @@ const point = (
 
 const variant = (thresholds: readonly string[], lines: readonly string[]): ReturnType<typeof k6OutputParser> => {
   const samples = k6OutputParser(thresholds, 100, ZERO + 100);
-  for (const line of [JSON.stringify({ type: "Metric", metric: "checks", data: { type: "rate" } }), ...lines])
+  for (const line of [JSON.stringify({ type: "Metric", metric: "checks", data: { type: "rate" } }), ...lines]) {
     samples.read(line);
+  }
   return samples;
 };
 

@@ -51,8 +51,9 @@ export function startLoad({ cluster, programs, recorder, run, script }: LoadOpti
     const record = (includeUnfinished?: boolean): void => {
       for (const batch of samples.take(includeUnfinished)) {
         const keptSamples = batch.samples.filter(([, atMs]) => atMs <= stoppedAtMs);
-        if (keptSamples.length > 0)
+        if (keptSamples.length > 0) {
           recorder.record({ kind: "load", atMs: run.clock.nowMs(), ...batch, samples: keptSamples });
+        }
       }
     };
     // Pass --no-thresholds, or k6 could abort during the outage. The drill evaluates the thresholds itself.
@@ -200,9 +201,11 @@ export function k6OutputParser(
       iterationEndMsByVirtualUser.set(virtualUser, atMs);
     },
     take: (includeUnfinished = false) => {
-      if (includeUnfinished)
-        for (const virtualUser of [...pendingSamplesByVirtualUser.keys()])
+      if (includeUnfinished) {
+        for (const virtualUser of [...pendingSamplesByVirtualUser.keys()]) {
           finishIteration(virtualUser, iterationEndMsByVirtualUser.get(virtualUser) ?? startedAtMs);
+        }
+      }
       const entries = [...readyBatchByMetric].map(([metric, { samples, type }]) => ({ metric, type, samples }));
       readyBatchByMetric = new Map();
       return entries;

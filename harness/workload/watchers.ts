@@ -23,8 +23,9 @@ export function startWatchers(context: ClusterContext): Watchers {
   const { cluster, run, recorder } = context;
   const { watches } = cluster;
   return startTasks(run.signal, (signal) => {
-    if (watches !== null)
+    if (watches !== null) {
       return nodeNames(cluster, "member").map(async (node) => runWatch(context, watches, node, signal));
+    }
     recorder.record({
       kind: "no-watches",
       atMs: run.clock.nowMs(),
@@ -66,8 +67,9 @@ async function runWatch(context: ClusterContext, watches: Watches, member: strin
     const stream = watches.open(node, { prefix: WORKLOAD_PREFIX, fromRevision, openWithinMs: OPEN_TIMEOUT_MS, signal });
     let item = await stream.next();
     for (; item.done !== true; item = await stream.next()) {
-      if (item.value.kind === "events") addToBatch(item.value.events, clock.nowMs());
-      else {
+      if (item.value.kind === "events") {
+        addToBatch(item.value.events, clock.nowMs());
+      } else {
         recorder.record({ ...request, atMs: clock.nowMs(), opened: true, revision: item.value.revision, reason: null });
         // Until the first event, resume from the store's revision, as etcd's client does.
         fromRevision ??= item.value.revision;

@@ -113,8 +113,9 @@ export function startWorkload(options: WorkloadOptions): Workload {
       const scheduledAtMs = startMs + (tick * 1000) / perSecond;
       await sleepUnlessAborted(clock, scheduledAtMs - clock.nowMs(), signal);
       if (signal.aborted) return;
-      if (operationsInFlight.size >= MAX_IN_FLIGHT) skippedTicks++;
-      else {
+      if (operationsInFlight.size >= MAX_IN_FLIGHT) {
+        skippedTicks++;
+      } else {
         const operation = runOperation(client, scheduledAtMs).catch((error: unknown) => firstError.abort(error));
         operationsInFlight.add(operation);
         void operation.then(() => operationsInFlight.delete(operation));
@@ -131,8 +132,9 @@ export function startWorkload(options: WorkloadOptions): Workload {
       .map(async (store) => store[Symbol.asyncDispose]());
     const isClosed = await finishesWithin(clock, Promise.all(disposals), STOP_GRACE_MS);
     firstError.signal.throwIfAborted();
-    if (isDrained && isClosed)
+    if (isDrained && isClosed) {
       return recorder.record({ kind: "workload-stopped", atMs: clock.nowMs(), sent: sentCount, skippedTicks });
+    }
     const message = isDrained
       ? `the workload's connections could not be closed in ${formatMs(STOP_GRACE_MS)}`
       : `${operationsInFlight.size} operations of the workload were still under way ${formatMs(drainTimeoutMs)} after the last one was sent: the client ignores its timeout of ${formatMs(plan.timeoutMs)}, or retries forever`;

@@ -25,12 +25,15 @@ export function readDqlite(view: FolderView): StoreReport {
     if (index <= expectedIndex) continue;
     const gapText = `entries ${expectedIndex} to ${index - 1n} are missing before this file`;
     // dqlite never leaves a gap between segments, so report one even if the snapshot covers the missing entries.
-    if (!log.beyond || index <= snapshotIndex)
+    if (!log.beyond || index <= snapshotIndex) {
       folder.report("cannot-tell", file, `${gapText}; the snapshot covers them`);
-    else folder.report("damage", file, `${gapText}; dqlite does not start, or starts without what follows`);
+    } else {
+      folder.report("damage", file, `${gapText}; dqlite does not start, or starts without what follows`);
+    }
   }
-  for (const { name } of view.files.filter((file) => /^corrupt-\d+-/.test(file.name)))
+  for (const { name } of view.files.filter((file) => /^corrupt-\d+-/.test(file.name))) {
     folder.report("cannot-tell", name, "dqlite found this segment corrupt and set it aside; its entries are ignored");
+  }
   const membershipChange = entries.findLast(({ kind }) => kind === MEMBERSHIP_CHANGE_KIND);
   const servers = (membershipChange && decodeMembership(membershipChange.data)) ?? newestSnapshot?.servers ?? [];
   const [identity, forcedReconfigIndex] = [identityOf(view), checkTerms(folder, entries, currentTerm)];
@@ -65,19 +68,23 @@ function checkSettings(
   servers: StoreReport["servers"],
 ): void {
   const [info, cluster] = [folder.file("info.yaml"), folder.file("cluster.yaml")];
-  if ((info === undefined) !== (cluster === undefined))
+  if ((info === undefined) !== (cluster === undefined)) {
     folder.report(
       "cannot-tell",
       info ? "cluster.yaml" : "info.yaml",
       "is lost, or left out of a copy; dqlite does not start without it",
     );
-  if (cluster && folder.read(cluster, (bytes) => ADDRESS_PATTERN.test(String(bytes))) === false)
+  }
+  if (cluster && folder.read(cluster, (bytes) => ADDRESS_PATTERN.test(String(bytes))) === false) {
     folder.report("damage", cluster.name, "lists no member; dqlite does not serve");
-  if (info && (address === null || memberId === null))
+  }
+  if (info && (address === null || memberId === null)) {
     folder.report("damage", info.name, "lacks the member's ID or address; dqlite does not start");
+  }
   const loggedAddress = servers.find(({ id }) => id === memberId)?.address ?? address;
-  if (address !== null && loggedAddress !== address)
+  if (address !== null && loggedAddress !== address) {
     folder.report("damage", "info.yaml", `says ${address}, but the log says ${loggedAddress}; dqlite does not serve`);
+  }
 }
 
 /** Returns the highest raft index in any file name. Open segments have no index in their names. */
@@ -99,9 +106,11 @@ function identityOf(view: FolderView): MemberIdentity {
 /** Hashes closed segments and snapshots. Open segments are skipped, because each member numbers them independently. */
 function fileDigestsOf(view: FolderView): ReadonlyMap<string, string> {
   const digests = new Map<string, string>();
-  for (const file of view.files)
-    if (CLOSED_SEGMENT_PATTERN.test(file.name) || (SNAPSHOT_RE.test(file.name) && !file.name.endsWith(".meta")))
+  for (const file of view.files) {
+    if (CLOSED_SEGMENT_PATTERN.test(file.name) || (SNAPSHOT_RE.test(file.name) && !file.name.endsWith(".meta"))) {
       new Inspector(view).read(file, (bytes) => digests.set(file.name, hash("sha256", bytes)));
+    }
+  }
   return digests;
 }
 
@@ -114,20 +123,25 @@ function checkTerms(folder: Inspector, entries: readonly SegmentEntry[], current
   let highestTerm = 0n;
   let forcedIndex: bigint | null = null;
   for (const [i, { file, index, kind, term }] of entries.entries()) {
-    if (kind === MEMBERSHIP_CHANGE_KIND && term === 1n && (entries[i - 1]?.term ?? 0n) > 1n) forcedIndex = index;
-    else if (term === 0n) folder.report("damage", file, `entry ${index} has term 0`);
-    else if (term < highestTerm)
+    if (kind === MEMBERSHIP_CHANGE_KIND && term === 1n && (entries[i - 1]?.term ?? 0n) > 1n) {
+      forcedIndex = index;
+    } else if (term === 0n) {
+      folder.report("damage", file, `entry ${index} has term 0`);
+    } else if (term < highestTerm) {
       folder.report("damage", file, `the term drops from ${highestTerm} to ${term} at entry ${index}`);
+    }
     highestTerm = max(highestTerm, term);
   }
-  if (forcedIndex !== null)
+  if (forcedIndex !== null) {
     folder.report("note", null, `entry ${forcedIndex} is a forced membership change; its term 1 does not show its age`);
-  if (currentTerm !== null && highestTerm > currentTerm)
+  }
+  if (currentTerm !== null && highestTerm > currentTerm) {
     folder.report(
       "cannot-tell",
       null,
       `stale or foreign metadata: its term is ${currentTerm}, the log's is ${highestTerm}`,
     );
+  }
   return forcedIndex;
 }
 
@@ -139,12 +153,13 @@ const METADATA_FILE_PATTERN = /^metadata[12]$/;
  */
 function readCurrentTerm(folder: Inspector): bigint | null {
   const metadataCopies: { name: string; version: bigint; term: bigint }[] = [];
-  for (const file of folder.view.files.filter(({ name }) => METADATA_FILE_PATTERN.test(name)))
+  for (const file of folder.view.files.filter(({ name }) => METADATA_FILE_PATTERN.test(name))) {
     folder.read(file, (bytes) => {
       const { name } = file;
       const wrongSizeText = `has ${bytes.length} bytes of 32`;
-      if (bytes.length < 32)
+      if (bytes.length < 32) {
         return folder.report("cannot-tell", name, `${wrongSizeText}: a torn write, or damage; dqlite removes it`);
+      }
       check(bytes.length === 32, `${wrongSizeText}; dqlite does not start`);
       const [format, version] = [bytes.readBigUInt64LE(0), bytes.readBigUInt64LE(8)];
       check(format === 1n, `has the unknown format ${format}; dqlite does not start`);
@@ -153,10 +168,13 @@ function readCurrentTerm(folder: Inspector): bigint | null {
       metadataCopies.push({ name, version, term: bytes.readBigUInt64LE(16) });
       folder.unchecked.push({ file: name, fromByte: 16, toByte: 32, what: "the term and the vote have no checksum" });
     });
+  }
   const [newer, older] = metadataCopies.sort((a, b) => Number(b.version - a.version));
-  if (newer && older && newer.version !== older.version + 1n)
+  if (newer && older && newer.version !== older.version + 1n) {
     folder.report("cannot-tell", newer.name, `versions ${older.version} and ${newer.version} are not consecutive`, 8);
-  if (newer && older && newer.term < older.term)
+  }
+  if (newer && older && newer.term < older.term) {
     folder.report("damage", newer.name, `the term drops from ${older.term} to ${newer.term}`, 16);
+  }
   return newer?.term ?? null;
 }

@@ -32,8 +32,9 @@ export interface SegmentEntry extends BatchEntry, LogEntry {}
 export function readSegments(folder: Inspector, snapshotIndex: bigint): readonly SegmentEntry[] {
   const log: SegmentEntry[] = [];
   const append = (entries: readonly BatchEntry[], file: string, firstIndex: bigint): void => {
-    for (const [i, entry] of entries.entries())
+    for (const [i, entry] of entries.entries()) {
       log.push({ ...entry, file, index: firstIndex + BigInt(i), digest: logEntryDigest(entry.kind, entry.data) });
+    }
   };
   const files = folder.view.files.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
   const closedSegments = files.filter(({ name }) => CLOSED_SEGMENT_PATTERN.test(name));
@@ -41,28 +42,35 @@ export function readSegments(folder: Inspector, snapshotIndex: bigint): readonly
   for (const [i, file] of closedSegments.entries()) {
     const [firstIndexInName = 0n, lastIndex = 0n] = file.name.split("-").map(BigInt);
     const overlapsPrevious = i > 0 && firstIndexInName < nextIndex;
-    if (firstIndexInName > lastIndex) folder.report("damage", file.name, "its name says that it ends before it begins");
-    else if (overlapsPrevious)
+    if (firstIndexInName > lastIndex) {
+      folder.report("damage", file.name, "its name says that it ends before it begins");
+    } else if (overlapsPrevious) {
       folder.report("damage", file.name, `overlaps ${closedSegments[i - 1]?.name}; its entries are ignored`);
+    }
     nextIndex = lastIndex + 1n;
     folder.read(file, (bytes) => {
       const { endByte, entries, error } = parseSegment(bytes);
       const effect = file === closedSegments.at(-1) ? AUTO_RECOVERY_EFFECT : "dqlite does not start";
       const damage = (description: string, atByte?: number): void =>
         folder.report("damage", file.name, `${description}; ${effect}`, atByte);
-      if (error !== null) damage(error, endByte);
-      else if (endByte === 0 || endByte < bytes.length) damage("ends with zeros, which a closed segment never does");
-      else if (BigInt(entries.length) !== nextIndex - firstIndexInName)
+      if (error !== null) {
+        damage(error, endByte);
+      } else if (endByte === 0 || endByte < bytes.length) {
+        damage("ends with zeros, which a closed segment never does");
+      } else if (BigInt(entries.length) !== nextIndex - firstIndexInName) {
         damage(`holds ${entries.length} entries; its name says ${nextIndex - firstIndexInName}`);
+      }
       if (!overlapsPrevious) append(entries, file.name, firstIndexInName);
     });
   }
   let isNextIndexKnown = true;
   for (const file of files.filter(({ name }) => OPEN_SEGMENT_PATTERN.test(name))) {
     const { entries = [], error } = folder.read(file, (bytes) => readOpenSegment(folder, file, bytes)) ?? {};
-    if (isNextIndexKnown) append(entries, file.name, nextIndex);
-    else if (entries.length > 0)
+    if (isNextIndexKnown) {
+      append(entries, file.name, nextIndex);
+    } else if (entries.length > 0) {
       folder.report("damage", file.name, "follows a corrupt open segment; dqlite would give its entries wrong indexes");
+    }
     nextIndex += BigInt(entries.length);
     isNextIndexKnown &&= error === null;
   }
@@ -82,17 +90,21 @@ function readOpenSegment(folder: Inspector, { name, sizeBytes }: ViewedFile, byt
   }
   // Look for valid entries after the error. If there are any, the cause is corruption and not a torn write.
   let laterEntryCount = 0;
-  for (let offset = endByte + WORD_BYTES; offset < sizeBytes && laterEntryCount === 0; offset += WORD_BYTES)
+  for (let offset = endByte + WORD_BYTES; offset < sizeBytes && laterEntryCount === 0; offset += WORD_BYTES) {
     laterEntryCount = readBatches(bytes, offset).entries.length;
-  if (endByte === 0 && sizeBytes >= WORD_BYTES) folder.report("damage", name, `${error}; ${AUTO_RECOVERY_EFFECT}`, 0);
-  else if (laterEntryCount > 0)
+  }
+  if (endByte === 0 && sizeBytes >= WORD_BYTES) {
+    folder.report("damage", name, `${error}; ${AUTO_RECOVERY_EFFECT}`, 0);
+  } else if (laterEntryCount > 0) {
     folder.report(
       "damage",
       name,
       `${error}, and ${laterEntryCount} valid entries follow. dqlite may silently drop them`,
       endByte,
     );
-  else folder.report("cannot-tell", name, `${error}: a torn write, or damage. dqlite silently drops it`, endByte);
+  } else {
+    folder.report("cannot-tell", name, `${error}: a torn write, or damage. dqlite silently drops it`, endByte);
+  }
   return segment;
 }
 
@@ -133,8 +145,9 @@ function readBatches(bytes: Buffer, fromByte: number): ParsedSegment {
   while (offset + 16 <= bytes.length) {
     const entryCount = Number(bytes.readBigUInt64LE(offset + 8));
     // Reject an implausible entry count with the same limit as dqlite, which assumes at least 32 bytes per entry.
-    if (entryCount === 0 || entryCount > OPEN_SEGMENT_BYTES / 32)
+    if (entryCount === 0 || entryCount > OPEN_SEGMENT_BYTES / 32) {
       return corruptBatch(`it claims ${entryCount} entries`);
+    }
     const dataOffset = offset + 16 + entryCount * 16;
     if (dataOffset > bytes.length) break;
     if (crcOf(offset + 8, dataOffset) !== bytes.readUInt32LE(offset)) return corruptBatch("header checksum mismatch");

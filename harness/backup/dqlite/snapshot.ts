@@ -19,8 +19,9 @@ export function readSnapshots(folder: Inspector): readonly (StoredSnapshot & { s
     }
     const servers = folder.read(meta, readMetaFile);
     const hasChecksum = folder.read(data, (bytes) => checkSnapshotData(folder, file, bytes));
-    if (hasChecksum === false)
+    if (hasChecksum === false) {
       folder.unchecked.push({ file, fromByte: 0, toByte: data.sizeBytes, what: "the databases have no checksum" });
+    }
     if (servers === undefined || hasChecksum === undefined) return [];
     folder.unchecked.push({ file: meta.name, fromByte: 0, toByte: 0, what: "only the name has the term and index" });
     const [term = 0n, index = 0n] = file.split("-").slice(1).map(BigInt);

@@ -11,8 +11,9 @@ export function readBackend(folder: Inspector, file: ViewedFile, onKey?: KeyValu
   let hasInvalidKey = false;
   const visit: KeyValueVisitor = (bucket, key, value) => {
     onKey?.(bucket, key, value);
-    if (bucket === "cluster" && String(key) === "clusterVersion")
+    if (bucket === "cluster" && String(key) === "clusterVersion") {
       clusterVersion = /^\d+\.\d+/.exec(String(value))?.[0] ?? null;
+    }
     if (bucket === "meta") meta.set(String(key), value);
     if (bucket !== "key") return;
     // A key is an 8-byte main revision, `_`, an 8-byte sub revision, and a final `t` if it is a tombstone.
@@ -57,8 +58,9 @@ function walkBoltDatabase(folder: Inspector, { name, sizeBytes }: ViewedFile, vi
   const meta = readNewerMetaPage(folder, name);
   if (meta === undefined) return;
   const { pageBytes, pageCount } = meta;
-  if (sizeBytes < Number(pageCount) * pageBytes)
+  if (sizeBytes < Number(pageCount) * pageBytes) {
     folder.report("damage", name, `is truncated: ${pageCount} pages of ${pageBytes} bytes are in use`, sizeBytes);
+  }
   // One byte a page. A set would take 50.
   const visitedPages = new Uint8Array(
     Math.min(Number(pageCount), Math.ceil(sizeBytes / Math.max(pageBytes, HEADER_BYTES)) + 1),

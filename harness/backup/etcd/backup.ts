@@ -43,19 +43,26 @@ export function readBackup(view: FolderView, file: ViewedFile): BackupContents {
   // etcdutl tells by the size alone whether there is a hash.
   const hasHash = file.sizeBytes % 512 === HASH_BYTES;
   const database = { ...file, sizeBytes: file.sizeBytes - (hasHash ? HASH_BYTES : 0) };
-  if (hasHash && folder.parse(file.name, () => matchesHash(view, database)) === false)
+  if (hasHash && folder.parse(file.name, () => matchesHash(view, database)) === false) {
     folder.report("damage", file.name, "its content does not match the SHA-256 at its end");
+  }
   const keys = new KeyCounter();
   const [members, alarms] = [new Array<BackupContents["members"][number]>(), new Set<string>()];
   let [isAuthEnabled, undecodableCount, compactedRevision] = [false, 0, 1n];
   const backend = readBackend(folder, database, (bucket, key, value) => {
-    if (bucket === "key") undecodableCount += keys.apply(value, key.length > 17) ? 0 : 1;
-    else if (bucket === "members") members.push(memberOf(String(value)));
-    else if (bucket === "alarm") alarms.add(ALARM_NAMES[Number(valuesAt(key, 2)[0])] ?? "unknown");
-    else if (bucket === "auth" && String(key) === "authEnabled") isAuthEnabled = value[0] === 1;
+    if (bucket === "key") {
+      undecodableCount += keys.apply(value, key.length > 17) ? 0 : 1;
+    } else if (bucket === "members") {
+      members.push(memberOf(String(value)));
+    } else if (bucket === "alarm") {
+      alarms.add(ALARM_NAMES[Number(valuesAt(key, 2)[0])] ?? "unknown");
+    } else if (bucket === "auth" && String(key) === "authEnabled") {
+      isAuthEnabled = value[0] === 1;
+    }
     // A compaction may remove the last revision, if that was a deletion.
-    else if (bucket === "meta" && String(key) === "scheduledCompactRev" && value.length >= 8)
+    else if (bucket === "meta" && String(key) === "scheduledCompactRev" && value.length >= 8) {
       compactedRevision = value.readBigUInt64BE(0);
+    }
   });
   const damage = folder.findings
     .filter(({ kind }) => kind === "damage")
@@ -78,8 +85,9 @@ export function readBackup(view: FolderView, file: ViewedFile): BackupContents {
 
 function matchesHash(view: FolderView, { name, sizeBytes }: ViewedFile): boolean {
   const [hash, chunk] = [createHash("sha256"), Buffer.alloc(CHUNK_BYTES)];
-  for (let offset = 0; offset < sizeBytes; offset += CHUNK_BYTES)
+  for (let offset = 0; offset < sizeBytes; offset += CHUNK_BYTES) {
     hash.update(view.read(name, offset, Math.min(CHUNK_BYTES, sizeBytes - offset), chunk));
+  }
   return hash.digest().equals(view.read(name, sizeBytes, HASH_BYTES));
 }
 

@@ -42,10 +42,12 @@ export function storedObjectOf(key: string, value: Buffer): StoredObject | null 
 /** Returns the times at which an object was created and changed, in Unix milliseconds. None if it is encrypted. */
 export function timestampsOf(value: Buffer): readonly number[] {
   if (value.toString("latin1", 0, PROTOBUF_MAGIC.length) === PROTOBUF_MAGIC)
-    // Unknown.raw, its ObjectMeta, and there creationTimestamp and managedFields.time (apimachinery, generated.proto).
+  // Unknown.raw, its ObjectMeta, and there creationTimestamp and managedFields.time (apimachinery, generated.proto).
+  {
     return valuesAt(value.subarray(PROTOBUF_MAGIC.length), 2, 1)
       .flatMap((metadata) => [...valuesAt(metadata, 8, 1), ...valuesAt(metadata, 17, 4, 1)])
       .flatMap((seconds) => (typeof seconds === "number" ? seconds * 1000 : []));
+  }
   try {
     const { metadata } = JSON.parse(String(value)) as {
       metadata: { creationTimestamp: string; managedFields?: { time: string }[] };

@@ -319,8 +319,9 @@ describe("any byte, any length", () => {
     );
     expect(types.length).toBeGreaterThan(8);
     for (const at of types) {
-      for (let mask = 1; mask < 8; mask++)
+      for (let mask = 1; mask < 8; mask++) {
         expect(news(withFlippedBits(files, SECOND, at, mask)), `byte ${at} xor ${mask}`).toBe(true);
+      }
     }
   });
 

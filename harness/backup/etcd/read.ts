@@ -30,10 +30,11 @@ function readFolder(view: FolderView): EtcdFolder {
   const lastIndex = log.last?.index ?? 0n;
   // etcd sets a bad .snap file aside. That costs nothing if the WAL reaches back to an older one, or to entry 1.
   const isLogWhole = isWalWhole && lastIndex > 0n && lastIndex >= wal.lastIndex;
-  for (const finding of snapFiles.findings)
+  for (const finding of snapFiles.findings) {
     folder.findings.push(
       isLogWhole ? { ...finding, kind: "note", what: `${finding.what}, and loses nothing` } : finding,
     );
+  }
   const entryAfterGap = wal.entries.find(({ index }) => index > lastIndex);
   if (entryAfterGap !== undefined && !wal.truncatesOnStart) {
     const gapText = `entries ${lastIndex + 1n} to ${entryAfterGap.index - 1n} are missing`;
@@ -47,25 +48,29 @@ function readFolder(view: FolderView): EtcdFolder {
   const backend = dbFile === undefined ? null : readBackend(folder, dbFile);
   const appliedIndex = backend?.appliedIndex ?? null;
   const isDbWhole = folder.findings.slice(findingsBeforeDb).every(({ kind }) => kind !== "damage");
-  if (dbFile === undefined) folder.report("damage", dbPath, "is missing, so etcd has only the keys in the WAL");
-  else if (appliedIndex !== null && log.last !== null && appliedIndex > lastIndex)
+  if (dbFile === undefined) {
+    folder.report("damage", dbPath, "is missing, so etcd has only the keys in the WAL");
+  } else if (appliedIndex !== null && log.last !== null && appliedIndex > lastIndex) {
     folder.report("damage", dbPath, `has applied entry ${appliedIndex}, but the WAL ends with ${lastIndex}`);
-  else if (appliedIndex !== null && appliedIndex < snapshotIndex) {
+  } else if (appliedIndex !== null && appliedIndex < snapshotIndex) {
     const leaderSnapshotPath = `${memberPrefix}snap/${snapshotIndex.toString(16).padStart(16, "0")}.snap.db`;
-    if (folder.file(leaderSnapshotPath))
+    if (folder.file(leaderSnapshotPath)) {
       folder.report("note", leaderSnapshotPath, "a snapshot from the leader; etcd applies it at startup");
-    else
+    } else {
       folder.report(
         "damage",
         dbPath,
         `is at entry ${appliedIndex}, behind the snapshot at ${snapshotIndex}; etcd does not start`,
       );
+    }
   }
 
-  if (wal.forkIndex !== null)
+  if (wal.forkIndex !== null) {
     folder.report("note", null, `it was started with --force-new-cluster, and diverges from entry ${wal.forkIndex} on`);
-  for (const { name } of view.files)
+  }
+  for (const { name } of view.files) {
     if (name.endsWith(".snap.broken")) folder.report("note", name, "etcd found this file corrupt and set it aside");
+  }
 
   const report: StoreReport = {
     ...log,

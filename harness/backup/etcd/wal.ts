@@ -36,19 +36,23 @@ export function readWal(folder: Inspector, prefix: string): ReplayedWal {
     const { name } = file;
     const isLast = fileIndex === files.length - 1;
     const previousCrc: number | null = sequence === nextSequence ? lastCrc : null;
-    if (sequence !== nextSequence)
+    if (sequence !== nextSequence) {
       folder.report("damage", name, `file ${nextSequence} of the WAL is missing before it; etcd does not start`);
+    }
     nextSequence = sequence + 1n;
     lastCrc = null;
     folder.read(file, (bytes) => {
       const { damage, records } = readWalFile(bytes, previousCrc);
-      if (index > log.lastIndex + 1n)
+      if (index > log.lastIndex + 1n) {
         folder.report("damage", name, `starts at entry ${index}, but the log before it ends with ${log.lastIndex}`);
-      if (records[0]?.type !== CHECKSUM_RECORD || records[1]?.type !== METADATA_RECORD)
+      }
+      if (records[0]?.type !== CHECKSUM_RECORD || records[1]?.type !== METADATA_RECORD) {
         folder.report("damage", name, "does not begin with a checksum record and a metadata record", 0);
+      }
       // Also replay the records after the damage, to learn how far the log reached.
-      for (const record of [...records, ...(damage?.later ?? [])])
+      for (const record of [...records, ...(damage?.later ?? [])]) {
         folder.parse(name, () => log.apply(record, name), record.atByte);
+      }
       for (const { anomaly, atByte } of records) {
         if (anomaly === null) continue;
 
@@ -63,13 +67,15 @@ export function readWal(folder: Inspector, prefix: string): ReplayedWal {
     folder.unchecked.push({ file: name, fromByte: 0, toByte: 0, what: "the type of a record has no checksum" });
     if (!isLast || file.sizeBytes >= PREALLOCATED_WAL_BYTES) continue;
     const sizeText = `is ${file.sizeBytes} bytes long; etcd allocates ${PREALLOCATED_WAL_BYTES}`;
-    if (folder.file(`${name}.broken`))
+    if (folder.file(`${name}.broken`)) {
       folder.report("note", name, "etcd truncated it and kept the original as .broken");
-    else
+    } else {
       folder.report("cannot-tell", name, `${sizeText}: truncated, perhaps by etcd at an earlier start`, file.sizeBytes);
+    }
   }
-  if (log.committed > log.lastIndex)
+  if (log.committed > log.lastIndex) {
     folder.report("damage", null, `the commit index is ${log.committed}, but the last entry is ${log.lastIndex}`);
+  }
   return log;
 }
 
@@ -146,7 +152,9 @@ export class ReplayedWal {
       check(this.memberId === member && this.clusterId === cluster, `belongs to ${owner}, unlike earlier files`);
     } else if (type === SNAPSHOT_RECORD) {
       this.snapshots.push(readMessage(data, { index: "number", term: "number", confState: "bytes" }, errorText));
-    } else check(type === CHECKSUM_RECORD && data.length === 0, errorText);
+    } else {
+      check(type === CHECKSUM_RECORD && data.length === 0, errorText);
+    }
   }
 
   #append(entry: LogEntry): void {
@@ -161,8 +169,9 @@ export class ReplayedWal {
     const [replacedEntry] = this.entries.splice(insertPos, Infinity, entry);
     // An entry that is replaced within the same term indicates --force-new-cluster, which overwrites uncommitted
     // entries with member removals without an election (server/etcdserver/bootstrap.go).
-    if (replacedEntry?.index === index && replacedEntry.term === term && replacedEntry.digest !== digest)
+    if (replacedEntry?.index === index && replacedEntry.term === term && replacedEntry.digest !== digest) {
       this.forkIndex = index;
+    }
     const isContiguous = index <= nextIndex || this.snapshots.some((snapshot) => snapshot.index + 1n === index);
     check(isContiguous, `entries ${nextIndex} to ${index - 1n} are missing before entry ${index}`);
     const previousTerm = this.entries[insertPos - 1]?.term ?? 0n;

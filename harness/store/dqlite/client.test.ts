@@ -12,8 +12,9 @@ const whole = (text: string, status = 200): HttpExchange => ({ kind: "whole", st
 
 test("a write is acknowledged by one word alone", () => {
   expect(parseWrite(whole("done\n"))).toMatchObject({ outcome: "acknowledged", revision: null });
-  for (const other of ["done", "", "value\n", "Error: database is locked\n", "done\ndone\n"])
+  for (const other of ["done", "", "value\n", "Error: database is locked\n", "done\ndone\n"]) {
     expect(parseWrite(whole(other)).outcome, other).toBe("unknown");
+  }
   expect(parseWrite(whole("done\n", 500)).outcome).toBe("unknown");
 });
 
@@ -24,8 +25,9 @@ test("a read finds a value, or that there is none, or nothing", () => {
     outcome: "acknowledged",
     value: null,
   });
-  for (const other of ["Error: no available dqlite leader server found\n", "v 1", "404 page not found"])
+  for (const other of ["Error: no available dqlite leader server found\n", "v 1", "404 page not found"]) {
     expect(parseRead(whole(other)).outcome, other).toBe("unknown");
+  }
 });
 
 test.each([

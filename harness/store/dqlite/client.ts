@@ -57,8 +57,9 @@ export function parseWrite(reply: HttpExchange): Attempt {
 
 /** Interprets the reply to a read. An `Error: ` prefix marks a failure; no workload value starts with that. */
 export function parseRead(reply: HttpExchange): Attempt {
-  if (reply.kind !== "whole" || reply.status !== 200 || !reply.text.endsWith("\n"))
+  if (reply.kind !== "whole" || reply.status !== 200 || !reply.text.endsWith("\n")) {
     return notAcknowledged(failureOf(reply));
+  }
   if (reply.text === NO_SUCH_KEY_REPLY) return acknowledged(null);
   return reply.text.startsWith(ERROR_PREFIX)
     ? notAcknowledged(failureOf(reply))

@@ -92,8 +92,9 @@ describe("three members", () => {
 
   test("report the Raft log in their data folders", async (context) => {
     const { cluster } = await healthy(context);
-    for (let count = 0; count < 30; count++)
+    for (let count = 0; count < 30; count++) {
       await written(cluster, `n${(count % 3) + 1}`, `w/${count}`, `value ${count}`);
+    }
 
     const stored = await Promise.all(
       cluster.nodes.map(

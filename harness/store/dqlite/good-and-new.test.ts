@@ -11,12 +11,13 @@ const roles = (statuses: readonly MemberStatus[]): Readonly<Record<string, strin
   Object.fromEntries(goodAndNewRoles(statuses).map(({ role, node }) => [role, node]));
 
 test("the one with a store is good, whether it answers or not, and the others are new", () => {
-  for (const left of [healthyStatus("n2"), unreachableStatus("n2")])
+  for (const left of [healthyStatus("n2"), unreachableStatus("n2")]) {
     expect(roles([unreachableStatus("n3"), withStore(left), unreachableStatus("n1")])).toEqual({
       good: "n2",
       "new-1": "n1",
       "new-2": "n3",
     });
+  }
 });
 
 test("nobody is good where no node has a store, and where two have", () => {

@@ -66,11 +66,12 @@ test("by mistake it is the one that ends first", () => {
 
 test("a new machine has no store, and is never good", () => {
   const fresh = (node: string): MemberStatus => unreachableStatus(node);
-  for (const by of ["names", "log", "mistaken"] as const)
+  for (const by of ["names", "log", "mistaken"] as const) {
     expect(roles(by, [fresh("n1"), down("n2", 1, 5, null), fresh("n3")])).toEqual({
       good: "n2",
       other: "n1",
       behind: "n3",
     });
+  }
   expect(roles("log", [fresh("n1"), fresh("n2")])).toEqual({ good: null, other: "n1", behind: "n2" });
 });

@@ -43,8 +43,9 @@ export async function* scanKeys(
       for (let offset = 0; offset < keys.length; offset += PAGE_SIZE) yield keys.slice(offset, offset + PAGE_SIZE);
       return { complete: true, reason: null, markerValueHash, revision: null, stateHash: null };
     }
-    if (clock.nowMs() + POLL_INTERVAL_MS + MIN_ATTEMPT_MS >= deadlineMs)
+    if (clock.nowMs() + POLL_INTERVAL_MS + MIN_ATTEMPT_MS >= deadlineMs) {
       return incompleteScan("rows" in result ? MARKER_MISSING : result.reason, markerValueHash);
+    }
     await clock.sleep(POLL_INTERVAL_MS, signal);
   }
 }
@@ -67,8 +68,9 @@ async function dumpTable(target: DumpTarget, timeoutMs: number): Promise<DumpedT
   await using folder = await mkdtempDisposable(join(target.folder, "dump-"));
   try {
     // Accept only the expected file names, so that a member's reply cannot write to other paths.
-    for (const { bytes, name } of parseDump(reply.bodies[0]) ?? [])
+    for (const { bytes, name } of parseDump(reply.bodies[0]) ?? []) {
       if (name === DATABASE_NAME || name === `${DATABASE_NAME}-wal`) await writeFile(join(folder.path, name), bytes);
+    }
     using database = new DatabaseSync(join(folder.path, DATABASE_NAME));
     const rows = database.prepare("SELECT key, value FROM model").all();
     return { rows: rows.map(({ key, value }) => ({ key: String(key), value: String(value) })) };

@@ -70,8 +70,9 @@ async function call<T>(channel: Channel, rpc: Rpc, request: Message, schema: z.Z
 async function* listAuth(channel: Channel): AsyncGenerator<Item> {
   const { enabled } = await call(channel, RPC.authStatus, {}, z.object({ enabled: z.boolean().default(false) }));
   yield { kind: "setting", name: "authentication", state: enabled ? "on" : "off" };
-  for (const name of (await call(channel, RPC.userList, {}, NAMES_RESPONSE)).names)
+  for (const name of (await call(channel, RPC.userList, {}, NAMES_RESPONSE)).names) {
     yield { kind: "user", name, state: (await call(channel, RPC.userGet, { name }, NAMES_RESPONSE)).names.join() };
+  }
   for (const name of (await call(channel, RPC.roleList, {}, NAMES_RESPONSE)).names) {
     const permissions = await call(channel, RPC.roleGet, { name }, z.looseObject({}));
     yield { kind: "role", name, state: hashValue(JSON.stringify(permissions)) };
@@ -81,7 +82,11 @@ async function* listAuth(channel: Channel): AsyncGenerator<Item> {
 async function* listKeys(channel: Channel, ttlByLease: ReadonlyMap<string, number>): AsyncGenerator<Item> {
   const all = prefixRange("");
   const own = prefixRange("drillbook/");
-  for (const first of [{ ...all, range_end: own["key"] }, prefixRange(START_PREFIX), { ...all, key: own["range_end"] }])
+  for (const first of [
+    { ...all, range_end: own["key"] },
+    prefixRange(START_PREFIX),
+    { ...all, key: own["range_end"] },
+  ]) {
     for (let [range, limit, hasMore] = [first, 1, true]; hasMore;) {
       const { kvs, more } = await call(channel, RPC.range, { ...range, limit, serializable: true }, RANGE_RESPONSE);
       for (const { key, lease, value } of kvs) {
@@ -94,4 +99,5 @@ async function* listKeys(channel: Channel, ttlByLease: ReadonlyMap<string, numbe
       range = { ...range, key: Buffer.concat([kvs.at(-1)?.key ?? Buffer.of(), Buffer.of(0)]) };
       hasMore = more && kvs.length > 0;
     }
+  }
 }

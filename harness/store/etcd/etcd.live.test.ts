@@ -215,8 +215,9 @@ describe("a healthy cluster", () => {
     await using client = stage.cluster.openClient("n3", { timeoutMs: 5000 });
     const attempts = new Map<string, Promise<Attempt>>();
     for (let batch = 0; batch < 20; batch++) {
-      for (let index = 0; index < 20; index++)
+      for (let index = 0; index < 20; index++) {
         attempts.set(`kill/${batch}/${index}`, client.put(`kill/${batch}/${index}`, "x"));
+      }
       if (batch === 10) await node?.machine.signal("etcd", "SIGKILL", "fault");
       await attempts.get(`kill/${batch}/0`);
     }

@@ -65,8 +65,9 @@ describe("a read", () => {
   test("finds that nothing is there only by the server's word on that very object", () => {
     const absent = { outcome: "acknowledged", revision: null, value: null, reason: null };
     expect(parseRead(refused(404, { kind: "podtemplates", name: NAME }), NAME)).toEqual(absent);
-    for (const details of [{}, { kind: "namespaces", name: NAME }, { kind: "podtemplates", name: "other" }])
+    for (const details of [{}, { kind: "namespaces", name: NAME }, { kind: "podtemplates", name: "other" }]) {
       expect(parseRead(refused(404, details), NAME).outcome, JSON.stringify(details)).toBe("refused");
+    }
     const page = parseApiError({ status: 404, body: Buffer.from("404 page not found") });
     expect(parseRead(page, NAME).outcome).toBe("unknown");
   });

@@ -51,8 +51,9 @@ const MAX_NAME_LENGTH = 253;
 
 /** Converts a key to an object name by replacing slashes with dots. Keys have no dots, so this is reversible. */
 export function objectNameOf(key: string): string {
-  if (key.length > MAX_NAME_LENGTH || !KEY_PATTERN.test(key))
+  if (key.length > MAX_NAME_LENGTH || !KEY_PATTERN.test(key)) {
     throw new RangeError(`no object can be named after the key ${key}`);
+  }
   return key.replaceAll("/", ".");
 }
 

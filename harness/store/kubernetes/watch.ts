@@ -25,8 +25,9 @@ export async function* openObjectWatch(
     const query = { namespace: NAMESPACE, limit: 1 };
     const reply = await api.call(async (core) => core.listNamespacedPodTemplate(query), { timeoutMs });
     revision = reply.kind === "answer" ? (reply.body.metadata?.resourceVersion ?? "") : "";
-    if (!/^\d+$/.test(revision))
+    if (!/^\d+$/.test(revision)) {
       return { kind: "not-opened", reason: signal.aborted ? "client-closed" : failureOf(reply).reason };
+    }
     startRevision = String(BigInt(revision) + 1n);
   }
   const watchItemsOfLine = (text: string): readonly WatchItem[] => {
