@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { platformProgramsOrSkip } from "../../../fixtures/live/programs.ts";
 import { scratchRun } from "../../../fixtures/machine/scratch-run.ts";
 import { startOutside } from "../../../fixtures/outside/outside.ts";
+import { requiredImages, startCluster } from "../../cluster/index.ts";
 import { kind } from "../../index.ts";
 import { runOn, SUBSTRATES } from "../index.ts";
 
@@ -13,18 +14,18 @@ test.for([
   await using scratch = scratchRun();
   const { signal } = scratch.run;
   const manifests = ["../../../fixtures/outside/pod.yaml"];
-  const system = kind({ workers: 0, manifests, images: ["debian:bookworm-slim"] });
-  const programs = await platformProgramsOrSkip(context, system);
+  const platform = kind({ workers: 0, manifests, images: ["debian:bookworm-slim"] });
+  const programs = await platformProgramsOrSkip(context, platform);
   const { engine, prepare } = await SUBSTRATES.docker.find();
   const { image } = await prepare({
     progress: console.error,
     signal,
     nestedDocker: false,
-    images: system.images ?? [],
+    images: requiredImages(platform),
   });
 
   await using substrate = await SUBSTRATES.docker.open({ ...scratch, engine, image, allowOutside });
-  await using cluster = await system.provision({ ...scratch, substrate, programs });
+  await using cluster = await startCluster(platform, { ...scratch, substrate, programs });
   const { machine } = cluster.nodes[0] ?? expect.unreachable();
   const onNode = async (command: string) => runOn(machine, command, { signal, timeoutMs: 240_000 });
   const inPod = async (command: string) => onNode(`kubectl exec daemonset/caller -- bash -c '${command}'`);
