@@ -91,10 +91,11 @@ function* checkTraits({ command, row, written: subject }: Check): Iterable<Probl
   if (definesAlias(command)) yield { reason: "alias", subject };
 }
 
-function* checkLogins({ command, source }: Check, { nodes }: RunEnv): Iterable<Problem> {
+function* checkLogins({ command, source }: Check, { allowOutside, nodes }: RunEnv): Iterable<Problem> {
   for (const host of hostsIn(command)) {
     const isKnown = nodes.includes(host) || HOSTS_OF_EVERY_DRILL.has(host);
-    if (isKnown || source.plan.machines?.[host] === UNANSWERED) continue;
+    const mayBeOutside = allowOutside && host.includes(".");
+    if (isKnown || mayBeOutside || source.plan.machines?.[host] === UNANSWERED) continue;
     yield { reason: looksLikeHost(host) ? "unmapped-host" : "unknown-host", subject: host };
   }
 
