@@ -16,7 +16,7 @@ import { asExpected } from "./as-expected.ts";
 import { evidenceOf, findStoppingStep } from "./evidence.ts";
 import { judge, type ExpectedResult, type DrillResult, type Finding } from "./index.ts";
 
-/** The synthetic drill with a runbook that is expected to fail so. */
+/** Declares that these checks are expected to fail. */
 function expecting(ledger: Ledger, ...findings: readonly CheckId[]): Ledger {
   return expectingAlso(ledger, findings, []);
 }
@@ -34,27 +34,27 @@ function judged(ledger: Ledger): { readonly result: DrillResult; readonly expect
 const stopped = MUTANTS["every-step-ran"].plant(healthyLedger());
 const relapsed = MUTANTS.converged.plant(healthyLedger());
 
-test("a drill that declares a pass says nothing of a declaration", () => {
+test("reports no expected failure for a drill that should pass", () => {
   expect(judge(healthyLedger())).toMatchObject({ outcome: "passed", expected: null });
 });
 
-test("exactly what is declared failed: the true outcome stays, and it is as expected", () => {
-  const { result, expected: came } = judged(expecting(stopped, "every-step-ran"));
+test("counts as passed and keeps the failed outcome when exactly the expected checks fail", () => {
+  const { result, expected: expectation } = judged(expecting(stopped, "every-step-ran"));
   expect(result.outcome).toBe("failed");
-  expect(came).toMatchObject({ asExpected: true, countsAs: "passed", undecidedChecks: [] });
-  expect(came.details).toEqual([
+  expect(expectation).toMatchObject({ asExpected: true, countsAs: "passed", undecidedChecks: [] });
+  expect(expectation.details).toEqual([
     "Exactly what is expected failed: every-step-ran. The runbook stops at replace-first.",
   ]);
 });
 
-test("what the expected failure leaves without data is named, and does not count against it", () => {
-  const { result, expected: came } = judged(expecting(relapsed, "converged"));
+test("lists the checks that the expected failure leaves undecided", () => {
+  const { result, expected: expectation } = judged(expecting(relapsed, "converged"));
   expect(result.outcome).toBe("failed");
-  expect(came).toMatchObject({ asExpected: true, countsAs: "passed" });
-  expect(came.undecidedChecks).toEqual(["recovery-time-within-objective", "linearizable", "no-fatal-log-line"]);
+  expect(expectation).toMatchObject({ asExpected: true, countsAs: "passed" });
+  expect(expectation.undecidedChecks).toEqual(["recovery-time-within-objective", "linearizable", "no-fatal-log-line"]);
 });
 
-test("what is declared as possible may fail or not; alone it is not what is declared", () => {
+test("tolerates a check in mayAlsoFail, but still requires the expected failure", () => {
   const both = relapsedAndStopped();
   for (const ledger of [both, relapsed]) {
     expect(judged(expectingAlso(ledger, ["converged"], ["every-step-ran"])).expected.asExpected).toBe(true);
@@ -62,134 +62,136 @@ test("what is declared as possible may fail or not; alone it is not what is decl
   expect(judged(expectingAlso(stopped, ["converged"], ["every-step-ran"])).expected.asExpected).toBe(false);
 });
 
-describe("it is not as expected when", () => {
-  test("the runbook passes: the declaration is stale, and the drill fails for that", () => {
-    const { result, expected: came } = judged(expecting(healthyLedger(), "converged"));
+describe("counts as failed when", () => {
+  test("the runbook passes although it is expected to fail", () => {
+    const { result, expected: expectation } = judged(expecting(healthyLedger(), "converged"));
     expect(result.outcome).toBe("failed");
-    expect(came).toMatchObject({ asExpected: false, countsAs: "failed" });
-    expect(came.details).toEqual(["converged is expected to fail, and passed: the declaration is stale."]);
+    expect(expectation).toMatchObject({ asExpected: false, countsAs: "failed" });
+    expect(expectation.details).toEqual(["converged is expected to fail, and passed: the declaration is stale."]);
   });
 
-  test("it fails for another reason", () => {
-    const { expected: came } = judged(expecting(stopped, "no-alarm"));
-    expect(came).toMatchObject({ asExpected: false, countsAs: "failed" });
-    expect(came.details.join(" ")).toMatch(
-      /every-step-ran failed, which is not expected.*no-alarm is expected to fail, and passed/,
-    );
+  test("another check fails instead", () => {
+    const { expected: expectation } = judged(expecting(stopped, "no-alarm"));
+    expect(expectation).toMatchObject({ asExpected: false, countsAs: "failed" });
+    const text = expectation.details.join(" ");
+    expect(text).toMatch(/every-step-ran failed, which is not expected.*no-alarm/);
+    expect(text).toContain("no-alarm is expected to fail, and passed");
   });
 
-  test("something else fails beside what is declared", () => {
+  test("another check fails as well", () => {
     const lost = withoutReadBackKeys(stopped, (item) => item.key === firstKey(stopped));
-    const { expected: came } = judged(expecting(lost, "every-step-ran"));
-    expect(came).toMatchObject({ asExpected: false, countsAs: "failed" });
-    expect(came.details.join(" ")).toContain("acknowledged-writes-kept failed, which is not expected");
+    const { expected: expectation } = judged(expecting(lost, "every-step-ran"));
+    expect(expectation).toMatchObject({ asExpected: false, countsAs: "failed" });
+    expect(expectation.details.join(" ")).toContain("acknowledged-writes-kept failed, which is not expected");
   });
 
   test.each([
     [["stop-survivor"], "stop-survivor"],
     [["stop-survivor", "check-members"], "stop-survivor or check-members"],
-  ])(
-    "the runbook stops at another step than %j, and the declared checks are exactly those that fail",
-    (stopsAt, said) => {
-      const elsewhere = withPlan(stopped, { expected: expectedFailure(["every-step-ran"], stopsAt) });
-      const { expected: came } = judged(elsewhere);
-      expect(came).toMatchObject({ asExpected: false, countsAs: "failed" });
-      expect(came.details).toEqual([
-        `The runbook stops at replace-first (ran, exit 1), and the scenario says that it stops at ${said}.`,
-      ]);
-    },
-  );
+  ])("the expected checks fail, but the runbook does not stop at %j", (stopsAt, stepsText) => {
+    const elsewhere = withPlan(stopped, { expected: expectedFailure(["every-step-ran"], stopsAt) });
+    const { expected: expectation } = judged(elsewhere);
+    expect(expectation).toMatchObject({ asExpected: false, countsAs: "failed" });
+    expect(expectation.details).toEqual([
+      `The runbook stops at replace-first (ran, exit 1), and the scenario says that it stops at ${stepsText}.`,
+    ]);
+  });
 
-  test("the runbook stops elsewhere where a stop is possible only", () => {
+  test("the runbook may stop, but stops at another step", () => {
     const ledger = relapsedAndStopped();
     const expected = expectedFailure(["converged"], ["stop-survivor"], ["every-step-ran"]);
     expect(judged(withPlan(ledger, { expected })).expected.asExpected).toBe(false);
     expect(judged(withPlan(relapsed, { expected })).expected.asExpected).toBe(true);
   });
 
-  test("a step that is not there to be run stops the runbook elsewhere", () => {
+  test("a missing command stops the runbook at another step", () => {
     const ledger = withPlan(stoppedBy({ exitCode: 127 }), { expected: expectedFailure(["every-step-ran"], ["check"]) });
     expect(judged(ledger).expected.asExpected).toBe(false);
   });
 
-  test("only a part of what is declared fails", () => {
+  test("only some of the expected checks fail", () => {
     expect(judged(expecting(stopped, "every-step-ran", "converged")).expected).toMatchObject({ asExpected: false });
   });
 });
 
-describe("it is not decided when", () => {
-  test("a check is undecided that the expected failure does not explain", () => {
-    const unheard = mapEntries(stopped, "loop-lag", (one) => (one.loop === "drill" ? { ...one, maxLagMs: 280 } : one));
-    const { expected: came } = judged(expecting(unheard, "every-step-ran"));
-    expect(came).toMatchObject({ asExpected: null, countsAs: "inconclusive" });
-    expect(came.details.join(" ")).toContain("timing-reliable is inconclusive, and no expected failure explains that");
+describe("stays undecided when", () => {
+  test("the expected failure does not explain an inconclusive check", () => {
+    const stalled = mapEntries(stopped, "loop-lag", (entry) =>
+      entry.loop === "drill" ? { ...entry, maxLagMs: 280 } : entry,
+    );
+    const { expected: expectation } = judged(expecting(stalled, "every-step-ran"));
+    expect(expectation).toMatchObject({ asExpected: null, countsAs: "inconclusive" });
+    expect(expectation.details.join(" ")).toContain(
+      "timing-reliable is inconclusive, and no expected failure explains that",
+    );
   });
 
-  test("the failure that would explain it is not a declared one that failed", () => {
-    const { expected: came } = judged(expecting(changedToUnread(stopped), "every-step-ran"));
-    expect(came).toMatchObject({ asExpected: null, countsAs: "inconclusive" });
-    expect(came.details.join(" ")).toContain("acknowledged-writes-kept is inconclusive");
+  test("the expected failure does not explain an incomplete read-back", () => {
+    const { expected: expectation } = judged(expecting(changedToUnread(stopped), "every-step-ran"));
+    expect(expectation).toMatchObject({ asExpected: null, countsAs: "inconclusive" });
+    expect(expectation.details.join(" ")).toContain("acknowledged-writes-kept is inconclusive");
   });
 
-  test("the harness was in trouble: what is found then is no proof", () => {
-    const trouble = { kind: "run-error", outcome: "broken", phase: "runbook", message: "out of memory" } as const;
-    const { result, expected: came } = judged(
-      expecting(withEntries(stopped, [{ ...trouble, atMs: 20_000 }]), "every-step-ran"),
+  test("the harness recorded an error", () => {
+    const runError = { kind: "run-error", outcome: "broken", phase: "runbook", message: "out of memory" } as const;
+    const { result, expected: expectation } = judged(
+      expecting(withEntries(stopped, [{ ...runError, atMs: 20_000 }]), "every-step-ran"),
     );
     expect(result.outcome).toBe("broken");
-    expect(came).toMatchObject({ asExpected: null, countsAs: "broken" });
+    expect(expectation).toMatchObject({ asExpected: null, countsAs: "broken" });
   });
 
   test("the run was cut short", () => {
-    const { expected: came } = judged(expecting(cutAt(stopped, 20_000), "every-step-ran"));
-    expect(came).toMatchObject({ asExpected: null, countsAs: "interrupted" });
+    const { expected: expectation } = judged(expecting(cutAt(stopped, 20_000), "every-step-ran"));
+    expect(expectation).toMatchObject({ asExpected: null, countsAs: "interrupted" });
   });
 
-  test.each([126, 127, null])("the step at which the runbook is to stop could not be run: exit %j", (exitCode) => {
-    const { expected: came } = judged(expecting(stoppedBy({ exitCode }), "every-step-ran"));
-    expect(came).toMatchObject({ asExpected: null, countsAs: "inconclusive" });
-    expect(came.details).toEqual([
+  test.each([126, 127, null])("the step that should fail could not run (exit code %j)", (exitCode) => {
+    const { expected: expectation } = judged(expecting(stoppedBy({ exitCode }), "every-step-ran"));
+    expect(expectation).toMatchObject({ asExpected: null, countsAs: "inconclusive" });
+    expect(expectation.details).toEqual([
       `The runbook's step replace-first could not be run (ran, exit ${exitCode}), so that it is not known where the runbook stops.`,
     ]);
   });
 
-  test("the ledger does not show that the runbook was followed to its last step", () => {
-    const unended = without(stopped, "runbook", (one) => one.event === "ended" && one.part === "recovery");
-    const { expected: came } = judged(expecting(unended, "every-step-ran"));
-    expect(came.asExpected).toBeNull();
-    expect(came.details).toContain("The ledger does not show that the runbook was followed.");
+  test("the end of the runbook is not recorded", () => {
+    const unended = without(stopped, "runbook", (entry) => entry.event === "ended" && entry.part === "recovery");
+    const { expected: expectation } = judged(expecting(unended, "every-step-ran"));
+    expect(expectation.asExpected).toBeNull();
+    expect(expectation.details).toContain("The ledger does not show that the runbook was followed.");
   });
 
-  test("the runbook stops before the disaster, and at the declared step too", () => {
+  test("a preparation step fails as well", () => {
     const [first] = entriesOf(stopped, "step");
     if (first === undefined) throw new Error("no step is recorded");
     const before = { ...first, id: "prepare", part: "preparation", status: "ran", exitCode: 1 } as const;
-    const { expected: came } = judged(expecting(withEntries(stopped, [before]), "every-step-ran"));
-    expect(came.asExpected).toBeNull();
-    expect(came.details.join(" ")).toContain("The runbook's preparation stopped at prepare");
+    const { expected: expectation } = judged(expecting(withEntries(stopped, [before]), "every-step-ran"));
+    expect(expectation.asExpected).toBeNull();
+    expect(expectation.details.join(" ")).toContain("The runbook's preparation stopped at prepare");
   });
 
-  test("the harness was in trouble, and the runbook stopped elsewhere", () => {
-    const trouble = { kind: "run-error", outcome: "broken", phase: "runbook", message: "out of memory" } as const;
-    const ledger = withEntries(stopped, [{ ...trouble, atMs: 20_000 }]);
+  test("the harness recorded an error, and the runbook stopped at another step", () => {
+    const runError = { kind: "run-error", outcome: "broken", phase: "runbook", message: "out of memory" } as const;
+    const ledger = withEntries(stopped, [{ ...runError, atMs: 20_000 }]);
     const expected = expectedFailure(["every-step-ran"], ["stop-survivor"]);
     expect(judged(withPlan(ledger, { expected })).expected).toMatchObject({ asExpected: null, countsAs: "broken" });
   });
 
   test("a check was interrupted", () => {
     const plan = expecting(stopped, "every-step-ran").header.plan.expected;
-    const findings = judge(stopped).findings.map((one): Finding =>
-      one.checkId === "no-alarm" ? { ...one, outcome: "interrupted" } : one,
+    const findings = judge(stopped).findings.map((finding): Finding =>
+      finding.checkId === "no-alarm" ? { ...finding, outcome: "interrupted" } : finding,
     );
     const stop = findStoppingStep(evidenceOf(stopped));
+
     expect(asExpected(plan, { findings, gapsOf: () => [], reasons: [], stop })).toMatchObject({
       asExpected: null,
       countsAs: "interrupted",
     });
   });
 
-  test("something outlived the run", () => {
-    const residue = mapEntries(stopped, "residue", (one) => ({ ...one, processes: ["7 etcd"] }));
+  test("a process outlived the run", () => {
+    const residue = mapEntries(stopped, "residue", (entry) => ({ ...entry, processes: ["7 etcd"] }));
     expect(judged(expecting(residue, "every-step-ran")).expected).toMatchObject({
       asExpected: null,
       countsAs: "broken",
@@ -199,7 +201,7 @@ describe("it is not decided when", () => {
 
 /** The runbook stops at the same step, in this way. */
 function stoppedBy(how: Partial<StepEntry>): Ledger {
-  return mapEntries(healthyLedger(), "step", (one) => (one.id === "replace-first" ? { ...one, ...how } : one));
+  return mapEntries(healthyLedger(), "step", (step) => (step.id === "replace-first" ? { ...step, ...how } : step));
 }
 
 /** A key that every member holds in the end. */
@@ -212,7 +214,7 @@ function firstKey(ledger: Ledger): string {
 
 /** One member was not read back to its end. */
 function changedToUnread(ledger: Ledger): Ledger {
-  return mapEntries(ledger, "read-back-end", (one) => (one.node === "n3" ? { ...one, complete: false } : one));
+  return mapEntries(ledger, "read-back-end", (entry) => (entry.node === "n3" ? { ...entry, complete: false } : entry));
 }
 
 /** A step fails, and steady state does not hold either. */

@@ -1,4 +1,4 @@
-/** On an overloaded machine nothing that a delay can explain is held against the runbook; what the members' own words prove is. */
+/** An overloaded host excuses failures that a delay can explain, but none that stored data or output proves. */
 import { expect, test } from "vitest";
 import { AT, mapEntries, healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { noRecoveryLedger } from "../../fixtures/ledgers/controls.ts";
@@ -11,26 +11,27 @@ import { failed } from "./check.ts";
 import { evidenceOf } from "./evidence.ts";
 
 const overloaded = (ledger: Ledger, when: (entry: ProcessorWaitEntry) => boolean = () => true): Ledger =>
-  mapEntries(ledger, "processor-wait", (one) =>
-    when(one) ? { ...one, waitedMs: (MAX_CPU_WAIT_MS + 1) * one.timeslices } : one,
+  mapEntries(ledger, "processor-wait", (entry) =>
+    when(entry) ? { ...entry, waitedMs: (MAX_CPU_WAIT_MS + 1) * entry.timeslices } : entry,
   );
 
-test.each(CHECK_IDS.filter((id) => MUTANTS[id].outcome === undefined))("%s", (id) => {
-  const ledger = MUTANTS[id].plant(baselineLedger(id));
-  expect(
-    findingOf(
-      overloaded(ledger, ({ atMs }) => atMs < AT.injecting),
-      id,
-    ).outcome,
-  ).toBe("failed");
-  const finding = findingOf(overloaded(ledger), id);
-  const { couldBeSlowHost } = MUTANTS[id];
-  expect(finding.outcome).toBe(couldBeSlowHost ? "inconclusive" : "failed");
-  if (couldBeSlowHost) expect(findingText(finding)).toMatch(/overloaded.* 6 ms.*fewer parallel jobs/);
-});
+test.each(CHECK_IDS.filter((id) => MUTANTS[id].outcome === undefined))(
+  "%s excuses its mutant only if an overload after the fault can explain it",
+  (id) => {
+    const ledger = MUTANTS[id].plant(baselineLedger(id));
+    const overloadedBeforeFault = overloaded(ledger, ({ atMs }) => atMs < AT.injecting);
+    expect(findingOf(overloadedBeforeFault, id).outcome).toBe("failed");
+
+    const finding = findingOf(overloaded(ledger), id);
+    const { couldBeSlowHost } = MUTANTS[id];
+    expect(finding.outcome).toBe(couldBeSlowHost ? "inconclusive" : "failed");
+
+    if (couldBeSlowHost) expect(findingText(finding)).toMatch(/overloaded.* 6 ms.*fewer parallel jobs/);
+  },
+);
 
 test.each(["steady-before-fault", "fault-confirmed"] as const)(
-  "%s: what an overload brings about is no defect of the harness",
+  "%s is inconclusive instead of broken on an overloaded host",
   (id) => {
     const ledger = MUTANTS[id].plant(baselineLedger(id));
     expect(findingOf(ledger, id).outcome).toBe("broken");
@@ -38,11 +39,12 @@ test.each(["steady-before-fault", "fault-confirmed"] as const)(
   },
 );
 
-test("a recovery on an overloaded machine has no time of its own; one that is only as busy as allowed has", () => {
-  const busy = mapEntries(healthyLedger(), "processor-wait", (one) => ({
-    ...one,
-    waitedMs: MAX_CPU_WAIT_MS * one.timeslices,
+test("trusts the recovery time up to MAX_CPU_WAIT_MS, and not beyond", () => {
+  const busy = mapEntries(healthyLedger(), "processor-wait", (entry) => ({
+    ...entry,
+    waitedMs: MAX_CPU_WAIT_MS * entry.timeslices,
   }));
+
   expect(findingOf(busy, "timing-reliable").outcome).toBe("passed");
   expect(findingOf(overloaded(busy), "timing-reliable")).toMatchObject({
     outcome: "inconclusive",
@@ -50,7 +52,7 @@ test("a recovery on an overloaded machine has no time of its own; one that is on
   });
 });
 
-test("that a cluster stays down on an overloaded machine does not credit the runbook", () => {
+test("does not credit the runbook when the control stays down on an overloaded host", () => {
   expect(findingOf(noRecoveryLedger(), "did-not-converge").outcome).toBe("passed");
   expect(findingOf(overloaded(noRecoveryLedger()), "did-not-converge").outcome).toBe("inconclusive");
 });
@@ -64,16 +66,16 @@ test.each(["membership-as-promised", "no-learner"] as const)(
   },
 );
 
-test("a run in which no member was found has no measured wait, and its time is not trusted", () => {
-  const unseen = mapEntries(healthyLedger(), "processor-wait", (one) => ({ ...one, waitedMs: 0, timeslices: 0 }));
+test("distrusts the recovery time when no CPU wait was measured", () => {
+  const unseen = mapEntries(healthyLedger(), "processor-wait", (entry) => ({ ...entry, waitedMs: 0, timeslices: 0 }));
   expect(findingOf(unseen, "timing-reliable").outcome).toBe("inconclusive");
 });
 
 test.each([
   [3, "failed"],
   [8, "inconclusive"],
-])("a timeout in a cluster of %i, whose members wait 4 ms for a CPU, is %s", (size, outcome) => {
-  const busy = mapEntries(healthyLedger(), "processor-wait", (one) => ({ ...one, waitedMs: 4 * one.timeslices }));
+])("judges a timeout among %i members that wait 4 ms for a CPU as %s", (size, outcome) => {
+  const busy = mapEntries(healthyLedger(), "processor-wait", (entry) => ({ ...entry, waitedMs: 4 * entry.timeslices }));
   const evidence = { ...evidenceOf(busy), startingNodes: Array.from({ length: size }, (_, index) => `n${index}`) };
   expect(applyBlameRules(evidence, failed("Writes timed out.", [], { fromMs: 0, untilMs: Infinity }))).toMatchObject({
     outcome,

@@ -1,4 +1,4 @@
-/** What proves that a write was applied again, key by key; and planted in whole ledgers. */
+/** Tests the detection of writes that were applied twice. */
 import { describe, expect, test } from "vitest";
 import { AT, mapEntries, entriesOf, healthyLedger, withReadBackKeys, withPlan } from "../../fixtures/ledgers/build.ts";
 import { historyFromShorthand as history } from "../../fixtures/ledgers/short-history.ts";
@@ -8,113 +8,125 @@ import { explainKey, type WriteEntry } from "./key-histories.ts";
 import { judge, type Finding } from "./index.ts";
 
 describe("findDuplicatePut", () => {
-  test.each<readonly [writes: string, held: number, revision: string, version: string | null, expected: string | null]>(
-    [
-      ["+a", 0, "10", "1", null],
-      ["+a", 0, "10", null, null],
-      ["+a", 0, "11", "1", "rewritten"],
-      ["+a", 0, "11", null, "rewritten"],
-      ["+a", 0, "10", "2", "put-again"],
-      ["+a", 0, "11", "2", "rewritten"],
-      ["+a +a", 1, "11", "2", null],
-      ["+a +a", 1, "11", "3", "put-again"],
-      // Of a write that nobody was told the revision of, the count tells all the same.
-      ["+u", 0, "99", "1", null],
-      ["+u", 0, "99", "2", "put-again"],
-      ["+a +u", 1, "99", "2", null],
-      ["+a +u", 1, "99", "3", "put-again"],
-      // The put of unknown outcome came after the one that is held, so it is not among those that made it.
-      ["+a +u", 0, "10", "1", null],
-      ["+a +u", 0, "10", "2", "put-again"],
-      // Whatever was sent before may have been applied, refused or not, and a delete may have been lost.
-      ["+r +a", 1, "11", "2", null],
-      ["+r +a", 1, "11", "3", "put-again"],
-      ["+a -a +a", 2, "12", "1", null],
-      ["+a -a +a", 2, "12", "2", null],
-      ["+a -a +a", 2, "12", "3", "put-again"],
-      // A count beyond what a number holds exactly.
-      ["+a", 0, "10", "9007199254740993", "put-again"],
-    ],
-  )("%s, held is v%i at revision %s and version %s: %s", (writes, value, revision, version, expected) => {
-    const held: StoredKey = { key: "k", valueHash: `v${value}`, revision, version };
-    const of = history(writes);
-    expect(findDuplicatePut(of, held, explainKey(of, held), () => false)?.kind ?? null).toBe(expected);
-    expect(findDuplicatePut(of, held, explainKey(of, held), () => true)).toBeNull();
-  });
+  test.each<
+    readonly [writes: string, storedKey: number, revision: string, version: string | null, expected: string | null]
+  >([
+    ["+a", 0, "10", "1", null],
+    ["+a", 0, "10", null, null],
+    ["+a", 0, "11", "1", "rewritten"],
+    ["+a", 0, "11", null, "rewritten"],
+    ["+a", 0, "10", "2", "put-again"],
+    ["+a", 0, "11", "2", "rewritten"],
+    ["+a +a", 1, "11", "2", null],
+    ["+a +a", 1, "11", "3", "put-again"],
+    // Of a write that nobody was told the revision of, the count tells all the same.
+    ["+u", 0, "99", "1", null],
+    ["+u", 0, "99", "2", "put-again"],
+    ["+a +u", 1, "99", "2", null],
+    ["+a +u", 1, "99", "3", "put-again"],
+    // The put of unknown outcome came after the one that is held, so it is not among those that made it.
+    ["+a +u", 0, "10", "1", null],
+    ["+a +u", 0, "10", "2", "put-again"],
+    // Whatever was sent before may have been applied, refused or not, and a delete may have been lost.
+    ["+r +a", 1, "11", "2", null],
+    ["+r +a", 1, "11", "3", "put-again"],
+    ["+a -a +a", 2, "12", "1", null],
+    ["+a -a +a", 2, "12", "2", null],
+    ["+a -a +a", 2, "12", "3", "put-again"],
+    // A count beyond what a number holds exactly.
+    ["+a", 0, "10", "9007199254740993", "put-again"],
+  ])(
+    "classifies %s with v%i stored at revision %s and version %s as %s",
+    (writes, value, revision, version, expected) => {
+      const storedKey: StoredKey = { key: "k", valueHash: `v${value}`, revision, version };
+      const keyHistory = history(writes);
+      expect(
+        findDuplicatePut(keyHistory, storedKey, explainKey(keyHistory, storedKey), () => false)?.kind ?? null,
+      ).toBe(expected);
+      expect(findDuplicatePut(keyHistory, storedKey, explainKey(keyHistory, storedKey), () => true)).toBeNull();
+    },
+  );
 
-  test("where the first write of a key may be put anew, its count says nothing; a later put's own revision does", () => {
-    const of = history("+a +a");
-    const held = (revision: string): StoredKey => ({ key: "k", valueHash: "v1", revision, version: "7" });
+  test("ignores the version after a revision reset, but compares the revision of a later put", () => {
+    const keyHistory = history("+a +a");
+    const storedKey = (revision: string): StoredKey => ({ key: "k", valueHash: "v1", revision, version: "7" });
     const isPreReset = (write: WriteEntry): boolean => write.id === 0;
-    expect(findDuplicatePut(of, held("11"), explainKey(of, held("11")), isPreReset)).toBeNull();
-    expect(findDuplicatePut(of, held("12"), explainKey(of, held("12")), isPreReset)?.kind).toBe("rewritten");
+    expect(
+      findDuplicatePut(keyHistory, storedKey("11"), explainKey(keyHistory, storedKey("11")), isPreReset),
+    ).toBeNull();
+    expect(
+      findDuplicatePut(keyHistory, storedKey("12"), explainKey(keyHistory, storedKey("12")), isPreReset)?.kind,
+    ).toBe("rewritten");
   });
 
-  test("a foreign value is accused elsewhere", () => {
-    const held: StoredKey = { key: "k", valueHash: "foreign", revision: "1", version: "9" };
-    expect(findDuplicatePut(history("+a"), held, explainKey(history("+a"), held), () => false)).toBeNull();
+  test("ignores a value that nobody wrote", () => {
+    const storedKey: StoredKey = { key: "k", valueHash: "foreign", revision: "1", version: "9" };
+    expect(findDuplicatePut(history("+a"), storedKey, explainKey(history("+a"), storedKey), () => false)).toBeNull();
   });
 });
 
 describe("no-duplicate-writes", () => {
   const healthy = healthyLedger();
-  const writes = entriesOf(healthy, "operation").filter((one) => one.op !== "get");
-  const heldNow = entriesOf(healthy, "read-back").flatMap((one) => one.items);
-  const unknown = heldNow.find(({ valueHash }) =>
-    writes.some((one) => one.valueHash === valueHash && one.outcome === "unknown" && one.transaction === null),
+  const writes = entriesOf(healthy, "operation").filter((operation) => operation.op !== "get");
+  const storedKeys = entriesOf(healthy, "read-back").flatMap((page) => page.items);
+  const unknown = storedKeys.find(({ valueHash }) =>
+    writes.some((write) => write.valueHash === valueHash && write.outcome === "unknown" && write.transaction === null),
   ) as StoredKey;
-  const late = heldNow.find(({ key }) =>
-    writes.every((one) => one.key !== key || one.sentAtMs > AT.runbookEnded),
+  const late = storedKeys.find(({ key }) =>
+    writes.every((write) => write.key !== key || write.sentAtMs > AT.runbookEnded),
   ) as StoredKey;
-  const early = heldNow.find(({ key }) =>
-    writes.some((one) => one.key === key && one.atMs < AT.injecting),
+
+  const early = storedKeys.find(({ key }) =>
+    writes.some((write) => write.key === key && write.atMs < AT.injecting),
   ) as StoredKey;
   const atVersion = (key: string, version: string | null, node?: string): Ledger =>
     withReadBackKeys(
       healthy,
-      (items) => items.map((one) => (one.key === key ? { ...one, version } : one)),
+      (items) => items.map((item) => (item.key === key ? { ...item, version } : item)),
       node === undefined ? {} : { node },
     );
+
   const mayGoBack = (ledger: Ledger): Ledger =>
     withPlan(ledger, {
-      checks: ledger.header.plan.checks.map((one) =>
-        one.id === "revision-monotonic" ? { ...one, mayGoBack: true } : one,
+      checks: ledger.header.plan.checks.map((check) =>
+        check.id === "revision-monotonic" ? { ...check, mayGoBack: true } : check,
       ),
     });
-  const find = (ledger: Ledger): Finding =>
-    judge(ledger).findings.find((one) => one.checkId === "no-duplicate-writes") as Finding;
+  const judgeDuplicates = (ledger: Ledger): Finding =>
+    judge(ledger).findings.find((finding) => finding.checkId === "no-duplicate-writes") as Finding;
 
   test("fails for a put of unknown outcome that one member applied twice, and only that member is named", () => {
     const ledger = atVersion(unknown.key, String(Number(unknown.version) + 1), "n3");
-    const { outcome, details } = find(ledger);
+    const { outcome, details } = judgeDuplicates(ledger);
     expect(outcome).toBe("failed");
     expect(details).toHaveLength(2);
-    expect(details[0]).toMatch(/n3 after-convergence holds it at version \d+, and \d+ puts? (was|were) sent/);
+    expect(details[0]).toMatch(/n3 after-convergence holds it at version \d+, and/);
+    expect(details[0]).toMatch(/version \d+, and \d+ puts? (was|were) sent/);
     expect(judge(ledger).measurements.writes.duplicated).toBe(1);
   });
 
-  test("is the only check that fails for it, when all members did so", () => {
+  test("is the only failing check when all members applied a put twice", () => {
     const { findings, outcome } = judge(atVersion(early.key, "1000"));
-    expect(findings.filter((one) => one.outcome !== "passed").map((one) => one.checkId)).toEqual([
+    expect(findings.filter((finding) => finding.outcome !== "passed").map((finding) => finding.checkId)).toEqual([
       "no-duplicate-writes",
     ]);
     expect(outcome).toBe("failed");
   });
 
-  test("a store that counts nothing, and a drill that lets be put anew, accuse nobody", () => {
-    const uncounted = withReadBackKeys(healthy, (items) => items.map((one) => ({ ...one, version: null })));
-    expect(find(uncounted).outcome).toBe("passed");
-    expect(find(mayGoBack(atVersion(early.key, "1000"))).outcome).toBe("passed");
-    expect(find(mayGoBack(atVersion(late.key, "1000"))).outcome).toBe("failed");
+  test("passes without versions, and for puts before a declared revision reset", () => {
+    const uncounted = withReadBackKeys(healthy, (items) => items.map((item) => ({ ...item, version: null })));
+    expect(judgeDuplicates(uncounted).outcome).toBe("passed");
+    expect(judgeDuplicates(mayGoBack(atVersion(early.key, "1000"))).outcome).toBe("passed");
+    expect(judgeDuplicates(mayGoBack(atVersion(late.key, "1000"))).outcome).toBe("failed");
   });
 
-  test("is inconclusive where nothing would show it", () => {
-    const before = new Set(writes.filter((one) => one.sentAtMs < AT.runbookStarted).map((one) => one.key));
-    const onlyEarly = withReadBackKeys(healthy, (items) => items.filter((one) => before.has(one.key)));
-    expect(find(mayGoBack(onlyEarly)).outcome).toBe("inconclusive");
-    expect(find(onlyEarly).outcome).toBe("passed");
-    const unread = mapEntries(healthy, "read-back-end", (one) => ({ ...one, complete: false, reason: "deadline" }));
-    expect(find(unread).outcome).toBe("inconclusive");
+  test("is inconclusive when no key could show a duplicate", () => {
+    const before = new Set(writes.filter((write) => write.sentAtMs < AT.runbookStarted).map((entry) => entry.key));
+    const onlyEarly = withReadBackKeys(healthy, (items) => items.filter((item) => before.has(item.key)));
+    expect(judgeDuplicates(mayGoBack(onlyEarly)).outcome).toBe("inconclusive");
+    expect(judgeDuplicates(onlyEarly).outcome).toBe("passed");
+    const unread = mapEntries(healthy, "read-back-end", (entry) => ({ ...entry, complete: false, reason: "deadline" }));
+    expect(judgeDuplicates(unread).outcome).toBe("inconclusive");
     expect(judge(unread).measurements.writes.duplicated).toBeNull();
   });
 });

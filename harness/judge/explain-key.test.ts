@@ -3,7 +3,7 @@ import { historyFromShorthand as history } from "../../fixtures/ledgers/short-hi
 import type { StoredKey } from "../ledger/index.ts";
 import { explainKey } from "./key-histories.ts";
 
-const held = (value: string): StoredKey => ({ key: "k", valueHash: value, revision: "1", version: "1" });
+const storedKey = (value: string): StoredKey => ({ key: "k", valueHash: value, revision: "1", version: "1" });
 
 interface Row {
   readonly lost?: readonly number[];
@@ -55,8 +55,8 @@ const rows: readonly (readonly [writes: string, state: string, expected: Row])[]
 ];
 
 describe("explainKey", () => {
-  test.each(rows)("%s, then %s", (writes, state, expected) => {
-    const verdict = explainKey(history(writes), state === "absent" ? null : held(state));
+  test.each(rows)("explains the writes %s when the key is %s", (writes, state, expected) => {
+    const verdict = explainKey(history(writes), state === "absent" ? null : storedKey(state));
     expect({
       lost: verdict.lost.map((write) => write.id),
       resurrected: verdict.resurrected,
@@ -66,9 +66,9 @@ describe("explainKey", () => {
     }).toEqual({ lost: [], resurrected: false, phantom: false, visible: null, applied: null, ...expected });
   });
 
-  test("of two writes of the same value the later one explains it", () => {
+  test("picks the later of two writes with the same value", () => {
     const { key, writes } = history("+a +a");
     const same = { key, writes: writes.map((write) => ({ ...write, valueHash: "v" })) };
-    expect(explainKey(same, held("v")).lost).toEqual([]);
+    expect(explainKey(same, storedKey("v")).lost).toEqual([]);
   });
 });

@@ -1,7 +1,4 @@
-/**
- * What an expected failure explains of a check that is undecided, and what it does not: planted ledgers in which something that nobody
- * declared hides behind one, and honest ones that must stay as expected.
- */
+/** Tests which inconclusive checks an expected failure explains, so that no other defect can hide behind it. */
 import { describe, expect, test } from "vitest";
 import { healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { mapEntries, entriesOf, withReadBackKeys, without } from "../../fixtures/ledgers/edit.ts";
@@ -43,7 +40,7 @@ function expectedOf(ledger: Ledger): ExpectedResult {
 
 const neverSteady = neverSteadyLedger();
 
-/** Keys that this member holds no more, and the harness gave up its read-back: nobody can prove the loss. */
+/** Removes a key from a member whose read-back then fails, so that the loss cannot be proven. */
 function hiddenLoss(ledger: Ledger, node: string, pass: ReadBackPass): Ledger {
   return withFailedReadBack(
     withReadBackKeys(ledger, (items) => items.slice(1), { node }),
@@ -55,17 +52,22 @@ function hiddenLoss(ledger: Ledger, node: string, pass: ReadBackPass): Ledger {
 
 /** The reads that were sent before the fault were not answered. */
 function unansweredReads(ledger: Ledger): Ledger {
-  return mapEntries(ledger, "operation", (one) =>
-    one.op === "get" && one.sentAtMs < AT.injecting
-      ? { ...one, outcome: "unknown", valueHash: null, revision: null }
-      : one,
+  return mapEntries(ledger, "operation", (operation) =>
+    operation.op === "get" && operation.sentAtMs < AT.injecting
+      ? { ...operation, outcome: "unknown", valueHash: null, revision: null }
+      : operation,
   );
 }
 
-describe("stays as expected", () => {
-  test("steady state never returns: what comes with it, and what the member that ended would have said", () => {
-    const { asExpected, countsAs, undecidedChecks, details: why } = expectedOf(neverSteady);
-    expect([asExpected, countsAs, why]).toEqual([true, "passed", [expect.stringMatching(/^Exactly what is expected/)]]);
+describe("counts as expected when", () => {
+  test("a member exits, and the cluster never becomes steady", () => {
+    const { asExpected, countsAs, undecidedChecks, details } = expectedOf(neverSteady);
+
+    expect([asExpected, countsAs, details]).toEqual([
+      true,
+      "passed",
+      [expect.stringMatching(/^Exactly what is expected/)],
+    ]);
     expect(new Set(undecidedChecks)).toEqual(
       new Set<CheckId>([
         "read-back-complete",
@@ -94,9 +96,9 @@ describe("stays as expected", () => {
     );
   });
 
-  test("nobody takes a write any more, so that there is no marker and nothing is read back", () => {
-    const { asExpected, details: why } = expectedOf(noMemberWritesLedger());
-    expect([asExpected, why]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
+  test("no member accepts the marker write, so that nothing is read back", () => {
+    const { asExpected, details } = expectedOf(noMemberWritesLedger());
+    expect([asExpected, details]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
   });
 
   test("every member refuses the marker and its probes, though a probe gets through now and then", () => {
@@ -108,36 +110,40 @@ describe("stays as expected", () => {
 
   test("a member takes writes, and cannot be read because its database is corrupt", () => {
     const corrupt = withFailedReadBack(healthyLedger(), "n2", "after-convergence", DATABASE_CORRUPT);
-    const { asExpected, details: why } = expectedOf(withExpectedFailures(corrupt, "read-back-complete"));
-    expect([asExpected, why]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
+    const { asExpected, details } = expectedOf(withExpectedFailures(corrupt, "read-back-complete"));
+    expect([asExpected, details]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
   });
 
-  test("a member answers, and never comes to the marker's revision", () => {
-    const { asExpected, details: why } = expectedOf(laggingLedger());
-    expect([asExpected, why]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
+  test("a member answers, but never reaches the marker's revision", () => {
+    const { asExpected, details } = expectedOf(laggingLedger());
+    expect([asExpected, details]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
   });
 
-  test("a watcher is taken in when nobody takes a write any more, so that there is nothing to tell it", () => {
-    const { asExpected, undecidedChecks, details: why } = expectedOf(withLateWatch(noMemberWritesLedger()));
-    expect([asExpected, why]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
+  test("a watch reopens after the last accepted write", () => {
+    const { asExpected, undecidedChecks, details } = expectedOf(withLateWatch(noMemberWritesLedger()));
+    expect([asExpected, details]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
     expect(undecidedChecks).toContain("watches-complete");
   });
 
   test("a member cannot be started again in the restart", () => {
-    const { asExpected, undecidedChecks, details: why } = expectedOf(restartFailedLedger());
-    expect([asExpected, why]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
+    const { asExpected, undecidedChecks, details } = expectedOf(restartFailedLedger());
+    expect([asExpected, details]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
     expect(undecidedChecks).toContain("no-fatal-log-line");
   });
 
-  test("the restart is not survived: what the member that did not come back would have shown after it", () => {
-    const { asExpected, countsAs, undecidedChecks, details: why } = expectedOf(restartNotSurvivedLedger());
-    expect([asExpected, countsAs, why]).toEqual([true, "passed", [expect.stringMatching(/^Exactly what is expected/)]]);
+  test("a member stays down after the restart", () => {
+    const { asExpected, countsAs, undecidedChecks, details } = expectedOf(restartNotSurvivedLedger());
+    expect([asExpected, countsAs, details]).toEqual([
+      true,
+      "passed",
+      [expect.stringMatching(/^Exactly what is expected/)],
+    ]);
     expect(undecidedChecks).toContain("acknowledged-writes-kept");
     expect(undecidedChecks).toContain("old-data-cannot-rejoin");
   });
 });
 
-/** Any revision that n3 tells is one beyond the marker. */
+/** Makes n3 report a revision beyond the marker. */
 function reaching(status: MemberStatus): MemberStatus {
   return status.node === "n3" && status.revision !== null ? { ...status, revision: "9999999999999999999" } : status;
 }
@@ -157,8 +163,8 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     () => {
       const lost = withReadBackKeys(neverSteady, (items) => items.slice(1));
       const unread = without(without(lost, "read-back"), "read-back-end");
-      return mapEntries(unread, "marker", (one) => ({
-        ...one,
+      return mapEntries(unread, "marker", (marker) => ({
+        ...marker,
         acknowledged: false,
         revision: null,
         reason: "n1: deadline",
@@ -169,68 +175,68 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     "a member that took writes again when it was to be read",
     "no-stale-values",
     () =>
-      mapEntries(neverSteady, "service-probe", (one) =>
-        one.node === "n3" && one.sentAtMs >= AT.workloadStopped ? { ...one, ok: true, reason: null } : one,
+      mapEntries(neverSteady, "service-probe", (probe) =>
+        probe.node === "n3" && probe.sentAtMs >= AT.workloadStopped ? { ...probe, ok: true, reason: null } : probe,
       ),
   ],
   [
-    "a member of which nobody knows whether it served: the harness stood still",
+    "an unread member whose probes have no result",
     "read-back-complete",
     () =>
-      mapEntries(neverSteady, "service-probe", (one) =>
-        one.node === "n3" && Math.abs(one.sentAtMs - AT.marker) < 800
-          ? { ...one, ok: null, reason: HARNESS_STALLED }
-          : one,
+      mapEntries(neverSteady, "service-probe", (probe) =>
+        probe.node === "n3" && Math.abs(probe.sentAtMs - AT.marker) < 800
+          ? { ...probe, ok: null, reason: HARNESS_STALLED }
+          : probe,
       ),
   ],
   [
-    "a member that had come to the marker and was not read",
+    "an unread member that had reached the marker",
     "restart-keeps-data",
     () =>
-      mapEntries(laggingLedger(), "cluster-probe", (look) =>
-        look.atMs > AT.marker + 1000 ? { ...look, statuses: look.statuses.map(reaching) } : look,
+      mapEntries(laggingLedger(), "cluster-probe", (probe) =>
+        probe.atMs > AT.marker + 1000 ? { ...probe, statuses: probe.statuses.map(reaching) } : probe,
       ),
   ],
   [
     "a member that served and was passed over by the read-back",
     "members-agree",
     () => {
-      const parts = without(neverSteady, "read-back", (one) => one.node === "n2");
-      return without(parts, "read-back-end", (one) => one.node === "n2");
+      const parts = without(neverSteady, "read-back", (page) => page.node === "n2");
+      return without(parts, "read-back-end", (entry) => entry.node === "n2");
     },
   ],
   ["that no read was answered before the fault", "linearizable", () => unansweredReads(neverSteady)],
   [
-    "a member that served and was not heard in the last look",
+    "a serving member without a member list in the last probe",
     "no-learner",
     () => {
       const lastMs = entriesOf(neverSteady, "cluster-probe").at(-1)?.sentAtMs;
-      return mapEntries(neverSteady, "cluster-probe", (look) => ({
-        ...look,
-        statuses: look.statuses.map((one) =>
-          look.sentAtMs === lastMs && one.node === "n2" ? { ...one, members: null } : one,
+      return mapEntries(neverSteady, "cluster-probe", (probe) => ({
+        ...probe,
+        statuses: probe.statuses.map((status) =>
+          probe.sentAtMs === lastMs && status.node === "n2" ? { ...status, members: null } : status,
         ),
       }));
     },
   ],
   [
-    "a member that served and told no list of members before the read-back",
+    "a serving member without a member list before the read-back",
     "membership-as-promised",
     () =>
-      mapEntries(neverSteady, "cluster-probe", (look) => ({
-        ...look,
-        statuses: look.statuses.map((one) =>
-          one.node === "n2" && Math.abs(look.sentAtMs - AT.readBack) < 500 ? { ...one, members: null } : one,
+      mapEntries(neverSteady, "cluster-probe", (probe) => ({
+        ...probe,
+        statuses: probe.statuses.map((status) =>
+          status.node === "n2" && Math.abs(probe.sentAtMs - AT.readBack) < 500 ? { ...status, members: null } : status,
         ),
       })),
   ],
   [
-    "hashes that were not had though every member was read",
+    "a missing hash although every member was read",
     "members-agree",
     () => {
       const relapsed = withoutRollingRestart(MUTANTS.converged.plant(healthyLedger()));
-      const unhashed = mapEntries(relapsed, "read-back-end", (one) =>
-        one.node === "n2" ? { ...one, stateHash: null } : one,
+      const unhashed = mapEntries(relapsed, "read-back-end", (entry) =>
+        entry.node === "n2" ? { ...entry, stateHash: null } : entry,
       );
       return withExpectedFailures(unhashed, "converged");
     },
@@ -239,32 +245,32 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     "a cluster id that was not known before the fault either",
     "cluster-id-as-promised",
     () =>
-      mapEntries(neverSteady, "cluster-probe", (look) => ({
-        ...look,
-        statuses: look.statuses.map((one) => (look.sentAtMs < AT.injecting ? { ...one, clusterId: null } : one)),
+      mapEntries(neverSteady, "cluster-probe", (probe) => ({
+        ...probe,
+        statuses: probe.statuses.map((status) =>
+          probe.sentAtMs < AT.injecting ? { ...status, clusterId: null } : status,
+        ),
       })),
   ],
   [
     "a quota that was not known before the fault either",
     "quota-as-promised",
     () =>
-      mapEntries(neverSteady, "cluster-probe", (look) => ({
-        ...look,
-        statuses: look.statuses.map((one) => (look.sentAtMs < AT.injecting ? { ...one, quotaBytes: null } : one)),
+      mapEntries(neverSteady, "cluster-probe", (probe) => ({
+        ...probe,
+        statuses: probe.statuses.map((status) =>
+          probe.sentAtMs < AT.injecting ? { ...status, quotaBytes: null } : status,
+        ),
       })),
   ],
   [
     "a watcher whose record was cut off",
     "watches-complete",
-    () => without(neverSteady, "watcher-stopped", (one) => one.node === "n1"),
+    () => without(neverSteady, "watcher-stopped", (entry) => entry.node === "n1"),
   ],
+  ["a watch that a serving member refused", "watches-complete", () => withWatchRefused(neverSteady, "n1", 15_100)],
   [
-    "a watcher that a member turned away, though it served",
-    "watches-complete",
-    () => withWatchRefused(neverSteady, "n1", 15_100),
-  ],
-  [
-    "a watcher that was open in the end, to be told nothing, though members took writes",
+    "a watch that reopened after the last write although members served",
     "watches-complete",
     () => withLateWatch(neverSteady),
   ],
@@ -272,8 +278,8 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     "a start command that may hide a setting",
     "configuration-kept",
     () =>
-      mapEntries(neverSteady, "process", (one) =>
-        one.event === "started" && one.node === "n2" ? { ...one, command: ["sh", "start-etcd"] } : one,
+      mapEntries(neverSteady, "process", (entry) =>
+        entry.event === "started" && entry.node === "n2" ? { ...entry, command: ["sh", "start-etcd"] } : entry,
       ),
   ],
 ];
@@ -292,29 +298,29 @@ const BEHIND_THE_RESTART: readonly Hidden[] = [
   ],
   ["that no read was answered before the fault", "linearizable", () => unansweredReads(restartNotSurvivedLedger())],
   [
-    "old data that nobody tried, though the restart came to its end",
+    "untested old data although the restart finished",
     "old-data-cannot-rejoin",
     () => withoutOldDataAndUpgrade(newClusterIdAfterRestartLedger()),
   ],
   [
     "a log that was not scanned",
     "no-fatal-log-line",
-    () => without(restartNotSurvivedLedger(), "log-scan", (one) => one.node === "n1"),
+    () => without(restartNotSurvivedLedger(), "log-scan", (entry) => entry.node === "n1"),
   ],
 ];
 
 describe.each([
   ["converged", BEHIND_CONVERGED],
   ["survives-rolling-restart", BEHIND_THE_RESTART],
-] as const)("is undecided, though %s is expected to fail and does: it does not explain", (_failure, hidden) => {
-  test.each(hidden)("%s", (_what, check, ledger) => {
-    const { asExpected, countsAs, details: why } = expectedOf(ledger());
+] as const)("an expected failure of %s", (_failure, hidden) => {
+  test.each(hidden)("does not explain %s", (_title, check, ledger) => {
+    const { asExpected, countsAs, details } = expectedOf(ledger());
     expect([asExpected, countsAs]).toEqual([null, "inconclusive"]);
-    expect(why.join("\n")).toContain(`${check} is inconclusive, and no expected failure explains that`);
+    expect(details.join("\n")).toContain(`${check} is inconclusive, and no expected failure explains that`);
   });
 });
 
-test("each failure explains its own gaps, and no other check explains any", () => {
+test("lets a failed check explain only the gaps that it declares", () => {
   const gaps: readonly Gap[] = [
     "never-steady-again",
     "never-restarted",
@@ -323,11 +329,13 @@ test("each failure explains its own gaps, and no other check explains any", () =
     "corrupt",
     "unexplained",
   ];
+
   const explained = (checkId: CheckId): readonly Gap[] =>
     gaps.filter((gap) => explainsAllGaps([{ checkId, outcome: "failed", summary: "", details: [] }], [gap]));
   expect(explained("converged")).toEqual(["never-steady-again", "never-restarted", "member-unwell"]);
   expect(explained("survives-rolling-restart")).toEqual(["restart-not-survived"]);
   expect(explained("read-back-complete")).toEqual(["corrupt"]);
+
   const explaining = new Set<CheckId>([
     "converged",
     "survives-rolling-restart",
@@ -335,11 +343,13 @@ test("each failure explains its own gaps, and no other check explains any", () =
     ...KUBERNETES_CHECK_IDS,
   ]);
   const others = (Object.keys(CHECKS) as CheckId[]).filter((id) => !explaining.has(id));
+
   for (const id of KUBERNETES_CHECK_IDS) expect(explained(id)).toEqual(["never-steady-again", "never-restarted"]);
+
   expect(others.flatMap(explained)).toEqual([]);
 });
 
-test("without the failure that is declared nothing is left open by it", () => {
+test("explains no inconclusive check when the failure is not declared", () => {
   const served = withExpectedFailures(neverSteady, "every-member-writes");
   expect(expectedOf(served)).toMatchObject({ asExpected: false, undecidedChecks: [] });
   expect(NEVER_STEADY_FAILING_CHECKS).toContain("converged");

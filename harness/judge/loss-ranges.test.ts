@@ -1,4 +1,4 @@
-/** How much is lost: what each kind of write that is gone adds to which end. */
+/** Tests the lower and upper bounds on lost writes. */
 import { describe, expect, test } from "vitest";
 import {
   AT,
@@ -18,34 +18,46 @@ const BOTH = { guaranteed: true, afterRecoveryPoint: true };
 
 /** A put of a key of its own, unless named: sent, and answered or given up. */
 const write = (id: number, sentAtMs: number, atMs: number, changes: Partial<WriteEntry> = {}): WriteEntry => ({
-  ...({ kind: "operation", transaction: null, client: "c1", node: "n1", op: "put", key: `k${id}` } as const),
-  ...{ id, atMs, sentAtMs, scheduledAtMs: sentAtMs, valueHash: `v${id}`, outcome: "unknown", revision: null },
+  kind: "operation",
+  transaction: null,
+  client: "c1",
+  node: "n1",
+  op: "put",
+  key: `k${id}`,
+  id,
+  atMs,
+  sentAtMs,
+  scheduledAtMs: sentAtMs,
+  valueHash: `v${id}`,
+  outcome: "unknown",
+  revision: null,
   reason: "deadline",
   ...changes,
 });
-const lost = (one: WriteEntry, afterRecoveryPoint = false): MissingWrites["lost"][number] => ({
-  write: { ...one, outcome: "acknowledged", revision: "5" },
+const lost = (entry: WriteEntry, afterRecoveryPoint = false): MissingWrites["lost"][number] => ({
+  write: { ...entry, outcome: "acknowledged", revision: "5" },
   missingOn: ["n1 after-convergence"],
   afterRecoveryPoint,
   rollbackProblem: null,
 });
-const ranges = (gone: Partial<MissingWrites>) =>
-  lossRanges({ lost: [], unknown: [], sidesOf: () => BOTH, isPointKnown: true, ...gone });
+const ranges = (missing: Partial<MissingWrites>) =>
+  lossRanges({ lost: [], unknown: [], sidesOf: () => BOTH, isPointKnown: true, ...missing });
 
 describe("lossRanges", () => {
-  test("nothing gone is nothing lost", () => {
+  test("returns zero when no write is missing", () => {
     const none = { low: 0, high: 0 };
     const all = { lost: none, lostGuaranteed: none, lostAfterRecoveryPoint: none, lostKeys: none };
     expect(ranges({})).toEqual(all);
     expect(ranges({ isPointKnown: false })).toEqual(all);
   });
 
-  test("acknowledged writes make both ends, unknown ones the high end only", () => {
-    const gone = {
+  test("counts acknowledged writes in both bounds, and unanswered writes only in the upper one", () => {
+    const missing = {
       lost: [lost(write(1, 10, 12)), lost(write(2, 20, 22), true), lost(write(3, 30, 32, { key: "k2" }), true)],
       unknown: [write(4, 40, 540, { key: "k2" }), write(5, 50, 550)],
     };
-    expect(ranges(gone)).toEqual({
+
+    expect(ranges(missing)).toEqual({
       lost: { low: 3, high: 5 },
       lostGuaranteed: { low: 1, high: 3 },
       lostAfterRecoveryPoint: { low: 2, high: 4 },
@@ -53,7 +65,7 @@ describe("lossRanges", () => {
     });
   });
 
-  test("without a known point a proven loss lies on no side", () => {
+  test("does not split proven losses when the recovery point is unknown", () => {
     const unparted = ranges({ lost: [lost(write(1, 10, 12))], isPointKnown: false });
     expect(unparted).toMatchObject({ lost: { low: 1, high: 1 }, lostGuaranteed: null, lostAfterRecoveryPoint: null });
     const open = ranges({ unknown: [write(1, 10, 12)], isPointKnown: false });
@@ -65,35 +77,40 @@ describe("lostTimeMs", () => {
   const at = (atMs: number, key: string): MissingWrites["lost"][number] => lost(write(atMs, atMs - 2, atMs, { key }));
 
   test.each<readonly [string, MissingWrites["lost"], number]>([
-    ["nothing is lost", [], 0],
-    ["the oldest one counts", [at(400, "a"), at(700, "b"), at(900, "c")], 600],
-    ["what a later write had replaced was no longer there to be lost", [at(400, "a"), at(700, "b"), at(900, "a")], 300],
-    ["what was acknowledged while the fault took hold is lost time, too", [at(900, "a"), at(1500, "b")], 600],
-    ["one that came after the injection is a loss, however young", [at(1500, "a")], 1],
-  ])("%s", (_what, gone, timeMs) => {
-    expect(lostTimeMs(gone, 1000)).toBe(timeMs);
+    ["returns 0 when nothing is lost", [], 0],
+    ["measures from the oldest lost write", [at(400, "a"), at(700, "b"), at(900, "c")], 600],
+    ["ignores a write that was overwritten", [at(400, "a"), at(700, "b"), at(900, "a")], 300],
+    ["extends to the last lost write after the injection", [at(900, "a"), at(1500, "b")], 600],
+    ["returns at least 1 for any loss", [at(1500, "a")], 1],
+  ])("%s", (_title, missing, timeMs) => {
+    expect(lostTimeMs(missing, 1000)).toBe(timeMs);
   });
 });
 
-describe("the account of a ledger", () => {
+describe("the write totals", () => {
   const healthy = healthyLedger();
-  const writes = entriesOf(healthy, "operation").filter((one) => one.op !== "get");
+  const writes = entriesOf(healthy, "operation").filter((operation) => operation.op !== "get");
   const audit = (ledger: Ledger): WriteTotals => judge(ledger).measurements.writes;
-  const alone = (one: OperationEntry): boolean =>
-    one.op === "put" && one.transaction === null && writes.every((other) => other === one || other.key !== one.key);
+  const isSolePut = (operation: OperationEntry): boolean =>
+    operation.op === "put" &&
+    operation.transaction === null &&
+    writes.every((other) => other === operation || other.key !== operation.key);
+
   /** One put that is gone, and of which nobody knows whether it was written. */
-  const goneUnanswered = (one: OperationEntry): Ledger =>
+  const withMissingUnansweredPut = (operation: OperationEntry): Ledger =>
     mapEntries(
-      withReadBackKeys(healthy, (items) => items.filter((item) => item.key !== one.key)),
+      withReadBackKeys(healthy, (items) => items.filter((item) => item.key !== operation.key)),
       "operation",
-      (entry) => (entry.id === one.id ? { ...entry, outcome: "unknown", revision: null, reason: "deadline" } : entry),
+      (entry) =>
+        entry.id === operation.id ? { ...entry, outcome: "unknown", revision: null, reason: "deadline" } : entry,
     );
   const point = entriesOf(healthy, "recovery-point")[0]?.revision ?? "0";
-  const acknowledged = writes.filter((one) => one.outcome === "acknowledged" && alone(one));
-  const early = acknowledged.find((one) => one.atMs < AT.injecting) as OperationEntry;
-  const late = acknowledged.find((one) => one.sentAtMs > AT.runbookEnded) as OperationEntry;
 
-  test("the healthy drill has lost nothing that was acknowledged, and writes that were never answered are gone", () => {
+  const acknowledged = writes.filter((operation) => operation.outcome === "acknowledged" && isSolePut(operation));
+  const early = acknowledged.find((entry) => entry.atMs < AT.injecting) as OperationEntry;
+  const late = acknowledged.find((entry) => entry.sentAtMs > AT.runbookEnded) as OperationEntry;
+
+  test("count only unanswered writes as missing in the healthy ledger", () => {
     const { lost: all, lostKeys, unknownLost } = audit(healthy);
     expect(all).toEqual({ low: 0, high: unknownLost });
     expect(unknownLost).toBeGreaterThan(10);
@@ -102,37 +119,44 @@ describe("the account of a ledger", () => {
   });
 
   test.each([
-    ["before the point may lie on either side", early, 1, 1],
-    ["after the runbook began is none that is lost by design", late, 1, 0],
-  ] as const)("one that was sent %s", (_what, one, guaranteed, after) => {
-    const [before, now] = [audit(healthy), audit(goneUnanswered(one))];
-    const more = (of: "lost" | "lostGuaranteed" | "lostAfterRecoveryPoint"): number =>
-      (now[of]?.high ?? 0) - (before[of]?.high ?? 0);
+    ["before the recovery point on both sides of it", early, 1, 1],
+    ["after the runbook only as guaranteed", late, 1, 0],
+  ] as const)("count a missing unanswered write from %s", (_title, entry, guaranteed, after) => {
+    const before = audit(healthy);
+    const now = audit(withMissingUnansweredPut(entry));
+    const more = (field: "lost" | "lostGuaranteed" | "lostAfterRecoveryPoint"): number =>
+      (now[field]?.high ?? 0) - (before[field]?.high ?? 0);
     expect([more("lost"), more("lostGuaranteed"), more("lostAfterRecoveryPoint")]).toEqual([1, guaranteed, after]);
     expect([now.lost?.low, now.lostGuaranteed?.low, now.lostAfterRecoveryPoint?.low]).toEqual([0, 0, 0]);
   });
 
-  test("one that was sent when the store was seen beyond the point is of no earlier revision", () => {
-    const passed = acknowledged.filter((one) => one.atMs < AT.injecting);
-    const [beyond, sentLater] = [passed.at(0), passed.at(-1)] as [OperationEntry, OperationEntry];
+  test("count an unanswered write as after the recovery point once the store had passed it", () => {
+    const passed = acknowledged.filter((entry) => entry.atMs < AT.injecting);
+    const beyond = passed.at(0) as OperationEntry;
+    const sentLater = passed.at(-1) as OperationEntry;
     const revision = String(BigInt(beyond.revision ?? "0") - 1n);
-    const moved = (ledger: Ledger): Ledger => mapEntries(ledger, "recovery-point", (one) => ({ ...one, revision }));
-    const [before, now] = [audit(moved(healthy)), audit(moved(goneUnanswered(sentLater)))];
+    const moved = (ledger: Ledger): Ledger => mapEntries(ledger, "recovery-point", (entry) => ({ ...entry, revision }));
+    const before = audit(moved(healthy));
+    const now = audit(moved(withMissingUnansweredPut(sentLater)));
+
     expect((now.lostGuaranteed?.high ?? 0) - (before.lostGuaranteed?.high ?? 0)).toBe(0);
     expect((now.lostAfterRecoveryPoint?.high ?? 0) - (before.lostAfterRecoveryPoint?.high ?? 0)).toBe(1);
     expect(BigInt(revision)).toBeLessThan(BigInt(point));
   });
 
-  test("objectives go by the low end, and an unanswered write that is gone keeps none from being met", () => {
-    const result = judge(goneUnanswered(early));
+  test("are compared with the RPO by their lower bound", () => {
+    const result = judge(withMissingUnansweredPut(early));
     expect(result.outcome).toBe("passed");
     expect(result.objectives[1]).toEqual({ id: "rpo", limit: 0, measured: 0, met: true });
+
     const lossy = judge(withReadBackKeys(healthy, (items) => items.filter((item) => item.key !== early.key)));
     expect(lossy.objectives[1]).toMatchObject({ measured: AT.injecting - early.atMs, met: false });
     expect(lossy.measurements.writes.lost?.low).toBe(1);
-    const allowing = withPlan(goneUnanswered(early), {
+
+    const allowing = withPlan(withMissingUnansweredPut(early), {
       objectives: { ...healthy.header.plan.objectives, rpoMs: 1000 },
     });
+
     expect(judge(without(allowing, "recovery-point")).objectives[1]?.met).toBeNull();
   });
 });

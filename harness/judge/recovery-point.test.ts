@@ -1,9 +1,10 @@
 /** Planted ledgers: what a backup must hold follows from when its step began, and not from what it turned out to hold. */
 import { describe, expect, test } from "vitest";
 import { entriesOf, healthyLedger, withEntries, withPlan } from "../../fixtures/ledgers/build.ts";
+import { findingOf } from "../../fixtures/ledgers/planted.ts";
 import { withRollbackTo } from "../../fixtures/ledgers/rolled-back.ts";
-import type { CheckId, Ledger, StepEntry } from "../ledger/index.ts";
-import { judge, type Finding } from "./index.ts";
+import type { Ledger, StepEntry } from "../ledger/index.ts";
+import { judge } from "./index.ts";
 
 const healthy = healthyLedger();
 const BEGAN_AT_MS = 8000;
@@ -11,13 +12,18 @@ const MUST_HOLD_UNTIL_MS = BEGAN_AT_MS - healthy.header.plan.electionTimeoutMs;
 
 const stepOf = (id: string, startMs: number): StepEntry => ({
   ...(entriesOf(healthy, "step")[0] as StepEntry),
-  ...{ id, startMs, part: "preparation", backup: true, atMs: startMs + 50, endMs: startMs + 50 },
+  id,
+  startMs,
+  part: "preparation",
+  backup: true,
+  atMs: startMs + 50,
+  endMs: startMs + 50,
 });
 
 /** Restored from a backup that ends with the last write acknowledged before an instant; any number may be lost. */
 function restoredTo(untilMs: number, steps: readonly StepEntry[] = [stepOf("save", BEGAN_AT_MS)]): Ledger {
   const revisions = entriesOf(healthy, "operation")
-    .filter((one) => one.op !== "get" && one.outcome === "acknowledged" && one.atMs < untilMs)
+    .filter((operation) => operation.op !== "get" && operation.outcome === "acknowledged" && operation.atMs < untilMs)
     .map(({ revision }) => BigInt(revision ?? 0));
   const last = revisions.reduce((a, b) => (b > a ? b : a), 0n);
   return withPlan(withEntries(withRollbackTo(healthy, String(last)), steps), {
@@ -26,30 +32,25 @@ function restoredTo(untilMs: number, steps: readonly StepEntry[] = [stepOf("save
   });
 }
 
-function find(ledger: Ledger, id: CheckId): Finding {
-  const finding = judge(ledger).findings.find((one) => one.checkId === id);
-  if (finding === undefined) throw new Error(`no finding of ${id}`);
-  return finding;
-}
 const outcomes = (ledger: Ledger): readonly string[] =>
-  (["acknowledged-writes-kept", "loss-within-objective"] as const).map((id) => find(ledger, id).outcome);
+  (["acknowledged-writes-kept", "loss-within-objective"] as const).map((id) => findingOf(ledger, id).outcome);
 
 describe("a backup", () => {
-  test("with all that was acknowledged an election time-out before it began: the rest is lost by design", () => {
+  test("passes when it has every write acknowledged an election timeout before it began", () => {
     const ledger = restoredTo(MUST_HOLD_UNTIL_MS);
     expect(outcomes(ledger)).toEqual(["passed", "passed"]);
     expect(judge(ledger).measurements.writes.lostAfterRecoveryPoint?.low).toBeGreaterThan(0);
   });
 
-  test("that lacks the last of it: failed, whatever the objective allows", () => {
+  test("fails when it lacks one of those writes, even within the RPO", () => {
     expect(outcomes(restoredTo(MUST_HOLD_UNTIL_MS - 200))).toEqual(["failed", "failed"]);
   });
 
-  test("of another, empty cluster: failed, and says how many writes it lacks", () => {
+  test("fails and counts the missing writes when it is empty", () => {
     const ledger = restoredTo(0);
     const { lostGuaranteed } = judge(ledger).measurements.writes;
     expect(lostGuaranteed?.low).toBeGreaterThan(10);
-    expect(find(ledger, "acknowledged-writes-kept")).toMatchObject({
+    expect(findingOf(ledger, "acknowledged-writes-kept")).toMatchObject({
       outcome: "failed",
       summary: expect.stringContaining(
         `The backup lacks ${lostGuaranteed?.low} that were acknowledged before it began`,
@@ -57,9 +58,9 @@ describe("a backup", () => {
     });
   });
 
-  test("that lacks whole transactions is not said to have kept their deletes: those keys are gone, too", () => {
+  test("keeps transactions atomic when it lacks them entirely", () => {
     for (const untilMs of [0, MUST_HOLD_UNTIL_MS]) {
-      expect(find(restoredTo(untilMs, [stepOf("save", 9900)]), "transactions-atomic").outcome).toBe("passed");
+      expect(findingOf(restoredTo(untilMs, [stepOf("save", 9900)]), "transactions-atomic").outcome).toBe("passed");
     }
   });
 
@@ -77,11 +78,11 @@ describe("a backup", () => {
     expect(outcomes(restoredTo(MUST_HOLD_UNTIL_MS, [unmarkedStep]))).toEqual(["failed", "failed"]);
   });
 
-  test("that was never begun excuses no loss", () => {
+  test("excuses no loss if it never began", () => {
     expect(outcomes(restoredTo(MUST_HOLD_UNTIL_MS, []))).toEqual(["failed", "failed"]);
   });
 
-  test("that began before anything had to be in it proves nothing", () => {
+  test("is inconclusive when it began before any write had to be in it", () => {
     expect(outcomes(restoredTo(0, [stepOf("save", 4000)]))).toEqual(["passed", "inconclusive"]);
   });
 });

@@ -11,23 +11,24 @@ const decimals = fc.oneof(
   fc.bigInt({ min: 10n ** 15n - 3n, max: 10n ** 15n + 3n }),
 );
 
-describe("a revision", () => {
-  it("compares as the number that it is, and is printed as it", () => {
+describe("revisionOf", () => {
+  it("keeps the order and the digits of any 64-bit revision", () => {
     fc.assert(
       fc.property(decimals, decimals, (a, b) => {
-        const [one, other] = [revisionOf(String(a)), revisionOf(String(b))];
-        expect([one < other, one === other, one > other, String(one)]).toEqual([a < b, a === b, a > b, String(a)]);
+        const left = revisionOf(String(a));
+        const right = revisionOf(String(b));
+        expect([left < right, left === right, left > right, String(left)]).toEqual([a < b, a === b, a > b, String(a)]);
       }),
     );
   });
 
-  it("has one form, however many zeros stand before it", () => {
+  it("ignores leading zeros", () => {
     expect(revisionOf("00000000000000000042")).toBe(revisionOf("42"));
   });
 });
 
-describe("keys by revision", () => {
-  it("knows each change that was added, in whatever order changes come and are asked for", () => {
+describe("createRevisionKeySet", () => {
+  it("behaves like a set for any order of additions and lookups", () => {
     const change = fc.record({
       isAsked: fc.boolean(),
       revision: fc.integer({ min: 0, max: 9 }),

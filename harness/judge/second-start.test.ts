@@ -55,7 +55,7 @@ test.each<[string, Ledger, string, string, string]>([
   ],
   ["stops at the plan's command", withStop(recovered, { planLine: 3 }), "inconclusive", "not known", "plan's own"],
   ["is not recorded", without(recovered, "copies"), "inconclusive", "not known", "not started a second time"],
-])("a second start that %s", (_, ledger, outcome, secondStart, words) => {
+])("classifies a second start that %s", (_, ledger, outcome, secondStart, words) => {
   const summary = expect.stringContaining(words) as string;
   expect(judge(ledger)).toMatchObject({
     outcome,
@@ -67,7 +67,7 @@ test.each([
   [{ index: 1, of: 2 }, "passed", []],
   [{ index: 2, of: 2 }, "inconclusive", ["It was not interrupted after step 2."]],
   [null, "inconclusive", ["It was not interrupted after step 2."]],
-])("shard %j needs its share of the interruptions", (shard, outcome, reasons) => {
+])("requires shard %j to run its share of the interruptions", (shard, outcome, reasons) => {
   const runs = [healthyLedger(), stopped].map((ledger) => runRecord(judge(ledger)));
   const { drillId = "", startedAt = "" } = runs[0] ?? {};
   const request = {
@@ -78,6 +78,7 @@ test.each([
     controls: false,
     interruptions: { units: [1, 2], of: 2 },
   };
+
   const { drills } = judgeSuite({ request, interrupted: false, startedAt, suiteId: "suite" }, runs);
   expect(drills).toMatchObject([{ outcome, reasons, recovery: { runs: 1 } }]);
 });

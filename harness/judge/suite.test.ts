@@ -8,16 +8,16 @@ import type { ExpectedResult, DrillResult, Finding, RecoveryTime } from "./resul
 import { judgeSuite, parseSuite, serializeSuite, suiteJsonSchema, type SuiteResult } from "./suite.ts";
 import { runRecord, unstartedRun, type RunRecord } from "./run-record.ts";
 
-const A = sampleResult().drillId;
+const DRILL_ID = sampleResult().drillId;
 const NOW = { suiteId: "suite-1", startedAt: "2026-01-02T03:04:05.000Z", interrupted: false };
-const ONE = { drills: [A], shard: null, versions: [], seeds: 1, controls: false };
+const REQUEST = { drills: [DRILL_ID], shard: null, versions: [], seeds: 1, controls: false };
 
 const ran = (result: Partial<DrillResult> = {}, more: Partial<Parameters<typeof runRecord>[1]> = {}): RunRecord =>
   runRecord(sampleResult(result), { before: null, problems: [], version: null, ...more });
 const judged = (runs: readonly RunRecord[], asked: Partial<SuiteResult["request"]> = {}): SuiteResult =>
-  judgeSuite({ ...NOW, request: { ...ONE, ...asked } }, runs);
+  judgeSuite({ ...NOW, request: { ...REQUEST, ...asked } }, runs);
 const reasons = ({ drills }: SuiteResult): string =>
-  drills.flatMap((drill) => [...drill.reasons, ...drill.runs.flatMap(({ messages: says }) => says)]).join(" ");
+  drills.flatMap((drill) => [...drill.reasons, ...drill.runs.flatMap(({ messages }) => messages)]).join(" ");
 
 describe("several drills", () => {
   const ids = ["a", "b", "c"];
@@ -28,7 +28,7 @@ describe("several drills", () => {
     expect(judged(each({ b: outcome }), { drills: ids }).outcome).toBe(outcome);
   });
 
-  test("do not pass without each of them, and nothing is no pass", () => {
+  test("are inconclusive when one did not run, or none was requested", () => {
     expect(judged(each().slice(1), { drills: ids })).toMatchObject({
       outcome: "inconclusive",
       drills: [{ drillId: "a", reasons: ["It was not run."] }, {}, {}],
@@ -36,8 +36,8 @@ describe("several drills", () => {
     expect(judged([], { drills: [] }).outcome).toBe("inconclusive");
   });
 
-  test("that were interrupted are so, unless something worse was proven before", () => {
-    const interrupted = { ...NOW, interrupted: true, request: { ...ONE, drills: ids } };
+  test("are interrupted after an interruption, unless one has failed", () => {
+    const interrupted = { ...NOW, interrupted: true, request: { ...REQUEST, drills: ids } };
     expect(judgeSuite(interrupted, each().slice(1)).outcome).toBe("interrupted");
     expect(judgeSuite(interrupted, each({ b: "failed" })).outcome).toBe("failed");
   });
@@ -46,23 +46,25 @@ describe("several drills", () => {
     ["skipped", "passed", "skipped"],
     ["refused", "broken", "broken"],
     ["broken", "broken", "broken"],
-  ] as const)("one that was not started, %s: all are %s", (outcome, all, own) => {
+  ] as const)("count a drill that was %s before its start as %s overall", (outcome, all, own) => {
     const not = unstartedRun(
       { startedAt: "2026-01-01T00:00:00Z", drillId: "a", version: null, seed: 7, control: "none", outcome },
       "no bridge",
     );
     const suite = judged([not, ...each().slice(1)], { drills: ids, seeds: 1 });
+
     expect(suite).toMatchObject({ outcome: all, drills: [{ outcome: own }, {}, {}] });
     // It is not tried with other seeds, and alone it is no pass.
     expect(judged([not], { drills: ["a"], seeds: 3 }).drills[0]).toMatchObject({ outcome: own, reasons: [] });
     expect(judged([not], { drills: ["a"] }).outcome).not.toBe("passed");
   });
 
-  test("a shard is judged by its own drills alone, and all shards have each drill once", () => {
+  test("are split into disjoint shards that are judged separately", () => {
     const [a, b, c] = each();
     if (a === undefined || b === undefined || c === undefined) throw new Error("no runs");
     expect(judged([a, c], { drills: ids, shard: { index: 1, of: 2 } }).outcome).toBe("passed");
     expect(judged([b], { drills: ids, shard: { index: 1, of: 2 } }).outcome).toBe("inconclusive");
+
     fc.assert(
       fc.property(fc.uniqueArray(fc.string()), fc.integer({ min: 1, max: 9 }), (drills, of) => {
         const all = Array.from({ length: of }, (_, index) =>
@@ -86,9 +88,9 @@ describe("several versions", () => {
   };
 
   test.each<readonly [string, readonly RunRecord[], Outcome]>([
-    ["each ran", versions.map((one) => of(one)), "passed"],
-    ["one did not run", [of("etcd 3.5.21")], "inconclusive"],
-    ["another one ran", [of("etcd 3.5.21"), of("etcd 3.6.14", "etcd 3.5.21")], "broken"],
+    ["pass when each version ran", versions.map((version) => of(version)), "passed"],
+    ["are inconclusive when a version did not run", [of("etcd 3.5.21")], "inconclusive"],
+    ["are broken when a run used the wrong version", [of("etcd 3.5.21"), of("etcd 3.6.14", "etcd 3.5.21")], "broken"],
   ])("%s", (_, runs, outcome) => {
     const suite = judged(runs, { versions });
     expect(suite.outcome).toBe(outcome);
@@ -101,22 +103,27 @@ describe("a drill with its controls", () => {
     (["none", ...CONTROLS] as const).map((control) => ran({ control, outcome: outcomes[control] ?? "passed" }));
 
   test.each<readonly [string, Parameters<typeof runs>[0], Outcome, boolean]>([
-    ["all show what they must", {}, "passed", false],
-    ["one that fails makes it void", { "no-recovery": "failed" }, "failed", true],
-    ["whatever else there is", { "no-fault": "broken", "restart-only": "failed" }, "failed", true],
-    ["the drill itself fails: not void", { none: "failed" }, "failed", false],
-    ["one that is undecided is no pass", { "restart-only": "inconclusive" }, "inconclusive", false],
+    ["passes when all controls pass", {}, "passed", false],
+    ["is void when a control fails", { "no-recovery": "failed" }, "failed", true],
+    [
+      "is void when one control fails and another is broken",
+      { "no-fault": "broken", "restart-only": "failed" },
+      "failed",
+      true,
+    ],
+    ["fails without being void when only the drill fails", { none: "failed" }, "failed", false],
+    ["is inconclusive when a control is", { "restart-only": "inconclusive" }, "inconclusive", false],
   ])("%s", (_, outcomes, outcome, isVoid) => {
     const suite = judged(runs(outcomes), { controls: true });
     expect(suite.outcome).toBe(outcome);
     expect(reasons(suite).includes("Void: ")).toBe(isVoid);
   });
 
-  test.each(CONTROLS)("without %s it is no pass, unless the scenario says why", (control) => {
+  test.each(CONTROLS)("is inconclusive without the %s control, unless that is skipped with a reason", (control) => {
     const rest = runs().filter((run) => run.control !== control);
     expect(judged(rest, { controls: true }).outcome).toBe("inconclusive");
     const not = unstartedRun(
-      { startedAt: "2026-01-01T00:00:00Z", drillId: A, version: null, seed: 7, control, outcome: "skipped" },
+      { startedAt: "2026-01-01T00:00:00Z", drillId: DRILL_ID, version: null, seed: 7, control, outcome: "skipped" },
       "it heals by itself",
     );
     expect(judged([...rest, not], { controls: true }).outcome).toBe("passed");
@@ -133,6 +140,7 @@ describe("a runbook that is expected to fail", () => {
     undecidedChecks: [],
     details: ["Exactly what is expected failed: converged."],
   };
+
   const first = (expected: Partial<ExpectedResult> = {}, outcome: Outcome = "failed"): DrillResult =>
     sampleResult({ outcome, expected: { ...DECLARED, ...expected } });
   const both = (before: DrillResult, corrected: Partial<DrillResult> | null, problems: string[] = []): SuiteResult =>
@@ -141,14 +149,15 @@ describe("a runbook that is expected to fail", () => {
       ...(corrected === null ? [] : [ran({ runbookKind: "corrected", ...corrected }, { before, problems })]),
     ]);
   const withOutcome = (checkId: CheckId, outcome: Finding["outcome"]): readonly Finding[] =>
-    sampleResult().findings.map((one) => (one.checkId === checkId ? { ...one, outcome } : one));
+    sampleResult().findings.map((finding) => (finding.checkId === checkId ? { ...finding, outcome } : finding));
 
-  test("passes when it failed exactly so, and the corrected one passed", () => {
+  test("passes when it fails as expected and the corrected runbook passes", () => {
     expect(both(first(), {})).toMatchObject({ outcome: "passed", drills: [{ recovery: { runs: 1 }, reasons: [] }] });
   });
 
   const not = { asExpected: false, countsAs: "failed", details: ["no-alarm failed, which is not expected"] } as const;
   const open = { asExpected: null, countsAs: "interrupted", details: ["The ledger is incomplete"] } as const;
+
   test.each<readonly [string, SuiteResult, Outcome, string]>([
     ["it fails for another reason", both(first(not), {}), "failed", "no-alarm failed"],
     ["it is not decided", both(first(open, "interrupted"), {}), "interrupted", "ledger is incomplete"],
@@ -167,9 +176,9 @@ describe("a runbook that is expected to fail", () => {
     ],
     ["the corrected one did not judge it", both(first(), { findings: [] }), "inconclusive", "is fixed"],
     ["the disk was full", both(first(), {}, ["no space"]), "broken", ""],
-  ])("is never green when %s", (_, suite, outcome, said) => {
+  ])("does not pass when %s", (_, suite, outcome, expectedReason) => {
     expect(suite.outcome).toBe(outcome);
-    expect(reasons(suite)).toContain(said);
+    expect(reasons(suite)).toContain(expectedReason);
   });
 });
 
@@ -186,14 +195,14 @@ describe("the recovery time of several runs", () => {
     return drill;
   };
 
-  test("is the median, and one that never recovered is longer than all others", () => {
+  test("is the median, with a run that never recovered as the longest", () => {
     expect(repeated([took(30), took(10), took(20)]).recovery.medianMs?.high).toBe(20_000);
     expect(repeated([took(null), took(10), took(20)]).recovery.medianMs?.high).toBe(20_000);
     expect(repeated([took(null), took(10), took(null)]).recovery.medianMs).toEqual(took(null));
     expect(repeated([null, took(10), null]).recovery.medianMs).toBeNull();
   });
 
-  test("59 runs bound 95 of 100 recoveries, 58 do not (Wilks 1941)", () => {
+  test("needs 59 runs to bound 95 of 100 recoveries (Wilks 1941)", () => {
     const bound = (runs: number) =>
       repeated(Array.from({ length: runs }, (_, index) => took(index + 1))).recovery.bound;
     expect(bound(58)?.share).toBeLessThan(0.95);
@@ -201,13 +210,13 @@ describe("the recovery time of several runs", () => {
     expect(bound(59)?.share).toBeGreaterThan(0.95);
   });
 
-  test("has no bound where a run has no time, or the number of runs was not fixed before", () => {
+  test("has no bound when a run has no time or is missing", () => {
     expect(repeated([took(10), took(null)]).recovery.bound).toBeNull();
     expect(repeated([took(10), null]).recovery.bound).toBeNull();
     expect(repeated([took(10), took(10)], 3)).toMatchObject({ outcome: "inconclusive", recovery: { bound: null } });
   });
 
-  test("counts only where it can be trusted", () => {
+  test("leaves out a time that is unreliable", () => {
     expect(ran().recoveryTimeMs).not.toBeNull();
     expect(ran({ notes: ["The ledger is incomplete"] }).recoveryTimeMs).toBeNull();
     expect(ran({}, { problems: ["no space"] }).recoveryTimeMs).toBeNull();
@@ -215,7 +224,7 @@ describe("the recovery time of several runs", () => {
     expect(ran({ findings: lagged }).recoveryTimeMs).toBeNull();
   });
 
-  test("runs with different runbooks say nothing together", () => {
+  test("is broken when the runs used different runbooks", () => {
     const { runbook } = sampleResult();
     if (runbook === null) throw new Error("no runbook");
     const edited = ran({ seed: 8, runbook: { ...runbook, sha256: "0" } });
@@ -225,19 +234,20 @@ describe("the recovery time of several runs", () => {
 
 describe("suite.json", () => {
   // `npx vitest run harness/judge/suite -u` writes it anew after a wanted change.
-  test("has the published JSON Schema of the code", async () => {
+  test("keeps its published JSON Schema current", async () => {
     await expect(`${JSON.stringify(suiteJsonSchema(), undefined, 2)}\n`).toMatchFileSnapshot(
       "../../docs/reference/suite.schema.json",
     );
   });
 
-  test("fits it, and is read back", () => {
+  test("matches the schema and survives a round trip", () => {
     const not = unstartedRun(
       { startedAt: "2026-01-01T00:00:00Z", drillId: "b", version: null, seed: 7, control: "none", outcome: "refused" },
       "no on=",
     );
-    const suite = judged([ran(), not], { drills: [A, "b"], shard: { index: 1, of: 1 } });
+    const suite = judged([ran(), not], { drills: [DRILL_ID, "b"], shard: { index: 1, of: 1 } });
     const json = serializeSuite(suite);
+
     expect(schemaErrors("suite", json)).toBeNull();
     expect(parseSuite(json)).toEqual(suite);
     expect(schemaErrors("suite", json.replace('"broken"', '"splendid"'))).not.toBeNull();

@@ -1,4 +1,4 @@
-/** A store without revisions: what is judged by values alone, what is not judged, and that nothing hides behind a declaration. */
+/** Tests a store without revisions, and features that are wrongly declared unsupported. */
 import { describe, expect, test } from "vitest";
 import { AT, mapEntries, entriesOf, healthyLedger, NODES, without, withPlan } from "../../fixtures/ledgers/build.ts";
 import { withStoredKeys, omitKey, withValue, type KeysTransform } from "../../fixtures/ledgers/edit.ts";
@@ -17,21 +17,26 @@ import { CHECKS, judge } from "./index.ts";
 
 const baseline = ledgerWithoutRevisions();
 const operations = entriesOf(baseline, "operation");
-const puts = operations.filter((one) => one.op === "put" && one.outcome === "acknowledged");
+const puts = operations.filter((operation) => operation.op === "put" && operation.outcome === "acknowledged");
 const isLast = (put: OperationEntry): boolean =>
-  !operations.some((one) => one.key === put.key && one.op !== "get" && one.id > put.id);
-const early = puts.find((one) => one.atMs < AT.injecting && isLast(one)) as OperationEntry;
-const late = puts.find((one) => one.sentAtMs > AT.runbookEnded && isLast(one)) as OperationEntry;
-const replaced = puts.find((one) => puts.some((other) => other.key === one.key && other.id > one.id)) as OperationEntry;
+  !operations.some((operation) => operation.key === put.key && operation.op !== "get" && operation.id > put.id);
+const early = puts.find((put) => put.atMs < AT.injecting && isLast(put)) as OperationEntry;
+const late = puts.find((put) => put.sentAtMs > AT.runbookEnded && isLast(put)) as OperationEntry;
+const replaced = puts.find((put) => puts.some((other) => other.key === put.key && other.id > put.id)) as OperationEntry;
 
-const plainly =
+const withoutRevisions =
   (change: KeysTransform): KeysTransform =>
-  (held) =>
-    change(held).map((one) => ({ ...one, revision: null, version: null }));
+  (stored) =>
+    change(stored).map((entry) => ({ ...entry, revision: null, version: null }));
 const everywhere = (change: KeysTransform): Ledger =>
   NODES.reduce(
     (ledger, node) =>
-      withStoredKeys(withStoredKeys(ledger, node, plainly(change)), node, plainly(change), "after-restart"),
+      withStoredKeys(
+        withStoredKeys(ledger, node, withoutRevisions(change)),
+        node,
+        withoutRevisions(change),
+        "after-restart",
+      ),
     baseline,
   );
 
@@ -45,25 +50,29 @@ const NOT_JUDGED: readonly CheckId[] = [
   "watches-complete",
 ];
 
-describe("without anything planted", () => {
+describe("a healthy store without revisions", () => {
   const result = judge(baseline);
 
-  test("the drill passes, and what is lacking is not judged, with the reason", () => {
+  test("passes, and skips the unsupported checks with a reason", () => {
     expect(result.findings.filter(({ outcome }) => outcome !== "passed" && outcome !== "skipped")).toEqual([]);
     expect([result.outcome, result.notes]).toEqual(["passed", []]);
+
     const left = result.findings.filter(({ outcome }) => outcome === "skipped");
     expect(left.map(({ checkId }) => checkId)).toEqual(expect.arrayContaining([...NOT_JUDGED]));
     expect(left).toEqual(result.findings.filter(({ checkId }) => (CHECKS[checkId].needs ?? "") in UNSUPPORTED));
+
     for (const { summary } of left) {
-      expect(summary).toMatch(/^Not judged, since the store does not support [a-z-]+: (it|its|no) /);
+      expect(summary).toMatch(/^Not judged, since the store does not support /);
+      expect(summary).toMatch(/does not support [a-z-]+: (it|its|no) /);
     }
+
     expect(result.store).toEqual({ unsupported: UNSUPPORTED });
   });
 
-  test("the account is the same as with revisions, but for what only they tell", () => {
+  test("has the same write totals as with revisions, apart from duplicates", () => {
     const etcd = withPlan(healthyLedger(), { recoveryPoint: baseline.header.plan.recoveryPoint });
-    const { duplicated: _one, ...withRevisions } = judge(etcd).measurements.writes;
-    const { duplicated: _other, ...byValues } = result.measurements.writes;
+    const { duplicated: _etcdDuplicates, ...withRevisions } = judge(etcd).measurements.writes;
+    const { duplicated: _duplicates, ...byValues } = result.measurements.writes;
     expect(byValues).toEqual(withRevisions);
   });
 });
@@ -86,8 +95,8 @@ const planted: readonly PlantedBugCase[] = [
   ],
   [
     "no-stale-values",
-    "a value of nobody is there",
-    withStoredKeys(baseline, "n3", plainly(withValue(early.key, "ff".repeat(16)))),
+    "a member stores a value that nobody wrote",
+    withStoredKeys(baseline, "n3", withoutRevisions(withValue(early.key, "ff".repeat(16)))),
     "failed",
     /nobody wrote/,
   ],
@@ -97,50 +106,59 @@ const planted: readonly PlantedBugCase[] = [
     withStoredKeys(
       baseline,
       "n2",
-      plainly((held) => [{ key: early.key, valueHash: "ee".repeat(16), revision: null, version: null }, ...held]),
+      withoutRevisions((stored) => [
+        { key: early.key, valueHash: "ee".repeat(16), revision: null, version: null },
+        ...stored,
+      ]),
     ),
     "failed",
-    /^1 key held several values at once[^]*n2 after-convergence holds several values at once/,
+    [/^1 key held several values at once/, "n2 after-convergence holds several values at once"],
   ],
   [
     "members-agree",
     "one member holds another value",
-    withStoredKeys(baseline, "n3", plainly(withValue(early.key, "ff".repeat(16)))),
+    withStoredKeys(baseline, "n3", withoutRevisions(withValue(early.key, "ff".repeat(16)))),
     "failed",
     /the value [^ ]{8} on n1, the value ffffffff on n3/,
   ],
   [
     "restart-keeps-data",
-    "a value is another one after the restart",
-    withStoredKeys(baseline, "n3", plainly(withValue(early.key, "ff".repeat(16))), "after-restart"),
+    "a value changes across the restart",
+    withStoredKeys(baseline, "n3", withoutRevisions(withValue(early.key, "ff".repeat(16))), "after-restart"),
     "failed",
     /the value ffffffff after it/,
   ],
   [
     "read-back-complete",
     "one member does not hold the marker",
-    mapEntries(baseline, "read-back-end", (one) => (one.node === "n2" ? { ...one, markerValueHash: null } : one)),
+    mapEntries(baseline, "read-back-end", (entry) =>
+      entry.node === "n2" ? { ...entry, markerValueHash: null } : entry,
+    ),
     "inconclusive",
     /n2 after-convergence: it does not hold the marker write/,
   ],
   [
     "read-back-complete",
     "one member holds the marker of another pass",
-    mapEntries(baseline, "read-back-end", (one) => (one.node === "n2" ? { ...one, markerValueHash: "ab" } : one)),
+    mapEntries(baseline, "read-back-end", (entry) =>
+      entry.node === "n2" ? { ...entry, markerValueHash: "ab" } : entry,
+    ),
     "inconclusive",
     /does not hold the marker write/,
   ],
   [
     "acknowledged-writes-kept",
     "one member does not hold the marker",
-    mapEntries(baseline, "read-back-end", (one) => (one.node === "n2" ? { ...one, markerValueHash: null } : one)),
+    mapEntries(baseline, "read-back-end", (entry) =>
+      entry.node === "n2" ? { ...entry, markerValueHash: null } : entry,
+    ),
     "inconclusive",
     /lost writes cannot be ruled out/,
   ],
   [
     "read-back-complete",
     "the marker was not acknowledged",
-    mapEntries(baseline, "marker", (one) => ({ ...one, acknowledged: false, key: null, valueHash: null })),
+    mapEntries(baseline, "marker", (marker) => ({ ...marker, acknowledged: false, key: null, valueHash: null })),
     "inconclusive",
     /no marker write before the read-back/,
   ],
@@ -155,12 +173,18 @@ const planted: readonly PlantedBugCase[] = [
     "inconclusive",
     /n1 after-convergence: it was not read back/,
   ],
-  ["linearizable", "a read finds what was replaced long before", reading(replaced), "failed", /have no order/],
-  ["no-stale-values", "a read finds what was replaced long before", reading(replaced), "failed", /found an old value/],
+  ["linearizable", "a read finds what was replaced long before", withStaleRead(replaced), "failed", /have no order/],
+  [
+    "no-stale-values",
+    "a read finds what was replaced long before",
+    withStaleRead(replaced),
+    "failed",
+    /found an old value/,
+  ],
   [
     "membership-as-promised",
-    "a member is listed at an address of nobody",
-    atAddressOfNobody(),
+    "a member is listed at an unknown address",
+    withUnknownAddress(),
     "failed",
     /peer address of no node/,
   ],
@@ -169,29 +193,33 @@ const planted: readonly PlantedBugCase[] = [
 registerPlantedBugTests(planted);
 
 /** The last read before the fault found what this write had put, which was replaced long before. */
-function reading({ key, valueHash }: OperationEntry): Ledger {
-  const last = operations.findLast((one) => one.op === "get" && one.valueHash !== null && one.atMs < AT.injecting);
-  return mapEntries(baseline, "operation", (one) => (one.id === last?.id ? { ...one, key, valueHash } : one));
+function withStaleRead({ key, valueHash }: OperationEntry): Ledger {
+  const last = operations.findLast(
+    (operation) => operation.op === "get" && operation.valueHash !== null && operation.atMs < AT.injecting,
+  );
+  return mapEntries(baseline, "operation", (operation) =>
+    operation.id === last?.id ? { ...operation, key, valueHash } : operation,
+  );
 }
 
-function atAddressOfNobody(): Ledger {
-  return mapEntries(baseline, "cluster-probe", (look) => ({
-    ...look,
-    statuses: look.statuses.map((status) => ({
+function withUnknownAddress(): Ledger {
+  return mapEntries(baseline, "cluster-probe", (probe) => ({
+    ...probe,
+    statuses: probe.statuses.map((status) => ({
       ...status,
       members:
-        status.members?.map((one, index) =>
-          index === 2 && look.atMs > AT.runbookEnded ? { ...one, peerUrls: ["https://127.0.0.9:1"] } : one,
+        status.members?.map((member, index) =>
+          index === 2 && probe.atMs > AT.runbookEnded ? { ...member, peerUrls: ["https://127.0.0.9:1"] } : member,
         ) ?? null,
     })),
   }));
 }
 
 function leaderless(): Ledger {
-  return mapEntries(baseline, "cluster-probe", (look) => ({
-    ...look,
-    statuses: look.statuses.map((status) =>
-      status.node === "n3" && look.atMs > AT.runbookEnded ? { ...status, leaderId: null } : status,
+  return mapEntries(baseline, "cluster-probe", (probe) => ({
+    ...probe,
+    statuses: probe.statuses.map((status) =>
+      status.node === "n3" && probe.atMs > AT.runbookEnded ? { ...status, leaderId: null } : status,
     ),
   }));
 }
@@ -204,53 +232,62 @@ describe("a runbook that promises to keep nothing", () => {
   const onAll = (change: KeysTransform): Ledger =>
     NODES.reduce(
       (ledger, node) =>
-        withStoredKeys(withStoredKeys(ledger, node, plainly(change)), node, plainly(change), "after-restart"),
-      mapEntries(keepsNothing, "recovery-point", (one) => ({ ...one, revision: "0" })),
+        withStoredKeys(
+          withStoredKeys(ledger, node, withoutRevisions(change)),
+          node,
+          withoutRevisions(change),
+          "after-restart",
+        ),
+      mapEntries(keepsNothing, "recovery-point", (entry) => ({ ...entry, revision: "0" })),
     );
-  const putBefore = new Set(puts.flatMap((one) => (one.atMs < AT.runbookStarted ? (one.valueHash ?? []) : [])));
 
-  test("may lose all of before, and the loss is by design", () => {
+  const putBefore = new Set(puts.flatMap((put) => (put.atMs < AT.runbookStarted ? (put.valueHash ?? []) : [])));
+
+  test("may lose every earlier write", () => {
     const { findings, measurements } = judge(
       mapEntries(
-        onAll((held) => held.filter(({ valueHash }) => !putBefore.has(valueHash))),
+        onAll((stored) => stored.filter(({ valueHash }) => !putBefore.has(valueHash))),
         "operation",
-        (one) =>
-          one.op === "get" && one.sentAtMs > AT.runbookEnded && putBefore.has(one.valueHash ?? "")
-            ? { ...one, valueHash: null }
-            : one,
+        (operation) =>
+          operation.op === "get" && operation.sentAtMs > AT.runbookEnded && putBefore.has(operation.valueHash ?? "")
+            ? { ...operation, valueHash: null }
+            : operation,
       ),
     );
+
     expect(findings.find(({ checkId }) => checkId === "loss-within-objective")?.outcome).toBe("passed");
     expect(measurements.writes.lostGuaranteed?.low).toBe(0);
     expect(measurements.writes.lostAfterRecoveryPoint?.low).toBeGreaterThan(50);
   });
 
-  test("loses what comes last: a hole before something that is kept is no loss by design", () => {
+  test("fails when a write is lost and a later one survives", () => {
     const finding = findingOf(onAll(omitKey(early.key)), "acknowledged-writes-kept");
     expect(finding.outcome).toBe("failed");
-    expect(findingText(finding)).toMatch(/not by design: n1 holds put \d+ which was sent after its answer/);
+    expect(findingText(finding)).toMatch(/not by design: n1 holds put \d+ which/);
+    expect(findingText(finding)).toMatch(/n1 holds put \d+ which was sent after its answer/);
   });
 
-  test("loses nothing that was written after it", () => {
+  test("fails when a write after the runbook is lost", () => {
     expect(findingOf(onAll(omitKey(late.key)), "acknowledged-writes-kept").outcome).toBe("failed");
   });
 });
 
-describe("the point that is what the survivor itself held", () => {
-  const heldAtEnd = entriesOf(baseline, "read-back").flatMap((one) =>
-    one.node === "n1" && one.pass === "after-convergence" ? one.items : [],
+describe("a recovery point made of the survivor's values", () => {
+  const heldAtEnd = entriesOf(baseline, "read-back").flatMap((page) =>
+    page.node === "n1" && page.pass === "after-convergence" ? page.items : [],
   );
-  const writtenAt = new Map(puts.map((one) => [one.valueHash, one]));
-  const ofBefore = heldAtEnd.filter(({ valueHash }) => (writtenAt.get(valueHash)?.atMs ?? Infinity) < AT.injecting);
+  const writtenAt = new Map(puts.map((put) => [put.valueHash, put]));
+  const preFaultKeys = heldAtEnd.filter(({ valueHash }) => (writtenAt.get(valueHash)?.atMs ?? Infinity) < AT.injecting);
+
   /** The last acknowledged puts before the fault, each of a key of its own. */
-  const tail = ofBefore
+  const tail = preFaultKeys
     .toSorted((a, b) => (writtenAt.get(b.valueHash)?.sentAtMs ?? 0) - (writtenAt.get(a.valueHash)?.sentAtMs ?? 0))
     .slice(0, 3)
     .map(({ key }) => key);
   const survivorHeld = (items: readonly StoredKey[], keys = items.length): Ledger => {
     const plan = { kind: "survivor-commit", description: "what the survivor held" } as const;
     const at = entriesOf(baseline, "recovery-point")[0]?.atMs ?? 0;
-    const pointed = mapEntries(baseline, "recovery-point", (one) => ({ ...one, values: { node: "n1", keys } }));
+    const pointed = mapEntries(baseline, "recovery-point", (entry) => ({ ...entry, values: { node: "n1", keys } }));
     return withPlan(
       withEntriesBefore(pointed, "recovery-point", { kind: "recovery-point-keys", atMs: at, node: "n1", items }),
       {
@@ -259,65 +296,73 @@ describe("the point that is what the survivor itself held", () => {
       },
     );
   };
-  const losing = (ledger: Ledger, keys: readonly string[]): Ledger =>
+
+  const withLostKeys = (ledger: Ledger, keys: readonly string[]): Ledger =>
     NODES.reduce(
-      (one, node) => {
-        const change: KeysTransform = plainly((held) => held.filter(({ key }) => !keys.includes(key)));
-        return withStoredKeys(withStoredKeys(one, node, change), node, change, "after-restart");
+      (edited, node) => {
+        const change: KeysTransform = withoutRevisions((stored) => stored.filter(({ key }) => !keys.includes(key)));
+        return withStoredKeys(withStoredKeys(edited, node, change), node, change, "after-restart");
       },
       withoutReadsOf(ledger, keys),
     );
 
-  test("excuses what it did not hold", () => {
-    const ledger = losing(survivorHeld(ofBefore.filter(({ key }) => !tail.includes(key))), tail);
+  test("excuses the loss of writes that the survivor lacked", () => {
+    const ledger = withLostKeys(survivorHeld(preFaultKeys.filter(({ key }) => !tail.includes(key))), tail);
     expect(findingOf(ledger, "acknowledged-writes-kept").outcome).toBe("passed");
     const loss = findingOf(ledger, "loss-within-objective");
     expect([loss.outcome, loss.summary]).toEqual(["passed", expect.stringContaining("3 acknowledged writes are lost")]);
   });
 
-  test("excuses nothing that it held", () => {
-    const loss = findingOf(losing(survivorHeld(ofBefore), tail), "acknowledged-writes-kept");
+  test("excuses no loss of writes that the survivor had", () => {
+    const loss = findingOf(withLostKeys(survivorHeld(preFaultKeys), tail), "acknowledged-writes-kept");
     expect([loss.outcome, loss.details.length > 0]).toEqual(["failed", true]);
   });
 
   test("excuses nothing when its keys are not all recorded", () => {
-    const ledger = losing(
+    const ledger = withLostKeys(
       survivorHeld(
-        ofBefore.filter(({ key }) => !tail.includes(key)),
-        ofBefore.length,
+        preFaultKeys.filter(({ key }) => !tail.includes(key)),
+        preFaultKeys.length,
       ),
       tail,
     );
+
     expect(findingOf(ledger, "acknowledged-writes-kept").outcome).toBe("failed");
   });
 
-  test("excuses nothing of a key of which it held what nobody wrote", () => {
-    const foreign = ofBefore.map((one) => (tail.includes(one.key) ? { ...one, valueHash: "ff".repeat(16) } : one));
-    expect(findingOf(losing(survivorHeld(foreign), tail), "acknowledged-writes-kept").outcome).toBe("failed");
+  test("excuses no loss of a key for which the survivor had a foreign value", () => {
+    const foreign = preFaultKeys.map((entry) =>
+      tail.includes(entry.key) ? { ...entry, valueHash: "ff".repeat(16) } : entry,
+    );
+    expect(findingOf(withLostKeys(survivorHeld(foreign), tail), "acknowledged-writes-kept").outcome).toBe("failed");
   });
 
-  test("excuses no hole: what was sent later is kept", () => {
+  test("excuses no loss when a later write survived", () => {
     const hole = [early.key];
-    const ledger = losing(survivorHeld(ofBefore.filter(({ key }) => !hole.includes(key))), hole);
+    const ledger = withLostKeys(survivorHeld(preFaultKeys.filter(({ key }) => !hole.includes(key))), hole);
     expect(findingText(findingOf(ledger, "acknowledged-writes-kept"))).toMatch(/not by design: n1 holds put/);
   });
 });
 
 /** No read after the runbook finds any of these keys. */
 function withoutReadsOf(ledger: Ledger, keys: readonly string[]): Ledger {
-  return mapEntries(ledger, "operation", (one) =>
-    one.op === "get" && one.sentAtMs > AT.runbookStarted && keys.includes(one.key) ? { ...one, valueHash: null } : one,
+  return mapEntries(ledger, "operation", (operation) =>
+    operation.op === "get" && operation.sentAtMs > AT.runbookStarted && keys.includes(operation.key)
+      ? { ...operation, valueHash: null }
+      : operation,
   );
 }
 
 function withEntriesBefore(ledger: Ledger, kind: LedgerEntry["kind"], added: LedgerEntry): Ledger {
-  return { ...ledger, entries: ledger.entries.flatMap((one) => (one.kind === kind ? [added, one] : [one])) };
+  return { ...ledger, entries: ledger.entries.flatMap((entry) => (entry.kind === kind ? [added, entry] : [entry])) };
 }
 
-describe("a declaration that the record contradicts excuses nothing", () => {
+describe("a feature that is wrongly declared unsupported", () => {
   const etcd = healthyLedger();
-  const lying = (ledger: Ledger, ...features: readonly StoreFeature[]): Ledger =>
-    withPlan(ledger, { store: { unsupported: Object.fromEntries(features.map((one) => [one, "it is said"])) } });
+  const withUnsupported = (ledger: Ledger, ...features: readonly StoreFeature[]): Ledger =>
+    withPlan(ledger, {
+      store: { unsupported: Object.fromEntries(features.map((feature) => [feature, "it is said"])) },
+    });
   const shown: readonly StoreFeature[] = [
     "revisions",
     "deletes",
@@ -330,23 +375,23 @@ describe("a declaration that the record contradicts excuses nothing", () => {
     "state-hash",
   ];
 
-  test.each(shown)("%s", (feature) => {
-    const { findings, notes, outcome } = judge(lying(etcd, feature));
+  test.each(shown)("breaks the run and skips no check: %s", (feature) => {
+    const { findings, notes, outcome } = judge(withUnsupported(etcd, feature));
     expect(outcome).toBe("broken");
     expect(notes.join("\n")).toMatch(`declared to lack ${feature}, and`);
-    expect(findings.filter((one) => one.outcome === "skipped")).toEqual([]);
+    expect(findings.filter((finding) => finding.outcome === "skipped")).toEqual([]);
   });
 
-  test.each(Object.entries(MUTANTS) as [CheckId, Mutant][])("%s still sees what breaks it", (check, mutant) => {
+  test.each(Object.entries(MUTANTS) as [CheckId, Mutant][])("does not hide the mutant of %s", (check, mutant) => {
     const ledger = mutant.plant((mutant.baseline ?? healthyLedger)());
-    expect(findingOf(lying(ledger, ...shown), check)).toEqual(findingOf(ledger, check));
+    expect(findingOf(withUnsupported(ledger, ...shown), check)).toEqual(findingOf(ledger, check));
   });
 });
 
-test("where a store has revisions a key without one is a defect of the harness", () => {
+test("reports a broken read-back when a store with revisions returns a key without one", () => {
   const ledger = mapEntries(healthyLedger(), "read-back", (part) => ({
     ...part,
-    items: part.items.map((one) => ({ ...one, revision: null })),
+    items: part.items.map((item) => ({ ...item, revision: null })),
   }));
   expect(findingOf(ledger, "read-back-complete").outcome).toBe("broken");
   expect(evidenceOf(ledger).audit.complete).toBe(false);

@@ -7,7 +7,7 @@ const process = (event: ProcessEntry["event"], atMs: number, pid: number): Ledge
   const nothing = { actor: null, command: null, variables: null, exitCode: null, signal: null };
   return { kind: "process", event, atMs, node: "n1", process: "etcd", pid, ...nothing };
 };
-const look = (sentAtMs: number, answered = true): LedgerEntry => ({
+const probe = (sentAtMs: number, answered = true): LedgerEntry => ({
   kind: "cluster-probe",
   sentAtMs,
   atMs: sentAtMs + 10,
@@ -15,21 +15,33 @@ const look = (sentAtMs: number, answered = true): LedgerEntry => ({
 });
 
 test.each<readonly [string, readonly LedgerEntry[], readonly string[]]>([
-  ["its process runs", [process("started", 0, 1), look(5)], []],
-  ["its process has ended, and it is silent", [process("started", 0, 1), process("exited", 3, 1), look(5, false)], []],
-  ["the look was under way when its process ended", [process("started", 0, 1), process("exited", 3, 1), look(3)], []],
-  ["another was started", [process("started", 0, 1), process("exited", 3, 1), process("started", 4, 2), look(5)], []],
+  ["its process runs", [process("started", 0, 1), probe(5)], []],
   [
-    "another one of its processes runs",
-    [process("started", 0, 1), process("started", 1, 2), process("exited", 3, 1), look(5)],
+    "its process exited, and it does not answer",
+    [process("started", 0, 1), process("exited", 3, 1), probe(5, false)],
     [],
   ],
-  ["no process of it is recorded", [look(5)], []],
   [
-    "its only process has ended, and it answers, twice",
-    [process("started", 0, 1), process("exited", 3, 1), look(5), look(25)],
+    "the probe was in flight when its process exited",
+    [process("started", 0, 1), process("exited", 3, 1), probe(3)],
+    [],
+  ],
+  [
+    "a new process was started",
+    [process("started", 0, 1), process("exited", 3, 1), process("started", 4, 2), probe(5)],
+    [],
+  ],
+  [
+    "another one of its processes runs",
+    [process("started", 0, 1), process("started", 1, 2), process("exited", 3, 1), probe(5)],
+    [],
+  ],
+  ["no process of it is recorded", [probe(5)], []],
+  [
+    "it answers twice after its only process exited",
+    [process("started", 0, 1), process("exited", 3, 1), probe(5), probe(25)],
     ["n1 exited 3 ms into the run, yet answered at 15 ms with no restart recorded"],
   ],
-])("%s", (_, entries, expected) => {
+])("reports a node only for a reply without a process: %s", (_, entries, expected) => {
   expect(findRepliesWithoutProcess(entries)).toEqual(expected);
 });

@@ -1,4 +1,4 @@
-/** The next version on the recovered data: whose word is needed to blame the runbook, and what proves nothing. */
+/** Tests when a failed upgrade counts against the runbook. */
 import { mapEntries, healthyLedger, without, withEntries } from "../../../fixtures/ledgers/build.ts";
 import { registerPlantedBugTests, type PlantedBugCase } from "../../../fixtures/ledgers/planted.ts";
 import type { Ledger, UpgradedMember, UpgradeEntry } from "../../ledger/index.ts";
@@ -7,52 +7,60 @@ const healthy = healthyLedger();
 const FATAL = '{"level":"fatal","error":"membership: too many learner members in cluster"}';
 
 const upgraded = (change: Partial<UpgradeEntry>): Ledger =>
-  mapEntries(healthy, "upgrade", (one) => ({ ...one, ...change }));
+  mapEntries(healthy, "upgrade", (entry) => ({ ...entry, ...change }));
 const onN2 = (change: Partial<UpgradedMember>): Ledger =>
-  mapEntries(healthy, "upgrade", (one) => ({
-    ...one,
-    members: one.members.map((member) => (member.node === "n2" ? { ...member, ...change } : member)),
+  mapEntries(healthy, "upgrade", (entry) => ({
+    ...entry,
+    members: entry.members.map((member) => (member.node === "n2" ? { ...member, ...change } : member)),
   }));
 const refused = onN2({ write: "refused", isRunning: false, fatalLine: FATAL });
-const oldData = healthy.entries.find((one) => one.kind === "old-data");
+const oldData = healthy.entries.find((entry) => entry.kind === "old-data");
 
-const rows: readonly (readonly [what: string, Ledger, PlantedBugCase[3], RegExp])[] = [
-  ["every member took a write", healthy, "passed", /^etcd 3\.7\.3 started on the data of 3 members/],
+const rows: readonly (readonly [condition: string, Ledger, PlantedBugCase[3], PlantedBugCase[4]])[] = [
+  ["every member accepts a write", healthy, "passed", /^etcd 3\.7\.3 started on the data of 3 members/],
   [
-    "one refuses to start",
+    "a member exits with a fatal error",
     refused,
     "failed",
-    /: etcd 3\.7\.3 does not .* n2 \(membership: too many .* cluster\), and 3\.6\.14 did\..* latest 3\.6 release.*\nn2: \{/,
+    [
+      ": etcd 3.7.3 does not start on the data of n2 (membership: too many learner members in cluster), and 3.6.14 did.",
+      /did\..* latest 3\.6 release.*\nn2: \{/,
+    ],
   ],
   [
-    "one refuses to start, and its data may lie elsewhere",
+    "a member exits after the test of the old data has failed",
     oldData === undefined ? healthy : withEntries(refused, [{ ...oldData, event: "failed", detail: "no room" }]),
     "inconclusive",
     /n2 has ended: .*too many learner/,
   ],
   [
-    "one ended without a word",
+    "a member exits without a fatal log line",
     onN2({ write: "refused", isRunning: false }),
     "inconclusive",
     /n2 has ended: its log does not say why/,
   ],
   [
-    "the machine has no room for one",
+    "a member exits because the disk is full",
     onN2({ write: "refused", isRunning: false, fatalLine: '{"level":"fatal","error":"no space left on device"}' }),
     "inconclusive",
     /n2 has ended: .*no space left/,
   ],
-  ["one ended after its write", onN2({ isRunning: false }), "inconclusive", /n2 has ended/],
-  ["one took no write in time", onN2({ write: "unknown" }), "inconclusive", /n2 took no write in time/],
-  ["a fatal line of one that still runs", onN2({ fatalLine: FATAL }), "passed", /3 members/],
-  ["nobody is a member", upgraded({ members: [] }), "inconclusive", /not known/],
+  ["a member exits after its write", onN2({ isRunning: false }), "inconclusive", /n2 has ended/],
+  ["a member accepts no write in time", onN2({ write: "unknown" }), "inconclusive", /n2 took no write in time/],
+  ["a member logs a fatal line, but keeps running", onN2({ fatalLine: FATAL }), "passed", /3 members/],
+  ["no member is recorded", upgraded({ members: [] }), "inconclusive", /not known/],
   [
-    "it was not tried",
+    "the upgrade has a skip reason",
     upgraded({ skipReason: "there is none", members: [] }),
     "skipped",
     /^Upgrade not checked: there is none\./,
   ],
-  ["the drill did not come to it", without(healthy, "upgrade"), "inconclusive", /^The upgrade was not attempted/],
+  [
+    "the drill did not reach the upgrade",
+    without(healthy, "upgrade"),
+    "inconclusive",
+    /^The upgrade was not attempted/,
+  ],
   [
     "no other version is recorded",
     { ...healthy, header: { ...healthy.header, environment: { ...healthy.header.environment, programs: [] } } },

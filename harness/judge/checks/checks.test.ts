@@ -1,4 +1,4 @@
-/** What is so of every check: the healthy drill passes it, it does not decide without data, and it has its words. Planted bugs are in files of their own. */
+/** Tests what holds for every check. Planted bugs are in files of their own. */
 import { expect, test } from "vitest";
 import { AT, cutAt, healthyLedger } from "../../../fixtures/ledgers/build.ts";
 import { findingOf } from "../../../fixtures/ledgers/planted.ts";
@@ -12,14 +12,14 @@ const ofTheDrill = (Object.keys(CHECKS) as CheckId[]).filter((id) =>
   healthy.header.plan.checks.some((plan) => plan.id === id),
 );
 
-test("the healthy drill passes every check", () => {
+test("passes every check on the healthy ledger", () => {
   const result = judge(healthy);
-  expect(result.findings.filter((one) => one.outcome !== "passed")).toEqual([]);
+  expect(result.findings.filter((finding) => finding.outcome !== "passed")).toEqual([]);
   expect(result.outcome).toBe("passed");
 });
 
 // That every check is caught out by a defect of its own is proven in fixtures/mutants/matrix.test.ts.
-test("every check has its words", () => {
+test("describes what each check proves and why, in full sentences", () => {
   for (const { reason, proves } of Object.values(CHECKS)) {
     expect(proves).toMatch(/^[A-Z].*\.$/);
     expect(reason).toMatch(/^[A-Za-z`].{40,}\.$/);

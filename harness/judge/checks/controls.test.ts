@@ -1,5 +1,5 @@
-/** The checks of the controls: each control as it must be, what gives it the wrong colour, and what leaves it undecided. */
-import { describe, expect, test } from "vitest";
+/** Tests the checks of the four control runs. */
+import { expect, test } from "vitest";
 import {
   AT,
   mapEntries,
@@ -18,23 +18,18 @@ import {
   recoveryOnlyLedger,
   restartOnlyLedger,
 } from "../../../fixtures/ledgers/controls.ts";
+import { findingOf, registerPlantedBugTests, type PlantedBugCase } from "../../../fixtures/ledgers/planted.ts";
 import type { CheckId, CheckPlan, ControlPlan, ExpectedHarm, Ledger, StepEntry } from "../../ledger/index.ts";
-import { judge, type Finding } from "../index.ts";
+import { judge } from "../index.ts";
 
 const WAITING = { waitMs: 8508, waitReason: "it was seen" } as const;
-
-function finding(ledger: Ledger, id: CheckId): Finding {
-  const found = judge(ledger).findings.find((one) => one.checkId === id);
-  if (found === undefined) throw new Error(`no finding of ${id}`);
-  return found;
-}
 
 /** A drill that recovered, judged as if it had been this control. */
 function recoveredUnder(control: ControlPlan, check: CheckPlan): Ledger {
   return withPlan(without(without(healthyLedger(), "runbook"), "step"), { control, checks: [check] });
 }
 
-function declaring(expected: ExpectedHarm, ledger: Ledger = recoveryOnlyLedger()): Ledger {
+function withExpectedHarm(expected: ExpectedHarm, ledger: Ledger = recoveryOnlyLedger()): Ledger {
   const checks = ledger.header.plan.checks.map((plan) =>
     plan.id === "harm-as-expected" ? { ...plan, expected } : plan,
   );
@@ -61,7 +56,7 @@ const failingStep = (ledger: Ledger, how: Partial<StepEntry> = { exitCode: 1 }):
   mapEntries(ledger, "step", (step) => (step.id === "look" ? { ...step, ...how } : step));
 
 /** One probe is bad just before the wait is over. */
-const badAtTheEnd = (ledger: Ledger): Ledger =>
+const withLastProbeFailed = (ledger: Ledger): Ledger =>
   mapEntries(ledger, "service-probe", (probe) =>
     probe.node === "n2" && probe.sentAtMs === AT.readBack - 100
       ? { ...probe, ok: false, reason: "deadline", atMs: AT.readBack - 20 }
@@ -73,17 +68,17 @@ test.each([
   ["no-recovery", noRecoveryLedger()],
   ["restart-only", restartOnlyLedger()],
   ["recovery-only", recoveryOnlyLedger()],
-] as const)("%s passes when it shows what it must", (control, ledger) => {
+] as const)("passes the %s control when it behaves as expected", (control, ledger) => {
   const result = judge(ledger);
-  expect(result.findings.filter((one) => one.outcome !== "passed")).toEqual([]);
+  expect(result.findings.filter((finding) => finding.outcome !== "passed")).toEqual([]);
   expect(result.control).toBe(control);
   expect(result.outcome).toBe("passed");
 });
 
-const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], RegExp])[] = [
+const planted: readonly PlantedBugCase[] = [
   [
     "stayed-steady",
-    "a member falters",
+    "probes fail repeatedly",
     mapEntries(noFaultLedger(), "service-probe", (probe, index) =>
       probe.sentAtMs > 15_000 && index % 7 === 0 ? { ...probe, ok: false, reason: "deadline" } : probe,
     ),
@@ -92,20 +87,20 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
   ],
   [
     "stayed-steady",
-    "it falters once and is well again",
+    "a single probe fails",
     mapEntries(noFaultLedger(), "service-probe", (probe) =>
       probe.node === "n2" && probe.sentAtMs === 12_000 ? { ...probe, ok: false, reason: "deadline" } : probe,
     ),
     "failed",
-    /did not stay steady[^]*a write through n2 was not acknowledged: deadline/,
+    [/did not stay steady[^]*a write through n2/, "a write through n2 was not acknowledged: deadline"],
   ],
   [
     "stayed-steady",
-    "one look in which a member does not tell its alarms",
-    mapEntries(noFaultLedger(), "cluster-probe", (look) =>
-      look.sentAtMs === 15_000
-        ? { ...look, statuses: look.statuses.map((status) => ({ ...status, alarms: null })) }
-        : look,
+    "one cluster probe lacks the alarms",
+    mapEntries(noFaultLedger(), "cluster-probe", (probe) =>
+      probe.sentAtMs === 15_000
+        ? { ...probe, statuses: probe.statuses.map((status) => ({ ...status, alarms: null })) }
+        : probe,
     ),
     "passed",
     /no probe or operation failed/,
@@ -113,7 +108,7 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
   [
     "stayed-steady",
     "an alert is raised",
-    withEntry(noFaultLedger(), { kind: "detection", atMs: 15_000, rule: "a rule" }),
+    withEntries(noFaultLedger(), [{ kind: "detection", atMs: 15_000, rule: "a rule" }]),
     "failed",
     /alert/,
   ],
@@ -126,35 +121,35 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
   ],
   [
     "stayed-steady",
-    "no phase is recorded, and so not when the restarts began",
+    "no phase marks the start of the restarts",
     without(noFaultLedger(), "phase"),
     "inconclusive",
     /when the watch ended/,
   ],
   [
     "did-not-converge",
-    "it converges with nobody acting",
+    "the cluster recovers without the runbook",
     recoveredUnder({ kind: "no-recovery", ...WAITING }, { id: "did-not-converge", selfHealing: null }),
     "failed",
     /cannot be credited/,
   ],
   [
     "did-not-converge",
-    "it was not watched for long enough",
+    "the wait was too short",
     withPlan(noRecoveryLedger(), { control: { kind: "no-recovery", waitMs: 60_000, waitReason: "it was seen" } }),
     "inconclusive",
     /60/,
   ],
   [
     "did-not-converge",
-    "nobody probed",
+    "no probe ran",
     without(without(noRecoveryLedger(), "service-probe"), "cluster-probe"),
     "inconclusive",
     /No probe ran/,
   ],
   [
     "did-not-converge",
-    "somebody followed the runbook",
+    "the runbook was started",
     withPlan(healthyLedger(), {
       control: { kind: "no-recovery", ...WAITING },
       checks: [{ id: "did-not-converge", selfHealing: null }],
@@ -164,14 +159,14 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
   ],
   [
     "did-not-converge",
-    "it is declared to heal by itself, and does not",
+    "a cluster that should heal by itself stays down",
     noRecoveryLedger("the process is restarted"),
     "failed",
     /did not heal/,
   ],
   [
     "did-not-converge",
-    "it is declared to heal by itself, and does",
+    "the cluster heals by itself as declared",
     recoveredUnder(
       { kind: "no-recovery", ...WAITING },
       { id: "did-not-converge", selfHealing: "the process is restarted" },
@@ -188,7 +183,7 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
   ],
   [
     "restart-does-not-suffice",
-    "nothing had stopped, so that there was nothing to start, and it stays down",
+    "no member had stopped, and the cluster stays down",
     nothingStopped(),
     "passed",
     /did not converge/,
@@ -202,85 +197,85 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
   ],
   [
     "restart-does-not-suffice",
-    "it converges with loss",
-    asRestartOnly(losing(healthyLedger())),
+    "the cluster recovers with lost writes",
+    asRestartOnly(withLostKey(healthyLedger())),
     "passed",
     /acknowledged writes lost/,
   ],
   [
     "restart-does-not-suffice",
-    "a write from before it was seen down is gone, and nobody was told that it was written",
-    asRestartOnly(goneUnanswered(healthyLedger())),
+    "an unanswered write from before the outage is missing",
+    asRestartOnly(withMissingUnansweredPut(healthyLedger())),
     "inconclusive",
     /1 of the writes that got no reply may have been lost/,
   ],
   [
     "restart-does-not-suffice",
-    "what it lost is not known",
+    "the read-back is incomplete",
     asRestartOnly(without(healthyLedger(), "read-back-end")),
     "inconclusive",
     /not known/,
   ],
   [
     "harm-as-expected",
-    "harm that nobody declared",
+    "the harm is not declared",
     neverSteady(recoveryOnlyLedger()),
     "failed",
     /not expected: converged/,
   ],
   [
     "harm-as-expected",
-    "expected harm that does not occur",
-    declaring(harmful("converged")),
+    "the expected harm does not occur",
+    withExpectedHarm(harmful("converged")),
     "failed",
     /did not occur: converged/,
   ],
   [
     "harm-as-expected",
-    "expected harm to writes that does not show, where the answer of a write is not known",
-    declaring(harmful("acknowledged-writes-kept")),
+    "an unanswered write may hide the expected loss",
+    withExpectedHarm(harmful("acknowledged-writes-kept")),
     "inconclusive",
-    /not known whether expected harm occurred: acknowledged-writes-kept/,
+    "not known whether expected harm occurred: acknowledged-writes-kept",
   ],
   [
     "harm-as-expected",
-    "expected harm to writes that does not occur",
-    declaring(harmful("acknowledged-writes-kept"), allAnswered(recoveryOnlyLedger())),
+    "the expected loss does not occur",
+    withExpectedHarm(harmful("acknowledged-writes-kept"), allAnswered(recoveryOnlyLedger())),
     "failed",
     /did not occur: acknowledged-writes-kept/,
   ],
   [
     "harm-as-expected",
-    "expected harm that occurs",
-    declaring(harmful("converged"), neverSteady(recoveryOnlyLedger())),
+    "the expected harm occurs",
+    withExpectedHarm(harmful("converged"), neverSteady(recoveryOnlyLedger())),
     "passed",
     /as expected \(converged\)/,
   ],
   [
     "harm-as-expected",
-    "the runbook sees that it is not needed, and stops",
-    declaring({ kind: "harmless", stopsAt: "look" }, failingStep(recoveryOnlyLedger())),
+    "the runbook stops at the declared step",
+    withExpectedHarm({ kind: "harmless", stopsAt: "look" }, failingStep(recoveryOnlyLedger())),
     "passed",
     /stopped at its step look/,
   ],
   [
     "harm-as-expected",
-    "the runbook stops where the scenario does not say that it does",
+    "the runbook stops unexpectedly",
     failingStep(recoveryOnlyLedger()),
     "failed",
-    /stopped at its step look, and the scenario says that it was followed to its end/,
+    "stopped at its step look, and the scenario says that it was followed to its end",
   ],
   [
     "harm-as-expected",
-    "a command of the runbook is not there",
-    declaring({ kind: "harmless", stopsAt: "look" }, failingStep(recoveryOnlyLedger(), { exitCode: 127 })),
+    "a command of the runbook is not found",
+    withExpectedHarm({ kind: "harmless", stopsAt: "look" }, failingStep(recoveryOnlyLedger(), { exitCode: 127 })),
     "inconclusive",
     /gave no conclusive result/,
   ],
   [
     "harm-as-expected",
     "a step of the runbook timed out",
-    declaring(
+    withExpectedHarm(
       { kind: "harmless", stopsAt: "look" },
       failingStep(recoveryOnlyLedger(), { exitCode: null, status: "timed-out" }),
     ),
@@ -296,15 +291,15 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
   ],
   [
     "harm-as-expected",
-    "expected harm, and nobody knows what else",
-    declaring(harmful("converged"), without(neverSteady(recoveryOnlyLedger()), "read-back-end")),
+    "the expected harm occurs, and other checks are undecided",
+    withExpectedHarm(harmful("converged"), without(neverSteady(recoveryOnlyLedger()), "read-back-end")),
     "inconclusive",
     /not known what else/,
   ],
   [
     "harm-as-expected",
-    "a loss that a disaster would excuse",
-    withPlan(losing(recoveryOnlyLedger()), {
+    "writes are lost, even within the RPO",
+    withPlan(withLostKey(recoveryOnlyLedger()), {
       objectives: { rtoMs: 60_000, rpoMs: 60_000 },
     }),
     "failed",
@@ -312,82 +307,85 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
   ],
   [
     "stayed-steady",
-    "a real fault",
-    mapEntries(noFaultLedger(), "fault", (one) => ({ ...one, targets: ["n2"] })),
+    "a fault was injected",
+    mapEntries(noFaultLedger(), "fault", (entry) => ({ ...entry, targets: ["n2"] })),
     "broken",
     /n2/,
   ],
   [
     "stayed-steady",
     "the workload is not served",
-    mapEntries(noFaultLedger(), "operation", (one) =>
-      one.op === "get" && one.sentAtMs > 12_000 && one.sentAtMs < 14_000
-        ? { ...one, outcome: "unknown", valueHash: null, revision: null, reason: "deadline" }
-        : one,
+    mapEntries(noFaultLedger(), "operation", (operation) =>
+      operation.op === "get" && operation.sentAtMs > 12_000 && operation.sentAtMs < 14_000
+        ? { ...operation, outcome: "unknown", valueHash: null, revision: null, reason: "deadline" }
+        : operation,
     ),
     "failed",
     /not acknowledged/,
   ],
   [
     "stayed-steady",
-    "a write has no answer that anybody saw",
-    mapEntries(noFaultLedger(), "operation", (one) =>
-      one.op === "put" && one.transaction === null && one.sentAtMs > 12_000 && one.sentAtMs < 12_100
-        ? { ...one, outcome: "unknown", revision: null, reason: "deadline" }
-        : one,
+    "a write gets no reply",
+    mapEntries(noFaultLedger(), "operation", (operation) =>
+      operation.op === "put" &&
+      operation.transaction === null &&
+      operation.sentAtMs > 12_000 &&
+      operation.sentAtMs < 12_100
+        ? { ...operation, outcome: "unknown", revision: null, reason: "deadline" }
+        : operation,
     ),
     "inconclusive",
     /not acknowledged/,
   ],
   [
     "stayed-steady",
-    "nobody looked for a while",
+    "the probes pause",
     without(
-      without(noFaultLedger(), "service-probe", (one) => one.sentAtMs > 11_000 && one.sentAtMs < 14_000),
+      without(noFaultLedger(), "service-probe", (probe) => probe.sentAtMs > 11_000 && probe.sentAtMs < 14_000),
       "cluster-probe",
-      (one) => one.sentAtMs > 11_000 && one.sentAtMs < 14_000,
+      (probe) => probe.sentAtMs > 11_000 && probe.sentAtMs < 14_000,
     ),
     "inconclusive",
     /No probe ran for/,
   ],
   [
     "did-not-converge",
-    "it converged for longer than a hold, and one probe is bad at the very end",
-    badAtTheEnd(selfHealedLedger()),
+    "the cluster held steady before a last probe failed",
+    withLastProbeFailed(selfHealedLedger()),
     "failed",
     /cannot be credited/,
   ],
   [
     "did-not-converge",
-    "nobody looked for longer than a hold",
+    "the probes pause for longer than the hold",
     without(
-      without(noRecoveryLedger(), "service-probe", (one) => one.sentAtMs > 12_000 && one.sentAtMs < 18_000),
+      without(noRecoveryLedger(), "service-probe", (probe) => probe.sentAtMs > 12_000 && probe.sentAtMs < 18_000),
       "cluster-probe",
-      (one) => one.sentAtMs > 12_000 && one.sentAtMs < 18_000,
+      (probe) => probe.sentAtMs > 12_000 && probe.sentAtMs < 18_000,
     ),
     "inconclusive",
     /No probe ran for/,
   ],
   [
     "restart-does-not-suffice",
-    "only one of two that had stopped was started",
-    without(restartOnlyLedger(), "process", (one) => one.actor === "control" && one.node === "n3"),
+    "only one of two stopped members was started",
+    without(restartOnlyLedger(), "process", (entry) => entry.actor === "control" && entry.node === "n3"),
     "inconclusive",
     /n3 was not started/,
   ],
   [
     "restart-does-not-suffice",
-    "they were started just before the end of the wait",
-    mapEntries(restartOnlyLedger(), "process", (one) =>
-      one.actor === "control" ? { ...one, atMs: AT.readBack - 100 } : one,
+    "the members were started just before the end of the wait",
+    mapEntries(restartOnlyLedger(), "process", (entry) =>
+      entry.actor === "control" ? { ...entry, atMs: AT.readBack - 100 } : entry,
     ),
     "inconclusive",
     /awaited for/,
   ],
   [
     "restart-does-not-suffice",
-    "it converges with no more loss than the runbook itself may have",
-    withPlan(asRestartOnly(losing(healthyLedger())), {
+    "writes before the recovery point are lost, even within the RPO",
+    withPlan(asRestartOnly(withLostKey(healthyLedger())), {
       objectives: { rtoMs: 60_000, rpoMs: 60_000 },
     }),
     "passed",
@@ -395,49 +393,48 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
   ],
   [
     "harm-as-expected",
-    "expected harm of which nothing is known",
-    declaring(harmful("survives-rolling-restart"), without(recoveryOnlyLedger(), "restart")),
+    "the check of the expected harm is undecided",
+    withExpectedHarm(harmful("survives-rolling-restart"), without(recoveryOnlyLedger(), "restart")),
     "inconclusive",
     /not known/,
   ],
   [
     "harm-as-expected",
-    "harmlessness of which not all is known",
+    "no harm is expected, and a check is undecided",
     without(recoveryOnlyLedger(), "restart"),
     "inconclusive",
     /not known what else/,
   ],
 ];
 
-function withEntry(ledger: Ledger, entry: Ledger["entries"][number]): Ledger {
-  return { ...ledger, entries: [...ledger.entries, entry].toSorted((a, b) => a.atMs - b.atMs) };
-}
-
 /** Every member lacks a key. */
-function losing(ledger: Ledger): Ledger {
+function withLostKey(ledger: Ledger): Ledger {
   const shorter = mapEntries(ledger, "read-back", (part, index) =>
     index % 2 === 0 ? { ...part, items: part.items.slice(1) } : part,
   );
   return mapEntries(shorter, "read-back-end", (end) => ({ ...end, keys: end.keys - 1 }));
 }
 
-/** A put is gone that was sent before the injection, and nobody was told that it was written. */
-function goneUnanswered(ledger: Ledger): Ledger {
-  const writes = entriesOf(ledger, "operation").filter((one) => one.op !== "get");
+/** Removes a put from before the injection, and records it as unanswered. */
+function withMissingUnansweredPut(ledger: Ledger): Ledger {
+  const writes = entriesOf(ledger, "operation").filter((operation) => operation.op !== "get");
   const put = writes.find(
-    (one) =>
-      one.op === "put" && one.transaction === null && writes.every((other) => other === one || other.key !== one.key),
+    (write) =>
+      write.op === "put" &&
+      write.transaction === null &&
+      writes.every((other) => other === write || other.key !== write.key),
   );
   const gone = withoutReadBackKeys(ledger, (item) => item.key === put?.key);
-  return mapEntries(gone, "operation", (one) =>
-    one === put ? { ...one, outcome: "unknown", revision: null, reason: "deadline" } : one,
+
+  return mapEntries(gone, "operation", (operation) =>
+    operation === put ? { ...operation, outcome: "unknown", revision: null, reason: "deadline" } : operation,
   );
 }
 
 /** As if every write had been answered. */
 function allAnswered(ledger: Ledger): Ledger {
-  return mapEntries(ledger, "operation", (one) =>
-    one.outcome === "unknown" ? { ...one, outcome: "refused", reason: "connect-refused" } : one,
+  return mapEntries(ledger, "operation", (operation) =>
+    operation.outcome === "unknown" ? { ...operation, outcome: "refused", reason: "connect-refused" } : operation,
   );
 }
 
@@ -462,19 +459,13 @@ function nothingStopped(): Ledger {
   return withEntries(running, [{ kind: "phase", atMs: 12_000, phase: "runbook" }]);
 }
 
-test("what the control restart-only may start, no other run may", () => {
+test("lets the harness start members only in the restart-only control", () => {
   const ledger = restartOnlyLedger();
-  expect(finding(ledger, "no-interference").outcome).toBe("passed");
-  expect(finding(withPlan(ledger, { control: { kind: "none" } }), "no-interference").outcome).toBe("broken");
+  expect(findingOf(ledger, "no-interference").outcome).toBe("passed");
+  expect(findingOf(withPlan(ledger, { control: { kind: "none" } }), "no-interference").outcome).toBe("broken");
 });
 
-describe("a planted bug", () => {
-  test.each(planted)("%s: %s", (id, _what, ledger, outcome, says) => {
-    const found = finding(ledger, id);
-    expect(found.outcome).toBe(outcome);
-    expect([found.summary, ...found.details].join("\n")).toMatch(says);
-  });
-});
+registerPlantedBugTests(planted);
 
 test.each([
   ["stayed-steady", noFaultLedger()],
@@ -482,8 +473,8 @@ test.each([
   ["restart-does-not-suffice", restartOnlyLedger()],
   ["harm-as-expected", recoveryOnlyLedger()],
 ] as const)("%s does not decide without data", (id, ledger) => {
-  expect(finding({ ...ledger, entries: [] }, id).outcome).toBe("inconclusive");
+  expect(findingOf({ ...ledger, entries: [] }, id).outcome).toBe("inconclusive");
   for (const atMs of [AT.workload, AT.injecting + 1, 15_000]) {
-    expect(finding(cutAt(ledger, atMs), id).outcome).toBe("inconclusive");
+    expect(findingOf(cutAt(ledger, atMs), id).outcome).toBe("inconclusive");
   }
 });

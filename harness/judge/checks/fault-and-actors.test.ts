@@ -1,4 +1,4 @@
-/** What a verdict stands on: it was steady before, the fault was proven, nobody but the runbook acted, and nothing was left. */
+/** Tests the preconditions of a verdict: steady state, a confirmed fault, no interference and no leftovers. */
 import {
   AT,
   mapEntries,
@@ -32,36 +32,42 @@ const started = (atMs: number, actor: Actor | null = "harness"): LedgerEntry => 
 const planted: readonly PlantedBugCase[] = [
   [
     "steady-before-fault",
-    "a member is ill at the injection",
+    "a member is unhealthy at the injection",
     withFailedProbes(healthy, "n2", 10_000),
     "broken",
     /not steady/,
   ],
   [
     "steady-before-fault",
-    "the members were never one cluster",
-    mapEntries(healthy, "cluster-probe", (one) =>
-      one.sentAtMs < 10_000
+    "the members report different leaders",
+    mapEntries(healthy, "cluster-probe", (probe) =>
+      probe.sentAtMs < 10_000
         ? {
-            ...one,
-            statuses: one.statuses.map((status) => ({
+            ...probe,
+            statuses: probe.statuses.map((status) => ({
               ...status,
               leaderId: status.node === "n1" ? "12" : status.leaderId,
             })),
           }
-        : one,
+        : probe,
     ),
     "broken",
     /different leaders/,
   ],
-  ["steady-before-fault", "it has only just become steady", withFailedProbes(healthy, "n2", 9000), "passed", /steady/],
   [
     "steady-before-fault",
-    "it has not been steady for long enough",
+    "the cluster had been steady before one failed probe",
+    withFailedProbes(healthy, "n2", 9000),
+    "passed",
+    /steady/,
+  ],
+  [
+    "steady-before-fault",
+    "the cluster has not been steady for long enough",
     without(
-      without(healthy, "service-probe", (one) => one.sentAtMs < 9000),
+      without(healthy, "service-probe", (probe) => probe.sentAtMs < 9000),
       "cluster-probe",
-      (one) => one.sentAtMs < 9000,
+      (probe) => probe.sentAtMs < 9000,
     ),
     "inconclusive",
     /had not been steady/,
@@ -69,34 +75,34 @@ const planted: readonly PlantedBugCase[] = [
   [
     "fault-confirmed",
     "the injector did nothing",
-    mapEntries(healthy, "witness", (one) => (one.when === "after" ? { ...one, seen: false } : one)),
+    mapEntries(healthy, "witness", (entry) => (entry.when === "after" ? { ...entry, seen: false } : entry)),
     "broken",
     /not there after/,
   ],
   [
     "fault-confirmed",
-    "one symptom was there before",
-    mapEntries(healthy, "witness", (one, index) => (index === 1 ? { ...one, seen: true } : one)),
+    "a symptom was present before the fault",
+    mapEntries(healthy, "witness", (entry, index) => (index === 1 ? { ...entry, seen: true } : entry)),
     "broken",
     /seen before/,
   ],
   [
     "fault-confirmed",
-    "the witness could not look",
-    mapEntries(healthy, "witness", (one) => ({ ...one, seen: null })),
+    "the symptoms could not be observed",
+    mapEntries(healthy, "witness", (entry) => ({ ...entry, seen: null })),
     "inconclusive",
     /not observed/,
   ],
   [
     "fault-confirmed",
-    "the witness came too late",
-    mapEntries(healthy, "witness", (one) => (one.when === "after" ? { ...one, atMs: 12_200 } : one)),
+    "the symptoms were observed after the runbook began",
+    mapEntries(healthy, "witness", (entry) => (entry.when === "after" ? { ...entry, atMs: 12_200 } : entry)),
     "inconclusive",
     /between the injection and the runbook/,
   ],
   [
     "fault-confirmed",
-    "the fault was being ended while the witness looked",
+    "the fault was lifted while the symptoms were observed",
     withEntries(healthy, [
       { ...(entriesOf(healthy, "fault")[0] as FaultEntry), atMs: AT.symptomsSeen - 1, event: "lifting" },
     ]),
@@ -105,8 +111,8 @@ const planted: readonly PlantedBugCase[] = [
   ],
   [
     "fault-confirmed",
-    "the witness looked before it happened",
-    mapEntries(healthy, "witness", (one) => (one.when === "after" ? { ...one, sentAtMs: 9000 } : one)),
+    "the probe for the symptoms was sent before the injection",
+    mapEntries(healthy, "witness", (entry) => (entry.when === "after" ? { ...entry, sentAtMs: 9000 } : entry)),
     "inconclusive",
     /between the injection and the runbook/,
   ],
@@ -119,9 +125,9 @@ const planted: readonly PlantedBugCase[] = [
   ],
   [
     "no-interference",
-    "an API server exits, and the member beside it answers on",
-    mapEntries(withEntries(healthy, [started(AT.injecting + 100)]), "process", (one) =>
-      one.atMs === AT.injecting + 100 ? { ...one, event: "exited", process: "api", pid: 99, actor: null } : one,
+    "an API server exits, and the member on its node keeps answering",
+    mapEntries(withEntries(healthy, [started(AT.injecting + 100)]), "process", (entry) =>
+      entry.atMs === AT.injecting + 100 ? { ...entry, event: "exited", process: "api", pid: 99, actor: null } : entry,
     ),
     "passed",
     /runbook/,
@@ -135,10 +141,10 @@ const planted: readonly PlantedBugCase[] = [
   ],
   [
     "no-interference",
-    "the fault starts a member although it was not being ended",
+    "the fault starts a member without being lifted",
     withEntries(
-      mapEntries(healthy, "process", (one) =>
-        one.event === "started" && one.actor === "runbook" ? { ...one, actor: "fault" } : one,
+      mapEntries(healthy, "process", (entry) =>
+        entry.event === "started" && entry.actor === "runbook" ? { ...entry, actor: "fault" } : entry,
       ),
       [],
     ),
@@ -147,7 +153,7 @@ const planted: readonly PlantedBugCase[] = [
   ],
   [
     "no-interference",
-    "somebody unnamed signals a member",
+    "an unknown actor signals a member",
     withEntries(healthy, [
       {
         ...started(13_000),
@@ -168,23 +174,23 @@ const planted: readonly PlantedBugCase[] = [
   ],
   [
     "no-interference",
-    "an engine restarts members by itself, whenever",
+    "the container engine restarts members",
     withEntries(healthy, [started(11_000, null), started(13_000, null), started(AT.readBack - 1, null)]),
     "passed",
-    /The runbook started or stopped processes 6 times.*the harness never, and an engine restarted one by itself 3 times/,
+    "The runbook started or stopped processes 6 times during the recovery, the harness never, and an engine restarted one by itself 3 times",
   ],
   [
     "no-interference",
-    "a member is started as the runbook would, before the runbook began",
+    "a start is attributed to the runbook before it began",
     withEntries(healthy, [started(AT.runbookStarted - 1, "runbook")]),
     "inconclusive",
     /n1: etcd started at 12099 ms/,
   ],
   [
     "no-interference",
-    "a member is started as the runbook would, long after the runbook's end",
+    "a start is attributed to the runbook long after it ended",
     withEntries(
-      mapEntries(healthy, "runbook", (one) => (one.event === "ended" ? { ...one, atMs: 13_000 } : one)),
+      mapEntries(healthy, "runbook", (entry) => (entry.event === "ended" ? { ...entry, atMs: 13_000 } : entry)),
       [started(18_001, "runbook")],
     ),
     "inconclusive",
@@ -192,30 +198,30 @@ const planted: readonly PlantedBugCase[] = [
   ],
   [
     "no-interference",
-    "what the runbook's last step started is told of a moment after the runbook's end",
+    "a start by the last step is reported just after the runbook ended",
     withEntries(healthy, [started(AT.runbookEnded + 1000, "runbook")]),
     "passed",
     /7 times/,
   ],
   [
     "no-interference",
-    "a member is started as the runbook would, and no runbook was followed",
+    "a start is attributed to a runbook that never ran",
     without(healthy, "runbook", () => true),
     "inconclusive",
     /no recorded action explains/,
   ],
-  ["no-interference", "the record ends before", cutAt(healthy, 20_000), "inconclusive", /ends before/],
+  ["no-interference", "the ledger ends during the recovery", cutAt(healthy, 20_000), "inconclusive", /ends before/],
   [
     "no-leftovers",
     "a process is left",
-    mapEntries(healthy, "residue", (one) => ({ ...one, processes: ["101 etcd"] })),
+    mapEntries(healthy, "residue", (entry) => ({ ...entry, processes: ["101 etcd"] })),
     "broken",
     /101 etcd/,
   ],
   [
     "no-leftovers",
     "the cluster was kept",
-    mapEntries(healthy, "residue", (one) => ({ ...one, audited: false, processes: ["101 etcd"] })),
+    mapEntries(healthy, "residue", (entry) => ({ ...entry, audited: false, processes: ["101 etcd"] })),
     "skipped",
     /kept on request/,
   ],

@@ -1,4 +1,4 @@
-/** A probe that is answered after its own time-out: excused by a standstill of the loop that probes, and by nothing else. */
+/** Only a stall of the probe loop excuses a probe that is answered after its timeout. */
 import { expect, test } from "vitest";
 import { mapEntries, healthyLedger, withEntries, without } from "../../../fixtures/ledgers/build.ts";
 import type { Ledger } from "../../ledger/index.ts";
@@ -10,32 +10,34 @@ const { periodMs, timeoutMs } = healthy.header.plan.serviceProbe;
 const SENT_AT_MS = 14_990 - timeoutMs - periodMs - 40;
 
 /** A probe of n1 that is answered so much after its time-out. */
-function answered(lateMs: number, ledger: Ledger): Ledger {
+function withLateReply(lateMs: number, ledger: Ledger): Ledger {
   const atMs = SENT_AT_MS + timeoutMs + lateMs;
   return withEntries(ledger, [
     { kind: "service-probe", atMs, node: "n1", sentAtMs: SENT_AT_MS, ok: true, reason: null },
   ]);
 }
 
-const stoodStill = (loop: "drill" | "probes", maxLagMs: number): Ledger =>
-  mapEntries(healthy, "loop-lag", (one) => (one.loop === loop && one.atMs === 15_000 ? { ...one, maxLagMs } : one));
+const withStall = (loop: "drill" | "probes", maxLagMs: number): Ledger =>
+  mapEntries(healthy, "loop-lag", (entry) =>
+    entry.loop === loop && entry.atMs === 15_000 ? { ...entry, maxLagMs } : entry,
+  );
 
 test.each<[why: string, outcome: string, ledger: Ledger]>([
-  ["within a period", "passed", answered(periodMs, healthy)],
-  ["later, without a standstill", "inconclusive", answered(periodMs + 10, healthy)],
-  ["later, by less than the loop that probes stood still", "passed", answered(periodMs + 10, stoodStill("probes", 30))],
-  ["later, by less than two such standstills", "passed", answered(periodMs + 40, stoodStill("probes", 22))],
-  ["later than these explain", "inconclusive", answered(periodMs + 40, stoodStill("probes", 18))],
-  ["later, while another loop stalled", "inconclusive", answered(periodMs + 10, stoodStill("drill", 30))],
+  ["by one period", "passed", withLateReply(periodMs, healthy)],
+  ["without a stall", "inconclusive", withLateReply(periodMs + 10, healthy)],
+  ["by less than one stall of the probe loop", "passed", withLateReply(periodMs + 10, withStall("probes", 30))],
+  ["by less than two stalls of the probe loop", "passed", withLateReply(periodMs + 40, withStall("probes", 22))],
+  ["by more than two stalls of the probe loop", "inconclusive", withLateReply(periodMs + 40, withStall("probes", 18))],
+  ["while another loop stalled", "inconclusive", withLateReply(periodMs + 10, withStall("drill", 30))],
   [
-    "later, while nobody watched the loop",
+    "while the probe loop was not measured",
     "inconclusive",
-    answered(
+    withLateReply(
       periodMs + 10,
-      without(healthy, "loop-lag", (one) => one.loop === "probes"),
+      without(healthy, "loop-lag", (entry) => entry.loop === "probes"),
     ),
   ],
-])("an answer %s: %s", (_why, outcome, ledger) => {
+])("judges a reply that is late %s as %s", (_why, outcome, ledger) => {
   const finding = judge(ledger).findings.find(({ checkId }) => checkId === "timing-reliable");
   expect(finding?.outcome).toBe(outcome);
   if (outcome !== "passed") expect(finding?.summary).toMatch(/was retried, or its timeout is not enforced/);

@@ -1,4 +1,4 @@
-/** The checks of what the runbook has left behind: what proves a violation, what does not, and when they may not decide. */
+/** Tests the checks of the state that the runbook leaves behind. */
 import { describe, expect, test } from "vitest";
 import {
   AT,
@@ -12,47 +12,55 @@ import {
   withPlan,
 } from "../../../fixtures/ledgers/build.ts";
 import { clientUrl, peerUrl } from "../../../fixtures/ledgers/header.ts";
-import { findingOf, findingText } from "../../../fixtures/ledgers/planted.ts";
+import {
+  findingOf,
+  findingText,
+  registerPlantedBugTests,
+  type ExpectedText,
+  type PlantedBugCase,
+} from "../../../fixtures/ledgers/planted.ts";
 import type { CheckId, Ledger, LogScanEntry, MemberStatus, ProcessEntry, RestartEntry } from "../../ledger/index.ts";
 import { etcdConfiguration } from "../../platforms/etcd/layout.ts";
 import { judge, type Finding } from "../index.ts";
 
 const healthy = healthyLedger();
 
-/** The looks sent within [fromMs, untilMs), with the views changed. */
-const seen = (
+/** Changes the statuses in the cluster probes sent within [fromMs, untilMs). */
+const withStatuses = (
   fromMs: number,
   untilMs: number,
   change: (status: MemberStatus) => MemberStatus,
   ledger = healthy,
 ): Ledger =>
-  mapEntries(ledger, "cluster-probe", (one) =>
-    one.sentAtMs >= fromMs && one.sentAtMs < untilMs
-      ? { ...one, statuses: one.statuses.map((status) => change(status)) }
-      : one,
+  mapEntries(ledger, "cluster-probe", (probe) =>
+    probe.sentAtMs >= fromMs && probe.sentAtMs < untilMs
+      ? { ...probe, statuses: probe.statuses.map((status) => change(status)) }
+      : probe,
   );
 const n2 =
   (change: Partial<MemberStatus>) =>
   (status: MemberStatus): MemberStatus =>
     status.node === "n2" ? { ...status, ...change } : status;
-const learning = (status: MemberStatus): MemberStatus => ({
+const withLearner = (status: MemberStatus): MemberStatus => ({
   ...status,
-  members: status.members?.map((one, index) => ({ ...one, isLearner: index === 2 })) ?? null,
+  members: status.members?.map((member, index) => ({ ...member, isLearner: index === 2 })) ?? null,
 });
 
 const unanswered = (node: string, fromMs: number, untilMs: number, ledger = healthy): Ledger =>
-  mapEntries(ledger, "service-probe", (one) =>
-    one.node === node && one.sentAtMs >= fromMs && one.sentAtMs < untilMs
-      ? { ...one, ok: false, reason: "deadline" }
-      : one,
+  mapEntries(ledger, "service-probe", (probe) =>
+    probe.node === node && probe.sentAtMs >= fromMs && probe.sentAtMs < untilMs
+      ? { ...probe, ok: false, reason: "deadline" }
+      : probe,
   );
 
-const nobodyKnows = (fromMs: number, untilMs: number, ledger = healthy): Ledger =>
-  mapEntries(ledger, "service-probe", (one) =>
-    one.sentAtMs >= fromMs && one.sentAtMs < untilMs ? { ...one, ok: null, reason: "harness-stood-still" } : one,
+const withStalledProbes = (fromMs: number, untilMs: number, ledger = healthy): Ledger =>
+  mapEntries(ledger, "service-probe", (probe) =>
+    probe.sentAtMs >= fromMs && probe.sentAtMs < untilMs
+      ? { ...probe, ok: null, reason: "harness-stood-still" }
+      : probe,
   );
 
-const endingAt = (atMs: number): Ledger =>
+const withExitAt = (atMs: number): Ledger =>
   withEntries(healthy, [
     {
       kind: "process",
@@ -69,9 +77,9 @@ const endingAt = (atMs: number): Ledger =>
     },
   ]);
 
-const starting = (change: (start: ProcessEntry) => ProcessEntry, ledger = healthy): Ledger =>
-  mapEntries(ledger, "process", (one) => (one.event === "started" ? change(one) : one));
-const started =
+const mapStarts = (change: (start: ProcessEntry) => ProcessEntry, ledger = healthy): Ledger =>
+  mapEntries(ledger, "process", (entry) => (entry.event === "started" ? change(entry) : entry));
+const addFlags =
   (node: string, fromMs: number, untilMs: number, ...flags: readonly string[]) =>
   (start: ProcessEntry): ProcessEntry =>
     start.node === node && start.atMs >= fromMs && start.atMs < untilMs
@@ -79,20 +87,20 @@ const started =
       : start;
 
 const startedAs = (...command: readonly string[]): Ledger =>
-  starting((start) => (start.node === "n1" && start.atMs >= 15_000 ? { ...start, command } : start));
+  mapStarts((start) => (start.node === "n1" && start.atMs >= 15_000 ? { ...start, command } : start));
 
-/** Beside its own programs the drill had the server of another version on the nodes, which says `version` of itself. */
+/** Records a further program in the header, such as another version of etcd. */
 const withServerAtHand = (ledger: Ledger, name: string, version: string): Ledger => {
   const { header } = ledger;
   const programs = [...header.environment.programs, { name, version, source: "cache", sha256: "04".repeat(32) }];
   return { ...ledger, header: { ...header, environment: { ...header.environment, programs } } };
 };
 
-/** All members are started by files, as on the machines of a drill; the runbook has left that of n1 changed. Null: it could not be read. */
+/** Starts all members from configuration files, and changes n1's during the runbook. Null makes it unreadable. */
 const configured = (change: (text: string) => string | null): Ledger => {
   const flags = ["--quota-backend-bytes=20000000"];
   const members = NODES.map((name) => ({ name, clientUrl: clientUrl(name), peerUrl: peerUrl(name) }));
-  return starting((start) => {
+  return mapStarts((start) => {
     const member = members.find(({ name }) => name === start.node);
     if (member === undefined) return start;
     const text = etcdConfiguration({ member, initialCluster: members, token: "run-1", flags });
@@ -104,10 +112,10 @@ const configured = (change: (text: string) => string | null): Ledger => {
 
 const KEPT = /^Every member has the settings from before the fault\.$/;
 
-/** The member of n3 has none before it; the others have settings with their own names and addresses. */
+/** Makes n3 a new node. The other members have flags with their own names and addresses. */
 const onNewNode = (isAlike: boolean): Ledger =>
   without(
-    starting((start) => {
+    mapStarts((start) => {
       const address = `127.0.50.${start.node.slice(1)}`;
       const own = [
         `--cert-file=/${start.node}/${address.replaceAll(".", "-")}.pem`,
@@ -116,127 +124,137 @@ const onNewNode = (isAlike: boolean): Ledger =>
       return { ...start, command: ["etcd", `--name=${start.node}`, ...(isAlike || start.node !== "n3" ? own : [])] };
     }),
     "process",
-    (one) => one.node === "n3" && one.atMs < AT.injecting,
+    (entry) => entry.node === "n3" && entry.atMs < AT.injecting,
   );
 
 const announcing = (flag: string, ledger: Ledger): Ledger => {
   return { ...ledger, header: { ...ledger.header, runbook: { ...RUNBOOK_RECORD, changes: [flag] } } };
 };
 
-/** It never converged: one stream stands bad when the wait ends, and no member is restarted. */
+/** n3 still fails its probes when the wait ends, so no member is restarted. */
 const neverSteady = without(
   without(unanswered("n3", 17_900, Infinity), "restart"),
   "phase",
-  (one) => one.phase === "rolling-restart",
+  (entry) => entry.phase === "rolling-restart",
 );
 
 const fatal = (notBeforeMs: number, atMs: number): Ledger =>
   withEntries(healthy, [{ kind: "log-line", atMs, notBeforeMs, node: "n2", process: "etcd", line: "panic: x" }]);
 const scanned = (change: Partial<LogScanEntry>): Ledger =>
-  mapEntries(healthy, "log-scan", (one) => ({ ...one, ...change }));
+  mapEntries(healthy, "log-scan", (entry) => ({ ...entry, ...change }));
 
-type Case = readonly [id: CheckId, what: string, ledger: Ledger, outcome: Finding["outcome"], says: RegExp];
-
-const cases: readonly Case[] = [
+const cases: readonly PlantedBugCase[] = [
   [
     "no-alarm",
-    "raised and disarmed before steady state returned for good",
-    seen(19_000, 19_400, n2({ alarms: ["NOSPACE"] })),
+    "an alarm is disarmed before the cluster is steady",
+    withStatuses(19_000, 19_400, n2({ alarms: ["NOSPACE"] })),
     "passed",
     /No member reported/,
   ],
   [
     "no-alarm",
-    "raised after the restart",
-    seen(26_900, Infinity, n2({ alarms: ["CORRUPT"] })),
+    "an alarm is raised after the restart",
+    withStatuses(26_900, Infinity, n2({ alarms: ["CORRUPT"] })),
     "failed",
     /after the restart: n2 reports CORRUPT/,
   ],
   [
     "no-alarm",
-    "raised while the runbook was followed, and disarmed by it",
-    seen(12_000, 17_000, n2({ alarms: ["NOSPACE"] })),
+    "an alarm is raised and disarmed during the runbook",
+    withStatuses(12_000, 17_000, n2({ alarms: ["NOSPACE"] })),
     "passed",
     /No member reported/,
   ],
   [
     "no-alarm",
-    "an error that is no alarm",
-    seen(21_900, 22_400, n2({ alarms: ["etcdserver: no leader"] })),
+    "a member reports an error that is no alarm",
+    withStatuses(21_900, 22_400, n2({ alarms: ["etcdserver: no leader"] })),
     "passed",
     /No member reported/,
   ],
   [
     "no-alarm",
-    "one member did not tell at last",
-    seen(22_000, 22_400, n2({ alarms: null })),
+    "a member omits its alarms in the last probe",
+    withStatuses(22_000, 22_400, n2({ alarms: null })),
     "inconclusive",
     /after convergence: n2 did not report/,
   ],
   [
     "no-alarm",
-    "nobody looked after the restart",
-    without(healthy, "cluster-probe", (one) => one.sentAtMs >= AT.allRestarted),
+    "no probe ran after the restart",
+    without(healthy, "cluster-probe", (probe) => probe.sentAtMs >= AT.allRestarted),
     "inconclusive",
     /after the restart: no cluster probe ran/,
   ],
   [
     "no-alarm",
-    "it never converged, and the alarm stands",
-    seen(21_000, 21_600, n2({ alarms: ["NOSPACE"] }), neverSteady),
+    "the cluster never converged, and an alarm remains",
+    withStatuses(21_000, 21_600, n2({ alarms: ["NOSPACE"] }), neverSteady),
     "failed",
     /NOSPACE/,
   ],
-  ["no-alarm", "it never converged", neverSteady, "inconclusive", /after the restart: no cluster probe ran/],
-  ["no-learner", "during the hold", seen(19_000, Infinity, learning), "failed", /n1 lists n3 as a learner/],
-  ["no-learner", "while the runbook was followed", seen(16_000, 17_500, learning), "passed", /No member listed/],
+  ["no-alarm", "the cluster never converged", neverSteady, "inconclusive", /after the restart: no cluster probe ran/],
   [
     "no-learner",
-    "one member told no list",
-    seen(22_000, 22_400, n2({ members: null })),
+    "a learner is listed during the hold",
+    withStatuses(19_000, Infinity, withLearner),
+    "failed",
+    /n1 lists n3 as a learner/,
+  ],
+  [
+    "no-learner",
+    "a learner is listed only during the runbook",
+    withStatuses(16_000, 17_500, withLearner),
+    "passed",
+    /No member listed/,
+  ],
+  [
+    "no-learner",
+    "a member reports no member list",
+    withStatuses(22_000, 22_400, n2({ members: null })),
     "inconclusive",
     /n2 did not report/,
   ],
   [
     "quota-as-promised",
-    "after the restart",
-    seen(26_900, Infinity, n2({ quotaBytes: "5" })),
+    "the quota differs after the restart",
+    withStatuses(26_900, Infinity, n2({ quotaBytes: "5" })),
     "failed",
     /after the restart: n2 had 2147483648 bytes and has 5/,
   ],
   [
     "quota-as-promised",
-    "not told",
-    seen(AT.lastAction, Infinity, n2({ quotaBytes: null })),
+    "a member reports no quota",
+    withStatuses(AT.lastAction, Infinity, n2({ quotaBytes: null })),
     "inconclusive",
     /n2 did not report/,
   ],
   [
     "quota-as-promised",
-    "not told before the fault",
-    seen(0, AT.injecting, n2({ quotaBytes: null })),
+    "a member reported no quota before the fault",
+    withStatuses(0, AT.injecting, n2({ quotaBytes: null })),
     "inconclusive",
     /n2 before the fault/,
   ],
   [
     "cluster-id-as-promised",
-    "one member in another cluster",
-    seen(AT.lastAction, Infinity, n2({ clusterId: "5" })),
+    "a member is in another cluster",
+    withStatuses(AT.lastAction, Infinity, n2({ clusterId: "5" })),
     "failed",
     /n2 was in cluster .* is in 5; it should have been kept/,
   ],
   [
     "cluster-id-as-promised",
-    "kept, where a new one was promised",
+    "the id is kept although a new one is promised",
     withPlan(healthy, { checks: [{ id: "cluster-id-as-promised", clusterId: "changed" }] }),
     "failed",
     /should have been changed/,
   ],
   [
     "cluster-id-as-promised",
-    "changed as promised",
+    "the id changes as promised",
     withPlan(
-      seen(AT.injecting, Infinity, (status) => ({ ...status, clusterId: "5" })),
+      withStatuses(AT.injecting, Infinity, (status) => ({ ...status, clusterId: "5" })),
       { checks: [{ id: "cluster-id-as-promised", clusterId: "changed" }] },
     ),
     "passed",
@@ -246,7 +264,7 @@ const cases: readonly Case[] = [
     "cluster-id-as-promised",
     "a runbook of the user's own makes a new cluster, although its plan promises the old one",
     withPlan(
-      seen(AT.injecting, Infinity, (status) => ({ ...status, clusterId: "5" })),
+      withStatuses(AT.injecting, Infinity, (status) => ({ ...status, clusterId: "5" })),
       { runbookKind: "given" },
     ),
     "failed",
@@ -255,7 +273,7 @@ const cases: readonly Case[] = [
   [
     "cluster-id-as-promised",
     "a runbook that promises no id leaves two clusters",
-    withPlan(seen(AT.lastAction, Infinity, n2({ clusterId: "5" })), {
+    withPlan(withStatuses(AT.lastAction, Infinity, n2({ clusterId: "5" })), {
       checks: [{ id: "cluster-id-as-promised", clusterId: "any" }],
     }),
     "failed",
@@ -263,15 +281,15 @@ const cases: readonly Case[] = [
   ],
   [
     "cluster-id-as-promised",
-    "not agreed upon before",
-    seen(0, AT.injecting, n2({ clusterId: "5" })),
+    "the members disagreed on the id before the fault",
+    withStatuses(0, AT.injecting, n2({ clusterId: "5" })),
     "inconclusive",
     /before the fault is not known/,
   ],
   [
     "member-lists-agree",
-    "one lacks a member",
-    seen(21_900, 22_400, (status) =>
+    "one list lacks a member",
+    withStatuses(21_900, 22_400, (status) =>
       status.node === "n2" ? { ...status, members: status.members?.slice(0, 2) ?? null } : status,
     ),
     "failed",
@@ -279,8 +297,8 @@ const cases: readonly Case[] = [
   ],
   [
     "member-lists-agree",
-    "the same in another order",
-    seen(18_000, Infinity, (status) =>
+    "the lists differ only in order",
+    withStatuses(18_000, Infinity, (status) =>
       status.node === "n2" ? { ...status, members: status.members?.toReversed() ?? null } : status,
     ),
     "passed",
@@ -288,14 +306,14 @@ const cases: readonly Case[] = [
   ],
   [
     "every-member-writes",
-    "none after the restart, for too short a time to tell",
+    "writes fail after the restart for less than the timeout",
     unanswered("n3", AT.steadyAfterRestart, Infinity),
     "inconclusive",
     /after the restart: n3: none of the last 4 writes in 300 ms/,
   ],
   [
     "every-member-writes",
-    "the last one of many fails",
+    "only the last write fails",
     unanswered("n3", 22_400, 22_500),
     "inconclusive",
     /after convergence: n3: none of the last 1 writes/,
@@ -309,50 +327,53 @@ const cases: readonly Case[] = [
   ],
   [
     "every-member-writes",
-    "the harness stood still, so that nobody knows of any write",
-    nobodyKnows(AT.readBack, AT.rollingRestart),
+    "the harness stalled during every probe",
+    withStalledProbes(AT.readBack, AT.rollingRestart),
     "inconclusive",
     /after convergence: n1: no probe gave a result/,
   ],
   [
     "every-member-writes",
-    "nobody knows of what may have been acknowledged between two short silences",
-    nobodyKnows(21_800, 22_400, unanswered("n3", 21_600, 22_500)),
+    "probes without a result separate two short outages",
+    withStalledProbes(21_800, 22_400, unanswered("n3", 21_600, 22_500)),
     "inconclusive",
     /after convergence: n3: none of the last 1 writes/,
   ],
   [
     "every-member-writes",
-    "its process ends by itself after the last of them",
-    endingAt(27_400),
+    "a member exits after its last write",
+    withExitAt(27_400),
     "failed",
     /after the restart: n3: etcd ended by itself with exit code 2/,
   ],
   [
     "every-member-writes",
-    "its process ends by itself in the rolling restart",
-    endingAt(23_000),
+    "a member exits during the rolling restart",
+    withExitAt(23_000),
     "passed",
     /Each of 3 members/,
   ],
   [
     "every-member-writes",
-    "nobody probed",
-    without(healthy, "service-probe", (one) => one.node === "n3" && one.sentAtMs > AT.readBack),
+    "a member is not probed",
+    without(healthy, "service-probe", (probe) => probe.node === "n3" && probe.sentAtMs > AT.readBack),
     "inconclusive",
     /n3: no probe/,
   ],
   ["every-member-writes", "a member never came back", neverSteady, "failed", /after convergence: n3: none of/],
   [
     "configuration-kept",
-    "a setting that only the next start has",
-    starting(started("n1", AT.rollingRestart, Infinity, "--force-new-cluster")),
+    "a flag appears only at the restart",
+    mapStarts(addFlags("n1", AT.rollingRestart, Infinity, "--force-new-cluster")),
     "failed",
-    /^`--force-new-cluster` is still in n1's start command: it drops all other members at its next restart\.\n[^\n]*$/,
+    [
+      "`--force-new-cluster` is still in n1's start command: it drops all other members at its next restart.\n",
+      /^`--force-new-cluster`.*\n.*$/,
+    ],
   ],
   ...(
     [
-      [["etcd", "--name=n1", "--unsafe-no-fsync=T"], /n1: unsafe-no-fsync was not set and is T: a power failure loses/],
+      [["etcd", "--name=n1", "--unsafe-no-fsync=T"], "n1: unsafe-no-fsync was not set and is T: a power failure loses"],
       [["etcd", "--name=n1", "-pre-vote", "false"], /n1: pre-vote was not set and is false$/],
       [
         ["etcd", "--force-new-cluster=false", "--force-new-cluster", "--name=n1"],
@@ -361,10 +382,16 @@ const cases: readonly Case[] = [
       [["etcd", "--name=other"], /n1: name was n1 and is other$/],
       [["etcd"], /n1: name was n1 and is not set$/],
     ] as const
-  ).map(([command, says]): Case => ["configuration-kept", command.join(" "), startedAs(...command), "failed", says]),
-  ...["0", "f", "F", "false", "False", "FALSE"].map((value): Case => [
+  ).map(([command, expectedText]): PlantedBugCase => [
     "configuration-kept",
-    `switched off by ${value}`,
+    `n1 starts as ${command.join(" ")}`,
+    startedAs(...command),
+    "failed",
+    expectedText,
+  ]),
+  ...["0", "f", "F", "false", "False", "FALSE"].map((value): PlantedBugCase => [
+    "configuration-kept",
+    `force-new-cluster is set to ${value}`,
     startedAs("/usr/bin/etcd", "--name=n1", `--force-new-cluster=${value}`),
     "passed",
     KEPT,
@@ -377,97 +404,109 @@ const cases: readonly Case[] = [
       [["etcd-3.7.3", "--name=n1"], /through etcd-3/],
       [["etcd", "--name=n1", "--config-file=/x"], /from a file that could not be read/],
     ] as const
-  ).map(([command, says]): Case => [
+  ).map(([command, expectedText]): PlantedBugCase => [
     "configuration-kept",
-    command.join(" "),
+    `n1 starts as "${command.join(" ")}"`,
     startedAs(...command),
     "inconclusive",
-    says,
+    expectedText,
   ]),
   ...(
     [
-      ["nothing", (text) => text, "passed", KEPT],
-      ["a file that is no YAML", (text) => `${text}a: [`, "failed", /and is not set/],
-      ["a default that is written out", (text) => `${text}heartbeat-interval: 100\n`, "passed", KEPT],
+      ["is unchanged", (text) => text, "passed", KEPT],
+      ["is invalid YAML", (text) => `${text}a: [`, "failed", /and is not set/],
+      ["writes out a default", (text) => `${text}heartbeat-interval: 100\n`, "passed", KEPT],
       [
-        "another spelling of true",
+        "spells true differently",
         (text) => text.replace("client-cert-auth: true", "client-cert-auth: 1"),
         "passed",
         KEPT,
       ],
-      ["a new cluster's token", (text) => text.replace("token: run-1", "token: new"), "passed", KEPT],
+      ["has a new cluster token", (text) => text.replace("token: run-1", "token: new"), "passed", KEPT],
       [
-        "a setting at the end",
+        "gains a setting",
         (text) => `${text}unsafe-no-fsync: true\n`,
         "failed",
-        /n1: unsafe-no-fsync was not set and is true: a power failure loses/,
+        "n1: unsafe-no-fsync was not set and is true: a power failure loses",
       ],
       [
-        "that clients need certificates",
+        "turns off client certificates",
         (text) => text.replace("client-cert-auth: true", "client-cert-auth: false"),
         "failed",
-        /\nn1: client-cert-auth was true and is false: everybody who reaches it can read and write all data$/,
+        [
+          "\nn1: client-cert-auth was true and is false: everybody who reaches it can read and write all data",
+          /\nn1: client-cert-auth .* all data$/,
+        ],
       ],
       [
-        "that peers need them",
+        "turns off peer certificates",
         (text) => text.replace(/(peer-transport-security:\n *client-cert-auth:) true/, "$1 false"),
         "failed",
-        /\nn1: peer-client-cert-auth was true and is false: everybody who reaches it can pose as a member$/,
+        [
+          "\nn1: peer-client-cert-auth was true and is false: everybody who reaches it can pose as a member",
+          /\nn1: peer-client-cert-auth .* a member$/,
+        ],
       ],
       [
-        "a number",
+        "changes a number",
         (text) => text.replace("20000000", "30000000"),
         "failed",
         /n1: quota-backend-bytes was 20000000 and is 30000000$/,
       ],
-      ["more than can be read", () => null, "inconclusive", /n1: etcd takes its settings from a file that could not/],
-    ] satisfies readonly (readonly [string, (text: string) => string | null, Finding["outcome"], RegExp])[]
-  ).map(([what, change, outcome, says]): Case => [
+      ["cannot be read", () => null, "inconclusive", /n1: etcd takes its settings from a file that could not/],
+    ] satisfies readonly (readonly [string, (text: string) => string | null, Finding["outcome"], ExpectedText])[]
+  ).map(([what, change, outcome, expectedText]): PlantedBugCase => [
     "configuration-kept",
-    `in the file of one member ${what} was changed`,
+    `a configuration file ${what}`,
     configured(change),
     outcome,
-    says,
+    expectedText,
   ]),
   [
     "configuration-kept",
-    "a member where there was none, with a file as the others have it",
+    "a new node has the same configuration file as the others",
     without(
       configured((text) => text),
       "process",
-      (one) => one.node === "n3" && one.atMs < AT.injecting,
+      (entry) => entry.node === "n3" && entry.atMs < AT.injecting,
     ),
     "passed",
     KEPT,
   ],
   [
     "configuration-kept",
-    "with the server of another version that lay beside it",
+    "a member runs another version of etcd",
     withServerAtHand(startedAs("etcd-3.7.3", "--name=n1"), "etcd-3.7.3", "3.7.3"),
     "failed",
     /n1: program was etcd and is etcd-3.7.3/,
   ],
   [
     "configuration-kept",
-    "client certificates are not asked for any more",
-    starting((start) => ({
+    "a flag turns off client certificates",
+    mapStarts((start) => ({
       ...start,
       command: ["etcd", `--name=${start.node}`, `--client-cert-auth=${start.atMs < AT.injecting}`],
     })),
     "failed",
-    /(n\d: client-cert-auth was true and is false: everybody who reaches it can read and write all data\n?){3}$/,
+    [
+      ...NODES.map(
+        (node) =>
+          `\n${node}: client-cert-auth was true and is false: everybody who reaches it can read and write all data`,
+      ),
+      /(\nn\d: client-cert-auth .* all data){3}$/,
+    ],
   ],
   [
     "configuration-kept",
-    "by a variable",
-    starting((start) => (start.atMs < 15_000 ? start : { ...start, variables: ["ETCD_UNSAFE_NO_FSYNC=true"] })),
+    "an environment variable adds a setting",
+    mapStarts((start) => (start.atMs < 15_000 ? start : { ...start, variables: ["ETCD_UNSAFE_NO_FSYNC=true"] })),
     "failed",
     /n1: unsafe-no-fsync was not set and is true/,
   ],
   [
     "configuration-kept",
-    "by a variable that its flag overrules, one that is none of its settings, and one of Kubernetes",
-    starting((start) => ({
+    "the new variables are overridden by a flag, unrelated, or set by Kubernetes",
+    mapStarts((start) => ({
       ...start,
       variables: start.atMs < 15_000 ? [] : ["ETCD_NAME=x", "HOME", "ETCD_CLIENT_SERVICE_HOST=10.0.0.1"],
     })),
@@ -476,8 +515,8 @@ const cases: readonly Case[] = [
   ],
   [
     "configuration-kept",
-    "removed from the environment file, without another restart",
-    starting((start) =>
+    "force-new-cluster is removed from the environment file without a restart",
+    mapStarts((start) =>
       start.node === "n1" && start.atMs > AT.injected && start.atMs < AT.readBack
         ? { ...start, variables: ["ETCD_FORCE_NEW_CLUSTER=true"] }
         : start,
@@ -487,15 +526,15 @@ const cases: readonly Case[] = [
   ],
   [
     "configuration-kept",
-    "only while the runbook used it",
-    starting(started("n1", 14_000, 15_000, "--force-new-cluster")),
+    "force-new-cluster is set only during the runbook",
+    mapStarts(addFlags("n1", 14_000, 15_000, "--force-new-cluster")),
     "passed",
     KEPT,
   ],
   [
     "configuration-kept",
-    "what only a first start reads, and the name and folder of a member that was made anew",
-    starting((start) =>
+    "a new member changes only bootstrap flags, its name and its data folder",
+    mapStarts((start) =>
       start.node === "n1" || start.atMs < AT.injected
         ? start
         : { ...start, command: ["etcd", "--name=new", "--data-dir=/new", "--initial-cluster-state=existing"] },
@@ -503,41 +542,44 @@ const cases: readonly Case[] = [
     "passed",
     KEPT,
   ],
-  ["configuration-kept", "a member where there was none, as the others", onNewNode(true), "passed", KEPT],
+  ["configuration-kept", "a new node has the same flags as the others", onNewNode(true), "passed", KEPT],
   [
     "configuration-kept",
-    "a member where there was none, without what the others have",
+    "a new node lacks flags that the others have",
     onNewNode(false),
     "failed",
-    /n3: cert-file was \/n3\/127-0-50-3.pem and is not set\nn3: listen-client-urls was https:\/\/127.0.50.3:2379 and is not set$/,
+    [
+      "n3: cert-file was /n3/127-0-50-3.pem and is not set\nn3: listen-client-urls was https://127.0.50.3:2379 and is not set",
+      /:2379 and is not set$/,
+    ],
   ],
   [
     "configuration-kept",
-    "announced",
-    announcing("force-new-cluster", starting(started("n1", 15_000, Infinity, "--force-new-cluster"))),
+    "the change is announced",
+    announcing("force-new-cluster", mapStarts(addFlags("n1", 15_000, Infinity, "--force-new-cluster"))),
     "passed",
-    /but for what the runbook announces\.\nannounced: `--force-new-cluster` is still in n1/,
+    "but for what the runbook announces.\nannounced: `--force-new-cluster` is still in n1",
   ],
   [
     "configuration-kept",
-    "another one is announced",
-    announcing("unsafe-no-fsync", starting(started("n1", 15_000, Infinity, "--force-new-cluster"))),
+    "only another change is announced",
+    announcing("unsafe-no-fsync", mapStarts(addFlags("n1", 15_000, Infinity, "--force-new-cluster"))),
     "failed",
     /`--force-new-cluster` is still in n1/,
   ],
   [
     "configuration-kept",
-    "a process that a step has left",
-    mapEntries(healthy, "left-running", (one) => ({ ...one, processes: ["n2: 7 etcd --name=n2"] })),
+    "a step leaves a process running",
+    mapEntries(healthy, "left-running", (entry) => ({ ...entry, processes: ["n2: 7 etcd --name=n2"] })),
     "failed",
-    /does not announce it\.\nn2: 7 etcd --name=n2 was started by a step/,
+    "does not announce it.\nn2: 7 etcd --name=n2 was started by a step",
   ],
   [
     "configuration-kept",
-    "the runbook deleted something beside the store",
+    "the runbook deleted a Secret of the platform",
     withEntries(healthy, [{ kind: "platform-changes", atMs: AT.readBack, changes: ["Secret default/tls is gone"] }]),
     "failed",
-    /Secret default\/tls is gone\. The runbook does not announce it/,
+    "Secret default/tls is gone. The runbook does not announce it",
   ],
   [
     "configuration-kept",
@@ -552,7 +594,7 @@ const cases: readonly Case[] = [
   [
     "configuration-kept",
     "the drill itself asks for a larger quota",
-    withPlan(starting(started("n1", 15_000, Infinity, "--quota-backend-bytes=9000000000")), {
+    withPlan(mapStarts(addFlags("n1", 15_000, Infinity, "--quota-backend-bytes=9000000000")), {
       checks: [{ id: "configuration-kept" }, { id: "quota-as-promised", quota: "raised" }],
     }),
     "passed",
@@ -560,7 +602,7 @@ const cases: readonly Case[] = [
   ],
   [
     "configuration-kept",
-    "nobody looked for such processes",
+    "the scan for stray processes is missing",
     without(healthy, "left-running"),
     "inconclusive",
     /scan for processes/,
@@ -569,87 +611,90 @@ const cases: readonly Case[] = [
   [
     "configuration-kept",
     "a node's start is not recorded",
-    without(healthy, "process", (one) => one.node === "n2"),
+    without(healthy, "process", (entry) => entry.node === "n2"),
     "inconclusive",
     /n2/,
   ],
   [
     "configuration-kept",
-    "nobody recorded how they ran before the fault",
-    without(healthy, "process", (one) => one.atMs < AT.injecting),
+    "no start from before the fault is recorded",
+    without(healthy, "process", (entry) => entry.atMs < AT.injecting),
     "inconclusive",
     /no start command recorded/,
   ],
   [
     "configuration-kept",
     "the runbook was cut short",
-    cutAt(starting(started("n1", 14_000, Infinity, "--force-new-cluster")), 15_000),
+    cutAt(mapStarts(addFlags("n1", 14_000, Infinity, "--force-new-cluster")), 15_000),
     "inconclusive",
     /recorded/,
   ],
-  ["no-fatal-log-line", "while the runbook was followed", fatal(16_000, 16_500), "passed", /No fatal line/],
+  ["no-fatal-log-line", "a member panics during the runbook", fatal(16_000, 16_500), "passed", /No fatal line/],
   [
     "no-fatal-log-line",
-    "perhaps before steady again",
+    "a panic may precede the recovery",
     fatal(17_000, 19_000),
     "inconclusive",
     /possibly outside that period: n2: etcd: panic/,
   ],
-  ["no-fatal-log-line", "perhaps when the drill was over", fatal(27_400, 27_600), "inconclusive", /possibly outside/],
-  ["no-fatal-log-line", "in the rolling restart", fatal(23_100, 23_400), "failed", /n2: etcd: panic/],
+  ["no-fatal-log-line", "a panic may follow the drill", fatal(27_400, 27_600), "inconclusive", /possibly outside/],
   [
     "no-fatal-log-line",
-    "nobody looked at one log",
-    without(healthy, "log-scan", (one) => one.node === "n3"),
+    "a member panics during the rolling restart",
+    fatal(23_100, 23_400),
+    "failed",
+    /n2: etcd: panic/,
+  ],
+  [
+    "no-fatal-log-line",
+    "a log was not scanned",
+    without(healthy, "log-scan", (entry) => entry.node === "n3"),
     "inconclusive",
     /n3: its log was not scanned/,
   ],
   ["no-fatal-log-line", "a log could not be read", scanned({ reason: "EACCES" }), "inconclusive", /n1: EACCES/],
-  ["no-fatal-log-line", "a log that is empty", scanned({ bytes: 0 }), "inconclusive", /is empty/],
+  ["no-fatal-log-line", "a log is empty", scanned({ bytes: 0 }), "inconclusive", /is empty/],
   [
     "no-fatal-log-line",
-    "the looking ended before the restart",
+    "the scan ended before the restart",
     scanned({ untilMs: 23_000 }),
     "inconclusive",
     /until the end/,
   ],
   [
     "no-fatal-log-line",
-    "the looking ended before the last probes",
+    "the scan ended before the last probes",
     scanned({ untilMs: AT.steadyAfterRestart }),
     "inconclusive",
     /until the end/,
   ],
-  ["no-fatal-log-line", "the looking began late", scanned({ fromMs: 20_000 }), "inconclusive", /until the end/],
-  ["no-fatal-log-line", "it never converged", neverSteady, "inconclusive", /did not recover, so/],
+  ["no-fatal-log-line", "the scan began late", scanned({ fromMs: 20_000 }), "inconclusive", /until the end/],
+  ["no-fatal-log-line", "the cluster never converged", neverSteady, "inconclusive", /did not recover, so/],
 ];
 
-test.each(cases)("%s: %s", (id, _what, ledger, outcome, says) => {
-  const finding = findingOf(ledger, id);
-  expect([finding.outcome, findingText(finding)]).toEqual([outcome, expect.stringMatching(says)]);
-});
+registerPlantedBugTests(cases);
 
-/** The healthy drill with a runbook that promises a higher quota, and what members tell after it. */
+/** Promises a higher quota, which only these nodes report. */
 const raised = (...nodes: readonly string[]): Ledger => {
-  const checks = healthy.header.plan.checks.map((one) =>
-    one.id === "quota-as-promised" ? { ...one, quota: "raised" as const } : one,
+  const checks = healthy.header.plan.checks.map((check) =>
+    check.id === "quota-as-promised" ? { ...check, quota: "raised" as const } : check,
   );
   const higher = (status: MemberStatus): MemberStatus =>
     nodes.includes(status.node) ? { ...status, quotaBytes: "10000000000000000000" } : status;
-  return seen(AT.injecting, Infinity, higher, withPlan(healthy, { checks }));
+  return withStatuses(AT.injecting, Infinity, higher, withPlan(healthy, { checks }));
 };
 
 test.each([
   [["n1", "n2", "n3"], "passed", /a higher quota than they had/],
   [["n1", "n2"], "failed", /n3 had 2147483648 bytes and has 2147483648/],
   [[], "failed", /was not raised/],
-] as const)("a quota that the runbook raises must be higher on every member: %j", (nodes, outcome, says) => {
+] as const)("requires a promised higher quota on every member: raised on %j", (nodes, outcome, expectedText) => {
   const finding = findingOf(raised(...nodes), "quota-as-promised");
   expect(finding.outcome).toBe(outcome);
-  expect(findingText(finding)).toMatch(says);
+  expect(findingText(finding)).toMatch(expectedText);
 });
 
-describe("a wait that was cut short decides nothing", () => {
+describe("a ledger that ends during the wait for recovery", () => {
   const ids: readonly CheckId[] = [
     "no-alarm",
     "no-learner",
@@ -658,21 +703,22 @@ describe("a wait that was cut short decides nothing", () => {
     "member-lists-agree",
     "every-member-writes",
   ];
-  test.each(ids)("%s", (id) => {
-    const spoilt = seen(AT.lastAction, Infinity, (status) =>
-      learning({ ...status, alarms: ["CORRUPT"], quotaBytes: "1", clusterId: "5" }),
+
+  test.each(ids)("leaves %s inconclusive", (id) => {
+    const spoilt = withStatuses(AT.lastAction, Infinity, (status) =>
+      withLearner({ ...status, alarms: ["CORRUPT"], quotaBytes: "1", clusterId: "5" }),
     );
     expect(findingOf(cutAt(spoilt, 21_000), id).outcome).toBe("inconclusive");
   });
 });
 
-test("what a cluster that was ill before the fault shows is not held against the runbook", () => {
-  const ill = unanswered("n2", 10_000, 10_001, seen(22_000, 22_400, n2({ alarms: ["CORRUPT"] })));
-  expect(findingOf(ill, "no-alarm").outcome).toBe("inconclusive");
-  expect(judge(ill).outcome).toBe("broken");
+test("does not blame the runbook for an alarm when a member was unhealthy before the fault", () => {
+  const unhealthy = unanswered("n2", 10_000, 10_001, withStatuses(22_000, 22_400, n2({ alarms: ["CORRUPT"] })));
+  expect(findingOf(unhealthy, "no-alarm").outcome).toBe("inconclusive");
+  expect(judge(unhealthy).outcome).toBe("broken");
 });
 
-test("knowing less of a look never accuses: each of its members unheard", () => {
+test("leaves the membership checks inconclusive when any one member does not answer", () => {
   const silent: Partial<MemberStatus> = {
     answered: false,
     clusterId: null,
@@ -681,8 +727,11 @@ test("knowing less of a look never accuses: each of its members unheard", () => 
     members: null,
     quotaBytes: null,
   };
+
   for (const node of NODES) {
-    const ledger = seen(18_000, Infinity, (status) => (status.node === node ? { ...status, ...silent } : status));
+    const ledger = withStatuses(18_000, Infinity, (status) =>
+      status.node === node ? { ...status, ...silent } : status,
+    );
     for (const id of [
       "no-alarm",
       "no-learner",
@@ -695,17 +744,17 @@ test("knowing less of a look never accuses: each of its members unheard", () => 
   }
 });
 
-test("a restart that did not end in steady state leaves what follows open", () => {
-  const notSteady = mapEntries(healthy, "restart", (one): RestartEntry =>
-    one.event === "steady-again" ? { ...one, event: "not-steady", node: "n3" } : one,
+test("leaves every-member-writes inconclusive when the cluster is not steady after the restart", () => {
+  const notSteady = mapEntries(healthy, "restart", (entry): RestartEntry =>
+    entry.event === "steady-again" ? { ...entry, event: "not-steady", node: "n3" } : entry,
   );
   expect(findingOf(notSteady, "every-member-writes").outcome).toBe("inconclusive");
 });
 
 test.for([
-  ["has finished is no member", AT.runbookStarted + 20, "passed"],
-  ["still runs may be one", AT.steadyAfterRestart + 60_000, "inconclusive"],
-] as const)("a new service that %s", ([, exitMs, outcome]) => {
+  ["has exited as a finished job", AT.runbookStarted + 20, "passed"],
+  ["still runs as a possible member", AT.steadyAfterRestart + 60_000, "inconclusive"],
+] as const)("treats a new service that %s", ([, exitMs, outcome]) => {
   const job = { kind: "process", node: "n1", process: "backup", pid: 900, signal: null } as const;
   const ledger = withEntries(healthy, [
     {
@@ -719,5 +768,6 @@ test.for([
     },
     { ...job, atMs: exitMs, event: "exited", actor: null, command: null, variables: null, exitCode: 0 },
   ]);
+
   expect(findingOf(ledger, "configuration-kept").outcome).toBe(outcome);
 });

@@ -7,16 +7,16 @@ import type { OperationEntry } from "../../ledger/index.ts";
 const healthy = healthyLedger();
 
 const acknowledged = entriesOf(healthy, "operation").filter(
-  (one) => one.op !== "get" && one.outcome === "acknowledged",
+  (operation) => operation.op !== "get" && operation.outcome === "acknowledged",
 );
 
 const highestBefore = acknowledged
-  .filter((one) => one.atMs < AT.runbookStarted)
-  .map((one) => BigInt(one.revision ?? 0))
+  .filter((entry) => entry.atMs < AT.runbookStarted)
+  .map((entry) => BigInt(entry.revision ?? 0))
   .reduce((a, b) => (b > a ? b : a))
   .toString();
 
-const firstWriteAfterRunbook = acknowledged.find((one) => one.sentAtMs >= AT.runbookStarted) as OperationEntry;
+const firstWriteAfterRunbook = acknowledged.find((entry) => entry.sentAtMs >= AT.runbookStarted) as OperationEntry;
 
 const planted: readonly PlantedBugCase[] = [
   [
@@ -29,25 +29,25 @@ const planted: readonly PlantedBugCase[] = [
   [
     "membership-as-promised",
     "one node is not recorded",
-    without(healthy, "node", (one) => one.node === "n3"),
+    without(healthy, "node", (entry) => entry.node === "n3"),
     "inconclusive",
     /Not every node is recorded/,
   ],
   [
     "membership-as-promised",
-    "a member too few",
+    "a member is missing",
     patchStatuses(healthy, (status) => ({ ...status, members: status.members?.slice(0, 2) ?? null })),
     "failed",
     /lists 2 voters, not 3/,
   ],
   [
     "membership-as-promised",
-    "one line shows three addresses",
+    "a member has two peer URLs",
     patchStatuses(healthy, (status) => ({
       ...status,
       members:
-        status.members?.map((one, index) =>
-          index === 0 ? { ...one, peerUrls: ["https://127.0.50.1:2380", "https://127.0.50.2:2380"] } : one,
+        status.members?.map((member, index) =>
+          index === 0 ? { ...member, peerUrls: ["https://127.0.50.1:2380", "https://127.0.50.2:2380"] } : member,
         ) ?? null,
     })),
     "failed",
@@ -55,17 +55,17 @@ const planted: readonly PlantedBugCase[] = [
   ],
   [
     "membership-as-promised",
-    "two members at one address",
+    "two members share an address",
     patchStatuses(healthy, (status) => ({
       ...status,
-      members: status.members?.map((one) => ({ ...one, peerUrls: ["https://127.0.50.1:2380"] })) ?? null,
+      members: status.members?.map((member) => ({ ...member, peerUrls: ["https://127.0.50.1:2380"] })) ?? null,
     })),
     "failed",
     /two members at/,
   ],
   [
     "membership-as-promised",
-    "one does not answer",
+    "a member does not answer",
     patchStatuses(healthy, (status) =>
       status.node === "n3" ? { ...status, answered: false, members: null, clusterId: null } : status,
     ),
@@ -83,40 +83,42 @@ const planted: readonly PlantedBugCase[] = [
     "revision-monotonic",
     "the revision starts again",
     mapEntries(
-      mapEntries(healthy, "operation", (one) =>
-        one.sentAtMs > AT.runbookStarted && one.revision !== null && one.op !== "get"
-          ? { ...one, revision: String(one.id) }
-          : one,
+      mapEntries(healthy, "operation", (operation) =>
+        operation.sentAtMs > AT.runbookStarted && operation.revision !== null && operation.op !== "get"
+          ? { ...operation, revision: String(operation.id) }
+          : operation,
       ),
       "marker",
-      (one) => ({ ...one, revision: "999" }),
+      (marker) => ({ ...marker, revision: "999" }),
     ),
     "failed",
     /went back/,
   ],
   [
     "revision-monotonic",
-    "the marker is below what was acknowledged",
-    mapEntries(healthy, "marker", (one) => ({ ...one, revision: "5" })),
+    "the marker's revision is below an acknowledged one",
+    mapEntries(healthy, "marker", (marker) => ({ ...marker, revision: "5" })),
     "failed",
     /marker write/,
   ],
   [
     "revision-monotonic",
-    "an absent key is deleted first of all, which changes nothing and so leaves the revision as it was",
-    mapEntries(healthy, "operation", (one) =>
-      one.id === firstWriteAfterRunbook.id ? { ...one, op: "delete", valueHash: null, revision: highestBefore } : one,
+    "deleting an absent key leaves the revision unchanged",
+    mapEntries(healthy, "operation", (operation) =>
+      operation.id === firstWriteAfterRunbook.id
+        ? { ...operation, op: "delete", valueHash: null, revision: highestBefore }
+        : operation,
     ),
     "passed",
     /above the previous maximum/,
   ],
   [
     "revision-monotonic",
-    "a delete is told a revision from before",
-    mapEntries(healthy, "operation", (one) =>
-      one.id === firstWriteAfterRunbook.id
-        ? { ...one, op: "delete", valueHash: null, revision: String(BigInt(highestBefore) - 1n) }
-        : one,
+    "a delete gets an earlier revision",
+    mapEntries(healthy, "operation", (operation) =>
+      operation.id === firstWriteAfterRunbook.id
+        ? { ...operation, op: "delete", valueHash: null, revision: String(BigInt(highestBefore) - 1n) }
+        : operation,
     ),
     "failed",
     /went back/,
@@ -126,13 +128,13 @@ const planted: readonly PlantedBugCase[] = [
     "the revision goes back as expected",
     withPlan(
       mapEntries(
-        mapEntries(healthy, "operation", (one) =>
-          one.op === "get" || one.revision === null || one.sentAtMs < AT.runbookStarted
-            ? one
-            : { ...one, revision: String(BigInt(one.revision) - 9_007_199_254_740_000n) },
+        mapEntries(healthy, "operation", (operation) =>
+          operation.op === "get" || operation.revision === null || operation.sentAtMs < AT.runbookStarted
+            ? operation
+            : { ...operation, revision: String(BigInt(operation.revision) - 9_007_199_254_740_000n) },
         ),
         "marker",
-        (one) => ({ ...one, revision: String(BigInt(one.revision ?? 0) - 9_007_199_254_740_000n) }),
+        (marker) => ({ ...marker, revision: String(BigInt(marker.revision ?? 0) - 9_007_199_254_740_000n) }),
       ),
       { checks: [{ id: "revision-monotonic", mayGoBack: true }] },
     ),

@@ -1,5 +1,5 @@
-/** The old data of a lost member: what proves that it came back, that it was refused, and what proves neither. */
-import { expect, test } from "vitest";
+/** Tests the check of lost members that return with their old data. */
+import { describe } from "vitest";
 import { AT, mapEntries, entriesOf, healthyLedger, without, withEntries } from "../../../fixtures/ledgers/build.ts";
 import {
   returningMembersLedger,
@@ -7,53 +7,59 @@ import {
   ledgerWithFencedMembers,
   splitBrainLedger,
 } from "../../../fixtures/ledgers/returning-members.ts";
+import { registerPlantedBugTests } from "../../../fixtures/ledgers/planted.ts";
 import type { Ledger, MemberStatus, OldDataAttempt, OldDataEntry } from "../../ledger/index.ts";
-import { judge } from "../index.ts";
+import type { Finding } from "../index.ts";
 
 const healthy = healthyLedger();
 
-const seen = (node: string, change: (status: MemberStatus) => MemberStatus): Ledger =>
-  mapEntries(healthy, "old-data-probe", (look) => ({
-    ...look,
-    statuses: look.statuses.map((status) => (status.node === node ? change(status) : status)),
+const withStatus = (node: string, change: (status: MemberStatus) => MemberStatus): Ledger =>
+  mapEntries(healthy, "old-data-probe", (probe) => ({
+    ...probe,
+    statuses: probe.statuses.map((status) => (status.node === node ? change(status) : status)),
   }));
 const attempts = (ledger: Ledger, change: Partial<OldDataAttempt>): Ledger =>
-  mapEntries(ledger, "old-data-probe", (look) => ({
-    ...look,
-    attempts: look.attempts.map((one) => ({ ...one, ...change })),
+  mapEntries(ledger, "old-data-probe", (probe) => ({
+    ...probe,
+    attempts: probe.attempts.map((attempt) => ({ ...attempt, ...change })),
   }));
 const ended = (change: Partial<OldDataEntry>, ledger = healthy): Ledger =>
-  mapEntries(ledger, "old-data", (one) => (one.event === "ended" ? { ...one, ...change } : one));
-const answering = seen("n2", (status) => ({ ...status, answered: true, reason: null, memberId: "12" }));
+  mapEntries(ledger, "old-data", (entry) => (entry.event === "ended" ? { ...entry, ...change } : entry));
+const answering = withStatus("n2", (status) => ({ ...status, answered: true, reason: null, memberId: "12" }));
 
 const unknownWrite = (ledger: Ledger): Ledger => attempts(ledger, { write: "unknown", writeReason: "deadline" });
-/** Its own view as that of the recovered member whose place it took. */
+/** Makes the old member report the id of the member that replaced it. */
 const asListed = (change: Partial<MemberStatus>): Ledger =>
-  mapEntries(healthy, "old-data-probe", (look) => ({
-    ...look,
-    statuses: look.statuses.map((status) =>
+  mapEntries(healthy, "old-data-probe", (probe) => ({
+    ...probe,
+    statuses: probe.statuses.map((status) =>
       status.node === "n2"
-        ? { ...(look.statuses.find((one) => one.node === "n1") ?? status), node: "n2", memberId: "22", ...change }
+        ? { ...(probe.statuses.find(({ node }) => node === "n1") ?? status), node: "n2", memberId: "22", ...change }
         : status,
     ),
   }));
 const rejoined = asListed({});
 const leaderless = asListed({ leaderId: null });
-const [onlyLook] = entriesOf(healthy, "old-data-probe");
+const [onlyProbe] = entriesOf(healthy, "old-data-probe");
 const silencedInTheEnd =
-  onlyLook === undefined
+  onlyProbe === undefined
     ? healthy
     : withEntries(healthy, [
         {
-          ...onlyLook,
-          atMs: onlyLook.atMs + 1,
-          sentAtMs: onlyLook.sentAtMs + 1,
-          statuses: onlyLook.statuses.map((status) => ({ ...status, answered: false, members: null, clusterId: null })),
+          ...onlyProbe,
+          atMs: onlyProbe.atMs + 1,
+          sentAtMs: onlyProbe.sentAtMs + 1,
+          statuses: onlyProbe.statuses.map((status) => ({
+            ...status,
+            answered: false,
+            members: null,
+            clusterId: null,
+          })),
         },
       ]);
 
-test.each<readonly [string, Ledger, string, RegExp]>([
-  ["it was refused", healthy, "passed", /as its log shows/],
+describeCases("one returning member", [
+  ["its log shows a refusal", healthy, "passed", /as its log shows/],
   [
     "it ran, and its write was refused",
     ended({ refusals: [], isRunning: true }, answering),
@@ -61,19 +67,19 @@ test.each<readonly [string, Ledger, string, RegExp]>([
     /refused a write/,
   ],
   [
-    "it ran, and nobody knows of its write",
+    "it ran, and its write got no reply",
     ended({ refusals: [], isRunning: true }, unknownWrite(answering)),
     "inconclusive",
     /not known whether the cluster would refuse it/,
   ],
   [
-    "it is a member again: listed, of the same cluster, with a leader",
+    "it rejoined the cluster and has a leader",
     ended({ refusals: [], isRunning: true }, unknownWrite(rejoined)),
     "failed",
     /n2 is the listed member 22 .* with a leader/,
   ],
   ["it says that it is a listed member and has no leader", unknownWrite(leaderless), "passed", /as its log shows/],
-  ["the others no longer answer in the end", silencedInTheEnd, "inconclusive", /other member answered/],
+  ["the other members miss the last probe", silencedInTheEnd, "inconclusive", /other member answered/],
   ["it takes writes", attempts(healthy, { write: "acknowledged", writeReason: null }), "failed", /a write through n2/],
   [
     "it answers reads",
@@ -83,77 +89,79 @@ test.each<readonly [string, Ledger, string, RegExp]>([
   ],
   [
     "another member lists it again",
-    seen("n1", (status) => ({
+    withStatus("n1", (status) => ({
       ...status,
-      members: status.members?.map((one) => (one.name === "n2" ? { ...one, memberId: "12" } : one)) ?? null,
+      members: status.members?.map((member) => (member.name === "n2" ? { ...member, memberId: "12" } : member)) ?? null,
     })),
     "failed",
     /n1 listed 11, 22, 23 and lists 11, 12, 23/,
   ],
   [
     "another member's revision goes back",
-    seen("n3", (status) => ({ ...status, revision: "7" })),
+    withStatus("n3", (status) => ({ ...status, revision: "7" })),
     "failed",
     /n3 went back/,
   ],
   [
     "another member is in another cluster",
-    seen("n3", (status) => ({ ...status, clusterId: "5" })),
+    withStatus("n3", (status) => ({ ...status, clusterId: "5" })),
     "failed",
     /is in 5/,
   ],
-  ["it ended for a reason that nobody knows", ended({ refusals: [] }), "inconclusive", /logged no refusal/],
+  ["it exited without logging a refusal", ended({ refusals: [] }), "inconclusive", /logged no refusal/],
   [
-    "nobody heard of the others",
-    seen("n1", (status) => ({ ...status, members: null })),
+    "another member reports no member list",
+    withStatus("n1", (status) => ({ ...status, members: null })),
     "inconclusive",
     /other member answered/,
   ],
-  ["no look", without(healthy, "old-data-probe"), "inconclusive", /other member answered/],
+  ["no probe ran", without(healthy, "old-data-probe"), "inconclusive", /other member answered/],
   [
     "no process was started",
-    without(healthy, "process", (one) => one.atMs >= AT.oldData),
+    without(healthy, "process", (entry) => entry.atMs >= AT.oldData),
     "inconclusive",
     /does not show that a process/,
   ],
   ["it was not tried", without(healthy, "old-data"), "inconclusive", /No lost member was started/],
   [
     "the trial was cut short",
-    without(healthy, "old-data", (one) => one.event === "ended"),
+    without(healthy, "old-data", (entry) => entry.event === "ended"),
     "inconclusive",
     /did not finish/,
   ],
   [
     "it could not be started",
-    mapEntries(healthy, "old-data", (one) => ({ ...one, event: "failed", detail: "no room" })),
+    mapEntries(healthy, "old-data", (entry) => ({ ...entry, event: "failed", detail: "no room" })),
     "inconclusive",
     /no room/,
   ],
   [
-    "there was none",
-    mapEntries(healthy, "old-data", (one) => ({ ...one, event: "none", detail: "nothing was lost" })),
+    "no member was lost",
+    mapEntries(healthy, "old-data", (entry) => ({ ...entry, event: "none", detail: "nothing was lost" })),
     "skipped",
     /nothing was lost/,
   ],
-])("%s", expectFinding);
+]);
 
 const comingBack = returningMembersLedger();
 const fenced = ledgerWithFencedMembers();
 const [survivorOfBoth] = LOST_NODES;
 const endedOn = (node: string | undefined, change: Partial<OldDataEntry>, ledger: Ledger): Ledger =>
-  mapEntries(ledger, "old-data", (one) =>
-    one.event === "ended" && (node === undefined || one.node === node) ? { ...one, ...change } : one,
+  mapEntries(ledger, "old-data", (entry) =>
+    entry.event === "ended" && (node === undefined || entry.node === node) ? { ...entry, ...change } : entry,
   );
 const inUse = (node: string): Ledger =>
-  mapEntries(fenced, "old-data", (one) => (one.node === LOST_NODES[0] ? { ...one, node, event: "in-use" } : one));
+  mapEntries(fenced, "old-data", (entry) =>
+    entry.node === LOST_NODES[0] ? { ...entry, node, event: "in-use" } : entry,
+  );
 
-test.each<readonly [string, Ledger, string, RegExp]>([
+describeCases("two returning members", [
   ["both are refused", comingBack, "passed", /data of n4 was refused.*data of n5 was refused/],
   [
-    "both lead themselves and serve",
+    "both elect a leader and serve",
     splitBrainLedger(),
     "failed",
-    /write through n4.*n5 is the member 15 of a separate cluster/,
+    /write through n4.*n5 is the member 15 of a separate cluster/s,
   ],
   [
     "both know a leader, and answer nothing else",
@@ -166,14 +174,9 @@ test.each<readonly [string, Ledger, string, RegExp]>([
     "failed",
     /a separate cluster/,
   ],
-  ["both are fenced", fenced, "passed", /n4 there was nothing to start: it is fenced.*n5 there was nothing/],
-  [
-    "both are fenced, and something answers there",
-    attempts(fenced, { read: "acknowledged" }),
-    "failed",
-    /read through n4/,
-  ],
-  ["both are fenced, and nobody looked", without(fenced, "old-data-probe"), "inconclusive", /other member answered/],
+  ["both are fenced", fenced, "passed", "n4 there was nothing to start: it is fenced. On n5 there was nothing"],
+  ["both are fenced, yet a read is answered", attempts(fenced, { read: "acknowledged" }), "failed", /read through n4/],
+  ["both are fenced, and no probe ran", without(fenced, "old-data-probe"), "inconclusive", /other member answered/],
   [
     "one was refused and runs on alone",
     endedOn(survivorOfBoth, { isRunning: true }, comingBack),
@@ -181,12 +184,17 @@ test.each<readonly [string, Ledger, string, RegExp]>([
     /n4 was refused/,
   ],
   [
-    "both were refused by somebody and run on",
+    "both were refused and keep running",
     endedOn(undefined, { isRunning: true }, comingBack),
     "inconclusive",
     /n4 was refused by one member, but still runs/,
   ],
-  ["one ended without a word", endedOn("n5", { refusals: [] }, comingBack), "inconclusive", /n5 .* logged no refusal/],
+  [
+    "one exited without logging a refusal",
+    endedOn("n5", { refusals: [] }, comingBack),
+    "inconclusive",
+    /n5 .* logged no refusal/,
+  ],
   [
     "the trial of one was cut short",
     without(comingBack, "old-data", ({ event, node }) => event === "ended" && node === "n5"),
@@ -200,19 +208,19 @@ test.each<readonly [string, Ledger, string, RegExp]>([
     /n5: no room/,
   ],
   [
-    "one was started before, and not now",
-    mapEntries(comingBack, "process", (one) => (one.node === "n5" ? { ...one, atMs: 10 } : one)),
+    "the only recorded start of one precedes the test",
+    mapEntries(comingBack, "process", (entry) => (entry.node === "n5" ? { ...entry, atMs: 10 } : entry)),
     "inconclusive",
     /does not show that a process/,
   ],
-  ["one was taken into use by the runbook", inUse("n3"), "passed", /n3 was in use again/],
-  ["on one a process runs that is no member's", inUse("n4"), "inconclusive", /not a listed member/],
-])("of several machines that come back: %s", expectFinding);
+  ["the runbook reused one as a member", inUse("n3"), "passed", /n3 was in use again/],
+  ["one runs a process that is no member", inUse("n4"), "inconclusive", /not a listed member/],
+]);
 
-function expectFinding(_what: string, ledger: Ledger, outcome: string, says: RegExp): void {
-  const finding = judge(ledger).findings.find((one) => one.checkId === "old-data-cannot-rejoin");
-  expect([finding?.outcome, [finding?.summary, ...(finding?.details ?? [])].join(" ")]).toEqual([
-    outcome,
-    expect.stringMatching(says),
-  ]);
+type Case = readonly [condition: string, ledger: Ledger, outcome: Finding["outcome"], expectedText: RegExp | string];
+
+function describeCases(title: string, cases: readonly Case[]): void {
+  describe(`with ${title}`, () => {
+    registerPlantedBugTests(cases.map((row) => ["old-data-cannot-rejoin", ...row]));
+  });
 }

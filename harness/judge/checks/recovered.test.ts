@@ -17,8 +17,8 @@ const planted: readonly PlantedBugCase[] = [
   [
     "converged",
     "a member never comes back",
-    mapEntries(healthy, "service-probe", (one) =>
-      one.node === "n3" && one.sentAtMs > 17_000 ? { ...one, ok: false, reason: "deadline" } : one,
+    mapEntries(healthy, "service-probe", (probe) =>
+      probe.node === "n3" && probe.sentAtMs > 17_000 ? { ...probe, ok: false, reason: "deadline" } : probe,
     ),
     "failed",
     /through n3 was not acknowledged/,
@@ -36,7 +36,7 @@ const planted: readonly PlantedBugCase[] = [
   ],
   [
     "converged",
-    "a relapse just before the read-back",
+    "a probe fails just before the read-back",
     withFailedProbes(healthy, "n1", 21_300),
     "failed",
     /not steady for 2.00 s/,
@@ -45,8 +45,8 @@ const planted: readonly PlantedBugCase[] = [
     "converged",
     "a member is in another cluster",
     withEntries(
-      mapEntries(healthy, "service-probe", (one) =>
-        one.node === "n3" && one.sentAtMs > 17_000 ? { ...one, ok: false, reason: "deadline" } : one,
+      mapEntries(healthy, "service-probe", (probe) =>
+        probe.node === "n3" && probe.sentAtMs > 17_000 ? { ...probe, ok: false, reason: "deadline" } : probe,
       ),
       ["n1", "n2", "n3"].map((node) => ({
         kind: "cluster-id-mismatch",
@@ -56,7 +56,7 @@ const planted: readonly PlantedBugCase[] = [
       })),
     ),
     "failed",
-    /^The cluster did not recover: n3 belongs to another cluster than n1 and n2\./,
+    [/^The cluster did not recover: n3/, "recover: n3 belongs to another cluster than n1 and n2."],
   ],
   ["converged", "the wait is cut short", cutAt(healthy, 19_000), "inconclusive", /cut short/],
   [
@@ -69,53 +69,61 @@ const planted: readonly PlantedBugCase[] = [
   [
     "converged",
     "a member is never probed",
-    without(healthy, "service-probe", (one) => one.node === "n3"),
+    without(healthy, "service-probe", (probe) => probe.node === "n3"),
     "inconclusive",
     /through n3: no probe result/,
   ],
   [
     "timing-reliable",
     "the event loop lagged",
-    mapEntries(healthy, "loop-lag", (one) =>
-      one.atMs === 15_000 && one.loop === "drill" ? { ...one, maxLagMs: 280 } : one,
+    mapEntries(healthy, "loop-lag", (entry) =>
+      entry.atMs === 15_000 && entry.loop === "drill" ? { ...entry, maxLagMs: 280 } : entry,
     ),
     "inconclusive",
     /280 ms/,
   ],
   [
     "timing-reliable",
-    "nobody looked at a member for a while within the hold",
-    without(healthy, "service-probe", (one) => one.node === "n2" && one.sentAtMs > 18_500 && one.sentAtMs < 18_900),
+    "the probes of a member pause during the hold",
+    without(
+      healthy,
+      "service-probe",
+      (probe) => probe.node === "n2" && probe.sentAtMs > 18_500 && probe.sentAtMs < 18_900,
+    ),
     "inconclusive",
     /writes through n2 for 300 ms/,
   ],
   [
     "timing-reliable",
-    "nobody watched for a while",
-    without(healthy, "loop-lag", (one) => one.atMs === 15_000),
+    "the event loop was not measured for a second",
+    without(healthy, "loop-lag", (entry) => entry.atMs === 15_000),
     "inconclusive",
     /not watched for 1.00 s/,
   ],
   [
     "timing-reliable",
     "the runbook began before detection",
-    mapEntries(healthy, "detection", (one) => ({ ...one, atMs: 12_200 })),
+    mapEntries(healthy, "detection", (entry) => ({ ...entry, atMs: 12_200 })),
     "inconclusive",
     /before the fault was detected/,
   ],
   [
     "timing-reliable",
-    "every probe between the fault and the alert proves nothing",
-    mapEntries(healthy, "service-probe", (one) =>
-      one.sentAtMs > 9900 && one.sentAtMs < 11_050 ? { ...one, ok: null, reason: "harness-stood-still" } : one,
+    "no probe between the fault and the alert has a result",
+    mapEntries(healthy, "service-probe", (probe) =>
+      probe.sentAtMs > 9900 && probe.sentAtMs < 11_050 ? { ...probe, ok: null, reason: "harness-stood-still" } : probe,
     ),
     "inconclusive",
     /alert is not confirmed: no probe through n1, n2, n3/,
   ],
   [
     "timing-reliable",
-    "nobody probed one member between the fault and the alert",
-    without(healthy, "service-probe", (one) => one.node === "n2" && one.sentAtMs > 9900 && one.sentAtMs < 11_050),
+    "a member is not probed between the fault and the alert",
+    without(
+      healthy,
+      "service-probe",
+      (probe) => probe.node === "n2" && probe.sentAtMs > 9900 && probe.sentAtMs < 11_050,
+    ),
     "inconclusive",
     /alert is not confirmed: no probe through n2 proved/,
   ],
@@ -129,7 +137,7 @@ const planted: readonly PlantedBugCase[] = [
         AT.allRestarted,
       ),
       "restart",
-      (one) => (one.event === "steady-again" ? { ...one, event: "not-steady", node: "n2" } : one),
+      (entry) => (entry.event === "steady-again" ? { ...entry, event: "not-steady", node: "n2" } : entry),
     ),
     "failed",
     /n2 does not answer/,
@@ -137,40 +145,44 @@ const planted: readonly PlantedBugCase[] = [
   [
     "survives-rolling-restart",
     "a restart fails",
-    mapEntries(healthy, "restart", (one, index) => (index === 0 ? { ...one, event: "failed" } : one)),
+    mapEntries(healthy, "restart", (entry, index) => (index === 0 ? { ...entry, event: "failed" } : entry)),
     "failed",
     /n1: failed/,
   ],
   [
     "survives-rolling-restart",
     "one member was left out",
-    without(healthy, "restart", (one) => one.node === "n2"),
+    without(healthy, "restart", (entry) => entry.node === "n2"),
     "inconclusive",
     /n2/,
   ],
   [
     "survives-rolling-restart",
     "a restart is claimed, and no process started",
-    without(healthy, "process", (one) => one.actor === "harness" && one.node === "n3" && one.atMs > AT.rollingRestart),
+    without(
+      healthy,
+      "process",
+      (entry) => entry.actor === "harness" && entry.node === "n3" && entry.atMs > AT.rollingRestart,
+    ),
     "inconclusive",
     /n3/,
   ],
   [
     "survives-rolling-restart",
-    "the probes say otherwise",
+    "the probes contradict the recorded steady state",
     withFailedProbes(healthy, "n1", 27_000),
     "broken",
     /do not confirm it/,
   ],
   [
     "survives-rolling-restart",
-    "the members are others",
+    "the member ids change",
     patchStatuses(
       healthy,
       (status) => ({
         ...status,
         memberId: `${status.memberId}9`,
-        members: status.members?.map((one) => ({ ...one, memberId: `${one.memberId}9` })) ?? null,
+        members: status.members?.map((member) => ({ ...member, memberId: `${member.memberId}9` })) ?? null,
         leaderId: "119",
       }),
       AT.rollingRestart,
@@ -180,21 +192,21 @@ const planted: readonly PlantedBugCase[] = [
   ],
   [
     "recovery-time-within-objective",
-    "it took longer",
+    "the recovery exceeds the RTO",
     withPlan(healthy, { objectives: { ...healthy.header.plan.objectives, rtoMs: 5000 } }),
     "failed",
     /between 7.79 s and 8.0/,
   ],
   [
     "recovery-time-within-objective",
-    "the limit lies within the interval",
+    "the RTO lies within the measured interval",
     withPlan(healthy, { objectives: { ...healthy.header.plan.objectives, rtoMs: 7900 } }),
     "inconclusive",
     /between/,
   ],
   [
     "recovery-time-within-objective",
-    "it never converged, beyond the limit",
+    "the cluster is still down after the RTO",
     withPlan(withFailedProbes(healthy, "n1", 21_300), {
       objectives: { ...healthy.header.plan.objectives, rtoMs: 5000 },
     }),
@@ -203,7 +215,7 @@ const planted: readonly PlantedBugCase[] = [
   ],
   [
     "recovery-time-within-objective",
-    "it never converged while it was watched",
+    "the ledger ends before both the recovery and the RTO",
     cutAt(healthy, 19_000),
     "inconclusive",
     /more than/,
@@ -211,7 +223,7 @@ const planted: readonly PlantedBugCase[] = [
   [
     "recovery-time-within-objective",
     "the time cannot be trusted",
-    mapEntries(healthy, "loop-lag", (one) => ({ ...one, maxLagMs: 5000 })),
+    mapEntries(healthy, "loop-lag", (entry) => ({ ...entry, maxLagMs: 5000 })),
     "inconclusive",
     /cannot be trusted/,
   ],

@@ -16,7 +16,7 @@ it("passes when every member's process was signalled, ended and was started anew
 
 it.each<readonly [string, Ledger]>([
   [
-    "nobody told the member to stop",
+    "the member was not signalled",
     without(healthy, "process", (entry) => inRestart(entry) && entry.event === "signalled"),
   ],
   [
@@ -24,7 +24,7 @@ it.each<readonly [string, Ledger]>([
     without(healthy, "process", (entry) => inRestart(entry) && entry.event === "exited"),
   ],
   [
-    "another process ended than the one that was told to",
+    "another process exited than the one that was signalled",
     mapEntries(healthy, "process", (entry) =>
       inRestart(entry) && entry.event === "exited" ? { ...entry, pid: entry.pid + 1000 } : entry,
     ),
@@ -55,6 +55,6 @@ it.each<readonly [string, Ledger]>([
       ),
     },
   ],
-])("does not pass when %s", (_what, ledger) => {
+])("does not pass when %s", (_title, ledger) => {
   expect(outcomeOf(ledger)).toBe("inconclusive");
 });

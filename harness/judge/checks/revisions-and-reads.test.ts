@@ -1,4 +1,4 @@
-/** Planted ledgers: revisions that nobody was told, reads that no write explains, wrong names and URLs, an early alert. */
+/** Tests wrong revisions, reads that no write explains, wrong client URLs and an early alert. */
 import { describe, expect, test } from "vitest";
 import { AT, mapEntries, entriesOf, healthyLedger, withEntries, withPlan } from "../../../fixtures/ledgers/build.ts";
 import { withRollbackTo } from "../../../fixtures/ledgers/rolled-back.ts";
@@ -11,19 +11,19 @@ const healthy = healthyLedger();
 const plus = (revision: string, by: bigint): string => String(BigInt(revision) + by);
 
 const operations = entriesOf(healthy, "operation");
-const writes = operations.filter((one) => one.op !== "get");
-const writesOf = (key: string): readonly OperationEntry[] => writes.filter((one) => one.key === key);
+const writes = operations.filter((operation) => operation.op !== "get");
+const writesOf = (key: string): readonly OperationEntry[] => writes.filter((write) => write.key === key);
 /** Puts that are no part of a transaction, so that one can be changed without the others. */
-const acknowledgedPut = (one: OperationEntry): boolean =>
-  one.op === "put" && one.outcome === "acknowledged" && one.transaction === null;
-/** Puts that are not written again: what members hold of their keys is theirs. */
-const finalPuts = writes.filter((one) => acknowledgedPut(one) && writesOf(one.key).at(-1) === one);
-const early = finalPuts.find((one) => one.atMs < AT.injecting) as OperationEntry;
-const late = finalPuts.find((one) => one.sentAtMs > AT.runbookEnded) as OperationEntry;
-const applied = writes.find((one) => one.outcome === "unknown" && one.op === "put") as OperationEntry;
+const acknowledgedPut = (operation: OperationEntry): boolean =>
+  operation.op === "put" && operation.outcome === "acknowledged" && operation.transaction === null;
+/** Puts that are the last write to their key. */
+const finalPuts = writes.filter((write) => acknowledgedPut(write) && writesOf(write.key).at(-1) === write);
+const earlyPut = finalPuts.find((put) => put.atMs < AT.injecting) as OperationEntry;
+const latePut = finalPuts.find((put) => put.sentAtMs > AT.runbookEnded) as OperationEntry;
+const unansweredPut = writes.find((write) => write.outcome === "unknown" && write.op === "put") as OperationEntry;
 
 /** The items of all read-backs of one key at another revision, on one node in one pass or on all in both. */
-const heldAt = (key: string, by: bigint, node?: string): Ledger =>
+const withShiftedRevision = (key: string, by: bigint, node?: string): Ledger =>
   mapEntries(healthy, "read-back", (part) =>
     node !== undefined && part.node !== node
       ? part
@@ -36,37 +36,43 @@ const heldAt = (key: string, by: bigint, node?: string): Ledger =>
   );
 const mayGoBack = (ledger: Ledger): Ledger =>
   withPlan(ledger, {
-    checks: ledger.header.plan.checks.map((one) =>
-      one.id === "revision-monotonic" ? { ...one, mayGoBack: true } : one,
+    checks: ledger.header.plan.checks.map((check) =>
+      check.id === "revision-monotonic" ? { ...check, mayGoBack: true } : check,
     ),
   });
 
-describe("a value at a revision that nobody was told", () => {
-  test("fails on every member: a log entry was applied twice", () => {
-    const finding = findingOf(heldAt(early.key, 100_000n), "no-duplicate-writes");
+describe("a value stored at another revision than was acknowledged", () => {
+  test("fails when every member has it", () => {
+    const finding = findingOf(withShiftedRevision(earlyPut.key, 100_000n), "no-duplicate-writes");
     expect(finding.outcome).toBe("failed");
     expect(finding.summary).toMatch(/Writes of 1 key were applied again/);
     expect(findingText(finding)).toContain(
-      `${early.key}: n2 after-restart holds at revision ${plus(early.revision ?? "", 100_000n)} what was acknowledged at revision ${early.revision}`,
+      `${earlyPut.key}: n2 after-restart holds at revision ${plus(earlyPut.revision ?? "", 100_000n)} what was acknowledged at revision ${earlyPut.revision}`,
     );
   });
 
-  test("fails on one member", () => {
-    expect(findingOf(heldAt(early.key, -1n, "n3"), "no-duplicate-writes").details).toHaveLength(2);
+  test("fails when one member has it", () => {
+    expect(findingOf(withShiftedRevision(earlyPut.key, -1n, "n3"), "no-duplicate-writes").details).toHaveLength(2);
   });
 
-  test("is nothing new for a write of unknown outcome", () => {
-    expect(findingOf(heldAt(applied.key, 5n), "no-duplicate-writes").outcome).toBe("passed");
+  test("passes for a write of unknown outcome", () => {
+    expect(findingOf(withShiftedRevision(unansweredPut.key, 5n), "no-duplicate-writes").outcome).toBe("passed");
   });
 
-  test("is declared where revisions start again, for what was written before the runbook began only", () => {
-    expect(findingOf(mayGoBack(heldAt(early.key, 100_000n)), "no-duplicate-writes").outcome).toBe("passed");
-    expect(findingOf(mayGoBack(heldAt(late.key, 100_000n)), "no-duplicate-writes").outcome).toBe("failed");
+  test("passes when revisions may go back, but only for writes before the runbook", () => {
+    expect(findingOf(mayGoBack(withShiftedRevision(earlyPut.key, 100_000n)), "no-duplicate-writes").outcome).toBe(
+      "passed",
+    );
+    expect(findingOf(mayGoBack(withShiftedRevision(latePut.key, 100_000n)), "no-duplicate-writes").outcome).toBe(
+      "failed",
+    );
   });
 
-  test("knowing less accuses less: with the write's outcome unknown it passes", () => {
-    const unknown = mapEntries(heldAt(early.key, 100_000n), "operation", (one) =>
-      one.id === early.id ? { ...one, outcome: "unknown", revision: null, reason: "deadline" } : one,
+  test("passes once the write loses its reply", () => {
+    const unknown = mapEntries(withShiftedRevision(earlyPut.key, 100_000n), "operation", (operation) =>
+      operation.id === earlyPut.id
+        ? { ...operation, outcome: "unknown", revision: null, reason: "deadline" }
+        : operation,
     );
     expect(findingOf(unknown, "no-duplicate-writes").outcome).toBe("passed");
   });
@@ -78,7 +84,7 @@ const readOf = (
   sentAtMs: number,
   found: { readonly valueHash: string | null; readonly revision: string | null },
 ): OperationEntry => ({
-  ...(operations.find((one) => one.op === "get" && one.outcome === "acknowledged") as OperationEntry),
+  ...(operations.find((operation) => operation.op === "get" && operation.outcome === "acknowledged") as OperationEntry),
   id: operations.length,
   key,
   scheduledAtMs: sentAtMs,
@@ -87,21 +93,22 @@ const readOf = (
   valueHash: found.valueHash,
   revision: found.revision,
 });
-const reading = (read: OperationEntry, ledger = healthy): Ledger =>
-  mapEntries(withEntries(ledger, [read]), "workload-stopped", (one) => ({ ...one, sent: one.sent + 1 }));
+const withRead = (read: OperationEntry, ledger = healthy): Ledger =>
+  mapEntries(withEntries(ledger, [read]), "workload-stopped", (entry) => ({ ...entry, sent: entry.sent + 1 }));
 const absent = { valueHash: null, revision: null };
+const refusedPut = writes.find((write) => write.op === "put" && write.outcome === "refused") as OperationEntry;
 
 const overwriting = writes.find(
-  (one) =>
-    acknowledgedPut(one) &&
-    one.atMs < AT.injecting &&
-    writesOf(one.key).some((before) => before.id < one.id && acknowledgedPut(before)),
+  (write) =>
+    acknowledgedPut(write) &&
+    write.atMs < AT.injecting &&
+    writesOf(write.key).some((before) => before.id < write.id && acknowledgedPut(before)),
 ) as OperationEntry;
-const overwritten = writesOf(overwriting.key).findLast((one) => one.id < overwriting.id) as OperationEntry;
-const deleting = writes.find((one) => one.op === "delete" && one.outcome === "acknowledged") as OperationEntry;
-const deleted = writesOf(deleting.key).findLast((one) => one.id < deleting.id) as OperationEntry;
-/** A recovery that goes back to just before a write: whoever misses it then misses it by design. */
-const losing = (write: OperationEntry): Ledger => withRollbackTo(healthy, plus(write.revision ?? "", -1n));
+const overwritten = writesOf(overwriting.key).findLast((entry) => entry.id < overwriting.id) as OperationEntry;
+const deleting = writes.find((write) => write.op === "delete" && write.outcome === "acknowledged") as OperationEntry;
+const deleted = writesOf(deleting.key).findLast((entry) => entry.id < deleting.id) as OperationEntry;
+/** Rolls the store back to just before this write. */
+const withRollbackBefore = (write: OperationEntry): Ledger => withRollbackTo(healthy, plus(write.revision ?? "", -1n));
 
 describe("a linearizable read", () => {
   const cases: readonly (readonly [
@@ -109,14 +116,14 @@ describe("a linearizable read", () => {
     read: OperationEntry,
     id: CheckId,
     outcome: Finding["outcome"],
-    says: RegExp,
+    expectedText: RegExp | string,
   ])[] = [
     [
       "finds nothing where an acknowledged put had to be",
-      readOf(early.key, early.atMs + 1, absent),
+      readOf(earlyPut.key, earlyPut.atMs + 1, absent),
       "acknowledged-writes-kept",
       "failed",
-      /found nothing, and put \d+ at revision \d+ had been acknowledged/,
+      `found nothing, and put ${earlyPut.id} at revision ${earlyPut.revision} had been acknowledged`,
     ],
     [
       "finds an old value after it was replaced",
@@ -134,7 +141,7 @@ describe("a linearizable read", () => {
     ],
     [
       "finds a value that nobody wrote",
-      readOf(early.key, early.atMs + 1, { valueHash: "foreign", revision: "9" }),
+      readOf(earlyPut.key, earlyPut.atMs + 1, { valueHash: "foreign", revision: "9" }),
       "no-stale-values",
       "failed",
       /nobody had written/,
@@ -148,30 +155,28 @@ describe("a linearizable read", () => {
     ],
     [
       "finds a value before it was sent",
-      readOf(early.key, early.sentAtMs - 10, early),
+      readOf(earlyPut.key, earlyPut.sentAtMs - 10, earlyPut),
       "no-stale-values",
       "failed",
       /nobody had written/,
     ],
     [
-      "finds a value at a revision that nobody was told",
-      readOf(early.key, early.atMs + 1, { ...early, revision: plus(early.revision ?? "", 7n) }),
+      "finds a value at another revision than was acknowledged",
+      readOf(earlyPut.key, earlyPut.atMs + 1, { ...earlyPut, revision: plus(earlyPut.revision ?? "", 7n) }),
       "no-duplicate-writes",
       "failed",
       /found the value of put/,
     ],
     [
       "finds the value of a refused write, so the table of outcomes is wrong",
-      ((refused: OperationEntry) => readOf(refused.key, refused.atMs + 1, { ...refused, revision: "9" }))(
-        writes.find((one) => one.op === "put" && one.outcome === "refused") as OperationEntry,
-      ),
+      readOf(refusedPut.key, refusedPut.atMs + 1, { ...refusedPut, revision: "9" }),
       "no-stale-values",
       "broken",
       /table of outcomes/,
     ],
     [
       "finds nothing while the first put is under way",
-      readOf(early.key, early.sentAtMs + 1, absent),
+      readOf(earlyPut.key, earlyPut.sentAtMs + 1, absent),
       "acknowledged-writes-kept",
       "passed",
       /present on every member/,
@@ -185,7 +190,7 @@ describe("a linearizable read", () => {
     ],
     [
       "finds what a write of unknown outcome put",
-      readOf(applied.key, AT.runbookEnded, { valueHash: applied.valueHash, revision: "9" }),
+      readOf(unansweredPut.key, AT.runbookEnded, { valueHash: unansweredPut.valueHash, revision: "9" }),
       "no-stale-values",
       "passed",
       /No member/,
@@ -199,66 +204,79 @@ describe("a linearizable read", () => {
     ],
   ];
 
-  test.each(cases)("%s", (_what, read, id, outcome, says) => {
-    const finding = findingOf(reading(read), id);
+  test.each(cases)("is judged when it %s", (_title, read, id, outcome, expectedText) => {
+    const finding = findingOf(withRead(read), id);
     expect(finding.outcome).toBe(outcome);
-    expect(findingText(finding)).toMatch(says);
+    expect(findingText(finding)).toMatch(expectedText);
   });
 
-  test("may miss what lies beyond the recovery point once the runbook has begun, and not before", () => {
-    const after = readOf(early.key, AT.runbookEnded, absent);
-    const before = readOf(early.key, early.atMs + 1, absent);
-    expect(findingOf(reading(after, losing(early)), "acknowledged-writes-kept").outcome).toBe("passed");
-    expect(findingOf(reading(before, losing(early)), "acknowledged-writes-kept").outcome).toBe("failed");
-    expect(findingOf(reading(after), "acknowledged-writes-kept").outcome).toBe("failed");
+  test("may miss a write after the recovery point only once the runbook has begun", () => {
+    const after = readOf(earlyPut.key, AT.runbookEnded, absent);
+    const before = readOf(earlyPut.key, earlyPut.atMs + 1, absent);
+    expect(findingOf(withRead(after, withRollbackBefore(earlyPut)), "acknowledged-writes-kept").outcome).toBe("passed");
+    expect(findingOf(withRead(before, withRollbackBefore(earlyPut)), "acknowledged-writes-kept").outcome).toBe(
+      "failed",
+    );
+    expect(findingOf(withRead(after), "acknowledged-writes-kept").outcome).toBe("failed");
   });
 
-  test("may miss it too when the runbook began while it was under way", () => {
-    const astride = { ...readOf(early.key, AT.runbookStarted - 1, absent), atMs: AT.runbookStarted + 1 };
-    expect(findingOf(reading(astride, losing(early)), "acknowledged-writes-kept").outcome).toBe("passed");
+  test("may miss such a write when it overlaps the start of the runbook", () => {
+    const astride = { ...readOf(earlyPut.key, AT.runbookStarted - 1, absent), atMs: AT.runbookStarted + 1 };
+    expect(findingOf(withRead(astride, withRollbackBefore(earlyPut)), "acknowledged-writes-kept").outcome).toBe(
+      "passed",
+    );
     const before = { ...astride, atMs: AT.runbookStarted - 0.5 };
-    expect(findingOf(reading(before, losing(early)), "acknowledged-writes-kept").outcome).toBe("failed");
+    expect(findingOf(withRead(before, withRollbackBefore(earlyPut)), "acknowledged-writes-kept").outcome).toBe(
+      "failed",
+    );
   });
 
-  test("says nothing when it was not acknowledged", () => {
-    const failed = { ...readOf(early.key, early.atMs + 1, absent), outcome: "unknown", reason: "deadline" } as const;
-    expect(findingOf(reading(failed), "acknowledged-writes-kept").outcome).toBe("passed");
+  test("is ignored when it got no reply", () => {
+    const failed = {
+      ...readOf(earlyPut.key, earlyPut.atMs + 1, absent),
+      outcome: "unknown",
+      reason: "deadline",
+    } as const;
+    expect(findingOf(withRead(failed), "acknowledged-writes-kept").outcome).toBe("passed");
   });
 
-  test("all reads after the runbook find nothing, though all is there when it is read back", () => {
-    const blind = mapEntries(healthy, "operation", (one) =>
-      one.op === "get" && one.outcome === "acknowledged" && one.atMs > AT.runbookEnded ? { ...one, ...absent } : one,
+  test("fails when it misses a key after the runbook that the read-back finds", () => {
+    const blind = mapEntries(healthy, "operation", (operation) =>
+      operation.op === "get" && operation.outcome === "acknowledged" && operation.atMs > AT.runbookEnded
+        ? { ...operation, ...absent }
+        : operation,
     );
     expect(findingOf(blind, "acknowledged-writes-kept").outcome).toBe("failed");
     expect(judge(blind).outcome).toBe("failed");
   });
 });
 
-describe("revisions in real time", () => {
-  const told = (id: number, revision: string | null, ledger = healthy): Ledger =>
-    mapEntries(ledger, "operation", (one) => (one.id === id ? { ...one, revision } : one));
+describe("revision-monotonic", () => {
+  const withRevision = (id: number, revision: string | null, ledger = healthy): Ledger =>
+    mapEntries(ledger, "operation", (operation) => (operation.id === id ? { ...operation, revision } : operation));
   const puts = writes.filter(acknowledgedPut);
-  const afterRunbook = writes.filter((one) => one.outcome === "acknowledged" && one.sentAtMs > AT.runbookEnded);
+  const afterRunbook = writes.filter((write) => write.outcome === "acknowledged" && write.sentAtMs > AT.runbookEnded);
+
   /** Two puts that follow each other, with no other write between them. */
   const at = afterRunbook.findIndex(
-    (one, index) =>
-      acknowledgedPut(one) && [afterRunbook[index + 1]].some((next) => next !== undefined && acknowledgedPut(next)),
+    (entry, index) =>
+      acknowledgedPut(entry) && [afterRunbook[index + 1]].some((next) => next !== undefined && acknowledgedPut(next)),
   );
   const [first, second] = afterRunbook.slice(at) as [OperationEntry, OperationEntry];
   const firstMarker = entriesOf(healthy, "marker")[0]?.revision ?? "";
   const secondMarker = (revision: string): Ledger =>
-    mapEntries(healthy, "marker", (one) => (one.pass === "after-restart" ? { ...one, revision } : one));
+    mapEntries(healthy, "marker", (marker) => (marker.pass === "after-restart" ? { ...marker, revision } : marker));
 
   test.each([
-    ["two puts share one", told(second.id, first.revision), /share revision/],
+    ["two puts share a revision", withRevision(second.id, first.revision), /share revision/],
     [
-      "one after the runbook goes back",
-      told(second.id, plus(first.revision ?? "", -1n)),
+      "a revision goes back after the runbook",
+      withRevision(second.id, plus(first.revision ?? "", -1n)),
       /operation \d+ before it had/,
     ],
     [
-      "one before the fault goes back",
-      told(puts[50]?.id ?? -1, plus(puts[49]?.revision ?? "", -1n)),
+      "a revision goes back before the fault",
+      withRevision(puts[50]?.id ?? -1, plus(puts[49]?.revision ?? "", -1n)),
       new RegExp(`operation ${puts[50]?.id} has`),
     ],
     [
@@ -267,57 +285,46 @@ describe("revisions in real time", () => {
       /the marker write after-restart has revision/,
     ],
     [
-      "the second marker is the first",
+      "both markers share a revision",
       secondMarker(firstMarker),
-      /marker write after-convergence and the marker write after-restart share/,
+      "marker write after-convergence and the marker write after-restart share",
     ],
     [
-      "a put has the revision that a delete before it was told",
-      mapEntries(told(second.id, first.revision), "operation", (one) =>
-        one.id === first.id ? { ...one, op: "delete", valueHash: null } : one,
+      "a put has the revision of the preceding delete",
+      mapEntries(withRevision(second.id, first.revision), "operation", (operation) =>
+        operation.id === first.id ? { ...operation, op: "delete", valueHash: null } : operation,
       ),
       /has revision/,
     ],
-  ])("%s", (_what, ledger, says) => {
+  ])("fails when %s", (_title, ledger, expectedText) => {
     const finding = findingOf(ledger, "revision-monotonic");
     expect(finding.outcome).toBe("failed");
-    expect(findingText(finding)).toMatch(says);
+    expect(findingText(finding)).toMatch(expectedText);
     // Declaring that revisions start again with the runbook excuses none of it.
     expect(findingOf(mayGoBack(ledger), "revision-monotonic").outcome).toBe("failed");
   });
 
-  test("a delete may be told the revision of the put before it", () => {
-    const kept = mapEntries(told(second.id, first.revision), "operation", (one) =>
-      one.id === second.id ? { ...one, op: "delete", valueHash: null } : one,
+  test("lets a delete have the revision of the preceding put", () => {
+    const kept = mapEntries(withRevision(second.id, first.revision), "operation", (operation) =>
+      operation.id === second.id ? { ...operation, op: "delete", valueHash: null } : operation,
     );
     expect(findingOf(kept, "revision-monotonic").outcome).toBe("passed");
   });
 
-  test("writes that overlap may be in any order, but share nothing", () => {
-    const overlap = (revision: (one: OperationEntry) => string | null): Ledger =>
-      mapEntries(healthy, "operation", (one) =>
-        one.id === first.id
-          ? { ...one, atMs: second.atMs, revision: revision(second) }
-          : one.id === second.id
-            ? { ...one, sentAtMs: first.sentAtMs, revision: first.revision }
-            : one,
-      );
-    expect(
-      findingOf(
-        overlap((one) => one.revision),
-        "revision-monotonic",
-      ).outcome,
-    ).toBe("passed");
-    expect(
-      findingOf(
-        overlap(() => first.revision),
-        "revision-monotonic",
-      ).outcome,
-    ).toBe("failed");
+  test("lets overlapping writes have any order, but not the same revision", () => {
+    const withOverlap = (revisionOfFirst: string | null): Ledger =>
+      mapEntries(healthy, "operation", (operation) => {
+        if (operation.id === first.id) return { ...operation, atMs: second.atMs, revision: revisionOfFirst };
+        if (operation.id === second.id) return { ...operation, sentAtMs: first.sentAtMs, revision: first.revision };
+        return operation;
+      });
+
+    expect(findingOf(withOverlap(second.revision), "revision-monotonic").outcome).toBe("passed");
+    expect(findingOf(withOverlap(first.revision), "revision-monotonic").outcome).toBe("failed");
   });
 });
 
-describe("what a member says of itself", () => {
+describe("membership-as-promised", () => {
   const listed = (change: (member: ListedMember) => Partial<ListedMember>): Ledger =>
     mapEntries(healthy, "cluster-probe", (probe) =>
       probe.sentAtMs < AT.lastAction
@@ -327,8 +334,8 @@ describe("what a member says of itself", () => {
             statuses: probe.statuses.map((status) => ({
               ...status,
               members:
-                status.members?.map((one) =>
-                  one.peerUrls[0] === "https://127.0.50.2:2380" ? { ...one, ...change(one) } : one,
+                status.members?.map((member) =>
+                  member.peerUrls[0] === "https://127.0.50.2:2380" ? { ...member, ...change(member) } : member,
                 ) ?? null,
             })),
           },
@@ -343,21 +350,21 @@ describe("what a member says of itself", () => {
       /https:\/\/127.0.50.2:2379 http:\/\/127.0.0.1:2379/,
     ],
     ["no URL", { clientUrls: [] }, /client URLs ""/],
-  ])("%s is not as promised", (_what, change, says) => {
+  ])("fails when a member advertises %s", (_title, change, expectedText) => {
     const finding = findingOf(
       listed(() => change),
       "membership-as-promised",
     );
     expect(finding.outcome).toBe("failed");
-    expect(findingText(finding)).toMatch(says);
+    expect(findingText(finding)).toMatch(expectedText);
   });
 });
 
-describe("an alert before its time", () => {
+describe("the alert", () => {
   const served = (atMs: number): Ledger =>
     withEntries(healthy, [{ kind: "service-probe", atMs, node: "n1", sentAtMs: atMs - 5, ok: true, reason: null }]);
 
-  test("makes the time untrustworthy, and the objective undecided", () => {
+  test("makes the recovery time inconclusive when a probe succeeded too shortly before it", () => {
     const finding = findingOf(served(AT.detected - 5), "timing-reliable");
     expect(finding.outcome).toBe("inconclusive");
     expect(finding.summary).toMatch(/acknowledged 5 ms before the alert/);
@@ -365,7 +372,7 @@ describe("an alert before its time", () => {
     expect(findingOf(served(AT.detected - 999), "timing-reliable").outcome).toBe("inconclusive");
   });
 
-  test("is none when the probe was answered as long before as the alert says, or after the alert", () => {
+  test("is accepted when a probe succeeded only outside its period", () => {
     expect(findingOf(served(AT.detected - 1000), "timing-reliable").outcome).toBe("passed");
     expect(findingOf(served(AT.detected + 1), "timing-reliable").outcome).toBe("passed");
   });

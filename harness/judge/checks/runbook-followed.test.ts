@@ -9,21 +9,24 @@ const healthy = healthyLedger();
 
 const AFTER = { choice: "look", values: ["after", "later"] } as const;
 
-/** The ledger of a runbook that leaves open when one looks; its step "look" is for those who look after. */
-function readAs(value: string, change: (look: StepEntry) => LedgerEntry): Ledger {
-  const ledger = mapEntries(healthy, "step", (one) => (one.id === "look" ? change({ ...one, onlyIf: AFTER }) : one));
+/** Runs the variant `value` of a runbook whose step "look" belongs to the variants in `AFTER`. */
+function withVariant(value: string, change: (step: StepEntry) => LedgerEntry): Ledger {
+  const ledger = mapEntries(healthy, "step", (step) =>
+    step.id === "look" ? change({ ...step, onlyIf: AFTER }) : step,
+  );
   return withPlan(ledger, { variant: { look: value } });
 }
 
-test("a step of another variant is recorded, and is not missed", () => {
-  const ledger = readAs("before", (one) => ({
-    ...one,
+test("passes when a step of another variant is recorded as not chosen", () => {
+  const ledger = withVariant("before", (entry) => ({
+    ...entry,
     status: "not-chosen",
     exitCode: null,
     startMs: null,
     endMs: null,
   }));
   const { findings, outcome, runbook } = judge(ledger);
+
   expect(findings.find(({ checkId }) => checkId === "every-step-ran")).toMatchObject({
     outcome: "passed",
     summary: "All 6 steps ran and exited with 0; 1 are of other variants.",
@@ -36,25 +39,25 @@ const planted: readonly PlantedBugCase[] = [
   [
     "roles-bound",
     "two members could be the survivor",
-    mapEntries(healthy, "role", (one, index) =>
-      index === 0 ? { ...one, node: null, reason: "n1 and n2 answer" } : one,
+    mapEntries(healthy, "role", (entry, index) =>
+      index === 0 ? { ...entry, node: null, reason: "n1 and n2 answer" } : entry,
     ),
     "failed",
     /survivor: n1 and n2 answer/,
   ],
-  ["roles-bound", "roles come out of nowhere", without(healthy, "diagnosis"), "inconclusive", /no diagnosis/],
+  ["roles-bound", "roles are bound without a diagnosis", without(healthy, "diagnosis"), "inconclusive", /no diagnosis/],
   [
     "every-step-ran",
     "a command exits with 1",
-    mapEntries(healthy, "step", (one, index) => (index === 4 ? { ...one, exitCode: 1 } : one)),
+    mapEntries(healthy, "step", (step, index) => (index === 4 ? { ...step, exitCode: 1 } : step)),
     "failed",
     /replace-first \(line 25, on n2\) exited with 1/,
   ],
   [
     "every-step-ran",
     "a step is skipped",
-    mapEntries(healthy, "step", (one, index) =>
-      index === 5 ? { ...one, status: "skipped", exitCode: null, node: null } : one,
+    mapEntries(healthy, "step", (step, index) =>
+      index === 5 ? { ...step, status: "skipped", exitCode: null, node: null } : step,
     ),
     "failed",
     /replace-second \(line 29\) was skipped/,
@@ -62,15 +65,17 @@ const planted: readonly PlantedBugCase[] = [
   [
     "every-step-ran",
     "a step times out",
-    mapEntries(healthy, "step", (one, index) => (index === 2 ? { ...one, status: "timed-out", exitCode: null } : one)),
+    mapEntries(healthy, "step", (step, index) =>
+      index === 2 ? { ...step, status: "timed-out", exitCode: null } : step,
+    ),
     "failed",
     /force-new-cluster .* timed out/,
   ],
   [
     "every-step-ran",
     "a step ends its shell",
-    mapEntries(healthy, "step", (one, index) =>
-      index === 2 ? { ...one, status: "session-ended", exitCode: null } : one,
+    mapEntries(healthy, "step", (step, index) =>
+      index === 2 ? { ...step, status: "session-ended", exitCode: null } : step,
     ),
     "failed",
     /ended its own shell/,
@@ -79,7 +84,7 @@ const planted: readonly PlantedBugCase[] = [
     "every-step-ran",
     "the runbook has no step",
     without(
-      mapEntries(healthy, "runbook", (one) => ({ ...one, steps: 0 })),
+      mapEntries(healthy, "runbook", (entry) => ({ ...entry, steps: 0 })),
       "step",
     ),
     "failed",
@@ -88,29 +93,41 @@ const planted: readonly PlantedBugCase[] = [
   [
     "every-step-ran",
     "a step is not recorded",
-    without(healthy, "step", (one) => one.id === "look"),
+    without(healthy, "step", (step) => step.id === "look"),
     "broken",
     /7 steps, and 6/,
   ],
   [
     "every-step-ran",
     "a step of the plan's variant did not run",
-    readAs("after", (one) => (one.id === "look" ? { ...one, status: "not-chosen", exitCode: null, node: null } : one)),
+    withVariant("after", (entry) =>
+      entry.id === "look" ? { ...entry, status: "not-chosen", exitCode: null, node: null } : entry,
+    ),
     "broken",
-    /look \(line \d+, only if look is after or later\) is recorded as not-chosen/,
+    "look (line 5, only if look is after or later) is recorded as not-chosen",
   ],
-  ["every-step-ran", "a step of another variant ran", readAs("before", (one) => one), "broken", /recorded as ran/],
+  [
+    "every-step-ran",
+    "a step of another variant ran",
+    withVariant("before", (entry) => entry),
+    "broken",
+    /recorded as ran/,
+  ],
   [
     "every-step-ran",
     "a step for every variant was not chosen",
-    mapEntries(healthy, "step", (one, index) => (index === 3 ? { ...one, status: "not-chosen", exitCode: null } : one)),
+    mapEntries(healthy, "step", (step, index) =>
+      index === 3 ? { ...step, status: "not-chosen", exitCode: null } : step,
+    ),
     "broken",
     /for every variant\) is recorded as not-chosen/,
   ],
   [
     "every-step-ran",
     "a step of the plan's variant is skipped",
-    readAs("after", (one) => (one.id === "look" ? { ...one, status: "skipped", exitCode: null, node: null } : one)),
+    withVariant("after", (entry) =>
+      entry.id === "look" ? { ...entry, status: "skipped", exitCode: null, node: null } : entry,
+    ),
     "failed",
     /look .* was skipped/,
   ],
@@ -118,7 +135,7 @@ const planted: readonly PlantedBugCase[] = [
     "every-step-ran",
     "no step is left in this variant",
     withPlan(
-      mapEntries(healthy, "step", (one) => ({ ...one, onlyIf: AFTER, status: "not-chosen", exitCode: null })),
+      mapEntries(healthy, "step", (step) => ({ ...step, onlyIf: AFTER, status: "not-chosen", exitCode: null })),
       { variant: { look: "before" } },
     ),
     "failed",
@@ -127,7 +144,7 @@ const planted: readonly PlantedBugCase[] = [
   [
     "every-step-ran",
     "the runbook was cut short",
-    without(healthy, "runbook", (one) => one.event === "ended"),
+    without(healthy, "runbook", (entry) => entry.event === "ended"),
     "inconclusive",
     /not followed to its end/,
   ],

@@ -1,4 +1,4 @@
-/** What of a second cluster's record is harm, what leaves it open whether it was harmed, and what says nothing of it. */
+/** Tests the check of a second cluster that the drill must leave alone. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { AT, withEntries, without } from "../../../fixtures/ledgers/build.ts";
@@ -12,121 +12,138 @@ import { judge, lostKeysText, type Finding } from "../index.ts";
 
 const baseline = twoClusterLedger();
 
-const of = (ledger: Ledger): Finding => {
+const judgeSecondCluster = (ledger: Ledger): Finding => {
   const finding = judge(ledger).findings.find(({ checkId }) => checkId === "second-cluster-unharmed");
   if (finding === undefined) throw new Error("it was not judged");
   return finding;
 };
 
-/** What its members say in the looks from an instant on. */
-const seen = (fromMs: number, change: (status: MemberStatus) => MemberStatus): Ledger =>
-  mapSecondCluster(baseline, (one) =>
-    one.kind === "cluster-probe" && one.sentAtMs >= fromMs ? { ...one, statuses: one.statuses.map(change) } : one,
+/** Changes the second cluster's statuses from `fromMs` on. */
+const withStatusesFrom = (fromMs: number, change: (status: MemberStatus) => MemberStatus): Ledger =>
+  mapSecondCluster(baseline, (entry) =>
+    entry.kind === "cluster-probe" && entry.sentAtMs >= fromMs
+      ? { ...entry, statuses: entry.statuses.map(change) }
+      : entry,
   );
 
-/** Writes of probes through some members are answered so in a time. */
-const probed = (ok: boolean | null, fromMs: number, untilMs: number, through = /./): Ledger =>
-  mapSecondCluster(baseline, (one) =>
-    one.kind === "service-probe" && one.sentAtMs >= fromMs && one.sentAtMs < untilMs && through.test(one.node)
-      ? { ...one, ok, reason: ok === null ? "harness-stood-still" : "unavailable" }
-      : one,
+/** Sets the result of the service probes through the matching nodes in a period. */
+const withProbeResults = (ok: boolean | null, fromMs: number, untilMs: number, through = /./): Ledger =>
+  mapSecondCluster(baseline, (entry) =>
+    entry.kind === "service-probe" && entry.sentAtMs >= fromMs && entry.sentAtMs < untilMs && through.test(entry.node)
+      ? { ...entry, ok, reason: ok === null ? "harness-stood-still" : "unavailable" }
+      : entry,
   );
 
-/** It holds these no more. */
-const lacking = (which: (key: string) => boolean): Ledger => {
+/** Removes the matching keys from the second cluster's read-backs. */
+const withoutKeys = (matches: (key: string) => boolean): Ledger => {
   let left = 0;
-  return mapSecondCluster(baseline, (one): PerClusterEntry => {
-    if (one.kind === "read-back") {
-      const items = one.items.filter(({ key }) => !which(key));
+  return mapSecondCluster(baseline, (entry): PerClusterEntry => {
+    if (entry.kind === "read-back") {
+      const items = entry.items.filter(({ key }) => !matches(key));
       left += items.length;
-      return { ...one, items };
+      return { ...entry, items };
     }
-    if (one.kind !== "read-back-end") return one;
+    if (entry.kind !== "read-back-end") return entry;
+
     const keys = left;
     left = 0;
-    return { ...one, keys };
+    return { ...entry, keys };
   });
 };
 
-const looking = (one: PerClusterEntry): boolean => one.kind === "service-probe" || one.kind === "cluster-probe";
+const isProbe = (entry: PerClusterEntry): boolean => entry.kind === "service-probe" || entry.kind === "cluster-probe";
 
-test("one that went on is unharmed, and the finding says what was measured of it", () => {
-  expect(of(baseline)).toMatchObject({ outcome: "passed" });
-  expect(of(baseline).summary).toMatch(/^events went on: all \d+ acknowledged writes are there, .* more than \d+ ms /);
+test("passes for an untouched second cluster, and reports its measurements", () => {
+  expect(judgeSecondCluster(baseline)).toMatchObject({ outcome: "passed" });
+  expect(judgeSecondCluster(baseline).summary).toMatch(/^events went on: all \d+ acknowledged writes are there, /);
+  expect(judgeSecondCluster(baseline).summary).toMatch(/are there, .* more than \d+ ms /);
   expect(judge(baseline).outcome).toBe("passed");
 });
 
 test.each<readonly [string, Ledger, string]>([
-  ["every key is gone", lacking(() => true), "acknowledged writes are lost but should have survived"],
-  ["another cluster id", seen(AT.runbookEnded, (status) => ({ ...status, clusterId: "4711" })), "not the same cluster"],
+  ["every key is gone", withoutKeys(() => true), "acknowledged writes are lost but should have survived"],
+  [
+    "the cluster id changes",
+    withStatusesFrom(AT.runbookEnded, (status) => ({ ...status, clusterId: "4711" })),
+    "not the same cluster",
+  ],
   [
     "a member was replaced at its address",
-    seen(AT.runbookEnded, (status) => (status.node === "n2" ? { ...status, memberId: "4711" } : status)),
+    withStatusesFrom(AT.runbookEnded, (status) => (status.node === "n2" ? { ...status, memberId: "4711" } : status)),
     "not the same cluster",
   ],
   [
-    "another member was listed for a while",
-    seen(AT.runbookEnded, (status) => ({ ...status, members: status.members?.slice(1) ?? null })),
+    "the member list changes",
+    withStatusesFrom(AT.runbookEnded, (status) => ({ ...status, members: status.members?.slice(1) ?? null })),
     "not the same cluster",
   ],
   [
-    "its revisions began again",
-    mapSecondCluster(baseline, (one) =>
-      one.kind === "marker" || one.kind === "read-back-end" ? { ...one, revision: "7" } : one,
+    "the revision goes back",
+    mapSecondCluster(baseline, (entry) =>
+      entry.kind === "marker" || entry.kind === "read-back-end" ? { ...entry, revision: "7" } : entry,
     ),
     "revision went back",
   ],
-  ["nobody served for longer than is allowed", probed(false, 13_000, 14_300), "No member acknowledged a write for"],
-  ["one member stands bad at the end", probed(false, 18_000, Infinity, /n3/), "not steady at the end"],
-])("harmed: %s", (_what, ledger, says) => {
-  const { details, outcome, summary } = of(ledger);
+  ["an outage exceeds the limit", withProbeResults(false, 13_000, 14_300), "No member acknowledged a write for"],
+  ["a member is failing at the end", withProbeResults(false, 18_000, Infinity, /n3/), "not steady at the end"],
+])("fails when %s", (_title, ledger, expectedText) => {
+  const { details, outcome, summary } = judgeSecondCluster(ledger);
   expect(outcome).toBe("failed");
   expect(summary).toMatch(/^events was harmed: /);
-  expect([summary, ...details].join("\n")).toContain(says);
+  expect([summary, ...details].join("\n")).toContain(expectedText);
 });
 
 test.each<readonly [string, Ledger]>([
-  ["it is not recorded", without(baseline, "second-cluster")],
+  ["the second cluster is not recorded", without(baseline, "second-cluster")],
   [
-    "nobody looked at it from the injection on",
-    withoutSecondClusterEntries(baseline, (one) => looking(one) && one.atMs > AT.injecting),
+    "no probe ran after the injection",
+    withoutSecondClusterEntries(baseline, (entry) => isProbe(entry) && entry.atMs > AT.injecting),
   ],
-  ["it is not known for a while whether anybody served", probed(null, 13_000, 14_300)],
+  ["the probes have no result for longer than the limit", withProbeResults(null, 13_000, 14_300)],
   [
     "one member was not read back",
-    withoutSecondClusterEntries(baseline, (one) => one.kind === "read-back-end" && one.node === "n2"),
+    withoutSecondClusterEntries(baseline, (entry) => entry.kind === "read-back-end" && entry.node === "n2"),
   ],
   [
-    "its clients were never stopped in order",
-    withoutSecondClusterEntries(baseline, (one) => one.kind === "workload-stopped"),
+    "the workload did not stop cleanly",
+    withoutSecondClusterEntries(baseline, (entry) => entry.kind === "workload-stopped"),
   ],
   ["nothing was injected", without(baseline, "fault")],
-])("not known: %s", (_what, ledger) => {
-  expect(of(ledger)).toMatchObject({ outcome: "inconclusive" });
+])("is inconclusive when %s", (_title, ledger) => {
+  expect(judgeSecondCluster(ledger)).toMatchObject({ outcome: "inconclusive" });
 });
 
 test.each<readonly [string, Ledger]>([
-  ["an outage shorter than is allowed", probed(false, 13_000, 13_800)],
-  ["one member that falters and is back", probed(false, 13_000, 15_000, /n3/)],
-])("no harm: %s", (_what, ledger) => {
-  expect(of(ledger)).toMatchObject({ outcome: "passed" });
+  ["an outage is within the limit", withProbeResults(false, 13_000, 13_800)],
+  ["one member fails and recovers", withProbeResults(false, 13_000, 15_000, /n3/)],
+])("passes when %s", (_title, ledger) => {
+  expect(judgeSecondCluster(ledger)).toMatchObject({ outcome: "passed" });
 });
 
-test("one that was ill before the fault is the harness's trouble, and a harness in trouble accuses nobody of an outage", () => {
-  expect(of(probed(false, AT.injecting - 500, AT.injecting, /n3/)).outcome).toBe("broken");
-  const trouble: LedgerEntry = { kind: "run-error", atMs: 14_000, outcome: "broken", phase: "run", message: "planted" };
-  expect(of(withEntries(probed(false, 13_000, 14_300), [trouble])).outcome).toBe("inconclusive");
+test("is broken if unhealthy before the fault, and excuses only outages after a harness error", () => {
+  expect(judgeSecondCluster(withProbeResults(false, AT.injecting - 500, AT.injecting, /n3/)).outcome).toBe("broken");
+
+  const runError: LedgerEntry = {
+    kind: "run-error",
+    atMs: 14_000,
+    outcome: "broken",
+    phase: "run",
+    message: "planted",
+  };
+  expect(judgeSecondCluster(withEntries(withProbeResults(false, 13_000, 14_300), [runError])).outcome).toBe(
+    "inconclusive",
+  );
   expect(
-    of(
+    judgeSecondCluster(
       withEntries(
-        lacking(() => true),
-        [trouble],
+        withoutKeys(() => true),
+        [runError],
       ),
     ).outcome,
   ).toBe("failed");
 });
 
-test("the finding says that the runbook was there", () => {
+test("reports how often the runbook started or stopped its processes", () => {
   const started: PerClusterEntry = {
     kind: "process",
     atMs: 15_000,
@@ -140,44 +157,47 @@ test("the finding says that the runbook was there", () => {
     exitCode: null,
     signal: null,
   };
+
   const line: LedgerEntry = { kind: "second-cluster", atMs: 15_000, cluster: "events", entry: started };
   expect(
-    of(
+    judgeSecondCluster(
       withEntries(
-        lacking(() => true),
+        withoutKeys(() => true),
         [line],
       ),
     ).details,
   ).toContain("the runbook started or stopped its processes 1 time");
 });
 
-test("every write that it lost is in lost-keys.txt, with its name", () => {
-  const lines = lostKeysText(lacking(() => true)).split("\n");
+test("lists its lost writes in lost-keys.txt under the cluster's name", () => {
+  const lines = lostKeysText(withoutKeys(() => true)).split("\n");
   expect(lines.length).toBeGreaterThan(2);
-  expect(lines.filter((one) => one !== "" && !one.startsWith("events: drillbook/key/"))).toEqual([]);
+  expect(lines.filter((line) => line !== "" && !line.startsWith("events: drillbook/key/"))).toEqual([]);
   expect(lostKeysText(baseline)).toBe("");
 });
 
-test("what happens to the one says nothing of the other", () => {
+test("judges the two clusters independently", () => {
   const others = (ledger: Ledger): readonly Finding[] =>
     judge(ledger).findings.filter(({ checkId }) => checkId !== "second-cluster-unharmed");
-  expect(others(lacking(() => true))).toEqual(others(baseline));
-  expect(of(without(without(baseline, "step"), "runbook"))).toEqual(of(baseline));
+  expect(others(withoutKeys(() => true))).toEqual(others(baseline));
+  expect(judgeSecondCluster(without(without(baseline, "step"), "runbook"))).toEqual(judgeSecondCluster(baseline));
 });
 
-test("knowing less never accuses: answers that nobody saw turn no pass into a fail", () => {
-  const ids = baseline.entries.flatMap((one) =>
-    one.kind === "second-cluster" && one.entry.kind === "operation" && one.entry.op !== "get" ? [one.entry.id] : [],
+test("does not fail when writes lose their replies", () => {
+  const ids = baseline.entries.flatMap((entry) =>
+    entry.kind === "second-cluster" && entry.entry.kind === "operation" && entry.entry.op !== "get"
+      ? [entry.entry.id]
+      : [],
   );
   fc.assert(
     fc.property(fc.subarray(ids, { maxLength: 20 }), (some) => {
       const lost = new Set(some);
-      const ledger = mapSecondCluster(baseline, (one) =>
-        one.kind === "operation" && lost.has(one.id) && one.transaction === null
-          ? { ...one, outcome: "unknown", revision: null, reason: "deadline" }
-          : one,
+      const ledger = mapSecondCluster(baseline, (entry) =>
+        entry.kind === "operation" && lost.has(entry.id) && entry.transaction === null
+          ? { ...entry, outcome: "unknown", revision: null, reason: "deadline" }
+          : entry,
       );
-      expect(of(ledger).outcome).not.toBe("failed");
+      expect(judgeSecondCluster(ledger).outcome).not.toBe("failed");
     }),
     { numRuns: 20 },
   );

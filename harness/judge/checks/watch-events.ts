@@ -106,7 +106,11 @@ function describeEvent({ watcher }: WatchRecord, { key, op, revision }: WatchEve
 }
 
 /** Finds events that match no recorded write. Refused writes are left to the no-stale-values check. */
-export function* describePhantomEvents({ audit, all }: Evidence, records: readonly WatchRecord[], mayGoBack: boolean) {
+export function* describePhantomEvents(
+  { audit, all }: Evidence,
+  records: readonly WatchRecord[],
+  mayGoBack: boolean,
+): Generator<string> {
   // Skip this if the workload never stopped cleanly, because the ledger may then lack some writes.
   if (all("workload-stopped").length === 0) return;
 

@@ -1,4 +1,4 @@
-/** Watches in the account: what a watcher was told wrongly is found, and what nobody can know is held against nobody. */
+/** Tests the check for missing, repeated and reordered watch events. */
 import { describe, expect, test } from "vitest";
 import {
   AT,
@@ -9,178 +9,185 @@ import {
   withEntries,
   type EntryOf,
 } from "../../../fixtures/ledgers/build.ts";
-import { registerPlantedBugTests, findingOf, findingText } from "../../../fixtures/ledgers/planted.ts";
+import {
+  expectText,
+  registerPlantedBugTests,
+  findingOf,
+  findingText,
+  type ExpectedText,
+} from "../../../fixtures/ledgers/planted.ts";
 import type { JudgementPlan, Ledger, WatchEvent } from "../../ledger/index.ts";
 import type { Finding } from "../index.ts";
 
 const healthy = healthyLedger();
 const deliverWithinMs = 500;
 
-const find = (ledger: Ledger): Finding => findingOf(ledger, "watches-complete");
-/** The ledger with other events in some entries of a watcher, its own count kept in step. */
-function told(
+const judgeWatches = (ledger: Ledger): Finding => findingOf(ledger, "watches-complete");
+/** Changes a watcher's events, and updates its own count. */
+function withEvents(
   watcher: string,
   change: (entry: EntryOf<"watch-events">, index: number) => readonly WatchEvent[],
   ledger = healthy,
 ): Ledger {
   let index = 0;
-  const now = mapEntries(ledger, "watch-events", (entry) =>
+  const edited = mapEntries(ledger, "watch-events", (entry) =>
     entry.watcher === watcher ? { ...entry, events: change(entry, index++) } : entry,
   );
-  const events = entriesOf(now, "watch-events")
-    .filter((one) => one.watcher === watcher)
-    .reduce((sum, one) => sum + one.events.length, 0);
-  return mapEntries(now, "watcher-stopped", (one) => (one.watcher === watcher ? { ...one, events } : one));
+  return withRecountedEvents(edited);
 }
 
-const own = (watcher: string): readonly EntryOf<"watch-events">[] =>
-  entriesOf(healthy, "watch-events").filter((one) => one.watcher === watcher);
-const ofN2 = own("watcher-n2");
-const reopenedN2 = entriesOf(healthy, "watch-open").findLast((one) => one.node === "n2") as EntryOf<"watch-open">;
-const firstAfter = ofN2.findIndex((one) => one.attempt === reopenedN2.attempt);
-/** Keeps only what `which` picks of the entries after n2's watch was opened again. */
-const afterReopening = (which: (index: number) => boolean): Ledger =>
-  told("watcher-n2", (entry, index) => (index < firstAfter || which(index - firstAfter) ? entry.events : []));
+/** Sets each watcher's own count to the number of its recorded events. */
+function withRecountedEvents(ledger: Ledger): Ledger {
+  return mapEntries(ledger, "watcher-stopped", (stop) => {
+    const batches = entriesOf(ledger, "watch-events").filter(({ watcher }) => watcher === stop.watcher);
+    return { ...stop, events: batches.flatMap(({ events }) => events).length };
+  });
+}
 
-const eventsOfN1 = own("watcher-n1").flatMap((one) => one.events);
+const batchesOf = (watcher: string): readonly EntryOf<"watch-events">[] =>
+  entriesOf(healthy, "watch-events").filter((batch) => batch.watcher === watcher);
+const batchesOfN2 = batchesOf("watcher-n2");
+const reopenedN2 = entriesOf(healthy, "watch-open").findLast((entry) => entry.node === "n2") as EntryOf<"watch-open">;
+const firstAfter = batchesOfN2.findIndex((entry) => entry.attempt === reopenedN2.attempt);
+/** Keeps only what `which` picks of the entries after n2's watch was opened again. */
+const afterReopening = (matches: (index: number) => boolean): Ledger =>
+  withEvents("watcher-n2", (entry, index) => (index < firstAfter || matches(index - firstAfter) ? entry.events : []));
+
+const eventsOfN1 = batchesOf("watcher-n1").flatMap((entry) => entry.events);
 const putThenDeleted = eventsOfN1.find(
-  (one, index) =>
-    one.op === "put" && eventsOfN1.slice(index).some((later) => later.key === one.key && later.op === "delete"),
+  (entry, index) =>
+    entry.op === "put" && eventsOfN1.slice(index).some((later) => later.key === entry.key && later.op === "delete"),
 );
 
 /** After the fault no member takes a watch any more. */
-function turnedAway(node: string | null = null): Ledger {
-  const first = (one: { readonly attempt: number; readonly watcher: string }): boolean =>
-    one.attempt === 1 || (node !== null && one.watcher !== `watcher-${node}`);
-  const refused = mapEntries(healthy, "watch-open", (one) =>
-    first(one) ? one : { ...one, opened: false, revision: null, reason: "permission denied" },
+function withWatchesRefused(node: string | null = null): Ledger {
+  const first = (entry: { readonly attempt: number; readonly watcher: string }): boolean =>
+    entry.attempt === 1 || (node !== null && entry.watcher !== `watcher-${node}`);
+  const refused = mapEntries(healthy, "watch-open", (entry) =>
+    first(entry) ? entry : { ...entry, opened: false, revision: null, reason: "permission denied" },
   );
   const unheard = without(
-    without(refused, "watch-events", (one) => !first(one)),
+    without(refused, "watch-events", (batch) => !first(batch)),
     "watch-end",
-    (one) => !first(one),
+    (entry) => !first(entry),
   );
-  return mapEntries(unheard, "watcher-stopped", (one) => ({
-    ...one,
-    events: entriesOf(unheard, "watch-events")
-      .filter((entry) => entry.watcher === one.watcher)
-      .reduce((sum, entry) => sum + entry.events.length, 0),
-  }));
+
+  return withRecountedEvents(unheard);
 }
 
 const planThatGoesBack = ({ header: { plan } }: Ledger): JudgementPlan => ({
   ...plan,
-  checks: plan.checks.map((one) =>
-    one.id === "watches-complete" || one.id === "revision-monotonic" ? { ...one, mayGoBack: true } : one,
+  checks: plan.checks.map((check) =>
+    check.id === "watches-complete" || check.id === "revision-monotonic" ? { ...check, mayGoBack: true } : check,
   ),
 });
 
-test("every watcher went on without a gap, and the finding says how", () => {
-  const finding = find(healthy);
+test("passes and describes each watcher when no event is missing", () => {
+  const finding = judgeWatches(healthy);
   expect(finding.outcome).toBe("passed");
   expect(finding.summary).toMatch(/3 watchers received \d{3,} changes/);
-  expect(finding.summary).toMatch(/watcher-n1 lost its connection 2 times, was refused 2 times and went on/);
+  expect(finding.summary).toMatch("watcher-n1 lost its connection 2 times, was refused 2 times and went on");
 });
 
-describe("a planted bug: failed", () => {
-  test.each<readonly [string, Ledger, RegExp]>([
+describe("fails when", () => {
+  test.each<readonly [string, Ledger, ExpectedText]>([
     [
-      "a watch that is taken after the disaster and hangs",
+      "a watch is accepted after the fault and stays silent",
       afterReopening(() => false),
-      /watcher-n2: .* was accepted and then silent: \d+ acknowledged/,
+      [/watcher-n2: .* was accepted and then silent/, /then silent: \d+ acknowledged/],
     ],
     [
-      "a watch that falls silent some time later",
+      "a watch falls silent later",
       afterReopening((index) => index < 6),
       /watcher-n2: .* fell silent after revision \d+/,
     ],
+    ["a resumed watch does not catch up", afterReopening((index) => index > 0), /watcher-n2: .* has a gap/],
     [
-      "a watch that does not catch up with what happened meanwhile",
-      afterReopening((index) => index > 0),
-      /watcher-n2: .* has a gap/,
+      "an event is missing in the middle of a watch",
+      withEvents("watcher-n1", ({ events }, index) => (index === 9 ? events.slice(1) : events)),
+      [/watcher-n1: .* has a gap: 1 /, "has a gap: 1 acknowledged write never arrived, the first is drillbook/key"],
     ],
     [
-      "one change left out, in the midst of a watch",
-      told("watcher-n1", ({ events }, index) => (index === 9 ? events.slice(1) : events)),
-      /watcher-n1: .* has a gap: 1 acknowledged write never arrived, the first is drillbook\/key/,
-    ],
-    [
-      "one change left out before the connection broke",
-      told("watcher-n3", ({ events }, index) => (index === 3 ? events.slice(0, -1) : events)),
+      "an event is missing before a disconnect",
+      withEvents("watcher-n3", ({ events }, index) => (index === 3 ? events.slice(0, -1) : events)),
       /watcher-n3: .* has a gap: 1 /,
     ],
     [
-      "a change that comes twice",
-      told("watcher-n1", ({ events }, index) => (index === 9 ? [...events, ...events.slice(-1)] : events)),
+      "an event arrives twice",
+      withEvents("watcher-n1", ({ events }, index) => (index === 9 ? [...events, ...events.slice(-1)] : events)),
       /came twice/,
     ],
     [
-      "the last change before the break comes again after it",
-      told("watcher-n2", ({ events }, index) =>
-        index === firstAfter ? [...(ofN2[firstAfter - 1]?.events.slice(-1) ?? []), ...events] : events,
+      "the last event before a disconnect is repeated after it",
+      withEvents("watcher-n2", ({ events }, index) =>
+        index === firstAfter ? [...(batchesOfN2[firstAfter - 1]?.events.slice(-1) ?? []), ...events] : events,
       ),
       /watcher-n2: .* came twice/,
     ],
     [
-      "changes in the wrong order",
-      told("watcher-n1", ({ events }, index) => (index === 9 ? events.toReversed() : events)),
+      "events arrive out of order",
+      withEvents("watcher-n1", ({ events }, index) => (index === 9 ? events.toReversed() : events)),
       /came after revision/,
     ],
     [
-      "a change from before the wanted revision",
-      told("watcher-n2", ({ events }, index) =>
+      "an event precedes the start revision",
+      withEvents("watcher-n2", ({ events }, index) =>
         index === firstAfter ? [{ op: "put", key: "drillbook/key/old", revision: "3" }, ...events] : events,
       ),
       /at revision 3 came to a watch from revision \d+ on/,
     ],
     [
-      "deletes are told where puts were acknowledged",
-      told("watcher-n1", ({ events }) => events.map((one) => ({ ...one, op: "delete" }))),
-      /watcher-n1: delete of .* (is a change that nobody made|was acknowledged as a put)/,
+      "puts are delivered as deletes",
+      withEvents("watcher-n1", ({ events }) => events.map((event) => ({ ...event, op: "delete" }))),
+      /watcher-n1: delete of .* was acknowledged as a put/,
     ],
     [
-      "one put of a key that is deleted later is told as its delete",
-      told("watcher-n1", ({ events }) =>
-        events.map((one) => (one === putThenDeleted ? { ...one, op: "delete" } : one)),
+      "a put is delivered as the later delete of its key",
+      withEvents("watcher-n1", ({ events }) =>
+        events.map((event) => (event === putThenDeleted ? { ...event, op: "delete" } : event)),
       ),
       /watcher-n1: delete of .* was acknowledged as a put/,
     ],
     [
-      "a change of a key that nobody wrote",
-      told("watcher-n1", ({ events }, index) =>
+      "an event names a key that nobody wrote",
+      withEvents("watcher-n1", ({ events }, index) =>
         index === 9
           ? [...events, { op: "delete", key: "drillbook/key/foreign", revision: events.at(-1)?.revision ?? "" }]
           : events,
       ),
       /delete of .*foreign.* is of a key that nobody wrote/,
     ],
-  ])("%s", (_what, ledger, says) => {
-    const finding = find(ledger);
+  ])("%s", (_title, ledger, expectedText) => {
+    const finding = judgeWatches(ledger);
     expect(finding.outcome).toBe("failed");
-    expect(findingText(finding)).toMatch(says);
+    expectText(finding, expectedText);
   });
 
-  test("a store whose revisions went back takes a watch from a revision to come, and is silent", () => {
+  test("a watch waits for a future revision after a rollback, unless the drill allows it", () => {
     // As after a restore to an older snapshot: all that is written after the runbook has revisions that n2's watcher has passed.
     const low = 1000n;
-    const rewound = mapEntries(healthy, "operation", (one) =>
-      one.revision !== null && one.sentAtMs >= AT.runbookStarted
-        ? { ...one, revision: String((BigInt(one.revision) % 100_000n) + low) }
-        : one,
+    const rewound = mapEntries(healthy, "operation", (operation) =>
+      operation.revision !== null && operation.sentAtMs >= AT.runbookStarted
+        ? { ...operation, revision: String((BigInt(operation.revision) % 100_000n) + low) }
+        : operation,
     );
     const silent = ["watcher-n1", "watcher-n2", "watcher-n3"].reduce(
-      (ledger, watcher) => told(watcher, (entry) => (entry.atMs < AT.runbookStarted ? entry.events : []), ledger),
+      (ledger, watcher) => withEvents(watcher, (entry) => (entry.atMs < AT.runbookStarted ? entry.events : []), ledger),
       rewound,
     );
-    const finding = find(silent);
+
+    const finding = judgeWatches(silent);
     expect(finding.outcome).toBe("failed");
     expect(finding.details).toHaveLength(3);
-    expect(findingText(finding)).toMatch(
-      /watcher-n3 waited for a future revision after the store's revision went back: \d+ acknowledged/,
-    );
+    expectText(finding, [
+      "watcher-n3 waited for a future revision after the store's revision went back: ",
+      /watcher-n3 .* went back: \d+ acknowledged/,
+    ]);
+
     const declared = { ...silent, header: { ...silent.header, plan: planThatGoesBack(silent) } };
-    const allowed = find(declared);
+    const allowed = judgeWatches(declared);
     expect(allowed.outcome).toBe("passed");
+
     // All three watchers miss the same writes, which count once.
     const [, missed] = /(\d+) acknowledged writes never arrived/.exec(finding.details[0] ?? "") ?? [];
     expect(finding.summary).toBe(`Watches missed ${missed} acknowledged writes, because the revision went back.`);
@@ -188,32 +195,26 @@ describe("a planted bug: failed", () => {
   });
 });
 
-describe("told is not lost: passed", () => {
-  test("a watcher whose revisions are gone is told so, and begins anew", () => {
+describe("tolerates missing events when", () => {
+  test("the watch is cancelled by a compaction and starts anew", () => {
     // What it missed between the two is what it was told that it missed.
     const missed = afterReopening((index) => index > 0);
     const open = { ...reopenedN2, attempt: reopenedN2.attempt + 1, atMs: reopenedN2.atMs + 300, fromRevision: null };
-    const skipped = ofN2[firstAfter + 1]?.atMs ?? 0;
+    const skipped = batchesOfN2[firstAfter + 1]?.atMs ?? 0;
     const moved = mapEntries(
-      mapEntries(missed, "watch-events", (one) =>
-        one.watcher === "watcher-n2" && one.attempt === reopenedN2.attempt
-          ? { ...one, attempt: open.attempt, events: one.atMs <= skipped ? [] : one.events }
-          : one,
+      mapEntries(missed, "watch-events", (batch) =>
+        batch.watcher === "watcher-n2" && batch.attempt === reopenedN2.attempt
+          ? { ...batch, attempt: open.attempt, events: batch.atMs <= skipped ? [] : batch.events }
+          : batch,
       ),
       "watch-end",
-      (one) => (one.watcher === "watcher-n2" && one.how === "ended" ? { ...one, attempt: open.attempt } : one),
+      (entry) =>
+        entry.watcher === "watcher-n2" && entry.how === "ended" ? { ...entry, attempt: open.attempt } : entry,
     );
+
     const ledger = withEntries(
-      mapEntries(moved, "watcher-stopped", (one) =>
-        one.watcher === "watcher-n2"
-          ? {
-              ...one,
-              attempts: open.attempt,
-              events: entriesOf(moved, "watch-events")
-                .filter((entry) => entry.watcher === "watcher-n2")
-                .reduce((sum, entry) => sum + entry.events.length, 0),
-            }
-          : one,
+      mapEntries(withRecountedEvents(moved), "watcher-stopped", (stop) =>
+        stop.watcher === "watcher-n2" ? { ...stop, attempts: open.attempt } : stop,
       ),
       [
         {
@@ -228,111 +229,134 @@ describe("told is not lost: passed", () => {
         { ...open, sentAtMs: open.atMs - 1 },
       ],
     );
-    const finding = find(ledger);
+
+    const finding = judgeWatches(ledger);
     expect(findingText(finding)).toMatch(/watcher-n2 .*hit a compacted revision 1 time/);
     expect(finding.outcome).toBe("passed");
   });
 
-  test("where revisions start again, what was not told before the break is not missed by the watch that goes on", () => {
+  test("they precede a declared reset of the revisions", () => {
     // The last changes before the fault never came, and the watch goes on from after the last that did; the store then
     // counts anew, from a revision that lies below.
-    const before = ofN2.slice(0, firstAfter).flatMap((one) => one.events);
+    const before = batchesOfN2.slice(0, firstAfter).flatMap((entry) => entry.events);
     const cut = new Set(before.slice(-3));
     const asked = String(BigInt(before.at(-4)?.revision ?? 0) + 1n);
     const lower = (revision: string): string => String(BigInt(revision) - 60n);
-    const anew = mapEntries(healthy, "operation", (one) =>
-      one.revision !== null && one.sentAtMs >= AT.runbookStarted ? { ...one, revision: lower(one.revision) } : one,
+    const anew = mapEntries(healthy, "operation", (operation) =>
+      operation.revision !== null && operation.sentAtMs >= AT.runbookStarted
+        ? { ...operation, revision: lower(operation.revision) }
+        : operation,
     );
-    const resumed = mapEntries(anew, "watch-open", (one) =>
-      one.node === "n2" && one.attempt > 1 ? { ...one, fromRevision: asked } : one,
+
+    const resumed = mapEntries(anew, "watch-open", (entry) =>
+      entry.node === "n2" && entry.attempt > 1 ? { ...entry, fromRevision: asked } : entry,
     );
-    const cutShort = told(
+    const cutShort = withEvents(
       "watcher-n2",
       ({ attempt, events }) =>
         attempt === 1
-          ? events.filter((one) => !cut.has(one))
+          ? events.filter((event) => !cut.has(event))
           : events
-              .map((one) => ({ ...one, revision: lower(one.revision) }))
-              .filter((one) => BigInt(one.revision) >= BigInt(asked)),
+              .map((event) => ({ ...event, revision: lower(event.revision) }))
+              .filter((entry) => BigInt(entry.revision) >= BigInt(asked)),
       resumed,
     );
+
     const others = withoutWatcher("watcher-n1", withoutWatcher("watcher-n3", cutShort));
-    expect(findingText(find(others))).toMatch(/has a gap/);
-    const finding = find({ ...others, header: { ...others.header, plan: planThatGoesBack(others) } });
+    expect(findingText(judgeWatches(others))).toMatch(/has a gap/);
+
+    const finding = judgeWatches({ ...others, header: { ...others.header, plan: planThatGoesBack(others) } });
     expect(findingText(finding)).not.toMatch(/has a gap/);
     expect(finding.outcome).not.toBe("failed");
   });
 
-  test("a delete after the runbook is owed to nobody where the put of before it may be lost: it may have found nothing", () => {
-    const puts = entriesOf(healthy, "operation").filter((one) => one.op === "put" && one.outcome === "acknowledged");
-    const after = puts.findLast((one) => one.sentAtMs > AT.runbookEnded && one.transaction === null);
-    const ofClient = puts.filter((one) => one.client === after?.client && one !== after);
-    const keys = Map.groupBy(ofClient, (one) => one.key);
+  test("a delete after the runbook may have found its key already lost", () => {
+    const puts = entriesOf(healthy, "operation").filter(
+      (operation) => operation.op === "put" && operation.outcome === "acknowledged",
+    );
+    const after = puts.findLast((put) => put.sentAtMs > AT.runbookEnded && put.transaction === null);
+    const ofClient = puts.filter((put) => put.client === after?.client && put !== after);
+    const keys = Map.groupBy(ofClient, (entry) => entry.key);
     const deletes = (isBefore: boolean): Ledger => {
       const key = ofClient.findLast(
-        (one) =>
-          one.atMs < AT.runbookStarted === isBefore && keys.get(one.key)?.length === 1 && one.id < (after?.id ?? 0),
+        (entry) =>
+          entry.atMs < AT.runbookStarted === isBefore &&
+          keys.get(entry.key)?.length === 1 &&
+          entry.id < (after?.id ?? 0),
       )?.key;
+
       expect(key).toBeDefined();
-      const ledger = mapEntries(healthy, "operation", (one) =>
-        one.id === after?.id ? { ...one, op: "delete", key: key ?? "", valueHash: null } : one,
+
+      const ledger = mapEntries(healthy, "operation", (operation) =>
+        operation.id === after?.id ? { ...operation, op: "delete", key: key ?? "", valueHash: null } : operation,
       );
       return ["watcher-n1", "watcher-n2", "watcher-n3"].reduce(
-        (now, watcher) => told(watcher, ({ events }) => events.filter((one) => one.revision !== after?.revision), now),
+        (edited, watcher) =>
+          withEvents(watcher, ({ events }) => events.filter((event) => event.revision !== after?.revision), edited),
         ledger,
       );
     };
-    expect(find(deletes(true)).outcome).toBe("passed");
-    expect(findingText(find(deletes(false)))).toMatch(/has a gap: 1 acknowledged/);
+
+    expect(judgeWatches(deletes(true)).outcome).toBe("passed");
+    expect(findingText(judgeWatches(deletes(false)))).toMatch(/has a gap: 1 acknowledged/);
   });
 
-  test("what may be gone by design need not be told", () => {
+  test("their writes came after the recovery point", () => {
     // n3's watch broke before the last writes were told to it, and the recovery point lies before those.
-    const last = own("watcher-n3")
-      .findLast((one) => one.atMs < AT.injecting)
+    const last = batchesOf("watcher-n3")
+      .findLast((entry) => entry.atMs < AT.injecting)
       ?.events.at(-1);
-    const lost = mapEntries(healthy, "recovery-point", (one) => ({
-      ...one,
+    const lost = mapEntries(healthy, "recovery-point", (entry) => ({
+      ...entry,
       revision: String(BigInt(last?.revision ?? 0) - 1n),
     }));
-    const n3 = entriesOf(healthy, "watch-open").findLast((one) => one.node === "n3")?.attempt;
+    const n3 = entriesOf(healthy, "watch-open").findLast((entry) => entry.node === "n3")?.attempt;
+
     const ledger = mapEntries(
-      told("watcher-n3", ({ events }) => events.filter((one) => one !== last), lost),
+      withEvents("watcher-n3", ({ events }) => events.filter((event) => event !== last), lost),
       "watch-open",
-      (one) => (one.node === "n3" && one.attempt === n3 ? { ...one, fromRevision: last?.revision ?? null } : one),
+      (entry) =>
+        entry.node === "n3" && entry.attempt === n3 ? { ...entry, fromRevision: last?.revision ?? null } : entry,
     );
-    expect(find(ledger).outcome).toBe("passed");
-    const promised = mapEntries(ledger, "recovery-point", (one) => ({ ...one, revision: last?.revision ?? null }));
-    expect(find(promised).outcome).toBe("failed");
+
+    expect(judgeWatches(ledger).outcome).toBe("passed");
+
+    const promised = mapEntries(ledger, "recovery-point", (entry) => ({ ...entry, revision: last?.revision ?? null }));
+    expect(judgeWatches(promised).outcome).toBe("failed");
   });
 });
 
-test("who watched at a machine that has no member any more need not be open in the end; the others must", () => {
+test("requires an open watch at the end only on nodes that still have a member", () => {
   const gone = (ledger: Ledger, node: string): Ledger =>
-    mapEntries(ledger, "cluster-probe", (look) => ({
-      ...look,
-      statuses: look.statuses.map((status) => ({
+    mapEntries(ledger, "cluster-probe", (probe) => ({
+      ...probe,
+      statuses: probe.statuses.map((status) => ({
         ...status,
         members: status.members?.filter(({ name }) => name !== node) ?? null,
         memberId: status.node === node ? null : status.memberId,
       })),
     }));
-  const refusedAtN1 = turnedAway("n1");
-  expect(find(refusedAtN1)).toMatchObject({ outcome: "inconclusive" });
-  expect(find(gone(refusedAtN1, "n1")).outcome).toBe("passed");
-  expect(find(gone(refusedAtN1, "n2"))).toMatchObject({ outcome: "inconclusive" });
+
+  const refusedAtN1 = withWatchesRefused("n1");
+  expect(judgeWatches(refusedAtN1)).toMatchObject({ outcome: "inconclusive" });
+  expect(judgeWatches(gone(refusedAtN1, "n1")).outcome).toBe("passed");
+  expect(judgeWatches(gone(refusedAtN1, "n2"))).toMatchObject({ outcome: "inconclusive" });
 });
 
-describe("what is not known accuses nobody: inconclusive", () => {
+describe("does not blame the runbook when", () => {
   const lagging = (ledger: Ledger): Ledger =>
-    mapEntries(ledger, "loop-lag", (one) => ({ ...one, maxLagMs: deliverWithinMs }));
+    mapEntries(ledger, "loop-lag", (entry) => ({ ...entry, maxLagMs: deliverWithinMs }));
 
   test.each<readonly [string, Ledger, RegExp]>([
-    ["no watch is taken after the fault", turnedAway(), /watcher-n1 could not watch again once the runbook was over/],
-    ["a member was not watched", withoutWatcher("watcher-n2"), /n2 was not watched/],
-    ["silence, while the harness did not listen", lagging(afterReopening(() => false)), /event loop lagged/],
     [
-      "silence, and nobody knows whether the harness listened",
+      "no watch is accepted after the fault",
+      withWatchesRefused(),
+      /watcher-n1 could not watch again once the runbook was over/,
+    ],
+    ["a member was not watched", withoutWatcher("watcher-n2"), /n2 was not watched/],
+    ["a watch is silent while the harness stalls", lagging(afterReopening(() => false)), /event loop lagged/],
+    [
+      "a watch is silent, and the event loop was not measured",
       without(
         afterReopening(() => false),
         "loop-lag",
@@ -341,14 +365,14 @@ describe("what is not known accuses nobody: inconclusive", () => {
     ],
     [
       "a watcher was opened only after the fault",
-      mapEntries(healthy, "watch-open", (one) =>
-        one.attempt === 1 ? { ...one, opened: false, revision: null, reason: "deadline" } : one,
+      mapEntries(healthy, "watch-open", (entry) =>
+        entry.attempt === 1 ? { ...entry, opened: false, revision: null, reason: "deadline" } : entry,
       ),
       /belong to no watch/,
     ],
     [
       "the record of a watcher has no end",
-      without(healthy, "watcher-stopped", (one) => one.watcher === "watcher-n1"),
+      without(healthy, "watcher-stopped", (entry) => entry.watcher === "watcher-n1"),
       /did not stop cleanly/,
     ],
     [
@@ -359,36 +383,27 @@ describe("what is not known accuses nobody: inconclusive", () => {
           "watcher-stopped",
         ),
         "watch-end",
-        (one) => one.how === "ended",
+        (entry) => entry.how === "ended",
       ),
       /did not stop cleanly/,
     ],
-  ])("%s", (_what, ledger, says) => {
-    const finding = find(ledger);
+  ])("%s", (_title, ledger, expectedText) => {
+    const finding = judgeWatches(ledger);
     expect(["inconclusive", "broken"]).toContain(finding.outcome);
-    expect(findingText(finding)).toMatch(says);
+    expect(findingText(finding)).toMatch(expectedText);
   });
 
-  test("a watcher that was never open before the fault", () => {
+  test("no watch was open before the fault", () => {
     const late = without(
-      without(healthy, "watch-events", (one) => one.attempt === 1),
+      without(healthy, "watch-events", (batch) => batch.attempt === 1),
       "watch-end",
-      (one) => one.attempt === 1,
+      (entry) => entry.attempt === 1,
     );
-    const finding = find(
-      mapEntries(
-        mapEntries(late, "watch-open", (one) =>
-          one.attempt === 1 ? { ...one, opened: false, revision: null, reason: "deadline" } : one,
-        ),
-        "watcher-stopped",
-        (one) => ({
-          ...one,
-          events: entriesOf(late, "watch-events")
-            .filter((entry) => entry.watcher === one.watcher)
-            .reduce((sum, entry) => sum + entry.events.length, 0),
-        }),
-      ),
+    const refused = mapEntries(late, "watch-open", (entry) =>
+      entry.attempt === 1 ? { ...entry, opened: false, revision: null, reason: "deadline" } : entry,
     );
+    const finding = judgeWatches(withRecountedEvents(refused));
+
     expect(finding.outcome).toBe("inconclusive");
     expect(findingText(finding)).toMatch(/watcher-n2 was not open before the fault/);
   });
@@ -397,67 +412,68 @@ describe("what is not known accuses nobody: inconclusive", () => {
     const count = entriesOf(healthy, kind).length;
     for (let index = 0; index < count; index += Math.ceil(count / 12)) {
       let at = 0;
-      const outcome = find(without(healthy, kind, () => at++ === index)).outcome;
+      const outcome = judgeWatches(without(healthy, kind, () => at++ === index)).outcome;
       expect(["broken", "inconclusive"]).toContain(outcome);
     }
   });
 
-  test("an acknowledged write turned into an unknown one accuses no watcher", () => {
-    const writes = entriesOf(healthy, "operation").filter((one) => one.op !== "get" && one.outcome === "acknowledged");
-    for (const write of writes.filter((_one, index) => index % 25 === 0)) {
-      const ledger = mapEntries(healthy, "operation", (one) =>
-        one.id === write.id ? { ...one, outcome: "unknown", revision: null, reason: "deadline" } : one,
+  test("a write loses its reply", () => {
+    const writes = entriesOf(healthy, "operation").filter(
+      (operation) => operation.op !== "get" && operation.outcome === "acknowledged",
+    );
+    for (const write of writes.filter((_write, index) => index % 25 === 0)) {
+      const ledger = mapEntries(healthy, "operation", (operation) =>
+        operation.id === write.id
+          ? { ...operation, outcome: "unknown", revision: null, reason: "deadline" }
+          : operation,
       );
-      expect(find(ledger).outcome).not.toBe("failed");
+      expect(judgeWatches(ledger).outcome).not.toBe("failed");
     }
   });
 });
 
-test("a system without watches: skipped, with the reason", () => {
-  const none = without(
-    without(without(without(healthy, "watch-open"), "watch-events"), "watch-end"),
-    "watcher-stopped",
-  );
+test("is skipped with the reason when the store has no watches", () => {
+  const none = without(healthy, ["watch-open", "watch-events", "watch-end", "watcher-stopped"]);
   const reason = "the system under recovery has no watches";
-  const finding = find(withEntries(none, [{ kind: "no-watches", atMs: AT.workload, reason }]));
+  const finding = judgeWatches(withEntries(none, [{ kind: "no-watches", atMs: AT.workload, reason }]));
   expect(finding).toMatchObject({ outcome: "skipped", summary: `There are no watches: ${reason}.` });
 });
 
 function withoutWatcher(watcher: string, ledger = healthy): Ledger {
-  const of = (one: { readonly watcher: string }): boolean => one.watcher === watcher;
-  return without(
-    without(without(without(ledger, "watch-open", of), "watch-events", of), "watch-end", of),
-    "watcher-stopped",
-    of,
-  );
+  const kinds = ["watch-open", "watch-events", "watch-end", "watcher-stopped"] as const;
+  return without(ledger, kinds, (entry) => entry.watcher === watcher);
 }
 
-test("a watch that was taken just before we ended it owes nothing yet", () => {
+test("expects no events from a watch that opened just before the end", () => {
   // As when a run is ended while a member that has just joined is still sending what was made meanwhile.
   const late = mapEntries(
     afterReopening(() => false),
     "watch-open",
     (open) => {
-      const end = entriesOf(healthy, "watch-end").findLast((one) => one.watcher === open.watcher);
+      const end = entriesOf(healthy, "watch-end").findLast((entry) => entry.watcher === open.watcher);
       return open === reopenedN2 && end !== undefined ? { ...open, atMs: end.atMs - 400 } : open;
     },
   );
-  expect(find(late).outcome).not.toBe("failed");
+
+  expect(judgeWatches(late).outcome).not.toBe("failed");
 });
 
 /** The healthy ledger with a watch of n1 that leaves out one change, its own count kept in step. */
-const untold = mapEntries(
-  mapEntries(healthy, "watch-events", (one, index) => (index === 20 ? { ...one, events: one.events.slice(1) } : one)),
+const missingOneEvent = mapEntries(
+  mapEntries(healthy, "watch-events", (batch, index) =>
+    index === 20 ? { ...batch, events: batch.events.slice(1) } : batch,
+  ),
   "watcher-stopped",
-  (one) => (one.watcher === entriesOf(healthy, "watch-events")[20]?.watcher ? { ...one, events: one.events - 1 } : one),
+  (entry) =>
+    entry.watcher === entriesOf(healthy, "watch-events")[20]?.watcher ? { ...entry, events: entry.events - 1 } : entry,
 );
 
 registerPlantedBugTests([
-  ["watches-complete", "a change is left out", untold, "failed", /has a gap: 1 acknowledged/],
+  ["watches-complete", "a change is left out", missingOneEvent, "failed", /has a gap: 1 acknowledged/],
   [
     "watches-complete",
     "an entry of a watcher is missing",
-    without(healthy, "watch-events", (one) => one === entriesOf(healthy, "watch-events")[20]),
+    without(healthy, "watch-events", (batch) => batch === entriesOf(healthy, "watch-events")[20]),
     "broken",
     /it saw \d+ events, and \d+ are recorded/,
   ],

@@ -1,4 +1,4 @@
-/** What members hold: whole, kept, not back from the dead, and the same on all. */
+/** Tests the checks of the keys that are read back from the members. */
 import { expect, test } from "vitest";
 import {
   mapEntries,
@@ -25,54 +25,65 @@ const healthy = healthyLedger();
 
 /** Acknowledged puts whose key was not written again: what is held of them is exactly their value. */
 const finalPuts = entriesOf(healthy, "operation").filter(
-  (one, _index, all) =>
-    one.op === "put" &&
-    one.outcome === "acknowledged" &&
-    !all.some((other) => other.key === one.key && other.op !== "get" && other.id > one.id),
+  (operation, _index, all) =>
+    operation.op === "put" &&
+    operation.outcome === "acknowledged" &&
+    !all.some((other) => other.key === operation.key && other.op !== "get" && other.id > operation.id),
 );
 
 const victim = finalPuts[5] as OperationEntry;
 const overwritten = entriesOf(healthy, "operation").find(
-  (one, _index, all) =>
-    one.op === "put" &&
-    one.outcome === "acknowledged" &&
+  (operation, _index, all) =>
+    operation.op === "put" &&
+    operation.outcome === "acknowledged" &&
     all.some(
-      (other) => other.key === one.key && other.op === "put" && other.outcome === "acknowledged" && other.id > one.id,
+      (other) =>
+        other.key === operation.key &&
+        other.op === "put" &&
+        other.outcome === "acknowledged" &&
+        other.id > operation.id,
     ),
 ) as OperationEntry;
 
 const deleted = entriesOf(healthy, "operation").find(
-  (one) => one.op === "delete" && one.outcome === "acknowledged",
+  (operation) => operation.op === "delete" && operation.outcome === "acknowledged",
 ) as OperationEntry;
 
-/** A look finds n1 at the marker's revision, and n1 says after it that it does not hold the marker. */
+/** n1 reaches the marker's revision, but its read-back lacks the marker. */
 function lackingMarker(ledger: Ledger): Ledger {
   const [marker] = entriesOf(ledger, "marker");
-  const look = entriesOf(ledger, "cluster-probe").at(-1);
-  const isN1 = (one: { readonly pass: string; readonly node: string }): boolean =>
-    one.pass === "after-convergence" && one.node === "n1";
-  if (marker === undefined || look === undefined) throw new RangeError("no marker or no look");
-  const entries = ledger.entries.flatMap((one) => {
-    if (one.kind === "read-back" && isN1(one)) return [];
-    if (one.kind !== "read-back-end" || !isN1(one)) return [one];
-    const statuses = look.statuses.map((status) => ({ ...status, revision: marker.revision }));
+  const probe = entriesOf(ledger, "cluster-probe").at(-1);
+  const isN1 = (entry: { readonly pass: string; readonly node: string }): boolean =>
+    entry.pass === "after-convergence" && entry.node === "n1";
+  if (marker === undefined || probe === undefined) throw new RangeError("no marker or no look");
+
+  const entries = ledger.entries.flatMap((entry) => {
+    if (entry.kind === "read-back" && isN1(entry)) return [];
+    if (entry.kind !== "read-back-end" || !isN1(entry)) return [entry];
+
+    const statuses = probe.statuses.map((status) => ({ ...status, revision: marker.revision }));
     const unread = { keys: 0, complete: false, revision: null, markerValueHash: null, stateHash: null };
     return [
-      { ...look, atMs: one.atMs, sentAtMs: one.atMs, statuses },
-      { ...one, ...unread, reason: MARKER_MISSING },
+      { ...probe, atMs: entry.atMs, sentAtMs: entry.atMs, statuses },
+      { ...entry, ...unread, reason: MARKER_MISSING },
     ];
   });
+
   return { ...ledger, entries };
 }
 
 const putBeforeDelete = entriesOf(healthy, "operation").findLast(
-  (one) => one.key === deleted.key && one.op === "put" && one.outcome === "acknowledged" && one.id < deleted.id,
+  (operation) =>
+    operation.key === deleted.key &&
+    operation.op === "put" &&
+    operation.outcome === "acknowledged" &&
+    operation.id < deleted.id,
 ) as OperationEntry;
 
 /** A put that is there to the end, and another one of its transaction that is too. */
 const halved = finalPuts.find(
-  (one, _index, all) =>
-    one.transaction !== null && all.some((other) => other !== one && other.transaction === one.transaction),
+  (put, _index, all) =>
+    put.transaction !== null && all.some((other) => other !== put && other.transaction === put.transaction),
 ) as OperationEntry;
 
 const everywhere = (change: KeysTransform): Ledger =>
@@ -82,8 +93,8 @@ const planted: readonly PlantedBugCase[] = [
   [
     "read-back-complete",
     "one member was read in part",
-    mapEntries(healthy, "read-back-end", (one, index) =>
-      index === 1 ? { ...one, complete: false, reason: "deadline" } : one,
+    mapEntries(healthy, "read-back-end", (entry, index) =>
+      index === 1 ? { ...entry, complete: false, reason: "deadline" } : entry,
     ),
     "inconclusive",
     /n2 after-convergence: deadline/,
@@ -91,8 +102,8 @@ const planted: readonly PlantedBugCase[] = [
   [
     "read-back-complete",
     "the database of one member is corrupt",
-    mapEntries(healthy, "read-back-end", (one) =>
-      one.node === "n2" ? { ...one, complete: false, reason: DATABASE_CORRUPT } : one,
+    mapEntries(healthy, "read-back-end", (entry) =>
+      entry.node === "n2" ? { ...entry, complete: false, reason: DATABASE_CORRUPT } : entry,
     ),
     "failed",
     /^The database is corrupt on n2\./,
@@ -100,49 +111,49 @@ const planted: readonly PlantedBugCase[] = [
   [
     "read-back-complete",
     "one member was not read",
-    without(healthy, "read-back-end", (one) => one.node === "n3" && one.pass === "after-restart"),
+    without(healthy, "read-back-end", (entry) => entry.node === "n3" && entry.pass === "after-restart"),
     "inconclusive",
     /n3 after-restart/,
   ],
   [
     "read-back-complete",
     "items are missing",
-    mapEntries(healthy, "read-back-end", (one, index) => (index === 0 ? { ...one, keys: one.keys + 1 } : one)),
+    mapEntries(healthy, "read-back-end", (entry, index) => (index === 0 ? { ...entry, keys: entry.keys + 1 } : entry)),
     "broken",
     /own count/,
   ],
   [
     "read-back-complete",
     "a member was read that did not hold the marker",
-    mapEntries(healthy, "read-back-end", (one, index) => (index === 0 ? { ...one, markerValueHash: null } : one)),
+    mapEntries(healthy, "read-back-end", (entry, index) => (index === 0 ? { ...entry, markerValueHash: null } : entry)),
     "inconclusive",
     /n1 after-convergence: it does not hold the marker write/,
   ],
   [
     "read-back-complete",
     "a member was read at no revision",
-    mapEntries(healthy, "read-back-end", (one, index) => (index === 0 ? { ...one, revision: null } : one)),
+    mapEntries(healthy, "read-back-end", (entry, index) => (index === 0 ? { ...entry, revision: null } : entry)),
     "broken",
     /marker write/,
   ],
   [
     "members-agree",
-    "a member holds the marker, and numbers it otherwise",
-    mapEntries(healthy, "read-back-end", (one, index) => (index === 0 ? { ...one, revision: "1" } : one)),
+    "a member stores the marker at another revision",
+    mapEntries(healthy, "read-back-end", (entry, index) => (index === 0 ? { ...entry, revision: "1" } : entry)),
     "failed",
-    /the marker write after-convergence: acknowledged at revision \d+, held at 1 on n1/,
+    `the marker write after-convergence: acknowledged at revision ${entriesOf(healthy, "marker")[0]?.revision}, held at 1 on n1`,
   ],
   [
     "members-agree",
-    "a member has come to the marker's revision, and says that it does not hold the marker",
+    "a member reached the marker's revision, but lacks the marker",
     lackingMarker(healthy),
     "failed",
-    /the marker write after-convergence: n1 reached its revision, but lacks it/,
+    "the marker write after-convergence: n1 reached its revision, but lacks it",
   ],
   [
     "read-back-complete",
     "there was no marker",
-    mapEntries(healthy, "marker", (one) => ({ ...one, revision: null, reason: "deadline" })),
+    mapEntries(healthy, "marker", (marker) => ({ ...marker, revision: null, reason: "deadline" })),
     "broken",
     /marker write/,
   ],
@@ -163,17 +174,17 @@ const planted: readonly PlantedBugCase[] = [
   ["linearizable", "reads go back and forth", MUTANTS.linearizable.plant(healthy), "failed", /no order of these/],
   [
     "transactions-atomic",
-    "half of one is gone",
-    withoutReadBackKeys(healthy, (one) => one.key === halved.key),
+    "half of a transaction is missing",
+    withoutReadBackKeys(healthy, (item) => item.key === halved.key),
     "failed",
     /partly applied/,
   ],
   ["acknowledged-writes-kept", "everything is gone", everywhere(() => []), "failed", /\d+ of 701/],
   [
     "acknowledged-writes-kept",
-    "one member proves a loss, the others were not read",
-    mapEntries(withStoredKeys(healthy, "n2", omitKey(victim.key)), "read-back-end", (one) =>
-      one.node === "n2" ? one : { ...one, complete: false },
+    "the only member that was read lacks a write",
+    mapEntries(withStoredKeys(healthy, "n2", omitKey(victim.key)), "read-back-end", (entry) =>
+      entry.node === "n2" ? entry : { ...entry, complete: false },
     ),
     "failed",
     /n2/,
@@ -181,13 +192,13 @@ const planted: readonly PlantedBugCase[] = [
   [
     "acknowledged-writes-kept",
     "one member was not read",
-    without(healthy, "read-back-end", (one) => one.node === "n1"),
+    without(healthy, "read-back-end", (entry) => entry.node === "n1"),
     "inconclusive",
     /lost writes cannot be ruled out/,
   ],
   [
     "loss-within-objective",
-    "a write up to the point is lost",
+    "a write up to the recovery point is lost",
     withStoredKeys(healthy, "n1", omitKey(victim.key)),
     "failed",
     /of which 1 should have survived/,
@@ -215,7 +226,7 @@ const planted: readonly PlantedBugCase[] = [
   ],
   [
     "no-stale-values",
-    "a value that nobody wrote",
+    "a member stores a value that nobody wrote",
     withStoredKeys(healthy, "n1", withValue("drillbook/key/foreign", "x")),
     "failed",
     /nobody wrote/,
@@ -230,15 +241,17 @@ const planted: readonly PlantedBugCase[] = [
   [
     "members-agree",
     "one member has another revision",
-    withStoredKeys(healthy, "n2", (held) => held.map((one, index) => (index === 0 ? { ...one, revision: "5" } : one))),
+    withStoredKeys(healthy, "n2", (held) =>
+      held.map((item, index) => (index === 0 ? { ...item, revision: "5" } : item)),
+    ),
     "failed",
     /revision 5 on n2/,
   ],
   [
     "members-agree",
     "the hashes differ",
-    mapEntries(healthy, "read-back-end", (one, index) =>
-      index === 1 && one.stateHash !== null ? { ...one, stateHash: { ...one.stateHash, hash: "other" } } : one,
+    mapEntries(healthy, "read-back-end", (entry, index) =>
+      index === 1 && entry.stateHash !== null ? { ...entry, stateHash: { ...entry.stateHash, hash: "other" } } : entry,
     ),
     "failed",
     /hashes differ/,
@@ -246,8 +259,10 @@ const planted: readonly PlantedBugCase[] = [
   [
     "members-agree",
     "the hashes cannot be compared",
-    mapEntries(healthy, "read-back-end", (one, index) =>
-      index === 1 && one.stateHash !== null ? { ...one, stateHash: { ...one.stateHash, compactRevision: "7" } } : one,
+    mapEntries(healthy, "read-back-end", (entry, index) =>
+      index === 1 && entry.stateHash !== null
+        ? { ...entry, stateHash: { ...entry.stateHash, compactRevision: "7" } }
+        : entry,
     ),
     "inconclusive",
     /not comparable/,
@@ -255,7 +270,7 @@ const planted: readonly PlantedBugCase[] = [
   [
     "members-agree",
     "a hash is missing",
-    mapEntries(healthy, "read-back-end", (one, index) => (index === 1 ? { ...one, stateHash: null } : one)),
+    mapEntries(healthy, "read-back-end", (entry, index) => (index === 1 ? { ...entry, stateHash: null } : entry)),
     "inconclusive",
     /not comparable/,
   ],
@@ -263,26 +278,30 @@ const planted: readonly PlantedBugCase[] = [
 
 registerPlantedBugTests(planted);
 
-test("members that answer differently are a finding, although every probe is good and steady state holds", () => {
+test("fails only members-agree when just one member applied an unanswered write", () => {
   // A write that nobody was told of: to lack it is no loss, and to have it is no phantom. Only that they differ is wrong.
-  const writes = entriesOf(healthy, "operation").filter((one) => one.op !== "get");
+  const writes = entriesOf(healthy, "operation").filter((operation) => operation.op !== "get");
   const unanswered = writes.find(
-    (one) =>
-      one.op === "put" &&
-      one.outcome === "unknown" &&
-      one.transaction === null &&
-      writes.every((other) => other === one || other.key !== one.key),
+    (write) =>
+      write.op === "put" &&
+      write.outcome === "unknown" &&
+      write.transaction === null &&
+      writes.every((other) => other === write || other.key !== write.key),
   ) as OperationEntry;
+
   const first = entriesOf(healthy, "read-back")[0]?.items[0] as StoredKey;
   const extra: StoredKey = { ...first, key: unanswered.key, valueHash: unanswered.valueHash ?? "", version: "1" };
   const differing = withReadBackKeys(healthy, (items) => (items.includes(first) ? [...items, extra] : items), {
     node: "n2",
   });
   const result = judge(differing);
-  expect(result.findings.filter((one) => one.outcome !== "passed").map((one) => [one.checkId, one.outcome])).toEqual([
-    ["members-agree", "failed"],
-  ]);
-  expect(result.findings.find((one) => one.checkId === "members-agree")?.details).toHaveLength(2);
+
+  expect(
+    result.findings
+      .filter((finding) => finding.outcome !== "passed")
+      .map((finding) => [finding.checkId, finding.outcome]),
+  ).toEqual([["members-agree", "failed"]]);
+  expect(result.findings.find((finding) => finding.checkId === "members-agree")?.details).toHaveLength(2);
   expect([result.outcome, result.measurements.recoveryTimeMs]).toEqual([
     "failed",
     judge(healthy).measurements.recoveryTimeMs,

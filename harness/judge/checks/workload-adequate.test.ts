@@ -1,4 +1,4 @@
-/** A workload that says too little, or whose record is not whole. */
+/** Tests the check for a workload that is too small or incompletely recorded. */
 import { expect, test } from "vitest";
 import { AT, mapEntries, entriesOf, healthyLedger, without, withEntries } from "../../../fixtures/ledgers/build.ts";
 import { registerPlantedBugTests, type PlantedBugCase } from "../../../fixtures/ledgers/planted.ts";
@@ -9,32 +9,36 @@ const healthy = healthyLedger();
 
 /** Acknowledged puts whose key was not written again: what is held of them is exactly their value. */
 const finalPuts = entriesOf(healthy, "operation").filter(
-  (one, _index, all) =>
-    one.op === "put" &&
-    one.outcome === "acknowledged" &&
-    !all.some((other) => other.key === one.key && other.op !== "get" && other.id > one.id),
+  (operation, _index, all) =>
+    operation.op === "put" &&
+    operation.outcome === "acknowledged" &&
+    !all.some((other) => other.key === operation.key && other.op !== "get" && other.id > operation.id),
 );
 
 const victim = finalPuts[5] as OperationEntry;
 const deleted = entriesOf(healthy, "operation").find(
-  (one) => one.op === "delete" && one.outcome === "acknowledged",
+  (operation) => operation.op === "delete" && operation.outcome === "acknowledged",
 ) as OperationEntry;
 
 const putBeforeDelete = entriesOf(healthy, "operation").findLast(
-  (one) => one.key === deleted.key && one.op === "put" && one.outcome === "acknowledged" && one.id < deleted.id,
+  (operation) =>
+    operation.key === deleted.key &&
+    operation.op === "put" &&
+    operation.outcome === "acknowledged" &&
+    operation.id < deleted.id,
 ) as OperationEntry;
 
 const planted: readonly PlantedBugCase[] = [
   [
     "workload-adequate",
     "an operation is missing",
-    without(healthy, "operation", (one) => one.id === 17),
+    without(healthy, "operation", (operation) => operation.id === 17),
     "broken",
     /sent \d+ operations, and \d+ are recorded/,
   ],
   [
     "workload-adequate",
-    "an operation is there twice",
+    "an operation is recorded twice",
     withEntries(healthy, [victim]),
     "broken",
     /broke its own rules|recorded/,
@@ -42,15 +46,17 @@ const planted: readonly PlantedBugCase[] = [
   [
     "workload-adequate",
     "two clients write one key",
-    mapEntries(healthy, "operation", (one) => (one.id === deleted.id ? { ...one, client: "c9" } : one)),
+    mapEntries(healthy, "operation", (operation) =>
+      operation.id === deleted.id ? { ...operation, client: "c9" } : operation,
+    ),
     "broken",
     /two clients/,
   ],
   [
     "workload-adequate",
     "a key is used after an unknown outcome",
-    mapEntries(healthy, "operation", (one) =>
-      one.id === putBeforeDelete.id ? { ...one, outcome: "unknown", revision: null } : one,
+    mapEntries(healthy, "operation", (operation) =>
+      operation.id === putBeforeDelete.id ? { ...operation, outcome: "unknown", revision: null } : operation,
     ),
     "broken",
     /again after an unknown outcome/,
@@ -58,8 +64,8 @@ const planted: readonly PlantedBugCase[] = [
   [
     "workload-adequate",
     "two writes of one key overlap",
-    mapEntries(healthy, "operation", (one) =>
-      one.id === deleted.id ? { ...one, sentAtMs: putBeforeDelete.sentAtMs } : one,
+    mapEntries(healthy, "operation", (operation) =>
+      operation.id === deleted.id ? { ...operation, sentAtMs: putBeforeDelete.sentAtMs } : operation,
     ),
     "broken",
     /overlap/,
@@ -67,15 +73,19 @@ const planted: readonly PlantedBugCase[] = [
   [
     "workload-adequate",
     "a write is acknowledged after the marker",
-    mapEntries(healthy, "operation", (one) => (one.id === victim.id ? { ...one, atMs: AT.marker + 1 } : one)),
+    mapEntries(healthy, "operation", (operation) =>
+      operation.id === victim.id ? { ...operation, atMs: AT.marker + 1 } : operation,
+    ),
     "broken",
     /after the marker write/,
   ],
   [
     "workload-adequate",
-    "too little is acknowledged",
-    mapEntries(healthy, "operation", (one) =>
-      one.scheduledAtMs > 8000 && one.scheduledAtMs < 9000 ? { ...one, outcome: "refused", revision: null } : one,
+    "too few writes are acknowledged",
+    mapEntries(healthy, "operation", (operation) =>
+      operation.scheduledAtMs > 8000 && operation.scheduledAtMs < 9000
+        ? { ...operation, outcome: "refused", revision: null }
+        : operation,
     ),
     "inconclusive",
     /90 %/,
@@ -83,17 +93,21 @@ const planted: readonly PlantedBugCase[] = [
   [
     "workload-adequate",
     "the last write is long ago",
-    mapEntries(healthy, "operation", (one) =>
-      one.atMs > 9900 && one.atMs < AT.injecting ? { ...one, outcome: "refused", revision: null } : one,
+    mapEntries(healthy, "operation", (operation) =>
+      operation.atMs > 9900 && operation.atMs < AT.injecting
+        ? { ...operation, outcome: "refused", revision: null }
+        : operation,
     ),
     "inconclusive",
     /last write/,
   ],
   [
     "workload-adequate",
-    "a write is acknowledged long after its own deadline, though the loop was awake",
-    mapEntries(healthy, "operation", (one) =>
-      one.id === victim.id ? { ...one, sentAtMs: one.atMs - healthy.header.plan.workload.timeoutMs - 300 } : one,
+    "a write is acknowledged long after its deadline without a stall",
+    mapEntries(healthy, "operation", (operation) =>
+      operation.id === victim.id
+        ? { ...operation, sentAtMs: operation.atMs - healthy.header.plan.workload.timeoutMs - 300 }
+        : operation,
     ),
     "inconclusive",
     /is given .* was acknowledged 300 ms later than that/,
@@ -101,7 +115,7 @@ const planted: readonly PlantedBugCase[] = [
   [
     "workload-adequate",
     "the schedule was not kept",
-    mapEntries(healthy, "workload-stopped", (one) => ({ ...one, skippedTicks: 3 })),
+    mapEntries(healthy, "workload-stopped", (entry) => ({ ...entry, skippedTicks: 3 })),
     "inconclusive",
     /3 ticks/,
   ],
@@ -112,10 +126,12 @@ registerPlantedBugTests(planted);
 test.each([
   [110, "passed"],
   [90, "inconclusive"],
-])("a write acknowledged 300 ms late, while the loop stalled for %i ms at a time: %s", (maxLagMs, outcome) => {
-  const late = mapEntries(healthy, "operation", (one) =>
-    one.id === victim.id ? { ...one, sentAtMs: one.atMs - healthy.header.plan.workload.timeoutMs - 300 } : one,
+])("judges a reply that is 300 ms late, after stalls of %i ms, as %s", (maxLagMs, outcome) => {
+  const late = mapEntries(healthy, "operation", (operation) =>
+    operation.id === victim.id
+      ? { ...operation, sentAtMs: operation.atMs - healthy.header.plan.workload.timeoutMs - 300 }
+      : operation,
   );
-  const still = mapEntries(late, "loop-lag", (one) => (one.loop === "drill" ? { ...one, maxLagMs } : one));
+  const still = mapEntries(late, "loop-lag", (entry) => (entry.loop === "drill" ? { ...entry, maxLagMs } : entry));
   expect(judge(still).findings.find(({ checkId }) => checkId === "workload-adequate")?.outcome).toBe(outcome);
 });
