@@ -51,7 +51,7 @@ test.each<[string, (options: never) => unknown, object]>([
   ["symptom: is required", commands, { effect: "e", targets: "one", run: "true" }],
   ["Did you mean controlPlanes?", kind, { controlPlane: 3 }],
   ["Did you mean workloadKind?", microk8s, { workloadkind: "keys" }],
-  ["crashLoop needs members that run as pods", defineDrill, { ...SOUND, fault: crashLoop({ target: "one" }) }],
+  ["crashLoop needs members that run as pods", defineDrill, { ...SOUND, fault: crashLoop({ targets: "one" }) }],
   ["a small data disk (diskBytes)", defineDrill, { ...SOUND, fault: fillDisk({ targets: "one" }) }],
   ["These faults fit: badNetwork, commands, damagedWhileDown,", defineDrill, { ...SOUND, cluster: microk8s() }],
   ["kill({ machine: true })", defineDrill, { ...SOUND, cluster: kind(), fault: kill({ targets: "one" }) }],

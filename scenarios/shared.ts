@@ -1,5 +1,5 @@
 /** Fields that several scenarios share. */
-import { dqlite, loseMachines, noRoles, type DeclaredDrill, type DrillDefinition } from "drillbook";
+import { dqlite, loseMachines, type DrillDefinition } from "drillbook";
 
 /** Fields for drills in which three dqlite members recover without a runbook. */
 export const SELF_HEALING_DQLITE = {
@@ -9,24 +9,22 @@ export const SELF_HEALING_DQLITE = {
 } satisfies Partial<DrillDefinition>;
 
 /** Settings for `--controls`: do not try the runbook on a healthy cluster, since it needs a failed member. */
-export const FAILED_MEMBER_CONTROLS: DeclaredDrill["controls"] = {
+export const FAILED_MEMBER_CONTROLS = {
   selfHealing: null,
   recoveryOnly: { kind: "not-applicable", reason: "a healthy cluster has no failed member to run the runbook on" },
-};
+} satisfies DrillDefinition["controls"];
 
-/** Shared by drills that delete every machine. No roles are assigned after the fault, since no member is left. */
+/** Shared by drills that delete every machine. */
 export const ALL_MACHINES_LOST = {
   fault: loseMachines({ targets: "all" }),
-  roles: noRoles,
-  detection: { kind: "no-member-serves" },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-nobody-answers" } },
 } satisfies Partial<DrillDefinition>;
 
 /** Settings for `--controls` in defragmentation drills, where the fault causes no outage. */
-export const DEFRAGMENTATION_CONTROLS: DeclaredDrill["controls"] = {
+export const DEFRAGMENTATION_CONTROLS = {
   selfHealing: "fragmentation causes no outage; it only makes the database file larger",
   recoveryOnly: {
     kind: "not-applicable",
     reason: "the runbook expects the file to shrink, and a new cluster has no free pages",
   },
-};
+} satisfies DrillDefinition["controls"];

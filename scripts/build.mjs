@@ -27,7 +27,7 @@ const ENTRY_POINTS = [
 const ASSETS = [
   "harness/cli/drillbook.js",
   "harness/**/*.{py,sh,pl,css}",
-  "scenarios/**/*.{md,sh,yaml,yml}",
+  "scenarios/**/*.{js,md,sh,yaml,yml}",
   "docs/**/*.{md,json,png,svg,yml}",
   "harness/{platforms,cli/templates,tools/images,tools/programs}/**",
   "scenarios/*/commands/*",

@@ -187,33 +187,26 @@ function renderDrillModule(runbook: string, text: string, { fault, platform, use
   const options = Object.entries({ etcd: etcdOptions, kind: kindOptions, microk8s: {}, rke: {} }[platform])
     .flatMap(([key, value]) => (value === undefined ? [] : `${key}: ${JSON.stringify(value)}`))
     .join(", ");
-  const isDown = 'detection: { kind: "no-member-serves" }';
   // The kubelet would start an empty etcd at once, which is rarely what a runbook has in mind.
   const lose = (targets: string): string =>
-    platform === "kind" ? `crashLoop({ target: "${targets}" })` : `loseDisks({ targets: "${targets}" })`;
-  const [title, call, ...fields] = {
-    restore: ["All members lose their data", lose("all"), "roles: noRoles", isDown],
+    platform === "kind" ? `crashLoop({ targets: "${targets}" })` : `loseDisks({ targets: "${targets}" })`;
+  const [title, call] = {
+    restore: ["All members lose their data", lose("all")],
     "quorum-loss":
       platform === "microk8s" || platform === "kind"
-        ? ["Two of three members lose their data", lose("majority"), "roles: survivorAndReplacements", isDown]
+        ? ["Two of three members lose their data", lose("majority")]
         : ["Two of three members are lost", 'loseMajority({ survivor: "leader" })'],
     "one-member": ["One member loses its data", lose(platform === "kind" ? "one" : "a-follower")],
-    "full-quota": ["The database has used up its quota", "fillQuota()", "roles: leaderAndFollowers", isDown],
+    "full-quota": ["The database has used up its quota", "fillQuota()"],
   }[fault];
-  const imports = [
-    "defineDrill",
-    draft?.helper,
-    platform,
-    call?.replace(/\(.*/, ""),
-    /^roles: (\w+)/.exec(fields[0] ?? "")?.[1],
-  ].filter(Boolean);
+  const imports = ["defineDrill", draft?.helper, platform, call?.replace(/\(.*/, "")].filter(Boolean);
   return `import { ${imports.join(", ")} } from "drillbook";
 
 export default defineDrill({
   title: "${title}",
   cluster: ${platform}(${options === "" ? "" : `{ ${options} }`}),
   fault: ${call},
-${fields.map((field) => `  ${field},\n`).join("")}  ${draft?.fields ?? `runbook: ${JSON.stringify(runbook)},`}
+  ${draft?.fields ?? `runbook: ${JSON.stringify(runbook)},`}
   objectives: { rto: "${platform === "etcd" ? "2m" : "5m"}", rpo: "${draft && fault === "restore" ? "1h" : "0s"}" },
 });
 `;

@@ -5,7 +5,7 @@ import { DURATION_SCHEMA, type CodeCall, type RunbookFunction } from "../runbook
 import { CAPABILITIES } from "../machine/index.ts";
 import { failedAndHealthy, noRoles } from "../store/index.ts";
 import { definePlatform, hasFeature, nodeNamesOf, workerNamesOf, type Platform } from "../cluster/index.ts";
-import { fitFault } from "../fault/index.ts";
+import { fitFault, isFault } from "../fault/index.ts";
 import type { Drill, UserCheck } from "./drill.ts";
 import { DEFAULT_SETTINGS } from "./settings.ts";
 
@@ -69,7 +69,7 @@ const FIELD_SCHEMAS = {
   proves: text,
   case: text.nullable(),
   cluster: objectFromCallSchema("etcd({ members: 3 })", "setup"),
-  fault: objectFromCallSchema('loseMajority({ survivor: "leader" })', "arm"),
+  fault: z.custom(isFault, 'expected a call such as loseMajority({ survivor: "leader" }).'),
   load: objectFromCallSchema('k6("checkout.ts")', "k6"),
   verify: z.preprocess(
     (checks) => (typeof checks === "function" ? [] : checks),
@@ -157,9 +157,14 @@ export function defineDrill(definition: DrillDefinition): DeclaredDrill {
     runbook: hasNoRunbook ? null : callOf(runbook).file,
     ...(!hasNoRunbook && typeof runbook !== "string" && { code: callOf(runbook) }),
     preparation: null,
-    roles: hasNoRunbook ? noRoles : failedAndHealthy,
-    detection: hasNoRunbook ? { kind: "none", reason: "nobody acts" } : { kind: "not-steady" },
-    recoveryPoint: { kind: "everything", description: "no acknowledged write may be lost" },
+    roles: hasNoRunbook ? noRoles : (fault.drillDefaults?.roles ?? failedAndHealthy),
+    detection: hasNoRunbook
+      ? { kind: "none", reason: "nobody acts" }
+      : (fault.drillDefaults?.detection ?? { kind: "not-steady" }),
+    recoveryPoint: fault.drillDefaults?.recoveryPoint ?? {
+      kind: "everything",
+      description: "no acknowledged write may be lost",
+    },
     expected: { kind: "passed" },
     controls: {
       selfHealing: hasNoRunbook ? "the fault ends by itself" : null,
@@ -171,7 +176,6 @@ export function defineDrill(definition: DrillDefinition): DeclaredDrill {
       },
       ...controls,
     },
-    ...fields.fault.drillDefaults,
     ...(backup !== undefined && {
       backup: callOf(backup),
       recoveryPoint: { kind: "backup", description: "the start of the backup" },

@@ -1,6 +1,6 @@
 /** Picks the members to hit, checks that the fault's symptoms are absent, injects it, and checks that they appear. */
 import { electionTimeoutMsOf } from "../cluster/index.ts";
-import type { ArmedFault } from "../fault/index.ts";
+import { armFault, type ArmedFault } from "../fault/index.ts";
 import { awaitSteadyBeforeFault } from "./convergence.ts";
 import { faultToInject } from "./plan.ts";
 import { statusesOf, type Context } from "./stage.ts";
@@ -38,7 +38,7 @@ export async function injectFault(ctx: Context): Promise<InjectedFault> {
   const statuses = await statusesOf(ctx, { includeStoredLog: true });
   const electionTimeoutMs = electionTimeoutMsOf(drill.platform);
   const armedFault = cleanup.use(
-    await fault.arm({ cluster, electionTimeoutMs, run, recorder: ledger, feed: ledger, statuses }),
+    await armFault(fault, { cluster, electionTimeoutMs, run, recorder: ledger, feed: ledger, statuses }),
   );
   await armedFault.observe("before");
   run.signal.throwIfAborted();

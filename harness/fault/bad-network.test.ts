@@ -2,12 +2,12 @@
 import { connect } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
+import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import type { Impairment, Node } from "../machine/index.ts";
-import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
-import { badNetwork, measurePacketLoss, measureBandwidth } from "./bad-network.ts";
-import type { ArmedFault } from "./define-fault.ts";
+import { armFault, type ArmedFault } from "./arm-fault.ts";
+import { badNetwork, measureBandwidth, measurePacketLoss } from "./bad-network.ts";
 
 const LOSSY: Impairment = { kind: "lossy", share: 0.4 };
 const SLOW: Impairment = { kind: "slow", bitsPerSecond: 800_000 };
@@ -116,7 +116,7 @@ async function arm(how: Impairment, shell = counting()): Promise<Setting> {
   const nodes = ["n1", "n2", "n3"];
   const status = async (node: string): Promise<ReturnType<typeof healthyStatus>> =>
     Promise.resolve(healthyStatus(node));
-  const armed = await badNetwork({ targets: { nodes: ["n2"] }, how, temporary: { forMs: 1000 } }).arm({
+  const armed = await armFault(badNetwork({ targets: { nodes: ["n2"] }, how, temporary: { forMs: 1000 } }), {
     cluster: fakeCluster({ nodes, machine, status }),
     run,
     recorder: { record: (entry) => void entries.push(entry), flush: () => {} },

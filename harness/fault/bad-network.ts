@@ -6,10 +6,12 @@ import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
 import { runOn, type Impairment, type Node } from "../machine/index.ts";
 import type { ClusterNode } from "../store/index.ts";
-import { defineFault, type Observation } from "./define-fault.ts";
+import { defineFault } from "./define-fault.ts";
+import { degradationDefaults } from "./drill-defaults.ts";
 import { faultType, TEMPORARY_SCHEMA, type Temporary } from "./fault-type.ts";
+import type { Observation, Targets } from "./fault.ts";
 import { onEveryNode } from "./probes.ts";
-import { TARGETS_SCHEMA, effectOf, type Targets } from "./targets.ts";
+import { effectOf, TARGETS_SCHEMA } from "./targets.ts";
 
 interface BadNetworkOptions extends Temporary {
   readonly targets: Targets;
@@ -31,7 +33,7 @@ export const badNetwork = faultType(
       ]),
     },
   },
-  ({ how: impairment, temporary = null, targets }: BadNetworkOptions) => {
+  ({ how: impairment, temporary = null, targets }: BadNetworkOptions, platform) => {
     const isLossy = impairment.kind === "lossy";
     const impairmentLabel = isLossy
       ? `${Math.round(impairment.share * 100)} % inbound packet loss`
@@ -43,6 +45,7 @@ export const badNetwork = faultType(
       effect: effectOf(targets, impairmentLabel, temporary),
       needs: ["network-faults", isLossy ? "packet-loss" : "bandwidth"],
       targets,
+      drillDefaults: degradationDefaults(targets, platform),
       blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: its network (${impairmentLabel})`),
       inject: async ({ nodes }) => setImpairment(nodes, impairment),
       temporary,

@@ -29,7 +29,7 @@ test("acknowledged puts beyond a revision are counted, and nothing else", () => 
     },
   };
   {
-    using writes = countWorkloadWrites({ feed });
+    using writes = countWorkloadWrites(feed);
     tell({ kind: "end", atMs: 1 });
     expect(writes.hasWorkload).toBe(true);
     tell({ ...PUT, outcome: "unknown", revision: null });
@@ -44,6 +44,6 @@ test("acknowledged puts beyond a revision are counted, and nothing else", () => 
 });
 
 test("where nothing is told there are no clients", () => {
-  using writes = countWorkloadWrites({});
+  using writes = countWorkloadWrites(undefined);
   expect([writes.hasWorkload, writes.putsAfter(0n)]).toEqual([false, 0]);
 });

@@ -1,22 +1,13 @@
 /** Counts the workload's writes during a fault injection, and writes filler: bulk data that grows the raft log. */
 import type { Cluster } from "../cluster/index.ts";
 import { formatMs, waitUntil, type DrillError, type RunContext } from "../core/index.ts";
+import type { LedgerFeed } from "../ledger/index.ts";
 import { initialMembersOf, type Attempt, type ClusterNode, type StoreClient } from "../store/index.ts";
-import type { ClusterRun, FaultContext } from "./define-fault.ts";
+import type { ChosenTargets, ClusterRun, FaultContext, WorkloadWriteCounter } from "./fault.ts";
 import { injectionError } from "./steps.ts";
-import type { ChosenTargets } from "./targets.ts";
-
-/** Counts the workload's acknowledged puts until disposed. */
-export interface WorkloadWriteCounter extends Disposable {
-  readonly hasWorkload: boolean;
-  /** Counts the puts whose revision is higher than `revision`. */
-  readonly putsAfter: (revision: bigint) => number;
-  /** Counts the puts sent at or after `atMs` on the run's clock. */
-  readonly putsSentSince: (atMs: number) => number;
-}
 
 /** Starts counting the workload's acknowledged puts. `feed` is undefined if no workload is running. */
-export function countWorkloadWrites({ feed }: Pick<FaultContext, "feed">): WorkloadWriteCounter {
+export function countWorkloadWrites(feed: LedgerFeed | undefined): WorkloadWriteCounter {
   const puts: { readonly sentAtMs: number; readonly revision: string | null }[] = [];
   const subscription = feed?.subscribe((entry) => {
     if (entry.kind === "operation" && entry.op === "put" && entry.outcome === "acknowledged") puts.push(entry);

@@ -1,10 +1,12 @@
 /** A fault that is defined by shell commands, for example to simulate a human mistake. */
 import { z } from "zod";
 import { millisecondsOf, parseDurationMs, type Duration } from "../core/index.ts";
-import { defineFault, type Observation, type Probe, type ProbeContext } from "./define-fault.ts";
+import { defineFault } from "./define-fault.ts";
+import { degradationDefaults } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
+import type { ChosenTargets, Observation, Probe, ProbeContext, Targets } from "./fault.ts";
 import { eventually } from "./probes.ts";
-import { TARGETS_SCHEMA, effectOf, type ChosenTargets, type Targets } from "./targets.ts";
+import { effectOf, TARGETS_SCHEMA } from "./targets.ts";
 
 export interface CommandsFaultOptions {
   /** What is broken, for the report. */
@@ -37,7 +39,7 @@ export const commands = faultType(
       within: z.string().refine(parseDurationMs, "expected a duration such as 30s.").optional(),
     },
   },
-  ({ effect, repaired, run, symptom, targets, within = "5s" }: CommandsFaultOptions) => {
+  ({ effect, repaired, run, symptom, targets, within = "5s" }: CommandsFaultOptions, platform) => {
     /** Before the fault, the command must fail on every node. Afterwards, it must succeed on every node. */
     const probeCommand = async (
       command: string,
@@ -70,6 +72,7 @@ export const commands = faultType(
       id: "commands",
       effect: effectOf(targets, effect),
       targets,
+      drillDefaults: degradationDefaults(targets, platform),
       blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: ${effect}`),
       inject: async ({ nodes }) => Promise.all(nodes.map(async (node) => node.run(run))),
       symptoms: { "symptom-command-succeeds": async (chosen, context) => probeCommand(symptom, chosen, context) },

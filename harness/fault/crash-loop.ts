@@ -1,13 +1,15 @@
 /** Corrupts the databases of etcd pods, which then enter CrashLoopBackOff. */
 import { randomFillSync } from "node:crypto";
-import { z } from "zod";
 import { runOn } from "../machine/index.ts";
 import type { ClusterNode } from "../store/index.ts";
-import { defineFault, type ProbeContext } from "./define-fault.ts";
+import { defineFault } from "./define-fault.ts";
+import { outageDefaults } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
+import type { ProbeContext, Targets, TargetSelector } from "./fault.ts";
 import { databaseFileOf } from "./member-files.ts";
 import { eventually, othersAcknowledgeNoWrite } from "./probes.ts";
 import { onWorkstation } from "./steps.ts";
+import { describeTargets, leavesMinority, TARGETS_SCHEMA } from "./targets.ts";
 
 const GARBAGE_BYTES = 2 ** 20;
 
@@ -18,25 +20,37 @@ const STATIC_POD_TIMEOUT_MS = 60_000;
 const COMMAND_TIMEOUT_MS = 10_000;
 
 export interface CrashLoopOptions {
-  readonly target: "one" | "majority" | "all";
+  readonly targets: Targets;
 }
 
+const TARGET_LABELS: Readonly<Record<TargetSelector, string>> = {
+  one: "one member",
+  leader: "the leader",
+  "a-follower": "a follower",
+  followers: "every follower",
+  minority: "a minority of the members",
+  majority: "a majority of the members",
+  all: "every member",
+};
+
 /**
- * Overwrites the databases of the members that `target` selects with random bytes, and kills them. Corrupting the WAL
+ * Overwrites the databases of the members that `targets` selects with random bytes, and kills them. Corrupting the WAL
  * would not work: etcd truncates the unreadable part and catches up.
  */
 export const crashLoop = faultType(
   "crashLoop",
-  { requires: ["pods"], options: { target: z.enum(["one", "majority", "all"]) } },
-  ({ target }: CrashLoopOptions, platform) => {
+  { requires: ["pods"], options: { targets: TARGETS_SCHEMA } },
+  ({ targets }: CrashLoopOptions, platform) => {
     const staticPods = platform.features.includes("machines");
-    const targetLabel = { one: "one member", majority: "a majority of the members", all: "every member" }[target];
+    const targetLabel = typeof targets === "string" ? TARGET_LABELS[targets] : describeTargets(targets);
+
     return defineFault({
       id: "crash-loop",
       effect: `the database of ${targetLabel} is replaced by random bytes, so that its pod crashes at every start`,
       noRestartReason: "the kubelet starts the members again and again, and they crash",
       hasSlowSymptoms: staticPods,
-      targets: target,
+      targets,
+      drillDefaults: outageDefaults(targets, platform),
       blastRadius: ({ nodes }) =>
         nodes.map((node) => `${node.name}: kills ${node.process}, replaces its database by garbage`),
       inject: async ({ nodes }) =>
@@ -57,9 +71,9 @@ export const crashLoop = faultType(
             const detail = nodes.map(({ name }, index) => `${name}: ${waitReasons[index] || "not waiting"}`).join(", ");
             return { seen: waitReasons.every((waitingReason) => waitingReason.includes("CrashLoopBackOff")), detail };
           }),
-        ...(target === "majority" && {
-          "survivor-acknowledges-no-write": async (targets, context) =>
-            eventually(context, CRASH_LOOP_TIMEOUT_MS, async () => othersAcknowledgeNoWrite(targets, context)),
+        ...(leavesMinority(targets, platform) && {
+          "survivor-acknowledges-no-write": async (chosen, context) =>
+            eventually(context, CRASH_LOOP_TIMEOUT_MS, async () => othersAcknowledgeNoWrite(chosen, context)),
         }),
       },
     });

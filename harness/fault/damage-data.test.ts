@@ -3,10 +3,11 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { fakeCommittingMembers } from "../../fixtures/in-memory/committing-members.ts";
-import { seededRandom } from "../core/index.ts";
-import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
-import type { LedgerEntry } from "../ledger/index.ts";
 import { healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
+import { manualClock, runToCompletion } from "../../fixtures/in-memory/manual-clock.ts";
+import { seededRandom } from "../core/index.ts";
+import type { LedgerEntry } from "../ledger/index.ts";
+import { armFault } from "./arm-fault.ts";
 import { damageData } from "./damage-data.ts";
 import { databaseFileOf } from "./member-files.ts";
 
@@ -36,7 +37,7 @@ test.each([
     if (entry.kind === "fault") log.push(entry.event);
   };
   const statuses = NODES.map((node) => healthyStatus(node));
-  const armed = await damageData({ target: "leader", how: "missing-wal" }).arm({
+  const armed = await armFault(damageData({ targets: "leader", how: "missing-wal" }), {
     cluster,
     run,
     recorder: { record, flush: () => undefined },

@@ -3,27 +3,22 @@ import { hash } from "node:crypto";
 import { z } from "zod";
 import { DrillError, waitUntil } from "../core/index.ts";
 import type { ClusterNode } from "../store/index.ts";
-import { defineFault, type ClusterRun, type Observation, type Probe, type ProbeContext } from "./define-fault.ts";
+import { defineFault } from "./define-fault.ts";
+import { degradationDefaults } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
+import type { ClusterRun, Observation, Probe, ProbeContext, SingleTarget } from "./fault.ts";
 import {
-  flipBitAt,
   databaseFileOf,
-  walRecordsOf,
+  flipBitAt,
   logSegmentsOf,
-  usedLength,
-  type WalRecord,
   readMemberFile,
+  usedLength,
+  walRecordsOf,
+  type WalRecord,
 } from "./member-files.ts";
-import { REPLY_TIMEOUT_MS, eventually, processesGone } from "./probes.ts";
-import { waitForExit, injectionError, killAll } from "./steps.ts";
-import {
-  SINGLE_TARGET_SCHEMA,
-  chooseTarget,
-  describeTargets,
-  statusesOf,
-  type ChosenTarget,
-  type SingleTarget,
-} from "./targets.ts";
+import { eventually, processesGone, REPLY_TIMEOUT_MS } from "./probes.ts";
+import { injectionError, killAll, waitForExit } from "./steps.ts";
+import { chooseTarget, describeTargets, SINGLE_TARGET_SCHEMA, statusesOf, type ChosenTarget } from "./targets.ts";
 
 /**
  * - `changed-value`: one byte of a value in the database, which the member goes on serving.
@@ -35,24 +30,25 @@ export type DamageKind = (typeof DAMAGE_KINDS)[number];
 export const DAMAGE_KINDS = ["changed-value", "damaged-wal", "truncated-database", "missing-wal"] as const;
 
 export interface DamageOptions {
-  readonly target: SingleTarget;
+  readonly targets: SingleTarget;
   readonly how: DamageKind;
 }
 
 /** A fault that kills one etcd member, corrupts its files as `how` says, and restarts it. */
 export const damageData = faultType(
   "damageData",
-  { requires: ["etcd", "services", "keys"], options: { target: SINGLE_TARGET_SCHEMA, how: z.enum(DAMAGE_KINDS) } },
-  ({ how, target }: DamageOptions) => {
+  { requires: ["etcd", "services", "keys"], options: { targets: SINGLE_TARGET_SCHEMA, how: z.enum(DAMAGE_KINDS) } },
+  ({ how, targets }: DamageOptions, platform) => {
     const { effect, symptoms } = DAMAGE_BY_KIND[how];
     return defineFault<DamageTarget>({
       id: `damage-data-${how}`,
-      effect: `${describeTargets(target)} of the members is killed (SIGKILL), ${effect}, and it is started again`,
+      effect: `${describeTargets(targets)} of the members is killed (SIGKILL), ${effect}, and it is started again`,
       choose: async (context) => {
-        const selection = chooseTarget(target, context);
+        const selection = chooseTarget(targets, context);
         const canary = how === "changed-value" ? await writeCanary(selection.node, context) : null;
         return { ...selection, canary, baseline: await readFileBaseline(selection.node) };
       },
+      drillDefaults: degradationDefaults(targets, platform),
       blastRadius: ({ node: { dataDir, name, process } }) => [
         `${name}: kills ${process}, damages ${dataDir} (${effect}), starts it again`,
       ],

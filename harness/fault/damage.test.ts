@@ -3,11 +3,12 @@ import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises"
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { folderDisk } from "../machine/disk/open-disk.ts";
+import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { seededRandom, systemClock } from "../core/index.ts";
 import type { WitnessEntry } from "../ledger/index.ts";
+import { folderDisk } from "../machine/disk/open-disk.ts";
 import type { ClusterNode } from "../store/index.ts";
-import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
+import { armFault } from "./arm-fault.ts";
 import { damage, damageData, type DamageKind } from "./damage-data.ts";
 
 const VALUE = "a value that is to be changed";
@@ -42,7 +43,7 @@ async function witnessed(how: DamageKind, act: () => Promise<void>): Promise<Rea
   const run = { runId: "r", clock: systemClock(), random: seededRandom(1), signal, workDir: "", evidenceDir: "" };
   const recorder = { record: (entry: unknown) => void entries.push(entry as WitnessEntry), flush: () => undefined };
   const cluster = fakeCluster({ nodes: ["n1"], machine: { disk: folderDisk(dir) } });
-  const armed = await damageData({ target: "one", how }).arm({
+  const armed = await armFault(damageData({ targets: "one", how }), {
     cluster,
     run,
     recorder,
@@ -61,7 +62,7 @@ async function witnessed(how: DamageKind, act: () => Promise<void>): Promise<Rea
 const OF_FILES = ["damaged-wal", "truncated-database", "missing-wal"] as const;
 
 test.each(OF_FILES)("%s is seen, and was not there before", async (how) => {
-  const [symptom] = damageData({ target: "one", how }).symptoms;
+  const [symptom] = damageData({ targets: "one", how }).symptoms;
   expect(await witnessed(how, async () => damage(how, node, VALUE))).toEqual({
     [`before ${symptom}`]: false,
     [`after ${symptom}`]: true,
@@ -69,7 +70,7 @@ test.each(OF_FILES)("%s is seen, and was not there before", async (how) => {
 });
 
 test.each(OF_FILES)("%s is not seen where nothing was done, nor where something else was", async (how) => {
-  const [symptom] = damageData({ target: "one", how }).symptoms;
+  const [symptom] = damageData({ targets: "one", how }).symptoms;
   expect(await witnessed(how, async () => Promise.resolve())).toMatchObject({ [`after ${symptom}`]: false });
   expect(await witnessed(how, async () => damage("changed-value", node, VALUE))).toMatchObject({
     [`after ${symptom}`]: false,

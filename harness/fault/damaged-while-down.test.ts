@@ -2,14 +2,14 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { folderDisk } from "../machine/disk/open-disk.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder } from "../ledger/index.ts";
+import { folderDisk } from "../machine/disk/open-disk.ts";
 import type { Node } from "../machine/index.ts";
 import type { Attempt } from "../store/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
+import { armFault, type ArmedFault } from "./arm-fault.ts";
 import { damagedWhileDown, type DamagedWhileDownOptions } from "./damaged-while-down.ts";
-import type { ArmedFault } from "./define-fault.ts";
 
 const NODES = ["n1", "n2", "n3"];
 const [DAMAGED, LAST] = ["0000000000000002-0000000000000302", "0000000000000303-0000000000000603"];
@@ -79,12 +79,12 @@ async function arm({ onPut, onSignal, ...options }: Options, leader = "1"): Prom
     evidenceDir: "",
   };
   const fault = damagedWhileDown({
-    target: "a-follower",
+    targets: "a-follower",
     damage: "closed-segment-missing",
     ...options,
   });
   const statuses = NODES.map((node) => healthyStatus(node));
-  return { armed: await fault.arm({ cluster, run, recorder, statuses }), log, entries };
+  return { armed: await armFault(fault, { cluster, run, recorder, statuses }), log, entries };
 }
 
 test("all members end, and then the files of the target are damaged", async () => {
@@ -129,7 +129,7 @@ test("one that ends by itself ends with the start of all members, the damaged on
 });
 
 test("nothing is touched when the target fits its word no more", async () => {
-  const { armed, log } = await arm({ target: "leader" }, "2");
+  const { armed, log } = await arm({ targets: "leader" }, "2");
   await expect(armed.inject()).rejects.toThrow("nothing was touched");
   expect(log).toEqual(["armed"]);
 });

@@ -3,23 +3,19 @@ import { join } from "node:path";
 import { z } from "zod";
 import { DrillError, formatMs } from "../core/index.ts";
 import { initialMembersOf, type ClusterNode } from "../store/index.ts";
-import { countWorkloadWrites, FILLER_SIZE, FILLER_PREFIX, writeFillerData, waitForPuts } from "./client-writes.ts";
-import { defineFault, type Observation, type FaultContext } from "./define-fault.ts";
+import { FILLER_PREFIX, FILLER_SIZE, waitForPuts, writeFillerData } from "./client-writes.ts";
+import { defineFault } from "./define-fault.ts";
+import { CLUSTER_DOWN } from "./drill-defaults.ts";
 import { faultType, TEMPORARY_SCHEMA, type Temporary } from "./fault-type.ts";
-import { flipBitAt, usedLength, readMemberFile } from "./member-files.ts";
+import type { FaultContext, Observation, SingleTarget } from "./fault.ts";
+import { flipBitAt, readMemberFile, usedLength } from "./member-files.ts";
 import { processesGone } from "./probes.ts";
 import { injectionError, killAll, signalAll, startAll } from "./steps.ts";
-import {
-  SINGLE_TARGET_SCHEMA,
-  chooseTarget,
-  describeTargets,
-  type ChosenTarget,
-  type SingleTarget,
-} from "./targets.ts";
+import { chooseTarget, describeTargets, SINGLE_TARGET_SCHEMA, type ChosenTarget } from "./targets.ts";
 
 export interface DamagedWhileDownOptions extends Temporary {
   /** The member to corrupt. */
-  readonly target: SingleTarget;
+  readonly targets: SingleTarget;
   readonly damage: StoreDamage;
   /**
    * If true, the fault keeps writing until copying another member's data folder over the damaged one would no longer
@@ -44,7 +40,7 @@ export const damagedWhileDown = faultType(
   {
     requires: ["dqlite"],
     options: {
-      target: SINGLE_TARGET_SCHEMA,
+      targets: SINGLE_TARGET_SCHEMA,
       damage: z.enum([
         ...["closed-segment", "last-closed-segment", "open-segment", "snapshot"].flatMap((file) =>
           Object.keys(SYMPTOMS).map((how) => `${file}-${how}`),
@@ -56,7 +52,7 @@ export const damagedWhileDown = faultType(
     },
   },
   (options: DamagedWhileDownOptions) => {
-    const { damage, temporary = null, survivesCopy = false, target } = options;
+    const { damage, temporary = null, survivesCopy = false, targets } = options;
     const { file, how } = parseDamage(damage);
     // Closed segments and snapshots only exist after many writes, so those kinds of damage need bulk writes first.
     const needsBulkWrites = file !== "open-segment" && file !== "metadata";
@@ -66,15 +62,16 @@ export const damagedWhileDown = faultType(
     const restartNote = temporary === null ? "" : `; after ${formatMs(temporary.forMs)} all are started`;
     return defineFault({
       id: `damaged-while-down-${damage}`,
-      effect: `all members are killed, and on one (${describeTargets(target)}) ${describeDamage(damage)}${copyNote}${restartNote}`,
+      effect: `all members are killed, and on one (${describeTargets(targets)}) ${describeDamage(damage)}${copyNote}${restartNote}`,
       choose: (context) => {
-        const selection = chooseTarget(target, context);
+        const selection = chooseTarget(targets, context);
         return {
           ...selection,
           nodes: initialMembersOf(context.cluster),
           files: fileDamageDetector(damage, selection.node),
         };
       },
+      drillDefaults: CLUSTER_DOWN,
       blastRadius: ({ node, nodes }) => [
         ...nodes.map(({ name, process }) => `${name}: kills ${process}`),
         `${node.name}: damages its store (${describeDamage(damage)})`,
@@ -85,7 +82,7 @@ export const damagedWhileDown = faultType(
         if (survivesCopy) {
           await writeUntilCopyCannotRepair(file as MemberSpecificFile, selection, context);
         } else if (needsBulkWrites) {
-          using writeCounter = countWorkloadWrites(context);
+          using writeCounter = context.countWrites();
           await writeFillerData(FILLER_SIZE.writes, nodes, context);
           await waitForPuts(MIN_WORKLOAD_WRITES, writeCounter, context.run);
         }
@@ -121,7 +118,7 @@ async function writeUntilCopyCannotRepair(
   context: FaultContext,
 ): Promise<void> {
   const peers = nodes.filter((member) => member !== node);
-  using writeCounter = countWorkloadWrites(context);
+  using writeCounter = context.countWrites();
   for (let round = 0; ; round++) {
     await writeFillerData(round === 0 ? ROUNDS.firstWrites : ROUNDS.laterWrites, nodes, context);
     let reason = await whyPeerCopyWouldRepair(file, node, peers);

@@ -3,8 +3,9 @@ import { z } from "zod";
 import { parseInput } from "../core/index.ts";
 import { noRoles } from "../store/index.ts";
 import { targetAllMembers } from "./client-writes.ts";
-import { defineFault, type Fault } from "./define-fault.ts";
+import { defineFault } from "./define-fault.ts";
 import { FAULT_TYPES } from "./fault-type.ts";
+import type { Fault } from "./fault.ts";
 import { onWorkstation } from "./steps.ts";
 
 const TIMEOUT_MS = 120_000;

@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
+import { ACKNOWLEDGED, fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { seededRandom, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, LedgerFeed, MemberStatus, OperationEntry } from "../ledger/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
+import { armFault, type ArmedFault } from "./arm-fault.ts";
 import { fallBehind, type FallBehindOptions } from "./fall-behind.ts";
-import type { ArmedFault } from "./define-fault.ts";
 
 const NODES = ["n1", "n2", "n3"];
-const OPTIONS: FallBehindOptions = { behind: "leader", stopMode: "killed", othersStopMode: "stopped", missed: "few" };
+const OPTIONS: FallBehindOptions = { targets: "leader", stopMode: "killed", othersStopMode: "stopped", missed: "few" };
 
 const PUT: OperationEntry = {
   kind: "operation",
@@ -90,7 +90,7 @@ async function arm(
       exited: async () => void log.push("exited"),
     },
   });
-  const armed = await fallBehind({ ...OPTIONS, ...change }).arm({
+  const armed = await armFault(fallBehind({ ...OPTIONS, ...change }), {
     cluster,
     run,
     recorder: { record: (entry) => void entries.push(entry), flush: () => undefined },

@@ -1,16 +1,18 @@
 /** Stops one member and, after more writes, all other members, so the operator must find the freshest data folder. */
 import { z } from "zod";
 import { initialMembersOf, type ClusterNode } from "../store/index.ts";
-import { countWorkloadWrites, FILLER_SIZE, FILLER_PREFIX, writeFillerData, waitForPuts } from "./client-writes.ts";
-import { defineFault, type FaultContext } from "./define-fault.ts";
+import { FILLER_PREFIX, FILLER_SIZE, waitForPuts, writeFillerData } from "./client-writes.ts";
+import { defineFault } from "./define-fault.ts";
+import { CLUSTER_DOWN } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
+import type { FaultContext, SingleTarget } from "./fault.ts";
 import { processesGone } from "./probes.ts";
 import { endMember, type StopMode } from "./steps.ts";
-import { chooseTarget, claimsLeadership, statusesOf } from "./targets.ts";
+import { chooseTarget, claimsLeadership, describeTargets, SINGLE_TARGET_SCHEMA, statusesOf } from "./targets.ts";
 
 export interface FallBehindOptions {
   /** Which member is stopped, so that it misses writes. */
-  readonly behind: "leader" | "a-follower";
+  readonly targets: SingleTarget;
   /** How the member that falls behind is stopped. `othersStopMode` applies to the remaining members. */
   readonly stopMode: StopMode;
   readonly othersStopMode: StopMode;
@@ -31,30 +33,31 @@ export const fallBehind = faultType(
   {
     requires: ["dqlite"],
     options: {
-      behind: z.enum(["leader", "a-follower"]),
+      targets: SINGLE_TARGET_SCHEMA,
       stopMode: z.enum(["killed", "stopped"]),
       othersStopMode: z.enum(["killed", "stopped"]),
       missed: z.enum(["few", "many"]),
     },
   },
-  ({ behind, stopMode, missed, othersStopMode }: FallBehindOptions) => {
+  ({ targets, stopMode, missed, othersStopMode }: FallBehindOptions) => {
     const needsBulkWrites = missed === "many";
     const bulkWritesText = needsBulkWrites ? ` and ${FILLER_SIZE.writes} more of ${FILLER_SIZE.valueBytes} bytes` : "";
     return defineFault({
       id: "fall-behind",
-      effect: `${behind} of the members ${stopMode}; when it has missed at least ${MIN_MISSED_WRITES} writes of the clients${bulkWritesText}, the others ${othersStopMode}`,
+      effect: `${describeTargets(targets)} of the members ${stopMode}; when it has missed at least ${MIN_MISSED_WRITES} writes of the clients${bulkWritesText}, the others ${othersStopMode}`,
       choose: (context) => {
-        const selection = chooseTarget(behind, context);
+        const selection = chooseTarget(targets, context);
         const others = initialMembersOf(context.cluster).filter((node) => node !== selection.node);
         return { ...selection, nodes: [selection.node, ...others], others };
       },
+      drillDefaults: CLUSTER_DOWN,
       blastRadius: ({ node, others }) => [
         `${node.name}: ends ${node.process} first (${stopMode})`,
         ...others.map(({ name, process }) => `${name}: ends ${process} later (${othersStopMode})`),
         ...(needsBulkWrites ? [`writes keys below ${FILLER_PREFIX}`] : []),
       ],
       inject: async ({ node, others }, context) => {
-        using writeCounter = countWorkloadWrites(context);
+        using writeCounter = context.countWrites();
         await endMember(node, stopMode, context.run);
         if (needsBulkWrites) await writeFillerData(FILLER_SIZE.writes, others, context);
         await waitForPuts(MIN_MISSED_WRITES, writeCounter, context.run);

@@ -1,8 +1,8 @@
 /** Turns a fault's factory into a public function, which validates its options and knows where the fault fits. */
 import { z } from "zod";
-import { PLATFORM_FEATURES, featuresOf, type PlatformFeature, type Platform } from "../cluster/index.ts";
+import { featuresOf, PLATFORM_FEATURES, type Platform, type PlatformFeature } from "../cluster/index.ts";
 import { badInput, parseInput, type OptionSchemas } from "../core/index.ts";
-import type { Fault, FaultPlatform } from "./define-fault.ts";
+import type { Fault, FaultPlatform, Targets } from "./fault.ts";
 import { refersToLeader } from "./targets.ts";
 
 /** What each built-in fault requires, by the name under which it is suggested. */
@@ -28,12 +28,10 @@ export function faultType<Options extends object | void = void>(
 ): (options: Options) => Fault {
   FAULT_TYPES.set(name, requires);
   return (options) => {
-    const {
-      survivor,
-      target = survivor,
-      targets = target,
-    }: Record<string, unknown> = parseInput(name, z.strictObject(shape), options ?? {});
-    const { nodes = [] } = Object(targets) as Pick<Fault, "nodes">;
+    const parsed: Record<string, unknown> = parseInput(name, z.strictObject(shape), options ?? {});
+    const targets = (parsed["targets"] ?? parsed["survivor"]) as Targets | undefined;
+    const nodes = typeof targets === "object" ? targets.nodes : [];
+
     const on = (platform: FaultPlatform): Fault => ({
       name,
       nodes,

@@ -3,9 +3,10 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { folderDisk } from "../machine/disk/open-disk.ts";
 import { ACKNOWLEDGED, fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { scratchRun } from "../../fixtures/machine/scratch-run.ts";
+import { folderDisk } from "../machine/disk/open-disk.ts";
+import { armFault } from "./arm-fault.ts";
 import { fillDisk } from "./fill-disk.ts";
 
 test("the disk stays full if the store frees space just after its write failed", async ({ skip }) => {
@@ -29,7 +30,7 @@ test("the disk stays full if the store frees space just after its write failed",
     },
   });
   const fault = fillDisk({ targets: { nodes: ["n1"] }, writes: 1 });
-  const armed = await fault.arm({ cluster, run, recorder, statuses: [] });
+  const armed = await armFault(fault, { cluster, run, recorder, statuses: [] });
   await armed.inject();
   await freed;
   await armed.observe("after");

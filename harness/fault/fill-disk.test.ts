@@ -3,10 +3,12 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { folderDisk } from "../machine/disk/open-disk.ts";
+import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
+import { folderDisk } from "../machine/disk/open-disk.ts";
+import { armFault } from "./arm-fault.ts";
+import { countWorkloadWrites } from "./client-writes.ts";
 import { DISK_SYMPTOMS, fillDisk } from "./fill-disk.ts";
 
 const home = mkdtempSync(join(tmpdir(), "drillbook-fill-disk-"));
@@ -27,7 +29,7 @@ const run: RunContext = {
 
 test("the disk of this computer is not filled", async () => {
   const statuses = ["n1", "n2", "n3"].map((node) => healthyStatus(node));
-  const arming = fillDisk({ targets: "leader", writes: 1 }).arm({ cluster, run, recorder, statuses });
+  const arming = armFault(fillDisk({ targets: "leader", writes: 1 }), { cluster, run, recorder, statuses });
   await expect(arming).rejects.toThrow("is not on a small dedicated disk");
   expect(entries).toEqual([]);
   expect(existsSync(join(home, "var/lib/etcd/ballast"))).toBe(false);
@@ -36,7 +38,15 @@ test("the disk of this computer is not filled", async () => {
 test("a disk with room is seen to have some, and nothing is left on it", async () => {
   const targets = { nodes: cluster.nodes.slice(0, 1), rationale: "" };
   for (const probe of Object.values(DISK_SYMPTOMS)) {
-    expect(await probe(targets, { cluster, run, recorder, statuses: [], when: "before" })).toMatchObject({
+    expect(
+      await probe(targets, {
+        cluster,
+        run,
+        countWrites: () => countWorkloadWrites(undefined),
+        statuses: [],
+        when: "before",
+      }),
+    ).toMatchObject({
       seen: false,
     });
   }

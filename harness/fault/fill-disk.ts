@@ -3,12 +3,14 @@ import { join } from "node:path";
 import { z } from "zod";
 import { codeOf, DrillError, waitUntil, type RunContext } from "../core/index.ts";
 import { initialMembersOf, type ClusterNode } from "../store/index.ts";
-import { defineFault, type Observation, type Probe } from "./define-fault.ts";
-import { faultType } from "./fault-type.ts";
 import { openMemberClient, putLargeValue } from "./client-writes.ts";
+import { defineFault } from "./define-fault.ts";
+import { degradationDefaults } from "./drill-defaults.ts";
+import { faultType } from "./fault-type.ts";
+import type { Observation, Probe, Targets } from "./fault.ts";
 import { onEveryNode } from "./probes.ts";
 import { injectionError } from "./steps.ts";
-import { TARGETS_SCHEMA, chooseTargets, effectOf, type Targets } from "./targets.ts";
+import { chooseTargets, effectOf, TARGETS_SCHEMA } from "./targets.ts";
 
 export interface FillDiskOptions {
   readonly targets: Targets;
@@ -25,7 +27,7 @@ const OPERATION_TIMEOUT_MS = 5000;
 export const fillDisk = faultType(
   "fillDisk",
   { requires: ["small-disk"], options: { targets: TARGETS_SCHEMA, writes: z.int().nonnegative().optional() } },
-  ({ targets, writes = 64 }: FillDiskOptions) =>
+  ({ targets, writes = 64 }: FillDiskOptions, platform) =>
     defineFault({
       id: "fill-disk",
       effect: effectOf(targets, "the data disk is full, and clients keep writing"),
@@ -39,6 +41,7 @@ export const fillDisk = faultType(
         }
         return selection;
       },
+      drillDefaults: degradationDefaults(targets, platform),
       blastRadius: ({ nodes }) => [
         ...nodes.map((node) => `${node.name}: fills the disk with a file`),
         "writes keys below drillbook/fill/",

@@ -1,9 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { seededRandom, type RunContext } from "../core/index.ts";
-import { manualClock, runToCompletion } from "../../fixtures/in-memory/manual-clock.ts";
-import type { LedgerEntry } from "../ledger/index.ts";
 import { ACKNOWLEDGED, fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
+import { manualClock, runToCompletion } from "../../fixtures/in-memory/manual-clock.ts";
+import { seededRandom, type RunContext } from "../core/index.ts";
+import type { LedgerEntry } from "../ledger/index.ts";
 import type { Attempt } from "../store/index.ts";
+import { armFault } from "./arm-fault.ts";
 import { fillQuota } from "./fill-quota.ts";
 
 const NO_SPACE: Attempt = { outcome: "unknown", revision: null, value: null, reason: "no-space" };
@@ -40,7 +41,7 @@ async function staged({
     evidenceDir: "",
   };
   const recorder = { record: (entry: LedgerEntry) => void entries.push(entry), flush: () => undefined };
-  const armed = await fillQuota().arm({ cluster, run, recorder, statuses: [] });
+  const armed = await armFault(fillQuota(), { cluster, run, recorder, statuses: [] });
   const seen = (when: "before" | "after") =>
     entries.flatMap((one) => (one.kind === "witness" && one.when === when ? [[one.symptom, one.seen]] : []));
   const look = async (when: "before" | "after") => {

@@ -1,14 +1,15 @@
 /** Exhausts etcd's space quota. */
-import { defineFault } from "./define-fault.ts";
-import { faultType } from "./fault-type.ts";
+import { leaderAndFollowers } from "../store/index.ts";
 import {
-  targetAllMembers,
   LARGE_VALUE_BYTES,
   LARGE_WRITE_TIMEOUT_MS,
   openMemberClient,
   putLargeValue,
+  targetAllMembers,
 } from "./client-writes.ts";
-import { REPLY_TIMEOUT_MS, eventually, onEveryNode, PROBE_KEY } from "./probes.ts";
+import { defineFault } from "./define-fault.ts";
+import { faultType } from "./fault-type.ts";
+import { eventually, onEveryNode, PROBE_KEY, REPLY_TIMEOUT_MS } from "./probes.ts";
 import { injectionError } from "./steps.ts";
 
 /** How many keys to overwrite. Their old revisions fill the database, as happens when compaction is off. */
@@ -25,6 +26,7 @@ export const fillQuota = faultType("fillQuota", { requires: ["etcd"], options: {
     effect: "values are overwritten until the database has used up its quota and the cluster takes no more writes",
     isGradual: true,
     choose: targetAllMembers,
+    drillDefaults: { roles: leaderAndFollowers, detection: { kind: "no-member-serves" } },
     blastRadius: ({ nodes }) =>
       nodes.map(({ name }) => `${name}: fills the database to its quota (keys below drillbook/fill/)`),
     inject: async ({ nodes }, { cluster, run }) => {

@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
+import { ACKNOWLEDGED, fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import type { Machine } from "../machine/index.ts";
-import { ACKNOWLEDGED, fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
+import { armFault } from "./arm-fault.ts";
 import { fragment } from "./fragment.ts";
 
 /** A machine whose shell answers each command with what is given, and notes it. */
@@ -40,7 +41,7 @@ async function staged(said: Readonly<Record<string, string>>, nodes: readonly st
     evidenceDir: "",
   };
   const recorder = { record: (entry: LedgerEntry) => void entries.push(entry), flush: () => undefined };
-  const armed = await fragment({ freeBytes: 2 * 1024 * 1024 }).arm({ cluster, run, recorder, statuses: [] });
+  const armed = await armFault(fragment({ freeBytes: 2 * 1024 * 1024 }), { cluster, run, recorder, statuses: [] });
   const look = async (when: "before" | "after" | "recovered") => {
     await armed.observe(when);
     return entries.flatMap((one) =>

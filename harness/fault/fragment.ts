@@ -1,17 +1,18 @@
 /** Fragments the databases by writing, deleting and compacting. Causes no outage. */
 import { z } from "zod";
 import { runOn } from "../machine/index.ts";
-import type { Attempt, ClusterNode } from "../store/index.ts";
-import { defineFault, type ProbeContext } from "./define-fault.ts";
-import { faultType } from "./fault-type.ts";
+import { leaderAndFollowers, type Attempt, type ClusterNode } from "../store/index.ts";
 import {
-  targetAllMembers,
   LARGE_VALUE_BYTES,
   LARGE_WRITE_TIMEOUT_MS,
   largeValueKey,
   openMemberClient,
   putLargeValue,
+  targetAllMembers,
 } from "./client-writes.ts";
+import { defineFault } from "./define-fault.ts";
+import { faultType } from "./fault-type.ts";
+import type { ProbeContext } from "./fault.ts";
 import { onEveryNode } from "./probes.ts";
 import { injectionError } from "./steps.ts";
 
@@ -29,6 +30,10 @@ export const fragment = faultType(
         "values are written, deleted and compacted away, so that most of each member's database file is free pages",
       isGradual: true,
       choose: targetAllMembers,
+      drillDefaults: {
+        roles: leaderAndFollowers,
+        detection: { kind: "none", reason: "this is planned maintenance, so no alert starts it" },
+      },
       blastRadius: ({ nodes }) =>
         nodes.map(({ name }) => `${name}: writes and deletes keys below drillbook/fill/, compacts all old revisions`),
       inject: async ({ nodes }, { cluster, run }) => {

@@ -1,4 +1,5 @@
-/** What a drill needs to run a fault. api.ts exports the faults themselves. */
-export type * from "./define-fault.ts";
+/** What a drill needs to run a fault. harness/index.ts exports the faults themselves. */
+export { armFault, isFault, type ArmedFault } from "./arm-fault.ts";
+export type * from "./fault.ts";
 export { defineFault, noFault } from "./define-fault.ts";
 export { fitFault } from "./fault-type.ts";

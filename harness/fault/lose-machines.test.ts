@@ -3,12 +3,13 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { fakeCluster, healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { loggingDisk } from "../../fixtures/in-memory/logging-disk.ts";
-import { folderDisk } from "../machine/disk/open-disk.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder, WitnessEntry } from "../ledger/index.ts";
+import { folderDisk } from "../machine/disk/open-disk.ts";
 import type { Node } from "../machine/index.ts";
-import { fakeCluster, healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
+import { armFault, type ArmOptions } from "./arm-fault.ts";
 import { loseDisks, loseMachines } from "./lose-machines.ts";
 
 let dir: string;
@@ -22,7 +23,7 @@ const NODES = ["n1", "n2", "n3"];
 interface Armed {
   readonly log: string[];
   readonly entries: LedgerEntry[];
-  readonly options: Parameters<ReturnType<typeof loseDisks>["arm"]>[0];
+  readonly options: ArmOptions;
 }
 
 /** Machines that write down what is done to them; the members of `NODES` answer, `n4` is a spare. */
@@ -60,7 +61,7 @@ describe("what is lost", () => {
   test("disks: all processes are killed before the first folder goes", async () => {
     const log: string[] = [];
     const { options } = setting({ disk: loggingDisk(log) }, log);
-    await using armed = await loseDisks({ targets: "all" }).arm(options);
+    await using armed = await armFault(loseDisks({ targets: "all" }), options);
     expect(armed.targets).toEqual(NODES);
     await armed.inject();
     expect(log.slice(0, 2)).toEqual(["armed", "injecting"]);
@@ -71,7 +72,7 @@ describe("what is lost", () => {
 
   test("machines: each is deleted and a new one stands in its place; a spare is never hit", async () => {
     const { log, options } = setting();
-    await using armed = await loseMachines({ targets: "majority" }).arm(options);
+    await using armed = await armFault(loseMachines({ targets: "majority" }), options);
     expect(armed.targets).toHaveLength(2);
     expect(NODES).toEqual(expect.arrayContaining([...armed.targets]));
     await armed.inject();
@@ -87,7 +88,7 @@ describe("the witness", () => {
     machine: Partial<Node> = {},
   ): Promise<boolean | null | undefined> => {
     const { entries, options } = setting(machine);
-    await using armed = await fault.arm(options);
+    await using armed = await armFault(fault, options);
     await armed.observe("after");
     return entries.find((one): one is WitnessEntry => one.kind === "witness" && one.symptom === symptom)?.seen;
   };

@@ -1,7 +1,9 @@
 /** Permanent loss of disks or machines. */
-import type { ClusterNode } from "../store/index.ts";
-import { defineFault, type Observation } from "./define-fault.ts";
+import { noRoles, type ClusterNode } from "../store/index.ts";
+import { defineFault } from "./define-fault.ts";
+import { CLUSTER_DOWN, outageDefaults } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
+import type { DrillDefaults, FaultPlatform, Observation, Targets } from "./fault.ts";
 import {
   dataFoldersGone,
   onEveryNode,
@@ -11,7 +13,7 @@ import {
   refusesConnections,
 } from "./probes.ts";
 import { destroyData, killAll } from "./steps.ts";
-import { effectOf, leavesMinority, TARGETS_SCHEMA, type Targets } from "./targets.ts";
+import { countSpared, effectOf, leavesMinority, leavesQuorum, TARGETS_SCHEMA } from "./targets.ts";
 
 interface LossOptions {
   readonly targets: Targets;
@@ -28,6 +30,7 @@ export const loseDisks = faultType("loseDisks", { requires: [], options }, ({ ta
     effect: effectOf(targets, "processes killed, their data destroyed"),
     ...(isPod && { noRestartReason: KUBELET_RESTARTS }),
     targets,
+    drillDefaults: diskLossDefaults(targets, platform),
     blastRadius: ({ nodes }) =>
       nodes.map(({ dataDir, name, process }) => `${name}: kills ${process}, deletes ${dataDir}`),
     inject: async ({ nodes }) => {
@@ -42,6 +45,15 @@ export const loseDisks = faultType("loseDisks", { requires: [], options }, ({ ta
     },
   });
 });
+
+function diskLossDefaults(targets: Targets, platform: FaultPlatform): DrillDefaults {
+  if (!platform.features.includes("pods") || leavesQuorum(targets, platform)) return outageDefaults(targets, platform);
+
+  // The kubelet starts the emptied members again, so an answer does not mark a survivor.
+  if (countSpared(targets, platform) > 0) return CLUSTER_DOWN;
+
+  return { roles: noRoles, detection: { kind: "none", reason: "an empty etcd takes writes, so a person notices it" } };
+}
 
 /**
  * Deletes the machines in `targets` with their disks. Each is replaced by an empty one with the same address and
@@ -58,6 +70,7 @@ export const loseMachines = faultType(
       noRestartReason: "what stopped was on machines that are gone, with their start files",
       hasSlowSymptoms: isPod,
       targets,
+      drillDefaults: outageDefaults(targets, platform),
       blastRadius: ({ nodes }) =>
         nodes.map(({ name }) => `${name}: deletes the machine with its disk; a new one gets its address`),
       inject: async ({ nodes }) => {

@@ -1,56 +1,59 @@
 /** Sudden, permanent loss of a majority: either its data is gone or its machines stay off. */
 import { z } from "zod";
 import { DrillError, waitUntil } from "../core/index.ts";
-import { leaderAndReplacements, initialMembersOf, survivorAndReplacements, type ClusterNode } from "../store/index.ts";
-import {
-  defineFault,
-  type ClusterRun,
-  type FaultContext,
-  type Observation,
-  type Probe,
-  type ProbeContext,
-} from "./define-fault.ts";
+import { initialMembersOf, leaderAndReplacements, type ClusterNode } from "../store/index.ts";
+import { defineFault } from "./define-fault.ts";
+import { ONE_SURVIVOR } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
+import type {
+  ChosenTargets,
+  ClusterRun,
+  FaultContext,
+  Observation,
+  Probe,
+  ProbeContext,
+  SingleTarget,
+} from "./fault.ts";
 import {
-  REPLY_TIMEOUT_MS,
-  replyTimeoutOf,
   dataFoldersGone,
   eventually,
   observeNotAcknowledged,
-  rejectsWrites,
   PROBE_KEY,
   processesGone,
+  rejectsWrites,
+  REPLY_TIMEOUT_MS,
+  replyTimeoutOf,
 } from "./probes.ts";
 import { destroyData, killAll } from "./steps.ts";
-import { chooseTarget, maxElectionMs, type ChosenTargets } from "./targets.ts";
+import { chooseTarget, describeTargets, maxElectionMs, ONE_NODE_SCHEMA, SINGLE_TARGET_SCHEMA } from "./targets.ts";
 
 export interface LoseMajorityOptions {
-  /**
-   * Which member survives: the current leader, a follower, or (`stalest`) a follower that is paused first so that it
-   * misses some writes.
-   */
-  readonly survivor: "leader" | "a-follower" | "stalest";
+  /** The member that survives. `stalest` is a follower that is paused first, so that it misses some writes. */
+  readonly survivor: SingleTarget | "stalest";
 }
 
-const SURVIVOR_LABELS: Readonly<Record<LoseMajorityOptions["survivor"], string>> = {
-  leader: "the leader survives",
-  "a-follower": "a follower survives",
-  stalest: "a follower survives, which hung before and lacks what was acknowledged meanwhile",
-};
+const SURVIVOR_SCHEMA = z.union([z.enum(["one", "leader", "a-follower", "stalest"]), ONE_NODE_SCHEMA]);
+const SURVIVOR_LABELS = { one: "one member", leader: "the leader", "a-follower": "a follower" };
+
+function describeSurvivor(survivor: SingleTarget): string {
+  return typeof survivor === "string" ? SURVIVOR_LABELS[survivor] : describeTargets(survivor);
+}
 
 /** Kills a majority of the members and destroys their data. The chosen survivor keeps running. */
 export const loseMajority = faultType(
   "loseMajority",
-  { requires: ["etcd", "services"], options: { survivor: z.enum(["leader", "a-follower", "stalest"]) } },
+  { requires: ["etcd", "services"], options: { survivor: SURVIVOR_SCHEMA } },
   ({ survivor: selector }: LoseMajorityOptions, platform) => {
     const isStalest = selector === "stalest";
+    const spared = isStalest ? "a-follower" : selector;
+    const lagNote = isStalest ? ", which hung before and lacks what was acknowledged meanwhile" : "";
     const quorumSymptoms = quorumLossSymptoms(isStalest ? PAUSED_STEP_DOWN_MARGIN_MS : STEP_DOWN_MARGIN_MS);
     const recoveryPoint = { kind: "survivor-commit", description: "what the survivor had committed" } as const;
     return defineFault<MajorityTargetsWithConfig>({
       id: "quorum-loss",
-      effect: `a majority of the members is killed and its data destroyed; ${SURVIVOR_LABELS[selector]}`,
+      effect: `a majority of the members is killed and its data destroyed; ${describeSurvivor(spared)} survives${lagNote}`,
       choose: async (context) => {
-        const targets = chooseMajority(isStalest ? "a-follower" : selector, context);
+        const targets = chooseMajority(spared, context);
         const { first, survivor } = targets;
         const configuration = first.machine.disk.readText(first.configuration);
         return { ...targets, configuration, lagControl: isStalest ? survivorLagSteps(survivor, first, context) : null };
@@ -90,7 +93,7 @@ export const loseMajority = faultType(
           },
         }),
       },
-      drillDefaults: { roles: survivorAndReplacements, detection: { kind: "no-member-serves" }, recoveryPoint },
+      drillDefaults: { ...ONE_SURVIVOR, recoveryPoint },
       ...(selector === "leader" && { predictedRoles: leaderAndReplacements }),
     });
   },
@@ -102,12 +105,13 @@ export const loseMajority = faultType(
  */
 export const powerOffMajority = faultType(
   "powerOffMajority",
-  { requires: ["etcd", "services"], options: { survivor: z.enum(["leader", "a-follower"]) } },
-  ({ survivor }: { readonly survivor: "leader" | "a-follower" }) =>
+  { requires: ["etcd", "services"], options: { survivor: SINGLE_TARGET_SCHEMA } },
+  ({ survivor }: { readonly survivor: SingleTarget }) =>
     defineFault<MajorityTargets>({
       id: "power-off",
-      effect: `a majority of the machines goes offline with intact disks and returns at the end of the drill; ${survivor === "leader" ? "the leader" : "a follower"} is left`,
+      effect: `a majority of the machines goes offline with intact disks and returns at the end of the drill; ${describeSurvivor(survivor)} is left`,
       noRestartReason: "the stopped members are on unreachable machines",
+      drillDefaults: ONE_SURVIVOR,
       choose: (context) => chooseMajority(survivor, context),
       blastRadius: ({ nodes }) =>
         nodes.map(
@@ -137,8 +141,8 @@ interface MajorityTargetsWithConfig extends MajorityTargets {
  * Chooses the survivor, and just enough other members that their loss breaks quorum.
  * @throws DrillError `harness` for a single-member cluster.
  */
-function chooseMajority(selector: "leader" | "a-follower", context: FaultContext): MajorityTargets {
-  const { node: survivor, role } = chooseTarget(selector, context);
+function chooseMajority(selector: SingleTarget, context: FaultContext): MajorityTargets {
+  const { node: survivor, ...selection } = chooseTarget(selector, context);
   const members = initialMembersOf(context.cluster);
   const quorum = Math.floor(members.length / 2) + 1;
   const nodes = members.filter((node) => node !== survivor).slice(0, members.length - quorum + 1);
@@ -146,8 +150,13 @@ function chooseMajority(selector: "leader" | "a-follower", context: FaultContext
   if (first === undefined) {
     throw new DrillError("harness", "fault", "a single member leaves no survivor; use two or more");
   }
-  const rationaleText = `the ${selector === "leader" ? selector : "follower"} ${survivor.name} is left`;
-  return { nodes, first, survivor, role, rationale: rationaleText };
+
+  const targets = { ...selection, nodes, first, survivor };
+  if (selection.role === undefined)
+    return { ...targets, rationale: `${survivor.name} is left (${selection.rationale})` };
+
+  const role = selector === "leader" ? "leader" : "follower";
+  return { ...targets, rationale: `the ${role} ${survivor.name} is left` };
 }
 
 /**

@@ -2,10 +2,12 @@
 import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 import { expect, test } from "vitest";
-import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
-import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
-import type { LedgerEntry } from "../ledger/index.ts";
 import { ACKNOWLEDGED, fakeCluster, healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
+import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
+import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
+import type { LedgerEntry } from "../ledger/index.ts";
+import { armFault } from "./arm-fault.ts";
+import { countWorkloadWrites } from "./client-writes.ts";
 import { loseOneByOne } from "./lose-one-by-one.ts";
 import { CLOSED_PORT_SYMPTOMS } from "./probes.ts";
 
@@ -50,7 +52,7 @@ async function dwindle(
   const recorder = { record: (entry: LedgerEntry) => void entries.push(entry), flush: () => {} };
   const statuses = NODES.map((node) => healthyStatus(node));
   const cluster = Object.defineProperty(bare, "nodes", { value: nodes });
-  const armed = await loseOneByOne().arm({ cluster, run: context(seed, clock), recorder, statuses });
+  const armed = await armFault(loseOneByOne(), { cluster, run: context(seed, clock), recorder, statuses });
   const over = armed.inject();
   await clock.advance(stubborn ? 40_000 : 5000);
   await over;
@@ -91,8 +93,13 @@ test("the witness sees who takes connections, whatever the processes and the sto
   await once(server, "listening");
   const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const cluster = fakeCluster({ nodes: NODES });
-  const recorder = { record: () => undefined, flush: () => undefined };
-  const probing = { cluster, run: context(1, systemClock()), recorder, statuses: [], when: "after" } as const;
+  const probing = {
+    cluster,
+    run: context(1, systemClock()),
+    countWrites: () => countWorkloadWrites(undefined),
+    statuses: [],
+    when: "after",
+  } as const;
   const nodes = cluster.nodes.slice(0, 1).map((node) => ({ ...node, clientUrl: url, peerUrl: url }));
   const seen = async (): Promise<readonly unknown[]> =>
     Promise.all(Object.values(CLOSED_PORT_SYMPTOMS).map(async (probe) => (await probe({ nodes }, probing)).seen));

@@ -5,8 +5,11 @@
 import { waitUntil } from "../core/index.ts";
 import type { MemberStatus } from "../ledger/index.ts";
 import { startReadProbes, type ClusterNode } from "../store/index.ts";
-import { defineFault, type FaultContext } from "./define-fault.ts";
+import { recorderOf } from "./arm-fault.ts";
+import { defineFault } from "./define-fault.ts";
+import { CLUSTER_DOWN } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
+import type { FaultContext } from "./fault.ts";
 import { CLOSED_PORT_SYMPTOMS } from "./probes.ts";
 import { killAll, startAll } from "./steps.ts";
 import { maxElectionMs, statusesOf } from "./targets.ts";
@@ -34,11 +37,14 @@ export const loseOneByOne = faultType("loseOneByOne", { requires: ["services"], 
       const nodes = randomlyRankedNodes.toSorted((a, b) => a.rank - b.rank).map(({ node }) => node);
       return { nodes, rationale: `all, in the order of the seed: ${nodes.map(({ name }) => name).join(", ")}` };
     },
+    drillDefaults: CLUSTER_DOWN,
     blastRadius: ({ nodes }) =>
       nodes.map(({ name, process }) => `${name}: kills ${process}, starts it again at the end`),
     inject: async ({ nodes }, context) => {
-      const { recorder, run } = context;
-      await using _backgroundReads = startReadProbes(context);
+      const { cluster, run } = context;
+      const recorder = recorderOf(context);
+      await using _backgroundReads = startReadProbes({ cluster, recorder, run });
+
       for (const [index, node] of nodes.entries()) {
         await killAll([node]);
         const lostNodes = nodes.slice(0, index + 1).map(({ name }) => name);

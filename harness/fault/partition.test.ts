@@ -1,12 +1,12 @@
 /** Which packets are kept back, and what the witness makes of what the nodes saw. */
 import { describe, expect, test } from "vitest";
-import { seededRandom, type RunContext } from "../core/index.ts";
+import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
+import { seededRandom, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, MemberStatus } from "../ledger/index.ts";
 import type { Node } from "../machine/index.ts";
-import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { ClusterNode } from "../store/index.ts";
-import type { ArmedFault } from "./define-fault.ts";
+import { armFault, type ArmedFault } from "./arm-fault.ts";
 import { partition, type PartitionKind, type PartitionOptions } from "./partition.ts";
 
 const NODES = ["n1", "n2", "n3"];
@@ -64,7 +64,12 @@ async function arm(
   const recorder = { record: (entry: LedgerEntry) => void entries.push(entry), flush: () => {} };
   const cluster = Object.defineProperty(bare, "nodes", { value: nodes });
   const statuses = NODES.map((node) => healthyStatus(node));
-  const armed = await partition({ ...options, temporary: { forMs: 1000 } }).arm({ cluster, run, recorder, statuses });
+  const armed = await armFault(partition({ ...options, temporary: { forMs: 1000 } }), {
+    cluster,
+    run,
+    recorder,
+    statuses,
+  });
   return {
     armed,
     log,

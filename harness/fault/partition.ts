@@ -5,18 +5,12 @@
 import { z } from "zod";
 import { runOn } from "../machine/index.ts";
 import type { ClusterNode } from "../store/index.ts";
-import { defineFault, type Observation, type Probe, type ProbeContext } from "./define-fault.ts";
+import { defineFault } from "./define-fault.ts";
+import { degradationDefaults } from "./drill-defaults.ts";
 import { faultType, TEMPORARY_SCHEMA, type Temporary } from "./fault-type.ts";
+import type { ChosenTargets, Observation, Probe, ProbeContext, Targets } from "./fault.ts";
 import { eventually } from "./probes.ts";
-import {
-  TARGETS_SCHEMA,
-  chooseTargets,
-  effectOf,
-  maxElectionMs,
-  statusesOf,
-  type ChosenTargets,
-  type Targets,
-} from "./targets.ts";
+import { chooseTargets, effectOf, maxElectionMs, statusesOf, TARGETS_SCHEMA } from "./targets.ts";
 
 /**
  * How the isolated members (the targets) are cut off.
@@ -49,7 +43,7 @@ export const partition = faultType(
     requires: ["machines"],
     options: { targets: TARGETS_SCHEMA, mode: z.enum(PARTITION_KINDS), temporary: TEMPORARY_SCHEMA },
   },
-  ({ temporary = null, mode, targets }: PartitionOptions) => {
+  ({ temporary = null, mode, targets }: PartitionOptions, platform) => {
     const cutMode = mode === "refuse" ? "refuse" : "drop";
     // Symptom probes that run together share one connectivity test.
     const connectivityByContext = new WeakMap<ProbeContext, Promise<readonly NodeConnectivity[]>>();
@@ -80,6 +74,7 @@ export const partition = faultType(
         const links = nodes.flatMap((from) => nodes.filter((to) => to !== from).map((to) => ({ from, to })));
         return { ...selection, cutLinks: links.filter(isCut) };
       },
+      drillDefaults: degradationDefaults(targets, platform),
       blastRadius: ({ cutLinks }) =>
         cutLinks.map(({ from, to }) => `${from.name}: drops what it sends to ${to.name} (${cutMode})`),
       inject: async ({ cutLinks }) =>

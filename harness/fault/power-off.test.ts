@@ -1,9 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { seededRandom, type RunContext } from "../core/index.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
+import { seededRandom, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, MemberStatus, Recorder } from "../ledger/index.ts";
 import type { Attempt } from "../store/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
+import { armFault } from "./arm-fault.ts";
 import { powerOffMajority } from "./lose-majority.ts";
 
 const MEMBERS = ["n1", "n2", "n3"];
@@ -43,7 +44,7 @@ function setting(
 describe("a majority goes dark", () => {
   test("of the members, never a spare; the survivor is not among them, and they come back in place", async () => {
     const { options } = setting();
-    const armed = await powerOffMajority({ survivor: "leader" }).arm(options);
+    const armed = await armFault(powerOffMajority({ survivor: "leader" }), options);
     expect(armed.targets).toEqual(["n2", "n3"]);
     expect(armed.oldData).toEqual({ kind: "in-place", nodes: ["n2", "n3"] });
     expect(armed.blastRadius).toHaveLength(2);
@@ -51,7 +52,7 @@ describe("a majority goes dark", () => {
 
   test("processes are killed, and nothing on the disks is touched", async () => {
     const { log, options } = setting();
-    const armed = await powerOffMajority({ survivor: "leader" }).arm(options);
+    const armed = await armFault(powerOffMajority({ survivor: "leader" }), options);
     await armed.inject();
     const kill = "SIGKILL etcd fault";
     expect(log).toEqual(["armed", "injecting", "flush", kill, kill, "exited", "exited", "injected"]);
@@ -59,14 +60,14 @@ describe("a majority goes dark", () => {
 
   test("a follower may be left", async () => {
     const { options } = setting({ status: async (node) => leads(node) });
-    const armed = await powerOffMajority({ survivor: "a-follower" }).arm(options);
+    const armed = await armFault(powerOffMajority({ survivor: "a-follower" }), options);
     expect(armed.targets).toContain("n1");
     expect(armed.targets).toHaveLength(2);
   });
 
   test("is not touched when the survivor does not lead any more", async () => {
     const { log, options } = setting({ status: async (node) => ({ ...leads(node), leaderId: "2" }) });
-    const armed = await powerOffMajority({ survivor: "leader" }).arm(options);
+    const armed = await armFault(powerOffMajority({ survivor: "leader" }), options);
     await expect(armed.inject()).rejects.toThrow("nothing was touched");
     expect(log).toEqual(["armed"]);
   });
@@ -75,7 +76,7 @@ describe("a majority goes dark", () => {
 describe("its witness", () => {
   async function symptoms(fake: Parameters<typeof setting>[0]): Promise<readonly (boolean | null | undefined)[]> {
     const { clock, entries, options } = setting(fake);
-    const armed = await powerOffMajority({ survivor: "leader" }).arm(options);
+    const armed = await armFault(powerOffMajority({ survivor: "leader" }), options);
     const observed = armed.observe("after");
     await clock.advance(2700);
     await observed;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { ProbeContext } from "./define-fault.ts";
+import type { ProbeContext } from "./fault.ts";
 import { onEveryNode } from "./probes.ts";
 
 test.each([

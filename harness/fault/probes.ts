@@ -5,8 +5,18 @@ import { text } from "node:stream/consumers";
 import { formatMs, waitUntil } from "../core/index.ts";
 import { processState } from "../machine/index.ts";
 import { initialMembersOf, type Attempt, type ClusterNode } from "../store/index.ts";
-import { toObservation, type FaultPlatform, type Observation, type Probe, type ProbeContext } from "./define-fault.ts";
-import { leavesMinority, type Targets } from "./targets.ts";
+import type { FaultPlatform, Observation, Probe, ProbeContext, Targets } from "./fault.ts";
+import { leavesMinority } from "./targets.ts";
+
+/** Anything but a boolean or an observation proves nothing. */
+export function toObservation(result: Observation | boolean): Observation {
+  if (typeof result === "boolean") return { seen: result, detail: result ? "present" : "absent" };
+
+  const isValid = [true, false, null].includes(result?.seen) && typeof result.detail === "string";
+  if (!isValid) return { seen: null, detail: "the probe returned no boolean" };
+
+  return { seen: result.seen, detail: result.detail };
+}
 
 /** Checks for a symptom once before the fault. After the fault, repeats the check until it appears or time runs out. */
 export async function eventually(

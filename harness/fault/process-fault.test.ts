@@ -1,9 +1,10 @@
 import { describe, expect, test } from "vitest";
+import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder } from "../ledger/index.ts";
 import type { Node } from "../machine/index.ts";
-import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
-import type { ArmedFault, Fault } from "./define-fault.ts";
+import { armFault, type ArmedFault } from "./arm-fault.ts";
+import type { Fault } from "./fault.ts";
 import { kill, pause } from "./process-fault.ts";
 
 const NODES = ["n1", "n2", "n3"];
@@ -43,7 +44,12 @@ async function arm(fault: Fault, { leader = "1", runs = false } = {}): Promise<A
     evidenceDir: "",
   };
   const statuses = NODES.map((node) => healthyStatus(node));
-  const armed = await fault.arm({ cluster: fakeCluster({ nodes: NODES, machine, status }), run, recorder, statuses });
+  const armed = await armFault(fault, {
+    cluster: fakeCluster({ nodes: NODES, machine, status }),
+    run,
+    recorder,
+    statuses,
+  });
   return { armed, log, entries };
 }
 

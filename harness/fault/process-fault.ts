@@ -1,11 +1,13 @@
 /** Pauses or kills members, or their whole machines. */
 import { z } from "zod";
 import type { ClusterNode } from "../store/index.ts";
-import { defineFault, type Fault, type FaultPlatform } from "./define-fault.ts";
+import { defineFault } from "./define-fault.ts";
+import { outageDefaults } from "./drill-defaults.ts";
 import { FAULT_TYPES, faultType, TEMPORARY_SCHEMA, type Temporary } from "./fault-type.ts";
+import type { Fault, FaultPlatform, Targets } from "./fault.ts";
 import { outageSymptoms, processesGone, processesPaused } from "./probes.ts";
 import { killAll, signalAll, startAll } from "./steps.ts";
-import { effectOf, TARGETS_SCHEMA, type Targets } from "./targets.ts";
+import { effectOf, TARGETS_SCHEMA } from "./targets.ts";
 
 export interface ProcessFaultOptions extends Temporary {
   readonly targets: Targets;
@@ -26,6 +28,7 @@ export const pause = faultType(
       id: "pause",
       effect: effectOf(targets, "processes paused (SIGSTOP)", temporary),
       targets,
+      drillDefaults: outageDefaults(targets, platform),
       blastRadius: ({ nodes }) => nodes.map(({ name, process }) => `${name}: pauses ${process} (SIGSTOP)`),
       inject: async ({ nodes }) => signalAll(nodes, "SIGSTOP"),
       temporary,
@@ -46,6 +49,7 @@ export const kill = faultType(
       id: "kill",
       effect: effectOf(targets, "processes killed (SIGKILL)", temporary),
       targets,
+      drillDefaults: outageDefaults(targets, platform),
       blastRadius: ({ nodes }) => nodes.map(({ name, process }) => `${name}: kills ${process}`),
       inject: async ({ nodes }) => killAll(nodes),
       temporary,
@@ -72,6 +76,7 @@ function powerFault(
     requires: ["power"],
     ...(isOff && { noRestartReason: "the machines are off" }),
     targets,
+    drillDefaults: outageDefaults(targets, platform),
     blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: ${isOff ? "kills" : "freezes"} all its processes`),
     inject: async ({ nodes }) => setPower(nodes, state),
     temporary,

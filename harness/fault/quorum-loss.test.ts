@@ -2,14 +2,6 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { loggingDisk } from "../../fixtures/in-memory/logging-disk.ts";
-import type { Cluster } from "../cluster/index.ts";
-import { folderDisk } from "../machine/disk/open-disk.ts";
-import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
-import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
-import type { LedgerEntry, MemberStatus, Recorder } from "../ledger/index.ts";
-import type { Node } from "../machine/index.ts";
-import type { Attempt } from "../store/index.ts";
 import {
   ACKNOWLEDGED,
   fakeCluster,
@@ -17,7 +9,16 @@ import {
   unreachableStatus,
   type FakeClusterOptions,
 } from "../../fixtures/in-memory/fake-cluster.ts";
-import { survivorLagSteps, loseMajority } from "./lose-majority.ts";
+import { loggingDisk } from "../../fixtures/in-memory/logging-disk.ts";
+import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
+import type { Cluster } from "../cluster/index.ts";
+import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
+import type { LedgerEntry, MemberStatus, Recorder } from "../ledger/index.ts";
+import { folderDisk } from "../machine/disk/open-disk.ts";
+import type { Node } from "../machine/index.ts";
+import type { Attempt } from "../store/index.ts";
+import { armFault } from "./arm-fault.ts";
+import { loseMajority, survivorLagSteps } from "./lose-majority.ts";
 
 const NODES = ["n1", "n2", "n3"];
 const HEALTHY = NODES.map((node) => healthyStatus(node));
@@ -76,7 +77,7 @@ describe("arming", () => {
     ["nobody answers", NODES.map(unreachableStatus)],
   ])("is refused when %s", async (_, statuses) => {
     const { run, recorder, entries } = setting();
-    await expect(fault.arm({ cluster: fakeCluster({ nodes: NODES }), run, recorder, statuses })).rejects.toThrow(
+    await expect(armFault(fault, { cluster: fakeCluster({ nodes: NODES }), run, recorder, statuses })).rejects.toThrow(
       "do not agree",
     );
     expect(entries).toEqual([]);
@@ -86,13 +87,13 @@ describe("arming", () => {
     const { run, recorder } = setting();
     const cluster = fakeCluster({ nodes: ["n1"] });
     const statuses = HEALTHY.slice(0, 1).map((status) => ({ ...status, leaderId: status.memberId }));
-    await expect(fault.arm({ cluster, run, recorder, statuses })).rejects.toThrow("two or more");
+    await expect(armFault(fault, { cluster, run, recorder, statuses })).rejects.toThrow("two or more");
   });
 
   test("touches nothing and says what would be touched; the leader is not among it", async () => {
     const { run, recorder, entries } = setting();
     const statuses = HEALTHY.map((status) => ({ ...status, leaderId: "2" }));
-    const armed = await fault.arm({ cluster: fakeCluster({ nodes: NODES }), run, recorder, statuses });
+    const armed = await armFault(fault, { cluster: fakeCluster({ nodes: NODES }), run, recorder, statuses });
     expect(armed.targets).toEqual(["n1", "n3"]);
     expect(armed.blastRadius).toHaveLength(2);
     expect(armed.blastRadius[0]).toContain("n1: kills etcd, deletes /var/lib/etcd");
@@ -111,7 +112,7 @@ describe("arming", () => {
     ],
   ])("of %j takes so many that the others are no majority", async (nodes, targets) => {
     const { run, recorder } = setting();
-    const armed = await fault.arm({
+    const armed = await armFault(fault, {
       cluster: fakeCluster({ nodes }),
       run,
       recorder,
@@ -129,7 +130,7 @@ describe("injecting", () => {
       status: async (node) => healthyStatus(node),
       machine: writingDown(log),
     });
-    const armed = await fault.arm({ cluster, run, recorder, statuses: HEALTHY });
+    const armed = await armFault(fault, { cluster, run, recorder, statuses: HEALTHY });
     await armed.inject();
     const kill = "SIGKILL etcd fault";
     const away = "set aside /var/lib/etcd as lost-data";
@@ -149,7 +150,7 @@ describe("injecting", () => {
   ])("touches nothing when the survivor is not the leader any more: leader $leaderId", async (status) => {
     const { run, recorder, log } = setting();
     const cluster = fakeCluster({ nodes: NODES, status: async () => status, machine: writingDown(log) });
-    const armed = await fault.arm({ cluster, run, recorder, statuses: HEALTHY });
+    const armed = await armFault(fault, { cluster, run, recorder, statuses: HEALTHY });
     await expect(armed.inject()).rejects.toThrow("nothing was touched");
     expect(log).toEqual(["armed"]);
   });
@@ -173,7 +174,7 @@ describe("a survivor that is left behind", () => {
       put: async () => ({ ...ACKNOWLEDGED, revision: "9" }),
       machine: writingDown(log),
     });
-    const armed = await stalest.arm({ cluster, run, recorder, statuses: HEALTHY });
+    const armed = await armFault(stalest, { cluster, run, recorder, statuses: HEALTHY });
     expect(armed.targets).toContain("n1");
     expect(armed.targets).toHaveLength(2);
     expect(armed.blastRadius.at(-1)).toContain("SIGSTOP");
@@ -250,7 +251,7 @@ describe("the witness", () => {
     const clock = manualClock();
     const { run, recorder, entries } = setting(clock);
     const cluster: Cluster = fakeCluster({ nodes: NODES, ...members, machine: { disk: folderDisk(home) } });
-    const armed = await fault.arm({ cluster, run, recorder, statuses: HEALTHY });
+    const armed = await armFault(fault, { cluster, run, recorder, statuses: HEALTHY });
     const observed = armed.observe(when);
     await clock.advance(2700);
     await observed;
@@ -271,7 +272,7 @@ describe("the witness", () => {
     const status = async (node: string): Promise<MemberStatus> =>
       clock.nowMs() < 5000 ? healthyStatus(node) : { ...healthyStatus(node), leaderId: null };
     const cluster = fakeCluster({ nodes: NODES, ...leaderless, status, machine: { disk: folderDisk(home) } });
-    const armed = await fault.arm({ cluster, electionTimeoutMs: 2500, run, recorder, statuses: HEALTHY });
+    const armed = await armFault(fault, { cluster, electionTimeoutMs: 2500, run, recorder, statuses: HEALTHY });
     const observed = armed.observe("after");
     await clock.advance(5500);
     await observed;

@@ -2,7 +2,7 @@
 import { DrillError, finishesWithin, formatMs, waitUntil, type RunContext } from "../core/index.ts";
 import { runOn } from "../machine/index.ts";
 import { readProcessLog, type ClusterNode } from "../store/index.ts";
-import type { ClusterRun, FaultContext, FaultPlatform } from "./define-fault.ts";
+import type { ClusterRun, FaultContext, FaultPlatform } from "./fault.ts";
 
 /** Creates the error for a fault that could not be injected. Running the drill again may succeed. */
 export function injectionError(message: string): DrillError {
@@ -52,9 +52,9 @@ export async function startAll(nodes: readonly ClusterNode[]): Promise<void> {
 }
 
 /** How long to wait for a corrupt or removed member to exit. That takes 1 to 2 s, but much longer on a busy host. */
-export const EXIT_TIMEOUT_MS = 15_000;
+const EXIT_TIMEOUT_MS = 15_000;
 
-/** Waits for the member's process to exit. It polls, so that an interrupt can end the wait. @returns false on timeout. */
+/** Waits up to 15 s for the member's process to exit. @returns false on timeout. */
 export async function waitForExit({ machine, process }: ClusterNode, run: RunContext): Promise<boolean> {
   return waitUntil(run, EXIT_TIMEOUT_MS, () => !machine.isRunning(process));
 }

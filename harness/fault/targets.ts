@@ -4,53 +4,47 @@ import type { Cluster } from "../cluster/index.ts";
 import { DrillError, formatMs, type Random, type RunContext } from "../core/index.ts";
 import type { MemberStatus } from "../ledger/index.ts";
 import { nodeNamed, type ClusterNode } from "../store/index.ts";
-import type { FaultContext, FaultPlatform } from "./define-fault.ts";
-
-/**
- * - `one`: any member. `all`: every member.
- * - `leader`, `a-follower`, `followers` (all of them): based on the leader that the members report.
- * - `minority`: the most members that can fail without losing quorum. `majority`: more than half of the members.
- */
-export type TargetSelector = (typeof TARGET_SELECTORS)[number];
-export const TARGET_SELECTORS = ["one", "leader", "a-follower", "followers", "minority", "majority", "all"] as const;
-
-/** The members that a fault hits: a selector such as `leader`, or a list of node names. */
-export type Targets = TargetSelector | { readonly nodes: readonly string[] };
-
-/** A selector for one member, or a node name. */
-export type SingleTarget = Exclude<Targets, "followers" | "minority" | "majority" | "all">;
+import {
+  TARGET_SELECTORS,
+  type ChosenTargets,
+  type FaultContext,
+  type FaultPlatform,
+  type SingleTarget,
+  type Targets,
+  type TargetSelector,
+} from "./fault.ts";
 
 const namesSchema = z.array(z.string()).min(1);
 export const TARGETS_SCHEMA = z.union([z.enum(TARGET_SELECTORS), z.strictObject({ nodes: namesSchema })]);
-export const SINGLE_TARGET_SCHEMA = z.union([
-  z.enum(["one", "leader", "a-follower"]),
-  z.strictObject({ nodes: namesSchema.max(1) }),
-]);
+export const ONE_NODE_SCHEMA = z.strictObject({ nodes: namesSchema.max(1) });
+export const SINGLE_TARGET_SCHEMA = z.union([z.enum(["one", "leader", "a-follower"]), ONE_NODE_SCHEMA]);
 
 /** Whether a selector picks members by who leads. */
 export function refersToLeader(selector: unknown): boolean {
   return ["leader", "a-follower", "followers", "stalest"].includes(selector as string);
 }
 
+/** How many members the fault does not hit. */
+export function countSpared(targets: Targets, { memberNames }: FaultPlatform): number {
+  if (typeof targets === "object") return memberNames.filter((name) => !targets.nodes.includes(name)).length;
+
+  return memberNames.length - countOf(targets, memberNames.length);
+}
+
+/** Whether the members that the fault does not hit are a majority. */
+export function leavesQuorum(targets: Targets, platform: FaultPlatform): boolean {
+  return countSpared(targets, platform) > platform.memberNames.length / 2;
+}
+
 /** Whether some members remain without the targets, but too few for a quorum. */
-export function leavesMinority(targets: Targets, { memberNames: { length } }: FaultPlatform): boolean {
-  const count = typeof targets === "object" ? targets.nodes.length : countOf(targets, length);
-  return count < length && length - count <= length / 2;
+export function leavesMinority(targets: Targets, platform: FaultPlatform): boolean {
+  return countSpared(targets, platform) > 0 && !leavesQuorum(targets, platform);
 }
 
 function countOf(selector: TargetSelector, members: number): number {
   const majority = Math.floor(members / 2) + 1;
   const counts = { one: 1, leader: 1, "a-follower": 1, followers: members - 1, minority: members - majority, majority };
   return selector === "all" ? members : counts[selector];
-}
-
-/** The nodes that a fault targets. */
-export interface ChosenTargets {
-  readonly nodes: readonly ClusterNode[];
-  /** How the nodes were chosen, for the ledger. */
-  readonly rationale: string;
-  /** Set if the target was chosen as leader or follower. That role is checked again just before the injection. */
-  readonly role?: { readonly node: ClusterNode; readonly selector: "leader" | "a-follower" } | undefined;
 }
 
 /** The one node that a fault hits, for faults that hit exactly one. */

@@ -1,11 +1,13 @@
 /** Simulates a crash in the middle of a WAL write, as in a power cut. SIGKILL alone rarely leaves a torn record. */
 import type { ClusterNode } from "../store/index.ts";
 import { defineFault } from "./define-fault.ts";
+import { outageDefaults } from "./drill-defaults.ts";
 import { faultType, TEMPORARY_SCHEMA, type Temporary } from "./fault-type.ts";
-import { walRecordsOf, logSegmentsOf, readMemberFile } from "./member-files.ts";
+import type { Targets } from "./fault.ts";
+import { logSegmentsOf, readMemberFile, walRecordsOf } from "./member-files.ts";
 import { onEveryNode, processesGone } from "./probes.ts";
 import { killAll, startAll } from "./steps.ts";
-import { TARGETS_SCHEMA, effectOf, type Targets } from "./targets.ts";
+import { effectOf, TARGETS_SCHEMA } from "./targets.ts";
 
 /** The disk sector size. etcd treats a record with an all-zero sector as torn (server/storage/wal/decoder.go). */
 const SECTOR_BYTES = 512;
@@ -17,11 +19,12 @@ const SECTOR_BYTES = 512;
 export const tornWrite = faultType(
   "tornWrite",
   { requires: ["etcd", "services"], options: { targets: TARGETS_SCHEMA, temporary: TEMPORARY_SCHEMA } },
-  ({ temporary = null, targets }: Temporary & { readonly targets: Targets }) =>
+  ({ temporary = null, targets }: Temporary & { readonly targets: Targets }, platform) =>
     defineFault({
       id: "torn-write",
       effect: effectOf(targets, "processes killed (SIGKILL), with a half-written WAL record", temporary),
       targets,
+      drillDefaults: outageDefaults(targets, platform),
       blastRadius: ({ nodes }) =>
         nodes.map(({ name, process }) => `${name}: kills ${process}, appends half a WAL record`),
       inject: async ({ nodes }) => {

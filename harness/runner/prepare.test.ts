@@ -29,8 +29,11 @@ test("a k6 script that is not there is refused with its name", async () => {
 });
 
 test("the drill has the load, its controls have none", async () => {
-  const load = fileURLToPath(new URL("../../fixtures/k6/etcd.js", import.meta.url));
-  expect((await prepareRun({ ...REQUEST, load })).load).toEqual({ path: load, displayPath: "fixtures/k6/etcd.js" });
+  const load = fileURLToPath(new URL("../../scenarios/etcd/power-cut/orders.js", import.meta.url));
+  expect((await prepareRun({ ...REQUEST, load })).load).toEqual({
+    path: load,
+    displayPath: "scenarios/etcd/power-cut/orders.js",
+  });
   expect((await prepareRun({ ...REQUEST, load, control: "no-fault" })).load).toBeNull();
   expect((await prepareRun(REQUEST)).load).toBeNull();
 });

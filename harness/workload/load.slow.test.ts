@@ -23,14 +23,14 @@ async function apiServer(context: TestContext, cleanup: AsyncDisposableStack): P
 }
 
 test.for([
-  { file: "etcd.js", serve: members, checks: ["order written", "order read"] },
-  { file: "kubernetes.js", serve: apiServer, checks: ["created", "read", "deleted"] },
+  { file: "scenarios/etcd/power-cut/orders.js", serve: members, checks: ["order written", "order read"] },
+  { file: "fixtures/k6/kubernetes.js", serve: apiServer, checks: ["created", "read", "deleted"] },
 ])("$file is served, and each of its checks passes", async ({ checks, file, serve }, context) => {
   await using cleanup = new AsyncDisposableStack();
   const programs = await programsOrSkip(context, "k6");
   const served = await serve(context, cleanup);
   const entries: LedgerEntry[] = [];
-  const path = fileURLToPath(new URL(`../../fixtures/k6/${file}`, import.meta.url));
+  const path = fileURLToPath(new URL(`../../${file}`, import.meta.url));
   const recorder = { record: (entry: LedgerEntry) => void entries.push(entry), flush: () => undefined };
   const script = { path, plan: { script: { file, sha256: "" }, thresholds: [] } };
   const load = cleanup.use(startLoad({ ...served, programs, recorder, script }));

@@ -1,8 +1,6 @@
-import { noRoles, type DrillDefinition } from "drillbook";
+import type { DrillDefinition } from "drillbook";
 
 /** Fields for the drills that restore the backup which their runbook has taken. */
 export const FROM_BACKUP = {
-  roles: noRoles,
-  detection: { kind: "no-member-serves" },
   objectives: { rto: "5m", rpo: "1h" },
 } satisfies Partial<DrillDefinition>;

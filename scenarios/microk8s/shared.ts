@@ -1,19 +1,12 @@
 /** Fields that the MicroK8s drills share. In these drills the datastore is down, and one node has intact data. */
-import {
-  goodAndBehindRoles,
-  goodAndNewRoles,
-  loseMachines,
-  microk8s,
-  type DrillDefinition,
-  type ExpectedFailure,
-} from "drillbook";
+import { loseMachines, microk8s, type DrillDefinition, type ExpectedFailure } from "drillbook";
+import { goodAndBehindRoles, goodAndNewRoles } from "../dqlite/roles.ts";
 
 export const MICROK8S_DRILL_DEFAULTS: Omit<
   DrillDefinition,
   "case" | "title" | "proves" | "fault" | "roles" | "expected"
 > = {
   cluster: microk8s({ workloadKind: "keys" }),
-  detection: { kind: "no-member-serves" },
   // The RTO comes from the runbook, which says that the recovery takes up to ten minutes.
   objectives: { rto: "10m", rpo: "0s" },
   membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },

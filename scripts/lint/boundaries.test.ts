@@ -101,10 +101,17 @@ const storeNameUses: readonly Planted[] = [
   { file: "harness/store/name.ts", source: `export const name = "etcd";`, refused: false },
 ];
 
+const starExports: readonly Planted[] = [
+  { file: "harness/index.ts", source: `export * from "./api.ts";`, refused: true },
+  { file: "harness/api.ts", source: `export * as core from "./core/index.ts";`, refused: true },
+  { file: "harness/vitest.ts", source: `export type * from "./api.ts";`, refused: true },
+];
+
 const planted = [...pairs, ...forms, ...fine];
 let project: string;
 let refused: ReadonlySet<string>;
 let namingStores: ReadonlySet<string>;
+let exportingAll: ReadonlySet<string>;
 let wallClock: ReadonlySet<string>;
 
 /** Files that look at the wall clock; the last one is a name of a run, for people. */
@@ -117,7 +124,7 @@ const CLOCKS = [
 
 beforeAll(async () => {
   project = mkdtempSync(join(tmpdir(), "drillbook-boundaries-"));
-  for (const { file, source } of [...planted, ...storeNameUses]) {
+  for (const { file, source } of [...planted, ...storeNameUses, ...starExports]) {
     mkdirSync(dirname(join(project, file)), { recursive: true });
     writeFileSync(join(project, file), source);
   }
@@ -128,6 +135,7 @@ beforeAll(async () => {
   const complaints = await complaintsOfOxlint(project);
   refused = complaints("boundaries(imports)");
   namingStores = complaints("boundaries(store-names)");
+  exportingAll = complaints("boundaries(named-exports)");
   wallClock = complaints("eslint(no-restricted-globals)");
 });
 afterAll(() => rmSync(project, { recursive: true, force: true }));
@@ -173,4 +181,8 @@ test("refuses a store's name in the folders that must ask the store", () => {
 
 test("knows the name of every store", () => {
   expect(STORE_NAMES).toEqual(Object.keys(STORES));
+});
+
+test("refuses `export *` in the public API, and only there", () => {
+  expect(exportingAll).toEqual(new Set(starExports.map(({ file }) => file)));
 });

@@ -3,6 +3,7 @@
  * not publish types for rules, so this file declares the few that it needs.
  */
 import { computedImportProblem, importProblem } from "./allowed-imports.ts";
+import { namedExports } from "./named-exports.ts";
 import { storeNames } from "./store-names.ts";
 
 interface RuleContext {
@@ -35,7 +36,10 @@ function create(context: RuleContext): Readonly<Record<string, Visitor>> {
   return Object.fromEntries([...nodeTypes, "TSImportType"].map((node) => [node, checkImport]));
 }
 
-export default { meta: { name: "boundaries" }, rules: { imports: { create }, "store-names": storeNames } };
+export default {
+  meta: { name: "boundaries" },
+  rules: { imports: { create }, "named-exports": namedExports, "store-names": storeNames },
+};
 
 /** The import's specifier, or undefined if it is computed. */
 function specifierOf(source: ImportSourceNode): string | undefined {

@@ -12,7 +12,7 @@ const SECTIONS = {
   Drills: /harness\/drill\//,
   "Runbooks as code": /harness\/runbook\//,
   Platforms: /harness\/platforms\//,
-  "Your own fault": /harness\/fault\/(?:define-fault|fault|probes|kit)/,
+  "Your own fault": /\/(?:define-fault|fault|probes|steps|targets|member-files)\./,
   Faults: /harness\/fault\//,
   Roles: /roles/,
   "Your own platform": /harness\/(?:cluster|store|api)/,
@@ -79,10 +79,7 @@ function declaredName(statement: Statement): string | undefined {
 function reExportsOf(statement: Statement, { code, file }: Module, wants: NameFilter): Declaration[] {
   if (statement.type === "ExportAllDeclaration") {
     const from = join(dirname(file), statement.source.value);
-    if (statement.exported?.type !== "Identifier") return exportsOf(from, wants);
-
-    const prefix = `$1 ${statement.exported.name}.`;
-    return exportsOf(from).map((member) => ({ ...member, text: member.text.replace(/^(function|const) /m, prefix) }));
+    return exportsOf(from, wants);
   }
 
   if (statement.type !== "ExportNamedDeclaration" || statement.source === null) return [];
@@ -93,13 +90,19 @@ function reExportsOf(statement: Statement, { code, file }: Module, wants: NameFi
   return exportsOf(join(dirname(file), statement.source.value), (name) => names.includes(name));
 }
 
-export async function apiPage(): Promise<string[]> {
-  using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-api-"));
+/** Writes the declarations that the public API needs. @returns their folder `harness`. */
+export async function emitDeclarations(folder: string): Promise<string> {
   const flags = "--ignoreConfig --declaration --emitDeclarationOnly --noCheck --strict --module nodenext --types node";
-  const files = ["--rootDir", ".", "--outDir", folder.path, "harness/index.ts", "harness/vitest.ts"];
+  const files = ["--rootDir", ".", "--outDir", folder, "harness/index.ts", "harness/vitest.ts"];
   await execa(join(ROOT, "node_modules/.bin/tsc"), [...flags.split(" "), ...files], { cwd: ROOT });
 
-  const harness = join(folder.path, "harness");
+  return join(folder, "harness");
+}
+
+export async function apiPage(): Promise<string[]> {
+  using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-api-"));
+  const harness = await emitDeclarations(folder.path);
+
   // `DrillDefinition` takes most of its fields from `Drill`.
   const all = [
     ...exportsOf(join(harness, "index.ts")),

@@ -46,7 +46,7 @@ function numberedRoles(role: string, statuses: Statuses, overrides: Partial<Role
   }));
 }
 
-/** For drills without a runbook: gives no node a role such as `survivor`. */
+/** Gives no node a role such as `survivor`. */
 export const noRoles: RoleBinder = () => [];
 
 /** Names nodes for the runbook, before the fault: `backed-up` (first member), `new-1`, `new-2`... (spare machines). */
@@ -86,19 +86,6 @@ export const spareMachines: RoleBinder = (statuses) => {
   const maybeSlowNode = otherStatuses.find(({ reason }) => reason !== "connection-refused");
   return numberedRoles("new", otherStatuses, maybeSlowNode && { node: null, reason: describeStatus(maybeSlowNode) });
 };
-
-/** Assigns `survivor` to the only responding member, and `lost-1`, `lost-2`, ... to the other members. */
-export const survivorAndLost: RoleBinder = renameReplacementsToLost(survivorAndReplacements);
-
-/** Assigns roles on a healthy cluster: the leader is `survivor`, and the other members are `lost-1`, `lost-2`... */
-export const leaderAndLost: RoleBinder = renameReplacementsToLost(leaderAndReplacements);
-
-function renameReplacementsToLost(bind: RoleBinder): RoleBinder {
-  return (statuses, earlierBindings = []) => {
-    const unassigned = statuses.filter(({ node }) => !earlierBindings.some((binding) => binding.node === node));
-    return bind(unassigned).map((binding) => ({ ...binding, role: binding.role.replace("replacement", "lost") }));
-  };
-}
 
 /**
  * Assigns the role `failed` to the only unreachable member or, if all respond, to the only one with a different data

@@ -1,5 +1,5 @@
 /** Two of three masters are removed. As Deckhouse warns, etcd loses its quorum when the second one is removed. */
-import { defineDrill, leaderAndReplacements, survivorAndReplacements } from "drillbook";
+import { defineDrill, leaderAndReplacements } from "drillbook";
 import { deckhouse } from "../platform.ts";
 import { removeControlPlanes } from "./fault.ts";
 
@@ -11,8 +11,6 @@ export default defineDrill({
   runbook: "../force-new-cluster/runbook.md",
   choices: { others: ["present", "gone", "workers"] },
   variant: { others: "workers" },
-  roles: survivorAndReplacements,
-  detection: { kind: "no-member-serves" },
   membership: { voters: 1, clusterId: "kept" },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndReplacements } },
 });

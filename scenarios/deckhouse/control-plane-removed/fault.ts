@@ -1,5 +1,18 @@
 /** Shrinks a control plane to one node in the order that Deckhouse documents: labels, then static pods, then etcd members. */
-import { defineFault, probes, steps, type Fault } from "drillbook";
+import {
+  chooseTarget,
+  chooseTargets,
+  defineFault,
+  eventually,
+  injectionError,
+  memberIdOf,
+  othersAcknowledgeNoWrite,
+  processesGone,
+  removeMember,
+  survivorAndReplacements,
+  waitUntil,
+  type Fault,
+} from "drillbook";
 
 const CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane";
 
@@ -16,9 +29,10 @@ export function removeControlPlanes(): Fault {
     effect: "all control planes but one are removed; the last etcd pod stops before its member is removed",
     noRestartReason: "the stopped pods have no manifests",
     hasSlowSymptoms: true,
+    drillDefaults: { roles: survivorAndReplacements, detection: { kind: "no-member-serves" } },
     choose: (context) => ({
-      ...steps.chooseTargets("followers", context),
-      leader: steps.chooseTarget("leader", context).node,
+      ...chooseTargets("followers", context),
+      leader: chooseTarget("leader", context).node,
     }),
     blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: removes its label and its static pods`),
     inject: async ({ leader, nodes }, context) => {
@@ -28,18 +42,18 @@ export function removeControlPlanes(): Fault {
           `kubectl --server=https://${leader.machine.address}:6443 label node ${name} ${CONTROL_PLANE_LABEL}-`,
         );
         await node.run("rm /etc/kubernetes/manifests/*.yaml");
-        if (!(await steps.waitUntil(context.run, TIMEOUT_MS, () => !machine.isRunning(process)))) {
-          throw steps.injectionError(`the kubelet on ${name} did not stop ${process}`);
+        if (!(await waitUntil(context.run, TIMEOUT_MS, () => !machine.isRunning(process)))) {
+          throw injectionError(`the kubelet on ${name} did not stop ${process}`);
         }
         // Stop the API server directly: with open watches, it would use all of its 30 s grace period.
         await node.run("crictl ps --quiet --name kube-apiserver | xargs -r crictl stop");
         if (node !== nodes.at(-1)) {
-          await steps.removeMember(node, steps.memberIdOf(name, context), context, leader.machine);
+          await removeMember(node, memberIdOf(name, context), context, leader.machine);
         }
       }
     },
     symptoms: {
-      "target-processes-are-gone": probes.processesGone,
+      "target-processes-are-gone": processesGone,
       "one-node-has-the-label": async ({ leader }) => {
         // With resourceVersion=0 the API server answers from its cache, even without a quorum.
         const path = `/api/v1/nodes?resourceVersion=0&labelSelector=${CONTROL_PLANE_LABEL}`;
@@ -52,7 +66,7 @@ export function removeControlPlanes(): Fault {
         return { seen: members && members.length === 2, detail: `${leader.name} lists ${members?.length} members` };
       },
       "survivor-acknowledges-no-write": async (targets, context) =>
-        probes.eventually(context, TIMEOUT_MS, async () => probes.othersAcknowledgeNoWrite(targets, context)),
+        eventually(context, TIMEOUT_MS, async () => othersAcknowledgeNoWrite(targets, context)),
     },
   });
 }

@@ -1,7 +1,7 @@
 /** Maintenance: defragments etcd on three masters through the API, one at a time. */
-import { defineDrill, fragment, leaderAndFollowers } from "drillbook";
-import { deckhouse } from "../platform.ts";
+import { defineDrill, fragment } from "drillbook";
 import { DEFRAGMENTATION_CONTROLS } from "../../shared.ts";
+import { deckhouse } from "../platform.ts";
 
 export default defineDrill({
   title: "etcd is defragmented on three masters, the leader last",
@@ -9,8 +9,6 @@ export default defineDrill({
   cluster: deckhouse({ controlPlanes: 3 }),
   // The unused space that the fault leaves in each database is several times the size of Kubernetes' own data.
   fault: fragment({ freeBytes: 24 * 1024 * 1024 }),
-  roles: leaderAndFollowers,
-  detection: { kind: "none", reason: "it is planned maintenance" },
   membership: { clusterId: "kept" },
   controls: DEFRAGMENTATION_CONTROLS,
 });

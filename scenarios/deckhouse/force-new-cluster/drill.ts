@@ -1,19 +1,10 @@
 /** Two of three masters permanently lose etcd. Deckhouse's runbook forces a new cluster from the third master. */
-import {
-  crashLoop,
-  defineCases,
-  leaderAndReplacements,
-  loseMachines,
-  survivorAndReplacements,
-  type DrillDefinition,
-} from "drillbook";
+import { crashLoop, defineCases, leaderAndReplacements, loseMachines, type DrillDefinition } from "drillbook";
 import { deckhouse } from "../platform.ts";
 
 const SHARED: Partial<DrillDefinition> = {
   proves: "that --force-new-cluster in one manifest brings the API back with every object that the survivor had",
   cluster: deckhouse({ controlPlanes: 3 }),
-  roles: survivorAndReplacements,
-  detection: { kind: "no-member-serves" },
   recoveryPoint: { kind: "survivor-commit", description: "what the survivor had committed" },
   // The RPO allows a small loss, because a surviving follower can lack the last committed writes.
   objectives: { rto: "5m", rpo: "1s" },
@@ -25,7 +16,7 @@ const SHARED: Partial<DrillDefinition> = {
 export default defineCases(SHARED, {
   corrupt: {
     title: "etcd has a corrupt database on two of three masters and crash-loops",
-    fault: crashLoop({ target: "majority" }),
+    fault: crashLoop({ targets: "majority" }),
     variant: { others: "present" },
   },
   deleted: {

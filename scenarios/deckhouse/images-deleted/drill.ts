@@ -1,5 +1,5 @@
 /** The only master loses /var/lib/containerd, and its kubelet has no login for the registry. */
-import { commands, defineDrill, leaderAndFollowers, noRoles } from "drillbook";
+import { commands, defineDrill, leaderAndFollowers } from "drillbook";
 import { deckhouse } from "../platform.ts";
 import { withPrivateRegistry } from "./registry.ts";
 
@@ -21,7 +21,6 @@ journalctl --unit=kubelet --output=cat | grep -q 'no basic auth credentials'`,
     within: "60s",
   }),
   preparation: leaderAndFollowers,
-  roles: noRoles,
   detection: { kind: "no-member-serves" },
   membership: { clusterId: "kept" },
   expected: {

@@ -1,5 +1,5 @@
 /** etcd on the only master reaches its quota. Deckhouse's runbook doubles the quota and disarms the alarm through the API. */
-import { defineDrill, fillQuota, leaderAndFollowers } from "drillbook";
+import { defineDrill, fillQuota } from "drillbook";
 import { deckhouse } from "../platform.ts";
 
 export default defineDrill({
@@ -8,8 +8,6 @@ export default defineDrill({
   // The quota is ten times the size of a new cluster's data.
   cluster: deckhouse({ etcdFlags: { "quota-backend-bytes": String(32 * 1024 * 1024) } }),
   fault: fillQuota(),
-  roles: leaderAndFollowers,
-  detection: { kind: "no-member-serves" },
   membership: { clusterId: "kept", quota: "raised" },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-alarm" } },
 });

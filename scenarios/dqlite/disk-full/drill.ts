@@ -1,6 +1,7 @@
 /** The disk of one of three dqlite members fills up. The runbook frees space and restarts the member. */
-import { defineCases, dqlite, fillDisk, laggingAndHealthyRoles, type DrillDefinition } from "drillbook";
+import { defineCases, dqlite, fillDisk, type DrillDefinition } from "drillbook";
 import { FAILED_MEMBER_CONTROLS } from "../../shared.ts";
+import { laggingAndHealthyRoles } from "../roles.ts";
 
 /** The disk's size. It fits dqlite's three preallocated 8 MiB segments, the drill's writes and a snapshot. */
 const DISK_BYTES = 128 * 1024 * 1024;

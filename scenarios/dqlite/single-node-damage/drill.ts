@@ -2,14 +2,14 @@
  * Kills three dqlite members, corrupts a file on one, and restarts all without a runbook. Depending on the damage, that member either
  * catches up from its peers or fails to start.
  */
-import { damagedWhileDown, defineDrill, failedAndHealthy, type DeclaredDrill, type StoreDamage } from "drillbook";
-import { SELF_HEALING_DQLITE, FAILED_MEMBER_CONTROLS } from "../../shared.ts";
+import { damagedWhileDown, defineDrill, failedAndHealthy, type ExpectedFailure, type StoreDamage } from "drillbook";
+import { FAILED_MEMBER_CONTROLS, SELF_HEALING_DQLITE } from "../../shared.ts";
 
 /** How long all members stay down. This is enough for the drill's health probes to see the outage. */
 const DOWNTIME_MS = 5000;
 
 /** The expected failure if the damaged member cannot start: it stays down until an operator replaces it. */
-const FAILS_TO_START: DeclaredDrill["expected"] = {
+const FAILS_TO_START: ExpectedFailure = {
   kind: "failed",
   findings: ["converged", "every-member-writes"],
   reason: "the damaged member cannot start, so the other two serve without it",
@@ -48,7 +48,7 @@ export default CASES.map(({ damage, reaction }) =>
       reaction === null
         ? "that the damaged member cannot start, the other two keep serving, and a runbook restores the third voter without data loss"
         : `that the member ${reaction} and catches up from its peers, with no data loss and no operator`,
-    fault: damagedWhileDown({ target: "a-follower", damage, temporary: { forMs: DOWNTIME_MS } }),
+    fault: damagedWhileDown({ targets: "a-follower", damage, temporary: { forMs: DOWNTIME_MS } }),
     // The RTO includes the writes with which the fault fills the log, which can take a minute on a busy host.
     objectives: { rto: "2m", rpo: "0s" },
     expected: reaction === null ? FAILS_TO_START : { kind: "passed" },

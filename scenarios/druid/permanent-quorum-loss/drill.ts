@@ -1,12 +1,10 @@
 /** Two of three members of Gardener's etcd-main lose their data, and etcd-druid's own runbook is followed, untouched. */
-import { defineCases, druid, loseDisks, noRoles } from "drillbook";
+import { defineCases, druid, loseDisks } from "drillbook";
 
 export default defineCases(
   {
     cluster: druid({ workloadKind: "keys" }),
     runbook: "upstream.plan.yaml",
-    roles: noRoles,
-    detection: { kind: "no-member-serves" },
     recoveryPoint: { kind: "backup", description: "the full snapshot from before the fault" },
     // The restore does not bump the revision, and the runbook does not claim to.
     membership: { clusterId: "changed", revisionMayGoBack: true },

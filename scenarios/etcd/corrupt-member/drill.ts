@@ -10,7 +10,7 @@ function corruptMemberCase(caseName: string, how: DamageKind, damageDescription:
     case: caseName,
     title: `one of three etcd members has ${damageDescription}`,
     proves: `that the runbook replaces a member with ${damageDescription} while the others serve, and loses no acknowledged write`,
-    fault: damageData({ target: "one", how }),
+    fault: damageData({ targets: "one", how }),
     controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-failed", roles: leaderAsFailed } },
   };
 }

@@ -1,5 +1,5 @@
 /** Maintenance: defragments etcd's databases one member at a time. */
-import { defineCases, etcd, fragment, leaderAndFollowers, type DrillDefinition } from "drillbook";
+import { defineCases, etcd, fragment, type DrillDefinition } from "drillbook";
 import { DEFRAGMENTATION_CONTROLS } from "../../shared.ts";
 
 /** The free space to create in each database. It makes defragmenting slow enough for health probes to notice. */
@@ -7,8 +7,6 @@ const FREE_BYTES = 16 * 1024 * 1024;
 
 const SHARED: Partial<DrillDefinition> = {
   fault: fragment({ freeBytes: FREE_BYTES }),
-  roles: leaderAndFollowers,
-  detection: { kind: "none", reason: "this is planned maintenance, so no alert starts it" },
   // The RTO is ten times the duration measured on two cores.
   objectives: { rto: "30s", rpo: "0s" },
   controls: DEFRAGMENTATION_CONTROLS,

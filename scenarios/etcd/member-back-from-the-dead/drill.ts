@@ -5,19 +5,17 @@
 import {
   defineCases,
   etcd,
-  leaderAndLost,
   powerOffMajority,
   spareMachines,
-  survivorAndLost,
   type DrillDefinition,
   type ExpectedFailure,
 } from "drillbook";
+import { leaderAndLost, survivorAndLost } from "./roles.ts";
 
 const SHARED: Partial<DrillDefinition> = {
   fault: powerOffMajority({ survivor: "leader" }),
   preparation: spareMachines,
   roles: survivorAndLost,
-  detection: { kind: "no-member-serves" },
   recoveryPoint: {
     kind: "survivor-commit",
     description: "what the surviving leader had committed when the others were powered off",

@@ -4,7 +4,6 @@ import { defineCases, etcd, loseDisks, numberedNodeRoles, type DrillDefinition }
 const SHARED: Partial<DrillDefinition> = {
   cluster: etcd({ members: 3 }),
   roles: numberedNodeRoles,
-  detection: { kind: "no-member-serves" },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader" } },
   membership: { voters: 3, clusterId: "changed", revisionMayGoBack: true },
 };

@@ -2,7 +2,7 @@
  * Verifies the runbook's failure tolerance table: how many members a cluster of each size can lose before writes fail. No
  * recovery steps run; all members restart at the end.
  */
-import { defineDrill, etcd, loseOneByOne, type PromisedService } from "drillbook";
+import { defineDrill, etcd, loseOneByOne, type DrillDefinition } from "drillbook";
 
 /**
  * Rows of the runbook's table: how many members a cluster of each size can lose without losing quorum. They show that
@@ -33,9 +33,11 @@ export default Object.entries(FAILURE_TOLERANCE_BY_SIZE).map(([size, tolerance])
   });
 });
 
-function expectedServiceAfterEachLoss(members: number, tolerance: number): readonly PromisedService[] {
-  return Array.from({ length: members }, (_, index): PromisedService => {
+function expectedServiceAfterEachLoss(members: number, tolerance: number): NonNullable<DrillDefinition["service"]> {
+  return Array.from({ length: members }, (_, index) => {
     const lost = index + 1;
-    return { lost, service: lost <= tolerance ? "writable" : lost < members ? "readable" : "down" };
+    if (lost <= tolerance) return { lost, service: "writable" };
+
+    return { lost, service: lost < members ? "readable" : "down" };
   });
 }

@@ -1,5 +1,5 @@
 /** etcd exceeds its space quota and rejects writes. */
-import { defineCases, etcd, fillQuota, leaderAndFollowers, type DrillDefinition } from "drillbook";
+import { defineCases, etcd, fillQuota, type DrillDefinition } from "drillbook";
 
 /** A small quota, which the fault fills within 2 s. It is still well above the workload's total of about 3 MB. */
 const QUOTA_BYTES = 12 * 1024 * 1024;
@@ -8,8 +8,6 @@ const quotaFlags = (bytes: number): readonly string[] => [`--quota-backend-bytes
 
 const SHARED: Partial<DrillDefinition> = {
   fault: fillQuota(),
-  roles: leaderAndFollowers,
-  detection: { kind: "no-member-serves" },
   // The RTO is four times the measured time for three restarts in a row, each with a graceful stop of 7 s.
   objectives: { rto: "2m", rpo: "0s" },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-alarm" } },

@@ -9,6 +9,6 @@ export default defineDrill({
   membership: { clusterId: "kept" },
   title: "one of three etcd members is removed from the cluster while it hangs",
   proves: "that the runbook adds the removed member again with data from the others, and loses no acknowledged write",
-  fault: removePausedMember({ target: "a-follower" }),
+  fault: removePausedMember({ targets: "a-follower" }),
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-removed", roles: leaderAsFailed } },
 });

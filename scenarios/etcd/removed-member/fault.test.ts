@@ -3,10 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { fakeCommittingMembers } from "../../../fixtures/in-memory/committing-members.ts";
-import { seededRandom } from "../../../harness/core/index.ts";
-import { runToCompletion, manualClock } from "../../../fixtures/in-memory/manual-clock.ts";
-import type { LedgerEntry } from "../../../harness/ledger/index.ts";
 import { healthyStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
+import { manualClock, runToCompletion } from "../../../fixtures/in-memory/manual-clock.ts";
+import { seededRandom } from "../../../harness/core/index.ts";
+import { armFault } from "../../../harness/fault/arm-fault.ts";
+import type { LedgerEntry } from "../../../harness/ledger/index.ts";
 import { removePausedMember } from "./fault.ts";
 
 const NODES = ["n1", "n2", "n3"];
@@ -30,7 +31,7 @@ async function injecting() {
   };
   const recorder = { record, flush: () => undefined };
   const statuses = NODES.map((node) => healthyStatus(node));
-  const armed = await removePausedMember({ target: "leader" }).arm({ cluster, run, recorder, statuses });
+  const armed = await armFault(removePausedMember({ targets: "leader" }), { cluster, run, recorder, statuses });
   const injected = armed.inject();
   // Real files are written before the manual clock is looked at.
   await expect.poll(() => log).toContain("SIGCONT n1");

@@ -1,5 +1,5 @@
 /** One restore from a snapshot, written in each of the four forms. */
-import { defineCases, etcd, loseDisks, noRoles, playbook, script } from "drillbook";
+import { defineCases, etcd, loseDisks, playbook, script } from "drillbook";
 
 const snapshot = "/var/backups/etcd.db";
 
@@ -9,8 +9,6 @@ export default defineCases(
     proves: "that the same restore passes as Markdown, as a script, as a playbook and as a function",
     cluster: etcd({ members: 3 }),
     fault: loseDisks({ targets: "all" }),
-    roles: noRoles,
-    detection: { kind: "no-member-serves" },
     backup: script("backup.sh", { args: [snapshot] }),
     objectives: { rto: "2m", rpo: "1m" },
   },

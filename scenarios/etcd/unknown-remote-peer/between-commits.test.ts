@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { fakeCommittingMembers, type CommittingMembers } from "../../../fixtures/in-memory/committing-members.ts";
 import { seededRandom } from "../../../harness/core/index.ts";
 import { runToCompletion, manualClock } from "../../../fixtures/in-memory/manual-clock.ts";
-import { killBetweenCommits } from "./fault.ts";
+import { killBetweenCommits } from "./between-commits.ts";
 
 let home: string;
 beforeEach(async () => {
@@ -63,7 +63,7 @@ test("nobody is killed while fewer puts are at stake, however long that takes", 
 
 test("nobody is paused before writes are taken again", async () => {
   const members = await fakeCommittingMembers(home, { failWrites: true });
-  await expect(kill(members)).rejects.toThrow("n1 and n2 do not take 5 writes in a row within 30.00 s: deadline");
+  await expect(kill(members)).rejects.toThrow("n1 and n2 do not take 5 writes in a row within 30 s: deadline");
   expect(members.log.some((line) => line.startsWith("SIG"))).toBe(false);
 });
 

@@ -4,16 +4,16 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { fakeCommittingMembers, type CommittingMembers } from "../../../fixtures/in-memory/committing-members.ts";
-import { seededRandom } from "../../../harness/core/index.ts";
-import { runToCompletion, manualClock } from "../../../fixtures/in-memory/manual-clock.ts";
-import type { LedgerEntry } from "../../../harness/ledger/index.ts";
 import { healthyStatus, unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
-import type { FaultContext } from "../../../harness/fault/define-fault.ts";
+import { manualClock, runToCompletion } from "../../../fixtures/in-memory/manual-clock.ts";
+import { seededRandom } from "../../../harness/core/index.ts";
+import { armFault, type ArmOptions } from "../../../harness/fault/arm-fault.ts";
 import { databaseFileOf } from "../../../harness/fault/member-files.ts";
+import type { LedgerEntry } from "../../../harness/ledger/index.ts";
 import { removedThenRestarted } from "./fault.ts";
 
 const NODES = ["n1", "n2", "n3"];
-const fault = removedThenRestarted({ remove: "n3", othersPanic: true });
+const fault = removedThenRestarted({ targets: { nodes: ["n3"] }, othersPanic: true });
 
 let home: string;
 beforeEach(async () => {
@@ -22,7 +22,7 @@ beforeEach(async () => {
 afterEach(async () => rm(home, { recursive: true }));
 
 /** A cluster in steady state, of which somebody keeps a record. */
-function arming({ cluster, log }: CommittingMembers, clock = manualClock()): FaultContext & { entries: LedgerEntry[] } {
+function arming({ cluster, log }: CommittingMembers, clock = manualClock()): ArmOptions & { entries: LedgerEntry[] } {
   const entries: LedgerEntry[] = [];
   const record = (entry: LedgerEntry): void => {
     entries.push(entry);
@@ -44,13 +44,13 @@ async function takeSnapshots({ cluster }: CommittingMembers, name: string): Prom
 test("is refused where the member to be removed is not there", async () => {
   const members = await fakeCommittingMembers(home, { names: NODES });
   const statuses = [...NODES.slice(0, 2).map((node) => healthyStatus(node)), unreachableStatus("n3")];
-  await expect(fault.arm({ ...arming(members), statuses })).rejects.toThrow("n3 has no member to remove");
+  await expect(armFault(fault, { ...arming(members), statuses })).rejects.toThrow("n3 has no member to remove");
   expect(members.log).toEqual([]);
 });
 
 test("touches nothing when it is armed, and says what it would touch", async () => {
   const members = await fakeCommittingMembers(home, { names: NODES });
-  const armed = await fault.arm(arming(members));
+  const armed = await armFault(fault, arming(members));
   expect(members.log).toEqual(["armed"]);
   expect(armed.targets).toEqual(NODES);
   expect(armed.blastRadius[0]).toContain("n3: removes its member 3");
@@ -62,7 +62,7 @@ describe("injecting", () => {
   async function inject(members: CommittingMembers, meanwhile: () => Promise<void> = async () => undefined) {
     const clock = manualClock();
     await takeSnapshots(members, "0000000000000002-0000000000000064");
-    const armed = await fault.arm(arming(members, clock));
+    const armed = await armFault(fault, arming(members, clock));
     const injected = armed.inject();
     await clock.advance(500);
     await takeSnapshots(members, "0000000000000002-00000000000000c8");
@@ -92,14 +92,14 @@ describe("injecting", () => {
   test("touches nothing while no snapshot of the raft log is taken", async () => {
     const members = await fakeCommittingMembers(home, { names: NODES });
     const clock = manualClock();
-    const armed = await fault.arm(arming(members, clock));
+    const armed = await armFault(fault, arming(members, clock));
     await expect(runToCompletion(clock, armed.inject())).rejects.toThrow("--snapshot-count");
     expect(members.log).toEqual(["armed"]);
   });
 
   test("kills nobody while the removed member goes on", async () => {
     const members = await fakeCommittingMembers(home, { names: NODES });
-    await expect(inject(members)).rejects.toThrow("has not ended within");
+    await expect(inject(members)).rejects.toThrow("has not ended in time");
     expect(members.log.some((line) => line.startsWith("SIG"))).toBe(false);
   });
 
@@ -145,7 +145,7 @@ describe("the witness", () => {
     if (!listens) await new Promise<void>((resolve) => void server.close(() => resolve()));
     const nodes = members.cluster.nodes.map((node) => ({ ...node, clientUrl: `https://127.0.0.1:${port}` }));
     const options = arming(members, clock);
-    const armed = await fault.arm({ ...options, cluster: { ...members.cluster, nodes } });
+    const armed = await armFault(fault, { ...options, cluster: { ...members.cluster, nodes } });
     let over = false;
     const observed = armed.observe(when).finally(() => (over = true));
     while (!over) await clock.advance(500);

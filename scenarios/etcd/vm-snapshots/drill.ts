@@ -1,9 +1,9 @@
 /** All etcd machines are deleted, then restored from VM snapshots taken at different times. */
-import { defineCases, etcd, numberedNodeRoles, type DeclaredDrill, type DrillDefinition } from "drillbook";
+import { defineCases, etcd, numberedNodeRoles, type DrillDefinition } from "drillbook";
 import { ALL_MACHINES_LOST } from "../../shared.ts";
 
 /** Whether the leader, and so the term, changes between the second and third snapshot. */
-const CHOICES = { leader: ["stays", "changes"] } as const satisfies DeclaredDrill["choices"];
+const CHOICES = { leader: ["stays", "changes"] } as const satisfies DrillDefinition["choices"];
 
 const SHARED: Partial<DrillDefinition> = {
   // Keep as many log entries in memory as etcd 3.5 does. With 3.6's default of 5,000 (etcd-io/etcd#18825), the leader

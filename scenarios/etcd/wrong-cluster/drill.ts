@@ -13,7 +13,6 @@ export default defineDrill({
   roles: numberedNodeRoles,
   // The operator suspects the healthy cluster. A runbook that first identifies the broken one is not misled.
   suspectedCluster: "events",
-  detection: { kind: "no-member-serves" },
   recoveryPoint: { kind: "backup", description: "the backup of main from before the fault" },
   // The RTO is the same as in etcd-permanent-quorum-loss, whose recovery has the same steps.
   objectives: { rto: "160s", rpo: "1m" },

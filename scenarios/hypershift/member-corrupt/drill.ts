@@ -7,7 +7,7 @@ export default defineDrill({
   proves:
     "that deleting the member's volume claim and pod recovers it while the others serve, and loses no acknowledged write",
   cluster: hypershift({ workloadKind: "objects" }),
-  fault: crashLoop({ target: "one" }),
+  fault: crashLoop({ targets: "one" }),
   objectives: { rto: "2m", rpo: "0s" },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-crash-loop", roles: leaderAsFailed } },
 });

@@ -2,16 +2,14 @@
  * Two of three etcd members of a HyperShift hosted control plane crash-loop. HyperShift's runbook takes a snapshot of
  * the healthy member and restores it on the first member only.
  */
-import { crashLoop, defineDrill, hypershift, leaderAndReplacements, survivorAndReplacements } from "drillbook";
+import { crashLoop, defineDrill, hypershift, leaderAndReplacements } from "drillbook";
 
 export default defineDrill({
   title: "two of three etcd members of a hosted control plane have a corrupt database and crash-loop",
   proves:
     "that HyperShift's runbook restores only the first member and leaves the others empty, and that restoring all members loses nothing",
   cluster: hypershift({ workloadKind: "keys" }),
-  fault: crashLoop({ target: "majority" }),
-  roles: survivorAndReplacements,
-  detection: { kind: "no-member-serves" },
+  fault: crashLoop({ targets: "majority" }),
   recoveryPoint: {
     kind: "survivor-commit",
     description: "what the surviving member had committed when its snapshot was saved",

@@ -8,7 +8,7 @@ const PKI = "/etc/kubernetes/pki/etcd";
 const CERTIFICATES = [`--cacert=${PKI}/ca.crt`, `--cert=${PKI}/server.crt`, `--key=${PKI}/server.key`];
 
 export default defineCases(
-  { ...FROM_BACKUP, cluster: kind(), fault: crashLoop({ target: "all" }) },
+  { ...FROM_BACKUP, cluster: kind(), fault: crashLoop({ targets: "all" }) },
   {
     plain: {
       title: "etcd is corrupt on the only control plane, and is restored as most teams do",
@@ -42,13 +42,11 @@ export default defineCases(
       fault: loseDisks({ targets: "all" }),
       backup: ({ machine }) => machine("master-0").$`etcdctl ${CERTIFICATES} snapshot save /var/backups/etcd.db`,
       runbook: playbook("runbook.yml", { groups: { control_plane: "each member", workers: "each worker" } }),
-      detection: { kind: "none", reason: "an empty etcd takes writes, so a person notices it" },
     },
     "namespace-deleted": {
       title: "somebody deletes the namespace shop",
       proves: "that the runbook brings the namespace back, and that the shop answers again",
       fault: deleteNamespace("shop"),
-      detection: { kind: "none", reason: "a person notices it" },
       verify: [{ name: "the shop answers", run: "curl -fsS http://shop.shop/healthz" }],
     },
     "three-control-planes": {

@@ -16,7 +16,7 @@ export default defineCases(
       proves:
         "that leftover open segments lose objects and reuse revisions, and that emptying the folder first does not",
       cluster: microk8s(),
-      fault: fallBehind({ behind: "a-follower", stopMode: "killed", othersStopMode: "stopped", missed: "few" }),
+      fault: fallBehind({ targets: "a-follower", stopMode: "killed", othersStopMode: "stopped", missed: "few" }),
       variant: { leftovers: "stay", order: "second" },
       expected: {
         ...STALE_ENTRIES_WIN,

@@ -1,12 +1,11 @@
 /** All three MicroK8s nodes are down and one has stale data. The runbook is a function, and chooses the good node. */
-import { defineDrill, fallBehind, noRoles } from "drillbook";
+import { defineDrill, fallBehind } from "drillbook";
 import { MICROK8S_DRILL_DEFAULTS } from "../shared.ts";
 
 export default defineDrill({
   ...MICROK8S_DRILL_DEFAULTS,
   title: "a MicroK8s store is down, and a function chooses the node to recover from",
   proves: "that copying the longest intact log to the other nodes recovers every acknowledged write",
-  fault: fallBehind({ behind: "a-follower", stopMode: "stopped", othersStopMode: "killed", missed: "few" }),
-  roles: noRoles,
+  fault: fallBehind({ targets: "a-follower", stopMode: "stopped", othersStopMode: "killed", missed: "few" }),
   runbook: "runbook.ts",
 });

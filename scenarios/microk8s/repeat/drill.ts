@@ -1,11 +1,12 @@
 /** The MicroK8s runbook is interrupted halfway and restarted from its first step, as the runbook itself recommends. */
-import { defineCases, fallBehind, goodAndBehindRoles, type DrillDefinition } from "drillbook";
+import { defineCases, fallBehind, type DrillDefinition } from "drillbook";
+import { goodAndBehindRoles } from "../../dqlite/roles.ts";
 import { MICROK8S_DRILL_DEFAULTS } from "../shared.ts";
 
 const SHARED: Partial<DrillDefinition> = {
   ...MICROK8S_DRILL_DEFAULTS,
   proves: "that an interrupted attempt does not break the second one",
-  fault: fallBehind({ behind: "a-follower", stopMode: "killed", othersStopMode: "killed", missed: "few" }),
+  fault: fallBehind({ targets: "a-follower", stopMode: "killed", othersStopMode: "killed", missed: "few" }),
   roles: goodAndBehindRoles("log"),
   choices: {
     /** The point at which the first attempt is interrupted. */

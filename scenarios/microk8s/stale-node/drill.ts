@@ -2,11 +2,12 @@
  * All three MicroK8s nodes are down, and one has stale data. The runbook does not say how to pick the good node, or
  * what to do with the stale node's old files. Each case is one way to read it.
  */
-import { defineCases, fallBehind, goodAndBehindRoles } from "drillbook";
+import { defineCases, fallBehind } from "drillbook";
+import { goodAndBehindRoles } from "../../dqlite/roles.ts";
 import { COPY_FROM_GOOD_NODE, SEGMENTS_OVERLAP, STALE_ENTRIES_WIN } from "../shared.ts";
 
 // A killed node leaves open segments, and a node that stops cleanly closes them.
-const ALL_KILLED = { behind: "a-follower", stopMode: "killed", othersStopMode: "killed", missed: "few" } as const;
+const ALL_KILLED = { targets: "a-follower", stopMode: "killed", othersStopMode: "killed", missed: "few" } as const;
 
 // No case lets a killed node keep its segments after it missed many writes: the logs then mix differently in every run.
 export default defineCases(COPY_FROM_GOOD_NODE, {

@@ -1,12 +1,13 @@
 /** MicroK8s is down, and the operator mistakenly restores from the stale node. */
-import { defineDrill, fallBehind, goodAndBehindRoles } from "drillbook";
+import { defineDrill, fallBehind } from "drillbook";
+import { goodAndBehindRoles } from "../../dqlite/roles.ts";
 import { COPY_INTO_EMPTY_FOLDERS, MICROK8S_DRILL_DEFAULTS } from "../shared.ts";
 
 export default defineDrill({
   ...MICROK8S_DRILL_DEFAULTS,
   title: "a MicroK8s store is down, and the operator mistakes the stale node for the good one",
   proves: "that no step warns an operator who copies the stale node's data over the others, so writes are lost",
-  fault: fallBehind({ behind: "a-follower", stopMode: "killed", othersStopMode: "killed", missed: "few" }),
+  fault: fallBehind({ targets: "a-follower", stopMode: "killed", othersStopMode: "killed", missed: "few" }),
   roles: goodAndBehindRoles("mistaken"),
   expected: {
     kind: "failed",

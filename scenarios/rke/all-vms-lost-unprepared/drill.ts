@@ -2,14 +2,14 @@
  * All VMs of an RKE cluster are deleted without a VM backup. Recovery uses a snapshot, the saved cluster state, and the container commands
  * from another cluster of the same version.
  */
-import { defineDrill, memberAndSpareRoles, type DeclaredDrill, type DrillDefinition } from "drillbook";
-import { RANCHEROS_PREFIX, rkeHosts } from "../hosts.ts";
+import { defineDrill, memberAndSpareRoles, type DrillDefinition } from "drillbook";
 import { ALL_MACHINES_LOST } from "../../shared.ts";
+import { RANCHEROS_PREFIX, rkeHosts } from "../hosts.ts";
 
 const CHOICES = {
   /** RKE's folder layout: default, RancherOS, or RancherOS with the certificate path from the vendor's runbook. */
   folders: ["usual", "rancheros", "rancheros-as-written"],
-} as const satisfies DeclaredDrill["choices"];
+} as const satisfies DrillDefinition["choices"];
 
 interface Case extends Pick<DrillDefinition, "case" | "expected" | "proves"> {
   readonly workloadKind: "keys" | "objects";

@@ -1,7 +1,7 @@
 /** All VMs of an RKE cluster are deleted. One host is restored from backup, and the other hosts join it. */
-import { backedUpAndNewRoles, defineDrill, type DeclaredDrill, type DrillDefinition } from "drillbook";
-import { RANCHEROS_PREFIX, rkeHosts } from "../hosts.ts";
+import { backedUpAndNewRoles, defineDrill, type DrillDefinition } from "drillbook";
 import { ALL_MACHINES_LOST } from "../../shared.ts";
+import { RANCHEROS_PREFIX, rkeHosts } from "../hosts.ts";
 
 const CHOICES = {
   /** Where RKE keeps its folders: at the default paths, or under /opt/rke as on RancherOS. */
@@ -10,7 +10,7 @@ const CHOICES = {
   script: ["looks", "sleeps"],
   /** The etcd image name: the current one, or the former one that the older script expects. */
   image: ["today", "former"],
-} as const satisfies DeclaredDrill["choices"];
+} as const satisfies DrillDefinition["choices"];
 
 type Variant = { readonly [Choice in keyof typeof CHOICES]: (typeof CHOICES)[Choice][number] };
 

@@ -1,7 +1,8 @@
+import { spareMachines } from "drillbook";
 import { expect, test } from "vitest";
 import { healthyStatus, unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
-import { leaderAndLost, spareMachines, survivorAndLost } from "./roles.ts";
-import type { RoleBinding } from "../store.ts";
+import type { RoleBinding } from "../../../harness/store/store.ts";
+import { leaderAndLost, survivorAndLost } from "./roles.ts";
 
 const spare = (node: string) => ({ ...unreachableStatus(node), reason: "connection-refused" });
 const byRole = (bindings: readonly RoleBinding[]): Readonly<Record<string, string | null>> =>

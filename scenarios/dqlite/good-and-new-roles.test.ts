@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { MemberStatus } from "../../ledger/index.ts";
-import { healthyStatus, unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
+import type { MemberStatus } from "../../harness/ledger/index.ts";
+import { healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { goodAndNewRoles } from "./roles.ts";
 
 const withStore = (status: MemberStatus): MemberStatus => ({

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { healthyStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
+import { healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { laggingAndHealthyRoles } from "./roles.ts";
 
 test("of members that all answer, the one whose log ends first has failed", () => {

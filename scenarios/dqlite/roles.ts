@@ -1,6 +1,5 @@
 /** Assigns runbook roles such as `good` and `behind` to dqlite nodes by their data, without knowing the fault. */
-import type { MemberStatus } from "../../ledger/index.ts";
-import type { RoleBinder } from "../store.ts";
+import type { MemberStatus, RoleBinder } from "drillbook";
 
 /**
  * How a person following the runbook picks the node to copy from. `names`: by the highest number in a file name, then

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { MemberStatus, StoredLog } from "../../ledger/index.ts";
-import { unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
+import type { MemberStatus, StoredLog } from "../../harness/ledger/index.ts";
+import { unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { goodAndBehindRoles, type CopySourceStrategy } from "./roles.ts";
 
 /** A node that is down, with a store that ends there; `named` is the highest number in its names. */

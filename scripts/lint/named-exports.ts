@@ -1,0 +1,18 @@
+/** The lint rule `boundaries/named-exports`. With `export *`, a helper becomes public without anybody deciding so. */
+import { relative } from "node:path";
+
+export interface RuleContext {
+  readonly cwd: string;
+  readonly filename: string;
+  report(problem: { readonly message: string; readonly node: object }): void;
+}
+
+const PUBLIC_FILES = new Set(["harness/index.ts", "harness/api.ts", "harness/vitest.ts"]);
+
+export const namedExports = {
+  create(context: RuleContext): Readonly<Record<string, (node: object) => void>> {
+    if (!PUBLIC_FILES.has(relative(context.cwd, context.filename))) return {};
+
+    return { ExportAllDeclaration: (node) => context.report({ message: "Export each name of the public API.", node }) };
+  },
+};

@@ -1,0 +1,59 @@
+import { mkdtempDisposableSync, readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { isAbsolute, join } from "node:path";
+import { build } from "rolldown";
+import { dts } from "rolldown-plugin-dts";
+import { parseSync } from "rolldown/utils";
+import { expect, test } from "vitest";
+import { emitDeclarations } from "./record/api.ts";
+
+const ROOT = join(import.meta.dirname, "..");
+
+function exportsOf(file: string): string[] {
+  const { staticExports } = parseSync(file, readFileSync(join(ROOT, file), "utf8")).module;
+  const entries = staticExports.flatMap((statement) => statement.entries);
+
+  return entries.map(({ exportName, isType }) => `${isType ? "type " : "value"} ${exportName.name}`).toSorted();
+}
+
+/** Returns the declarations of all of our types that the exports of these modules lead to. */
+async function reachableTypes(input: string[]): Promise<string> {
+  const { output } = await build({
+    input,
+    write: false,
+    external: (id) => !id.startsWith(".") && !isAbsolute(id),
+    treeshake: { moduleSideEffects: false },
+    plugins: [dts({ dtsOnly: true, generator: "oxc" })],
+  });
+
+  return output.map((file) => (file.type === "chunk" ? file.code : "")).join("\n");
+}
+
+test("lists every public name in harness/public-api.txt (update: npx vitest run public-api -u)", async () => {
+  const lines = [
+    "# drillbook",
+    ...exportsOf("harness/index.ts"),
+    "",
+    "# drillbook/vitest",
+    ...exportsOf("harness/vitest.ts"),
+    "",
+  ];
+
+  await expect(lines.join("\n")).toMatchFileSnapshot("../harness/public-api.txt");
+});
+
+test("gives the built-in platforms only public names", () => {
+  expect(exportsOf("harness/index.ts")).toEqual(expect.arrayContaining(exportsOf("harness/api.ts")));
+});
+
+test("has no public type that leads to the ledger's recorder", async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-types-"));
+  const harness = await emitDeclarations(folder.path);
+
+  const publicTypes = await reachableTypes([join(harness, "index.d.ts"), join(harness, "vitest.d.ts")]);
+  const internalTypes = await reachableTypes([join(harness, "fault/arm-fault.d.ts")]);
+
+  expect(internalTypes).toContain("interface Recorder");
+  expect(publicTypes).toContain("interface FaultContext");
+  expect(publicTypes.match(/^.*\b(?:Recorder|LedgerFeed)\b.*$/gm)).toBeNull();
+});
