@@ -257,7 +257,7 @@ async function runDrills(
   return parseSuite(stdout).drills.map((drill) => {
     const note = [`seed ${seed}`, ...(drill.outcome === "passed" ? [] : outcomeReasons(drill))].join("; ");
     // A busy host says nothing about the commit. The case runs first next time.
-    const lackedCpu = drill.outcome === "inconclusive" && note.includes("the host was overloaded");
+    const lackedCpu = drill.outcome === "inconclusive" && drill.runs.some(({ wasHostOverloaded }) => wasHostOverloaded);
     return { row: drill.drillId + rowSuffix, outcome: lackedCpu ? "skipped" : drill.outcome, note };
   });
 }

@@ -1,5 +1,5 @@
 /** What a platform offers to a drill. It all follows from the declaration, so it is known before anything starts. */
-import { TOO_LARGE_TO_HASH, type UnsupportedFeatures } from "../ledger/index.ts";
+import type { StorePlan, UnsupportedFeatures } from "../ledger/index.ts";
 import { storeOf, STORES, type ClusterSettings, type StoreName } from "../store/index.ts";
 import type { Member, Platform } from "./platform.ts";
 import { mayHash, timeoutsForData } from "./start-data.ts";
@@ -52,8 +52,14 @@ export function isRebooted(member: Member): boolean {
 export function unsupportedOn(platform: Platform): UnsupportedFeatures {
   const unsupported = { ...storeOf(platform).unsupported };
 
-  if (!mayHash(platform)) unsupported["state-hash"] = TOO_LARGE_TO_HASH;
+  if (!mayHash(platform)) unsupported["state-hash"] = "hashing this much data would block the members' writes";
   return unsupported;
+}
+
+/** The same, as a ledger's header records it. */
+export function storePlanOf(platform: Platform): StorePlan {
+  const unsupported = unsupportedOn(platform);
+  return mayHash(platform) ? { unsupported } : { unsupported, isTooLargeToHash: true };
 }
 
 /** The members and the spares. */

@@ -1,5 +1,5 @@
 /** Builds the plan of a run: its checks and thresholds. The plan is stored in the ledger, so judging needs no other file. */
-import { electionTimeoutMsOf, hasFeature, unsupportedOn } from "../cluster/index.ts";
+import { electionTimeoutMsOf, hasFeature, storePlanOf } from "../cluster/index.ts";
 import { DrillError, formatMs, millisecondsOf } from "../core/index.ts";
 import { noFault, type Fault } from "../fault/index.ts";
 import { checksOf, type DrillSpec } from "../judge/index.ts";
@@ -44,7 +44,7 @@ export function judgementPlan(
     variant: drill.variant ?? null,
     ...(drill.allowOutside && { allowOutside: true }),
     expected: expectedOutcome(drill, control),
-    store: { unsupported: unsupportedOn(drill.platform) },
+    store: storePlanOf(drill.platform),
     checks: checksOf({ ...drillSpecOf(drill, control, settings, load?.plan ?? null), interruptAfter }),
     recoveryPoint: drill.recoveryPoint,
     electionTimeoutMs: electionTimeoutMsOf(drill.platform),

@@ -1,7 +1,7 @@
 /** Runs a drill's phases in order. */
-import { isRebooted, type Cluster, type StartOptions, type Platform } from "../cluster/index.ts";
+import type { Cluster, StartOptions, Platform } from "../cluster/index.ts";
 import { DrillError, messageOf, type RunContext } from "../core/index.ts";
-import { hasSucceeded, type LedgerEntry, type LedgerFeed, type Recorder } from "../ledger/index.ts";
+import { hasSucceeded, type LedgerFeed, type Recorder } from "../ledger/index.ts";
 import { checkPlaybooks, openRunbook, type Runbook } from "../runbook/index.ts";
 import type { Substrate } from "../machine/index.ts";
 import { startProbes } from "../store/index.ts";
@@ -20,8 +20,9 @@ import { prepare, watchWriteRate } from "./preparation.ts";
 import { monitorCpuWait } from "./processor-wait.ts";
 import { endWatches, readBack } from "./read-back.ts";
 import { runRecovery } from "./recover.ts";
+import { restartEveryMember } from "./rolling-restart.ts";
 import { watchSecondCluster } from "./second-cluster.ts";
-import { enterPhase, currentMembers, type Context } from "./stage.ts";
+import { enterPhase, type Context } from "./stage.ts";
 import { watchStartData } from "./start-data.ts";
 import { tryUpgrade } from "./upgrade.ts";
 import { runUserChecks, watchInventory } from "./verify.ts";
@@ -188,44 +189,6 @@ async function awaitRecovery(
     kubernetes.observe().finally(() => (isObserved = true)),
   ]);
   return { steady, isWorking };
-}
-
-// Rolling restart after recovery. Leftover flags such as `--force-new-cluster` only take effect at the next start.
-
-/** How long the cluster must stay healthy after one member's restart before the next member is restarted. */
-const RESTART_SETTLE_MS = 250;
-
-/**
- * Restarts one member at a time, waiting for steady state (a healthy, stable cluster) in between.
- * @returns whether steady state lasted `holdForMs` after the last restart.
- */
-async function restartEveryMember(ctx: Context): Promise<boolean> {
-  const { cluster, ledger, run, settings } = ctx;
-  const log = (event: Extract<LedgerEntry, { kind: "restart" }>["event"], node: string | null, detail: string): void =>
-    ledger.record({ kind: "restart", atMs: run.clock.nowMs(), event, node, detail });
-  const members = await currentMembers(ctx);
-  for (const [index, node] of members.entries()) {
-    try {
-      await cluster.restart(node.name);
-    } catch (error) {
-      run.signal.throwIfAborted();
-      log("failed", node.name, messageOf(error));
-      return false;
-    }
-    log("restarted", node.name, isRebooted(ctx.drill.platform.member) ? "rebooted" : "");
-    const isLast = index === members.length - 1;
-    if (isLast) log("all-restarted", null, "");
-    const steadyResult = await awaitSteady(ctx, {
-      withinMs: settings.restartWithinMs,
-      holdForMs: isLast ? settings.holdForMs : RESTART_SETTLE_MS,
-    });
-    if (!steadyResult.steady) {
-      log("not-steady", node.name, steadyResult.problems.join("; "));
-      return false;
-    }
-  }
-  log("steady-again", null, "");
-  return true;
 }
 
 /** Identifies a process in `NODE: PID COMMAND`. The command reads differently once a part of it is a known secret. */

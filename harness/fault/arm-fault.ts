@@ -102,6 +102,7 @@ export async function armDefinition<T extends ChosenTargets>(
       fault: fault.id,
       targets,
       rationale: selection.rationale,
+      ...(selection.isByName && { isByName: true }),
       blastRadius,
       ...(fault.isGradual === true && { isGradual: true }),
     });

@@ -152,6 +152,8 @@ export interface ChosenTargets {
   readonly nodes: readonly ClusterNode[];
   /** How the nodes were chosen, for the ledger. */
   readonly rationale: string;
+  /** Set if the drill names the nodes, so that the seed had no choice. */
+  readonly isByName?: true;
   /** Set if the target was chosen as leader or follower. That role is checked again just before the injection. */
   readonly role?: { readonly node: ClusterNode; readonly selector: "leader" | "a-follower" } | undefined;
 }

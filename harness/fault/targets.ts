@@ -81,6 +81,7 @@ export function chooseTargets(targets: Targets, { cluster: { nodes }, run, statu
     return {
       nodes: targets.nodes.map((name) => nodeNamed(nodes, name)),
       rationale: `${describeTargets(targets)}, by name`,
+      isByName: true,
     };
   }
   const members = statuses

@@ -11,6 +11,7 @@ import {
   type WriteEntry,
 } from "./key-histories.ts";
 import type { MemberReadBack } from "./read-backs.ts";
+import type { ReadBackPlace } from "./loss-ranges.ts";
 
 /** A key with a wrong state on one member, other than a lost write. */
 export interface Anomaly {
@@ -29,7 +30,7 @@ export interface Anomaly {
 
 export interface KeyAnalysis {
   /** Maps each lost write to the nodes that lack it and when they were read, e.g. `n2 after-convergence`. */
-  readonly lost: Map<WriteEntry, readonly string[]>;
+  readonly lost: Map<WriteEntry, readonly ReadBackPlace[]>;
   /** Unanswered writes that are missing on a member. */
   readonly unknownLost: Set<WriteEntry>;
   readonly anomalies: Anomaly[];
@@ -62,6 +63,7 @@ export function analyzeKeys(members: readonly MemberReadBack[], facts: Facts): K
   // Members with identical data share one map (read-backs.ts), so cache the analysis per map.
   const cachedAnalysis = memoize((keys: Keys) => analyzeMemberKeys(keys, facts, []));
   for (const { stored: storedKeys, duplicateKeys, node, pass } of members) {
+    const place = { node, pass };
     const nodeAndPass = `${node} ${pass}`;
     const addAnomaly = (kind: Anomaly["kind"], key: string, description: string): number =>
       combined.anomalies.push({ kind, key, text: `${nodeAndPass} holds ${description}` });
@@ -71,7 +73,7 @@ export function analyzeKeys(members: readonly MemberReadBack[], facts: Facts): K
       ruledOutDeletes.length === 0 ? cachedAnalysis(storedKeys) : analyzeMemberKeys(storedKeys, facts, ruledOutDeletes);
 
     for (const [key, verdict] of analysis.verdicts) {
-      for (const write of verdict.lost) combined.lost.set(write, [...(combined.lost.get(write) ?? []), nodeAndPass]);
+      for (const write of verdict.lost) combined.lost.set(write, [...(combined.lost.get(write) ?? []), place]);
       if (verdict.resurrected) addAnomaly("resurrected", key, "an old value");
       if (verdict.phantom) addAnomaly("phantom", key, "a value that nobody wrote");
       if (verdict.refusedButApplied !== null) addAnomaly("refused", key, "the value of a refused write");

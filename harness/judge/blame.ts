@@ -14,19 +14,25 @@ export const MAX_CPU_WAIT_MS = 5;
 
 /** Makes a failed check inconclusive if, for example, the cluster was already unhealthy or the host overloaded. */
 export function applyBlameRules(evidence: Evidence, { period, isProven, ...result }: CheckResult): CheckResult {
+  const isExcusable = result.outcome === "failed" && isProven !== true;
   const asInconclusive = (reason: string): CheckResult => ({
     ...result,
     outcome: "inconclusive",
     summary: `${result.summary} ${reason}.`,
   });
-  const whyNotBlamed = result.outcome === "failed" && isProven !== true ? describeFailedPrecondition(evidence) : null;
+
+  const whyNotBlamed = isExcusable ? describeFailedPrecondition(evidence) : null;
   if (whyNotBlamed !== null) return asInconclusive(`This does not count against the runbook: ${whyNotBlamed}`);
-  const overloadReason = period === undefined ? null : describeOverload(evidence, period, blameLimitMs(evidence));
-  if (overloadReason !== null) return asInconclusive(`That proves nothing: ${overloadReason}`);
+
+  const limitMs = blameLimitMs(evidence);
+  const overload = period && findOverload(evidence, period, limitMs);
+  if (overload) return dueTo(overload, asInconclusive(`That proves nothing: ${overload.text}`));
+
   // What a runbook leaves undone proves no more than the step that stopped it.
-  const stop = result.outcome === "failed" && isProven !== true ? evidence.all("step").find(isFailedStep) : undefined;
-  const stopReason = stop && describeOverload(evidence, spanOfStep(stop), blameLimitMs(evidence));
-  return stopReason ? asInconclusive(`That proves nothing, since a step failed while ${stopReason}`) : result;
+  const stop = isExcusable ? evidence.all("step").find(isFailedStep) : undefined;
+  const overloadAtStop = stop && findOverload(evidence, spanOfStep(stop), limitMs);
+  if (overloadAtStop === undefined) return result;
+  return dueTo(overloadAtStop, asInconclusive(`That proves nothing, since a step failed while ${overloadAtStop.text}`));
 }
 
 /**
@@ -42,19 +48,34 @@ export function spanBeforeFault({ plan, timeline }: Evidence): Span {
   return { fromMs: untilMs - plan.workload.minimum.windowMs, untilMs };
 }
 
-/** Returns a message if the members waited too long for a CPU in this span, or if samples are missing. Else null. */
-export function describeOverload(
+interface Overload {
+  /** False if samples are missing, so that an overload cannot be ruled out. */
+  readonly isMeasured: boolean;
+  readonly text: string;
+}
+
+/** Returns undefined if the members are known to have got a CPU in time throughout this span. */
+export function findOverload(
   { all }: Evidence,
   { fromMs, untilMs }: Span,
   limitMs: number = MAX_CPU_WAIT_MS,
-): string | null {
+): Overload | undefined {
   const samples = all("processor-wait").filter(({ atMs, sinceMs }) => atMs >= fromMs && sinceMs <= untilMs);
-  if (samples.length === 0 || all("processor-wait").every(({ timeslices }) => timeslices === 0))
-    return "the members' CPU wait was not measured";
-  const worstCpuWaitMs = Math.max(...samples.map(({ timeslices, waitedMs }) => waitedMs / Math.max(1, timeslices)));
-  return worstCpuWaitMs <= limitMs
-    ? null
-    : `the host was overloaded (in the worst second, the members' average wait for a CPU was ${formatMs(worstCpuWaitMs, "up")}; the limit is ${limitMs} ms). Run the drill with fewer parallel jobs, or on a bigger machine`;
+  if (samples.length === 0 || all("processor-wait").every(({ timeslices }) => timeslices === 0)) {
+    return { isMeasured: false, text: "the members' CPU wait was not measured" };
+  }
+
+  const worstWaitMs = Math.max(...samples.map(({ timeslices, waitedMs }) => waitedMs / Math.max(1, timeslices)));
+  if (worstWaitMs <= limitMs) return undefined;
+
+  const measurement = `in the worst second, the members' average wait for a CPU was ${formatMs(worstWaitMs, "up")}`;
+  const remedy = "Run the drill with fewer parallel jobs, or on a bigger machine";
+  return { isMeasured: true, text: `the host was overloaded (${measurement}; the limit is ${limitMs} ms). ${remedy}` };
+}
+
+/** Gives a measured overload as the reason of an inconclusive result. */
+export function dueTo(overload: Overload, result: CheckResult): CheckResult {
+  return overload.isMeasured ? { ...result, reason: "host-overloaded" } : result;
 }
 
 export function spanAfterFault({ recovery, timeline }: Evidence): Span {

@@ -5,6 +5,7 @@
 import { plural, tryOr } from "../core/index.ts";
 import { MISTAKES, type CheckId, type MistakeId, type ProcessEntry, type StepEntry } from "../ledger/index.ts";
 import { statusOf } from "../measure/index.ts";
+import { KUBERNETES_CHECKS } from "./checks/kubernetes.ts";
 import { disabling } from "./checks/machines.ts";
 import { phaseAtMs } from "./checks/quiet-periods.ts";
 import { configOf } from "./checks/member-settings.ts";
@@ -67,9 +68,8 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
 
   "pki-lost": ({ all, hasFailed, steps }) => {
     const step = steps.find(({ command = "" }) => /kubeadm init(?! phase (?!certs))/.test(command));
-    const isRefused = all("kubernetes-check")
-      .findLast(({ check }) => check === "credentials-accepted")
-      ?.problems[0]?.includes("kubeconfig");
+    const lastTry = all("kubernetes-check").findLast(({ check }) => check === "credentials-accepted");
+    const isRefused = lastTry?.reason === "kubeconfig-refused";
     return (
       hasFailed("credentials-accepted") &&
       isRefused &&
@@ -266,7 +266,7 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
   },
 
   "left-disabled": ({ all, hasFailed, ledger, steps }) => {
-    const node = all("restart").find(({ detail }) => detail.includes("etcd did not start at boot"))?.node;
+    const node = all("restart").find(({ notStartedAtBoot }) => notStartedAtBoot === ledger.header.storeProgram)?.node;
     const state = all("machine-state").findLast((entry) => entry.node === node);
     const step = steps.findLast(
       (entry) => entry.node === node && disabling(ledger.header.storeProgram).test(entry.command ?? ""),
@@ -282,7 +282,7 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
   },
   "data-in-tmp": (facts) => {
     const { all, hasFailed, starts, steps } = facts;
-    const node = all("restart").find(({ detail }) => detail === "rebooted")?.node ?? "";
+    const node = all("restart").find(({ isReboot }) => isReboot)?.node ?? "";
     const folder = configOf(starts.get(node), node, facts).get("data-dir") ?? "";
     if (!/^\/(?:tmp|run|var\/run|dev\/shm)\//.test(folder)) return false;
     const step = steps.find((entry) => entry.node === node && mentions(entry, folder));
@@ -320,7 +320,7 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     const revision = findings.find(({ checkId }) => checkId === "revision-monotonic");
     if (revision?.outcome !== "failed" && revision?.allowed === undefined) return false;
     const summary = findings.find(
-      ({ outcome, summary: text }) => outcome === "failed" && text.startsWith("The API is back"),
+      ({ checkId, outcome }) => outcome === "failed" && checkId in KUBERNETES_CHECKS,
     )?.summary;
     return (
       restore && [

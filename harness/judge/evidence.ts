@@ -106,7 +106,9 @@ export function describeLoss({ write, missingOn, afterRecoveryPoint, rollbackPro
   const problemText = rollbackProblem === null ? "" : `, and not by design: ${escapeNonAscii(rollbackProblem)}`;
   const causeText = afterRecoveryPoint ? ", after the recovery point" : problemText;
   const revision = write.revision === null ? "" : ` at revision ${write.revision}`;
-  return `${printable(write.key)}: ${write.op} #${write.id}${revision} is missing on ${missingOn.map(escapeNonAscii).join(", ")}${causeText}`;
+  const places = missingOn.map(({ node, pass }) => escapeNonAscii(`${node} ${pass}`));
+
+  return `${printable(write.key)}: ${write.op} #${write.id}${revision} is missing on ${places.join(", ")}${causeText}`;
 }
 
 /** Builds lost-keys.txt, the file in a run's folder that lists the lost writes. */

@@ -36,7 +36,7 @@ const write = (id: number, sentAtMs: number, atMs: number, changes: Partial<Writ
 });
 const lost = (entry: WriteEntry, afterRecoveryPoint = false): MissingWrites["lost"][number] => ({
   write: { ...entry, outcome: "acknowledged", revision: "5" },
-  missingOn: ["n1 after-convergence"],
+  missingOn: [{ node: "n1", pass: "after-convergence" }],
   afterRecoveryPoint,
   rollbackProblem: null,
 });

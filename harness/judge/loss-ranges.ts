@@ -1,10 +1,16 @@
+import type { ReadBackPass } from "../ledger/index.ts";
 import type { WriteEntry } from "./key-histories.ts";
 import type { LossRange, WriteTotals } from "./result.ts";
 
+/** One reading of one member's keys. */
+export interface ReadBackPlace {
+  readonly node: string;
+  readonly pass: ReadBackPass;
+}
+
 export interface LostWrite {
   readonly write: WriteEntry;
-  /** Where the write is missing: each member and phase, e.g. `n2 after-convergence`. */
-  readonly missingOn: readonly string[];
+  readonly missingOn: readonly ReadBackPlace[];
   /** Whether the write is newer than the state that was restored (e.g. a backup), which explains its loss. */
   readonly afterRecoveryPoint: boolean;
   /** Why the restore does not explain the loss, even though the write is newer than the restored state. Else null. */

@@ -92,7 +92,7 @@ function readBack(ledger: Ledger, nodes: readonly string[], { pass, node, keys }
   /** Explains an incomplete read-back. If the member was healthy, the harness may be at fault. */
   const explainGap = (): Gap => {
     if (marker === undefined) return readBackGap(ledger, pass);
-    if (reason === DATABASE_CORRUPT) return "corrupt";
+    if (!isContradictory && end?.reason === DATABASE_CORRUPT) return "corrupt";
     // A locked dqlite still acknowledges some writes, so one failed probe per member confirms a refused marker.
     const isMemberUnhealthy = marker.acknowledged
       ? lacksMarker || hasCaughtUp === false || allWritesFailed(ledger, node, span)
@@ -155,7 +155,7 @@ function keysIn(pages: readonly Page[]): ReadKeys {
 
 function whyIncomplete(ledger: Ledger, end?: EntryOf<"read-back-end">, marker?: EntryOf<"marker">): string | null {
   if (end === undefined) return "it was not read back";
-  if (!end.complete) return end.reason ?? "it was read in part only";
+  if (!end.complete) return describeScanFailure(end.reason);
   if (marker?.acknowledged !== true || (hasRevisions(ledger) && marker.revision === null)) {
     return "there was no marker write before the read-back";
   }
@@ -164,6 +164,12 @@ function whyIncomplete(ledger: Ledger, end?: EntryOf<"read-back-end">, marker?: 
   return marker.valueHash !== null && end.markerValueHash === marker.valueHash
     ? null
     : "it does not hold the marker write, so it was read too early";
+}
+
+function describeScanFailure(reason: string | null): string {
+  if (reason === MARKER_MISSING) return "it does not hold the marker";
+  if (reason === DATABASE_CORRUPT) return "its database is corrupt";
+  return reason ?? "it was read in part only";
 }
 
 /** Whether the member reached this revision in the given period. Null if it reported no revision then. */

@@ -10,7 +10,7 @@ import { LOAD_PHASE_STATS, RECOVERY_PART, RECOVERY_TIME, TIME_SPENT_SCHEMA, TIME
 export type { LoadPhase, RecoveryPart, RecoveryTime, Timeline, TimeSpent } from "../measure/index.ts";
 
 /** The current schema version of result.json. */
-export const RESULT_SCHEMA_VERSION = 10;
+export const RESULT_SCHEMA_VERSION = 11;
 
 const text = z.string();
 const ms = z.number();
@@ -101,6 +101,14 @@ const finding = z.strictObject({
   checkId,
   /** The check's outcome. A `skipped` check does not affect the drill's outcome. */
   outcome: z.enum([...OUTCOMES_WORST_FIRST, "skipped"]),
+  /**
+   * What a program can decide on, since `summary` may be reworded. Most findings have none.
+   * - `host-overloaded`: the check is inconclusive because the members waited too long for a CPU.
+   * - `lost-at-restart`: the lost writes had survived the recovery.
+   */
+  reason: z.exactOptional(z.enum(["host-overloaded", "lost-at-restart"])),
+  /** The line of the runbook that `summary` cites. */
+  line: z.exactOptional(count),
   /** A one-sentence summary, with figures. */
   summary: text,
   /** The affected keys, members, steps or entries. `lost-keys.txt` has the full key list. */

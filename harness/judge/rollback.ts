@@ -4,13 +4,14 @@ import { entriesOf, type Ledger } from "../ledger/index.ts";
 import type { Timeline } from "../measure/index.ts";
 import type { Facts } from "./analyze-keys.ts";
 import { isApplied, type WriteEntry } from "./key-histories.ts";
+import type { ReadBackPlace } from "./loss-ranges.ts";
 import type { MemberReadBack } from "./read-backs.ts";
 import { revisionOf, type Revision } from "./revision.ts";
 import { hasRevisions } from "./unsupported-features.ts";
 
 export interface RollbackChecks {
   /** Why going back to the recovery point cannot explain the loss of this write. Null if it can. */
-  readonly whyNotRolledBack: (write: WriteEntry, missingOn: readonly string[]) => string | null;
+  readonly whyNotRolledBack: (write: WriteEntry, missingOn: readonly ReadBackPlace[]) => string | null;
   /** Whether the write is known to have survived the runbook. */
   readonly survivedRunbook: (write: WriteEntry) => boolean;
 }
@@ -60,8 +61,9 @@ export function createRollbackChecks(
   return {
     whyNotRolledBack: (write, missingOn) => {
       for (const { stored, node, pass } of members) {
-        const isMissing = missingOn.includes(`${node} ${pass}`);
-        if (!isMissing && missingOn.includes(`${node} after-restart`)) return `${node} had kept it until the restart`;
+        const passesWithout = missingOn.filter((place) => place.node === node).map((place) => place.pass);
+        const isMissing = passesWithout.includes(pass);
+        if (!isMissing && passesWithout.includes("after-restart")) return `${node} had kept it until the restart`;
         const laterPut = isMissing ? findLaterPut(stored, write) : null;
         if (laterPut !== null) return `${node} holds ${laterPut.op} ${laterPut.id} ${describeWhyLater(laterPut)}`;
       }

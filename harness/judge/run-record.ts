@@ -26,6 +26,8 @@ export const RUN_RECORD = z.object({
   /** An expected failure counts as `passed`. `refused` means that the runbook is invalid. */
   outcome: z.enum([...OUTCOMES_WORST_FIRST, "skipped", "refused"]),
   expectsFailure: z.boolean(),
+  /** Whether a check is inconclusive because the members waited too long for a CPU. */
+  wasHostOverloaded: z.boolean().optional(),
   /** Why the run did not pass, or how it failed as expected. */
   messages: z.array(text),
   /** Failures that the run's ledger does not record, such as a full disk. */
@@ -99,6 +101,7 @@ export function runRecord(
       ...problems.map(() => "broken" as const),
     ]),
     expectsFailure: expected !== null,
+    wasHostOverloaded: findings.some(({ reason }) => reason === "host-overloaded"),
     messages: [...(expected?.details ?? whyNotPassed(result)), ...reasons.map(([, reason]) => reason)],
     problems,
     proves,

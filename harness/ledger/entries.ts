@@ -44,9 +44,9 @@ export const COMPARE_FAILED = "compare-failed";
 /** The `reason` of a delete whose key did not exist. This still counts as a served request. */
 export const KEY_NOT_FOUND = "not-there";
 /** The `reason` when a member's keys are not read back because the member lacks the workload's final write. */
-export const MARKER_MISSING = "it does not hold the marker";
+export const MARKER_MISSING = "marker-missing";
 /** The `reason` when a member's keys are not read back because its storage engine reports corruption. */
-export const DATABASE_CORRUPT = "its database is corrupt";
+export const DATABASE_CORRUPT = "database-corrupt";
 /** The names of the k6 metrics that reports show, in the syntax of k6 thresholds. */
 export const K6_FAIL_METRIC = "http_req_failed";
 export const K6_SUCCESS_DURATION_METRIC = "http_req_duration{expected_response:true}";
@@ -289,6 +289,8 @@ export const ENTRY_SCHEMAS = {
       targets: z.array(safe),
       /** How those nodes were chosen: selector, cluster state and seed. */
       rationale: authored,
+      /** Set if the drill names the nodes, so that the seed had no choice. */
+      isByName: z.literal(true).exactOptional(),
       /** The resources that the fault affects, e.g. the folders that it destroys. */
       blastRadius: z.array(authored),
       /** Set if the injection takes a while to cause an outage, as filling a quota does. */
@@ -417,6 +419,8 @@ export const ENTRY_SCHEMAS = {
       sentAtMs: atMs,
       check: z.enum(KUBERNETES_CHECK_IDS),
       holds: z.boolean().nullable(),
+      /** Why it does not hold, for a problem that the judge tells apart from others. */
+      reason: z.enum(["kubeconfig-refused"]).exactOptional(),
       problems: z.array(text),
     },
     /** The result of one of the user's own checks. `holds` is null if the check could not run. */
@@ -488,6 +492,10 @@ export const ENTRY_SCHEMAS = {
     restart: {
       event: z.enum(["restarted", "failed", "all-restarted", "steady-again", "not-steady"]),
       node: safe.nullable(),
+      /** For `restarted`: set if the whole machine was rebooted. */
+      isReboot: z.literal(true).exactOptional(),
+      /** For `failed`: the service that did not start after the reboot. */
+      notStartedAtBoot: setting.exactOptional(),
       detail: text,
     },
     /** A fatal error or panic in a process's log. */
@@ -603,7 +611,13 @@ export const ENTRY_SCHEMAS = {
     /** Wraps an entry about a bystander cluster, e.g. a separate etcd for events, which the drill must not harm. */
     "second-cluster": { cluster: safe, entry: z.union(Object.values(PER_CLUSTER_ENTRIES)) },
     /** The harness or its environment failed, or the run was interrupted. A run with this entry cannot pass. */
-    "run-error": { outcome: z.enum(["broken", "interrupted"]), phase: safe, message: errorMessage },
+    "run-error": {
+      outcome: z.enum(["broken", "interrupted"]),
+      phase: safe,
+      message: errorMessage,
+      /** Set if the interruption stopped a step, which `message` then names. */
+      stoppedStep: z.literal(true).exactOptional(),
+    },
     /** The run ended and teardown was requested. If this entry is missing, the run was cut short. */
     end: {},
     /** The processes and folders that the run left behind, found after the child process that ran the drill exited. */

@@ -350,10 +350,10 @@ describe("what is refused, and where it is", () => {
 
   test("another schema version, with both versions named", async () => {
     const path = write();
-    writeFileSync(path, readFileSync(path, "utf8").replace('"schemaVersion":10', '"schemaVersion":11'));
+    writeFileSync(path, readFileSync(path, "utf8").replace('"schemaVersion":11', '"schemaVersion":10'));
     const error = await refusal(path);
     expect(error.code).toBe("usage");
-    expect(error.message).toMatch(/:1: .*version 11.*reads version 10/);
+    expect(error.message).toMatch(/:1: .*version 10.*reads version 11/);
   });
 
   test("a check that this version does not know", async () => {

@@ -5,7 +5,7 @@ import { id, KUBERNETES_CHECK_IDS, taggedSchemas, text, type Infer, type Kuberne
 import { marked, safe } from "./privacy.ts";
 
 /** The current ledger schema version. The reader rejects any other. */
-export const LEDGER_SCHEMA_VERSION = 10;
+export const LEDGER_SCHEMA_VERSION = 11;
 
 const durationMs = z.number().positive();
 
@@ -200,7 +200,6 @@ export type ExpectedPlan = Infer<typeof expected>;
  * - `revisions`: acknowledged writes get a sequence number. Otherwise, a write is identified by its value.
  * - `deletes`, `transactions`: deletes; multi-key and conditional writes.
  * - `watches`: change notifications.
- * - `local-reads`: reads from one member's own data. Otherwise, the harness reads the member's files.
  * - `member-names`: names and client URLs in the member list.
  * - `cluster-id`, `alarms`, `quota`: members report these in their status.
  * - `state-hash`: members hash their data. Otherwise, only comparing all keys shows divergence.
@@ -210,7 +209,6 @@ export const STORE_FEATURES = [
   "deletes",
   "transactions",
   "watches",
-  "local-reads",
   "member-names",
   "cluster-id",
   "alarms",
@@ -219,13 +217,16 @@ export const STORE_FEATURES = [
 ] as const;
 export type StoreFeature = (typeof STORE_FEATURES)[number];
 
-/** The features that the store does not support, each with the reason. */
-export const store = z.strictObject({ unsupported: z.partialRecord(z.enum(STORE_FEATURES), text.min(1)) });
+/** What the run cannot use or check in its store. */
+export const store = z.strictObject({
+  /** The features that the store does not support, each with the reason. */
+  unsupported: z.partialRecord(z.enum(STORE_FEATURES), text.min(1)),
+  /** Set if `state-hash` is off because of the amount of data. */
+  isTooLargeToHash: z.literal(true).exactOptional(),
+});
 export type StorePlan = Infer<typeof store>;
 /** Each unsupported feature, with a one-sentence reason for the report. */
 export type UnsupportedFeatures = StorePlan["unsupported"];
-/** Why `state-hash` is off in a store that has it. */
-export const TOO_LARGE_TO_HASH = "hashing this much data would block the members' writes";
 
 const recoveryPoint = z.strictObject({
   kind: z.enum(["everything", "survivor-commit", "backup", "nothing"]),

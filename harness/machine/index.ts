@@ -36,6 +36,7 @@ export * from "./process/private-folder.ts";
 export * from "./process/registry.ts";
 export { privateEvidenceDirOf, stateFolder, workDirOf } from "./process/paths.ts";
 export { UNSET_LIST_VARIABLE } from "./shell-driver.ts";
+export { BootError } from "./boot-error.ts";
 export { runOn } from "./run-on.ts";
 export { withMemberContainers } from "./containers/member-containers.ts";
 export { controlPlane, ETCD_CONTAINER, kindMachine } from "./kind/control-plane.ts";

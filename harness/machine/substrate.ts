@@ -89,7 +89,7 @@ export interface Node extends Machine {
   /**
    * Stops these services in turn, reboots, and waits until they run again. /tmp and /run are empty then. Pods do not
    * support this.
-   * @throws DrillError `environment` if a service does not start at boot.
+   * @throws BootError if a service does not start at boot.
    */
   reboot?(services: readonly string[]): Promise<void>;
   /**

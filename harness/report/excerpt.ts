@@ -33,13 +33,9 @@ export function excerptOf(
     return withContext(runbook, step.line, sourceOfStep(runbook, step));
   }
 
-  const line = cause?.line ?? citedLine(problems, runbook.file);
+  const line = cause?.line ?? problems.find((problem) => problem.line !== undefined)?.line;
   if (line === undefined || cause?.file !== undefined) return null;
   return withContext(runbook, line, linesOf(runbook).slice(line - 1, line));
-}
-
-function citedLine(problems: readonly Finding[], file: string): number | undefined {
-  return problems.map(({ summary }) => parseInt(summary.split(`(${file}:`)[1] ?? "")).find((line) => line > 0);
 }
 
 function sourceOfStep(runbook: RecordedRunbook, step: StepEntry): readonly string[] {

@@ -1,7 +1,7 @@
 /** What a pass does not cover. It stands in the verdict's first lines. */
 import { unique } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
-import { entriesOf, TOO_LARGE_TO_HASH, type Ledger, type StepEntry } from "../ledger/index.ts";
+import { entriesOf, type Ledger, type StepEntry } from "../ledger/index.ts";
 
 export function limitsOfPass(ledger: Ledger, { control, environment, outcome, runbook }: DrillResult): string[] {
   if (outcome !== "passed" || control !== "none" || runbook === null) return [];
@@ -10,8 +10,10 @@ export function limitsOfPass(ledger: Ledger, { control, environment, outcome, ru
 
   const oneUser = environment.absentCapabilities.find(({ capability }) => capability === "several-users");
   if (oneUser) limits.push(`File ownership was not checked: ${oneUser.reason}.`);
-  if (ledger.header.plan.store.unsupported["state-hash"] === TOO_LARGE_TO_HASH) {
-    limits.push(`The members were compared key by key, not by hash: ${TOO_LARGE_TO_HASH}.`);
+
+  const { isTooLargeToHash, unsupported } = ledger.header.plan.store;
+  if (isTooLargeToHash) {
+    limits.push(`The members were compared key by key, not by hash: ${unsupported["state-hash"]}.`);
   }
 
   return limits;
@@ -42,8 +44,8 @@ function changedFilesNote(ledger: Ledger): string[] {
 /** A command that singles out a member by name may work only because the seed let the fault hit the right ones. */
 function fixedNamesNote(ledger: Ledger): string[] {
   const members = entriesOf(ledger, "node").flatMap(({ initialRole, node }) => (initialRole === "member" ? node : []));
-  const { rationale = "", targets = [] } = entriesOf(ledger, "fault")[0] ?? {};
-  if (targets.length >= members.length || rationale.endsWith("by name")) return [];
+  const { isByName, targets = [] } = entriesOf(ledger, "fault")[0] ?? {};
+  if (targets.length >= members.length || isByName) return [];
 
   const lines = ledger.header.runbook?.text.split("\n") ?? [];
   const steps = entriesOf(ledger, "step").filter(({ mutates, startMs }) => mutates && startMs !== null);

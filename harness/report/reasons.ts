@@ -38,7 +38,7 @@ function explainFailedChecks(ledger: Ledger, result: DrillResult, problems: read
   const figures = describeFigures(ledger, result);
   if (result.cause !== undefined) return figures;
 
-  const lateLoss = problems.find(({ summary }) => summary.endsWith("but not the restart."));
+  const lateLoss = problems.find(({ reason }) => reason === "lost-at-restart");
   if (lateLoss !== undefined) return [lateLoss.summary, describeRecovery(result)];
 
   const [firstProblem] = problems;
@@ -68,13 +68,13 @@ function describeFailedStep({ at, step }: FailedStep): string {
 
 /** Names the step that was running. If the run was killed, the ledger has only the last step that ended. */
 function describeInterruption(ledger: Ledger, notes: readonly string[]): string {
-  const reason = toSentence((notes[0] ?? "The run was interrupted").replace(/^run: /, ""));
+  const [error] = entriesOf(ledger, "run-error");
+  // A note begins with its phase, and "run" tells the reader nothing.
+  const message = error?.phase === "run" ? error.message : notes[0];
+  const reason = toSentence(message ?? "The run was interrupted");
+
   const step = entriesOf(ledger, "step").findLast(({ startMs }) => startMs !== null);
-  if (
-    step === undefined ||
-    reason.startsWith("Stopped at ") ||
-    entriesOf(ledger, "runbook").at(-1)?.event === "ended"
-  ) {
+  if (step === undefined || error?.stoppedStep || entriesOf(ledger, "runbook").at(-1)?.event === "ended") {
     return reason;
   }
 

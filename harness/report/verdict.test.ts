@@ -5,7 +5,7 @@ import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { HOSTILE_STRINGS, withHostileText } from "../../fixtures/reports/hostile.ts";
 import { mapEntries, healthyLedger } from "../../fixtures/ledgers/build.ts";
 import type { DrillResult } from "../judge/index.ts";
-import { readLedger, TOO_LARGE_TO_HASH } from "../ledger/index.ts";
+import { readLedger } from "../ledger/index.ts";
 import { runReport } from "./run-report.ts";
 import { renderVerdict, type RenderVerdictOptions } from "./verdict.ts";
 
@@ -47,24 +47,27 @@ test.for([
 });
 
 test.for([
-  ["Ctrl-C", "run: stopped at restore.md:31 on n1", /^Stopped at restore\.md:31 on n1\. /m],
-  ["a kill", "run: The run was killed", /^Stopped after \S+\.md:\d+\. The run was killed\. /m],
-] as const)("names the line and counts no steps after %s", async ([, note, says]) => {
+  ["Ctrl-C", { message: "stopped at restore.md:31 on n1", stoppedStep: true }, /^Stopped at restore\.md:31 on n1\. /m],
+  ["a kill", { message: "The run was killed" }, /^Stopped after \S+\.md:\d+\. The run was killed\. /m],
+] as const)("names the line and counts no steps after %s", async ([, error, says]) => {
   const recorded = await readLedger(
     join(import.meta.dirname, "../../fixtures/ledgers/recorded/etcd-quorum-loss.passed.ndjson.gz"),
   );
   const entries = recorded.entries.slice(0, recorded.entries.findIndex(({ kind }) => kind === "step") + 1);
+  entries.push({ kind: "run-error", atMs: 0, outcome: "interrupted", phase: "run", ...error });
+  const note = `run: ${error.message}`;
+
   const text = verdictOf(sampleResult({ outcome: "interrupted", notes: [note] }), PLAIN, { ...recorded, entries });
   expect(text).toMatch(says);
   expect(text).not.toContain("ran as written");
 });
 
 test.for([
-  [TOO_LARGE_TO_HASH, true],
-  ["no dqlite member hashes its data", false],
-] as const)("decides whether a pass mentions hashes that are missing because %s: %s", ([reason, says]) => {
+  { store: { unsupported: { "state-hash": "too large" }, isTooLargeToHash: true }, says: true },
+  { store: { unsupported: { "state-hash": "no member hashes its data" } }, says: false },
+] as const)("mentions missing hashes in a pass only if the data was too large: $says", ({ says, store }) => {
   const { header } = LEDGER;
-  const plan = { ...header.plan, store: { unsupported: { "state-hash": reason } } };
+  const plan = { ...header.plan, store };
   const [, summary = ""] = verdictOf(sampleResult(), PLAIN, { ...LEDGER, header: { ...header, plan } }).split("\n");
   expect(summary.includes("The members were compared key by key, not by hash")).toBe(says);
 });

@@ -113,7 +113,14 @@ async function followCode(runner: OpenCode, options: StartOptions): Promise<bool
 function recordInterruption({ file, line, node }: StartedStep, { recorder, run }: FollowOptions): void {
   const message = `stopped at ${file}:${line} on ${node}`;
   if (run.signal.aborted)
-    recorder.record({ kind: "run-error", atMs: run.clock.nowMs(), outcome: "interrupted", phase: "run", message });
+    recorder.record({
+      kind: "run-error",
+      atMs: run.clock.nowMs(),
+      outcome: "interrupted",
+      phase: "run",
+      message,
+      stoppedStep: true,
+    });
 }
 
 /** The variables that describe the nodes and roles. */

@@ -14,7 +14,7 @@ export type { Plan } from "./plan.ts";
 export { describeQuestion, formatAt, formatQuestion, questionAsJson, topicOf, type Question } from "./question.ts";
 export { resolvePlan } from "./resolve.ts";
 export type { Row } from "./row.ts";
-export { ETCDCTL_VARIABLES, runbookFromPlan, takesBackup } from "./steps.ts";
+export { ETCDCTL_VARIABLES, runbookFromPlan, shellQuote, takesBackup } from "./steps.ts";
 export { expandMachineNames, type RunEnv } from "./values.ts";
 export * from "./code/api.ts";
 export { digestOf, formOf, loadCode, partsOf, passageOf, type Code } from "./code/code.ts";

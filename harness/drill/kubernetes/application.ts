@@ -42,20 +42,25 @@ export const FRESH: App = { namespace: "default", name: "drillbook-new" };
 /** It has no pod until after the recovery. */
 export const SCALED: App = { namespace: "default", name: "drillbook-scaled" };
 
+/** The resources outside the core group. */
+const API_GROUPS: Readonly<Record<string, string>> = {
+  deployments: "apis/apps",
+  daemonsets: "apis/apps",
+  leases: "apis/coordination.k8s.io",
+};
+
 export function pathOf(resource: string, { name, namespace }: Partial<App> = {}): string {
-  const group = ["deployments", "daemonsets"].includes(resource)
-    ? "apis/apps"
-    : resource === "leases"
-      ? "apis/coordination.k8s.io"
-      : "api";
-  return ["", group, "v1", ...(namespace ? ["namespaces", namespace] : []), resource, ...(name ? [name] : [])].join(
-    "/",
-  );
+  const group = API_GROUPS[resource] ?? "api";
+  const scope = namespace ? `/namespaces/${namespace}` : "";
+  const collection = `/${group}/v1${scope}/${resource}`;
+
+  return name ? `${collection}/${name}` : collection;
 }
 
 /** An unexpected reply of the API, or none. */
 export class ApiError extends Error {
   readonly reply: ApiReply;
+
   constructor({ method = "GET", path }: ApiRequest, reply: ApiReply) {
     const { message = reply.body } = Object(reply.body) as { message?: string };
     super(`${method} ${path}: ${reply.status ?? "no reply"}, ${String(message)}`);
@@ -86,6 +91,7 @@ export interface PodSettings {
 export async function create(call: Call, app: App, replicas: number | null, settings: PodSettings): Promise<void> {
   const { name, namespace } = app;
   const labels = { app: name };
+
   const container = {
     name,
     image: settings.image,
@@ -107,6 +113,7 @@ export async function create(call: Call, app: App, replicas: number | null, sett
     tolerations:
       replicas === null || settings.runsOnControlPlane ? [{ key: "node-role.kubernetes.io/control-plane" }] : [],
   };
+
   const workload = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } };
   const objects = {
     configmaps: { data: { healthz: name } },
@@ -114,12 +121,11 @@ export async function create(call: Call, app: App, replicas: number | null, sett
     services: { spec: { selector: labels, ports: [{ port: 80, targetPort: 8080 }] } },
     ...(replicas === null ? { daemonsets: { spec: workload } } : { deployments: { spec: { ...workload, replicas } } }),
   };
-  for (const [resource, fields] of Object.entries(objects))
-    await send(
-      call,
-      { method: "POST", path: pathOf(resource, { namespace }), body: { metadata: { name }, ...fields } },
-      409,
-    );
+
+  for (const [resource, fields] of Object.entries(objects)) {
+    const body = { metadata: { name }, ...fields };
+    await send(call, { method: "POST", path: pathOf(resource, { namespace }), body }, 409);
+  }
 }
 
 const RESOURCES = ["deployments", "services", "configmaps", "secrets"];
@@ -136,6 +142,7 @@ export function contentOf({ data, spec }: KubeObject): string {
 /** The digests of the shop's objects, and of those that the user's manifests have applied, by path. */
 export async function readContents(call: Call): Promise<ReadonlyMap<string, string>> {
   const contents = new Map<string, string>();
+
   for (const resource of RESOURCES)
     for (const object of await list(call, pathOf(resource))) {
       const { annotations = {}, name, namespace } = object.metadata;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { FRESH, SCALED } from "./application.ts";
+import { ApiError, FRESH, SCALED } from "./application.ts";
 import { OBSERVERS, type Scene } from "./observe.ts";
 
 test.each([
@@ -7,7 +7,7 @@ test.each([
   ["runs there only according to the API", "former", { api: true, node: false }, true],
   ["does not start there", "former", { api: false, node: false }, true],
   ["runs on a member only according to the API", "member", { api: true, node: false }, true],
-])("new-pods-run when the Deployment's pod %s", async (_, nodeName, runs, fails) => {
+])("observes new-pods-run when the Deployment's pod %s", async (_, nodeName, runs, fails) => {
   const pod = {
     metadata: { name: `${SCALED.name}-1` },
     spec: { nodeName },
@@ -24,7 +24,17 @@ test.each([
     },
     call: async () => ({ status: 200, body: { items: [] } }),
   };
-  expect(await OBSERVERS["new-pods-run"](scene as unknown as Scene)).toEqual(
-    fails ? [`a Deployment does not scale, and its pod does not run on ${nodeName}`] : [],
-  );
+
+  const { problems } = await OBSERVERS["new-pods-run"](scene as unknown as Scene);
+
+  expect(problems).toEqual(fails ? [`a Deployment does not scale, and its pod does not run on ${nodeName}`] : []);
+});
+
+test("gives the reason kubeconfig-refused when the API answers 401", async () => {
+  const refusal = new ApiError({ path: "/api/v1/pods" }, { status: 401, body: "Unauthorized" });
+  const scene = { pods: async () => Promise.reject(refusal) };
+
+  const { reason } = await OBSERVERS["credentials-accepted"](scene as unknown as Scene);
+
+  expect(reason).toBe("kubeconfig-refused");
 });

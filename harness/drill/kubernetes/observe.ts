@@ -3,7 +3,7 @@
  * real request. It returns the problems that it sees, and throws if it cannot look.
  */
 import { messageOf } from "../../core/index.ts";
-import type { KubernetesCheckId } from "../../ledger/index.ts";
+import type { EntryOf, KubernetesCheckId } from "../../ledger/index.ts";
 import type { ClusterNode } from "../../store/index.ts";
 import {
   ApiError,
@@ -20,6 +20,7 @@ import {
   type Call,
   type KubeObject,
 } from "./application.ts";
+import { shellScript } from "../shell-script.ts";
 
 /** The cluster during one round of observations. */
 export interface Scene {
@@ -44,144 +45,214 @@ export interface Scene {
   readonly firstRenewals: Map<string, string>;
 }
 
-type Observer = (scene: Scene) => Promise<readonly string[]>;
+/** What an observer saw. The check holds if there are no problems. */
+type Observation = Pick<EntryOf<"kubernetes-check">, "problems" | "reason">;
 
-const flatMapAsync = async <T>(items: readonly T[], look: (item: T) => Promise<readonly string[]>): Promise<string[]> =>
-  (await Promise.all(items.map(look))).flat();
-
-export const OBSERVERS: Readonly<Record<KubernetesCheckId, Observer>> = {
-  "new-pods-run": async ({ call, formerMembers, nodes, pods, runningOn }) => {
-    const [listed, running] = await Promise.all([pods(), Promise.all(nodes.map(runningOn))]);
-    const isOf = ({ name }: App, pod: string): boolean => pod.includes(`${name}-`);
-    const problems = nodes.flatMap(({ name: node }, index) => {
-      if (running[index]?.values().some((pod) => isOf(FRESH, pod)) === true) return [];
-      const isScheduled = listed.some(({ metadata, spec }) => isOf(FRESH, metadata.name) && spec?.nodeName === node);
-      return isScheduled ? `${node} starts no pods` : `no new pod is scheduled to ${node}`;
-    });
-    const scaled = listed.filter(({ metadata }) => isOf(SCALED, metadata.name));
-    const started = scaled.filter(({ status }) => status?.containerStatuses?.some(({ state }) => state.running));
-    const others = formerMembers.filter(({ name }) => started.some(({ spec }) => spec?.nodeName === name));
-    running.push(...(await Promise.all(others.map(runningOn))));
-    if (running.some((own) => own.values().some((pod) => isOf(SCALED, pod)))) return problems;
-    const cordoned = (await list(call, "/api/v1/nodes")).filter(({ spec }) => spec?.unschedulable === true);
-    const reasons = [
-      ...scaled.flatMap(({ spec }) => (spec?.nodeName ? `, and its pod does not run on ${spec.nodeName}` : [])),
-      ...cordoned.map(({ metadata }) => `, and ${metadata.name} is cordoned`),
-    ];
-    return [...problems, `a Deployment does not scale${reasons.join("")}`];
-  },
-
-  "services-routed": async ({ addresses, call, nodes, required }) => {
-    const listed = new Set<string>();
-    for (const { metadata, spec } of await list(call, pathOf("services"))) {
-      listed.add(pathOf("services", metadata));
-      addresses.set(pathOf("services", metadata), spec?.clusterIP ?? "");
-    }
-    const dns = addresses.get(pathOf("services", { namespace: "kube-system", name: "kube-dns" }));
-    const apps = [...new Set([...required, RETIRED, LATER])];
-    const ask = (app: App): string => String.raw`{
-      ip=$(timeout 1 busybox nslookup -type=a ${app.name}.${app.namespace}.svc.cluster.local ${dns} | awk '/^Name/ { getline; print $2; exit }')
-      echo "${app.name},$ip,$(curl -sm1 http://${addresses.get(pathOf("services", app)) ?? "0.0.0.0:1"}/healthz || true)"; } &`;
-    return flatMapAsync(nodes, async (node) => {
-      const output = await node.run(`${apps.map(ask).join("\n")}\nwait`);
-      return apps.flatMap((app) => {
-        const [, ip = "", body = ""] = new RegExp(`^${app.name},(.*),(.*)`, "m").exec(output) ?? [];
-        const path = pathOf("services", app);
-        const label = app === FRESH ? "a new Service" : `the Service ${app.namespace}/${app.name}`;
-        if (!listed.has(path) && !required.includes(app))
-          return ip === "" && body !== app.name ? [] : `${label} is gone from the API, and ${node.name} still finds it`;
-        if (body !== app.name) return `${label} does not answer from ${node.name}`;
-        return ip === addresses.get(path) ? [] : `the name of ${label} does not resolve from ${node.name}`;
-      });
-    });
-  },
-
-  "pods-match-api": async ({ nodes, pods, runningOn }) =>
-    flatMapAsync(nodes, async (node) => {
-      const [all, running] = await Promise.all([pods(), runningOn(node)]);
-      const listed = all.filter(
-        ({ metadata, spec }) => spec?.nodeName === node.name && !metadata.annotations?.["kubernetes.io/config.mirror"],
-      );
-      const missing = listed.filter(
-        ({ metadata, status }) =>
-          !metadata.deletionTimestamp &&
-          !running.has(metadata.uid) &&
-          status?.containerStatuses?.some(({ state }) => state.running),
-      );
-      const forgotten = [...running].filter(([uid]) => listed.every(({ metadata }) => metadata.uid !== uid));
-      return [
-        ...missing.map(
-          ({ metadata }) =>
-            `${node.name} does not run ${metadata.namespace}/${metadata.name}, which it shows as Running`,
-        ),
-        ...forgotten.map(([, pod]) => `${node.name} still runs ${pod}, which it has forgotten`),
-      ];
-    }),
-
-  "node-leases-renewed": async ({ call, firstRenewals, nodes }) =>
-    flatMapAsync(nodes, async ({ name }) => {
-      const lease = await send(call, { path: pathOf("leases", { namespace: "kube-node-lease", name }) });
-      const renewal = lease?.spec?.renewTime ?? "";
-      if (!firstRenewals.has(name)) firstRenewals.set(name, renewal);
-      return renewal === firstRenewals.get(name) ? [`the kubelet on ${name} does not renew its lease`] : [];
-    }),
-
-  // Since 1.31 a consistent list may come from the cache too (KEP-2340). Only a read of one object always goes to etcd.
-  "api-caches-current": async ({ callOn, members }) =>
-    flatMapAsync(members, async (node) => {
-      const cached = await list(callOn(node), `${pathOf("configmaps")}?resourceVersion=0`);
-      return flatMapAsync([SHOP, RETIRED, LATER, FRESH], async (app) => {
-        const path = pathOf("configmaps", app);
-        const stored = await send(callOn(node), { path });
-        const copy = cached.find(({ metadata }) => pathOf("configmaps", metadata) === path);
-        if (copy?.metadata.resourceVersion === stored?.metadata.resourceVersion) return [];
-        return [
-          `the cache of the API server on ${node.name} differs from etcd (ConfigMap ${app.namespace}/${app.name})`,
-        ];
-      });
-    }),
-
-  "objects-intact": async ({ call, contents }) =>
-    flatMapAsync([...contents], async ([path, content]) => {
-      const [namespace, resource = "", name] = path.split("/").slice(-3);
-      const label = `the ${resource.slice(0, -1)} ${namespace}/${name}`;
-      try {
-        const object = await send(call, { path });
-        return object === null
-          ? [`${label} is gone`]
-          : contentOf(object) === content
-            ? []
-            : [`${label} has other contents`];
-      } catch (error) {
-        // These words are the API server's if no key fits (apiserver, pkg/storage/value).
-        if (!/transform|decrypt|no matching (?:key|prefix)|key .* not found/.test(messageOf(error))) throw error;
-        return [`${label} cannot be decrypted`];
-      }
-    }),
-
-  "credentials-accepted": async ({ members, nodes, pods, runningOn }) => {
-    const listed = await pods().catch((error: unknown) => {
-      const { body, status } = error instanceof ApiError ? error.reply : { body: "", status: 0 };
-      if (status === 401 || (status === null && /CERT|SIGNATURE|ERR_SSL/.test(String(body)))) return null;
-      throw error;
-    });
-    if (listed === null) return ["the old kubeconfig is not accepted"];
-    const answers = await flatMapAsync(nodes, async (node) => {
-      const uids = [...(await runningOn(node))].filter(([uid]) => listed.some(({ metadata }) => metadata.uid === uid));
-      const ask = ([uid, pod]: [string, string]): string => String.raw`
-        for folder in /var/lib/kubelet/pods/${uid}/volumes/kubernetes.io~projected/kube-api-access-*; do
-          [ ! -e "$folder/token" ] || curl -so /dev/null -m2 --cacert "$folder/ca.crt" -H "Authorization: Bearer $(cat "$folder/token")" \
-            -w '%{http_code} %{exitcode} ${pod} on ${node.name}\n' https://${members[0]?.machine.address}:6443/api || true
-        done`;
-      return (await node.run(`:${uids.map(ask).join("")}`)).match(/.+/g) ?? [];
-    });
-    // curl exits with 60 if the pod's CA does not sign the server's certificate.
-    const refusals = answers.flatMap((answer) => /^(?:401 0|000 60) (.+)/.exec(answer)?.[1] ?? []);
-    if (refusals.length === 0 && !answers.some((answer) => answer.startsWith("200 ")))
-      throw new Error("no pod's token got a reply");
-    return refusals.map((pod) => `the token of ${pod} is not accepted`);
-  },
+export const OBSERVERS: Readonly<Record<KubernetesCheckId, (scene: Scene) => Promise<Observation>>> = {
+  "new-pods-run": observeNewPods,
+  "services-routed": observeServices,
+  "pods-match-api": observePods,
+  "node-leases-renewed": observeLeases,
+  "api-caches-current": observeCaches,
+  "objects-intact": observeObjects,
+  "credentials-accepted": observeCredentials,
 };
+
+const ASK_SERVICES = new URL("ask-services.sh", import.meta.url);
+const TRY_TOKENS = new URL("try-tokens.sh", import.meta.url);
+/** Stands for a Service whose address was never seen. */
+const NO_ADDRESS = "0.0.0.0:1";
+/** What the API server says if no key fits (apiserver, pkg/storage/value). */
+const DECRYPTION_ERRORS = [/transform/, /decrypt/, /no matching (?:key|prefix)/, /key .* not found/];
+/** curl's exit code if the CA does not sign the server's certificate. */
+const CURL_UNTRUSTED_SERVER = "60";
+
+async function flatMapAsync<Item, Result>(
+  items: readonly Item[],
+  look: (item: Item) => Promise<readonly Result[]>,
+): Promise<Result[]> {
+  const results = await Promise.all(items.map(look));
+  return results.flat();
+}
+
+function isPodOf({ name }: App, pod: string): boolean {
+  return pod.includes(`${name}-`);
+}
+
+function isShownAsRunning({ status }: KubeObject): boolean {
+  return status?.containerStatuses?.some(({ state }) => state.running) === true;
+}
+
+async function observeNewPods({ call, formerMembers, nodes, pods, runningOn }: Scene): Promise<Observation> {
+  const [listed, running] = await Promise.all([pods(), Promise.all(nodes.map(runningOn))]);
+
+  const problems = nodes.flatMap(({ name: node }, index) => {
+    if (running[index]?.values().some((pod) => isPodOf(FRESH, pod)) === true) return [];
+
+    const isScheduled = listed.some(({ metadata, spec }) => isPodOf(FRESH, metadata.name) && spec?.nodeName === node);
+    return isScheduled ? `${node} starts no pods` : `no new pod is scheduled to ${node}`;
+  });
+
+  const scaled = listed.filter(({ metadata }) => isPodOf(SCALED, metadata.name));
+  const started = scaled.filter(isShownAsRunning);
+  const otherNodes = formerMembers.filter(({ name }) => started.some(({ spec }) => spec?.nodeName === name));
+  const runningElsewhere = await Promise.all(otherNodes.map(runningOn));
+
+  const runningPods = [...running, ...runningElsewhere].flatMap((podsByUid) => [...podsByUid.values()]);
+  if (!runningPods.some((pod) => isPodOf(SCALED, pod))) problems.push(await explainFailedScaling(call, scaled));
+  return { problems };
+}
+
+async function explainFailedScaling(call: Call, pods: readonly KubeObject[]): Promise<string> {
+  const clauses = ["a Deployment does not scale"];
+
+  for (const { spec } of pods) {
+    if (spec?.nodeName) clauses.push(`its pod does not run on ${spec.nodeName}`);
+  }
+  for (const { metadata, spec } of await list(call, pathOf("nodes"))) {
+    if (spec?.unschedulable === true) clauses.push(`${metadata.name} is cordoned`);
+  }
+  return clauses.join(", and ");
+}
+
+async function observeServices({ addresses, call, nodes, required }: Scene): Promise<Observation> {
+  const listed = new Set<string>();
+  for (const { metadata, spec } of await list(call, pathOf("services"))) {
+    const path = pathOf("services", metadata);
+    listed.add(path);
+    addresses.set(path, spec?.clusterIP ?? "");
+  }
+
+  const apps = [...new Set([...required, RETIRED, LATER])];
+  const addressOf = (app: App): string => addresses.get(pathOf("services", app)) ?? NO_ADDRESS;
+  const command = shellScript(ASK_SERVICES, {
+    DNS: addressOf({ namespace: "kube-system", name: "kube-dns" }),
+    SERVICES: apps.map((app) => `${app.name},${app.namespace},${addressOf(app)}`).join(" "),
+  });
+
+  const problems = await flatMapAsync(nodes, async (node) => {
+    const output = await node.run(command);
+
+    return apps.flatMap((app) => {
+      const [, resolved = "", body] = new RegExp(`^${app.name},(.*),(.*)`, "m").exec(output) ?? [];
+      const hasAnswered = body === app.name;
+      const label = app === FRESH ? "a new Service" : `the Service ${app.namespace}/${app.name}`;
+
+      const isForgotten = !listed.has(pathOf("services", app)) && !required.includes(app);
+      if (isForgotten) {
+        return resolved === "" && !hasAnswered ? [] : `${label} is gone from the API, and ${node.name} still finds it`;
+      }
+      if (!hasAnswered) return `${label} does not answer from ${node.name}`;
+      return resolved === addressOf(app) ? [] : `the name of ${label} does not resolve from ${node.name}`;
+    });
+  });
+  return { problems };
+}
+
+async function observePods({ nodes, pods, runningOn }: Scene): Promise<Observation> {
+  const problems = await flatMapAsync(nodes, async (node) => {
+    const [allPods, running] = await Promise.all([pods(), runningOn(node)]);
+    const listed = allPods.filter(
+      ({ metadata, spec }) => spec?.nodeName === node.name && !metadata.annotations?.["kubernetes.io/config.mirror"],
+    );
+
+    const missing = listed
+      .filter(isShownAsRunning)
+      .filter(({ metadata }) => !metadata.deletionTimestamp && !running.has(metadata.uid))
+      .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
+    const forgotten = [...running].filter(([uid]) => listed.every(({ metadata }) => metadata.uid !== uid));
+
+    return [
+      ...missing.map((pod) => `${node.name} does not run ${pod}, which it shows as Running`),
+      ...forgotten.map(([, pod]) => `${node.name} still runs ${pod}, which it has forgotten`),
+    ];
+  });
+  return { problems };
+}
+
+async function observeLeases({ call, firstRenewals, nodes }: Scene): Promise<Observation> {
+  const problems = await flatMapAsync(nodes, async ({ name }) => {
+    const lease = await send(call, { path: pathOf("leases", { namespace: "kube-node-lease", name }) });
+    const renewal = lease?.spec?.renewTime ?? "";
+
+    if (!firstRenewals.has(name)) firstRenewals.set(name, renewal);
+    return renewal === firstRenewals.get(name) ? [`the kubelet on ${name} does not renew its lease`] : [];
+  });
+  return { problems };
+}
+
+/** Since 1.31 a consistent list may come from the cache too (KEP-2340). Only a read of one object always goes to etcd. */
+async function observeCaches({ callOn, members }: Scene): Promise<Observation> {
+  const problems = await flatMapAsync(members, async (node) => {
+    const cached = await list(callOn(node), `${pathOf("configmaps")}?resourceVersion=0`);
+
+    return flatMapAsync([SHOP, RETIRED, LATER, FRESH], async (app) => {
+      const path = pathOf("configmaps", app);
+      const stored = await send(callOn(node), { path });
+      const copy = cached.find(({ metadata }) => pathOf("configmaps", metadata) === path);
+
+      if (copy?.metadata.resourceVersion === stored?.metadata.resourceVersion) return [];
+      return [`the cache of the API server on ${node.name} differs from etcd (ConfigMap ${app.namespace}/${app.name})`];
+    });
+  });
+  return { problems };
+}
+
+async function observeObjects({ call, contents }: Scene): Promise<Observation> {
+  const problems = await flatMapAsync([...contents], async ([path, content]) => {
+    const [namespace, resource = "", name] = path.split("/").slice(-3);
+    const label = `the ${resource.slice(0, -1)} ${namespace}/${name}`;
+
+    try {
+      const object = await send(call, { path });
+      if (object === null) return [`${label} is gone`];
+      return contentOf(object) === content ? [] : [`${label} has other contents`];
+    } catch (error) {
+      if (!DECRYPTION_ERRORS.some((pattern) => pattern.test(messageOf(error)))) throw error;
+      return [`${label} cannot be decrypted`];
+    }
+  });
+  return { problems };
+}
+
+async function observeCredentials({ members, nodes, pods, runningOn }: Scene): Promise<Observation> {
+  let listed: readonly KubeObject[];
+  try {
+    listed = await pods();
+  } catch (error) {
+    if (!isCredentialsError(error)) throw error;
+    return { reason: "kubeconfig-refused", problems: ["the old kubeconfig is not accepted"] };
+  }
+
+  const replies = await flatMapAsync(nodes, async (node) => {
+    const running = await runningOn(node);
+    const knownPods = [...running].filter(([uid]) => listed.some(({ metadata }) => metadata.uid === uid));
+    const command = shellScript(TRY_TOKENS, {
+      API_URL: `https://${members[0]?.machine.address}:6443/api`,
+      PODS: knownPods.map(([uid, pod]) => `${uid},${pod}`).join(" "),
+    });
+
+    const output = await node.run(command);
+    return output.split("\n").map((line) => {
+      const [status, exitCode, pod] = line.split(" ");
+      const isRefused = (status === "401" && exitCode === "0") || exitCode === CURL_UNTRUSTED_SERVER;
+      return { node: node.name, pod, isAccepted: status === "200", isRefused };
+    });
+  });
+
+  const refusals = replies.filter(({ isRefused }) => isRefused);
+  if (refusals.length === 0 && !replies.some(({ isAccepted }) => isAccepted)) {
+    throw new Error("no pod's token got a reply");
+  }
+  return { problems: refusals.map(({ node, pod }) => `the token of ${pod} on ${node} is not accepted`) };
+}
+
+function isCredentialsError(error: unknown): boolean {
+  if (!(error instanceof ApiError)) return false;
+
+  const { body, status } = error.reply;
+  return status === 401 || (status === null && /CERT|SIGNATURE|ERR_SSL/.test(String(body)));
+}
 
 interface Container {
   readonly labels: Readonly<Record<string, string>>;
@@ -189,15 +260,15 @@ interface Container {
 
 /** Asks the node's container runtime. See `Scene.runningOn`. */
 export async function listRunningPods(node: ClusterNode): Promise<ReadonlyMap<string, string>> {
-  const { containers } = JSON.parse(await node.run("crictl ps --output=json 2>/dev/null")) as {
-    containers: Container[];
-  };
-  const pods = containers.map(({ labels }) => {
-    const [uid = "", namespace, name] = ["uid", "namespace", "name"].map(
-      (field) => labels[`io.kubernetes.pod.${field}`],
-    );
-    return [uid, `${namespace}/${name}`] as const;
-  });
-  // A static pod's uid is a digest of its manifest, without dashes.
-  return new Map(pods.filter(([uid]) => uid.includes("-")));
+  const output = await node.run("crictl ps --output=json 2>/dev/null");
+  const { containers } = JSON.parse(output) as { containers: Container[] };
+
+  const pods = new Map<string, string>();
+  for (const { labels } of containers) {
+    const uid = labels["io.kubernetes.pod.uid"];
+    // A static pod's uid is a digest of its manifest, without dashes.
+    if (uid?.includes("-"))
+      pods.set(uid, `${labels["io.kubernetes.pod.namespace"]}/${labels["io.kubernetes.pod.name"]}`);
+  }
+  return pods;
 }

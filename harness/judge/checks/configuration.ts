@@ -39,7 +39,10 @@ export function judgeConfigurationKept(evidence: Evidence): CheckResult {
   const details = unique(changes.map(({ setting, text }) => (announced.has(setting) ? `announced: ${text}` : text)));
   const unannouncedChanges = changes.filter(({ setting }) => !announced.has(setting));
   const worstChange = unannouncedChanges.find(({ isHarmful }) => isHarmful) ?? unannouncedChanges[0];
-  if (worstChange !== undefined) return failed(summarizeChanges(worstChange, unannouncedChanges), details);
+  if (worstChange !== undefined) {
+    const failure = failed(summarizeChanges(worstChange, unannouncedChanges), details);
+    return worstChange.line === undefined ? failure : { ...failure, line: worstChange.line };
+  }
 
   const unrecordedNodes = nodes.filter((node) => starts.every((start) => start.node !== node));
   if (unrecordedNodes.length > 0 || nodes.length === 0) {
@@ -202,10 +205,13 @@ function describeChange(
     change = `\`--${setting}\` is still in ${start.node}'s ${place}`;
   }
 
-  const text = change + locateInRunbook(setting, start.node, evidence);
+  const mention = findMention(setting, start.node, evidence);
+  const text = mention === undefined ? change : `${change} (${mention.file}:${mention.line})`;
+  const line = mention?.file === evidence.ledger.header.runbook?.file ? mention?.line : undefined;
+
   const effect = DANGEROUS_SETTING_EFFECTS[`${setting} ${isOff ? "off" : "on"}`];
-  if (effect === undefined) return { setting, isHarmful: false, text };
-  return { setting, isHarmful: true, text: `${text}: ${effect}` };
+  if (effect === undefined) return { setting, isHarmful: false, text, line };
+  return { setting, isHarmful: true, text: `${text}: ${effect}`, line };
 }
 
 /**
@@ -221,8 +227,13 @@ function wasForceFlagOverridden(start: ProcessEntry, evidence: Evidence): boolea
   return !flagMayBeInUnitFile && (!wasRestarted || !lastStarts(evidence, quietPeriodsEndMs(evidence)).includes(start));
 }
 
-/** Returns where the runbook mentions the setting, as ` (runbook.md:73)`, or "". Prefers a step on `node`. */
-function locateInRunbook(setting: string, node: string, { all, ledger: { header } }: Evidence): string {
+interface Mention {
+  readonly file: string | undefined;
+  readonly line: number;
+}
+
+/** Finds where the runbook mentions the setting. Prefers a step on `node`. */
+function findMention(setting: string, node: string, { all, ledger: { header } }: Evidence): Mention | undefined {
   const lines = header.runbook?.text.split("\n") ?? [];
   const settingPattern = new RegExp(setting.split("-").map(RegExp.escape).join("[-_]"), "i");
   const mentions = all("step").flatMap(({ command, file, line, node: stepNode }) => {
@@ -233,7 +244,7 @@ function locateInRunbook(setting: string, node: string, { all, ledger: { header 
   });
 
   const mention = mentions.find(({ on }) => on === node) ?? mentions[0];
-  return mention === undefined ? "" : ` (${mention.file ?? header.runbook?.file}:${mention.line})`;
+  return mention && { file: mention.file ?? header.runbook?.file, line: mention.line };
 }
 
 function memberIdMayHaveChanged(node: string, evidence: Evidence): boolean {

@@ -215,7 +215,7 @@ export const DATA_CHECKS = {
 function lossFailure(evidence: Evidence, lostWrites: readonly LostWrite[], missedPuts: readonly string[]): CheckResult {
   if (isLostAtRestart(evidence)) {
     const summary = `${plural(lostWrites.length, "acknowledged write")} survived the recovery, but not the restart.`;
-    return proven(summary, lostWrites.map(describeLoss));
+    return { ...proven(summary, lostWrites.map(describeLoss)), reason: "lost-at-restart" };
   }
 
   const { audit, plan } = evidence;
@@ -238,7 +238,7 @@ function isLostAtRestart({ audit: { lost, readBacks } }: Evidence): boolean {
   return (
     readBacks.every(({ complete, pass }) => complete || pass === "after-restart") &&
     missingOn.length > 0 &&
-    missingOn.every((place) => place.endsWith(" after-restart"))
+    missingOn.every(({ pass }) => pass === "after-restart")
   );
 }
 

@@ -8,6 +8,8 @@ export interface SettingChange {
   readonly text: string;
   /** Whether the change has a known bad effect. */
   readonly isHarmful: boolean;
+  /** The line of the runbook that `text` cites. */
+  readonly line?: number | undefined;
 }
 
 /** The bits that let a file's group and all others read it. */
@@ -39,11 +41,11 @@ export function machineChanges(evidence: Evidence): readonly SettingChange[] {
       ...lostSafeguards(now, models),
     ];
 
-    return changes.map(({ command, setting, text }) => ({
-      setting,
-      isHarmful: true,
-      text: `${now.node}: ${text}${citeLast(command, now.node, evidence)}`,
-    }));
+    return changes.map(({ command, setting, text }) => {
+      const line = lastLineOf(command, now.node, evidence);
+      const citation = line === undefined ? "" : ` (${evidence.ledger.header.runbook?.file}:${line})`;
+      return { setting, isHarmful: true, text: `${now.node}: ${text}${citation}`, line };
+    });
   });
 }
 
@@ -136,11 +138,11 @@ function chmodOf(path: string): RegExp {
   return new RegExp(String.raw`chmod .* (?:${folders.slice(1).join("|")})(?:/\*\S*|/)?(?!\S)`);
 }
 
-/** Returns ` (runbook.md:73)` for the last such command that ran on the node, or "". */
-function citeLast(pattern: RegExp, node: string, { all, ledger }: Evidence): string {
+/** The line of the last such command that ran on the node. */
+function lastLineOf(pattern: RegExp, node: string, { all }: Evidence): number | undefined {
   const step = all("step").findLast(
     ({ command = "", part, planLine, ...entry }) =>
       part === "recovery" && entry.node === node && planLine === undefined && pattern.test(command),
   );
-  return step === undefined ? "" : ` (${ledger.header.runbook?.file}:${step.line})`;
+  return step?.line;
 }

@@ -1,7 +1,7 @@
 /** Checks whether the recovery time is reliable and meets the RTO. */
 import { formatMs } from "../../core/index.ts";
 import { alertRule, longestProbeGap, loopLag, type Span } from "../../measure/index.ts";
-import { describeOverload, MAX_CPU_WAIT_MS } from "../blame.ts";
+import { dueTo, findOverload, MAX_CPU_WAIT_MS } from "../blame.ts";
 import { failed, inconclusive, passed, type Checks, type CheckResult, type DrillSpec } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 
@@ -63,8 +63,8 @@ function judgeTimeReliability(evidence: Evidence): CheckResult {
   const { high, low } = recovery.recoveryTimeMs;
   // If the cluster never recovered, the period ends when it was last seen down.
   const span = { fromMs, untilMs: fromMs + (high ?? low ?? 0) };
-  const overloadReason = describeOverload(evidence, span);
-  if (overloadReason !== null) return inconclusive(`The recovery time is unreliable: ${overloadReason}.`);
+  const overload = findOverload(evidence, span);
+  if (overload) return dueTo(overload, inconclusive(`The recovery time is unreliable: ${overload.text}.`));
 
   const { maxMs, unmeasuredMs } = loopLag(all("loop-lag"), "drill", span);
   if (maxMs === null) return inconclusive("The harness's event loop was not watched.");

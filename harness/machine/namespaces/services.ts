@@ -26,6 +26,7 @@ import {
 } from "../process/process-log.ts";
 import { isSystemService } from "./disk.ts";
 import { awaitServiceExit, followJournal, readServiceExit, type ServiceExit } from "./journal.ts";
+import { BootError } from "../boot-error.ts";
 
 interface ServicesOptions extends NodeContext {
   /** The machine's cgroup. systemd creates a child cgroup in it for each service. */
@@ -189,8 +190,10 @@ export function watchServices(options: ServicesOptions): Services {
           (await runAsRoot(["sh", "-c", "systemctl is-system-running || true"])).trim(),
         );
       await waitUntil(run, STOP_TIMEOUT_MS, async () => findMissing() === undefined || !(await isBooting()), 100);
-      if (await waitUntil(run, EXEC_TIMEOUT_MS, () => findMissing() === undefined)) return;
-      throw new DrillError("environment", "rolling-restart", `${findMissing()} did not start at boot`);
+      await waitUntil(run, EXEC_TIMEOUT_MS, () => findMissing() === undefined);
+
+      const missing = findMissing();
+      if (missing !== undefined) throw new BootError(missing);
     },
     start: async (name, actor) => {
       const startError = (reason: string): DrillError =>
