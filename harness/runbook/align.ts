@@ -21,31 +21,50 @@ export function alignBlocks(
   blocks: readonly Passage[],
   allowsChanges: boolean,
 ): Alignment["blocks"] {
-  const fits = new Map(
-    [...before, ...steps].map((quote) => [quote, blocks.map(({ text }) => hasQuote(text || "(empty)", quote))]),
-  );
-  const align = (quotes: readonly string[]): Alignment => {
-    let row = Array.from({ length: blocks.length + 1 }, (_, cost): Alignment => ({ cost, blocks: [] }));
-    for (const quote of quotes) {
-      const extend = (from: Alignment | undefined, cost: number, block?: Passage): Alignment => ({
-        cost: (from?.cost ?? 0) + cost,
-        blocks: [...(from?.blocks ?? []), block],
-      });
-      const next = [extend(row[0], 1)];
-      for (const [index, block] of blocks.entries()) {
-        const pairCost = fits.get(quote)?.[index] === true ? 0 : allowsChanges ? CHANGED_COST : Infinity;
-        const withoutBlock = { blocks: next[index]?.blocks ?? [], cost: (next[index]?.cost ?? 0) + 1 };
-        next.push(cheapest([withoutBlock, extend(row[index], pairCost, block), extend(row[index + 1], 1)]));
-      }
-      row = next;
-    }
-    return row.at(-1) as Alignment;
-  };
-  const candidates = Array.from({ length: before.length === 0 ? 1 : steps.length + 1 }, (_, at) => {
-    const { blocks: found, cost } = align(steps.toSpliced(at, 0, ...before));
-    return { cost, blocks: [...found.slice(at, at + before.length), ...found.toSpliced(at, before.length)] };
-  });
+  const mismatchCost = allowsChanges ? CHANGED_COST : Infinity;
+  const costsOf = (quote: string): PairCosts =>
+    blocks.map(({ text }) => (hasQuote(text || "(empty)", quote) ? 0 : mismatchCost));
+  const beforeCosts = before.map(costsOf);
+  const stepCosts = steps.map(costsOf);
+
+  const candidates: Alignment[] = [];
+  const lastPlace = before.length === 0 ? 0 : steps.length;
+  for (let place = 0; place <= lastPlace; place++) {
+    const alignment = align(stepCosts.toSpliced(place, 0, ...beforeCosts), blocks);
+    const beforeBlocks = alignment.blocks.slice(place, place + before.length);
+    const stepBlocks = alignment.blocks.toSpliced(place, before.length);
+    candidates.push({ cost: alignment.cost, blocks: [...beforeBlocks, ...stepBlocks] });
+  }
   return cheapest(candidates).blocks;
+}
+
+/** What it costs to pair one quote with each block. */
+type PairCosts = readonly number[];
+
+/** Fills the table of an edit distance: cell `i` of a row aligns the quotes so far with the first `i` blocks. */
+function align(costsByQuote: readonly PairCosts[], blocks: readonly Passage[]): Alignment {
+  let row = Array.from({ length: blocks.length + 1 }, (_, cost): Alignment => ({ cost, blocks: [] }));
+
+  for (const costs of costsByQuote) {
+    let cell = extend(row[0], 1);
+    const nextRow = [cell];
+
+    for (const [index, cost] of costs.entries()) {
+      const withoutBlock = { ...cell, cost: cell.cost + 1 };
+      const paired = extend(row[index], cost, blocks[index]);
+      const withoutQuote = extend(row[index + 1], 1);
+      cell = cheapest([withoutBlock, paired, withoutQuote]);
+      nextRow.push(cell);
+    }
+    row = nextRow;
+  }
+  return row.at(-1) as Alignment;
+}
+
+/** Adds the next quote, with its block or without one. */
+function extend(alignment: Alignment | undefined, addedCost: number, block?: Passage): Alignment {
+  const { blocks = [], cost = 0 } = alignment ?? {};
+  return { cost: cost + addedCost, blocks: [...blocks, block] };
 }
 
 function cheapest(candidates: readonly Alignment[]): Alignment {

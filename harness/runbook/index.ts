@@ -26,5 +26,6 @@ export type { BoundCode } from "./code/runner.ts";
 export { followRunbook, type FollowOptions, type Target } from "./follow.ts";
 export { readCommands, readRunbookCommands } from "./commands/read.ts";
 export { runsInVariant, stepsOf, type Runbook, type RunbookStep, type StartedStep } from "./runbook.ts";
-export { passagesOf, type Passage } from "./passages.ts";
+export { passagesOf } from "./markdown.ts";
+export type { Passage } from "./passages.ts";
 export { addSecretsOf, sourcesOf } from "./secrets.ts";

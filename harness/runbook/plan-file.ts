@@ -28,10 +28,11 @@ const text = z.string().trim().min(1);
 /** YAML's scalars are read as strings, so that 0700 and 3.10 stay as they are. */
 const flag = z.preprocess((value) => ({ true: true, false: false })[String(value)] ?? value, z.boolean());
 // Node's timers overflow at 24.8 days and then fire at once.
-const timeout = DURATION_SCHEMA.refine(
-  (duration) => (parseDurationMs(duration) ?? 0) > 0 && (parseDurationMs(duration) ?? 0) <= 86_400_000,
-  "expected more than 0s and at most 24h.",
-);
+const MAX_TIMEOUT_MS = 24 * 60 * 60 * 1000;
+const timeout = DURATION_SCHEMA.refine((duration) => {
+  const milliseconds = parseDurationMs(duration) ?? 0;
+  return milliseconds > 0 && milliseconds <= MAX_TIMEOUT_MS;
+}, "expected more than 0s and at most 24h.");
 
 const ENTRY = z
   .strictObject({
@@ -67,11 +68,11 @@ const ENTRY = z
     namesCluster: flag.describe("Its last line of output names the cluster that later steps run on."),
   })
   .partial()
-  .refine(
-    ({ block, command, run, snapshot, text: quote }) =>
-      ([block, command, quote, snapshot].filter(Boolean).length || (run ? 1 : 0)) === 1,
-    "expected exactly one of block, command, text and snapshot.",
-  )
+  .refine(({ block, command, run, snapshot, text: quote }) => {
+    const subjectCount = [block, command, quote, snapshot].filter(Boolean).length;
+    const isOwnCommand = subjectCount === 0 && Boolean(run);
+    return subjectCount === 1 || isOwnCommand;
+  }, "expected exactly one of block, command, text and snapshot.")
   .refine(
     (entry) => [entry.run, entry.skip, entry.repeat].filter(Boolean).length < 2,
     "expected only one of run, skip and repeat.",
@@ -159,25 +160,34 @@ export function parsePlan(
   });
   const [error] = document.errors;
   if (error !== undefined) throw badInput(`${planFile}:${lineCounter.linePos(error.pos[0]).line}: ${error.message}.`);
+
   const lineOf = (path: PlanPath): number => {
     const node: unknown = document.getIn(path, true);
     if (isNode(node)) return lineCounter.linePos(node.range?.[0] ?? 0).line;
     return path.length === 0 ? 1 : lineOf(path.slice(0, -1));
   };
+
   const { data: plan, error: mistakes } = PLAN.safeParse(valueOf(document, planFile, lineCounter));
   if (plan !== undefined) return { planFile, planText, plan, lineOf };
-  const fields = [PLAN, ENTRY, PROMISES].flatMap(({ shape }) => Object.keys(shape));
-  const messages = mistakes.issues.map((issue) => {
-    const [path, key] = [issue.path as PlanPath, issue.code === "unrecognized_keys" ? issue.keys[0] : undefined];
-    if (key === undefined)
-      return `${planFile}:${lineOf(path)}: ${path.findLast((part) => typeof part === "string") ?? "plan"}: ${issue.message}`;
-    const hint = didYouMean(
-      key,
-      fields.filter((field) => field !== key),
-    );
-    return `${planFile}:${lineOf([...path, key])}: unknown field "${key}".${hint || " Put a text with a comma in quotes."}`;
-  });
+
+  const messages = mistakes.issues
+    .map(describeIssue)
+    .map(({ message, path }) => `${planFile}:${lineOf(path)}: ${message}`);
   throw badInput(messages.join("\n"));
+}
+
+function describeIssue(issue: z.core.$ZodIssue): { readonly path: PlanPath; readonly message: string } {
+  const path = issue.path as PlanPath;
+  const unknownField = issue.code === "unrecognized_keys" ? issue.keys[0] : undefined;
+  if (unknownField === undefined) {
+    const field = path.findLast((part) => typeof part === "string") ?? "plan";
+    return { path, message: `${field}: ${issue.message}` };
+  }
+
+  const fields = [PLAN, ENTRY, PROMISES].flatMap(({ shape }) => Object.keys(shape));
+  const otherFields = fields.filter((field) => field !== unknownField);
+  const hint = didYouMean(unknownField, otherFields) || " Put a text with a comma in quotes.";
+  return { path: [...path, unknownField], message: `unknown field "${unknownField}".${hint}` };
 }
 
 /** @throws DrillError `usage` for what the YAML parser accepts, but what has no usable value. */
@@ -251,8 +261,9 @@ export function readSource(
   }
 
   const cacheFile = cachePathOf(location);
-  if (!existsSync(cacheFile) || hash("sha256", readFileSync(cacheFile)) !== location.sha256)
+  if (!existsSync(cacheFile) || hash("sha256", readFileSync(cacheFile)) !== location.sha256) {
     throw new NotCachedError(location);
+  }
   return { ...parsed, scripts, file: location.url, text: readTextFile(cacheFile, location.url) };
 }
 
@@ -279,6 +290,7 @@ export class NotCachedError extends DrillError {
 export async function download(address: PinnedUrl): Promise<void> {
   const { sha256, url } = address;
   const rawUrl = url.replace(/^(https:\/\/github\.com\/[^/]+\/[^/]+)\/blob\//, "$1/raw/");
+
   let bytes: Uint8Array;
   try {
     bytes = await httpGet(rawUrl, { signal: AbortSignal.timeout(30_000) }, async ({ body }) => body.bytes());
@@ -286,9 +298,12 @@ export async function download(address: PinnedUrl): Promise<void> {
     const message = `${url} cannot be downloaded: ${messageOf(error)}. Without a network, copy it to ${cachePathOf(address)}.`;
     throw new DrillError("environment", "read runbook", message);
   }
+
   const digest = hash("sha256", bytes);
-  if (digest !== sha256)
+  if (digest !== sha256) {
     throw badInput(`${url} has the sha256 ${digest}, not ${sha256}. Review it, then update the plan.`);
+  }
+
   const tempFile = `${cachePathOf(address)}.${randomUUID()}`;
   writeFileSync(tempFile, bytes);
   renameSync(tempFile, cachePathOf(address));

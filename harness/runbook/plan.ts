@@ -2,7 +2,8 @@
 import { alignBlocks } from "./align.ts";
 import { shellsAfter } from "./commands/shells.ts";
 import type { Command } from "./commands/split.ts";
-import { excerpt, hasQuote, headingOf, isUnder, passagesOf, sentencesOf, type Passage } from "./passages.ts";
+import { passagesOf } from "./markdown.ts";
+import { excerpt, hasQuote, headingOf, isUnder, sentencesOf, type Passage } from "./passages.ts";
 import { UNANSWERED, type Entry, type PlanPath, type RunbookSource } from "./plan-file.ts";
 import type { Question } from "./question.ts";
 import { review, type Review } from "./review.ts";

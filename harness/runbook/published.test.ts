@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { expect, test, type TestContext } from "vitest";
 import { lint } from "./draft/index.ts";
-import { passagesOf } from "./passages.ts";
+import { passagesOf } from "./markdown.ts";
 
 const MICROK8S = "000_970eea31aa6609f6.txt";
 const RANCHER = "001_56a30322f9bd206e.txt";

@@ -26,7 +26,9 @@ export function readRunbookCommands({ steps }: Pick<Runbook, "steps">, syntax: C
 
 /** Lists the programs that a shell command calls by name, leaving out those called by path. */
 export function programsIn(text: string): readonly string[] {
-  const programWords = syntaxNodes(text).flatMap((node) => (node.type === "Command" ? wordsOf(node).slice(0, 1) : []));
+  const programWords = syntaxNodes(text).flatMap((node) =>
+    node.type === "Command" ? unwrappedWordsOf(node).slice(0, 1) : [],
+  );
   return programWords.map((word) => word.text).filter((name) => /^[\w.-]+$/.test(name));
 }
 
@@ -44,34 +46,39 @@ export function readCommands(
     const line = step.line + countNewlines(step.text.slice(0, pos));
     commands.push({ step: step.id, line, text: truncateCommand(text), ...args });
   };
+
   const visit = (node: SyntaxNode, source: string, outerPos: number | null): void => {
     const pos = outerPos ?? node.pos;
     if (node.type === "Script") {
       const [error] = node.errors ?? [];
-      if (error !== undefined)
+      if (error !== undefined) {
         addCommand(
           outerPos ?? error.pos,
           source.slice(error.pos),
           unparsableCommand(`the shell's words do not fit together: ${error.message}`),
         );
+      }
+
       // Inside backticks, positions are relative to the enclosed text.
       const innerSource = node.source;
       forEachChild(node, (child) => visit(child, innerSource ?? source, innerSource === undefined ? outerPos : pos));
       return;
     }
+
     if (node.type === "Command") {
       const parsedCommand = readCommand(node, syntax);
       if (parsedCommand !== null) addCommand(pos, source.slice(node.pos, node.end), parsedCommand);
     }
     forEachChild(node, (child) => visit(child, source, outerPos));
   };
+
   visit(parse(step.text), step.text, null);
   return commands;
 }
 
 type ParsedCommand = Pick<RunbookCommand, "program" | "words" | "parseError">;
 
-function wordsOf(command: Command): readonly ParsedWord[] {
+function unwrappedWordsOf(command: Command): readonly ParsedWord[] {
   const words = [command.name, ...command.args].flatMap((word): readonly ParsedWord[] => {
     if (word === undefined) return [];
     return [word.type === "Word" ? readWord(word) : { text: word.text, maySplit: false }];
@@ -81,17 +88,21 @@ function wordsOf(command: Command): readonly ParsedWord[] {
 
 /** Returns null if the command calls none of `programs`. */
 function readCommand(command: Command, { programs }: CliSyntax): ParsedCommand | null {
-  const [head, ...args] = wordsOf(command);
+  const [head, ...args] = unwrappedWordsOf(command);
   if (head === undefined) return null;
+
   const program = posix.basename(head.text);
   if (args[0]?.text === "help") return null;
   if (args.some(({ text }) => text.includes("\0")) && Object.hasOwn(programs, program)) {
     return unparsableCommand("an argument has a NUL character");
   }
-  if (Object.hasOwn(programs, program))
+  if (Object.hasOwn(programs, program)) {
     return { program, words: args.map(({ text }) => text), parseError: wordSplittingNote(args) };
+  }
+
   if (program.includes(ELLIPSIS)) return unparsableCommand("which program it is only the shell will know");
   if (!COMMAND_RUNNERS.has(program)) return null;
+
   const mentionedProgram = Object.keys(programs).find((name) => args.some(({ text }) => mentionsProgram(text, name)));
   return mentionedProgram === undefined ? null : unparsableCommand(`${mentionedProgram} is run through ${program}`);
 }
@@ -137,14 +148,17 @@ const WRAPPERS: Readonly<Record<string, readonly string[]>> = {
 /** Strips wrappers such as `sudo`, leaving the actual program and its arguments. */
 function withoutWrappers(words: readonly ParsedWord[]): readonly ParsedWord[] {
   const [head, ...args] = words;
-  const optionsWithValue = head === undefined || !Object.hasOwn(WRAPPERS, head.text) ? undefined : WRAPPERS[head.text];
-  if (optionsWithValue === undefined) return words;
+  if (head === undefined || !Object.hasOwn(WRAPPERS, head.text)) return words;
+
+  const optionsWithValue = WRAPPERS[head.text] ?? [];
   let index = 0;
-  for (; index < args.length; index++) {
-    const text = args[index]?.text ?? "";
-    if (optionsWithValue.includes(text)) index++;
-    // Skip the wrapper's options, `NAME=value` (env) and a duration (timeout). The next word is the program.
-    else if (!/^-|^\w+=|^\d+(\.\d+)?[smhd]?$/.test(text)) break;
+  while (isWrapperArgument(args[index]?.text ?? "")) {
+    index += optionsWithValue.includes(args[index]?.text ?? "") ? 2 : 1;
   }
   return withoutWrappers(args.slice(index));
+}
+
+/** Recognizes an option, `NAME=value` (env) and a duration (timeout). */
+function isWrapperArgument(word: string): boolean {
+  return /^-|^\w+=|^\d+(\.\d+)?[smhd]?$/.test(word);
 }

@@ -1,34 +1,63 @@
 /** Guesses how a drill calls a script or a playbook. */
 import { unique } from "../../core/index.ts";
 import { playsOf, type Code } from "../code/code.ts";
-import type { PLATFORMS } from "./detect.ts";
+import type { PlatformName } from "./detect.ts";
 
 const SNAPSHOT = "/var/backups/etcd.db";
 
-/** Drafts `runbook` and `backup` for drill.ts. `hosts` has the members of an `--initial-cluster` that is written out. */
-export function draftCodeFields(
-  code: Code,
-  platform: (typeof PLATFORMS)[number],
-  needsBackup: boolean,
-): { readonly fields: string; readonly helper?: string; readonly hosts?: Readonly<Record<string, string>> } {
-  const { file, form, text } = code;
+interface CodeDraft {
+  /** The source text of the fields `backup` and `runbook`. */
+  readonly fields: string;
+  /** The function that drill.ts must import for them. */
+  readonly helper: string | undefined;
+  /** The members of an `--initial-cluster` that is written out, with their addresses. */
+  readonly hosts: Readonly<Record<string, string>> | undefined;
+}
+
+/** Drafts `runbook` and `backup` for drill.ts. */
+export function draftCodeFields(code: Code, platform: PlatformName, needsBackup: boolean): CodeDraft {
+  const hosts = platform === "etcd" ? peersIn(code.text) : undefined;
+  const [firstHost = "n1"] = Object.keys(hosts ?? {});
+  const on = platform === "kind" ? "master-0" : firstHost;
+
+  const backup = needsBackup ? renderBackup(code, on) : "";
+  return {
+    fields: `${backup}runbook: ${renderRunbook(code, on, needsBackup)},`,
+    helper: code.form === "function" ? undefined : code.form,
+    hosts,
+  };
+}
+
+function peersIn(text: string): CodeDraft["hosts"] {
   const peers = [...text.matchAll(/([a-z][a-z\d.-]*)=https:\/\/(\d+\.\d+\.\d+\.\d+):2380/g)];
-  const hosts = platform === "etcd" && peers.length > 0 ? Object.fromEntries(peers.map((peer) => peer.slice(1))) : null;
-  const on = platform === "kind" ? "master-0" : (Object.keys(hosts ?? {})[0] ?? "n1");
-  const groups = unique(playsOf(code).map((play) => play.hosts)).filter((name) => /^(?!localhost$)[\w-]+$/.test(name));
-  const options =
-    form === "script"
-      ? `{ on: "${on}"${needsBackup && /\$\{?1\b/.test(text) ? `, args: ["${SNAPSHOT}"]` : ""} }`
-      : `{ groups: { ${groups.map((name) => `"${name}": "each member"`).join(", ")} }, vars: {} }`;
-  const backup = `// A guess. Put the snapshot where your runbook expects it, or name your own backup script.
+  if (peers.length === 0) return undefined;
+  return Object.fromEntries(peers.map(([, name = "", address = ""]) => [name, address]));
+}
+
+function renderBackup({ form }: Code, on: string): string {
+  const commands = [`etcdctl snapshot save ${SNAPSHOT}`];
+  if (form === "playbook") commands.push(`scp ${SNAPSHOT} workstation:${SNAPSHOT}`);
+
+  const statements = commands.map((command) => `await machine("${on}").$\`${command}\`;`);
+  return `// A guess. Put the snapshot where your runbook expects it, or name your own backup script.
   backup: async ({ machine }) => {
-    await machine("${on}").$\`etcdctl snapshot save ${SNAPSHOT}\`;${form === "playbook" ? `\n    await machine("${on}").$\`scp ${SNAPSHOT} workstation:${SNAPSHOT}\`;` : ""}
+    ${statements.join("\n    ")}
   },
   `;
-  const runbook = form === "function" ? JSON.stringify(file) : `${form}(${JSON.stringify(file)}, ${options})`;
-  return {
-    fields: `${needsBackup ? backup : ""}runbook: ${runbook},`,
-    ...(form !== "function" && { helper: form }),
-    ...(hosts && { hosts }),
-  };
+}
+
+function renderRunbook(code: Code, on: string, needsBackup: boolean): string {
+  const file = JSON.stringify(code.file);
+  if (code.form === "function") return file;
+
+  if (code.form === "script") {
+    const takesSnapshot = needsBackup && /\$\{?1\b/.test(code.text);
+    const args = takesSnapshot ? `, args: ["${SNAPSHOT}"]` : "";
+    return `script(${file}, { on: "${on}"${args} })`;
+  }
+
+  const hostPatterns = unique(playsOf(code).map((play) => play.hosts));
+  const groups = hostPatterns.filter((name) => name !== "localhost" && /^[\w-]+$/.test(name));
+  const members = groups.map((name) => `"${name}": "each member"`).join(", ");
+  return `playbook(${file}, { groups: { ${members} }, vars: {} })`;
 }

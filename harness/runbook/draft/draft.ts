@@ -3,11 +3,14 @@ import { Document, visit } from "yaml";
 import { parsePlan, UNANSWERED, type Entry, type RunbookSource } from "../plan-file.ts";
 import { followedPassages, SAME_SHELL, type Plan } from "../plan.ts";
 import { subjectOf, topicOf, type Question } from "../question.ts";
-import { passagesOf, type Passage } from "../passages.ts";
+import { passagesOf } from "../markdown.ts";
+import type { Passage } from "../passages.ts";
 import { machineNames, OWN_VARIABLE, type RunEnv } from "../values.ts";
 import { formatPlan, insert, parsePlanDocument, setNew } from "./document.ts";
-import { chooseSections, COPIES_DATA, guessEntries, quoteOf } from "./entries.ts";
+import { guessEntries } from "./entries.ts";
 import { suggestMachine } from "./machines.ts";
+import { quoteOf } from "./quotes.ts";
+import { chooseSections, COPIES_DATA } from "./sections.ts";
 
 /** Common values of runbooks, each with what stands for it on a drill's machines. */
 const SUGGESTED_VALUES = [

@@ -1,33 +1,37 @@
 /** Finds mistakes in a runbook without running it. Each rule is based on a mistake in a published runbook. */
 import { distance } from "fastest-levenshtein";
+import { argumentsOf, hasSubcommand } from "../commands/calls.ts";
 import { PLACEHOLDER, type Command } from "../commands/split.ts";
-import { passagesOf, sentencesOf, type Passage } from "../passages.ts";
+import { passagesOf } from "../markdown.ts";
+import { sentencesOf, type Passage } from "../passages.ts";
 import type { RunbookSource } from "../plan-file.ts";
 import { followedPassages, type Plan } from "../plan.ts";
+import { matchesIn, type Lint, type NumberedText } from "./finding.ts";
 import { findMachine } from "./machines.ts";
 import { restoreMistakes } from "./restores.ts";
-
-/** A likely mistake in a runbook. A finding of level `note` may be a false positive. */
-export interface Lint {
-  readonly line: number;
-  readonly rule: string;
-  readonly level: "error" | "note";
-  readonly message: string;
-}
+import { wordList } from "./words.ts";
 
 interface LintInput {
-  readonly lines: readonly Pick<Command, "line" | "text">[];
+  readonly lines: readonly NumberedText[];
   readonly commands: readonly Command[];
   readonly passages: readonly Passage[];
   /** Whether the runbook is plain text that was saved from a browser and has no markup. */
   readonly isPlainText: boolean;
 }
 
-type RuleHit = readonly [line: number, message: string];
+type RuleHit = Pick<Lint, "line" | "message">;
 type LintRule = (text: LintInput) => readonly RuleHit[];
 
-const NAMESPACED_COMMAND =
-  /\b(?:kubectl|oc)\b[^|]* (?:exec|logs|rsh|(?:get|delete|scale|annotate|describe|patch|label)\b.* (?:pods?|pvc|sts|statefulsets?|deploy(?:ments?)?|leases?|secrets?|cm|configmaps?|svc|etcd))\b/;
+const RESOURCE_VERBS = wordList("get, delete, scale, annotate, describe, patch, label");
+const NAMESPACED_RESOURCES = wordList(`
+  pod, pods, pvc, sts, statefulset, statefulsets, deploy, deployment, deployments, lease, leases, secret, secrets,
+  cm, configmap, configmaps, svc, etcd`);
+
+/** If more commands than this lack a namespace, the runbook seems to rely on the default. */
+const MAX_SHARE_WITHOUT_NAMESPACE = 0.3;
+
+/** Matches `/a/b/c`, `a-b-c` and `master1`. */
+const NAME_LIKE_TOKEN = /(?:\/[\w-]+){3}(?![\w/-])|\b[a-z]+(?:-\w+){2,}|\b[a-z]{5,}\d[a-z]*\b/g;
 
 const ERROR_RULES: Readonly<Record<string, LintRule>> = {
   "missing-backslash": ({ commands }) =>
@@ -52,102 +56,29 @@ const ERROR_RULES: Readonly<Record<string, LintRule>> = {
       /(?<=\s(?:-l|--selector)[ =])[^\s"']+, +[\w./-]+=/g,
       () => "The blank after the comma ends the selector. Remove it.",
     ),
-  "missing-namespace": ({ commands }) => {
-    const namespacedCommands = commands.filter(({ text }) => NAMESPACED_COMMAND.test(text));
-    const commandsWithoutNamespace = namespacedCommands.filter(
-      ({ text }) => !/\s(?:-n|--namespace|-A|--all-namespaces)/.test(text),
-    );
-    const setsDefaultNamespace = commands.some(({ text }) => /oc project |set-context|kubens /.test(text));
-    const message = `The command has no -n, unlike ${namespacedCommands.length - commandsWithoutNamespace.length} others. It acts in the default namespace.`;
-    return setsDefaultNamespace || commandsWithoutNamespace.length > 0.3 * namespacedCommands.length
-      ? []
-      : commandsWithoutNamespace.map(({ line }) => [line, message]);
-  },
+  "missing-namespace": findMissingNamespaces,
   "unclosed-fence": ({ passages }) =>
     passages.flatMap(({ line, unclosedAt }) =>
-      unclosedAt === undefined ? [] : [[unclosedAt, `The block of line ${line} has no closing fence.`] as const],
+      unclosedAt === undefined
+        ? []
+        : [{ line: unclosedAt, message: `The block of line ${line} has no closing fence.` }],
     ),
 };
 
 const NOTE_LEVEL_RULES: Readonly<Record<string, LintRule>> = {
-  // In CommonMark, a fence four spaces deeper than the text of its list item is part of an indented block. `a.` is no item.
-  "fence-as-text": ({ isPlainText, lines, passages }) => {
-    const indentOf = (line: number): number => lines[line - 1]?.text.search(/\S/) ?? 0;
-    const fences = passages.filter(({ info, items, line }, index) => {
-      const item = passages.findLast(
-        (passage, at) => at < index && passage.text === items.findLast((text) => /^[^a-z]/.test(text)),
-      );
-      return (
-        info !== undefined &&
-        !items.includes("") &&
-        indentOf(line) >= (item === undefined ? 0 : indentOf(item.line) + item.text.search(/(?<= )\S/)) + 4
-      );
-    });
-    const message = "The fence is indented so far that some sites show it as text.";
-    return isPlainText ? findHits(lines, /^ *```/g, () => message) : fences.map(({ line }) => [line, message]);
-  },
+  "fence-as-text": findFencesShownAsText,
   "joined-lines": ({ commands }) =>
     findHits(
       maskQuotesAndComments(commands),
       / \\ +(?=[\w-])/g,
       () => "A backslash stands within the line. Were lines joined?",
     ),
-  "does-not-wait": ({ commands, lines }) =>
-    commands
-      .filter(
-        ({ line, text }) =>
-          /^\s*#.*\bwait\b/i.test(lines[line - 2]?.text ?? "") &&
-          /^(?:kubectl|oc) get (?!.* (?:-w|--watch))/.test(text),
-      )
-      .map(({ line }) => [line, "The comment says wait, but the command returns at once."]),
+  "does-not-wait": findMissingWaits,
   "example-value": ({ commands }) =>
     findHits(commands, /^\w+=\S*xxx\S*/g, (text) => `${text} is an example, and runs without an error when pasted.`),
-  "deletes-before-backup": ({ commands }) => {
-    const firstDataCommand = commands.find(({ text }) =>
-      /\brm -\w*r|\bdelete\b.*\bpvc\b|snapshot (?:save|restore)|\b(?:cp|mv|tar) /.test(text),
-    );
-    return findHits(
-      firstDataCommand === undefined ? [] : [firstDataCommand],
-      /\brm -\w*r|\bdelete\b/g,
-      () => "This deletes data, and no command before it saves any.",
-    );
-  },
-  placeholder: ({ commands }) => {
-    const names = new Set(commands.flatMap(({ text }) => text.match(PLACEHOLDER) ?? []));
-    const typoMessage = (word: string, otherName: string): string | null =>
-      names.has(otherName) ? `${word} is ${otherName} elsewhere.` : null;
-    return [
-      ...findHits(commands, /(?<=\s-n )[\w-]+/g, (word) => typoMessage(word, `<${word}>`)),
-      ...findHits(commands, /<[\w-]+-\d>/g, (word) => typoMessage(word, word.replace(/-\d>/, ">"))),
-      ...findHits(
-        commands,
-        /<\/[\w/-]+>|(?<=\w-)<[A-Z-]+>/g,
-        (word) => `Pasted as it stands, ${word} redirects from a file.`,
-      ),
-    ];
-  },
-  "similar-name": ({ lines }) => {
-    const NAME_LIKE_TOKEN = /(?:\/[\w-]+){3}(?![\w/-])|\b[a-z]+(?:-\w+){2,}|\b[a-z]{5,}\d[a-z]*\b/g;
-    const occurrencesByName = Map.groupBy(
-      lines.flatMap(({ text }) => text.match(NAME_LIKE_TOKEN) ?? []),
-      String,
-    );
-    const sortLetters = (name: string): string => name.split("").sort().join("");
-    const stemOf = (name: string): string => name.replaceAll(/\d|-[A-Za-z]\b|-|s$/g, "");
-    return findHits(lines, NAME_LIKE_TOKEN, (name) => {
-      const isIntendedName = (otherName: string, count: number): boolean =>
-        otherName !== name &&
-        (sortLetters(otherName) === sortLetters(name) ||
-          ((count > 1 || (name.startsWith("/") && name.length > otherName.length)) &&
-            stemOf(otherName) !== stemOf(name) &&
-            distance(otherName, name) === 1));
-      const similarNameEntry =
-        occurrencesByName.get(name)?.length === 1
-          ? [...occurrencesByName].find(([candidate, { length }]) => isIntendedName(candidate, length))
-          : undefined;
-      return similarNameEntry === undefined ? null : `${name} is ${similarNameEntry[0]} elsewhere.`;
-    });
-  },
+  "deletes-before-backup": findDeletionBeforeBackup,
+  placeholder: findPlaceholderMistakes,
+  "similar-name": findSimilarNames,
 };
 
 /** Applies all lint rules to a runbook's text. Returns at most one finding per rule and line. */
@@ -157,90 +88,154 @@ export function lint(
   passages: readonly Passage[] = passagesOf(source, file),
 ): readonly Lint[] {
   const lines = source.split("\n").map((text, index) => ({ line: index + 1, text }));
-  const text = {
+  const input = {
     lines,
     passages,
     commands: passages.flatMap(({ commands }) => commands),
     isPlainText: file.endsWith(".txt"),
   };
-  const findings = Object.entries({ ...ERROR_RULES, ...NOTE_LEVEL_RULES }).flatMap(([rule, applyRule]) =>
-    [...new Map(applyRule(text))].map(([line, message]): Lint => ({
-      line,
-      rule,
-      level: rule in ERROR_RULES ? "error" : "note",
-      message,
-    })),
-  );
+
+  const findings = Object.entries({ ...ERROR_RULES, ...NOTE_LEVEL_RULES }).flatMap(([rule, applyRule]) => {
+    const level = rule in ERROR_RULES ? "error" : "note";
+    const messageByLine = new Map(applyRule(input).map(({ line, message }) => [line, message]));
+    return [...messageByLine].map(([line, message]): Lint => ({ line, rule, level, message }));
+  });
   return [...findings, ...restoreMistakes(passages)];
 }
 
 /** Finds blocks that the plan runs on other machines than the paragraph before them names. */
 export function lintMachines(source: RunbookSource, { rows }: Plan): readonly Lint[] {
-  const [passages, machines] = [followedPassages(source), source.plan.machines ?? {}];
+  const passages = followedPassages(source);
+
   return passages.flatMap(({ kind, line, text }, index): Lint[] => {
     const next = passages[index + 1];
-    const blockRows = kind === "text" && next?.kind === "code" ? rows.filter(({ block }) => block === next.line) : [];
-    const words = findMachine(sentencesOf(text).slice(-1)) ?? "";
-    const meant = machines[words] ?? (/^(?:all|each|every) (?:members?|nodes)$/i.test(words) ? "each " : undefined);
-    const on = blockRows[0]?.on ?? null;
+    if (kind !== "text" || next?.kind !== "code") return [];
+
+    const machines = rows.filter(({ block }) => block === next.line).map(({ on }) => on);
+    const [first = null] = machines;
     // A command may reach the machine by itself, through ssh or kubectl.
-    if (meant === undefined || on === null || on === "workstation") return [];
-    if (
-      blockRows.some((row) => row.on?.includes(meant) === true || (meant.startsWith("each ") && row.on?.includes(",")))
-    )
-      return [];
-    const message = `The text says "${words}", but the plan runs the block on ${on}.`;
+    if (first === null || first === "workstation") return [];
+
+    const words = findMachine(sentencesOf(text).slice(-1)) ?? "";
+    if (machines.some((on) => on !== null && mayMean(words, on, source))) return [];
+
+    const message = `The text says "${words}", but the plan runs the block on ${first}.`;
     return [{ line, rule: "other-machine", level: "note", message }];
   });
 }
 
-/** Lists commands to check against etcd's `--help`. Mistakes in containers or in prose are notes, not errors. */
-export function findEtcdCalls(
-  source: string,
-  file: string,
-  passages: readonly Passage[] = passagesOf(source, file),
-): readonly (Pick<Command, "line" | "text"> & Pick<Lint, "level">)[] {
-  const commands = passages.flatMap((passage) => passage.commands);
-  const callsInContainers = findHits(
-    commands,
-    /(?<=\b(?:exec|rsh)\b[^]*[\s/])(?<!-c )etcd[cu]tl (?:\\\n|[^\n|;)])*/g,
-    String,
-  );
-  const proseCalls = findHits(
-    [{ line: 1, text: source }],
-    /\betcd[cu]tl`?\s+with the\s*`?--[\w-]+`?\s+\w+ to restore/g,
-    (text) => text.replace(/`?\s+with the\s*`?(--[\w-]+)[^]*/, " snapshot restore $1"),
-  );
+/** Whether the runbook's words may mean these machines of the drill. Unknown words may mean any. */
+function mayMean(words: string, on: string, { plan }: RunbookSource): boolean {
+  const meansAll = /^(?:all|each|every) (?:members?|nodes)$/i.test(words);
+  const meant = plan.machines?.[words] ?? (meansAll ? "each " : undefined);
+  if (meant === undefined) return true;
+
+  return on.includes(meant) || (meant.startsWith("each ") && on.includes(","));
+}
+
+function findMissingNamespaces({ commands }: LintInput): readonly RuleHit[] {
+  const setsDefault = commands.some(({ text }) => /oc project |set-context|kubens /.test(text));
+  if (setsDefault) return [];
+
+  const namespaced = commands.filter(({ text }) => argumentsOf(["kubectl", "oc"], text).some(actsInNamespace));
+  const missing = namespaced.filter(({ text }) => !/\s(?:-n|--namespace|-A|--all-namespaces)/.test(text));
+  if (missing.length > MAX_SHARE_WITHOUT_NAMESPACE * namespaced.length) return [];
+
+  const message = `The command has no -n, unlike ${namespaced.length - missing.length} others. It acts in the default namespace.`;
+  return missing.map(({ line }) => ({ line, message }));
+}
+
+function actsInNamespace(args: readonly string[]): boolean {
+  if (hasSubcommand(args, "exec", "logs", "rsh")) return true;
+
+  // A resource may be written as `pod/a` or `pods,svc`.
+  const namesResource = args.some((word) => NAMESPACED_RESOURCES.includes(word.split(/\W/)[0] ?? ""));
+  return namesResource && hasSubcommand(args, ...RESOURCE_VERBS);
+}
+
+/** In CommonMark, a fence four spaces deeper than the text of its list item is part of an indented block. */
+function findFencesShownAsText({ isPlainText, lines, passages }: LintInput): readonly RuleHit[] {
+  const message = "The fence is indented so far that some sites show it as text.";
+  if (isPlainText) return findHits(lines, /^ *```/g, () => message);
+
+  const indentOf = (line: number): number => lines[line - 1]?.text.search(/\S/) ?? 0;
+  return passages.flatMap(({ info, items, line }, index) => {
+    const isInsideMarkup = items.includes("");
+    if (info === undefined || isInsideMarkup) return [];
+
+    // For CommonMark, `a.` starts no item.
+    const itemText = items.findLast((text) => /^[^a-z]/.test(text));
+    const item = passages.slice(0, index).findLast(({ text }) => text === itemText);
+    const margin = item === undefined ? 0 : indentOf(item.line) + item.text.search(/(?<= )\S/);
+    return indentOf(line) >= margin + 4 ? [{ line, message }] : [];
+  });
+}
+
+function findMissingWaits({ commands, lines }: LintInput): readonly RuleHit[] {
+  const message = "The comment says wait, but the command returns at once.";
+
+  return commands.flatMap(({ line, text }) => {
+    const saysWait = /^\s*#.*\bwait\b/i.test(lines[line - 2]?.text ?? "");
+    const returnsAtOnce = /^(?:kubectl|oc) get (?!.* (?:-w|--watch))/.test(text);
+    return saysWait && returnsAtOnce ? [{ line, message }] : [];
+  });
+}
+
+function findDeletionBeforeBackup({ commands }: LintInput): readonly RuleHit[] {
+  const deletesData = (text: string): boolean => /\brm -\w*r|\bdelete\b.*\bpvc\b/.test(text);
+  const keepsData = (text: string): boolean => /snapshot (?:save|restore)|\b(?:cp|mv|tar) /.test(text);
+
+  const first = commands.find(({ text }) => deletesData(text) || keepsData(text));
+  if (first === undefined) return [];
+  return findHits([first], /\brm -\w*r|\bdelete\b/g, () => "This deletes data, and no command before it saves any.");
+}
+
+function findPlaceholderMistakes({ commands }: LintInput): readonly RuleHit[] {
+  const placeholders = new Set(commands.flatMap(({ text }) => text.match(PLACEHOLDER) ?? []));
+  const typoMessage = (word: string, intended: string): string | undefined =>
+    placeholders.has(intended) ? `${word} is ${intended} elsewhere.` : undefined;
+  const redirectMessage = (word: string): string => `Pasted as it stands, ${word} redirects from a file.`;
+
   return [
-    ...commands.map(({ line, text }) => ({
-      line,
-      text: subcommandFirst(text.replaceAll(PLACEHOLDER, "…")),
-      level: "error" as const,
-    })),
-    ...[...callsInContainers, ...proseCalls].map(([line, text]) => ({
-      line,
-      text: text.replaceAll(/\\ /g, ""),
-      level: "note" as const,
-    })),
+    ...findHits(commands, /(?<=\s-n )[\w-]+/g, (word) => typoMessage(word, `<${word}>`)),
+    ...findHits(commands, /<[\w-]+-\d>/g, (word) => typoMessage(word, word.replace(/-\d>/, ">"))),
+    ...findHits(commands, /<\/[\w/-]+>|(?<=\w-)<[A-Z-]+>/g, redirectMessage),
   ];
 }
 
-/** `--help` cannot tell an unknown flag's value from a subcommand, so this moves `snapshot restore` before the flags. */
-function subcommandFirst(command: string): string {
-  return command.replace(/(\betcd[cu]tl) (-[^|;&]*?) (snapshot \w+)/, "$1 $3 $2");
+/** Finds names that stand only once, and look like a typo of another. */
+function findSimilarNames({ lines }: LintInput): readonly RuleHit[] {
+  const uses = Map.groupBy(matchesIn(lines, NAME_LIKE_TOKEN), ({ text }) => text);
+  const isRepeated = (name: string): boolean => uses.get(name)?.length !== 1;
+
+  return findHits(lines, NAME_LIKE_TOKEN, (name) => {
+    if (isRepeated(name)) return undefined;
+
+    const intended = uses.keys().find((other) => other !== name && isTypoOf(name, other, isRepeated(other)));
+    return intended === undefined ? undefined : `${name} is ${intended} elsewhere.`;
+  });
 }
 
+function isTypoOf(name: string, other: string, isOtherRepeated: boolean): boolean {
+  const sortLetters = (text: string): string => text.split("").sort().join("");
+  if (sortLetters(other) === sortLetters(name)) return true;
+
+  // Names such as `node-a` and `node-b` differ on purpose.
+  const stemOf = (text: string): string => text.replaceAll(/\d|-[A-Za-z]\b|-|s$/g, "");
+  const isLongerPath = name.startsWith("/") && name.length > other.length;
+  return (isOtherRepeated || isLongerPath) && stemOf(other) !== stemOf(name) && distance(other, name) === 1;
+}
+
+/** @param describe returns the message for a match, or undefined if that is no mistake. */
 function findHits(
-  numberedTexts: LintInput["lines"],
+  texts: readonly NumberedText[],
   pattern: RegExp,
-  message: (text: string) => string | null,
+  describe: (match: string) => string | undefined,
 ): readonly RuleHit[] {
-  return numberedTexts.flatMap(({ line, text }) =>
-    [...text.matchAll(pattern)].flatMap(({ 0: matchedText, index }) => {
-      const messageText = message(matchedText);
-      return messageText === null ? [] : [[line + text.slice(0, index).split("\n").length - 1, messageText] as const];
-    }),
-  );
+  return matchesIn(texts, pattern).flatMap(({ line, text }) => {
+    const message = describe(text);
+    return message === undefined ? [] : [{ line, message }];
+  });
 }
 
 function maskQuotesAndComments(commands: readonly Command[]): LintInput["lines"] {

@@ -1,20 +1,28 @@
 /** Guesses which paragraphs are steps. English only; `read` shows the others until a person confirms them. */
-import { PROGRAM_PATTERN } from "../commands/split.ts";
+import { COMMON_PROGRAMS } from "../commands/lines.ts";
 import { excerpt, sentencesOf, stripMarkup, type Passage } from "../passages.ts";
+import { hasWord, leadingWord, wordList } from "./words.ts";
 
-const LEAD_IN = String.raw`(?:^|[;:] )(?:(?:then|next|now|first|finally|also|again|afterwards|please|make sure(?: that)?(?: you)?|don't forget to|you (?:must|should|need to|can)),? |(?:on|after|once|when|in) [^,]+, )*`;
-const VERB = String.raw`(?:edit|change|modify|open|add|put|write|append|remove|set|update|delete|increase|copy|move|stop|start|restart|reboot|repeat|do the same|likewise|replace|restore|create|provision|wipe|wait|sleep|run|execute|clean|clear|empty|purge|(?:dis|en)able|turn|comment|rename|kill|shut|compact|form|work out)\b`;
-const INSTRUCTION = new RegExp(`${LEAD_IN}${VERB}(?! is )`, "i");
-const EDIT = new RegExp(String.raw`${LEAD_IN}(?:edit|open)\b`, "i");
-const TIMED_WAIT = /\b(?:wait|give it|sleep)\b[^,.]*(?:\b(?:seconds?|minutes?)|\d ?(?:s|min))\b/i;
-const INLINE_COMMAND = new RegExp(
-  String.raw`(?:\x60|<pre>|<code>)\s*((?:\./\w+|${PROGRAM_PATTERN}) .+?)(?:\x60|</)`,
-  "g",
-);
+/** Words that may stand before the verb of an instruction. */
+const LEAD_INS = wordList(`
+  then, next, now, first, finally, also, again, afterwards, please, don't forget to,
+  make sure, make sure that, make sure you, make sure that you, you must, you should, you need to, you can`);
 
-/** Phrases that make the next block an alternative, or conditional. */
-export const NOT_ALWAYS: RegExp =
-  /\b(?:either of|alternatively)\b|^(?:or|otherwise|option [b2])\b|^(?:never|do not|don't) (?:run|do|use)\b|^only (?:if|when)\b|^if\b.*\b(?:fails?|goes wrong)\b.*:$/i;
+const VERBS = wordList(`
+  edit, change, modify, open, add, put, write, append, remove, set, update, delete, increase, copy, move, stop, start,
+  restart, reboot, repeat, do the same, likewise, replace, restore, create, provision, wipe, wait, sleep, run, execute,
+  clean, clear, empty, purge, disable, enable, turn, comment, rename, kill, shut, compact, form, work out`);
+
+const CONDITIONS = wordList("or, otherwise, option b, option 2, only if, only when");
+
+/** Whether the sentence makes the next block an alternative, a warning or a remedy. */
+export function isConditional(sentence: string): boolean {
+  const isAlternative =
+    hasWord(sentence, ["either of", "alternatively"]) || leadingWord(sentence, CONDITIONS) !== undefined;
+  const isWarning = /^(?:never|do not|don't) (?:run|do|use)\b/i.test(sentence);
+  const isRemedy = /^if\b.*\b(?:fails?|goes wrong)\b.*:$/i.test(sentence);
+  return isAlternative || isWarning || isRemedy;
+}
 
 /** A step in prose. */
 export interface ProseStep {
@@ -28,22 +36,72 @@ export function findProseStep(paragraph: Passage, following: readonly Passage[])
   const { text } = paragraph;
   // A list of links is a table of contents.
   if (/^\S+ +\[[^\]]*\]\([^)]*\)\W*$/.test(text)) return undefined;
+
   const below = following.filter(({ items }, index) => items.includes(text) || index === 0);
   const block = below.flatMap(({ kind, text: code }) => (kind === "code" ? stripMarkup(code) : [])).join("\n");
-  const commands = [...text.matchAll(INLINE_COMMAND)]
-    .map(([, command = ""]) => command)
-    .filter((command) => !command.split(" ").every((word) => block.includes(word)));
-  const isBare = /^(?:\d+[.)] |[-*] )?(?:(?:then |next )?run:? )?`[^`]+`\W*$/i.test(text);
+  const isInBlock = (command: string): boolean => command.split(" ").every((word) => block.includes(word));
+  const commands = inlineCommandsOf(text).filter((command) => !isInBlock(command));
+
+  const isOnlyCommand = /^(?:\d+[.)] |[-*] )?(?:(?:then |next )?run:? )?`[^`]+`\W*$/i.test(text);
   const introducesList = text.endsWith(":") && (below.length > 1 || following[0]?.kind === "text");
-  const sentence = sentencesOf(text).find((words) => {
-    if (commands.some((command) => words.includes(stripMarkup(command))) && (isBare || INSTRUCTION.test(words)))
-      return true;
-    if (block === "") return INSTRUCTION.test(words) && !introducesList;
-    if (EDIT.test(words) && below[0]?.commands.length !== 0)
-      return !/>|\b(?:sed|tee|vim?|nano|yq|edit|patch|ssh|rsh|exec)\b/.test(block);
-    return TIMED_WAIT.test(words) && !/\b(?:sleep|wait|until)\b/.test(block);
+
+  const isStep = (sentence: string): boolean => {
+    const hasCommand = commands.some((command) => sentence.includes(stripMarkup(command)));
+    if (hasCommand && (isOnlyCommand || isInstruction(sentence))) return true;
+    if (block === "") return isInstruction(sentence) && !introducesList;
+    if (asksForEdit(sentence) && below[0]?.commands.length !== 0) return !mayEditFile(block);
+    return asksForTimedWait(sentence) && !/\b(?:sleep|wait|until)\b/.test(block);
+  };
+
+  const step = sentencesOf(text).find(isStep);
+  if (step === undefined) return undefined;
+  return { quote: excerpt(step), command: isOnlyCommand ? commands[0] : undefined };
+}
+
+function inlineCommandsOf(paragraph: string): readonly string[] {
+  const spans = paragraph.matchAll(/(?:`|<pre>|<code>)\s*(?=(([\w./-]+) .+?)(?:`|<\/))/g);
+
+  return [...spans].flatMap(([, command = "", program = ""]) => {
+    const isScript = /^\.\/\w+$/.test(program);
+    return isScript || COMMON_PROGRAMS.has(program) ? [command] : [];
   });
-  return sentence === undefined ? undefined : { quote: excerpt(sentence), command: isBare ? commands[0] : undefined };
+}
+
+/** The sentence from each place on where an imperative may stand: at a clause's start, and after each lead-in. */
+function imperativesOf(sentence: string): readonly string[] {
+  const text = sentence.toLowerCase();
+  const clauseStarts = [...text.matchAll(/[;:] /g)].map(({ index }) => index + 2);
+  const starts = new Set([0, ...clauseStarts]);
+
+  // The loop also visits the places that it adds.
+  for (const start of starts) {
+    const rest = text.slice(start);
+    const leadIns = LEAD_INS.flatMap((words) => [`${words} `, `${words}, `]).filter((words) => rest.startsWith(words));
+    const circumstances = /^(?:on|after|once|when|in) [^,]+, /.exec(rest) ?? [];
+    for (const words of [...leadIns, ...circumstances]) starts.add(start + words.length);
+  }
+  return [...starts].map((start) => text.slice(start));
+}
+
+function isInstruction(sentence: string): boolean {
+  return imperativesOf(sentence).some((clause) => {
+    const verb = leadingWord(clause, VERBS);
+    // In "Restore is slow", the word is a noun.
+    return verb !== undefined && !clause.startsWith(`${verb} is `);
+  });
+}
+
+function asksForEdit(sentence: string): boolean {
+  return imperativesOf(sentence).some((clause) => /^(?:edit|open)\b/.test(clause));
+}
+
+function mayEditFile(code: string): boolean {
+  return />|\b(?:sed|tee|vim?|nano|yq|edit|patch|ssh|rsh|exec)\b/.test(code);
+}
+
+function asksForTimedWait(sentence: string): boolean {
+  const waits = sentence.match(/\b(?:wait|give it|sleep)\b[^,.]*/gi) ?? [];
+  return waits.some((clause) => /(?:\b(?:seconds?|minutes?)|\d ?(?:s|min))\b/i.test(clause));
 }
 
 /** Returns a command that puts a block's settings, given as its input, into the file that the paragraph names. */
@@ -52,5 +110,7 @@ export function settingsCommand(paragraph: string, block: string): string | unde
   const lines = block.split("\n").filter((line) => !/^\s*(?:#|$)/.test(line));
   const keys = lines.flatMap((line) => /^(?:ETCD_\w+=|[a-z-]+:(?= \S))/.exec(line) ?? []);
   if (file === undefined || keys.length === 0 || keys.length < lines.length) return undefined;
-  return `sed -i '${keys.map((key) => `/^${key}/d`).join("; ")}' ${file}; cat >>${file}`;
+
+  const deletions = keys.map((key) => `/^${key}/d`).join("; ");
+  return `sed -i '${deletions}' ${file}; cat >>${file}`;
 }

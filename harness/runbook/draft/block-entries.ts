@@ -1,0 +1,135 @@
+/** Guesses the entry of a code block, and those of its commands. */
+import { hasSubcommand, leadingCall, wordsOf } from "../commands/calls.ts";
+import { COMMON_PROGRAMS } from "../commands/lines.ts";
+import { parseCommand, type Command } from "../commands/split.ts";
+import { sentencesOf, type Passage } from "../passages.ts";
+import { UNANSWERED, type Entry } from "../plan-file.ts";
+import { machineOfCommand } from "./machines.ts";
+import { isConditional, settingsCommand } from "./prose.ts";
+import { quoteOf, shortQuote } from "./quotes.ts";
+import { hasWord, wordList } from "./words.ts";
+
+const ASKS_FOR_SETTINGS = wordList(`
+  set, add, put, edit, change, update, append, make sure, ensure, must,
+  should read, should contain, should have, look like this, looks like this`);
+const ANNOUNCES_FAILURE = wordList(
+  "must fail*, should fail*, will fail*, must report an error*, must report an unhealthy",
+);
+
+const READING_PROGRAMS = new Set(["source", "export", "ls", "df", "du", "cat", "journalctl"]);
+const READING_SUBCOMMANDS = new Map([
+  ["systemctl", ["status", "is-active", "is-enabled", "is-failed", "is-system-running"]],
+  ["kubectl", ["get", "describe", "logs"]],
+  ["etcdctl", ["endpoint", "member list", "alarm list", "snapshot status"]],
+  ["etcdutl", ["snapshot status"]],
+]);
+
+/** @param leadIn the paragraph above the block. */
+export function blockEntries(passage: Passage, on: string, leadIn: string): readonly Entry[] {
+  const { commands, text } = passage;
+  const block = shortQuote(commands[0]?.text ?? text) || "(empty)";
+  const sentence = sentencesOf(leadIn).at(-1) ?? "";
+
+  if (!isShellCode(passage)) {
+    if (!isSettings(text, sentence)) return [{ block, skip: "sample output" }];
+    return [{ block, on, run: settingsCommand(leadIn, text) ?? UNANSWERED }];
+  }
+  if (isConditional(sentence)) return [{ block, on: UNANSWERED }];
+
+  const entry: Entry = { block, on: memberNamesOf(commands)[0] ?? on };
+  if (runsInParallel(text, on, leadIn)) entry.parallel = "machines";
+  if (expectsFailure(leadIn)) entry.expect = "failure";
+  if (commands.every(isReadOnly)) entry.readOnly = true;
+
+  return [entry, ...commandEntries(commands, entry, sentence)];
+}
+
+/** Gives an entry to each command that differs from its block. */
+function commandEntries(commands: readonly Command[], blockEntry: Entry, sentence: string): readonly Entry[] {
+  const memberNames = memberNamesOf(commands);
+  const isExampleForAll = commands.length === 1 && /\bto (?:each|every|all)\b/i.test(sentence);
+  const entries: Entry[] = [];
+  let currentMachine = blockEntry.on;
+
+  for (const [index, command] of commands.entries()) {
+    const fields: Entry = {};
+
+    const machine = memberNames[index] ?? machineOfCommand(command);
+    if (index > 0 && machine !== undefined && machine !== currentMachine) {
+      fields.on = machine;
+      currentMachine = machine;
+    }
+    if (isConditional(command.comment)) fields.skip = "an alternative to the command before it";
+    if (isExampleForAll && command.text.startsWith("scp ")) fields.run = UNANSWERED;
+    if (isStatusQuery(command) && blockEntry.expect === undefined) fields.mayFail = true;
+
+    if (Object.keys(fields).length > 0) {
+      entries.push({ command: quoteOf(command, commands, "on" in fields), ...fields });
+    }
+  }
+  return entries;
+}
+
+/** The `--name` of each command, if the block spells out one command for each member. */
+function memberNamesOf(commands: readonly Command[]): readonly string[] {
+  const names = commands.flatMap(({ text }) => /--name[= ]([a-z][\w.-]*\d)\s/.exec(text)?.[1] ?? []);
+  return commands.length > 1 && new Set(names).size === commands.length ? names : [];
+}
+
+function isShellCode({ commands, info = "" }: Passage): boolean {
+  if (commands.length === 0) return false;
+  if (/^(?:(?:ba|z)?sh|shell)\b/.test(info)) return true;
+
+  const words = commands.flatMap(({ text }) => text.match(/(?<=^|[\s/])[\w-]+(?= )/g) ?? []);
+  return words.some((word) => COMMON_PROGRAMS.has(word) || word === "service" || word === "export");
+}
+
+function isSettings(code: string, sentence: string): boolean {
+  const hasKeys = /^\s*[\w-]+(?:=|:\s)/m.test(code);
+  return hasKeys && hasWord(sentence, ASKS_FOR_SETTINGS) && !/output|see\b/i.test(sentence);
+}
+
+function runsInParallel(code: string, on: string, leadIn: string): boolean {
+  if (/at the same time|simultaneous|in parallel/i.test(leadIn)) return true;
+
+  // The start of the first member returns only once it has a quorum.
+  const startsEtcd = code.includes("systemctl start etcd") && !code.includes(" restart ");
+  const isOnSeveral = /^(?:all|each|every|both)\b|,/.test(on);
+  return startsEtcd && isOnSeveral && !/one (?:at a time|by one|after)/i.test(leadIn);
+}
+
+function expectsFailure(leadIn: string): boolean {
+  return hasWord(leadIn, ANNOUNCES_FAILURE) || /expect\b.*\b(?:error|no such)/i.test(leadIn);
+}
+
+/** Whether the command's exit code is only an answer, such as "not running". */
+function isStatusQuery({ text }: Command): boolean {
+  if (/[;&]/.test(text)) return false;
+
+  const [program = "", action] = leadingCall(text);
+  return program === "systemctl" ? action === "status" : ["pgrep", "pidof", "journalctl"].includes(program);
+}
+
+/** Whether the command is one call that only looks, or a pipeline that begins with one. */
+function isReadOnly({ text }: Command): boolean {
+  const [statement, ...others] = parseCommand(text).commands;
+  const call = statement?.command.type === "Pipeline" ? statement.command.commands[0] : statement?.command;
+  if (call?.type !== "Command" || others.length > 0) return false;
+
+  const words = wordsOf(call);
+  const programIndex = words.findIndex((word) => word !== "sudo" && word !== "-E" && !/^\w+=/.test(word));
+  const [program = "", ...args] = words.slice(programIndex);
+
+  const verb = readingVerbOf(program, args);
+  if (verb === undefined) return false;
+
+  // These characters may chain another command or redirect to a file, also in quotes.
+  const verbIndex = Math.max(0, text.indexOf(verb));
+  return !/[;&>]/.test(text.slice(verbIndex));
+}
+
+/** The program or subcommand by which a call is known to only look. */
+function readingVerbOf(program: string, args: readonly string[]): string | undefined {
+  if (READING_PROGRAMS.has(program)) return program;
+  return READING_SUBCOMMANDS.get(program)?.find((subcommand) => hasSubcommand(args, subcommand));
+}

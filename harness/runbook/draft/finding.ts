@@ -1,0 +1,23 @@
+/** A likely mistake in a runbook. A finding of level `note` may be a false positive. */
+export interface Lint {
+  readonly line: number;
+  readonly rule: string;
+  readonly level: "error" | "note";
+  readonly message: string;
+}
+
+/** A text that begins on a line of the runbook. */
+export interface NumberedText {
+  readonly line: number;
+  readonly text: string;
+}
+
+/** Lists the matches of a global pattern, each with its own line. */
+export function matchesIn(texts: readonly NumberedText[], pattern: RegExp): readonly NumberedText[] {
+  return texts.flatMap(({ line, text }) =>
+    [...text.matchAll(pattern)].map((match) => {
+      const linesAbove = text.slice(0, match.index).split("\n").length - 1;
+      return { line: line + linesAbove, text: match[0] };
+    }),
+  );
+}

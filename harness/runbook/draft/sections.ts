@@ -1,0 +1,139 @@
+/** Guesses which sections of a runbook a drill follows. */
+import { sectionOf, type Passage } from "../passages.ts";
+import { UNANSWERED } from "../plan-file.ts";
+import type { RunEnv } from "../values.ts";
+import { hasWord, wordList } from "./words.ts";
+
+/** A command that saves a snapshot, or copies the database file. */
+export const COPIES_DATA: RegExp = /snapshot save|snap\/db/;
+
+const RECOVERY = /\b(?:restor|recover|procedure|replac|rebuild)/i;
+const BACKUP = /\b(?:back(?:ing)? ?ups?|snapshot(?:s|ting)?)\b/i;
+const NUMBERED = /^\W*(?:step )?\d/i;
+const SINGLE_MEMBER = /\bsingle|\bone[- ](?:node|member)/i;
+const SEVERAL_MEMBERS = /\bHA\b|multi|high.avail/i;
+
+const ASIDE_WORDS = wordList(`
+  rollback*, roll back*, rolling back*, undo*, troubleshoot*, test, tests, testing, drill*, related*, reference*,
+  see also, monitor*, automat*, schedul*, storage*, retention*`);
+/** Unlike asides, these are no steps even if they have a number. */
+const BACKGROUND_WORDS = wordList("routine, monthly, weekly, check the backups, traps, caveats");
+
+/** The headings above a passage, without the runbook's title and without a tab's. */
+type Path = readonly string[];
+
+interface Located extends Passage {
+  readonly path: Path;
+}
+
+/** Chooses the sections to skip, with the reasons, and the one that takes the backup. */
+export function chooseSections(
+  passages: readonly Passage[],
+  env: RunEnv | null,
+): { readonly skip: Record<string, string>; readonly backup: string | undefined } {
+  const located = withPaths(passages);
+  const blocks = located.filter(({ kind }) => kind === "code");
+  const backup = onlyBackupSection(blocks);
+  const otherTopology = otherTopologyOf(blocks, env);
+  const restores = otherTopology === undefined ? restoreSections(blocks) : [];
+
+  const skip: Record<string, string> = {};
+  for (const { kind, path } of located) {
+    const aside = path.find(isAside);
+    const forOtherCluster = path.find((heading) => otherTopology?.test(heading));
+
+    if (aside !== undefined) {
+      skip[aside] = "not part of the recovery";
+    } else if (forOtherCluster !== undefined) {
+      skip[forOtherCluster] = "for another kind of cluster";
+    } else if (isAlternativeRestore(path, restores)) {
+      skip[path.at(-1) ?? ""] = UNANSWERED;
+    } else if (kind === "code" && isAboutBackup(path) && path.at(-1) !== backup) {
+      skip[path.find((heading) => BACKUP.test(heading)) ?? ""] = "not the backup that the drill restores";
+    }
+  }
+
+  const followedBlocks = blocks.filter(({ path }) => !path.some((heading) => heading in skip));
+  for (const section of allButLastTabs(followedBlocks)) skip[section] = UNANSWERED;
+  return { skip, backup };
+}
+
+function withPaths(passages: readonly Passage[]): readonly Located[] {
+  const hasTitle = new Set(passages.flatMap(({ headings }) => headings.slice(0, 1))).size === 1;
+
+  return passages.map((passage) => {
+    const headings = passage.tab === null ? passage.headings : passage.headings.slice(0, -1);
+    return { ...passage, path: hasTitle ? headings.slice(1) : headings };
+  });
+}
+
+function isAside(heading: string): boolean {
+  const isExplanation = /\b(?:how \w+ works?|where \w+ \w+ are)\b/i.test(heading);
+  if (isExplanation || hasWord(heading, BACKGROUND_WORDS)) return true;
+
+  const isRemedy = /\bif\b.*(?:fails?|wrong|not|n't)/i.test(heading);
+  return !NUMBERED.test(heading) && (isRemedy || hasWord(heading, ASIDE_WORDS));
+}
+
+function isAboutBackup(path: Path): boolean {
+  const namesBackup = path.some((heading) => BACKUP.test(heading) && !NUMBERED.test(heading));
+  const namesRecovery = path.some((heading) => RECOVERY.test(heading) && !/^backup/i.test(heading));
+  return namesBackup && !namesRecovery;
+}
+
+/** The heading of the section that takes a backup, if there is exactly one. */
+function onlyBackupSection(blocks: readonly Located[]): string | undefined {
+  const saves = blocks.filter(({ path, text }) => isAboutBackup(path) && COPIES_DATA.test(text));
+  const [heading, ...others] = new Set(saves.map(({ path }) => path.at(-1)));
+  return others.length === 0 ? heading : undefined;
+}
+
+/** If the runbook has sections for one member and for several, matches the headings that do not fit the drill. */
+function otherTopologyOf(blocks: readonly Located[], env: RunEnv | null): RegExp | undefined {
+  const hasSection = (topology: RegExp): boolean => blocks.some(({ path }) => topology.test(path.join()));
+  if (!hasSection(SINGLE_MEMBER) || !hasSection(SEVERAL_MEMBERS)) return undefined;
+  return env?.members.length === 1 ? SEVERAL_MEMBERS : SINGLE_MEMBER;
+}
+
+interface RestoreSection {
+  /** Its path, joined with commas. */
+  readonly name: string;
+  /** Whether it also starts etcd. */
+  readonly isComplete: boolean;
+}
+
+function restoreSections(blocks: readonly Located[]): readonly RestoreSection[] {
+  const sections = Map.groupBy(blocks, ({ path }) => path.join());
+
+  return [...sections].flatMap(([name, sectionBlocks]) => {
+    const code = sectionBlocks.map(({ text }) => text).join("\n");
+    return code.includes("snapshot restore") ? [{ name, isComplete: startsEtcd(code) }] : [];
+  });
+}
+
+function startsEtcd(code: string): boolean {
+  const startsService = /systemctl (?:re)?start etcd(?![\w-])/.test(code);
+  const startsProcess = /^\W*etcd \\/m.test(code);
+  const startsStaticPod = /\bmv \S+ \/etc\/kubernetes\/manifests\/?$/m.test(code);
+  return startsService || startsProcess || startsStaticPod;
+}
+
+/** If one section restores and starts etcd by itself, the others that restore are alternatives to it. */
+function isAlternativeRestore(path: Path, restores: readonly RestoreSection[]): boolean {
+  const chosen = restores.find(({ isComplete }) => isComplete)?.name;
+  if (chosen === undefined) return false;
+
+  const name = path.join();
+  const isAboveOrBelowChosen = chosen.startsWith(`${name},`) || name.startsWith(chosen);
+  if (isAboveOrBelowChosen) return false;
+
+  const hasRestoreHeading = /^[\d. ]*(?:restor(?:e|ing)(?::| on| with| from)|repairing)/i.test(path.at(-1) ?? "");
+  return hasRestoreHeading || restores.some((restore) => restore.name === name);
+}
+
+/** The tabs under one heading are alternatives. The draft follows the last. */
+function allButLastTabs(blocks: readonly Passage[]): readonly string[] {
+  const tabbed = blocks.filter(({ tab }) => tab !== null);
+  const groups = Map.groupBy(tabbed, ({ headings }) => headings.at(-2));
+  return [...groups.values()].flatMap((group) => group.filter(({ tab }) => tab !== group.at(-1)?.tab).map(sectionOf));
+}
