@@ -5,7 +5,7 @@ import { Command, CommanderError, InvalidArgumentError, Option } from "commander
 import { badInput, DrillError, EXIT_USAGE, exitCodeOf, parseDurationMs, tryOr } from "../core/index.ts";
 import { CONTROLS, type Shard } from "../ledger/index.ts";
 import type { SubstrateKind } from "../machine/index.ts";
-import type { ReadArguments } from "./read.ts";
+import type { ReadArguments } from "./read-command.ts";
 import type { CompareCommand, RtoCommand } from "../runner/experiments.ts";
 import type { InitFlags } from "./init.ts";
 import type { InspectFlags } from "./inspect-backup.ts";

@@ -55,6 +55,7 @@ test.each([
     `import { defineDrill, etcd, loseMajority, script } from "drillbook";
 export default defineDrill({ title: "t", cluster: etcd(), fault: loseMajority({ survivor: "leader" }), runbook: script("r.sh", ${options}) });`,
   );
+
   expect(await drillbook("read", "drills/d/r.sh", "--drill", "drills/d")).toBe(question === null ? 0 : 3);
   expect(terminal().out()).toContain(question ?? "Nothing is open.");
 });
@@ -91,7 +92,7 @@ test.each([
   ["r.yml", "- hosts: all\n  roles: [rejoin]", "roles/rejoin/tasks/main.yml"],
   ["r.yml", "- hosts: all", "group_vars/all.yml"],
   ["r.ts", 'import "./lib.ts";', "lib.ts"],
-])("%s with %j has changed if %s has", async (file, text, part) => {
+])("read reports a change of %s with %j when %s changes", async (file, text, part) => {
   for (const version of ["old", "new"]) {
     mkdirSync(dirname(at(`${version}/${part}`)), { recursive: true });
     const files = { [file]: text, "first.sh": "lib/last.sh", [part]: `# ${version}`, "unused.sh": `# ${version}` };
@@ -116,8 +117,9 @@ export default defineDrill({ title: "t", cluster: etcd(), fault: loseMajority({ 
     writeFileSync(at(name), text);
   };
   write("drills/d/drill.ts", drill);
-  for (const version of ["old", "new"])
+  for (const version of ["old", "new"]) {
     for (const [name, text] of Object.entries(files)) write(`${version}/${name}`, text);
+  }
   const git = "git init -q && git add . && git -c user.name=t -c user.email=t@example.com commit -qm t";
   execSync(git, { cwd: terminal().cwd });
   rmSync(at("new/roles/rejoin/defaults"), { recursive: true });

@@ -1,13 +1,13 @@
-/** What `read` does alike for Markdown and for code: mistakes, and changes. */
-import { diff } from "node:util";
+/** Finds and formats a runbook's mistakes, alike for Markdown and for code. */
+import { pinnedVersions, type Platform } from "../cluster/index.ts";
 import { fetchHelpTexts } from "../drill/index.ts";
 import { checkCommands } from "../measure/index.ts";
 import { findEtcdCalls, lint, type Lint } from "../runbook/draft/index.ts";
 import { readCommands, type Passage, type RunbookSource } from "../runbook/index.ts";
-import { STORES } from "../store/index.ts";
+import { withinLimits } from "../runner/within-limits.ts";
+import { storeOf, STORES } from "../store/index.ts";
 import { installedPrograms } from "../tools/index.ts";
 import { printable } from "./terminal.ts";
-import { withinLimits } from "../runner/within-limits.ts";
 
 /** Applies the lint rules, and checks flags against `version` of etcd if that is installed. */
 export async function findMistakes(
@@ -22,11 +22,13 @@ export async function findMistakes(
       readCommands({ id: call.level, line: call.line, text: call.text }, cliSyntax),
     ),
   );
+
   const programs = Object.fromEntries(etcdPrograms.map(({ name, path }) => [name, path]));
   const helpEntries = await fetchHelpTexts({ commands, steps: 0 }, cliSyntax, programs, {
     nowMs: () => 0,
     signal: new AbortController().signal,
   });
+
   const unknownCommands = checkCommands(helpEntries).unknown.map(
     ({ command: { line, step }, text: message }): Lint => ({
       line,
@@ -35,9 +37,15 @@ export async function findMistakes(
       message: `${message}.`,
     }),
   );
+
   const mistakes = withinLimits(file, () => lint(text, file, passages));
   const findings = [...mistakes, ...unknownCommands].sort((a, b) => a.line - b.line);
   return { checkedWith: etcdPrograms[0]?.version ?? null, findings };
+}
+
+/** The version of the platform's store, against which flags are checked. */
+export function pinnedStoreVersion(platform: Platform | undefined): string | undefined {
+  return platform && pinnedVersions(platform)[storeOf(platform).program];
 }
 
 export function formatFinding(file: string, { level, line, message, rule }: Lint): string {
@@ -47,25 +55,6 @@ export function formatFinding(file: string, { level, line, message, rule }: Lint
 /** Whether `--fail-on` applies. */
 export function hasFindings(findings: readonly Lint[], failOn: Lint["level"] | undefined): boolean {
   return failOn !== undefined && findings.some(({ level }) => level === "error" || failOn === "note");
-}
-
-export interface Numbered {
-  readonly line: number;
-  readonly text: string;
-}
-
-/** Lists what was removed (`-`) and added (`+`). Ignores changed line numbers. */
-export function diffItems(oldItems: readonly Numbered[], newItems: readonly Numbered[]): readonly string[] {
-  const [oldRest, newRest] = [[...oldItems], [...newItems]];
-  if (oldRest.length + newRest.length === 0) return [];
-  return diff(
-    oldItems.map(({ text }) => text),
-    newItems.map(({ text }) => text),
-  ).flatMap(([side, text]) => {
-    const [oldItem, newItem] = [side >= 0 ? oldRest.shift() : null, side <= 0 ? newRest.shift() : null];
-    const sign = side > 0 ? "-" : "+";
-    return side === 0 ? [] : `${sign} line ${(oldItem ?? newItem)?.line}, ${text.replaceAll("\n", `\n${sign}   `)}`;
-  });
 }
 
 /** Converts lint findings to SARIF (https://docs.oasis-open.org/sarif/sarif/v2.1.0/). */
@@ -90,6 +79,7 @@ export function toAnnotations(file: string, findings: readonly Lint[], questions
     const [, path = file, line = "1", message = text] = /^ *(.+?):(\d+): ([^]*)/.exec(text) ?? [];
     return `::${level} file=${escape(path).replaceAll(/[:,]/g, encodeURIComponent)},line=${line}::${escape(message)}`;
   };
+
   return [
     ...findings.map((finding) => annotate(finding.level === "note" ? "notice" : "error", formatFinding(file, finding))),
     ...questions.map((question) => annotate("error", question)),

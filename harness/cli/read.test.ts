@@ -16,7 +16,7 @@ const edit = (file: string, from: string | RegExp, to: string): void =>
   writeFileSync(at(file), readFileSync(at(file), "utf8").replace(from, to));
 const PLAN = "runbook: r.md\nsteps: [{ block: oc, on: workstation }]\n";
 
-test("--write adds what the plan lacks, keeps answers and comments, and --accept waits for the answers", async () => {
+test("keeps answers and comments with --write, and accepts only an answered plan", async () => {
   writeFileSync(at("r.md"), `On the workstation:\n${sh("chmod <mode> <file>")}`);
   writeFileSync(at("r.plan.yaml"), "runbook: r.md\nvalues:\n  <mode>: 0700 # mine\n");
   expect([await drillbook("read", "r.md", "--write"), await drillbook("read", "r.md", "--accept")]).toEqual([3, 3]);
@@ -26,7 +26,7 @@ test("--write adds what the plan lacks, keeps answers and comments, and --accept
   expect(terminal().out()).toMatch(/3 +workstation +chmod 0700 a/);
 });
 
-test("--format github annotates mistakes and unconfirmed text", async () => {
+test("annotates mistakes and unconfirmed text with --format github", async () => {
   writeFileSync(at("r.md"), `First.\n${sh("oc a\netcdutl snapshot restore a.db --skip-hash-check")}`);
   writeFileSync(at("r.plan.yaml"), PLAN);
   expect(await drillbook("read", "r.md", "--format=github")).toBe(3);
@@ -34,7 +34,7 @@ test("--format github annotates mistakes and unconfirmed text", async () => {
   expect(terminal().out()).toMatch(/line=4::[^]*line=1::Not confirmed/);
 });
 
-test("a changed command needs no confirmation, and changed prose does", async () => {
+test("asks to confirm changed prose, but not a changed command", async () => {
   writeFileSync(at("r.md"), `First.\n${sh("oc a")}`);
   writeFileSync(at("r.plan.yaml"), PLAN);
   const codes = [await drillbook("read", "r.md", "--accept")];
@@ -55,7 +55,7 @@ test.each([
   ["On the good node:", true],
   ["On the bad node:", false],
   ["Then:", false],
-])("%j above a block that runs on the bad node gets a note: %s", async (leadIn, hasNote) => {
+])("notes that %j contradicts a block on the bad node: %s", async (leadIn, hasNote) => {
   writeFileSync(at("r.md"), `${leadIn}\n${sh("oc a")}`);
   const machines = "machines: { the bad node: n1, the good node: n2 }";
   writeFileSync(at("r.plan.yaml"), `${PLAN.replace("workstation", "the bad node")}${machines}`);
@@ -70,14 +70,14 @@ test.each([
   "variables: [*_URL]",
   "values: { {{ a }}: b }",
   "before: [{ block: a, mayfail: true }]",
-])("a plan with %s is refused at its line", async (line) => {
+])("refuses a plan with %s at its line", async (line) => {
   writeFileSync(at("r.md"), sh("oc a"));
   writeFileSync(at("r.plan.yaml"), PLAN + line);
   expect(await drillbook("read", "r.plan.yaml")).toBe(2);
   expect(terminal().out() + terminal().err()).toContain("r.plan.yaml:3: ");
 });
 
-test("--base shows the commands and paragraphs that changed", async () => {
+test("shows changed commands and paragraphs with --base", async () => {
   writeFileSync(at("r.md"), sh("oc a\noc b"));
   writeFileSync(at("r.plan.yaml"), PLAN);
   await execa("sh", ["-ec", "git init -q; git add r.*; git -c user.name=a -c user.email=a@b commit -qm a"], {
@@ -85,9 +85,9 @@ test("--base shows the commands and paragraphs that changed", async () => {
   });
   writeFileSync(at("r.md"), `Delete all.\n${sh("oc a\noc c")}`);
   await drillbook("read", "r.md", "--base", "HEAD");
-  expect(terminal().out()).toMatch(
-    /^- line 3, workstation: oc b\n\+ line 4, workstation: oc c\n\+ line 1, text: Delete all.\n\n/,
-  );
+
+  const [changes] = terminal().out().split("\n\n");
+  expect(changes).toBe("- line 3, workstation: oc b\n+ line 4, workstation: oc c\n+ line 1, text: Delete all.");
   expect(await drillbook("read", "r.md", "--base", "nowhere")).toBe(2);
 });
 
@@ -115,7 +115,7 @@ test.each([
   expect(terminal().out()).toMatch(new RegExp(`^Platform: ${platform}\\b.*\nDisaster: ${fault}\\b`, "m"));
 });
 
-test("--fail-on goes by mistakes alone, and SARIF has their lines", async () => {
+test("fails only for findings with --fail-on, and gives their lines in SARIF", async () => {
   writeFileSync(at("bad.md"), sh("tool \\\n --a\n --b"));
   expect(await drillbook("read", "bad.md", "--fail-on", "error", "--format", "sarif")).toBe(1);
   const result = { ruleId: "missing-backslash", locations: [{ physicalLocation: { region: { startLine: 4 } } }] };
@@ -124,7 +124,7 @@ test("--fail-on goes by mistakes alone, and SARIF has their lines", async () => 
   expect(await drillbook("read", "open.md", "--fail-on", "error")).toBe(0);
 });
 
-test("a runbook on the web is downloaded once, and only with its digest", async () => {
+test("downloads a runbook once, and only if its digest matches", async () => {
   vi.stubEnv("XDG_CACHE_HOME", at("cache"));
   let served = sh("oc changed");
   await using server = createServer((_request, response) => response.end(served)).listen(0, "127.0.0.1");
@@ -142,13 +142,14 @@ test("a runbook on the web is downloaded once, and only with its digest", async 
   expect(codes).toEqual([2, 0, 0]);
 });
 
-test("init overwrites nothing, leaves nothing open, and its drill is listed and suggested", async () => {
+test("init keeps existing files, and writes a drill that is confirmed, listed and suggested", async () => {
   writeFileSync(at("drillbook.config.json"), '{ "scenarios": "mine" }');
   expect(await drillbook("init")).toBe(0);
   expect(await drillbook("read", "mine/quorum-loss/runbook.md")).toBe(0);
   Object.assign(terminal().stdout, { columns: 30 });
   expect(await drillbook("list")).toBe(0);
-  expect(terminal().out()).toMatch(/^kept +drillbook.config.json[^]*^DRILL +TITLE\nquorum-loss {2}Two of three mem…$/m);
+  expect(terminal().out()).toMatch(/^kept +drillbook.config.json[^]*^DRILL/m);
+  expect(terminal().out()).toMatch(/^DRILL +TITLE\nquorum-loss {2}Two of three mem…$/m);
   expect(await drillbook("run", "quorum-los")).toBe(2);
   expect(terminal().err()).toContain("Did you mean quorum-loss?");
 });

@@ -1,4 +1,4 @@
-/** The follower with real shells: what a runbook does in bash is what the record says. */
+/** Follows runbooks in real shells. */
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -27,9 +27,11 @@ async function follow(runbook: string): Promise<readonly StepEntry[]> {
     workDir: join(folder, "work"),
     evidenceDir: join(folder, "evidence"),
   };
+
   await using substrate = await openProcessSubstrate({ run, recorder });
   const workstation = await substrate.createWorkstation({ name: "workstation", programs: {} });
   const cluster = { nodes: [], workstation, roleEnvironment: () => ({ SURVIVOR_NAME: "n2" }) };
+
   await followRunbook({
     runbook: runbookOf(runbook),
     part: "recovery",
@@ -45,18 +47,20 @@ async function follow(runbook: string): Promise<readonly StepEntry[]> {
 const step = (attributes: string, ...commands: readonly string[]): string =>
   ["```sh on=workstation " + attributes, ...commands, "```", ""].join("\n");
 
-test("folder, variables and functions stay from one step to the next", async () => {
+test("keeps the folder, variables and functions between steps", async () => {
   const entries = await follow(
     step("name=a", "cd /", "who=$SURVIVOR_NAME", 'tell() { echo "$who in $PWD"; }') + step("name=b", "tell"),
   );
+
   expect(entries).toMatchObject([
     ...Array.from({ length: 3 }, () => ({ id: "a", status: "ran", exitCode: 0 })),
     { id: "b", status: "ran", exitCode: 0, outputTail: "n2 in /\n", outputFile: "evidence/steps/04-line-7.txt" },
   ]);
+
   await expect(readFile(join(folder, "evidence/steps/04-line-7.txt"), "utf8")).resolves.toBe("n2 in /\n");
 });
 
-test("a command that fails ends its step and the runbook, with its own exit code", async () => {
+test("records a failing command's exit code, and skips the rest", async () => {
   const entries = await follow(step("name=a", "echo before", "(exit 7)", "echo after") + step("name=b", "echo never"));
   expect(entries).toMatchObject([
     { id: "a", line: 2, exitCode: 0, outputTail: "before\n" },
@@ -66,17 +70,18 @@ test("a command that fails ends its step and the runbook, with its own exit code
   ]);
 });
 
-test("a loop whose condition never comes ends at the step's time-out", async () => {
+test("ends an endless loop at the step's timeout", async () => {
   const entries = await follow(
     step("name=a timeout=300ms", "until false; do sleep 0.05; done") + step("name=b", "echo never"),
   );
+
   expect(entries).toMatchObject([
     { id: "a", status: "timed-out", exitCode: null },
     { id: "b", status: "skipped" },
   ]);
 });
 
-test("a step that leaves its shell has not done its work, whatever it said", async () => {
+test("fails a step that exits its shell, even with code 0", async () => {
   const entries = await follow(step("name=a", "true; exit 0") + step("name=b", "echo never"));
   expect(entries).toMatchObject([
     { id: "a", status: "session-ended", exitCode: null },
@@ -91,13 +96,13 @@ test.each([
   ["su\nsu stranger\nls", [0, 1, null]],
   ["[ -d /gone ] && mv /gone /tmp\nls /gone\nls", [0, 2, null]],
   ["false\ntest $? = 1", [0]],
-])("the exit codes of %j", async (commands, exitCodes) => {
+])("records for %j the exit codes %j", async (commands, exitCodes) => {
   const entries = await follow(step("", commands));
   expect(entries.map(({ exitCode }) => exitCode)).toEqual(exitCodes);
 });
 
-test("a variable that the plan lists and a sourced file lacks is the plan's mistake", async () => {
+test("blames the plan when a listed variable is not set", async () => {
   const entries = await follow(step("", "echo A=1 >a.env", "source ./a.env", "echo $A", "rm -rf $B/gone"));
   expect(entries.map(({ planLine }) => planLine)).toEqual([undefined, undefined, undefined, 3]);
-  expect(entries[3]).toMatchObject({ exitCode: 127, outputTail: expect.stringMatching(/^\$B is not set/) });
+  expect(entries[3]).toMatchObject({ exitCode: 127, outputTail: expect.stringMatching(/^\$B is not set.*\n$/) });
 });

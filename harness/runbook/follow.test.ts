@@ -8,10 +8,10 @@ import type { LedgerEntry, StepEntry } from "../ledger/index.ts";
 import type { RunBlockOptions, BlockResult, Node, ShellSession } from "../machine/index.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { RoleBinding } from "../store/index.ts";
-import { followRunbook, type FollowOptions, type Target } from "./follow.ts";
+import { followRunbook, type FollowOptions, type Target } from "./index.ts";
 import { runbookOf } from "../../fixtures/in-memory/runbook.ts";
 
-/** What happens when the fake shells are given a block; `log` tells what was done to them, in order. */
+/** Decides how a fake shell answers a block. */
 type Script = (block: string, options: RunBlockOptions) => BlockResult | Promise<BlockResult>;
 
 const RAN: BlockResult = { status: "ran", exitCode: 0 };
@@ -31,7 +31,7 @@ beforeEach(async () => {
 });
 afterEach(async () => rm(evidenceDir, { recursive: true }));
 
-/** A machine on which anything but a shell is a mistake of the follower (law 2). */
+/** A machine that throws if it is used for anything but a shell. */
 function fakeMachine(name: string, script: Script): Node {
   const shells = {
     name,
@@ -72,6 +72,7 @@ function options(fences: readonly string[], script: Script, changes: Partial<Fol
     workDir: evidenceDir,
     evidenceDir,
   };
+
   const { nodes } = fakeCluster({ nodes: ["n1", "n2", "n3"] });
   return {
     runbook: runbookOf(text),
@@ -83,7 +84,7 @@ function options(fences: readonly string[], script: Script, changes: Partial<Fol
       workstation: fakeMachine("the operator's own machine", script),
       roleEnvironment: (bindings) =>
         Object.fromEntries(
-          bindings.filter((one) => one.role !== one.node).map(({ role, node: name }) => [role, name ?? ""]),
+          bindings.filter(({ node, role }) => role !== node).map(({ role, node: name }) => [role, name ?? ""]),
         ),
     },
     recorder: { record: (entry) => void entries.push(entry), flush: () => undefined },
@@ -98,7 +99,7 @@ function steps(): readonly StepEntry[] {
 
 const ROLE_ENVIRONMENT = '{"survivor":"n2","replacement-1":"n1","freshest":"n2","nobody":""}';
 
-test("steps run in order, each on the machine of its role, in one shell for each machine", async () => {
+test("runs steps in order on their roles' machines, with one shell per machine", async () => {
   await followRunbook(
     options(
       [
@@ -110,6 +111,7 @@ test("steps run in order, each on the machine of its role, in one shell for each
       () => RAN,
     ),
   );
+
   expect(log).toEqual([
     `open n2 ${ROLE_ENVIRONMENT}`,
     "n2: command 1 (5000 ms)",
@@ -122,25 +124,26 @@ test("steps run in order, each on the machine of its role, in one shell for each
     "close n1",
     "close n2",
   ]);
+
   expect(entries.map((entry) => entry.kind)).toEqual(["runbook", "step", "step", "step", "step", "runbook"]);
   expect(entries[0]).toEqual({
     kind: "runbook",
     part: "recovery",
     atMs: 0,
     event: "started",
-
     preparationSteps: 0,
     steps: 4,
   });
+
   expect(entries.at(-1)).toMatchObject({
     kind: "runbook",
     part: "recovery",
     event: "ended",
-
     preparationSteps: 0,
     steps: 4,
   });
-  expect(steps().map(({ id, role, node, mutates: acts }) => [id, role, node, acts])).toEqual([
+
+  expect(steps().map(({ id, role, node, mutates }) => [id, role, node, mutates])).toEqual([
     ["a", "survivor", "n2", true],
     ["b", "replacement-1", "n1", true],
     ["c", "freshest", "n2", false],
@@ -148,7 +151,7 @@ test("steps run in order, each on the machine of its role, in one shell for each
   ]);
 });
 
-test("a step's entry holds its line, its times, and its output", async () => {
+test("records a step's line, times and output", async () => {
   await followRunbook(
     options(["name=look on=survivor"], async (_block, { output }) => {
       await clock.advance(5);
@@ -158,6 +161,7 @@ test("a step's entry holds its line, its times, and its output", async () => {
       return RAN;
     }),
   );
+
   expect(steps()).toEqual([
     {
       kind: "step",
@@ -181,15 +185,16 @@ test("a step's entry holds its line, its times, and its output", async () => {
       outputFile: expect.stringMatching(/^drillbook-follow-\w+\/steps\/01-line-2\.txt$/),
     },
   ]);
+
   await expect(readFile(join(evidenceDir, "steps/01-line-2.txt"), "utf8")).resolves.toBe("one\ntwo\n");
 });
 
-describe("a runbook that leaves a choice open is followed in one reading", () => {
+describe("with steps for several variants", () => {
   const runbook = ["name=a on=survivor", "name=b on=survivor if=order:up", "name=c on=nobody if=order:down|sideways"];
 
-  test("steps of the other are recorded as not chosen, and stop nothing", async () => {
-    const both = [...runbook, "name=d on=survivor"];
-    expect(await followRunbook(options(both, () => RAN, { variant: { order: "up" } }))).toBe(true);
+  test("records the steps of other variants as not chosen, and goes on", async () => {
+    const fences = [...runbook, "name=d on=survivor"];
+    expect(await followRunbook(options(fences, () => RAN, { variant: { order: "up" } }))).toBe(true);
     expect(steps()).toMatchObject([
       { id: "a", status: "ran", onlyIf: null },
       { id: "b", status: "ran", onlyIf: { choice: "order", values: ["up"] } },
@@ -202,22 +207,23 @@ describe("a runbook that leaves a choice open is followed in one reading", () =>
       },
       { id: "d", status: "ran" },
     ]);
+
     expect(log.filter((line) => line.includes("command"))).toHaveLength(3);
   });
 
-  test("after a step that failed they are still what they are", async () => {
+  test("records the steps of other variants as not chosen after a failure", async () => {
     const failing = (block: string): BlockResult => (block === "command 1" ? { status: "ran", exitCode: 1 } : RAN);
     await followRunbook(options(runbook, failing, { variant: { order: "up" } }));
     expect(steps().map(({ status }) => status)).toEqual(["ran", "skipped", "not-chosen"]);
   });
 
-  test("without a reading none of them runs", async () => {
+  test("runs no conditional step without a variant", async () => {
     await followRunbook(options(runbook, () => RAN));
     expect(steps().map(({ status }) => status)).toEqual(["ran", "not-chosen", "not-chosen"]);
   });
 });
 
-describe("the first step that fails is the last that runs", () => {
+describe("when a step cannot succeed", () => {
   const SKIPPED = {
     node: null,
     status: "skipped",
@@ -235,20 +241,21 @@ describe("the first step that fails is the last that runs", () => {
     { status: "ran", exitCode: null },
     { status: "timed-out", exitCode: null },
     { status: "session-ended", exitCode: null },
-  ])("%j", async (failure) => {
-    const three = ["name=a on=survivor", "name=b on=survivor", "name=c on=replacement-1"];
-    await followRunbook(options(three, (block) => (block === "command 2" ? failure : RAN)));
+  ])("skips the remaining steps after %j", async (failure) => {
+    const fences = ["name=a on=survivor", "name=b on=survivor", "name=c on=replacement-1"];
+    await followRunbook(options(fences, (block) => (block === "command 2" ? failure : RAN)));
     expect(steps()).toMatchObject([
       { id: "a", status: "ran", exitCode: 0 },
       { id: "b", node: "n2", ...failure },
       { id: "c", ...SKIPPED },
     ]);
+
     expect(log.filter((line) => line.includes("command"))).toHaveLength(2);
     expect(entries.at(-1)).toMatchObject({ kind: "runbook", part: "recovery", event: "ended" });
     expect(log.at(-1)).toBe("close n2");
   });
 
-  test.each(["nobody", "unheard-of"])("a step whose role is bound to no node is skipped itself: %s", async (role) => {
+  test.each(["nobody", "unheard-of"])("skips a step whose role %s has no node", async (role) => {
     await followRunbook(options(["name=a on=survivor", `name=b on=${role}`, "name=c on=survivor"], () => RAN));
     expect(steps()).toMatchObject([
       { id: "a", status: "ran" },
@@ -257,7 +264,7 @@ describe("the first step that fails is the last that runs", () => {
     ]);
   });
 
-  test("a role that two bindings give to two nodes is not bound", async () => {
+  test("skips a step whose role is bound to two nodes", async () => {
     const bindings = [...BINDINGS, { role: "survivor", node: "n3", reason: "it answers too" }];
     await followRunbook(options(["name=a on=survivor"], () => RAN, { bindings }));
     expect(steps()).toMatchObject([{ id: "a", ...SKIPPED }]);
@@ -268,57 +275,62 @@ describe("the first step that fails is the last that runs", () => {
 test.each([
   ["mayFail=true", [true, true, false]],
   ["expect=failure", [false, true, false]],
-])("with %s the exit codes 0, 1 and 127 let it go on: %j", async (field, goesOn) => {
+])("goes on with %s after the exit codes 0, 1 and 127: %j", async (field, goesOn) => {
   const results = [];
-  for (const exitCode of [0, 1, 127])
+  for (const exitCode of [0, 1, 127]) {
     results.push(await followRunbook(options([`on=survivor ${field}`], () => ({ status: "ran", exitCode }))));
+  }
   expect(results).toEqual(goesOn);
 });
 
-test("parallel steps all start before one must end, and the next step waits for all", async () => {
+test("starts parallel steps together, and the next step after them", async () => {
   const bothStarted = Promise.withResolvers<BlockResult>();
   const script: Script = async () => {
     if (log.filter((line) => line.includes("command 1")).length === 2) bothStarted.resolve(RAN);
     return bothStarted.promise;
   };
+
   expect(await followRunbook(options(["on=n1,n3 parallel=machines", "on=n2"], script))).toBe(true);
   expect(steps().map(({ parallel }) => parallel)).toEqual([1, 1, undefined]);
 });
 
 describe("when the run is interrupted", () => {
   const reason = new Error("told to end");
-  const two = ["name=a on=survivor", "name=b on=survivor"];
+  const fences = ["name=a on=survivor", "name=b on=survivor"];
 
-  test("the step that was cut short is not accused, and the runbook has not ended", async () => {
+  test("records the interruption, but not the running step or the runbook's end", async () => {
     const following = followRunbook(
-      options(two, (_block, { signal }) => {
+      options(fences, (_block, { signal }) => {
         interrupt.abort(reason);
         expect(signal.aborted).toBe(true);
         return { status: "timed-out", exitCode: null };
       }),
     );
+
     await expect(following).rejects.toBe(reason);
     expect(entries).toMatchObject([
       { kind: "runbook", event: "started" },
       { kind: "run-error", outcome: "interrupted", message: expect.stringMatching(/^stopped at .*:\d+ on n2$/) },
     ]);
+
     expect(log.at(-1)).toBe("close n2");
   });
 
-  test("a step that was done by then is recorded, and the next one does not begin", async () => {
+  test("records a step that has finished, and starts no other", async () => {
     const following = followRunbook(
-      options(two, () => {
+      options(fences, () => {
         interrupt.abort(reason);
         return RAN;
       }),
     );
+
     await expect(following).rejects.toBe(reason);
     expect(steps().map((step) => step.id)).toEqual(["a"]);
     expect(log.filter((line) => line.includes("command"))).toHaveLength(1);
   });
 });
 
-test("output that cannot be kept is trouble of the harness; the runbook goes on", async () => {
+test("records a run error and goes on when the output file cannot be written", async () => {
   await writeFile(join(evidenceDir, "steps"), "a file where the folder must be");
   await followRunbook(
     options(["name=a on=survivor", "name=b on=survivor"], (_block, { output }) => {
@@ -326,53 +338,56 @@ test("output that cannot be kept is trouble of the harness; the runbook goes on"
       return RAN;
     }),
   );
+
   expect(entries.map((entry) => entry.kind)).toEqual(["runbook", "run-error", "step", "run-error", "step", "runbook"]);
   expect(entries[1]).toMatchObject({ kind: "run-error", outcome: "broken", phase: "runbook" });
   expect(steps()[0]).toMatchObject({ status: "ran", outputTail: "text", outputBytes: 4, outputFile: null });
 });
 
-test("one part of the runbook is followed at a time, and the accounts of both are of the whole runbook", async () => {
-  const both = ["name=save on=workstation before=true", "name=restore on=survivor", "name=look on=survivor"];
-  expect(await followRunbook(options(both, () => RAN, { part: "preparation" }))).toBe(true);
-  expect(await followRunbook(options(both, () => RAN, { part: "recovery" }))).toBe(true);
+test("follows one part at a time, and records the step counts of both", async () => {
+  const fences = ["name=save on=workstation before=true", "name=restore on=survivor", "name=look on=survivor"];
+  expect(await followRunbook(options(fences, () => RAN, { part: "preparation" }))).toBe(true);
+  expect(await followRunbook(options(fences, () => RAN, { part: "recovery" }))).toBe(true);
   expect(steps().map(({ id, part, outputFile }) => [id, part, outputFile?.replace(/.*\//, "")])).toEqual([
     ["save", "preparation", "01-line-2.txt"],
     ["restore", "recovery", "02-line-6.txt"],
     ["look", "recovery", "03-line-10.txt"],
   ]);
-  const accounts = entries.filter((entry) => entry.kind === "runbook");
-  expect(accounts.map(({ part, event }) => [part, event])).toEqual([
+  const runbookEntries = entries.filter((entry) => entry.kind === "runbook");
+  expect(runbookEntries.map(({ part, event }) => [part, event])).toEqual([
     ["preparation", "started"],
     ["preparation", "ended"],
     ["recovery", "started"],
     ["recovery", "ended"],
   ]);
-  for (const one of accounts) expect(one).toMatchObject({ preparationSteps: 1, steps: 2 });
+  for (const entry of runbookEntries) expect(entry).toMatchObject({ preparationSteps: 1, steps: 2 });
 });
 
-test("it says whether every step ran to a good end", async () => {
+test("returns false when a step fails or has no machine", async () => {
   expect(await followRunbook(options(["name=a on=survivor"], () => ({ status: "ran", exitCode: 1 })))).toBe(false);
   expect(await followRunbook(options(["name=a on=nobody"], () => RAN))).toBe(false);
 });
 
-describe("a runbook that names the cluster that it is about", () => {
+describe("with a namesCluster step", () => {
   const fences = ["name=find on=workstation namesCluster=true", "name=look on=workstation", "name=stop on=survivor"];
-  const saying =
+  const printing =
     (text: string): Script =>
     (_block, { output }) => {
       output(Buffer.from(text));
       return RAN;
     };
 
-  test("goes on with that cluster's roles, in new shells", async () => {
+  test("goes on with the named cluster's roles, in new shells", async () => {
     const { cluster } = options([], () => RAN);
     const findCluster = async (name: string): Promise<Target | null> => {
       log.push(`point at ${name}`);
       return Promise.resolve({ cluster, bindings: [{ role: "survivor", node: "n3", reason: "it answers there" }] });
     };
-    expect(await followRunbook(options(fences, saying("all looked at\nevents\n"), { bindings: [], findCluster }))).toBe(
-      true,
-    );
+
+    expect(
+      await followRunbook(options(fences, printing("all looked at\nevents\n"), { bindings: [], findCluster })),
+    ).toBe(true);
+
     expect(log).toEqual([
       "open the operator's own machine {}",
       "the operator's own machine: command 1 (60000 ms)",
@@ -390,13 +405,13 @@ describe("a runbook that names the cluster that it is about", () => {
   test.each([
     ["there is none of that name", async () => Promise.resolve(null)],
     ["there is one cluster only", undefined],
-  ])("nothing that follows runs when %s", async (_why, findCluster) => {
+  ])("skips the remaining steps when %s", async (_why, findCluster) => {
     const given = findCluster === undefined ? {} : { findCluster };
-    expect(await followRunbook(options(fences, saying("elsewhere\n"), given))).toBe(false);
+    expect(await followRunbook(options(fences, printing("elsewhere\n"), given))).toBe(false);
     expect(steps().map(({ status }) => status)).toEqual(["ran", "skipped", "skipped"]);
   });
 
-  test("it is not asked when the step failed", async () => {
+  test("looks up no cluster when the step fails", async () => {
     const findCluster = async (): Promise<never> => Promise.reject(new Error("nobody may ask"));
     expect(await followRunbook(options(fences, () => ({ status: "ran", exitCode: 1 }), { findCluster }))).toBe(false);
   });

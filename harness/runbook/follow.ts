@@ -1,64 +1,33 @@
 /** Runs a runbook's steps in order on their machines and records the results. Stops at the first failure and never retries. */
 import { basename, join, posix } from "node:path";
-import type { Cluster } from "../cluster/index.ts";
-import { runSecrets, type RunContext } from "../core/index.ts";
-import {
-  hasSucceeded,
-  type MemberStatus,
-  type RunbookPart,
-  type Variant,
-  type Recorder,
-  type StepEntry,
-} from "../ledger/index.ts";
-import { UNSET_LIST_VARIABLE, type BlockResult, type Machine, type ShellSession } from "../machine/index.ts";
-import type { RoleBinding } from "../store/index.ts";
+import { runSecrets } from "../core/index.ts";
+import { hasSucceeded, type RunbookPart, type StepEntry } from "../ledger/index.ts";
+import { UNSET_LIST_VARIABLE, type BlockResult, type ShellSession } from "../machine/index.ts";
 import type { OpenCode } from "./code/runner.ts";
 import { StepLog } from "./code/step-log.ts";
 import {
   isInterruptedAt,
-  NOT_SET_MESSAGE,
+  type NamedMachine,
+  type PartOptions,
+  type StartedStep,
+  type StartOptions,
+  type Target,
+} from "./follow-options.ts";
+import {
   runsInVariant,
   stepsOf,
+  UNSET_VARIABLE_MARKER,
   WORKSTATION_ROLE,
   type Runbook,
   type RunbookStep,
-  type StartedStep,
 } from "./runbook.ts";
 import { openStepOutput } from "./step-output.ts";
 
-/** The cluster that the steps operate on. */
-export interface Target {
-  /** The node for each role (a machine name in the runbook, e.g. `survivor`). A role without a node is "unbound". */
-  readonly bindings: readonly RoleBinding[];
-  /** What the diagnosis has found out for the shells, e.g. `FAILED_MEMBER_ID`. */
-  readonly variables?: Readonly<Record<string, string>>;
-  /** The cluster's machines. They are only used to run steps, since nothing but the runbook may change the cluster. */
-  readonly cluster: Pick<Cluster, "nodes" | "workstation" | "roleEnvironment"> & Partial<Pick<Cluster, "probeAccess">>;
-  /** What each member showed at the diagnosis. */
-  readonly statuses?: readonly MemberStatus[];
-}
-
-export interface FollowOptions extends Target {
+export interface FollowOptions extends PartOptions {
   readonly runbook: Runbook;
-  readonly part: RunbookPart;
-  /** The value selected for each choice that steps test with `if`. Null if the runbook has no choices. */
-  readonly variant: Variant | null;
-  /** Looks up the cluster selected by a `namesCluster` step. Returns null for an unknown name. */
-  readonly findCluster?: (name: string) => Promise<Target | null>;
-  readonly recorder: Recorder;
-  readonly run: RunContext;
-  /** Stops the runbook after this unit of steps, and follows it again from the top in new shells. */
-  readonly interruption?: {
-    readonly afterUnit: number;
-    /** Called at the interruption, and before each step of the second start. The runbook waits for it. Never throws. */
-    readonly look: () => Promise<void>;
-  };
 }
 
-/** The options of one start from the top. */
-export interface StartOptions extends FollowOptions {
-  readonly isSecondStart?: true;
-}
+type Start = FollowOptions & StartOptions;
 
 /**
  * Runs the runbook's preparation or recovery steps, and records each. After a step fails, the remaining ones are
@@ -70,40 +39,52 @@ export interface StartOptions extends FollowOptions {
 export async function followRunbook(options: FollowOptions): Promise<boolean> {
   const { runbook, part, recorder, run } = options;
   run.signal.throwIfAborted();
+
+  // The steps of an interrupted start are recorded too.
   let firstStartCount = 0;
-  const countOf = (which: RunbookPart): number =>
-    runbook.runners?.[which]?.stepCount ?? stepsOf(runbook, which).length + (which === part ? firstStartCount : 0);
+  const countOf = (countedPart: RunbookPart): number => {
+    const repeatedCount = countedPart === part ? firstStartCount : 0;
+    return runbook.runners?.[countedPart]?.stepCount ?? stepsOf(runbook, countedPart).length + repeatedCount;
+  };
   const record = (event: "ended" | "started"): void => {
     const counts = { preparationSteps: countOf("preparation"), steps: countOf("recovery") };
     recorder.record({ kind: "runbook", atMs: run.clock.nowMs(), part, event, ...counts });
   };
+
   record("started");
-  const runner = runbook.runners?.[part];
-  const start = async (own: StartOptions): Promise<boolean> => (runner ? followCode(runner, own) : followSteps(own));
-  let isSuccess = await start(options);
+  let isSuccess = await followFromTop(options);
   if (isSuccess && options.interruption !== undefined) {
     firstStartCount = stepsOf(runbook, part).filter(({ unit = 0 }) => !isInterruptedAt(unit, options)).length;
     await options.interruption.look();
-    isSuccess = await start({ ...options, isSecondStart: true });
+    isSuccess = await followFromTop({ ...options, isSecondStart: true });
   }
+
   record("ended");
   return isSuccess;
 }
 
-async function followCode(runner: OpenCode, options: StartOptions): Promise<boolean> {
+async function followFromTop(options: Start): Promise<boolean> {
+  const runner = options.runbook.runners?.[options.part];
+  return runner === undefined ? followSteps(options) : followCode(runner, options);
+}
+
+async function followCode(runner: OpenCode, options: Start): Promise<boolean> {
   const log = new StepLog(runner.code, options);
   const find = (name: string): NamedMachine | null => machineFor(name, options);
+
   using onExit = new DisposableStack();
   onExit.defer(() => {
     const { start } = log.running.findLast((step) => step.start.unit !== "") ?? {};
     if (start !== undefined) recordInterruption({ ...start, file: start.file ?? runner.code.file }, options);
   });
+
   const ending = await runner
     .run({ ...options, log, find, variables: variablesOf(options) })
     .catch(async (error: unknown) => {
       await log.close(null);
       throw error;
     });
+
   await log.close(log.isInterrupted ? null : ending);
   runner.stepCount += log.count;
   return log.isInterrupted || ending.failed.length === 0;
@@ -112,7 +93,7 @@ async function followCode(runner: OpenCode, options: StartOptions): Promise<bool
 /** If the run was interrupted, records where. The step itself is not recorded, since it would look like a failure. */
 function recordInterruption({ file, line, node }: StartedStep, { recorder, run }: FollowOptions): void {
   const message = `stopped at ${file}:${line} on ${node}`;
-  if (run.signal.aborted)
+  if (run.signal.aborted) {
     recorder.record({
       kind: "run-error",
       atMs: run.clock.nowMs(),
@@ -121,6 +102,7 @@ function recordInterruption({ file, line, node }: StartedStep, { recorder, run }
       message,
       stoppedStep: true,
     });
+  }
 }
 
 /** The variables that describe the nodes and roles. */
@@ -129,35 +111,62 @@ function variablesOf({ bindings, cluster, variables }: Target): Readonly<Record<
   return { ...cluster.roleEnvironment([...nodeNamesAsRoles, ...bindings]), ...variables };
 }
 
-async function followSteps(options: StartOptions): Promise<boolean> {
+async function followSteps(options: Start): Promise<boolean> {
   const { interruption, isSecondStart, runbook, part, recorder, run } = options;
   const record = (entry: StepEntry): void => recorder.record({ ...entry, ...(isSecondStart && { again: true }) });
   await using shells = new MachineShells(options);
   let hasFailed = false;
+
   const follow = async (step: RunbookStep): Promise<void> => {
-    if (!runsInVariant(step, options.variant)) return record(notRunEntry(step, "not-chosen", run.clock.nowMs()));
-    const machine = hasFailed ? null : machineFor(step.role, shells.currentTarget);
-    if (machine !== null && isSecondStart) await interruption?.look();
-    const entry =
-      machine === null
-        ? notRunEntry(step, "skipped", run.clock.nowMs())
-        : await runStep(step, runbook.steps.indexOf(step) + 1, await shells.on(machine, step.isSnapshot), options);
+    if (!runsInVariant(step, options.variant)) {
+      record(notRunEntry(step, "not-chosen", run.clock.nowMs()));
+      return;
+    }
+
+    const machine = machineFor(step.role, shells.currentTarget);
+    if (hasFailed || machine === null) {
+      record(notRunEntry(step, "skipped", run.clock.nowMs()));
+      hasFailed = true;
+      return;
+    }
+
+    if (isSecondStart) await interruption?.look();
+    const shell = await shells.on(machine, step.isSnapshot);
+    const entry = await runStep(step, shell, options);
     record(entry);
-    const lastLine = entry.outputTail.trimEnd().split("\n").at(-1) ?? "";
-    if (!hasSucceeded(entry) || (step.namesCluster && !(await shells.findCluster(lastLine)))) hasFailed = true;
+
+    if (!hasSucceeded(entry)) {
+      hasFailed = true;
+    } else if (step.namesCluster) {
+      const lastLine = entry.outputTail.trimEnd().split("\n").at(-1) ?? "";
+      const isFound = await shells.switchToCluster(lastLine);
+      if (!isFound) hasFailed = true;
+    }
   };
-  for (const steps of Map.groupBy(stepsOf(runbook, part), (step) => step.parallel ?? step).values()) {
+
+  const parallelGroups = Map.groupBy(stepsOf(runbook, part), (step) => step.parallel ?? step);
+  for (const steps of parallelGroups.values()) {
     if (!hasFailed && isInterruptedAt(steps[0]?.unit ?? 0, options)) break;
-    const lanes = Map.groupBy(steps, ({ role }) => machineFor(role, shells.currentTarget)?.name);
-    // Let every machine end its step before an error closes the shells.
-    const results = await Promise.allSettled(
-      lanes.values().map(async (lane) => {
-        for (const step of lane) await follow(step);
-      }),
-    );
-    for (const result of results) if (result.status === "rejected") throw result.reason;
+    await onMachinesAtOnce(steps, shells.currentTarget, follow);
   }
   return !hasFailed;
+}
+
+/** Follows each machine's steps in order, and all machines at the same time. */
+async function onMachinesAtOnce(
+  steps: readonly RunbookStep[],
+  target: Target,
+  follow: (step: RunbookStep) => Promise<void>,
+): Promise<void> {
+  const stepsByMachine = Map.groupBy(steps, ({ role }) => machineFor(role, target)?.name);
+  const lanes = stepsByMachine.values().map(async (machineSteps) => {
+    for (const step of machineSteps) await follow(step);
+  });
+
+  // Let every machine end its step before an error closes the shells.
+  for (const result of await Promise.allSettled(lanes)) {
+    if (result.status === "rejected") throw result.reason;
+  }
 }
 
 /** The machine for a runbook role (e.g. `survivor`) and its name in the ledger. Null if there are none or several. */
@@ -167,11 +176,6 @@ function machineFor(role: string, { cluster, bindings }: Target): NamedMachine |
   if (otherBindings.length > 0) return null;
   const node = cluster.nodes.find((candidate) => candidate.name === (binding === undefined ? role : binding.node));
   return node === undefined ? null : { name: node.name, machine: node.machine };
-}
-
-export interface NamedMachine {
-  readonly name: string;
-  readonly machine: Machine;
 }
 
 interface MachineShell {
@@ -194,9 +198,10 @@ class MachineShells implements AsyncDisposable {
   }
 
   /** Switches to the named cluster, with new shells. @returns false if it does not exist. */
-  async findCluster(name: string): Promise<boolean> {
+  async switchToCluster(name: string): Promise<boolean> {
     const currentTarget = (await this.#options.findCluster?.(name)) ?? null;
     if (currentTarget === null) return false;
+
     const previousShells = this.#stack;
     this.#stack = new AsyncDisposableStack();
     this.#open.clear();
@@ -206,15 +211,17 @@ class MachineShells implements AsyncDisposable {
   }
 
   async on({ name, machine }: NamedMachine, isSnapshot: boolean): Promise<MachineShell> {
-    const [key, unset] = isSnapshot ? [`${name} snapshot`, []] : [name, this.#options.runbook.unset];
+    const key = isSnapshot ? `${name} snapshot` : name;
     const existingShell = this.#open.get(key);
     if (existingShell !== undefined) return existingShell;
-    const environment = {
-      ...variablesOf(this.currentTarget),
-      ...(unset.length > 0 && { [UNSET_LIST_VARIABLE]: unset.join(" ") }),
-    };
+
+    const { unset } = this.#options.runbook;
+    const environment = { ...variablesOf(this.currentTarget) };
+    if (!isSnapshot && unset.length > 0) environment[UNSET_LIST_VARIABLE] = unset.join(" ");
+
     const session = this.#stack.use(await machine.openSession(environment));
     runSecrets.addVariables({ ...machine.environment, ...environment });
+
     const shell = { name, session, environment };
     this.#open.set(key, shell);
     return shell;
@@ -227,18 +234,20 @@ class MachineShells implements AsyncDisposable {
 
 async function runStep(
   step: RunbookStep,
-  stepNumber: number,
   { environment, name, session }: MachineShell,
-  options: StartOptions,
+  options: Start,
 ): Promise<StepEntry> {
   const { isSecondStart, recorder, run, runbook } = options;
   run.signal.throwIfAborted();
   const started = { file: runbook.file, id: step.id, line: step.line, node: name };
   runbook.onStepStart?.(started);
-  const fileName = `${isSecondStart ? "again-" : ""}${String(stepNumber).padStart(2, "0")}-line-${step.line}.txt`;
+
+  const stepNumber = String(runbook.steps.indexOf(step) + 1).padStart(2, "0");
+  const fileName = `${isSecondStart ? "again-" : ""}${stepNumber}-line-${step.line}.txt`;
   const output = await openStepOutput(join(run.evidenceDir, "steps", fileName), runSecrets);
   const expandVariables = (text: string): string =>
     text.replaceAll(/\{\{([A-Z\d_]+)\}\}/g, (match, variable: string) => environment[variable] ?? match);
+
   const startMs = run.clock.nowMs();
   let result: BlockResult;
   let endMs: number;
@@ -257,20 +266,23 @@ async function runStep(
   } finally {
     capturedOutput = await output.close();
   }
+
   if (capturedOutput.error !== null) {
     const message = `the output of step "${step.id}" could not be kept in ${fileName}: ${capturedOutput.error}; free space there, or choose another folder with --out`;
     recorder.record({ kind: "run-error", atMs: run.clock.nowMs(), outcome: "broken", phase: "runbook", message });
   }
+
+  const lacksVariable = capturedOutput.tail.includes(UNSET_VARIABLE_MARKER);
   return {
     ...commonFields(step, run.clock.nowMs()),
     command: expandVariables(step.command),
-    ...(capturedOutput.tail.includes(NOT_SET_MESSAGE) && { planLine: step.variablesLine }),
+    ...(lacksVariable && { planLine: step.variablesLine }),
     node: name,
     status: result.status,
     exitCode: result.status === "ran" ? result.exitCode : null,
     startMs,
     endMs,
-    outputTail: capturedOutput.tail,
+    outputTail: capturedOutput.tail.replaceAll(`${UNSET_VARIABLE_MARKER}\n`, ""),
     outputBytes: capturedOutput.bytes,
     redactions: capturedOutput.redactions,
     outputFile: capturedOutput.error === null ? posix.join(basename(run.evidenceDir), "steps", fileName) : null,
@@ -278,8 +290,18 @@ async function runStep(
 }
 
 function notRunEntry(step: RunbookStep, status: "skipped" | "not-chosen", atMs: number): StepEntry {
-  const emptyFields = { node: null, exitCode: null, startMs: null, endMs: null, outputFile: null } as const;
-  return { ...commonFields(step, atMs), ...emptyFields, status, outputTail: "", outputBytes: 0, redactions: 0 };
+  return {
+    ...commonFields(step, atMs),
+    status,
+    node: null,
+    exitCode: null,
+    startMs: null,
+    endMs: null,
+    outputFile: null,
+    outputTail: "",
+    outputBytes: 0,
+    redactions: 0,
+  };
 }
 
 function commonFields(step: RunbookStep, atMs: number) {

@@ -1,10 +1,9 @@
-/** Steps that a harness may trip over, in real shells: each has one outcome, and the run goes on to say so. */
-import { execFile } from "node:child_process";
+/** Follows steps that misbehave, in real shells. */
 import { mkdtemp, open, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
+import { execa } from "execa";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { seededRandom, systemClock } from "../core/index.ts";
 import type { LedgerEntry, StepEntry } from "../ledger/index.ts";
@@ -31,9 +30,11 @@ async function follow(commands: string, attributes = ""): Promise<readonly StepE
     workDir: join(folder, "work"),
     evidenceDir: join(folder, "evidence"),
   };
+
   await using substrate = await openProcessSubstrate({ run, recorder });
   const workstation = await substrate.createWorkstation({ name: "workstation", programs: {} });
   const cluster = { nodes: [], workstation, roleEnvironment: () => ({}) };
+
   const runbook = `\`\`\`sh on=workstation name=hard ${attributes}\n${commands}\n\`\`\`\n\n\`\`\`sh on=workstation name=next\necho next\n\`\`\`\n`;
   await followRunbook({
     runbook: runbookOf(runbook),
@@ -48,28 +49,28 @@ async function follow(commands: string, attributes = ""): Promise<readonly StepE
 }
 
 const NEXT = { id: "next", status: "ran", exitCode: 0, outputTail: "next\n" };
-const file = (): string => join(folder, "evidence/steps/01-line-2.txt");
+const outputFile = (): string => join(folder, "evidence/steps/01-line-2.txt");
 
-test("a step that prints 1 GB: all of it is counted, 10 MB and the end are kept, memory stays bounded", async () => {
+test("counts 1 GB of output in bounded memory, and keeps 10 MB and the tail", async () => {
   const before = process.memoryUsage().rss;
-  const [hard, next] = await follow("head -c 1000000000 /dev/zero | tr '\\0' 'x'; echo; echo the end");
+  const [step, next] = await follow("head -c 1000000000 /dev/zero | tr '\\0' 'x'; echo; echo the end");
   expect(process.memoryUsage().rss - before).toBeLessThan(300_000_000);
-  expect(hard).toMatchObject({ status: "ran", exitCode: 0, outputBytes: 1_000_000_009 });
-  expect(hard?.outputTail).toMatch(/^x+\nthe end\n$/);
-  expect(hard?.outputTail).toHaveLength(TAIL_CHARACTERS);
+  expect(step).toMatchObject({ status: "ran", exitCode: 0, outputBytes: 1_000_000_009 });
+  expect(step?.outputTail).toMatch(/^x+\nthe end\n$/);
+  expect(step?.outputTail).toHaveLength(TAIL_CHARACTERS);
   expect(next).toMatchObject(NEXT);
-  expect((await stat(file())).size).toBeLessThan(MAX_OUTPUT_BYTES + 100);
-  await using kept = await open(file());
+  expect((await stat(outputFile())).size).toBeLessThan(MAX_OUTPUT_BYTES + 100);
+  await using kept = await open(outputFile());
   const { buffer } = await kept.read(Buffer.alloc(100), 0, 100, MAX_OUTPUT_BYTES);
   expect(buffer.toString()).toContain("cut here: 990000009 bytes more were printed");
 });
 
-test("a step that prints without end is cut off at its time-out; what it printed is bounded on disk", async () => {
-  const [hard, next] = await follow("yes", "timeout=500ms");
-  expect(hard).toMatchObject({ status: "timed-out", exitCode: null });
-  expect(hard?.outputTail).toMatch(/^(?:y\n)+/);
+test("ends endless output at the timeout, and limits its file", async () => {
+  const [step, next] = await follow("yes", "timeout=500ms");
+  expect(step).toMatchObject({ status: "timed-out", exitCode: null });
+  expect(step?.outputTail).toMatch(/^(?:y\n)+/);
   expect(next).toMatchObject({ status: "skipped" });
-  expect((await stat(file())).size).toBeLessThan(MAX_OUTPUT_BYTES + 100);
+  expect((await stat(outputFile())).size).toBeLessThan(MAX_OUTPUT_BYTES + 100);
 });
 
 test.each([
@@ -77,32 +78,32 @@ test.each([
   ["a question and its answer", "read -r -p 'Continue? ' answer; echo never", { status: "ran", exitCode: 1 }],
   ["cat", "cat; echo went on", { status: "ran", exitCode: 0, outputTail: "went on\n" }],
   ["the terminal", "cat </dev/tty", { status: "ran", exitCode: 1, outputTail: expect.stringContaining("/dev/tty") }],
-])("a step that waits for input gets none, and goes on or fails at once: %s", async (_what, commands, expected) => {
-  const [hard] = await follow(commands);
-  expect(hard).toMatchObject(expected);
+])("gives no input to a step that waits for it: %s", async (_what, commands, expected) => {
+  const [step] = await follow(commands);
+  expect(step).toMatchObject(expected);
 });
 
-test("a program that asks at the terminal itself gets no answer from the operator's terminal", async () => {
+test("denies a step the operator's terminal", async () => {
   const program = fileURLToPath(new URL("../../fixtures/machine/ask-terminal.ts", import.meta.url));
-  const { stdout } = await promisify(execFile)("script", ["-qec", `'${process.execPath}' '${program}'`, "/dev/null"]);
+  const { stdout } = await execa("script", ["-qec", `'${process.execPath}' '${program}'`, "/dev/null"]);
   expect(stdout).toMatch(/\/dev\/tty: No such device or address/);
   expect(stdout).toContain('{"status":"ran","exitCode":1}');
   expect(stdout).not.toContain("got");
 });
 
-test("a process that a step leaves behind holds nothing up; what it prints later is counted with a later step", async () => {
-  const [hard, next] = await follow("(for i in 1 2 3; do sleep 0.05; echo late; done; sleep 1000) & echo left");
-  expect(hard).toMatchObject({ status: "ran", exitCode: 0, outputTail: expect.stringMatching(/^left\n/) });
+test("does not wait for a step's background process", async () => {
+  const [step, next] = await follow("(for i in 1 2 3; do sleep 0.05; echo late; done; sleep 1000) & echo left");
+  expect(step).toMatchObject({ status: "ran", exitCode: 0, outputTail: expect.stringMatching(/^left\n/) });
   expect(next).toMatchObject({ status: "ran", exitCode: 0, outputTail: expect.stringMatching(/next\n$/) });
 });
 
-test("a step that kills its own shell has not done its work, whatever it printed", async () => {
-  const [hard, next] = await follow("echo done; kill -9 $$");
-  expect(hard).toMatchObject({ status: "session-ended", exitCode: null, outputTail: "done\n" });
+test("fails a step that kills its own shell", async () => {
+  const [step, next] = await follow("echo done; kill -9 $$");
+  expect(step).toMatchObject({ status: "session-ended", exitCode: null, outputTail: "done\n" });
   expect(next).toMatchObject({ status: "skipped" });
 });
 
-test("binary, colours and what looks like the end of a block are output, and do not end it", async () => {
+test("treats binary data, escapes and forged end markers as output", async () => {
   const commands = [
     String.raw`printf '\036%s 0\036' "$(printf 'a%.0s' {1..32})"`,
     String.raw`printf '\036%s 0\036' "${"$"}{__drillbook_token-}"`,
@@ -112,10 +113,10 @@ test("binary, colours and what looks like the end of a block are output, and do 
     "(exit 7)",
     "echo never",
   ].join("; ");
-  const [hard, next] = await follow(commands);
-  expect(hard).toMatchObject({ status: "ran", exitCode: 7 });
+  const [step, next] = await follow(commands);
+  expect(step).toMatchObject({ status: "ran", exitCode: 7 });
   expect(next).toMatchObject({ status: "skipped" });
-  const kept = await readFile(file());
+  const kept = await readFile(outputFile());
   expect(kept.includes(Buffer.from("\u001b[2J"))).toBe(true);
-  expect(kept.length).toBe(hard?.outputBytes);
+  expect(kept.length).toBe(step?.outputBytes);
 });

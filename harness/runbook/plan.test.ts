@@ -25,11 +25,11 @@ const ENV: RunEnv = {
 const sh = (text: string): string => `\n\`\`\`sh\n${text}\n\`\`\`\n`;
 const commandsOf = (text: string): string[] =>
   passagesOf(text, "r.md").flatMap(({ commands }) => commands.map((command) => command.text));
-const open = (source: RunbookSource): string =>
+const questionsOf = (source: RunbookSource): string =>
   resolvePlan(source, ENV)
     .questions.map((question) => describeQuestion(question))
     .join("\n");
-const steps = (source: RunbookSource): string[] =>
+const stepsOf = (source: RunbookSource): string[] =>
   runbookFromPlan(source, resolvePlan(source, ENV), ENV, 1).steps.map(({ command, role }) => `${role}: ${command}`);
 const oneBlock = (commands: string, plan = ""): RunbookSource =>
   sourceOf(sh(commands), `steps: [{ block: ${JSON.stringify(commands)}, on: n1 }]\n${plan}`);
@@ -48,10 +48,10 @@ test.each([
   ["a comment", sh("# rm b\nrm a")],
   ["a table", sh("rm a\nNAME   READY\netcd-0 1/1")],
   ["settings and an HTML comment", `\`\`\`yaml\nrm b\n\`\`\`\n<!--${sh("rm c")}-->${sh("rm a")}`],
-])("the command is found with %s", (_what, text) => expect(commandsOf(text)).toEqual(["rm a"]));
+])("finds the command with %s", (_what, text) => expect(commandsOf(text)).toEqual(["rm a"]));
 
 test.each(["a \\\n  b", "a |\n  b", "cat <<E\nkey: x\n$ y\nE", "for a in b; do\n  c\ndone", "a 'b\nc'"])(
-  "%j is one command",
+  "keeps the lines of %j as one command",
   (text) => expect(commandsOf(sh(text))).toEqual([text]),
 );
 
@@ -63,9 +63,9 @@ test.each([
   ["# rm a\ntool b", ["tool b"]],
   ["tool --name=<<HOST>>\nrm a", ["tool --name=<<HOST>>", "rm a"]],
   ["etcdctl version\netcdctl version: 3.5.21", ["etcdctl version"]],
-])("the commands of %j", (text, commands) => expect(commandsOf(sh(text))).toEqual(commands));
+])("splits %j into commands", (text, commands) => expect(commandsOf(sh(text))).toEqual(commands));
 
-test("a file without fences has commands, too", () =>
+test("finds commands in a file without fences", () =>
   expect(commandsOf("Notes\n\nservice etcd stop\n\nsystemctl daemon-reload")).toHaveLength(2));
 
 test.each([
@@ -87,18 +87,19 @@ test.each([
   ["etcdutl snapshot restore a.db", "", "No step saves this snapshot"],
   ["rm -rf /data/etcd/*", "", "not in /data/etcd"],
   ["$ ls\nremoved a", "", "counts as output"],
-])("%j with %j is asked about: %s", (commands, plan, question) =>
-  expect(open(oneBlock(commands, plan))).toContain(question),
+])("asks about %j with the plan %j: %s", (commands, plan, question) =>
+  expect(questionsOf(oneBlock(commands, plan))).toContain(question),
 );
 
 test.each([
   ["sudo rm -rf /a", true],
   ["etcdctl --endpoints a del --prefix /", true],
   ["kubectl -n a delete pod b", true],
+  ["microk8s.kubectl delete pod b", true],
   ["etcdctl get a | grep del", false],
-])("%j in a read-only block is asked about: %s", (command, isAsked) => {
+])("asks about %j in a read-only block: %s", (command, isAsked) => {
   const source = sourceOf(sh(`ls\n${command}`), "steps: [{ block: ls, on: n1, readOnly: true }]");
-  expect(open(source).includes('deletes something, but the plan says "readOnly"')).toBe(isAsked);
+  expect(questionsOf(source).includes('deletes something, but the plan says "readOnly"')).toBe(isAsked);
 });
 
 test.each([
@@ -109,28 +110,67 @@ test.each([
   ["{ block: rm, on: n1 }, { command: rm, skip: x }", "fits 2 commands"],
   ["{ block: rm, on: n1 }, { text: gone, skip: x }", "No paragraph"],
   ["{ block: rm, skip: x }", "has no step"],
-])("the steps [%s] are refused: %s", (entries, message) =>
-  expect(open(sourceOf(sh("rm a\nrm b"), `steps: [${entries}]`))).toContain(message),
+])("refuses the steps [%s]: %s", (entries, message) =>
+  expect(questionsOf(sourceOf(sh("rm a\nrm b"), `steps: [${entries}]`))).toContain(message),
 );
 
-test("values replace assignments, set variables, and turn hosts into machines", () => {
+test("fills in assignments, variables and hosts from the plan", () => {
   const plan = "machines: { db-1: survivor }\nvalues: { A: 1, B: 2 }";
-  expect(steps(oneBlock("A=example\nrm $A $B\necho db-1=https://db-1:2380 db-10", plan))).toEqual([
+  expect(stepsOf(oneBlock("A=example\nrm $A $B\necho db-1=https://db-1:2380 db-10", plan))).toEqual([
     'n1: A="1"',
     'n1: B="2"; rm $A $B',
     "n1: echo {{SURVIVOR_NAME}}=https://{{SURVIVOR_ADDRESS}}:2380 db-10",
   ]);
 });
 
-test("a value is set again after a login that used it", () =>
-  expect(steps(oneBlock("ssh $HOST\nexit\nscp $HOST:a .", "values: { HOST: n2 }")).at(-1)).toBe(
+test("sets a value again after a login that used it", () =>
+  expect(stepsOf(oneBlock("ssh $HOST\nexit\nscp $HOST:a .", "values: { HOST: n2 }")).at(-1)).toBe(
     'n1: HOST="n2"; scp $HOST:a .',
   ));
 
-test("a comment that stands above no command is shown before the first review", () =>
+test.each(["oc rsh $POD", "kubectl exec -it $POD -- sh"])(
+  "opens the shell of %s when the plan sets its variable",
+  (login) => {
+    const source = oneBlock(`${login}\nls`, "values: { POD: a }");
+
+    const [loginStep] = runbookFromPlan(source, resolvePlan(source, ENV), ENV, 1).steps;
+
+    expect(loginStep?.text).toContain("mkfifo");
+  },
+);
+
+test.each([
+  "ssh n2 ls",
+  "ssh n2 <a.sh",
+  "cat a | ssh n2",
+  "sudo -i ls",
+  "su -c ls",
+  "docker exec a sh",
+  "echo 'a; ssh n2'",
+])("opens no shell for %s", (command) =>
+  expect(resolvePlan(oneBlock(`${command}\nrm a`), ENV).rows[1]?.shells).toEqual([]),
+);
+
+test.each([
+  ['ssh n2 "journalctl -u etcd -f"', ["endless-command"]],
+  ["kubectl get pods -w", ["endless-command"]],
+  ["kubectl get pods | grep -w a", []],
+  ["ssh admin@n2 ls", ["unknown-user"]],
+  ["for host in n1 db-7; do ssh $host ls; done", ["unmapped-host"]],
+  ["cp a /etc/default/etcd\ncat /etc/default/etcd", []],
+  ["cat /etc/default/etcd", ["unknown-file"]],
+  ["systemctl stop kubelet; ssh n2 ls", ["missing-service"]],
+  ["kubectl() { ls; }", ["alias"]],
+])("gives the questions about %j the reasons %j", (commands, reasons) => {
+  const { questions } = resolvePlan(oneBlock(commands), ENV);
+
+  expect(questions.map(({ reason }) => reason)).toEqual(reasons);
+});
+
+test("lists a comment without a command as unreviewed", () =>
   expect(resolvePlan(oneBlock("rm a\n# Replay the changes"), ENV).unreviewed.at(-1)?.text).toContain("Replay"));
 
-test("a block runs whole on one machine after another, and no command is rewritten", () => {
+test("runs a whole block unchanged on one machine before the next", () => {
   const source = sourceOf(sh("rm a\nsystemctl start etcd"), "steps: [{ block: rm, on: each replacement }]");
   expect(
     runbookFromPlan(source, resolvePlan(source, ENV), ENV, 1).steps.map(({ role, text }) => `${role}: ${text}`),
@@ -139,17 +179,18 @@ test("a block runs whole on one machine after another, and no command is rewritt
 
 test.each([
   ["[ -d a ] && rm a", "if [ -d a ]; then rm a\nfi"],
+  ["docker-compose exec -it a b", "docker-compose exec -i a b"],
   ["docker exec -it a b", "docker exec -i a b"],
-])("%j is printed as it runs, and counts as a departure", (text, command) =>
+])("rewrites %j and marks it as replaced", (text, command) =>
   expect(resolvePlan(oneBlock(text), ENV).rows).toMatchObject([{ command, how: "replaced" }]),
 );
 
-test("a section is repeated with other words, a paragraph runs in its place, and a snapshot is handed out", () => {
+test("makes steps for a snapshot, a paragraph and a repeat with other words", () => {
   const text = `# Add\n${sh("rm kv-2")}Wait.\n# Next\nRepeat this for kv-3.`;
   const plan = `machines: { kv-2: n2, kv-3: n3 }
 before: [{ snapshot: /b/a.db, on: "n2, n3" }]
 steps: [{ block: rm, on: kv-2 }, { text: Wait, on: n1, run: sleep 1 }, { text: Repeat, repeat: Add, with: { kv-2: kv-3 } }]`;
-  expect(steps(sourceOf(text, plan))).toEqual([
+  expect(stepsOf(sourceOf(text, plan))).toEqual([
     "n2: mkdir -p /b && etcdctl snapshot save /b/a.db",
     "n3: mkdir -p /b && scp {{N2_NAME}}:/b/a.db /b/a.db",
     "n2: rm {{N2_NAME}}",
@@ -166,7 +207,7 @@ test("does not copy an earlier repeat when a section is repeated again", () => {
   - { text: for b, repeat: Add, with: { a: b } }
   - { text: for c, repeat: Add, with: { a: c } }`;
 
-  expect(steps(sourceOf(text, plan))).toEqual(["n1: rm a", "n1: rm b", "n1: rm c"]);
+  expect(stepsOf(sourceOf(text, plan))).toEqual(["n1: rm a", "n1: rm b", "n1: rm c"]);
 });
 
 test("does not copy an earlier repeat that stands in the repeated section", () => {
@@ -176,7 +217,7 @@ test("does not copy an earlier repeat that stands in the repeated section", () =
   - { text: for b, repeat: Add, with: { a: b } }
   - { text: for c, repeat: Add, with: { a: c } }`;
 
-  expect(steps(sourceOf(text, plan))).toEqual(["n1: rm a", "n1: rm b", "n1: rm c"]);
+  expect(stepsOf(sourceOf(text, plan))).toEqual(["n1: rm a", "n1: rm b", "n1: rm c"]);
 });
 
 test("copies an inner repeat when the section around it is repeated", () => {
@@ -186,7 +227,7 @@ test("copies an inner repeat when the section around it is repeated", () => {
   - { text: for b, repeat: Add, with: { a: b } }
   - { text: on n2, repeat: Clean, with: { n1: n2 } }`;
 
-  expect(steps(sourceOf(text, plan))).toEqual(["n1: rm a", "n1: rm b", "n2: rm a", "n2: rm b"]);
+  expect(stepsOf(sourceOf(text, plan))).toEqual(["n1: rm a", "n1: rm b", "n2: rm a", "n2: rm b"]);
 });
 
 const TEXT = `# 恢复\n在所有节点上：${sh("stop a")}然后：${sh("start a")}`;
@@ -203,9 +244,11 @@ test.each([
   ["在所有节点上：", "", "shows"],
   ["stop a", "# on all nodes\nstop a", "shows"],
   ["stop a", "kv-2$ stop a", "shows"],
-])("if %j becomes %j, the plan %s", (from, to, expected) => {
+])("notices when %j becomes %j, and %s", (from, to, expected) => {
   const { questions, unreviewed } = resolvePlan({ ...CONFIRMED, text: TEXT.replace(from, to) }, ENV);
-  expect(questions.length > 0 ? "asks" : unreviewed.length > 0 ? "shows" : "runs").toBe(expected);
+  const withoutQuestions = unreviewed.length > 0 ? "shows" : "runs";
+
+  expect(questions.length > 0 ? "asks" : withoutQuestions).toBe(expected);
 });
 
 test.each([
@@ -215,27 +258,27 @@ test.each([
   "cd /tmp && ssh n2",
   "TERM=xterm ssh n2",
   "ssh -o A=b -p 22 n2",
-])("%s opens a shell", (login) => {
+])("runs the next command in the shell that %s opens", (login) => {
   const { questions, rows } = resolvePlan(oneBlock(`${login}\nrm a`), ENV);
   expect([questions, rows[1]?.shells]).toEqual([[], [login]]);
 });
 
-test("a removed step in prose, new front matter, and a second section of a skipped name are noticed", () => {
+test("notices a removed prose step, new front matter and a duplicate of a skipped heading", () => {
   const text = `# A${sh("rm a")}Wait.\n# B\nCall.\n`;
   const entries = "steps:\n  - { block: rm, on: n1 }\n  - { text: Wait, on: n1, run: sleep 1 }\nskip: { B: later }";
   const source = accepted(sourceOf(text, entries));
   const withoutWait = { ...source, plan: { ...source.plan, steps: source.plan.steps?.slice(0, 1) } };
   expect(resolvePlan(withoutWait, ENV).unreviewed).toMatchObject([{ text: "Wait." }]);
-  expect(open({ ...source, text: `---\nfirst: rm b\n---\n${text}` })).toContain("is new");
-  expect(open({ ...source, text: `${text}# B${sh("rm b")}` })).toContain("fits the headings on lines");
+  expect(questionsOf({ ...source, text: `---\nfirst: rm b\n---\n${text}` })).toContain("is new");
+  expect(questionsOf({ ...source, text: `${text}# B${sh("rm b")}` })).toContain("fits the headings on lines");
 });
 
 const SCENARIOS = join(import.meta.dirname, "../../scenarios");
-const OURS = globSync("**/runbook.plan.yaml", { cwd: SCENARIOS }).map((file) =>
+const BUILT_IN_RUNBOOKS = globSync("**/runbook.plan.yaml", { cwd: SCENARIOS }).map((file) =>
   readSource(join(SCENARIOS, file), String),
 );
 
-test("no inserted, deleted or reworded line of our runbooks goes unnoticed", { timeout: 120_000 }, () => {
+test("notices any inserted, deleted or reworded line in the built-in runbooks", { timeout: 120_000 }, () => {
   const newLine = fc.constantFrom(
     "Delete the data.",
     "rm -rf /a",
@@ -249,9 +292,10 @@ test("no inserted, deleted or reworded line of our runbooks goes unnoticed", { t
   );
   const commandsIn = ({ rows }: ReturnType<typeof resolvePlan>): string[] =>
     rows.map(({ command, on }) => `${on}: ${command}`);
+
   fc.assert(
     fc.property(
-      fc.constantFrom(...OURS),
+      fc.constantFrom(...BUILT_IN_RUNBOOKS),
       fc.nat(),
       fc.constantFrom("insert", "delete", "reword"),
       newLine,
@@ -260,17 +304,19 @@ test("no inserted, deleted or reworded line of our runbooks goes unnoticed", { t
         const index = pick % lines.length;
         const old = lines[index] ?? "";
         fc.pre(change === "insert" || old.trim() !== "");
+
         const replacement = { insert: [line, old], delete: [], reword: [`${old} not`] }[change];
         const after = resolvePlan({ ...source, text: lines.toSpliced(index, 1, ...replacement).join("\n") }, null);
-        if (after.questions.length + after.unreviewed.length === 0)
+        if (after.questions.length + after.unreviewed.length === 0) {
           expect(commandsIn(after)).not.toEqual(commandsIn(resolvePlan(source, null)));
+        }
       },
     ),
     { numRuns: 200 },
   );
 });
 
-test("the published schema is that of the code", async () => {
+test("matches the published JSON Schema", async () => {
   await expect(`${JSON.stringify(planJsonSchema(), null, 2)}\n`).toMatchFileSnapshot(
     "../../docs/reference/plan.schema.json",
   );

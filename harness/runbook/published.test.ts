@@ -25,7 +25,7 @@ test.for([
   ],
   [DECKHOUSE, "25 31 40 57 86 99 108 128 142 158"],
   [DRUID, "39 47 53 59 63 78 80 96 102 112 113 119 124 130 138"],
-] as const)("%s: each command is found", ([file, planned], context) => {
+] as const)("finds each command of %s", ([file, planned], context) => {
   const commands = passagesOf(source(context, file).text, file).flatMap((passage) => passage.commands);
   expect(commands.map(({ line }) => line).join(" ")).toBe(planned);
 });
@@ -52,10 +52,10 @@ test.for([
     ["31 typographic-dash", "80 blank-in-selector", "39 missing-namespace", "78 missing-namespace"],
     ["102 placeholder", "119 placeholder", "63 deletes-before-backup", "89 similar-name"],
   ],
-] as const)("%s: its real mistakes are found, and no other error", ([file, errors, notes], context) => {
+] as const)("finds the known mistakes of %s, and no other error", ([file, errors, notes], context) => {
   const found = lint(source(context, file).text, file);
-  const at = (wanted: string): string[] =>
+  const findingsOfLevel = (wanted: string): string[] =>
     found.filter(({ level }) => level === wanted).map(({ line, rule }) => `${line} ${rule}`);
-  expect(at("error")).toEqual(errors);
-  expect(at("note")).toEqual(expect.arrayContaining([...notes]));
+  expect(findingsOfLevel("error")).toEqual(errors);
+  expect(findingsOfLevel("note")).toEqual(expect.arrayContaining([...notes]));
 });

@@ -1,9 +1,10 @@
 /** A runbook as a drill follows it: a list of steps. */
 import type { RunbookPart, RunbookRecord, StepEntry, Variant } from "../ledger/index.ts";
 import type { BoundCode, OpenCode } from "./code/runner.ts";
+import type { StepListener } from "./follow-options.ts";
 
 /** A runbook with its steps. */
-export interface Runbook extends Omit<RunbookRecord, "redactions"> {
+export interface Runbook extends Omit<RunbookRecord, "redactions">, StepListener {
   /** The steps before the fault, then those of the recovery. */
   readonly steps: readonly RunbookStep[];
   /** The machines' variables that the runbook's shells must not have. */
@@ -14,12 +15,7 @@ export interface Runbook extends Omit<RunbookRecord, "redactions"> {
   readonly runners?: Partial<Record<RunbookPart, OpenCode>>;
   /** The plan's `values`. Their names tell which are secret. */
   readonly values?: Readonly<Record<string, string>>;
-  /** For the progress display. The ledger has a step only once it has ended. */
-  readonly onStepStart?: (step: StartedStep) => void;
 }
-
-/** A step that is running. */
-export type StartedStep = Required<Pick<StepEntry, "file" | "id" | "line" | "node">>;
 
 /** One command on one machine. The ledger's `step` entry documents the fields that both have. */
 export interface RunbookStep extends Pick<
@@ -46,12 +42,12 @@ export interface RunbookStep extends Pick<
   readonly namesCluster: boolean;
   /** Set for Drillbook's own snapshot, which has a shell of its own with all variables. */
   readonly isSnapshot: boolean;
-  /** The line of the plan's `variables`, which is at fault if the step prints `NOT_SET_MESSAGE`. */
+  /** The line of the plan's `variables`, which is at fault if the step prints `UNSET_VARIABLE_MARKER`. */
   readonly variablesLine: number;
 }
 
-/** What a step prints after the name of a variable that the plan lists and its shell lacks. */
-export const NOT_SET_MESSAGE = 'is not set, but the plan lists it under "variables".';
+/** A step prints this line if its shell lacks a variable that the plan lists. */
+export const UNSET_VARIABLE_MARKER = "drillbook-unset-variable";
 
 /** The name by which a step runs on the operator's own machine, which is not a node of the cluster. */
 export const WORKSTATION_ROLE = "workstation";
@@ -64,15 +60,4 @@ export function stepsOf({ steps }: Pick<Runbook, "steps">, part: RunbookPart | n
 /** Whether a step runs: it has no `if`, or `variant` selects that value. */
 export function runsInVariant({ onlyIf }: Pick<RunbookStep, "onlyIf">, variant: Variant | null): boolean {
   return onlyIf === null || onlyIf.values.includes(variant?.[onlyIf.choice] ?? "");
-}
-
-/** Whether the first start of an interrupted runbook ends before this unit of steps. */
-export function isInterruptedAt(
-  unit: number,
-  {
-    interruption,
-    isSecondStart,
-  }: { readonly interruption?: { readonly afterUnit: number }; readonly isSecondStart?: true },
-): boolean {
-  return isSecondStart !== true && unit > (interruption?.afterUnit ?? Infinity);
 }

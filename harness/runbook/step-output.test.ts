@@ -12,44 +12,45 @@ beforeEach(async () => {
 });
 afterEach(async () => rm(folder, { recursive: true }));
 
-async function keep(file: string, chunks: readonly Uint8Array[], keptBytes?: number): Promise<CapturedOutput> {
+async function capture(file: string, chunks: readonly Uint8Array[], keptBytes?: number): Promise<CapturedOutput> {
   const output = await openStepOutput(join(folder, "steps", file), secretFinder(["hunter2-hunter2"]), keptBytes);
   for (const chunk of chunks) output.write(chunk);
   return output.close();
 }
 
-test("what a step prints is kept as it came, byte by byte", async () => {
+test("writes the output byte for byte", async () => {
   const chunks = [Buffer.from([0xff, 0x00]), Buffer.from("text\r\n"), Buffer.from([])];
-  await expect(keep("a.txt", chunks)).resolves.toMatchObject({ bytes: 8, error: null });
+  await expect(capture("a.txt", chunks)).resolves.toMatchObject({ bytes: 8, error: null });
   await expect(readFile(join(folder, "steps/a.txt"))).resolves.toEqual(Buffer.concat(chunks));
 });
 
-test("a step that prints nothing has an empty file, which is not the same as none", async () => {
-  await expect(keep("a.txt", [])).resolves.toEqual({ bytes: 0, tail: "", redactions: 0, error: null });
+test("writes an empty file when there is no output", async () => {
+  await expect(capture("a.txt", [])).resolves.toEqual({ bytes: 0, tail: "", redactions: 0, error: null });
   await expect(readFile(join(folder, "steps/a.txt"), "utf8")).resolves.toBe("");
 });
 
-test("beyond the limit the file is cut and says by how much; the count and the end stay true", async () => {
-  const kept = await keep("a.txt", ["abcd", "efgh", "ijkl"].map(Buffer.from), 6);
+test("truncates the file at the limit, but not the byte count or the tail", async () => {
+  const kept = await capture("a.txt", ["abcd", "efgh", "ijkl"].map(Buffer.from), 6);
   expect(kept).toEqual({ bytes: 12, tail: "abcdefghijkl", redactions: 0, error: null });
   await expect(readFile(join(folder, "steps/a.txt"), "utf8")).resolves.toBe(
     "abcdef\n[cut here: 6 bytes more were printed and are not kept]\n",
   );
 });
 
-test("a step that prints fifty megabytes leaves a file of ten", async () => {
+test("limits the file to 10 MB by default", async () => {
   const chunk = Buffer.alloc(1_000_000, "x");
-  const kept = await keep(
+  const kept = await capture(
     "a.txt",
     Array.from({ length: 50 }, () => chunk),
   );
+
   expect(kept.bytes).toBe(50_000_000);
   const file = await readFile(join(folder, "steps/a.txt"));
   expect(file.length).toBeLessThan(MAX_OUTPUT_BYTES + 100);
   expect(file.subarray(MAX_OUTPUT_BYTES).toString()).toContain("cut here: 40000000 bytes");
 });
 
-test("a buffer that its sender uses again does not change what was kept", async () => {
+test("keeps a chunk whose buffer the caller reuses", async () => {
   const chunk = Buffer.from("first ");
   const output = await openStepOutput(join(folder, "a.txt"), secretFinder());
   output.write(chunk);
@@ -59,14 +60,14 @@ test("a buffer that its sender uses again does not change what was kept", async 
   await expect(readFile(join(folder, "a.txt"), "utf8")).resolves.toBe("first second");
 });
 
-test("an older file is never written over", async () => {
-  await keep("a.txt", [Buffer.from("old")]);
-  const kept = await keep("a.txt", [Buffer.from("new")]);
+test("returns an error instead of overwriting a file", async () => {
+  await capture("a.txt", [Buffer.from("old")]);
+  const kept = await capture("a.txt", [Buffer.from("new")]);
   expect(kept).toMatchObject({ bytes: 3, tail: "new", error: expect.stringContaining("EEXIST") });
   await expect(readFile(join(folder, "steps/a.txt"), "utf8")).resolves.toBe("old");
 });
 
-test("the tail is the end of the text, in whole characters, however it is cut into chunks", async () => {
+test("returns a tail of whole characters for any chunk size", async () => {
   const text = fc.string({ unit: "grapheme", maxLength: 30 }).map((part) => part.repeat(300));
   let file = 0;
   await fc.assert(
@@ -74,7 +75,7 @@ test("the tail is the end of the text, in whole characters, however it is cut in
       const bytes = Buffer.from(printed);
       const chunks = [];
       for (let at = 0; at < bytes.length; at += chunkBytes) chunks.push(bytes.subarray(at, at + chunkBytes));
-      const { tail } = await keep(`${file++}.txt`, chunks);
+      const { tail } = await capture(`${file++}.txt`, chunks);
       expect(printed.endsWith(tail)).toBe(true);
       expect(tail.isWellFormed()).toBe(true);
       expect(tail.length).toBeLessThanOrEqual(TAIL_CHARACTERS);
@@ -85,27 +86,30 @@ test("the tail is the end of the text, in whole characters, however it is cut in
   );
 });
 
-test("no secret is written: neither to the file nor, beyond its limit, to the tail; the count of bytes stays true", async () => {
+test("redacts secrets in the file and the tail, and counts the original bytes", async () => {
   const key = `-----BEGIN PRIVATE KEY-----\n${"MIIE".repeat(400)}\n-----END PRIVATE KEY-----\n`;
   const printed = Buffer.from(`start hunter2-hunter2\n${key}${"x\n".repeat(50_000)}${key}B_TOKEN=MIIE end\n`);
-  const whole = await keep("a.txt", [printed.subarray(0, 30), printed.subarray(30, 50), printed.subarray(50)]);
+  const whole = await capture("a.txt", [printed.subarray(0, 30), printed.subarray(30, 50), printed.subarray(50)]);
   expect(whole).toMatchObject({ bytes: printed.length, redactions: 4, error: null });
   const file = await readFile(join(folder, "steps/a.txt"), "utf8");
   expect(file.replaceAll("x\n", "")).toBe(
     "start [secret left out: value of a variable]\n[secret left out: private key]\n[secret left out: private key]\nB_TOKEN=[secret left out: named a secret] end\n",
   );
-  expect(whole.tail).toMatch(/private key\]\nB_TOKEN=\[secret left out: named a secret\] end\n$/);
 
-  const cut = await keep("b.txt", [printed], 1000);
+  const ending = "private key]\nB_TOKEN=[secret left out: named a secret] end\n";
+  expect(whole.tail.slice(-ending.length)).toBe(ending);
+
+  const cut = await capture("b.txt", [printed], 1000);
   expect(cut).toMatchObject({ bytes: printed.length, tail: whole.tail });
   expect(await readFile(join(folder, "steps/b.txt"), "utf8")).not.toMatch(/hunter2|MIIE/);
 });
 
-test("a key whose beginning was left behind long ago does not show in the tail", async () => {
-  const { tail } = await keep("a.txt", [
+test("hides a private key that began before the tail", async () => {
+  const { tail } = await capture("a.txt", [
     Buffer.from("x".repeat(100_000)),
     Buffer.from("MIIE\n-----END PRIVATE KEY-----\nend\n"),
   ]);
+
   expect(tail).not.toContain("MIIE");
   expect(tail).toMatch(/end\n$/);
 });

@@ -42,7 +42,10 @@ export async function openStepOutput(
 ): Promise<StepOutput> {
   let writeError: string | null = null;
   let file: WriteStream | null = null;
-  const recordError = (error: unknown): void => void (writeError ??= messageOf(error));
+  const recordError = (error: unknown): void => {
+    writeError ??= messageOf(error);
+  };
+
   try {
     await mkdir(dirname(path), { recursive: true });
     file = createWriteStream(path, { flags: "wx" });
@@ -61,14 +64,17 @@ export async function openStepOutput(
     bufferedBytes = tail.length;
     return tail;
   };
+
   return {
     write: (chunk) => {
       const remainingBytes = maxBytes - bytes;
       bytes += chunk.byteLength;
+
       // Copy the chunk, since the caller may reuse its buffer before the write completes.
       const copy = Buffer.from(chunk);
       // Backpressure can be ignored, because `maxBytes` bounds the pending data.
       if (remainingBytes > 0 && writeError === null) file?.write(redactor.write(copy.subarray(0, remainingBytes)));
+
       tailChunks.push(copy);
       bufferedBytes += copy.length;
       // Trim the buffer only occasionally, because trimming copies it and some commands print one byte at a time.
@@ -81,7 +87,9 @@ export async function openStepOutput(
         file.end(Buffer.concat([redactor.end(), Buffer.from(note)]));
         await finished(file).catch(recordError);
       }
-      const redactedTail = secrets.redact(dropPartialPrivateKey(trimTailBuffer().toString("latin1"), bytes), "latin1");
+
+      const rawTail = dropPartialPrivateKey(trimTailBuffer().toString("latin1"), bytes);
+      const redactedTail = secrets.redact(rawTail, "latin1");
       const isTailInFile = writeError === null && droppedBytes <= 0;
       return {
         bytes,
@@ -96,6 +104,7 @@ export async function openStepOutput(
 /** Drops the rest of a private key whose BEGIN line is no longer in the buffer, since redaction would miss it. */
 function dropPartialPrivateKey(tailText: string, bytes: number): string {
   if (tailText.length >= bytes) return tailText;
+
   const end = tailText.indexOf("-----END ");
   const begin = tailText.indexOf("-----BEGIN ");
   return end >= 0 && (begin < 0 || end < begin) ? tailText.slice(end) : tailText;
@@ -104,8 +113,13 @@ function dropPartialPrivateKey(tailText: string, bytes: number): string {
 /** Decodes the tail of a UTF-8 buffer that may start mid-character. */
 function decodeTail(bytes: Buffer): string {
   let start = 0;
-  while (start < 3 && start < bytes.length && ((bytes[start] ?? 0) & 0xc0) === 0x80) start++;
+  while (start < 3 && isContinuationByte(bytes[start] ?? 0)) start++;
+
   const text = bytes.subarray(start).toString("utf8").slice(-TAIL_CHARACTERS);
   // Drop a split surrogate pair.
   return /^[\uDC00-\uDFFF]/.test(text) ? text.slice(1) : text;
+}
+
+function isContinuationByte(byte: number): boolean {
+  return (byte & 0xc0) === 0x80;
 }

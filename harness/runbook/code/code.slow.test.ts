@@ -8,7 +8,8 @@ import { DrillError, runSecrets, seededRandom, systemClock } from "../../core/in
 import { ENTRY_SCHEMAS, hasSucceeded, RunFilter, type LedgerEntry, type StepEntry } from "../../ledger/index.ts";
 import { openProcessSubstrate, runOn, SYSTEM_PROGRAMS, type Substrate } from "../../machine/index.ts";
 import type { ClusterNode } from "../../store/index.ts";
-import { followRunbook, type FollowOptions, type Target } from "../follow.ts";
+import { followRunbook, type FollowOptions } from "../follow.ts";
+import type { Target } from "../follow-options.ts";
 import { addSecretsOf } from "../secrets.ts";
 import type { CodeCall } from "./api.ts";
 import { formOf, loadCode } from "./code.ts";

@@ -7,7 +7,7 @@ import { basename, dirname, posix } from "node:path";
 import { DrillError, redact, type RunContext } from "../../core/index.ts";
 import { runOn, type Machine } from "../../machine/index.ts";
 import type { Runbook } from "../runbook.ts";
-import { shellQuote } from "../steps.ts";
+import { shellQuote } from "../step-script.ts";
 import { isRole } from "./code.ts";
 import { PlaybookSteps } from "./playbook-steps.ts";
 import { requireMachine, type BoundCode, type OpenRunner, type RunOptions } from "./runner.ts";

@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 import { basename } from "node:path";
 import { forEachChild, parse, type SyntaxNode } from "unbash";
 import { WORKSTATION_ROLE } from "../runbook.ts";
-import { shellQuote } from "../steps.ts";
+import { shellQuote } from "../step-script.ts";
 import { interpreterOf, linesOf, scriptLines, topLevelOf, type Code } from "./code.ts";
 import { waitAtGate } from "./gate.ts";
 import { requireMachine, type OpenRunner, type RunOptions } from "./runner.ts";

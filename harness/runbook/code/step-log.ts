@@ -2,8 +2,7 @@
 import { basename, join, posix } from "node:path";
 import { DrillError, redact, runSecrets } from "../../core/index.ts";
 import type { StepEntry } from "../../ledger/index.ts";
-import type { StartOptions } from "../follow.ts";
-import { isInterruptedAt } from "../runbook.ts";
+import { isInterruptedAt, type StartOptions } from "../follow-options.ts";
 import { openStepOutput, TAIL_CHARACTERS, type StepOutput } from "../step-output.ts";
 import type { Code } from "./code.ts";
 

@@ -33,8 +33,13 @@ export function argumentsOf(names: Words, text: string): readonly Words[] {
     if (node.type !== "Command") return argumentsOf(names, embeddedScript(node));
 
     const words = wordsOf(node);
-    return words.flatMap((word, index) => (names.includes(posix.basename(word)) ? [words.slice(index + 1)] : []));
+    return words.flatMap((word, index) => (names.includes(programNameOf(word)) ? [words.slice(index + 1)] : []));
   });
+}
+
+/** Leaves out the folder, and a snap's prefix as in `microk8s.kubectl`. */
+function programNameOf(word: string): string {
+  return posix.basename(word).replace(/^\w+\./, "");
 }
 
 /** The text of a here-document or of a quoted word, which may be a script for another shell. */

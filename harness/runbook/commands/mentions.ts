@@ -68,9 +68,9 @@ export function createsPath(command: string, path: string): boolean {
 
 /** The first service of each call of systemctl that starts, stops, enables or disables one on its own machine. */
 export function servicesIn(command: string): readonly string[] {
-  if (argumentsOf(["ssh"], command).length > 0) return [];
+  const localPart = command.replaceAll(/\bssh .*/g, "ssh");
 
-  return argumentsOf(["systemctl"], command).flatMap((args) => {
+  return argumentsOf(["systemctl"], localPart).flatMap((args) => {
     const [action = "", ...rest] = splitOptions(args).operands;
     const [unit = ""] = splitOptions(rest).operands;
     const service = /^([a-z][\w-]*)(?:\.service)?$/.exec(unit)?.[1];

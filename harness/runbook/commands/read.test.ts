@@ -2,17 +2,19 @@ import { describe, expect, test } from "vitest";
 import { runbookAt } from "../../../fixtures/in-memory/runbook.ts";
 import { readCommands, readRunbookCommands } from "./read.ts";
 
-const LINES = { programs: { etcd: "flags", etcdctl: "subcommands", etcdutl: "subcommands" } } as const;
+const SYNTAX = { programs: { etcd: "flags", etcdctl: "subcommands", etcdutl: "subcommands" } } as const;
 
-const read = (text: string) => readCommands({ id: "one", line: 4, text }, LINES);
+const read = (text: string) => readCommands({ id: "one", line: 4, text }, SYNTAX);
 
 /** Program and arguments of each command, or why it was not read. */
-const said = (commands: string) =>
-  read(commands).map(({ program, words, parseError: unread }) =>
-    program === null ? `? ${unread}` : [program, ...words, ...(unread === null ? [] : [`? ${unread}`])].join(" "),
+const callsIn = (commands: string) =>
+  read(commands).map(({ program, words, parseError }) =>
+    program === null
+      ? `? ${parseError}`
+      : [program, ...words, ...(parseError === null ? [] : [`? ${parseError}`])].join(" "),
   );
 
-describe("commands of a runbook", () => {
+describe("readCommands", () => {
   test.each([
     ["etcdctl member list", ["etcdctl member list"]],
     ["/usr/local/bin/etcdctl member list -w=table", ["etcdctl member list -w=table"]],
@@ -32,8 +34,8 @@ describe("commands of a runbook", () => {
     ["systemctl start etcd", []],
     ["grep etcdctl file; rm -rf /var/lib/etcd", []],
     ["# etcdctl member list", []],
-  ])("%s", (commands, expected) => {
-    expect(said(commands)).toEqual(expected);
+  ])("lists the calls in %s", (commands, expected) => {
+    expect(callsIn(commands)).toEqual(expected);
   });
 
   test.each([
@@ -44,22 +46,22 @@ describe("commands of a runbook", () => {
     [`docker exec x etcdctl member list`, ["? etcdctl is run through docker"]],
     [`etcdctl member list $FLAGS`, ["etcdctl member list … ? what stands outside of quotes may be flags (…)"]],
     [`etcdctl "\${args[@]}"`, ["etcdctl … ? what stands outside of quotes may be flags (…)"]],
-  ])("what cannot be read is said: %s", (commands, expected) => {
-    expect(said(commands)).toEqual(expected);
+  ])("reports what it cannot parse in %s", (commands, expected) => {
+    expect(callsIn(commands)).toEqual(expected);
   });
 
-  test("a block that is no shell is not read, and says so", () => {
-    expect(said("if etcdctl member list; then")).toContainEqual(expect.stringContaining("do not fit together"));
+  test("reports a syntax error", () => {
+    expect(callsIn("if etcdctl member list; then")).toContainEqual(expect.stringContaining("do not fit together"));
   });
 
-  test("a line of the runbook for each command", () => {
+  test("gives each call its line in the runbook", () => {
     expect(read("true\n\netcdctl member list &&\n  etcdctl alarm list").map(({ line }) => line)).toEqual([6, 7]);
   });
 });
 
-test("the runbook of the main drill is read whole", () => {
+test("parses every call of the quorum-loss runbook", () => {
   const file = new URL("../../../scenarios/etcd/quorum-loss/runbook.md", import.meta.url);
-  const commands = readRunbookCommands(runbookAt(file.pathname), LINES);
-  expect(commands.filter(({ parseError: unread }) => unread !== null)).toEqual([]);
+  const commands = readRunbookCommands(runbookAt(file.pathname), SYNTAX);
+  expect(commands.filter(({ parseError }) => parseError !== null)).toEqual([]);
   expect(commands.length).toBeGreaterThan(15);
 });

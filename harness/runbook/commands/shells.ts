@@ -4,7 +4,17 @@ import type { Command } from "unbash";
 import { argumentsOf, splitOptions, sshOperands, wordsOf, type Words } from "./calls.ts";
 import { parseCommand } from "./split.ts";
 
-const CONTAINER_PROGRAMS = new Set(["kubectl", "oc", "d8", "docker", "podman", "crictl", "nerdctl"]);
+const CONTAINER_PROGRAMS = new Set([
+  "kubectl",
+  "oc",
+  "d8",
+  "docker",
+  "docker-compose",
+  "podman",
+  "podman-compose",
+  "crictl",
+  "nerdctl",
+]);
 
 /** Returns the nested shells that are open after the command, each given by the command that opened it. */
 export function shellsAfter({

@@ -28,7 +28,7 @@ test.each([
   [`Log in:${sh("ssh etcd-1")}Stop the member of cluster2:`, { on: "same shell" }],
   [`# R\n## Restore\n### Log in${sh("ssh etcd-1")}### Clean`, { on: "same shell" }],
   ["D1/D2 决策后：", { on: "the node" }],
-])("the block after %j is drafted with %j", (words, fields) =>
+])("drafts the block after %j with %j", (words, fields) =>
   expect(draft(words + sh("rm a")).steps?.at(-1)).toMatchObject(fields),
 );
 
@@ -40,25 +40,24 @@ test.each([
   ["Wait ten minutes.", "?"],
   ["`./etcdctl member add a`", "./etcdctl member add a"],
   ["1. [Stop the members](#stop)", undefined],
-])("the paragraph %j runs %j", (words, run) => expect(draft(sh("ls") + words).steps?.[1]?.run).toBe(run));
+])("drafts the paragraph %j with run: %j", (words, run) => expect(draft(sh("ls") + words).steps?.[1]?.run).toBe(run));
 
 test.each([
   ["etcd-join --peer <PEER_URL>", "$PEER_URL"],
   ["etcdctl member add a \\\n  --peer-urls=<PEER_URL>", "?"],
-])("<PEER_URL> in %j is drafted as %s", (command, value) =>
-  expect(draft(sh(command)).values?.["<PEER_URL>"]).toBe(value),
-);
+])("drafts <PEER_URL> in %j as %s", (command, value) => expect(draft(sh(command)).values?.["<PEER_URL>"]).toBe(value));
 
-test("output is skipped, a tab is asked about, and a rollback is set aside", () => {
+test("skips sample output, a rollback and all tabs but the last", () => {
   const tab = (name: string): string => `{{< tab header="${name}" lang="bash" >}}\nrm ${name}\n{{< /tab >}}\n`;
   const { skip, steps } = draft(
     `# R\n${tab("old")}${tab("new")}\n\`\`\`\nnode/a cordoned\n\`\`\`\n## Rollback${sh("rm b")}`,
   );
+
   expect(skip).toEqual({ "R > old": "?", Rollback: "not part of the recovery" });
   expect(steps).toMatchObject([{ block: "rm new" }, { skip: "sample output" }]);
 });
 
-test("of two ways to restore, the whole one is followed; routine checks are set aside", () => {
+test("follows the restore that also starts etcd, and skips routine checks", () => {
   const restore = "etcdutl snapshot restore a.db";
   const text = `# R\n## 1. Routine checks${sh("ls")}## 2. Simple${sh(restore)}## 3. Whole${sh(`${restore}\nsystemctl start etcd`)}`;
   expect(draft(text)).toMatchObject({
@@ -72,7 +71,7 @@ test.each([
   ["Start them:", "etcd --name m1 &\netcd --name m2 &", { on: "m2" }],
   ["On each node, look:", "ssh n1 ls\nssh n2 ls", { on: "workstation" }],
   [`${sh("kubectl get a")}Then:`, "rm -r /var/lib/etcd", { on: "the node" }],
-])("after %j, the last entry for %j has %j", (words, commands, fields) =>
+])("drafts the last entry for the prose %j and the block %j with %j", (words, commands, fields) =>
   expect(draft(words + sh(commands)).steps?.at(-1)).toMatchObject(fields),
 );
 
@@ -88,7 +87,7 @@ test.each([
     "restore",
   ],
   ["Add `force-new-cluster: true`, and run `member remove`.", "etcd", "quorum-loss"],
-])("%j is for %s and %s", (text, platform, fault) =>
+])("detects in %j the platform %s and the fault %s", (text, platform, fault) =>
   expect(detect(text)).toMatchObject({ platform: { name: platform }, fault: { name: fault } }),
 );
 
@@ -114,11 +113,11 @@ test.each([
   ],
   ["echo 'force-new-cluster: true' >>a\nsystemctl start etcd", ["force-new-cluster-kept"]],
   ["echo 'force-new-cluster: true' >>a\nsystemctl start etcd\nsed -i /force-new-cluster/d a", []],
-])("the mistakes of %j", (commands, rules) =>
+])("reports for %j the rules %j", (commands, rules) =>
   expect(lint(sh(commands), "r.md").map(({ rule }) => rule)).toEqual(rules),
 );
 
-test("flags before a subcommand do not hide it, and a container named etcdctl is no call", () => {
+test("finds a subcommand after flags, and ignores a container named etcdctl", () => {
   const calls = findEtcdCalls(sh("etcdctl --name a snapshot restore b\noc rsh -c etcdctl -n a b"), "r.md");
   expect(calls.map(({ text }) => text)).toEqual(["etcdctl snapshot restore --name a b", "oc rsh -c etcdctl -n a b"]);
 });

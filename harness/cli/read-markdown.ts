@@ -1,0 +1,253 @@
+/** `read` for a runbook that has a plan, or needs one. */
+import { basename, resolve } from "node:path";
+import { EXIT_USAGE, PROGRAM } from "../core/index.ts";
+import { drillPlan, runEnvOf, type Drill } from "../drill/index.ts";
+import { acceptPlan, answerQuestions, draftPlan, lintMachines, type Ask } from "../runbook/draft/index.ts";
+import {
+  describeQuestion,
+  download,
+  formatAt,
+  formatQuestion,
+  NotCachedError,
+  parsePlan,
+  questionAsJson,
+  readSource,
+  resolvePlan,
+  topicOf,
+  type Plan,
+  type Question,
+  type RunbookSource,
+  type RunEnv,
+} from "../runbook/index.ts";
+import type { CatalogueEntry } from "../runner/catalogue.ts";
+import { drillUsesRunbook, loadDrill } from "../runner/load-scenario.ts";
+import { withinLimits } from "../runner/within-limits.ts";
+import { Project } from "./project.ts";
+import { diffItems, textsAt } from "./read-changes.ts";
+import {
+  EXIT_LINT_FINDINGS,
+  EXIT_OPEN_QUESTIONS,
+  print,
+  type ReadArguments,
+  type ReadContext,
+} from "./read-command.ts";
+import { findMistakes, formatFinding, hasFindings, pinnedStoreVersion } from "./read-findings.ts";
+import { contentOf, planSummary, planTable } from "./read-table.ts";
+
+/** A runbook, whose plan is drafted, answered and confirmed. */
+class PlanEditor {
+  readonly #drill: Drill | null;
+  readonly #env: RunEnv | null;
+  readonly #project: Project;
+  source: RunbookSource;
+
+  constructor(source: RunbookSource, drill: Drill | null, project: Project) {
+    this.source = source;
+    this.#drill = drill;
+    this.#env = drill && runEnvOf(drill, process.platform === "linux");
+    this.#project = project;
+  }
+
+  planOf(source: RunbookSource = this.source): Plan {
+    return withinLimits(source.file, () =>
+      this.#drill && this.#env ? drillPlan(this.#drill, source, this.#env) : resolvePlan(source, null),
+    );
+  }
+
+  /** Returns the plan's text with what it lacks. */
+  draft(): string {
+    const { file } = this.source;
+    return withinLimits(file, () => draftPlan(this.source, basename(file), this.#env, (source) => this.planOf(source)));
+  }
+
+  /** Goes on with this plan, without writing it. */
+  preview(planText: string): void {
+    this.source = { ...this.source, ...parsePlan(this.source.planFile, planText) };
+  }
+
+  save(planText: string): void {
+    this.preview(planText);
+    this.#project.write(this.source.planFile, planText);
+  }
+
+  async askUntilDone(ask: Ask): Promise<void> {
+    const asked = new Set<string>();
+    let askedBefore: number;
+
+    // An answer can raise a new question.
+    do {
+      askedBefore = asked.size;
+      this.save(await answerQuestions(this.source, this.planOf(), asked, ask));
+      this.save(this.draft());
+    } while (asked.size > askedBefore);
+  }
+
+  /** Confirms the text, unless a question needs an answer first. @returns the questions that this has settled. */
+  accept(): readonly Question[] {
+    const plan = this.planOf();
+    if (this.source.planText === null || needsAnswers(plan)) return [];
+
+    this.save(acceptPlan(this.source.planText, plan));
+    return plan.questions;
+  }
+}
+
+/** How far a plan is from running. */
+type Status = "no-plan" | "mistaken" | "unanswered" | "unconfirmed" | "ready";
+
+/** Edits the plan as the flags say, and prints it with its findings and questions. @returns the exit code. */
+export async function readMarkdown(context: ReadContext): Promise<number> {
+  const { command, entry, project } = context;
+  const loaded = await loadRunbookSource(command.file, project);
+  const drill = entry && (await loadDrill(entry));
+
+  const editor = new PlanEditor(loaded, drill, project);
+  if (command.write) editor.save(editor.draft());
+  if (command.ask !== undefined) await editor.askUntilDone(command.ask);
+  const confirmed = command.accept === true ? editor.accept() : [];
+
+  const hasPlan = editor.source.planText !== null;
+  if (!hasPlan) editor.preview(editor.draft());
+
+  const { source } = editor;
+  const { file } = source;
+  const plan = editor.planOf();
+  const status = hasPlan ? statusOf(plan) : "no-plan";
+
+  const old = await loadOldSource(command, source, project);
+  const changes =
+    old && withinLimits(file, () => diffItems(contentOf(old, editor.planOf(old)), contentOf(source, plan)));
+
+  const version = pinnedStoreVersion(drill?.platform);
+  const { checkedWith, findings: mistakes } = await findMistakes(source, version);
+  const findings = [...mistakes, ...withinLimits(file, () => lintMachines(source, plan))];
+
+  const commandLines = await commandLinesFor(context);
+  const listing = [file, ...planTable(plan.rows)];
+  const paragraphs = [
+    changes?.length === 0 ? ["No command and no paragraph has changed."] : (changes ?? listing),
+    [planSummary(plan, source), drillNote(entry), flagsNote(checkedWith, version)],
+    findings.map((finding) => formatFinding(file, finding)),
+    confirmed.map((question) => formatConfirmed(question, source)),
+    unconfirmedList(plan, source),
+    questionList(plan, source),
+    [nextStep(status, source, commandLines)],
+  ];
+  const questions = plan.questions.map(questionAsJson);
+  const json = { runbook: file, ...plan, questions, changes, findings, checkedWith };
+  await print({ file, findings, open: openPoints(plan, source, commandLines), paragraphs, json }, context);
+
+  return hasFindings(findings, command.failOn) ? EXIT_LINT_FINDINGS : exitCodeOf(status, command);
+}
+
+function needsAnswers({ questions }: Plan): boolean {
+  return questions.some((question) => topicOf(question) !== "review");
+}
+
+function statusOf(plan: Plan): Status {
+  if (plan.questions.some((question) => topicOf(question) === "mistake")) return "mistaken";
+  if (needsAnswers(plan)) return "unanswered";
+  return plan.questions.length + plan.unreviewed.length > 0 ? "unconfirmed" : "ready";
+}
+
+function exitCodeOf(status: Status, { accept, failOn }: ReadArguments): number {
+  if (status === "mistaken") return EXIT_USAGE;
+
+  // A runbook without a plan can be linted.
+  const isOnlyLinted = status === "no-plan" && failOn !== undefined && accept !== true;
+  return status === "ready" || isOnlyLinted ? 0 : EXIT_OPEN_QUESTIONS;
+}
+
+/** What a person types to read the runbook again, and to run it. */
+interface CommandLines {
+  readonly read: string;
+  readonly run?: string;
+}
+
+async function commandLinesFor({ command, entry, terminal }: ReadContext): Promise<CommandLines> {
+  const read = `${PROGRAM} read ${command.file}`;
+  if (entry === null) return { read };
+
+  const name = command.drill ?? entry.id;
+  const run = `${PROGRAM} run ${name}`;
+  const isOwnDrill = await drillUsesRunbook(entry, resolve(terminal.cwd, command.file));
+  return isOwnDrill ? { read, run } : { read: `${read} --drill ${name}`, run: `${run} --runbook ${command.file}` };
+}
+
+function nextStep(status: Status, { planFile }: RunbookSource, { read, run }: CommandLines): string {
+  switch (status) {
+    case "no-plan":
+      return `This is a guess: the runbook has no plan. To write it to ${planFile}: ${read} --write`;
+    case "mistaken":
+    case "unanswered":
+      return `Answer in ${planFile}; --write adds what it lacks. Then: ${read} --accept`;
+    case "unconfirmed":
+      return `If the plan in ${planFile} does all that the text says, confirm it: ${read} --accept`;
+    case "ready":
+      return run === undefined ? "Nothing is open." : `Nothing is open. Run it: ${run}`;
+  }
+}
+
+function drillNote(entry: CatalogueEntry | null): string {
+  if (entry === null) return "Machines, paths and programs were not checked: name a drill with --drill.";
+  return `Checked against the drill ${entry.id}.`;
+}
+
+function flagsNote(checkedWith: string | null, pinnedVersion: string | undefined): string {
+  if (checkedWith !== null) return `Flags were checked against etcd ${checkedWith}.`;
+
+  const program = pinnedVersion === undefined ? "etcd" : `etcd ${pinnedVersion}`;
+  return `Flags were not checked: ${program} is not installed yet. The first drill installs it.`;
+}
+
+function formatConfirmed(question: Question, source: RunbookSource): string {
+  const message = describeQuestion(question, { withAdvice: false });
+  return `Confirmed: ${formatAt(question.line, message, source)}`;
+}
+
+function unconfirmedList({ unreviewed }: Plan, source: RunbookSource): readonly string[] {
+  const items = unreviewed.map(({ line, text }) => `  ${formatAt(line, text, source)}`);
+  return items.length === 0 ? [] : ["Not confirmed. Does this text ask for a step?", ...items];
+}
+
+function questionList({ questions }: Plan, source: RunbookSource): readonly string[] {
+  const items = questions.map((question) => formatQuestion(question, source));
+  return items.length === 0 ? [] : [`${items.length} open:`, ...items];
+}
+
+function openPoints({ questions, unreviewed }: Plan, source: RunbookSource, { read }: CommandLines): readonly string[] {
+  const notConfirmed = `Not confirmed. If this text asks for no further step: ${read} --accept`;
+  return [
+    ...questions.map((question) => formatQuestion(question, source)),
+    ...unreviewed.map(({ line }) => formatAt(line, notConfirmed, source)),
+  ];
+}
+
+/** Loads the version to compare with. If it has no plan of its own, the current plan applies. */
+async function loadOldSource(
+  { base, old }: ReadArguments,
+  source: RunbookSource,
+  project: Project,
+): Promise<RunbookSource | null> {
+  if (old !== undefined) {
+    const version = await loadRunbookSource(old, project);
+    return version.planText === null ? { ...source, text: version.text } : version;
+  }
+  if (base === undefined) return null;
+
+  const [planText, text] = await textsAt(base, [source.planFile, source.file], project.cwd);
+  return { ...source, text: text ?? "", ...(planText && parsePlan(source.planFile, planText)) };
+}
+
+async function loadRunbookSource(file: string, project: Project): Promise<RunbookSource> {
+  const nameOf = (path: string): string => project.nameOf(path);
+  const load = (path: string): string => project.read(path);
+
+  try {
+    return withinLimits(file, () => readSource(resolve(project.cwd, file), nameOf, load));
+  } catch (error) {
+    if (!(error instanceof NotCachedError)) throw error;
+    await download(error.address);
+    return loadRunbookSource(file, project);
+  }
+}
