@@ -4,16 +4,10 @@ import { basename, join, parse, relative, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { fileURLToPath } from "node:url";
 import { badInput, PROGRAM, unknownName } from "../core/index.ts";
-import {
-  detect,
-  draftCodeFields,
-  FAULTS,
-  PLATFORMS,
-  type FaultName,
-  type PlatformName,
-} from "../runbook/draft/index.ts";
-import { dataDirsIn, formOf, loadCode, type Code } from "../runbook/index.ts";
+import { detect, FAULTS, PLATFORMS } from "../runbook/draft/index.ts";
+import { formOf, loadCode, type Code } from "../runbook/index.ts";
 import { listScenariosIn, CONFIG_FILE, readProjectConfig } from "../runner/catalogue.ts";
+import { renderDrillModule, type DrillChoice } from "./init-drill.ts";
 import { Project } from "./project.ts";
 import { read, readRunbookText } from "./read.ts";
 import { printable, printableLines, type Terminal } from "./terminal.ts";
@@ -197,10 +191,7 @@ async function draftWithUser(file: string, terminal: Terminal): Promise<void> {
   }
 }
 
-interface Choice {
-  readonly platform: PlatformName;
-  readonly fault: FaultName;
-  readonly user?: "etcd" | "root" | undefined;
+interface Choice extends DrillChoice {
   readonly explanation: string;
 }
 
@@ -236,54 +227,4 @@ function choose(text: string, flags: InitFlags): Choice {
     fault,
     explanation: `Platform: ${platform}${kubeadm}${whyPlatform}\nDisaster: ${fault}${whyFault}`,
   };
-}
-
-function renderDrillModule(runbook: string, text: string, { fault, platform, user }: Choice, code?: Code): string {
-  const draft = code && draftCodeFields({ ...code, file: runbook }, platform, fault === "restore");
-  const environmentFile = /\/etc\/(?:(?:default|sysconfig)\/etcd|(?:etcd\/)?etcd\.(?:env|conf))(?!\.?\w)/.exec(
-    text,
-  )?.[0];
-  const quota = String(16 * 1024 * 1024);
-  const isFull = fault === "full-quota";
-  const etcdOptions = {
-    ...(draft?.hosts ? { hosts: draft.hosts } : { members: 3 }),
-    user,
-    environmentFile,
-    dataDir: dataDirsIn(text).find((path) => path !== "/var/lib/etcd"),
-    flags: isFull ? [`--quota-backend-bytes=${quota}`] : undefined,
-  };
-  const isSingle =
-    fault === "restore" &&
-    !/\b(?:all|each|every|other|three) (?:[\w-]+ ){0,3}(?:nodes?|masters?|planes?)\b/i.test(text);
-  const kindOptions = {
-    controlPlanes: isSingle ? 1 : 3,
-    workers: 1,
-    etcdFlags: isFull ? { "quota-backend-bytes": quota } : undefined,
-  };
-  const options = Object.entries({ etcd: etcdOptions, kind: kindOptions, microk8s: {}, rke: {} }[platform])
-    .flatMap(([key, value]) => (value === undefined ? [] : `${key}: ${JSON.stringify(value)}`))
-    .join(", ");
-  // The kubelet would start an empty etcd at once, which is rarely what a runbook has in mind.
-  const lose = (targets: string): string =>
-    platform === "kind" ? `crashLoop({ targets: "${targets}" })` : `loseDisks({ targets: "${targets}" })`;
-  const [title, call] = {
-    restore: ["All members lose their data", lose("all")],
-    "quorum-loss":
-      platform === "microk8s" || platform === "kind"
-        ? ["Two of three members lose their data", lose("majority")]
-        : ["Two of three members are lost", 'loseMajority({ survivor: "leader" })'],
-    "one-member": ["One member loses its data", lose(platform === "kind" ? "one" : "a-follower")],
-    "full-quota": ["The database has used up its quota", "fillQuota()"],
-  }[fault];
-  const imports = ["defineDrill", draft?.helper, platform, call?.replace(/\(.*/, "")].filter(Boolean);
-  return `import { ${imports.join(", ")} } from "drillbook";
-
-export default defineDrill({
-  title: "${title}",
-  cluster: ${platform}(${options === "" ? "" : `{ ${options} }`}),
-  fault: ${call},
-  ${draft?.fields ?? `runbook: ${JSON.stringify(runbook)},`}
-  objectives: { rto: "${platform === "etcd" ? "2m" : "5m"}", rpo: "${draft && fault === "restore" ? "1h" : "0s"}" },
-});
-`;
 }
