@@ -39,14 +39,21 @@ export function compareStores(stores: readonly StoreReport[]): Comparison {
     freshest: freshest.map(({ folder }) => folder),
     furthest: furthestStores(rankableStores, lastReadableEntry).map(({ folder }) => folder),
     reasons: bestStore === undefined ? rankingObstacles : [...warningsOf(stores, bestStore)],
-    candidates: stores.map((store) => ({
-      folder: store.folder,
-      loss: bestStore && bestStore !== store ? lossOf(store, bestStore, bestStore.last) : null,
-      droppedByFreshest: bestStore && bestStore !== store ? lossOf(bestStore, store, lastReadableEntry(store)) : null,
-    })),
+candidates: stores.map((store) => candidateOf(store, bestStore)),
     sameNames: allPairs(stores).flatMap(([a, b]) => findFileConflicts(a, b)),
     contradicts: contradictions.length > 0,
   };
+}
+
+function candidateOf(store: StoreReport, bestStore: StoreReport | undefined): RecoveryCandidate {
+const { folder } = store;
+if (bestStore === undefined || bestStore === store) return { folder, loss: null, droppedByFreshest: null };
+
+return {
+folder,
+loss: lossOf(store, bestStore, bestStore.last),
+droppedByFreshest: lossOf(bestStore, store, lastReadableEntry(store)),
+};
 }
 
 /** Whether `a` is later in the log than `b`. Null counts as the earliest position. */
@@ -83,7 +90,10 @@ function* warningsOf(stores: readonly StoreReport[], bestStore: StoreReport): Ge
 /** Reasons why these data folders cannot be ranked by freshness. */
 function* rankingObstaclesOf(stores: readonly StoreReport[]): Generator<string> {
   const kinds = new Set(stores.map(({ store }) => store));
-  if (kinds.size > 1) return yield `stores of ${[...kinds].join(" and ")} cannot be compared`;
+if (kinds.size > 1) {
+yield `stores of ${[...kinds].join(" and ")} cannot be compared`;
+return;
+}
   for (const [a, b] of allPairs(stores)) {
     const names = `${a.folder} and ${b.folder}`;
     const ids = [a, b].map(({ identity }) => identity.clusterId?.toString(16)).join(" and ");
@@ -119,16 +129,19 @@ function findFileConflicts(a: StoreReport, b: StoreReport): readonly FileConflic
     const isCorrupt = [...a.findings, ...b.findings].some(
       (finding) => finding.file === file && finding.kind === "damage",
     );
-    const [entriesInA, entriesInB] = [a, b].map(({ log }) => {
-      const entries = log.flatMap((run) => run.entries).filter((entry) => entry.file === file);
-      return entries.map(({ term, digest }) => `${term} ${digest}`).join();
-    });
+const entriesInA = fingerprintOfEntries(a, file);
+const entriesInB = fingerprintOfEntries(b, file);
     return {
       file,
       folders: [a.folder, b.folder],
       entriesDiffer: isCorrupt || entriesInA === "" ? null : entriesInA !== entriesInB,
     };
   });
+}
+
+function fingerprintOfEntries({ log }: StoreReport, file: string): string {
+      const entries = log.flatMap((run) => run.entries).filter((entry) => entry.file === file);
+      return entries.map(({ term, digest }) => `${term} ${digest}`).join();
 }
 
 /** The position of a log entry or of a snapshot. Only a log entry has a digest. */
@@ -149,7 +162,11 @@ function commonEntries(a: StoreReport, b: StoreReport): readonly (readonly [Posi
 
 /** Returns the last index with the same term in both logs, or 0. The logs are equal up to there (raft paper, section 5.3). */
 function lastMatchingIndex(a: StoreReport, b: StoreReport): bigint {
-  return commonEntries(a, b).reduce((match, [x, y]) => (x.term === y.term ? max(match, x.index) : match), 0n);
+let lastIndex = 0n;
+for (const [entry, other] of commonEntries(a, b)) {
+if (entry.term === other.term) lastIndex = max(lastIndex, entry.index);
+}
+return lastIndex;
 }
 
 function contradictionOf(a: StoreReport, b: StoreReport): string | null {
@@ -185,7 +202,7 @@ export interface Loss {
 function lossOf(chosenStore: StoreReport, other: StoreReport, otherLogEnd: Position | null): Loss | null {
   if (otherLogEnd === null) return null;
   const chosenEndIndex = chosenStore.last?.index ?? 0n;
-  const [commonIndex, reason] = lastCommonIndex(chosenStore, other);
+const { commonIndex, reason } = lastCommonIndex(chosenStore, other);
   const lastKeptIndex = min(commonIndex, chosenEndIndex);
   return {
     atMost: max(otherLogEnd.index - lastKeptIndex, 0n),
@@ -201,14 +218,15 @@ function lossOf(chosenStore: StoreReport, other: StoreReport, otherLogEnd: Posit
  * Returns the index up to which both logs are known to be equal. That includes the staler store's committed entries,
  * because raft guarantees that every fresher store has them too (raft paper, section 5.4.3).
  */
-function lastCommonIndex(chosenStore: StoreReport, other: StoreReport): readonly [index: bigint, because: string] {
+function lastCommonIndex(chosenStore: StoreReport, other: StoreReport): { commonIndex: bigint; reason: string } {
   const match = lastMatchingIndex(chosenStore, other);
   const stalerStore = chosenStore.last === null || isAhead(chosenStore.last, other.last) ? other : chosenStore;
   // Only an election ensures that the fresher store has all committed entries. Forcing a new cluster needs no election.
   const hasNoForcedReconfig = chosenStore.forcedReconfigIndex === null && other.forcedReconfigIndex === null;
   const commitIndex = hasNoForcedReconfig ? min(stalerStore.committedAtLeast ?? 0n, stalerStore.last?.index ?? 0n) : 0n;
-  if (commitIndex > match) return [commitIndex, `entry ${commitIndex} was committed, and the logs share no later one`];
-  return [match, match > 0n ? `both logs hold the same entry ${match}` : "the logs share no entry"];
+if (commitIndex > match) return { commonIndex: commitIndex, reason: `entry ${commitIndex} was committed, and the logs share no later one` };
+const reason = match > 0n ? `both logs hold the same entry ${match}` : "the logs share no entry";
+return { commonIndex: match, reason };
 }
 
 function allPairs<T>(items: readonly T[]): readonly (readonly [T, T])[] {

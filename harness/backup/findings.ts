@@ -1,4 +1,5 @@
 /** Judges whether a backup can be restored, without restoring it. */
+import { formatAge } from "../core/index.ts";
 import { versionProblem } from "./etcd/backend.ts";
 import type { Backup } from "./open-backup.ts";
 
@@ -9,6 +10,8 @@ export interface BackupFinding {
 }
 
 const MAX_DAMAGE_LINES = 3;
+/** How far the clocks of two computers may differ. */
+const CLOCK_SKEW_MS = 600_000;
 
 /** Says what a restore with this version of etcd would do. Without one, any new enough version is assumed. */
 export function findingsOf({ contents, damage, sizeBytes }: Backup, etcdVersion: string | undefined): BackupFinding[] {
@@ -16,13 +19,7 @@ export function findingsOf({ contents, damage, sizeBytes }: Backup, etcdVersion:
   if (contents === null || damage.length > 0) {
     return damage.slice(0, MAX_DAMAGE_LINES).map((text) => failed(`The backup cannot be restored: ${text}.`));
   }
-  const findings = contents.alarms.map((alarm) =>
-    failed(
-      alarm === "NOSPACE"
-        ? "It holds the alarm NOSPACE, so a restored cluster refuses writes. Compact, defragment, run `etcdctl alarm disarm`, and take a new backup."
-        : `It holds the alarm ${alarm}, so a restored cluster refuses requests. Replace the corrupt member, run \`etcdctl alarm disarm\`, and take a new backup.`,
-    ),
-  );
+const findings = contents.alarms.map((alarm) => failed(describeAlarm(alarm)));
   const tooOld = versionProblem(contents.etcdVersion, etcdVersion);
   // etcd 3.5 keeps the cluster's version in a file that a restore writes anew, and so does not notice.
   if (tooOld !== null && etcdVersion?.startsWith("3.5.") === true) {
@@ -44,4 +41,17 @@ export function findingsOf({ contents, damage, sizeBytes }: Backup, etcdVersion:
     findings.push({ outcome: "inconclusive", text });
   }
   return findings;
+}
+
+function describeAlarm(alarm: string): string {
+return alarm === "NOSPACE"
+        ? "It holds the alarm NOSPACE, so a restored cluster refuses writes. Compact, defragment, run `etcdctl alarm disarm`, and take a new backup."
+: `It holds the alarm ${alarm}, so a restored cluster refuses requests. Replace the corrupt member, run \`etcdctl alarm disarm\`, and take a new backup.`;
+}
+
+/** Returns no finding if the backup is known to be new enough. */
+export function ageFindingsOf({ ageMs, timeSource }: Backup, maxAgeMs: number): BackupFinding[] {
+if (ageMs > maxAgeMs) return [{ outcome: "failed", text: `It is older than ${formatAge(maxAgeMs)}, by ${timeSource}.` }];
+if (ageMs < -CLOCK_SKEW_MS) return [{ outcome: "inconclusive", text: `Its age is not known: ${timeSource} lies in the future.` }];
+return [];
 }

@@ -3,7 +3,7 @@ import { closeSync, openSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { badInput, codeOf, DrillError, messageOf, tryOr } from "../core/index.ts";
 import { privateFolder } from "../machine/index.ts";
-import { readBackup, type BackupContents } from "./index.ts";
+import { readBackup, type BackupContents, type FolderView } from "./index.ts";
 import { formatOf, HEAD_BYTES, isSystemError, otherFormatError, Unpacker, type Unpacked } from "./unpack-backup.ts";
 
 /** A backup that was read. Disposing it removes the unpacked copy. */
@@ -81,12 +81,14 @@ function timeOf(
   return { takenAt: fileTime, timeSource: "the file's modification time" };
 }
 
-function viewOf(path: string, cleanup: DisposableStack): Parameters<typeof readBackup>[0] {
+function viewOf(path: string, cleanup: DisposableStack): FolderView {
   const [descriptor, { size }] = [cleanup.adopt(openSync(path, "r"), closeSync), statSync(path)];
+
   const read = (_name: string, fromByte: number, lengthBytes: number, spare?: Buffer): Buffer => {
     const length = Math.min(lengthBytes, Math.max(0, size - fromByte), 2 ** 31 - 1);
     const bytes = spare !== undefined && spare.length >= length ? spare : Buffer.allocUnsafe(length);
     return bytes.subarray(0, length === 0 ? 0 : readSync(descriptor, bytes, 0, length, fromByte));
   };
+
   return { path, files: [], read };
 }

@@ -93,6 +93,11 @@ export function isDamaged({ findings }: StoreReport): boolean {
   return findings.some(({ kind }) => kind === "damage");
 }
 
+/** Whether something in the folder may be damage, or only the trace of a crash. */
+export function isUnclear({ findings }: StoreReport): boolean {
+return findings.some(({ kind }) => kind === "cannot-tell");
+}
+
 /** Compares by term, then by index, as raft does (raft paper, section 5.4.1). The result is negative if `a` is behind. */
 export function comparePositions(a: Position, b: Position): number {
   return Number(a.term - b.term || a.index - b.index);

@@ -2,10 +2,10 @@
  * The child process of `inspect --restore`. It has a private working folder, and network and PID namespaces of its own:
  * ports are free, nothing else is reachable, and its children end with it.
  */
-import { spawn } from "node:child_process";
 import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { existsSync, writeFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
+import { execa } from "execa";
 
 export interface TrialRequest {
   readonly snapshot: string;
@@ -46,15 +46,25 @@ async function finish(report: TrialReport): Promise<never> {
 
 /** Starts a program, and waits until it is ready, or without `isReady` until it has succeeded. */
 async function start(program: string, args: string[], timeoutMs: number, isReady?: () => Promise<unknown>) {
-  const child = spawn(programs[program] ?? "", args, { stdio: ["ignore", "ignore", "pipe"] });
-  let [output, hasEnded] = ["", false];
-  child.stderr.on("data", (chunk) => (output = (output + String(chunk)).slice(-2000)));
-  child.on("close", () => (hasEnded = true));
-  for (const deadline = AbortSignal.timeout(timeoutMs); !hasEnded && !deadline.aborted; await delay(100)) {
+const child = execa(programs[program] ?? "", args, { stdin: "ignore", stdout: "ignore", buffer: false, reject: false });
+
+let output = "";
+child.stderr.on("data", (chunk) => {
+output = (output + String(chunk)).slice(-2000);
+});
+
+let result: Awaited<typeof child> | undefined;
+void child.then((ended) => (result = ended));
+
+const deadline = AbortSignal.timeout(timeoutMs);
+while (!deadline.aborted) {
+if (result !== undefined) break;
     if (await isReady?.().catch(() => false)) return;
-  }
-  if (isReady === undefined && child.exitCode === 0) return;
-  const isProven = child.exitCode !== null && !output.includes("no space left");
+await delay(100);
+}
+if (isReady === undefined && result?.exitCode === 0) return;
+
+const isProven = result?.exitCode !== undefined && !output.includes("no space left");
   await finish({ failure: { program, isProven, output } });
 }
 
@@ -84,6 +94,50 @@ async function list(path: string, pick: (item: Item) => string | [], accept?: st
   return picked;
 }
 
+async function countObjects(path: string): Promise<{ count: number; error: string | null }> {
+        // The server decrypts and decodes each object, but sends only its metadata.
+        const accept = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
+
+try {
+const objects = await list(path, () => "", accept);
+return { count: objects.length, error: null };
+} catch (error) {
+            // Only this status means that an object cannot be read. A timeout says nothing about the backup.
+if (!(error instanceof Error) || error.cause !== 500) throw error;
+            return { count: 0, error: error.message };
+}
+}
+
+async function listStoredResources(aggregated: readonly string[]): Promise<ApiReport["lists"]> {
+  const { groups } = JSON.parse(await get("/apis")) as { groups: { name: string; versions: { version: string }[] }[] };
+const coreGroup = { name: "", versions: [{ version: "v1" }] };
+  const lists: ApiReport["lists"][number][] = [];
+
+for (const { name: group, versions } of [coreGroup, ...groups]) {
+if (aggregated.includes(group)) continue;
+
+for (const { version } of versions) {
+      const base = group === "" ? "/api/v1" : `/apis/${group}/${version}`;
+      const { resources } = JSON.parse(await get(base)) as { resources: { name: string; verbs: string[] }[] };
+
+      for (const { name: resource, verbs } of resources) {
+        // What cannot be watched is not stored. The preferred version comes first.
+const isListed = lists.some((listed) => listed.resource === resource && listed.group === group);
+if (!verbs.includes("watch") || isListed) continue;
+
+const result = await countObjects(`${base}/${resource}`);
+        lists.push({ resource, group, ...result });
+      }
+    }
+  }
+
+return lists;
+}
+
+function minorOf(version: string): string {
+return /\d+\.\d+/.exec(version)?.[0] ?? "";
+}
+
 async function listEverything(): Promise<ApiReport> {
   const aggregated = await list("/apis/apiregistration.k8s.io/v1/apiservices", ({ spec }) =>
     spec.service ? spec.group : [],
@@ -91,42 +145,23 @@ async function listEverything(): Promise<ApiReport> {
   const converted = await list("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", (item) =>
     item.spec.conversion?.strategy === "Webhook" ? item.metadata.name : [],
   );
-  const { groups } = JSON.parse(await get("/apis")) as { groups: { name: string; versions: { version: string }[] }[] };
-  const lists: ApiReport["lists"][number][] = [];
-  for (const { name: group, versions } of [{ name: "", versions: [{ version: "v1" }] }, ...groups]) {
-    for (const { version } of aggregated.includes(group) ? [] : versions) {
-      const base = group === "" ? "/api/v1" : `/apis/${group}/${version}`;
-      const { resources } = JSON.parse(await get(base)) as { resources: { name: string; verbs: string[] }[] };
-      for (const { name: resource, verbs } of resources) {
-        // What cannot be watched is not stored. The preferred version comes first.
-        if (!verbs.includes("watch") || lists.some((one) => one.resource === resource && one.group === group)) continue;
-        // The server decrypts and decodes each object, but sends only its metadata.
-        const accept = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
-        const result = await list(`${base}/${resource}`, () => "", accept).then(
-          ({ length }) => ({ count: length, error: null }),
-          (error: Error) => {
-            // Only this status means that an object cannot be read. A timeout says nothing about the backup.
-            if (error.cause !== 500) throw error;
-            return { count: 0, error: error.message };
-          },
-        );
-        lists.push({ resource, group, ...result });
-      }
-    }
-  }
-  const minorOf = (version: string): string => /\d+\.\d+/.exec(version)?.[0] ?? "";
+const lists = await listStoredResources(aggregated);
+
   const kubeletVersions = await list(
     "/api/v1/nodes",
     ({ status }) => minorOf(status.nodeInfo.kubeletVersion) || [],
   ).catch(() => []);
-  const version = minorOf((JSON.parse(await get("/version")) as { gitVersion: string }).gitVersion);
-  return { version, kubeletVersions: [...new Set(kubeletVersions)], lists, aggregated, converted };
+const { gitVersion } = JSON.parse(await get("/version")) as { gitVersion: string };
+
+return { version: minorOf(gitVersion), kubeletVersions: [...new Set(kubeletVersions)], lists, aggregated, converted };
 }
 
 process.on("disconnect", () => process.exit(0));
 process.umask(0o077);
+
 // The caller has compared the hash.
 await start("etcdutl", ["snapshot", "restore", snapshot, "--data-dir=data", "--skip-hash-check"], START_TIMEOUT_MS);
+
 const etcdFlags = ["--data-dir=data", `--quota-backend-bytes=${2 ** 40}`, "--unsafe-no-fsync"];
 await start("etcd", etcdFlags, START_TIMEOUT_MS, async () => (await fetch(`${ETCD_URL}/health`)).ok);
 if (prefix === null) await finish({});
@@ -134,21 +169,21 @@ if (prefix === null) await finish({});
 const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
 writeFileSync("accounts.key", privateKey.export({ type: "sec1", format: "pem" }));
 writeFileSync("tokens.csv", `${TOKEN},drillbook,drillbook,system:masters\n`);
+
 const apiFlags = [
-  ...[
     `--etcd-servers=${ETCD_URL}`,
     `--etcd-prefix=${prefix}`,
     "--cert-dir=certificates",
     "--token-auth-file=tokens.csv",
-  ],
-  ...["--bind-address=127.0.0.1", "--advertise-address=192.0.2.1", "--endpoint-reconciler-type=none"],
-  ...["--service-account-key-file=accounts.key", "--service-account-signing-key-file=accounts.key"],
+"--bind-address=127.0.0.1", "--advertise-address=192.0.2.1", "--endpoint-reconciler-type=none",
+"--service-account-key-file=accounts.key", "--service-account-signing-key-file=accounts.key",
   "--service-account-issuer=drillbook",
   // Each list must come from etcd, and no webhook or policy of the backup may block the server's own first writes.
   "--watch-cache=false",
   "--disable-admission-plugins=MutatingAdmissionWebhook,ValidatingAdmissionWebhook,ValidatingAdmissionPolicy",
-  ...(existsSync("encryption.json") ? ["--encryption-provider-config=encryption.json"] : []),
 ];
+if (existsSync("encryption.json")) apiFlags.push("--encryption-provider-config=encryption.json");
+
 // The informers never sync if an object cannot be decrypted.
 await start("kube-apiserver", apiFlags, API_START_TIMEOUT_MS, async () => get("/readyz?exclude=informer-sync"));
 await listEverything().then(

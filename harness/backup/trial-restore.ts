@@ -1,4 +1,5 @@
 /** `inspect --restore`: restores a backup where there is no network, and says what etcd and an API server make of it. */
+// Not execa: the worker inherits the private folder's pipe by its descriptor, and ends with its IPC channel.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -25,6 +26,7 @@ const CONFIG_SCHEMA = z.looseObject({
   resources: z.array(z.looseObject({ providers: z.array(PROVIDER_SCHEMA) })),
 });
 type EncryptionConfig = z.infer<typeof CONFIG_SCHEMA>;
+type StoredResources = NonNullable<BackupContents["kubernetes"]>["resources"];
 
 interface TrialOptions {
   readonly cwd: string;
@@ -42,18 +44,49 @@ export async function tryRestore(
 ): Promise<readonly BackupFinding[]> {
   const config = options.encryptionConfig === undefined ? null : readConfig(options.encryptionConfig, options.cwd);
   const prefix = isAuthEnabled ? null : (kubernetes?.prefix ?? null);
-  const programs = await resolvePrograms(["etcd", "etcdutl", ...(prefix === null ? [] : ["kube-apiserver"])], {
-    progress: options.progress,
-    versions: options.with ?? {},
-  });
+const programs = await programsFor(etcdVersion, prefix !== null, options);
   const [etcd, , apiServer] = programs.map(({ name, version }) => `${name} ${version}`);
+
+  const paths = Object.fromEntries(programs.map(({ name, path }) => [name, path]));
+const { api, failure } = await runWorker({ snapshot, programs: paths, prefix }, config);
+
+  const reason = (output: string): string => (options.showData ? `: ${output}` : ". --show-data prints why.");
+  if (failure !== undefined && failure.program !== "kube-apiserver") {
+    const outcome = failure.isProven ? "failed" : "inconclusive";
+    return [{ outcome, text: `${etcd} did not serve it${reason(failure.output)}` }];
+  }
+
+  const findings: BackupFinding[] = [{ outcome: "passed", text: `It was restored, and ${etcd} serves it.` }];
+  if (kubernetes === null) return findings;
+
+for (const key of missingKeys(kubernetes.resources, config)) {
+      findings.push({ outcome: "failed", text: `${options.encryptionConfig} lacks the key ${key}.` });
+}
+
+  if (api === undefined) {
+    const text = failure
+      ? `${apiServer} did not answer${reason(failure.output)}`
+      : "No API server was started, because etcd's authentication is on.";
+    return [...findings, { outcome: "inconclusive", text }];
+  }
+  return [...findings, ...apiFindings(kubernetes.resources, api, { hasConfig: config !== null, reason })];
+}
+
+async function programsFor(etcdVersion: string | null, needsApiServer: boolean, options: TrialOptions) {
+const names = ["etcd", "etcdutl"];
+if (needsApiServer) names.push("kube-apiserver");
+const programs = await resolvePrograms(names, { progress: options.progress, versions: options.with ?? {} });
+
   // Drillbook's default version must not make a good backup fail.
   const tooOld = options.with?.["etcd"] === undefined ? versionProblem(etcdVersion, programs[0]?.version) : null;
   if (tooOld !== null) throw badInput(`The backup ${tooOld}: add --with etcd=VERSION.`);
+
+return programs;
+}
+
+async function runWorker(request: TrialRequest, config: EncryptionConfig | null): Promise<TrialReport> {
   using folder = privateFolder();
   if (config !== null) writeFileSync(join(folder.path, "encryption.json"), JSON.stringify(config), { mode: 0o600 });
-  const paths = Object.fromEntries(programs.map(({ name, path }) => [name, path]));
-  const request: TrialRequest = { snapshot, programs: paths, prefix };
   const userFlags = process.getuid?.() === 0 ? [] : ["--user", "--map-root-user"];
   const command = [process.execPath, WORKER_PATH, JSON.stringify(request)] as const;
   const [program, ...args] = isolationCommand({ kind: "namespaces", userFlags }, command);
@@ -71,31 +104,22 @@ export async function tryRestore(
     const message = `--restore needs Linux, unshare and ip, and the right to create namespaces (docs/reference/hosts.md). ${errors ?? ""}`;
     throw new DrillError("environment", "restore", message.trim());
   }
-  const reason = (output: string): string => (options.showData ? `: ${output}` : ". --show-data prints why.");
-  const { api, failure } = report;
-  if (failure !== undefined && failure.program !== "kube-apiserver") {
-    const outcome = failure.isProven ? "failed" : "inconclusive";
-    return [{ outcome, text: `${etcd} did not serve it${reason(failure.output)}` }];
-  }
-  const findings: BackupFinding[] = [{ outcome: "passed", text: `It was restored, and ${etcd} serves it.` }];
-  if (kubernetes === null) return findings;
-  const givenKeys = new Set(
-    (config?.resources ?? [])
-      .flatMap(({ providers }) => providers.flatMap((provider) => Object.entries(provider)))
-      .flatMap(([kind, provider]) => provider?.keys?.map(({ name }) => `${kind}:${name}`) ?? []),
-  );
-  for (const key of config === null ? [] : unique(kubernetes.resources.flatMap((item) => item.encryptionKeys))) {
-    if (!isKms(key) && !givenKeys.has(key)) {
-      findings.push({ outcome: "failed", text: `${options.encryptionConfig} lacks the key ${key}.` });
-    }
-  }
-  if (api === undefined) {
-    const text = failure
-      ? `${apiServer} did not answer${reason(failure.output)}`
-      : "No API server was started, because etcd's authentication is on.";
-    return [...findings, { outcome: "inconclusive", text }];
-  }
-  return [...findings, ...apiFindings(kubernetes.resources, api, { hasConfig: config !== null, reason })];
+return report;
+}
+
+/** Returns the keys that the backup needs and the configuration lacks. None without a configuration. */
+function missingKeys(stored: StoredResources, config: EncryptionConfig | null): string[] {
+if (config === null) return [];
+
+const givenKeys = new Set<string>();
+for (const provider of config.resources.flatMap(({ providers }) => providers)) {
+for (const [kind, settings] of Object.entries(provider)) {
+for (const { name } of settings?.keys ?? []) givenKeys.add(`${kind}:${name}`);
+}
+}
+
+const neededKeys = unique(stored.flatMap(({ encryptionKeys }) => encryptionKeys));
+return neededKeys.filter((key) => !isKms(key) && !givenKeys.has(key));
 }
 
 function isKms(key: string): boolean {
@@ -118,7 +142,7 @@ function readConfig(file: string, cwd: string): EncryptionConfig {
 }
 
 function* apiFindings(
-  stored: NonNullable<BackupContents["kubernetes"]>["resources"],
+stored: StoredResources,
   { aggregated, converted, kubeletVersions, lists, version }: ApiReport,
   { hasConfig, reason }: { readonly hasConfig: boolean; readonly reason: (output: string) => string },
 ): Generator<BackupFinding> {

@@ -1,7 +1,7 @@
 /** `inspect` for a backup file. It prints no name and no value of a key. */
 import { resolve } from "node:path";
 import { exitCodeOf, formatAge, formatBytes, plural, unique, worstOutcome } from "../core/index.ts";
-import { findingsOf } from "../backup/findings.ts";
+import { ageFindingsOf, findingsOf } from "../backup/findings.ts";
 import { newestBackup } from "../backup/newest-backup.ts";
 import { openBackup, type Backup } from "../backup/open-backup.ts";
 import { printable, writeText, type Terminal } from "./terminal.ts";
@@ -17,8 +17,6 @@ export interface InspectFlags {
 }
 
 const LABELS = { failed: "FAILED", inconclusive: "cannot tell", passed: "note" } as const;
-/** How far the clocks of two computers may differ. */
-const CLOCK_SKEW_MS = 600_000;
 
 /**
  * Checks a backup, or the newest in a folder.
@@ -27,19 +25,15 @@ const CLOCK_SKEW_MS = 600_000;
 export async function inspectBackup(path: string, flags: InspectFlags, terminal: Terminal): Promise<number> {
   const { file, notes } = newestBackup(resolve(terminal.cwd, path), path);
   using backup = await openBackup(resolve(terminal.cwd, file), file);
-  const { ageMs, contents, sizeBytes, takenAt, timeSource } = backup;
+const { contents, sizeBytes, takenAt, timeSource } = backup;
+
   const findings = findingsOf(backup, flags.with?.["etcd"]);
   if (flags.restore === true && contents !== null && findings.every(({ outcome }) => outcome !== "failed")) {
     const { tryRestore } = await import("../backup/trial-restore.ts");
     const progress = (line: string): void => void terminal.stderr.write(`${line}\n`);
     findings.push(...(await tryRestore(backup.path, contents, { ...flags, cwd: terminal.cwd, progress })));
   }
-  if (flags.maxAge !== undefined && ageMs > flags.maxAge) {
-    findings.push({ outcome: "failed", text: `It is older than ${formatAge(flags.maxAge)}, by ${timeSource}.` });
-  }
-  if (flags.maxAge !== undefined && ageMs < -CLOCK_SKEW_MS) {
-    findings.push({ outcome: "inconclusive", text: `Its age is not known: ${timeSource} lies in the future.` });
-  }
+if (flags.maxAge !== undefined) findings.push(...ageFindingsOf(backup, flags.maxAge));
   for (const text of notes) findings.push({ outcome: "passed", text });
 
   // The hash covers the file as it was saved, so damage from before that may show only when etcd starts.
@@ -48,33 +42,38 @@ export async function inspectBackup(path: string, flags: InspectFlags, terminal:
   const outcome = worstOutcome(["passed", ...findings.map((finding) => finding.outcome)]);
   const lines = [
     `${file}: ${formatBytes(sizeBytes)}`,
-    ...factsOf(backup).map(([label, value]) => `  ${label.padEnd(17)}${value}`),
+...Object.entries(factsOf(backup)).map(([label, value]) => `  ${label.padEnd(17)}${value}`),
     ...findings.map((finding) => `  ${LABELS[finding.outcome]}: ${finding.text}`),
     outcome === "passed" ? `PASSED  ${passedText}` : outcome.toUpperCase(),
   ];
+
   const json = { file, outcome, sizeBytes, takenAt, timeSource, contents, findings };
-  await writeText(terminal.stdout, `${flags.json ? JSON.stringify(json, null, 2) : lines.map(printable).join("\n")}\n`);
+const text = flags.json ? JSON.stringify(json, null, 2) : lines.map(printable).join("\n");
+await writeText(terminal.stdout, `${text}\n`);
   return exitCodeOf(outcome);
 }
 
-function factsOf({ ageMs, contents, damage, takenAt, timeSource }: Backup): readonly [string, string][] {
-  const age: [string, string] = ["age", `${formatAge(Math.max(0, ageMs))}, by ${timeSource} (${takenAt.toJSON()})`];
-  if (contents === null || damage.length > 0) return [age];
+/** Returns what is printed about a backup, by label. */
+function factsOf({ ageMs, contents, damage, takenAt, timeSource }: Backup): Record<string, string> {
+const age = `${formatAge(Math.max(0, ageMs))}, by ${timeSource} (${takenAt.toJSON()})`;
+if (contents === null || damage.length > 0) return { age };
+
   const { alarms, etcdVersion, isAuthEnabled, keys, kubernetes, members, revision } = contents;
   const list = (items: readonly string[]): string => items.join(", ") || "none";
-  const facts: [string, string][] = [
-    age,
-    ["written by", `etcd ${etcdVersion ?? "of an unknown version"}`],
-    ["data", `${plural(keys, "key")} at revision ${revision}`],
-    ["members", list(members.map(({ isLearner, name }) => (isLearner ? `${name} (learner)` : name)).sort())],
-    ["alarms", list(alarms)],
-    ["authentication", isAuthEnabled ? "on" : "off"],
-  ];
-  if (kubernetes !== null) {
-    facts.push(
-      ["Kubernetes", list(kubernetes.resources.map(({ count, name }) => `${count} ${name}`))],
-      ["encryption keys", list(unique(kubernetes.resources.flatMap(({ encryptionKeys }) => encryptionKeys)))],
-    );
-  }
-  return facts;
+const memberNames = members.map(({ isLearner, name }) => (isLearner ? `${name} (learner)` : name));
+const facts = {
+age,
+"written by": `etcd ${etcdVersion ?? "of an unknown version"}`,
+data: `${plural(keys, "key")} at revision ${revision}`,
+members: list(memberNames.sort()),
+alarms: list(alarms),
+authentication: isAuthEnabled ? "on" : "off",
+};
+if (kubernetes === null) return facts;
+
+return {
+...facts,
+Kubernetes: list(kubernetes.resources.map(({ count, name }) => `${count} ${name}`)),
+"encryption keys": list(unique(kubernetes.resources.flatMap(({ encryptionKeys }) => encryptionKeys))),
+};
 }

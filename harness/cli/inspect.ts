@@ -1,21 +1,9 @@
 /** `inspect`: compares data folders offline, read-only. */
 import { resolve } from "node:path";
-import { z } from "zod";
-import { badInput, exitCodeOf } from "../core/index.ts";
-import {
-  compareStores,
-  inspectStore,
-  isDamaged,
-  detectStoreKinds,
-  scriptOf,
-  versionProblem,
-  type Comparison,
-  type Finding,
-  type Loss,
-  type StoreReport,
-  type WayOut,
-} from "../backup/index.ts";
-import { openStoreFolder, type OpenedFolder } from "../store/index.ts";
+import { isDamaged, scriptOf, type Comparison, type Finding, type Loss, type StoreReport, type WayOut } from "../backup/index.ts";
+import { inspectFolders, type Inspection } from "../backup/inspect-folders.ts";
+import { inspectionToJson } from "../backup/inspection-json.ts";
+import { exitCodeOf } from "../core/index.ts";
 import type { InspectFlags } from "./inspect-backup.ts";
 import { printable, writeText, type Terminal } from "./terminal.ts";
 
@@ -25,71 +13,22 @@ import { printable, writeText, type Terminal } from "./terminal.ts";
  * @throws DrillError `usage` for a duplicate folder or one without etcd or dqlite data; `environment` if unreadable.
  */
 export async function inspect(folders: readonly string[], flags: InspectFlags, terminal: Terminal): Promise<number> {
-  const { json, with: versions } = flags;
-  const paths = folders.map((folder) => resolve(terminal.cwd, folder));
-  const duplicate = folders.find((_, index) => paths.indexOf(paths[index] ?? "") !== index);
-  if (duplicate !== undefined) throw badInput(`${duplicate} is given twice.`);
-  const stores = folders.map((folder, index) =>
-    checkVersion(inspectFolder(paths[index] ?? "", folder), versions?.["etcd"]),
-  );
-  const comparison = compareStores(stores);
+const { cwd } = terminal;
+const inspection = inspectFolders(folders, cwd, flags.with?.["etcd"]);
+
+const text = flags.json ? JSON.stringify(inspectionToJson(inspection, cwd), null, 2) : formatInspection(inspection, cwd);
+await writeText(terminal.stdout, `${text}\n`);
+return exitCodeOf(inspection.outcome);
+}
+
+function formatInspection({ stores, comparison }: Inspection, cwd: string): string {
   const freshestStore = stores.find(({ folder }) => folder === comparison.freshest[0]);
   const lines = [
     ...stores.flatMap((store) => [...storeLines(store), ""]),
     ...verdictLines(stores, comparison),
-    ...stores.flatMap((store) => waysOutLines(store, freshestStore, terminal.cwd)),
-  ];
-  const text = json
-    ? `${JSON.stringify(toJsonOutput(stores, comparison, terminal.cwd), null, 2)}\n`
-    : `${lines.map(printable).join("\n")}\n`;
-  await writeText(terminal.stdout, text);
-  return inspectionExitCode(stores, comparison);
-}
-
-function checkVersion(store: StoreReport, etcdVersion: string | undefined): StoreReport {
-  const what = versionProblem(store.backend?.clusterVersion ?? null, etcdVersion);
-  return what === null
-    ? store
-    : { ...store, findings: [...store.findings, { kind: "damage", file: null, atByte: null, what: `it ${what}` }] };
-}
-
-function inspectFolder(path: string, shownPath: string): StoreReport {
-  using folder = openStoreFolder(path, shownPath);
-  const names = folder.files.map(({ name }) => name);
-  const [store, secondStore] = detectStoreKinds(names);
-  if (store === undefined) {
-    throw badInput(`${shownPath} holds no store of dqlite or etcd. ${suggestStoreFolder(folder, names)}`);
-  }
-  if (secondStore !== undefined) {
-    throw badInput(`${shownPath} holds files of dqlite and of etcd: name the folder of one store.`);
-  }
-  const report = inspectStore(folder, store);
-  const changedFile = folder.findChangedFile();
-  if (changedFile === undefined) return report;
-  const description =
-    "changed while it was read: the store is in use, so the result may be inconsistent. Stop it, and inspect it again";
-  return {
-    ...report,
-    waysOut: [],
-    findings: [{ kind: "cannot-tell", file: changedFile, atByte: null, what: description }, ...report.findings],
-  };
-}
-
-/** Returns a hint for a folder without etcd or dqlite data. Looks in subfolders, as go-dqlite makes one per address. */
-function suggestStoreFolder({ path }: OpenedFolder, names: readonly string[]): string {
-  const dirs = new Set(names.flatMap((name) => [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index))));
-  const stores = [...dirs].filter((folder) => {
-    const files = names.filter((name) => name.startsWith(`${folder}/`)).map((name) => name.slice(folder.length + 1));
-    return detectStoreKinds(files).length === 1;
-  });
-  if (stores.length > 0) return `Did you mean ${stores.map((folder) => `${path}/${folder}`).join(" or ")}?`;
-  return "dqlite: the folder with metadata1 and the segments. etcd: the data folder, which contains member/wal. For a folder of backups, add --max-age.";
-}
-
-function inspectionExitCode(stores: readonly StoreReport[], { freshest, contradicts }: Comparison): number {
-  if (contradicts || stores.some(isDamaged)) return exitCodeOf("failed");
-  const isUnclear = stores.some(({ findings }) => findings.some(({ kind }) => kind === "cannot-tell"));
-  return freshest.length === 0 || isUnclear ? exitCodeOf("inconclusive") : exitCodeOf("passed");
+...stores.flatMap((store) => waysOutLines(store, freshestStore, cwd)),
+];
+return lines.map(printable).join("\n");
 }
 
 /** How many findings of one kind are printed per data folder. `--json` lists all findings. */
@@ -102,26 +41,30 @@ const LABELS: Readonly<Record<Finding["kind"], string>> = {
 };
 
 function storeLines(store: StoreReport): readonly string[] {
-  const { folder, snapshots, backend } = store;
-  return [
-    `${folder}: ${store.store}${identityText(store)}`,
-    `  last entry  ${store.last === null ? "not known" : `${formatPosition(store.last)}${store.lastIn === null ? "" : ` (${store.lastIn})`}`}`,
-    ...(store.beyond === null
-      ? []
-      : [`  beyond      ${formatPosition(store.beyond)}, behind what is missing or damaged`]),
+const { backend, beyond, committedAtLeast, folder } = store;
+const lines = [`${folder}: ${store.store}${identityText(store)}`, `  last entry  ${formatLastEntry(store)}`];
+if (beyond !== null) lines.push(`  beyond      ${formatPosition(beyond)}, behind what is missing or damaged`);
+
+const committed = committedAtLeast === null ? "not known" : `at least up to entry ${committedAtLeast}`;
+const snapshots = store.snapshots.map(({ position }) => formatPosition(position));
+lines.push(
     `  own term    ${store.currentTerm ?? "not known"}`,
-    `  committed   ${store.committedAtLeast === null ? "not known" : `at least up to entry ${store.committedAtLeast}`}`,
-    `  snapshots   ${snapshots.length === 0 ? "none" : snapshots.map(({ position }) => formatPosition(position)).join("; ")}`,
-    ...(backend === null
-      ? []
-      : [
-          `  database    entry ${backend.appliedIndex ?? "not known"} applied, revision ${backend.revision ?? "not known"}`,
-        ]),
-    ...(backend?.clusterVersion
-      ? [`  written by  etcd ${backend.clusterVersion}; older versions do not start on it`]
-      : []),
-    ...findingLines(store.findings),
-  ];
+`  committed   ${committed}`,
+`  snapshots   ${snapshots.join("; ") || "none"}`,
+);
+
+if (backend !== null) {
+const { appliedIndex, clusterVersion, revision } = backend;
+lines.push(`  database    entry ${appliedIndex ?? "not known"} applied, revision ${revision ?? "not known"}`);
+if (clusterVersion) lines.push(`  written by  etcd ${clusterVersion}; older versions do not start on it`);
+}
+
+return [...lines, ...findingLines(store.findings)];
+}
+
+function formatLastEntry({ last, lastIn }: StoreReport): string {
+if (last === null) return "not known";
+return lastIn === null ? formatPosition(last) : `${formatPosition(last)} (${lastIn})`;
 }
 
 function waysOutLines(store: StoreReport, freshestStore: StoreReport | undefined, cwd: string): readonly string[] {
@@ -163,13 +106,13 @@ function identityText({ store, identity: { clusterId, memberId, address } }: Sto
 
 function findingLines(findings: readonly Finding[]): readonly string[] {
   if (findings.length === 0) return ["  nothing is wrong with what can be checked"];
+
   return (["damage", "cannot-tell", "note"] as const).flatMap((kind) => {
     const group = findings.filter((finding) => finding.kind === kind);
-    const omittedCount = group.length - MAX_FINDINGS;
-    return [
-      ...group.slice(0, MAX_FINDINGS).map((finding) => `  ${LABELS[kind]}: ${formatLocation(finding)}${finding.what}`),
-      ...(omittedCount > 0 ? [`  ${LABELS[kind]}: ${omittedCount} more; --json has all`] : []),
-    ];
+const texts = group.slice(0, MAX_FINDINGS).map((finding) => `${formatLocation(finding)}${finding.what}`);
+if (group.length > MAX_FINDINGS) texts.push(`${group.length - MAX_FINDINGS} more; --json has all`);
+
+return texts.map((text) => `  ${LABELS[kind]}: ${text}`);
   });
 }
 
@@ -180,51 +123,62 @@ function formatLocation({ file, atByte }: Finding): string {
 
 const DAMAGE_ADVICE =
   "If the other members still have quorum, replace a damaged one: that loses nothing. A backup is the last resort.";
+const COMMIT_CAVEAT = "What was committed cannot be known from folders alone; the freshest of a majority of the members has all of it.";
 
 function verdictLines(stores: readonly StoreReport[], comparison: Comparison): readonly string[] {
-  const { freshest, furthest, reasons, candidates, sameNames } = comparison;
+const { freshest, furthest, reasons, sameNames } = comparison;
   const bestStore = stores.find(({ folder }) => folder === freshest[0]);
-  const foldersWithLaterEntries = furthest.filter((folder) => !freshest.includes(folder));
-  return [
-    bestStore === undefined || bestStore.last === null
-      ? "Freshest: cannot tell."
-      : `Freshest${stores.some(isDamaged) ? " without damage" : ""}: ${freshest.join(" and ")} (${formatPosition(bestStore.last)})${freshest.length > 1 ? ", which hold the same log" : ""}.`,
-    ...reasons.map((reason) => `  ${reason}.`),
-    ...(bestStore === undefined && furthest.length > 0
-      ? [`  The furthest entry that can be read is in ${furthest.join(" and ")}.`]
-      : []),
-    ...(bestStore !== undefined && foldersWithLaterEntries.length > 0
-      ? [`  Entries beyond it are in ${foldersWithLaterEntries.join(" and ")}.`]
-      : []),
-    ...candidates.flatMap(({ folder, loss, droppedByFreshest }) =>
-      bestStore === undefined || freshest.includes(folder)
-        ? []
-        : describeLosses(folder, bestStore.folder, loss, droppedByFreshest),
-    ),
-    ...sameNames.map(conflictLine),
-    ...(stores.some(isDamaged) ? [DAMAGE_ADVICE] : []),
-    ...(stores.length < 2
-      ? []
-      : [
-          "What was committed cannot be known from folders alone; the freshest of a majority of the members has all of it.",
-        ]),
-  ];
+const hasDamage = stores.some(isDamaged);
+const lines = [freshestLine(bestStore, freshest, hasDamage), ...reasons.map((reason) => `  ${reason}.`)];
+
+if (bestStore !== undefined) {
+lines.push(...alternativeLines(bestStore.folder, comparison));
+} else if (furthest.length > 0) {
+lines.push(`  The furthest entry that can be read is in ${furthest.join(" and ")}.`);
 }
 
-function describeLosses(folder: string, bestDir: string, loss: Loss | null, bestLoss: Loss | null): readonly string[] {
-  return [
-    loss === null
-      ? `  Choosing ${folder} instead loses: cannot tell.`
-      : `  Choosing ${folder} instead: at most ${formatLostEntries(loss)} would be lost${formatMinimumLoss(loss)} (${loss.reason}).`,
-    ...(bestLoss === null || bestLoss.atMost === 0n
-      ? []
-      : [`  Choosing ${bestDir} drops at most ${formatLostEntries(bestLoss)} that only ${folder} has.`]),
-  ];
+lines.push(...sameNames.map(conflictLine));
+if (hasDamage) lines.push(DAMAGE_ADVICE);
+if (stores.length > 1) lines.push(COMMIT_CAVEAT);
+return lines;
+}
+
+function freshestLine(bestStore: StoreReport | undefined, freshest: readonly string[], hasDamage: boolean): string {
+if (bestStore === undefined || bestStore.last === null) return "Freshest: cannot tell.";
+
+const label = hasDamage ? "Freshest without damage" : "Freshest";
+const tieNote = freshest.length > 1 ? ", which hold the same log" : "";
+return `${label}: ${freshest.join(" and ")} (${formatPosition(bestStore.last)})${tieNote}.`;
+}
+
+/** Says what the other folders have and lack, compared with the freshest. */
+function alternativeLines(bestFolder: string, { candidates, freshest, furthest }: Comparison): readonly string[] {
+const lines: string[] = [];
+  const foldersWithLaterEntries = furthest.filter((folder) => !freshest.includes(folder));
+if (foldersWithLaterEntries.length > 0) lines.push(`  Entries beyond it are in ${foldersWithLaterEntries.join(" and ")}.`);
+
+for (const { folder, loss, droppedByFreshest } of candidates) {
+if (freshest.includes(folder)) continue;
+
+lines.push(lossLine(folder, loss));
+if (droppedByFreshest !== null && droppedByFreshest.atMost > 0n) {
+lines.push(`  Choosing ${bestFolder} drops at most ${formatLostEntries(droppedByFreshest)} that only ${folder} has.`);
+}
+}
+
+return lines;
+}
+
+function lossLine(folder: string, loss: Loss | null): string {
+if (loss === null) return `  Choosing ${folder} instead loses: cannot tell.`;
+return `  Choosing ${folder} instead: at most ${formatLostEntries(loss)} would be lost${formatMinimumLoss(loss)} (${loss.reason}).`;
 }
 
 function formatLostEntries({ atMost, fromIndex, toIndex }: Loss): string {
   if (fromIndex === null || toIndex === null) return "0 entries";
-  return `${atMost} ${atMost === 1n ? "entry" : "entries"} (${fromIndex === toIndex ? fromIndex : `${fromIndex} to ${toIndex}`})`;
+
+const range = fromIndex === toIndex ? fromIndex : `${fromIndex} to ${toIndex}`;
+return `${atMost} ${atMost === 1n ? "entry" : "entries"} (${range})`;
 }
 
 function formatMinimumLoss({ atMost, atLeast: minimum, knownCommitted }: Loss): string {
@@ -234,129 +188,13 @@ function formatMinimumLoss({ atMost, atLeast: minimum, knownCommitted }: Loss): 
 
 function conflictLine({ file, folders, entriesDiffer }: Comparison["sameNames"][number]): string {
   const [firstFolder, secondFolder] = folders;
-  const entriesNote = { true: "and other entries", false: "but the same entries, written in other batches" } as const;
-  return `  ${file} has the same name in ${firstFolder} and ${secondFolder}, other content${entriesDiffer === null ? "" : `, ${entriesNote[`${entriesDiffer}`]}`}.`;
+const conflict = `  ${file} has the same name in ${firstFolder} and ${secondFolder}, other content`;
+if (entriesDiffer === null) return `${conflict}.`;
+
+const entriesNote = entriesDiffer ? "and other entries" : "but the same entries, written in other batches";
+return `${conflict}, ${entriesNote}.`;
 }
 
 function formatPosition({ term, index }: { readonly term: bigint; readonly index: bigint }): string {
   return `term ${term}, index ${index}`;
-}
-
-/** The version of docs/reference/inspect.schema.json. Bump it for every change that affects its consumers. */
-const INSPECT_SCHEMA_VERSION = 4;
-
-const text = z.string();
-/** Raft terms, indexes and ids are 64-bit, too large for JSON numbers. */
-const decimalString = z.string().regex(/^\d+$/);
-const byteOffset = z.int().nonnegative();
-const position = z.strictObject({ term: decimalString, index: decimalString });
-const loss = z.strictObject({
-  atMost: decimalString,
-  atLeast: decimalString,
-  knownCommitted: decimalString,
-  fromIndex: decimalString.nullable(),
-  toIndex: decimalString.nullable(),
-  reason: text,
-});
-
-/** The schema of the `--json` output. It is strict, so the tests fail if the output has an undeclared field. */
-const INSPECTION_SCHEMA = z.strictObject({
-  schemaVersion: z.literal(INSPECT_SCHEMA_VERSION),
-  stores: z.array(
-    z.strictObject({
-      folder: text,
-      store: z.enum(["dqlite", "etcd"]),
-      state: z.enum(["whole", "unclear", "damaged"]),
-      identity: z.strictObject({
-        clusterId: decimalString.nullable(),
-        memberId: decimalString.nullable(),
-        address: text.nullable(),
-      }),
-      servers: z.array(z.strictObject({ id: decimalString, address: text })),
-      currentTerm: decimalString.nullable(),
-      last: position.nullable(),
-      lastIn: text.nullable(),
-      beyond: position.nullable(),
-      committedAtLeast: decimalString.nullable(),
-      forcedReconfigIndex: decimalString.nullable(),
-      snapshots: z.array(z.strictObject({ file: text, position })),
-      entries: z.array(z.strictObject({ fromIndex: decimalString, toIndex: decimalString })),
-      backend: z
-        .strictObject({
-          appliedIndex: decimalString.nullable(),
-          appliedTerm: decimalString.nullable(),
-          revision: decimalString.nullable(),
-          storageVersion: text.nullable(),
-          clusterVersion: text.nullable(),
-        })
-        .nullable(),
-      findings: z.array(
-        z.strictObject({
-          kind: z.enum(["damage", "cannot-tell", "note"]),
-          file: text.nullable(),
-          atByte: byteOffset.nullable(),
-          what: text,
-        }),
-      ),
-      waysOut: z.array(
-        z.strictObject({
-          repairs: z.array(z.strictObject({ name: text, explanation: text })),
-          script: text,
-          nextStep: text,
-          keepsUpTo: decimalString,
-          lostEntries: decimalString,
-          mayLoseMore: z.boolean(),
-        }),
-      ),
-      unchecked: z.array(z.strictObject({ file: text, fromByte: byteOffset, toByte: byteOffset, what: text })),
-    }),
-  ),
-  comparison: z.strictObject({
-    freshest: z.array(text),
-    furthest: z.array(text),
-    reasons: z.array(text),
-    candidates: z.array(z.strictObject({ folder: text, loss: loss.nullable(), droppedByFreshest: loss.nullable() })),
-    sameNames: z.array(
-      z.strictObject({ file: text, folders: z.tuple([text, text]), entriesDiffer: z.boolean().nullable() }),
-    ),
-    contradicts: z.boolean(),
-  }),
-});
-
-/** Returns the JSON Schema that is published as docs/reference/inspect.schema.json. */
-export function inspectJsonSchema(): unknown {
-  return z.toJSONSchema(INSPECTION_SCHEMA);
-}
-
-/** The `--json` output, with 64-bit numbers as strings. */
-function toJsonOutput(
-  stores: readonly StoreReport[],
-  comparison: Comparison,
-  cwd: string,
-): z.infer<typeof INSPECTION_SCHEMA> {
-  const json: unknown = JSON.parse(
-    JSON.stringify(
-      { schemaVersion: INSPECT_SCHEMA_VERSION, stores: stores.map((store) => storeToJson(store, cwd)), comparison },
-      (_, value: unknown) => (typeof value === "bigint" ? String(value) : value),
-    ),
-  );
-  return INSPECTION_SCHEMA.parse(json);
-}
-
-function storeToJson(store: StoreReport, cwd: string): object {
-  const { log, digests: _digests, ...fields } = store;
-  const isUnclear = fields.findings.some(({ kind }) => kind === "cannot-tell");
-  return {
-    ...fields,
-    waysOut: store.waysOut.map((wayOut) => ({
-      ...wayOut,
-      repairs: wayOut.repairs.map(({ name, explanation }) => ({ name, explanation })),
-      script: scriptOf(wayOut, resolve(cwd, store.folder)).join("\n"),
-    })),
-    state: isDamaged(store) ? "damaged" : isUnclear ? "unclear" : "whole",
-    entries: log.map(({ firstIndex, entries }) => ({
-      fromIndex: firstIndex,
-      toIndex: firstIndex + BigInt(entries.length) - 1n,
-    })),
-  };
 }

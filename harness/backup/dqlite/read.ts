@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import { check, Inspector, type FolderView, type ViewedFile } from "../folder-view.ts";
 import { isDamaged, splitLogAtGaps, max, type MemberIdentity, type StoreReport } from "../report.ts";
 import { CLOSED_SEGMENT_PATTERN, MEMBERSHIP_CHANGE_KIND, readSegments, type SegmentEntry } from "./segments.ts";
-import { decodeMembership, readSnapshots, SNAPSHOT_RE } from "./snapshot.ts";
+import { decodeMembership, readSnapshots, SNAPSHOT_PATTERN } from "./snapshot.ts";
 import { dqliteWaysOut } from "./ways-out.ts";
 
 /** Reads a dqlite data folder. Damage is listed in the report's findings instead of being thrown. */
@@ -15,25 +15,13 @@ export function readDqlite(view: FolderView): StoreReport {
   const snapshotIndex = newestSnapshot?.position.index ?? 0n;
   const entries = readSegments(folder, snapshotIndex);
   const log = splitLogAtGaps(entries, newestSnapshot);
-  const hasData = entries.length > 0 || view.files.some(({ name }) => SNAPSHOT_RE.test(name));
-  if (hasData && !view.files.some(({ name }) => METADATA_FILE_PATTERN.test(name))) {
-    const cause = "lost, or left out of a copy (as in MicroK8s's runbook)";
-    folder.report("cannot-tell", null, `metadata1 and metadata2 are missing, with the term and vote: ${cause}`);
-  }
-  for (const [i, { file, index }] of entries.entries()) {
-    const expectedIndex = (entries[i - 1]?.index ?? snapshotIndex) + 1n;
-    if (index <= expectedIndex) continue;
-    const gapText = `entries ${expectedIndex} to ${index - 1n} are missing before this file`;
-    // dqlite never leaves a gap between segments, so report one even if the snapshot covers the missing entries.
-    if (!log.beyond || index <= snapshotIndex) {
-      folder.report("cannot-tell", file, `${gapText}; the snapshot covers them`);
-    } else {
-      folder.report("damage", file, `${gapText}; dqlite does not start, or starts without what follows`);
-    }
-  }
+
+checkMetadataExists(folder, entries);
+checkGaps(folder, entries, snapshotIndex, log.beyond !== null);
   for (const { name } of view.files.filter((file) => /^corrupt-\d+-/.test(file.name))) {
     folder.report("cannot-tell", name, "dqlite found this segment corrupt and set it aside; its entries are ignored");
   }
+
   const membershipChange = entries.findLast(({ kind }) => kind === MEMBERSHIP_CHANGE_KIND);
   const servers = (membershipChange && decodeMembership(membershipChange.data)) ?? newestSnapshot?.servers ?? [];
   const [identity, forcedReconfigIndex] = [identityOf(view), checkTerms(folder, entries, currentTerm)];
@@ -56,6 +44,31 @@ export function readDqlite(view: FolderView): StoreReport {
     digests: fileDigestsOf(view),
   };
   return { ...report, waysOut: isDamaged(report) ? dqliteWaysOut(view, report) : [] };
+}
+
+function checkMetadataExists(folder: Inspector, entries: readonly SegmentEntry[]): void {
+const { files } = folder.view;
+const hasData = entries.length > 0 || files.some(({ name }) => SNAPSHOT_PATTERN.test(name));
+const hasMetadata = files.some(({ name }) => METADATA_FILE_PATTERN.test(name));
+
+if (hasData && !hasMetadata) {
+    const cause = "lost, or left out of a copy (as in MicroK8s's runbook)";
+    folder.report("cannot-tell", null, `metadata1 and metadata2 are missing, with the term and vote: ${cause}`);
+  }
+}
+
+function checkGaps(folder: Inspector, entries: readonly SegmentEntry[], snapshotIndex: bigint, hasUnreachableEntries: boolean): void {
+  for (const [i, { file, index }] of entries.entries()) {
+    const expectedIndex = (entries[i - 1]?.index ?? snapshotIndex) + 1n;
+    if (index <= expectedIndex) continue;
+    const gapText = `entries ${expectedIndex} to ${index - 1n} are missing before this file`;
+    // dqlite never leaves a gap between segments, so report one even if the snapshot covers the missing entries.
+if (!hasUnreachableEntries || index <= snapshotIndex) {
+      folder.report("cannot-tell", file, `${gapText}; the snapshot covers them`);
+    } else {
+      folder.report("damage", file, `${gapText}; dqlite does not start, or starts without what follows`);
+    }
+  }
 }
 
 /** Matches an address in YAML's block or flow style. */
@@ -89,7 +102,7 @@ function checkSettings(
 
 /** Returns the highest raft index in any file name. Open segments have no index in their names. */
 export function highestIndexInFileNames(files: readonly ViewedFile[]): bigint | null {
-  const indexes = files.flatMap(({ name }) => (CLOSED_SEGMENT_PATTERN.exec(name) ?? SNAPSHOT_RE.exec(name))?.[2] ?? []);
+  const indexes = files.flatMap(({ name }) => (CLOSED_SEGMENT_PATTERN.exec(name) ?? SNAPSHOT_PATTERN.exec(name))?.[2] ?? []);
   return indexes.length === 0 ? null : max(...indexes.map(BigInt));
 }
 
@@ -107,7 +120,7 @@ function identityOf(view: FolderView): MemberIdentity {
 function fileDigestsOf(view: FolderView): ReadonlyMap<string, string> {
   const digests = new Map<string, string>();
   for (const file of view.files) {
-    if (CLOSED_SEGMENT_PATTERN.test(file.name) || (SNAPSHOT_RE.test(file.name) && !file.name.endsWith(".meta"))) {
+    if (CLOSED_SEGMENT_PATTERN.test(file.name) || (SNAPSHOT_PATTERN.test(file.name) && !file.name.endsWith(".meta"))) {
       new Inspector(view).read(file, (bytes) => digests.set(file.name, hash("sha256", bytes)));
     }
   }

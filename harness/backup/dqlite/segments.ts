@@ -30,15 +30,24 @@ export interface SegmentEntry extends BatchEntry, LogEntry {}
 
 /** Reads all segments. Without a closed segment, the open segments start after the snapshot (canonical/raft src/uv.c). */
 export function readSegments(folder: Inspector, snapshotIndex: bigint): readonly SegmentEntry[] {
-  const log: SegmentEntry[] = [];
-  const append = (entries: readonly BatchEntry[], file: string, firstIndex: bigint): void => {
+const files = folder.view.files.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+  const closedSegments = files.filter(({ name }) => CLOSED_SEGMENT_PATTERN.test(name));
+const openSegments = files.filter(({ name }) => OPEN_SEGMENT_PATTERN.test(name));
+
+const { log, nextIndex } = readClosedSegments(folder, closedSegments, snapshotIndex);
+return log.concat(readOpenSegments(folder, openSegments, nextIndex));
+}
+
+function append(log: SegmentEntry[], entries: readonly BatchEntry[], file: string, firstIndex: bigint): void {
     for (const [i, entry] of entries.entries()) {
       log.push({ ...entry, file, index: firstIndex + BigInt(i), digest: logEntryDigest(entry.kind, entry.data) });
     }
-  };
-  const files = folder.view.files.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
-  const closedSegments = files.filter(({ name }) => CLOSED_SEGMENT_PATTERN.test(name));
+}
+
+function readClosedSegments(folder: Inspector, closedSegments: readonly ViewedFile[], snapshotIndex: bigint): { log: SegmentEntry[]; nextIndex: bigint } {
+  const log: SegmentEntry[] = [];
   let nextIndex = snapshotIndex + 1n;
+
   for (const [i, file] of closedSegments.entries()) {
     const [firstIndexInName = 0n, lastIndex = 0n] = file.name.split("-").map(BigInt);
     const overlapsPrevious = i > 0 && firstIndexInName < nextIndex;
@@ -60,20 +69,29 @@ export function readSegments(folder: Inspector, snapshotIndex: bigint): readonly
       } else if (BigInt(entries.length) !== nextIndex - firstIndexInName) {
         damage(`holds ${entries.length} entries; its name says ${nextIndex - firstIndexInName}`);
       }
-      if (!overlapsPrevious) append(entries, file.name, firstIndexInName);
-    });
-  }
+if (!overlapsPrevious) append(log, entries, file.name, firstIndexInName);
+});
+}
+
+return { log, nextIndex };
+}
+
+function readOpenSegments(folder: Inspector, openSegments: readonly ViewedFile[], firstIndex: bigint): SegmentEntry[] {
+  const log: SegmentEntry[] = [];
+let nextIndex = firstIndex;
   let isNextIndexKnown = true;
-  for (const file of files.filter(({ name }) => OPEN_SEGMENT_PATTERN.test(name))) {
+
+for (const file of openSegments) {
     const { entries = [], error } = folder.read(file, (bytes) => readOpenSegment(folder, file, bytes)) ?? {};
     if (isNextIndexKnown) {
-      append(entries, file.name, nextIndex);
+append(log, entries, file.name, nextIndex);
     } else if (entries.length > 0) {
       folder.report("damage", file.name, "follows a corrupt open segment; dqlite would give its entries wrong indexes");
     }
     nextIndex += BigInt(entries.length);
     isNextIndexKnown &&= error === null;
   }
+
   return log;
 }
 

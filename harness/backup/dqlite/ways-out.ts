@@ -3,7 +3,7 @@ import type { FolderView } from "../folder-view.ts";
 import type { StoredServer, StoreReport } from "../report.ts";
 import { removeCommands, shellWord, type Repair, type WayOut } from "../way-out.ts";
 import { CLOSED_SEGMENT_PATTERN } from "./segments.ts";
-import { SNAPSHOT_RE } from "./snapshot.ts";
+import { SNAPSHOT_PATTERN } from "./snapshot.ts";
 
 /** Returns one way out if only the settings, or snapshots that the log covers, are damaged. Otherwise none. */
 export function dqliteWaysOut(view: FolderView, report: StoreReport): readonly WayOut[] {
@@ -60,7 +60,7 @@ function writeInfoYaml({ identity, servers }: StoreReport): Repair {
 
 function removeSnapshot(file: string, view: FolderView, { last }: StoreReport): Repair | undefined {
   const names = view.files.map(({ name }) => name);
-  const index = SNAPSHOT_RE.exec(file)?.[2];
+  const index = SNAPSHOT_PATTERN.exec(file)?.[2];
   // Without a closed segment, the indexes of the log are not known.
   const hasIndexes = names.some((name) => CLOSED_SEGMENT_PATTERN.test(name));
   if (index === undefined || !hasIndexes || BigInt(index) > (last?.index ?? 0n)) return undefined;

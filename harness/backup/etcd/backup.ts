@@ -47,20 +47,23 @@ export function readBackup(view: FolderView, file: ViewedFile): BackupContents {
     folder.report("damage", file.name, "its content does not match the SHA-256 at its end");
   }
   const keys = new KeyCounter();
-  const [members, alarms] = [new Array<BackupContents["members"][number]>(), new Set<string>()];
+const members: BackupContents["members"][number][] = [];
+const alarms = new Set<string>();
   let [isAuthEnabled, undecodableCount, compactedRevision] = [false, 0, 1n];
   const backend = readBackend(folder, database, (bucket, key, value) => {
     if (bucket === "key") {
-      undecodableCount += keys.apply(value, key.length > 17) ? 0 : 1;
+const isDeletion = key.length > 17;
+const isDecoded = keys.apply(value, isDeletion);
+if (!isDecoded) undecodableCount++;
     } else if (bucket === "members") {
       members.push(memberOf(String(value)));
     } else if (bucket === "alarm") {
       alarms.add(ALARM_NAMES[Number(valuesAt(key, 2)[0])] ?? "unknown");
     } else if (bucket === "auth" && String(key) === "authEnabled") {
       isAuthEnabled = value[0] === 1;
-    }
-    // A compaction may remove the last revision, if that was a deletion.
+}
     else if (bucket === "meta" && String(key) === "scheduledCompactRev" && value.length >= 8) {
+    // A compaction may remove the last revision, if that was a deletion.
       compactedRevision = value.readBigUInt64BE(0);
     }
   });
@@ -96,6 +99,10 @@ function memberOf(json: string): BackupContents["members"][number] {
   return { name: /"name":"([^"]*)"/.exec(json)?.[1] ?? "unstarted", isLearner: json.includes('"isLearner":true') };
 }
 
+/** The values in a `KeyTable` that stand for no kind of object. */
+const DELETED = 0;
+const PLAIN_KEY = 1;
+
 /** Replays all revisions in order, to find the keys that exist at the end. */
 class KeyCounter {
   /** Each key's place in `#kinds`, from 1. */
@@ -115,20 +122,29 @@ class KeyCounter {
   /** @returns false if the bytes are no mvccpb.KeyValue. */
   apply(keyValue: Buffer, isDeletion: boolean): boolean {
     const fields = fieldsOf(keyValue);
-    const [key, value = Buffer.of()] = [fields?.[1]?.[0], fields?.[5]?.[0]];
+const key = fields?.[1]?.[0];
+const value = fields?.[5]?.[0] ?? Buffer.of();
     if (fields === null || typeof key === "number" || typeof value === "number") return false;
     // `--bump-revision` writes a revision without a key.
     if (key === undefined) return true;
     const object = isDeletion ? null : storedObjectOf(key.toString("latin1"), value);
-    this.#live.set(key, isDeletion ? 0 : object === null ? 1 : this.#placeOf(object));
-    if (object !== null && this.#lastValues.push(value) > LAST_WRITES) this.#lastValues.shift();
+if (object === null) {
+this.#live.set(key, isDeletion ? DELETED : PLAIN_KEY);
+return true;
+}
+this.#live.set(key, this.#placeOf(object));
+this.#lastValues.push(value);
+if (this.#lastValues.length > LAST_WRITES) this.#lastValues.shift();
     return true;
   }
 
   #placeOf(object: StoredObject): number {
     const id = `${object.prefix} ${object.resource} ${object.encryptionKey}`;
-    if (!this.#placeByKind.has(id)) this.#placeByKind.set(id, this.#kinds.push(object));
-    return this.#placeByKind.get(id) ?? 1;
+if (!this.#placeByKind.has(id)) {
+this.#kinds.push(object);
+this.#placeByKind.set(id, this.#kinds.length);
+}
+return this.#placeByKind.get(id) ?? PLAIN_KEY;
   }
 
   kubernetes(): KubernetesContents | null {

@@ -1,4 +1,4 @@
-/** Reads protobuf quickly. Unlike wal-frame.ts, it does not predict how etcd treats an unusual encoding. */
+/** Reads protobuf quickly. Unlike protobuf.ts, it does not predict how etcd treats an unusual encoding. */
 
 /** A message's values by field number. */
 export type Fields = readonly (readonly (number | Buffer)[] | undefined)[];
@@ -22,7 +22,13 @@ export function fieldsOf(bytes: Buffer): Fields | null {
     const [number, isBytes] = [Math.floor(tag / 8), tag % 8 === 2];
     if (!(number >= 1 && number <= MAX_FIELD_NUMBER) || (!isBytes && tag % 8 !== 0)) return null;
     const value = readVarint();
-    (fields[number] ??= []).push(isBytes ? bytes.subarray(position, (position += value)) : value);
+const values = (fields[number] ??= []);
+if (isBytes) {
+values.push(bytes.subarray(position, position + value));
+position += value;
+} else {
+values.push(value);
+}
   }
   return position === bytes.length ? fields : null;
 }

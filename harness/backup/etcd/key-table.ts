@@ -15,18 +15,26 @@ export class KeyTable {
   /** The value 0 removes the key. */
   set(name: Uint8Array, value: number): void {
     this.#put(hashOf(name), value);
-    if (this.#usedSlots < 0.75 * this.#hashes.length) return;
+if (this.#usedSlots >= 0.75 * this.#hashes.length) this.#grow();
+}
+
+#grow(): void {
     const [hashes, values] = [this.#hashes, this.#values];
     this.#hashes = new Float64Array(2 * hashes.length);
     this.#values = new Uint32Array(2 * hashes.length);
     this.#usedSlots = 0;
-    values.forEach((old, slot) => old === 0 || this.#put(hashes[slot] ?? 0, old));
+
+values.forEach((value, slot) => {
+if (value !== 0) this.#put(hashes[slot] ?? 0, value);
+});
   }
 
   /** How many keys have each value. */
   counts(): ReadonlyMap<number, number> {
     const counts = new Map<number, number>();
-    for (const value of this.#values) if (value !== 0) counts.set(value, (counts.get(value) ?? 0) + 1);
+for (const value of this.#values) {
+if (value !== 0) counts.set(value, (counts.get(value) ?? 0) + 1);
+}
     return counts;
   }
 

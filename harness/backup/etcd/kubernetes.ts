@@ -11,8 +11,9 @@ export interface StoredObject {
   readonly encryptionKey: string | null;
 }
 
-const KEY_PATTERN =
-  /^(\/(?:registry|kubernetes\.io|openshift\.io))\/(?:([a-z\d-]+\.[a-z\d.-]+|services)\/)?([a-z\d]+)\//;
+const PREFIXES = ["/registry", "/kubernetes.io", "/openshift.io"];
+/** What follows the prefix: a group, if any, and the resource. */
+const RESOURCE_PATTERN = /^\/(?:([a-z\d-]+\.[a-z\d.-]+|services)\/)?([a-z\d]+)\//;
 const ENCRYPTED_PATTERN = /^k8s:enc:(aescbc|aesgcm|secretbox|kms):v\d:([^:]+):/;
 const PROTOBUF_MAGIC = "k8s\0";
 
@@ -29,21 +30,23 @@ const INTERNAL_PATHS: ReadonlySet<string> = new Set(["ranges", "masterleases", "
 
 /** Returns null if the key is not that of a Kubernetes object. */
 export function storedObjectOf(key: string, value: Buffer): StoredObject | null {
-  const [, prefix, group, name = ""] = KEY_PATTERN.exec(key) ?? [];
-  if (prefix === undefined || INTERNAL_PATHS.has(name)) return null;
+const prefix = PREFIXES.find((candidate) => key.startsWith(candidate));
+if (prefix === undefined) return null;
+
+const [, group, name] = RESOURCE_PATTERN.exec(key.slice(prefix.length)) ?? [];
+if (name === undefined || INTERNAL_PATHS.has(name)) return null;
+
   const path = group === undefined ? name : `${name}.${group}`;
-  const encryptionKey =
-    ENCRYPTED_PATTERN.exec(value.toString("latin1", 0, 256))
-      ?.slice(1)
-      .join(":") ?? null;
+const encryption = ENCRYPTED_PATTERN.exec(value.toString("latin1", 0, 256));
+const encryptionKey = encryption === null ? null : `${encryption[1]}:${encryption[2]}`;
   return { prefix, resource: RESOURCE_BY_PATH.get(path) ?? path, encryptionKey };
 }
 
 /** Returns the times at which an object was created and changed, in Unix milliseconds. None if it is encrypted. */
 export function timestampsOf(value: Buffer): readonly number[] {
   if (value.toString("latin1", 0, PROTOBUF_MAGIC.length) === PROTOBUF_MAGIC)
+{
   // Unknown.raw, its ObjectMeta, and there creationTimestamp and managedFields.time (apimachinery, generated.proto).
-  {
     return valuesAt(value.subarray(PROTOBUF_MAGIC.length), 2, 1)
       .flatMap((metadata) => [...valuesAt(metadata, 8, 1), ...valuesAt(metadata, 17, 4, 1)])
       .flatMap((seconds) => (typeof seconds === "number" ? seconds * 1000 : []));

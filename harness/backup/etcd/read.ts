@@ -1,10 +1,10 @@
 /** Reads an etcd data folder (`--data-dir`, or its `member` folder). */
 import { crc32c } from "../checksums.ts";
 import { check, Inspector, type FolderView } from "../folder-view.ts";
-import { comparePositions, isDamaged, splitLogAtGaps, max, type Position, type StoreReport } from "../report.ts";
+import { comparePositions, isDamaged, splitLogAtGaps, max, type Position, type StoredSnapshot, type StoreReport } from "../report.ts";
 import { readBackend } from "./backend.ts";
-import { readMessage } from "./wal-frame.ts";
-import { numberedFiles, readWal } from "./wal.ts";
+import { readMessage } from "./protobuf.ts";
+import { numberedFiles, readWal, type ReplayedWal } from "./wal.ts";
 import { etcdWaysOut, type EtcdFolder } from "./ways-out.ts";
 
 /** Reads an etcd data folder. Damage is listed in the report's findings instead of being thrown. */
@@ -18,16 +18,12 @@ function readFolder(view: FolderView): EtcdFolder {
   const memberPrefix = view.files.some(({ name }) => name.startsWith("member/")) ? "member/" : "";
   const wal = readWal(folder, `${memberPrefix}wal/`);
   const isWalWhole = folder.findings.every((finding) => finding.kind !== "damage" || wal.ignoredDamage.has(finding));
+
   const snapFiles = new Inspector(view);
-  const snapshots = numberedFiles(folder, `${memberPrefix}snap/`, "snap").flatMap(([file, term, index]) => {
-    const position = snapFiles.read(file, (bytes) => readSnapFile(bytes, { term, index }));
-    // etcd loads only committed snapshots that the WAL lists (wal.go, ValidSnapshotEntries; snapshotter.go).
-    const isListedInWal = position && wal.snapshots.some((snapshot) => comparePositions(snapshot, position) === 0);
-    return isListedInWal && index <= wal.committed ? [{ file: file.name, position }] : [];
-  });
-  const snapshotIndex = snapshots.at(-1)?.position.index ?? 0n;
+const snapshots = readUsableSnapshots(snapFiles, memberPrefix, wal);
   const log = splitLogAtGaps(wal.entries, snapshots.at(-1));
   const lastIndex = log.last?.index ?? 0n;
+
   // etcd sets a bad .snap file aside. That costs nothing if the WAL reaches back to an older one, or to entry 1.
   const isLogWhole = isWalWhole && lastIndex > 0n && lastIndex >= wal.lastIndex;
   for (const finding of snapFiles.findings) {
@@ -35,35 +31,18 @@ function readFolder(view: FolderView): EtcdFolder {
       isLogWhole ? { ...finding, kind: "note", what: `${finding.what}, and loses nothing` } : finding,
     );
   }
+
   const entryAfterGap = wal.entries.find(({ index }) => index > lastIndex);
   if (entryAfterGap !== undefined && !wal.truncatesOnStart) {
     const gapText = `entries ${lastIndex + 1n} to ${entryAfterGap.index - 1n} are missing`;
     folder.report("damage", null, `${gapText}, and no usable snapshot covers them; etcd does not start`);
   }
 
-  // Checks the database against the log (etcd server/storage/backend.go, RecoverSnapshotBackend).
-  const dbPath = `${memberPrefix}snap/db`;
-  const dbFile = folder.file(dbPath);
-  const findingsBeforeDb = folder.findings.length;
-  const backend = dbFile === undefined ? null : readBackend(folder, dbFile);
+const { backend, isDbWhole } = readDatabase(folder, memberPrefix);
   const appliedIndex = backend?.appliedIndex ?? null;
-  const isDbWhole = folder.findings.slice(findingsBeforeDb).every(({ kind }) => kind !== "damage");
-  if (dbFile === undefined) {
-    folder.report("damage", dbPath, "is missing, so etcd has only the keys in the WAL");
-  } else if (appliedIndex !== null && log.last !== null && appliedIndex > lastIndex) {
-    folder.report("damage", dbPath, `has applied entry ${appliedIndex}, but the WAL ends with ${lastIndex}`);
-  } else if (appliedIndex !== null && appliedIndex < snapshotIndex) {
-    const leaderSnapshotPath = `${memberPrefix}snap/${snapshotIndex.toString(16).padStart(16, "0")}.snap.db`;
-    if (folder.file(leaderSnapshotPath)) {
-      folder.report("note", leaderSnapshotPath, "a snapshot from the leader; etcd applies it at startup");
-    } else {
-      folder.report(
-        "damage",
-        dbPath,
-        `is at entry ${appliedIndex}, behind the snapshot at ${snapshotIndex}; etcd does not start`,
-      );
-    }
-  }
+if (appliedIndex !== null) {
+checkAppliedIndex(folder, memberPrefix, { appliedIndex, lastEntry: log.last, snapshot: snapshots.at(-1) });
+}
 
   if (wal.forkIndex !== null) {
     folder.report("note", null, `it was started with --force-new-cluster, and diverges from entry ${wal.forkIndex} on`);
@@ -93,6 +72,58 @@ function readFolder(view: FolderView): EtcdFolder {
 
   return { view, report, wal, memberPrefix, isWalWhole, isDbWhole, without };
 }
+
+function readUsableSnapshots(snapFiles: Inspector, memberPrefix: string, wal: ReplayedWal): StoredSnapshot[] {
+return numberedFiles(snapFiles, `${memberPrefix}snap/`, "snap").flatMap(({ file, sequence: term, index }) => {
+    const position = snapFiles.read(file, (bytes) => readSnapFile(bytes, { term, index }));
+    // etcd loads only committed snapshots that the WAL lists (wal.go, ValidSnapshotEntries; snapshotter.go).
+    const isListedInWal = position && wal.snapshots.some((snapshot) => comparePositions(snapshot, position) === 0);
+    return isListedInWal && index <= wal.committed ? [{ file: file.name, position }] : [];
+  });
+}
+
+function readDatabase(folder: Inspector, memberPrefix: string): { backend: StoreReport["backend"]; isDbWhole: boolean } {
+  const dbPath = `${memberPrefix}snap/db`;
+  const dbFile = folder.file(dbPath);
+  if (dbFile === undefined) {
+    folder.report("damage", dbPath, "is missing, so etcd has only the keys in the WAL");
+return { backend: null, isDbWhole: true };
+}
+
+  const findingsBeforeDb = folder.findings.length;
+const backend = readBackend(folder, dbFile);
+  const isDbWhole = folder.findings.slice(findingsBeforeDb).every(({ kind }) => kind !== "damage");
+return { backend, isDbWhole };
+}
+
+interface Progress {
+readonly appliedIndex: bigint;
+readonly lastEntry: Position | null;
+readonly snapshot: StoredSnapshot | undefined;
+}
+
+/** Checks the database against the log (etcd server/storage/backend.go, RecoverSnapshotBackend). */
+function checkAppliedIndex(folder: Inspector, memberPrefix: string, { appliedIndex, lastEntry, snapshot }: Progress): void {
+  const dbPath = `${memberPrefix}snap/db`;
+if (lastEntry !== null && appliedIndex > lastEntry.index) {
+folder.report("damage", dbPath, `has applied entry ${appliedIndex}, but the WAL ends with ${lastEntry.index}`);
+return;
+}
+
+const snapshotIndex = snapshot?.position.index ?? 0n;
+if (appliedIndex >= snapshotIndex) return;
+
+    const leaderSnapshotPath = `${memberPrefix}snap/${snapshotIndex.toString(16).padStart(16, "0")}.snap.db`;
+    if (folder.file(leaderSnapshotPath)) {
+      folder.report("note", leaderSnapshotPath, "a snapshot from the leader; etcd applies it at startup");
+    } else {
+      folder.report(
+        "damage",
+        dbPath,
+        `is at entry ${appliedIndex}, behind the snapshot at ${snapshotIndex}; etcd does not start`,
+      );
+    }
+  }
 
 function readSnapFile(bytes: Buffer, expectedPosition: Position): Position {
   const startupEffect = "etcd sets it aside";

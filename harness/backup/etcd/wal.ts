@@ -1,11 +1,11 @@
 /** Replays the files `<sequence>-<first index>.wal` as one log (etcd server/storage/wal/util.go; wal.go, ReadAll). */
 import { check, type Inspector, type ViewedFile } from "../folder-view.ts";
 import { logEntryDigest, max, type Finding, type LogEntry, type Position } from "../report.ts";
+import { readMessage } from "./protobuf.ts";
 import {
   CHECKSUM_RECORD,
   ENTRY_RECORD,
   METADATA_RECORD,
-  readMessage,
   readWalFile,
   SNAPSHOT_RECORD,
   HARD_STATE_RECORD,
@@ -16,23 +16,31 @@ import {
 /** The size to which etcd preallocates a WAL file (wal.go, SegmentSizeBytes). */
 const PREALLOCATED_WAL_BYTES = 64_000_000;
 
-/** Lists WAL or snapshot files, oldest first, with the numbers in each name: sequence (WAL) or term, then index. */
-export function numberedFiles({ view }: Inspector, prefix: string, extension: string): [ViewedFile, bigint, bigint][] {
+interface NumberedFile {
+readonly file: ViewedFile;
+/** The first number in the name. For a snapshot, that is its term. */
+readonly sequence: bigint;
+readonly index: bigint;
+}
+
+/** Lists WAL or snapshot files, oldest first, with the numbers in each name. */
+export function numberedFiles({ view }: Inspector, prefix: string, extension: string): NumberedFile[] {
   const pattern = new RegExp(`^${prefix}.*([0-9a-f]{16})-([0-9a-f]{16})\\.${extension}$`);
   return view.files.flatMap((file) => {
     const match = pattern.exec(file.name);
-    return match === null ? [] : [[file, BigInt(`0x${match[1]}`), BigInt(`0x${match[2]}`)]];
+return match === null ? [] : [{ file, sequence: BigInt(`0x${match[1]}`), index: BigInt(`0x${match[2]}`) }];
   });
 }
 
 export function readWal(folder: Inspector, prefix: string): ReplayedWal {
   const files = numberedFiles(folder, prefix, "wal");
-  const [, firstSequence = 0n, firstIndex = 0n] = files[0] ?? [];
+const firstSequence = files[0]?.sequence ?? 0n;
+const firstIndex = files[0]?.index ?? 0n;
   const log = new ReplayedWal(max(firstIndex - 1n, 0n));
   if (files.length === 0) folder.report("damage", prefix, "the WAL is missing. With --wal-dir, link member/wal to it");
   let lastCrc = firstSequence === 0n ? 0 : null;
   let nextSequence = firstSequence;
-  for (const [fileIndex, [file, sequence, index]] of files.entries()) {
+for (const [fileIndex, { file, sequence, index }] of files.entries()) {
     const { name } = file;
     const isLast = fileIndex === files.length - 1;
     const previousCrc: number | null = sequence === nextSequence ? lastCrc : null;
@@ -46,6 +54,20 @@ export function readWal(folder: Inspector, prefix: string): ReplayedWal {
       if (index > log.lastIndex + 1n) {
         folder.report("damage", name, `starts at entry ${index}, but the log before it ends with ${log.lastIndex}`);
       }
+replayRecords(folder, name, records, damage, log);
+      if (damage === null) lastCrc = records.at(-1)?.checksum ?? previousCrc;
+      else reportDamage(folder, name, damage, isLast, log);
+    });
+    folder.unchecked.push({ file: name, fromByte: 0, toByte: 0, what: "the type of a record has no checksum" });
+if (isLast) checkPreallocation(folder, file);
+  }
+  if (log.committed > log.lastIndex) {
+    folder.report("damage", null, `the commit index is ${log.committed}, but the last entry is ${log.lastIndex}`);
+  }
+  return log;
+}
+
+function replayRecords(folder: Inspector, name: string, records: readonly WalRecord[], damage: WalDamage | null, log: ReplayedWal): void {
       if (records[0]?.type !== CHECKSUM_RECORD || records[1]?.type !== METADATA_RECORD) {
         folder.report("damage", name, "does not begin with a checksum record and a metadata record", 0);
       }
@@ -61,22 +83,18 @@ export function readWal(folder: Inspector, prefix: string): ReplayedWal {
         folder.findings.push(finding);
         log.ignoredDamage.add(finding);
       }
-      if (damage === null) lastCrc = records.at(-1)?.checksum ?? previousCrc;
-      else reportDamage(folder, name, damage, isLast, log);
-    });
-    folder.unchecked.push({ file: name, fromByte: 0, toByte: 0, what: "the type of a record has no checksum" });
-    if (!isLast || file.sizeBytes >= PREALLOCATED_WAL_BYTES) continue;
+}
+
+function checkPreallocation(folder: Inspector, file: ViewedFile): void {
+if (file.sizeBytes >= PREALLOCATED_WAL_BYTES) return;
+
+    const { name } = file;
     const sizeText = `is ${file.sizeBytes} bytes long; etcd allocates ${PREALLOCATED_WAL_BYTES}`;
     if (folder.file(`${name}.broken`)) {
       folder.report("note", name, "etcd truncated it and kept the original as .broken");
     } else {
       folder.report("cannot-tell", name, `${sizeText}: truncated, perhaps by etcd at an earlier start`, file.sizeBytes);
     }
-  }
-  if (log.committed > log.lastIndex) {
-    folder.report("damage", null, `the commit index is ${log.committed}, but the last entry is ${log.lastIndex}`);
-  }
-  return log;
 }
 
 /** What etcd does at startup for each kind of WAL damage. It never checks whether valid records follow. */
@@ -96,7 +114,7 @@ function reportDamage(folder: Inspector, file: string, damage: WalDamage, isLast
   const effect = EFFECT_TEXT[atStart] + (losesEntries ? `, and silently drops the entries up to ${log.lastIndex}` : "");
   const text = `corrupt record (${reason})${later.length > 0 ? `, and ${later.length} valid records follow` : ""}`;
   // A power loss can leave an incomplete last record, or a hole of zeros.
-  const mayBeCrash = later.length === 0 ? isTorn || reason.startsWith("the file ends") : isTorn && atStart === "end";
+const mayBeCrash = later.length === 0 ? isTorn || damage.isCutOff : isTorn && atStart === "end";
   if (isLast && mayBeCrash) folder.report("cannot-tell", file, `${text}: a torn write, or damage. ${effect}`, atByte);
   else folder.report("damage", file, `${text}. ${effect}`, atByte);
 }
