@@ -8,7 +8,7 @@ import {
 } from "../../fixtures/inspect/checksums.ts";
 import { snapshotContent, lz4Frame } from "../../fixtures/inspect/dqlite-folder.ts";
 import { crc32c, crc32HighestBitFirst, fnv1a64, xxhash32 } from "./checksums.ts";
-import { unpackLz4Frame } from "./dqlite/snapshot.ts";
+import { unpackLz4Frame } from "./dqlite/lz4.ts";
 
 const DIGITS = Buffer.from("123456789");
 

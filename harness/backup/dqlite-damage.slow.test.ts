@@ -12,7 +12,7 @@ import { folderDisk } from "../machine/disk/open-disk.ts";
 import { followWayOut, printedWaysOut } from "../../fixtures/inspect/command.ts";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
 import { startProgram, type StartedProgram } from "../../fixtures/live/started-program.ts";
-import { openStoreFolder } from "../store/open-store-folder.ts";
+import { openStoreFolder } from "./open-store-folder.ts";
 import { damageStore, type StoreDamage } from "../fault/damaged-while-down.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { inspectStore } from "./index.ts";

@@ -17,7 +17,7 @@ import { afterAll, expect, test, vi, type TestContext } from "vitest";
 import { followWayOut, printedWaysOut } from "../../fixtures/inspect/command.ts";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
 import { startProgram, type StartedProgram } from "../../fixtures/live/started-program.ts";
-import { openStoreFolder } from "../store/open-store-folder.ts";
+import { openStoreFolder } from "./open-store-folder.ts";
 import { compareStores } from "./compare.ts";
 import { inspectStore } from "./index.ts";
 import { isDamaged, type StoreReport } from "./report.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterAll, expect, test, vi } from "vitest";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
 import { startProgram, type StartedProgram } from "../../fixtures/live/started-program.ts";
-import { openStoreFolder } from "../store/open-store-folder.ts";
+import { openStoreFolder } from "./open-store-folder.ts";
 import { compareStores } from "./compare.ts";
 import { ENTRY_RECORD, readFrame, type WalRecord } from "./etcd/wal-frame.ts";
 import { inspectStore } from "./index.ts";

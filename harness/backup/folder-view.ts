@@ -1,4 +1,4 @@
-/** Read-only access to a folder, implemented in harness/store/open-store-folder.ts. */
+/** Read-only access to a folder, implemented in open-store-folder.ts. */
 import type { Finding, UncheckedRange } from "./report.ts";
 
 export interface ViewedFile {

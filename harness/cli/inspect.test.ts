@@ -29,7 +29,7 @@ import { etcdFolder, walEntries } from "../../fixtures/inspect/etcd-folder.ts";
 import { withFlippedBits, withoutFile, type FileContents } from "../../fixtures/inspect/folder.ts";
 import { runCommandLine } from "./command-line.ts";
 import { inspectJsonSchema } from "../backup/inspection-json.ts";
-import { openStoreFolder } from "../store/open-store-folder.ts";
+import { openStoreFolder } from "../backup/open-store-folder.ts";
 
 const root = mkdtempSync(join(tmpdir(), "drillbook-inspect-"));
 afterAll(() => rmSync(root, { recursive: true }));

@@ -12,5 +12,7 @@ type ExecOptions = Pick<Options, "cancelSignal" | "cwd" | "env" | "killSignal" |
 export async function exec(file: string, args: readonly string[], options: ExecOptions = {}): Promise<string> {
   const { execa } = await import("execa");
   const defaults = { input: "", extendEnv: options.env === undefined, stripFinalNewline: false, cleanup: false };
-  return (await execa(file, args, { ...defaults, ...options })).stdout;
+
+const { stdout } = await execa(file, args, { ...defaults, ...options });
+return stdout;
 }

@@ -9,6 +9,7 @@ export type OptionSchemas<Options> = Readonly<Record<keyof Options, z.ZodType>>;
 /** Returns ` Did you mean NAME?` for the closest name, or an empty string if no name is similar. */
 export function didYouMean(input: string, names: readonly string[]): string {
   if (names.length === 0) return "";
+
   const nearestName = closest(input, [...names]);
   const isSubstring = input.length >= 3 && nearestName.includes(input);
   const isSimilar = isSubstring || distance(input, nearestName) <= Math.max(input.length, nearestName.length) / 2;
@@ -32,6 +33,7 @@ export function badInput(message: string): DrillError {
 export function parseInput<T>(location: string, schema: z.ZodType<T>, value: unknown): T {
   const { data, error } = schema.safeParse(value, { error: describeZodIssue });
   if (error === undefined) return data;
+
   const lines = error.issues.map(({ message, path }) => [location, path.join("."), message].filter(Boolean).join(": "));
   throw badInput(lines.join("\n"));
 }

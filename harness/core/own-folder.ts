@@ -16,7 +16,8 @@ const XDG_ADVICE = "Set XDG_CACHE_HOME and XDG_STATE_HOME to folders that only y
 export function ownFolder(kind: keyof typeof XDG_FOLDERS, environment: NodeJS.ProcessEnv = process.env): string {
   const { variable, fallback } = XDG_FOLDERS[kind];
   const fromEnv = environment[variable];
-  const folder = join(fromEnv !== undefined && isAbsolute(fromEnv) ? fromEnv : join(ownHome(), fallback), "drillbook");
+const parent = fromEnv !== undefined && isAbsolute(fromEnv) ? fromEnv : join(ownHome(), fallback);
+const folder = join(parent, "drillbook");
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
   } catch (error) {
@@ -26,6 +27,11 @@ export function ownFolder(kind: keyof typeof XDG_FOLDERS, environment: NodeJS.Pr
     throw folderError(`${folder} is a link, which is not followed. ${XDG_ADVICE}.`);
   }
   const realPath = realpathSync(folder);
+refuseIfOthersCanChange(folder, realPath);
+return realPath;
+}
+
+function refuseIfOthersCanChange(folder: string, realPath: string): void {
   const ancestors = ancestorsOf(realPath);
   const foreignOwnedPath = isOwnedByUser(realPath)
     ? ancestors.find((path) => !isOwnedByUser(path) && !isOwnedByRoot(path))
@@ -39,7 +45,6 @@ export function ownFolder(kind: keyof typeof XDG_FOLDERS, environment: NodeJS.Pr
       `Others can write ${writablePaths.join(", ")}. Run: chmod go-w ${writablePaths.join(" ")}; or: ${XDG_ADVICE}.`,
     );
   }
-  return realPath;
 }
 
 /** Returns the current user's home. Ignores HOME if another user owns that folder, as happens under sudo. */

@@ -50,8 +50,10 @@ async function createSelfSignedCa(commonName: string): Promise<KeyPair> {
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
     await x509.SubjectKeyIdentifierExtension.create(keys.publicKey, false, webcrypto),
   ];
+
   const fields = { name: toDn({ name: commonName }), keys, signingAlgorithm: KEY_ALGORITHM, ...validity(), extensions };
-  return toPemKeyPair(await x509.X509CertificateGenerator.createSelfSigned(fields, webcrypto), keys.privateKey);
+const certificate = await x509.X509CertificateGenerator.createSelfSigned(fields, webcrypto);
+return toPemKeyPair(certificate, keys.privateKey);
 }
 
 /** Creates a certificate authority from `existingCa`, or else from a new self-signed certificate. */
@@ -75,7 +77,8 @@ export async function makeAuthority(commonName: string, existingCa?: KeyPair): P
     ];
     const issuerFields = { issuer: caCertificate.subjectName, signingKey, signingAlgorithm };
     const fields = { subject: toDn(subject), publicKey, ...issuerFields, ...validity(), extensions };
-    const pair = await toPemKeyPair(await x509.X509CertificateGenerator.create(fields, webcrypto), privateKey);
+const certificate = await x509.X509CertificateGenerator.create(fields, webcrypto);
+const pair = await toPemKeyPair(certificate, privateKey);
     return { ...pair, authority: caPair.certificate };
   };
   return { ...caPair, issue };
@@ -93,7 +96,9 @@ function sanExtensions(addresses: readonly string[]): readonly x509.Extension[] 
 }
 
 function toDn({ name, organization }: Pick<CertificateSubject, "name" | "organization">): string {
-  return new x509.Name([{ CN: [name] }, ...(organization === undefined ? [] : [{ O: [organization] }])]).toString();
+const attributes: x509.JsonName = [{ CN: [name] }];
+if (organization !== undefined) attributes.push({ O: [organization] });
+return new x509.Name(attributes).toString();
 }
 
 function validity(): { notBefore: Date; notAfter: Date } {

@@ -4,7 +4,6 @@ import type * as authority from "./authority.ts";
 export type { Authority, CertificateSubject, Credentials, KeyPair } from "./authority.ts";
 export * from "./etcd/roles.ts";
 export * from "./kubernetes/kubeconfig.ts";
-export { openStoreFolder, type OpenedFolder } from "./open-store-folder.ts";
 export * from "./members.ts";
 export * from "./probes.ts";
 export type * from "./store.ts";

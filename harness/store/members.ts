@@ -52,9 +52,16 @@ export function ownKeys({ openClient }: StoreConnection, run: RunContext): Conte
       await using client = openClient(node, options);
       for (const name of names) {
         // Try again, because dqlite may be locked, and the member's own copy may lag behind its answer.
-        const isStored = async (): Promise<boolean> =>
-          (await client.put(name, name)).outcome === "acknowledged" && (await client.getLocal(name)).value === name;
-        if (!(await waitUntil(run, options.timeoutMs, isStored))) throw new Error(`${name} cannot be written`);
+const tryToStore = async (): Promise<boolean> => {
+const write = await client.put(name, name);
+if (write.outcome !== "acknowledged") return false;
+
+const read = await client.getLocal(name);
+return read.value === name;
+};
+
+const isStored = await waitUntil(run, options.timeoutMs, tryToStore);
+if (!isStored) throw new Error(`${name} cannot be written`);
       }
     },
     list: async function* (node) {
@@ -91,7 +98,8 @@ export function recordNode(
 /** Reads a process's log from `fromByte` to the end. The log includes the output from before any restarts. */
 export async function readProcessLog(machine: Pick<Node, "readLog">, process: string, fromByte = 0): Promise<Buffer> {
   const parts: Uint8Array[] = [];
-  for (let offset = fromByte; ;) {
+let offset = fromByte;
+for (;;) {
     const part = await machine.readLog(process, offset);
     if (part.length === 0) return Buffer.concat(parts);
     parts.push(part);

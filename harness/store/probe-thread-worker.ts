@@ -3,21 +3,23 @@ import { createSecureContext } from "node:tls";
 import { parentPort, workerData } from "node:worker_threads";
 import { systemClock } from "../core/index.ts";
 import type { ProbeAccess, StoreClient } from "./store.ts";
-import { dqliteClient, writeLock } from "./dqlite/client.ts";
+import { dqliteClient } from "./dqlite/client.ts";
+import { writeLock } from "./dqlite/write-lock.ts";
 import { openChannel } from "./etcd/channel.ts";
 import { etcdClient } from "./etcd/client.ts";
 import type { ProbeThreadMessage, ProbeWorkerData } from "./probe-thread.ts";
 import { runServiceProbes, watchLoopLag } from "./service-probes.ts";
 
-const { baseInstantNs, schedule: grid, members } = workerData as ProbeWorkerData;
+const { baseInstantNs, schedule, members } = workerData as ProbeWorkerData;
 const stopController = new AbortController();
 parentPort?.once("message", () => stopController.abort());
 
 const record = (entry: ProbeThreadMessage): void => parentPort?.postMessage(entry);
 const context = { clock: systemClock(baseInstantNs), record, signal: stopController.signal };
 const lagMonitor = watchLoopLag({ loop: "probes", ...context });
-const clients = members.map(async ({ access, node }) => ({ node, client: await openClient(access, grid.timeoutMs) }));
-await runServiceProbes(await Promise.all(clients), grid, context, lagMonitor);
+
+const clients = members.map(async ({ access, node }) => ({ node, client: await openClient(access, schedule.timeoutMs) }));
+await runServiceProbes(await Promise.all(clients), schedule, context, lagMonitor);
 await lagMonitor.ended;
 parentPort?.close();
 

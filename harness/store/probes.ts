@@ -40,9 +40,8 @@ export interface Stoppable extends AsyncDisposable {
 /** Runs tasks in the background until they are stopped or `parent` aborts. */
 export function startTasks(parent: AbortSignal | null, start: (signal: AbortSignal) => Promise<void>[]): Stoppable {
   const stopController = new AbortController();
-  const completion = settleAllOrThrow(
-    start(parent === null ? stopController.signal : AbortSignal.any([stopController.signal, parent])),
-  );
+const signal = parent === null ? stopController.signal : AbortSignal.any([stopController.signal, parent]);
+const completion = settleAllOrThrow(start(signal));
   const completionWithoutError = completion.catch(() => undefined);
   const stop = async (): Promise<void> => {
     stopController.abort();
@@ -90,11 +89,14 @@ async function runClusterProbes(options: ProbeOptions, context: ProbeContext, { 
     const sentAtMs = run.clock.nowMs();
     const statusOptions = hashAtRevision === undefined ? { timeoutMs } : { timeoutMs, hashAtRevision };
     const replies = await Promise.all(cluster.nodes.map(async (node) => cluster.status(node.name, statusOptions)));
+
     // Let the next probe hash the data at the lowest reported revision, which every responding member has reached.
-    [hashAtRevision] = replies.flatMap(({ revision }) => revision ?? []).sort((a, b) => Number(BigInt(a) - BigInt(b)));
-    const statuses = stalledTooLong(stalledMs() - stalledBeforeSendMs, timeoutMs)
-      ? replies.map(markIfIncomplete)
-      : replies;
+const revisions = replies.flatMap(({ revision }) => revision ?? []);
+revisions.sort((a, b) => Number(BigInt(a) - BigInt(b)));
+hashAtRevision = revisions[0];
+
+const hasStalled = stalledTooLong(stalledMs() - stalledBeforeSendMs, timeoutMs);
+const statuses = hasStalled ? replies.map(markIfIncomplete) : replies;
     recorder.record({ kind: "cluster-probe", atMs: run.clock.nowMs(), sentAtMs, statuses });
   });
 }

@@ -79,11 +79,13 @@ export async function runPeriodic(
   const stopSignal = AbortSignal.any([signal, failure.signal]);
   const pendingTicks = new Set<Promise<void>>();
   const startMs = clock.nowMs();
-  for (let tickIndex = 0; !stopSignal.aborted;) {
+let tickIndex = 0;
+while (!stopSignal.aborted) {
     const tick = onTick()
       .catch((error: unknown) => failure.abort(error))
       .finally(() => pendingTicks.delete(tick));
     pendingTicks.add(tick);
+
     tickIndex = Math.max(tickIndex + 1, Math.floor((clock.nowMs() - startMs) / periodMs));
     await sleepUnlessAborted(clock, startMs + tickIndex * periodMs - clock.nowMs(), stopSignal);
   }

@@ -18,7 +18,11 @@ export function failoverEndpointFor(cluster: StoreConnection, member: string): F
   const nodes = [member, ...nodeNames(cluster, "spare")];
   let nodeIndex = 0;
   const currentNode = (): string => nodes[nodeIndex % nodes.length] ?? member;
-  return { nodes, current: currentNode, failOverFrom: (node) => void (node === currentNode() && nodeIndex++) };
+
+return {
+nodes, current: currentNode, failOverFrom: (node) => {
+if (node === currentNode()) nodeIndex++;
+} };
 }
 
 // Each key has one writer and no overlapping writes, so its expected value is always known.
@@ -70,6 +74,8 @@ export function clientKeys(client: string, random: Random, unsupported: Unsuppor
   const takeIdleKey = (): string | undefined => {
     const index = random.integer(idleKeys.length);
     const key = idleKeys[index];
+
+// Fill the gap with the last key, so that no other key has to move.
     const lastKey = idleKeys.pop();
     if (lastKey !== undefined && index < idleKeys.length) idleKeys[index] = lastKey;
     return key;
@@ -79,9 +85,12 @@ export function clientKeys(client: string, random: Random, unsupported: Unsuppor
     const diceRoll = random.next();
     const reusedKey = diceRoll < OVERWRITE_SHARE + DELETE_SHARE ? takeIdleKey() : undefined;
     if (reusedKey !== undefined) {
-      return { op: diceRoll < DELETE_SHARE && unsupported.deletes === undefined ? "delete" : "put", key: reusedKey };
-    }
-    return { op: "put", key: `${WORKLOAD_PREFIX}${client}/${String(keyCount++).padStart(7, "0")}` };
+const isDelete = diceRoll < DELETE_SHARE && unsupported.deletes === undefined;
+return { op: isDelete ? "delete" : "put", key: reusedKey };
+}
+
+const keyNumber = String(keyCount++).padStart(7, "0");
+return { op: "put", key: `${WORKLOAD_PREFIX}${client}/${keyNumber}` };
   };
 
   const planConditionalWrite = (): PlannedRequest | null => {

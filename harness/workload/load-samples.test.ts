@@ -1,6 +1,6 @@
 /** What is kept of k6's output, and when the iteration of a sample began. */
 import { expect, test } from "vitest";
-import { k6OutputParser } from "./load.ts";
+import { k6OutputParser } from "./k6-output.ts";
 
 const ZERO = Date.parse("2026-01-02T03:04:05Z");
 

@@ -51,17 +51,21 @@ async function runWatch(context: ClusterContext, watches: Watches, member: strin
     recorder.record({ kind: "watch-events", atMs: batch.atMs, watcher, attempt: attempts, events: batch.events });
     batch = null;
   };
+
   const addToBatch = (newEvents: readonly WatchEvent[], atMs: number): void => {
     const lastEvent = newEvents.at(-1);
     if (lastEvent === undefined) return;
+
     // It is safe to resume at the next revision, because etcd delivers all events of a revision in one message.
     fromRevision = String(BigInt(lastEvent.revision) + 1n);
     events += newEvents.length;
+
     if (batch !== null && atMs - batch.sinceMs >= BATCH_WINDOW_MS) recordBatch();
     batch ??= { events: [], sinceMs: atMs, atMs };
     batch.events.push(...newEvents);
     batch.atMs = atMs;
   };
+
   const watchOnce = async (node: string, attempt: number): Promise<void> => {
     const request = { kind: "watch-open", sentAtMs: clock.nowMs(), watcher, node, attempt, fromRevision } as const;
     const stream = watches.open(node, { prefix: WORKLOAD_PREFIX, fromRevision, openWithinMs: OPEN_TIMEOUT_MS, signal });
@@ -79,7 +83,8 @@ async function runWatch(context: ClusterContext, watches: Watches, member: strin
     recordBatch();
     if (watchEnd.kind === "not-opened") {
       recorder.record({ ...request, atMs, opened: false, revision: null, reason: watchEnd.reason });
-      return endpoint.failOverFrom(node);
+endpoint.failOverFrom(node);
+return;
     }
     const reason = watchEnd.kind === "ended" ? null : watchEnd.reason;
     const compactRevision = watchEnd.kind === "cancelled" ? watchEnd.compactRevision : null;
@@ -88,7 +93,8 @@ async function runWatch(context: ClusterContext, watches: Watches, member: strin
   };
 
   while (!signal.aborted) {
-    await watchOnce(endpoint.current(), ++attempts);
+attempts++;
+await watchOnce(endpoint.current(), attempts);
     await sleepUnlessAborted(clock, REOPEN_DELAY_MS, signal);
   }
   recorder.record({ kind: "watcher-stopped", atMs: clock.nowMs(), watcher, node: member, attempts, events });

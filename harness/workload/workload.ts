@@ -77,6 +77,7 @@ export function startWorkload(options: WorkloadOptions): Workload {
   const read = async (client: WorkloadClient, scheduledAtMs: number): Promise<void> => {
     const key = keyToRead(client, clients, random);
     if (key === null) return;
+
     const id = sentCount++;
     const get = async (store: StoreClient) => ({ attempt: await store.get(key), found: null });
     const { attempt, record } = await send(client, { scheduledAtMs, transaction: null }, get);
@@ -92,12 +93,15 @@ export function startWorkload(options: WorkloadOptions): Workload {
     });
     const [firstWrite] = writes;
     if (firstWrite === undefined) return;
+
     const transaction = writes.length > 1 || onlyIf !== null ? firstWrite.id : null;
     const { attempt, found, record } = await send(client, { scheduledAtMs, transaction }, async (store) => {
       if (transaction !== null) return store.transact({ writes, onlyIf });
       const { key, value } = firstWrite;
-      return { attempt: await (value === null ? store.delete(key) : store.put(key, value)), found: null };
+const request = value === null ? store.delete(key) : store.put(key, value);
+return { attempt: await request, found: null };
     });
+
     client.keys.endWrite(plannedRequest, attempt, found);
     for (const { id, key, op, value } of writes) record(id, op, key, { ...attempt, value });
     if (found !== null && onlyIf !== null) record(sentCount++, "get", onlyIf.key, found);
@@ -105,7 +109,10 @@ export function startWorkload(options: WorkloadOptions): Workload {
 
   /** Starts operations at a fixed rate. Late operations are sent immediately, not dropped. */
   const runAtRate = async (perSecond: number, runOperation: typeof read, signal: AbortSignal): Promise<void> => {
-    if (perSecond <= 0) return void (await once(signal, "abort"));
+if (perSecond <= 0) {
+await once(signal, "abort");
+return;
+}
     const startMs = clock.nowMs();
     for (let tick = 0; ; tick++) {
       const client = clients[tick % clients.length];
@@ -125,21 +132,27 @@ export function startWorkload(options: WorkloadOptions): Workload {
 
   const runUntilAborted = async (signal: AbortSignal): Promise<void> => {
     await Promise.all([runAtRate(plan.writesPerSecond, write, signal), runAtRate(plan.readsPerSecond, read, signal)]);
+
     const drainTimeoutMs = plan.timeoutMs + STOP_GRACE_MS;
     const isDrained = await finishesWithin(clock, Promise.all(operationsInFlight), drainTimeoutMs);
+
     const disposals = clients
       .flatMap(({ storeClientByNode }) => [...storeClientByNode.values()])
       .map(async (store) => store[Symbol.asyncDispose]());
     const isClosed = await finishesWithin(clock, Promise.all(disposals), STOP_GRACE_MS);
+
     firstError.signal.throwIfAborted();
     if (isDrained && isClosed) {
-      return recorder.record({ kind: "workload-stopped", atMs: clock.nowMs(), sent: sentCount, skippedTicks });
+recorder.record({ kind: "workload-stopped", atMs: clock.nowMs(), sent: sentCount, skippedTicks });
+return;
     }
+
     const message = isDrained
       ? `the workload's connections could not be closed in ${formatMs(STOP_GRACE_MS)}`
       : `${operationsInFlight.size} operations of the workload were still under way ${formatMs(drainTimeoutMs)} after the last one was sent: the client ignores its timeout of ${formatMs(plan.timeoutMs)}, or retries forever`;
     throw new DrillError("harness", "workload", message);
   };
+
   return startTasks(null, (signal) => [runUntilAborted(signal)]);
 }
 

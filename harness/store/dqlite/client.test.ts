@@ -4,7 +4,8 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Worker } from "node:worker_threads";
 import { expect, test } from "vitest";
-import { dqliteClient, OUTCOME_TABLE, parseRead, failureOf, parseWrite, writeLock } from "./client.ts";
+import { dqliteClient, OUTCOME_TABLE, parseRead, failureOf, parseWrite } from "./client.ts";
+import { writeLock } from "./write-lock.ts";
 import { isFatalLogLine } from "./status.ts";
 import type { HttpExchange } from "./http.ts";
 

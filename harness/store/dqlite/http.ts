@@ -27,9 +27,12 @@ export function openHttp(clientUrl: string): HttpConnections {
       httpRequest.on("error", () => undefined);
       let stage: CallStage = "connecting";
       httpRequest.once("socket", (socket) => {
-        if (socket.connecting) socket.once("connect", () => (stage = "sent"));
+if (socket.connecting) {
+socket.once("connect", () => (stage = "sent"));
+} else {
         // The connection was already open, so assume that the request was sent.
-        else stage = "sent";
+stage = "sent";
+}
       });
       let isDeadlineArmed = true;
       using _deadline = setDeadline(timeoutMs, () => {

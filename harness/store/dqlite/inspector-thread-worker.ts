@@ -2,8 +2,8 @@
 import { fstatSync } from "node:fs";
 import { parentPort } from "node:worker_threads";
 import { highestIndexInFileNames, inspectStore, detectStoreKinds, type FolderView } from "../../backup/index.ts";
+import { readRange } from "../../backup/open-store-folder.ts";
 import type { StoredLog } from "../../ledger/index.ts";
-import { readRange } from "../open-store-folder.ts";
 
 type DescriptorsByName = ReadonlyMap<string, number>;
 
@@ -21,16 +21,17 @@ function inspectFiles(descriptors: DescriptorsByName): StoredLog | null {
   };
 
   if (!detectStoreKinds(openedFolder.files.map(({ name }) => name)).includes("dqlite")) return null;
+
   const raftIndexInFileNames = highestIndexInFileNames(openedFolder.files);
   const { findings, last } = inspectStore(openedFolder, "dqlite");
+    // The settings say nothing about the log, and a runbook rewrites them.
+const logDamage = findings.filter(({ file, kind }) => kind === "damage" && file?.endsWith(".yaml") !== true);
+
   return {
     lastTerm: last === null ? null : String(last.term),
     lastIndex: last === null ? null : String(last.index),
     fileNameIndex: raftIndexInFileNames === null ? null : String(raftIndexInFileNames),
     writtenAtUnixMs: Math.max(...files.map(({ mtimeMs }) => mtimeMs)),
-    // The settings say nothing about the log, and a runbook rewrites them.
-    flaws: findings.flatMap(({ file, kind, what }) =>
-      kind === "damage" && file?.endsWith(".yaml") !== true ? [file === null ? what : `${file}: ${what}`] : [],
-    ),
+flaws: logDamage.map(({ file, what }) => (file === null ? what : `${file}: ${what}`)),
   };
 }

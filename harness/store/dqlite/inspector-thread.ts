@@ -20,7 +20,11 @@ function openFiles(disk: Disk, folder: string, files: DisposableStack): Readonly
   const descriptors = new Map<string, number>();
   for (const name of disk.list(folder).toSorted()) {
     const path = `${folder}/${name}`;
-    if (tryOr(() => disk.stat(path).isFile, false)) descriptors.set(name, files.use(disk.open(path)).descriptor);
+const isFile = tryOr(() => disk.stat(path).isFile, false);
+if (!isFile) continue;
+
+const file = files.use(disk.open(path));
+descriptors.set(name, file.descriptor);
   }
   return descriptors;
 }

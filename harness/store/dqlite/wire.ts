@@ -159,7 +159,10 @@ function parseBody<T>(body: Buffer | undefined, parse: (reader: BodyReader) => T
   let offset = 0;
   const bytes = (count: number): Buffer => {
     if (offset + count > body.length) throw new RangeError("truncated body");
-    return body.subarray(offset, (offset += count));
+
+const start = offset;
+offset += count;
+return body.subarray(start, offset);
   };
   const text = (): string => {
     const length = body.indexOf(0, offset) - offset;

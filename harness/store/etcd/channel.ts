@@ -8,7 +8,13 @@ import type { Type } from "protobufjs";
 import { tryOr } from "../../core/index.ts";
 import { openHttp2Client, type TlsTarget, type HttpResponse } from "../http2/connections.ts";
 import type { TransportFailure } from "../outcomes.ts";
-import type { Rpc } from "./rpc.ts";
+
+/** A gRPC method, with the types of its messages. */
+export interface Rpc {
+  readonly path: string;
+  readonly request: Type;
+  readonly response: Type;
+}
 
 /** A gRPC channel that connects on first use. After disposal, calls in flight return `closed`. */
 export interface Channel extends Disposable {
@@ -55,6 +61,7 @@ export function frameGrpcMessage(message: Uint8Array): Buffer {
 function toGrpcReply({ body, headers, status }: HttpResponse, responseType: Type): Reply {
   const error = grpcError(headers);
   if (error !== null) return { kind: "error", ...error };
+
   const isComplete = body.length >= HEAD_BYTES && body[0] === 0 && body.readUInt32BE(1) === body.length - HEAD_BYTES;
   const message =
     isComplete && headers["grpc-status"] === GRPC_OK ? decode(responseType, body.subarray(HEAD_BYTES)) : null;

@@ -2,9 +2,9 @@
 import { z } from "zod";
 import type { Contents, Item } from "../store.ts";
 import { hashValue } from "../members.ts";
-import type { Channel, Message } from "./channel.ts";
+import type { Channel, Message, Rpc } from "./channel.ts";
 import { failureOf } from "./client.ts";
-import { parseReply, RANGE_RESPONSE, RPC, type Rpc } from "./rpc.ts";
+import { parseReply, RANGE_RESPONSE, RPC } from "./rpc.ts";
 import { prefixRange } from "./status.ts";
 
 const TIMEOUT_MS = 10_000;
@@ -20,43 +20,54 @@ const MAX_PAGE_KEYS = 256;
 const ANY_RESPONSE = z.object({});
 const NAMES_RESPONSE = z.object({ names: z.array(z.string()).default([]) });
 const LEASES_RESPONSE = z.object({ leases: z.array(z.object({ ID: z.string() })).default([]) });
+const TTL_RESPONSE = z.object({ TTL: z.string().default("0") });
 
 /** @param channelTo opens a channel to a node's member. */
 export function etcdContents(channelTo: (node: string) => Channel): Contents {
   return {
     write: async (node) => {
       using channel = channelTo(node);
-      const put = (name: string, lease = "0"): [Rpc, Message] => [
-        RPC.put,
-        { key: Buffer.from(START_PREFIX + name), value: Buffer.from(name), lease },
-      ];
-      const calls: readonly [Rpc, Message][] = [
-        ...Array.from({ length: START_KEY_COUNT }, (_, index) => put(`key-${index}`)),
-        [RPC.leaseGrant, START_LEASE],
-        put("leased", START_LEASE.ID),
-        [RPC.roleAdd, { name: START_NAME }],
-        [RPC.roleGrantPermission, { name: START_NAME, perm: prefixRange(START_PREFIX) }],
-        [RPC.userAdd, { name: START_NAME, options: { no_password: true } }],
-        [RPC.userGrantRole, { name: START_NAME, role: START_NAME }],
-      ];
-      // The user's snapshot may come from an earlier drill.
-      const ignoreExisting = (error: Error): void => {
-        if (!error.message.includes("already exists")) throw error;
-      };
-      for (const [rpc, request] of calls) await call(channel, rpc, request, ANY_RESPONSE).catch(ignoreExisting);
+await writeStartData(channel);
     },
     list: async function* (node) {
       using channel = channelTo(node);
       yield* listAuth(channel);
+
       const ttlByLease = new Map<string, number>();
-      for (const { ID } of (await call(channel, RPC.leases, {}, LEASES_RESPONSE)).leases) {
-        const { TTL } = await call(channel, RPC.leaseTimeToLive, { ID }, z.object({ TTL: z.string().default("0") }));
-        ttlByLease.set(ID, Number(TTL) * 1000);
-        yield { kind: "lease", name: BigInt(ID).toString(16), state: "", ttlMs: Number(TTL) * 1000 };
-      }
+const { leases } = await call(channel, RPC.leases, {}, LEASES_RESPONSE);
+for (const { ID } of leases) {
+const { TTL } = await call(channel, RPC.leaseTimeToLive, { ID }, TTL_RESPONSE);
+const ttlMs = Number(TTL) * 1000;
+ttlByLease.set(ID, ttlMs);
+yield { kind: "lease", name: BigInt(ID).toString(16), state: "", ttlMs };
+}
+
       yield* listKeys(channel, ttlByLease);
     },
   };
+}
+
+async function writeStartData(channel: Channel): Promise<void> {
+const create = async (rpc: Rpc, request: Message): Promise<void> => {
+await call(channel, rpc, request, ANY_RESPONSE).catch(ignoreExisting);
+};
+const put = async (name: string, lease = "0"): Promise<void> =>
+create(RPC.put, { key: Buffer.from(START_PREFIX + name), value: Buffer.from(name), lease });
+
+for (let index = 0; index < START_KEY_COUNT; index++) await put(`key-${index}`);
+
+await create(RPC.leaseGrant, START_LEASE);
+await put("leased", START_LEASE.ID);
+
+await create(RPC.roleAdd, { name: START_NAME });
+await create(RPC.roleGrantPermission, { name: START_NAME, perm: prefixRange(START_PREFIX) });
+await create(RPC.userAdd, { name: START_NAME, options: { no_password: true } });
+await create(RPC.userGrantRole, { name: START_NAME, role: START_NAME });
+}
+
+/** The user's snapshot may come from an earlier drill. The words are etcd's. */
+function ignoreExisting(error: Error): void {
+        if (!error.message.includes("already exists")) throw error;
 }
 
 async function call<T>(channel: Channel, rpc: Rpc, request: Message, schema: z.ZodType<T>): Promise<T> {
@@ -70,10 +81,15 @@ async function call<T>(channel: Channel, rpc: Rpc, request: Message, schema: z.Z
 async function* listAuth(channel: Channel): AsyncGenerator<Item> {
   const { enabled } = await call(channel, RPC.authStatus, {}, z.object({ enabled: z.boolean().default(false) }));
   yield { kind: "setting", name: "authentication", state: enabled ? "on" : "off" };
-  for (const name of (await call(channel, RPC.userList, {}, NAMES_RESPONSE)).names) {
-    yield { kind: "user", name, state: (await call(channel, RPC.userGet, { name }, NAMES_RESPONSE)).names.join() };
-  }
-  for (const name of (await call(channel, RPC.roleList, {}, NAMES_RESPONSE)).names) {
+
+const users = await call(channel, RPC.userList, {}, NAMES_RESPONSE);
+for (const name of users.names) {
+const grantedRoles = await call(channel, RPC.userGet, { name }, NAMES_RESPONSE);
+yield { kind: "user", name, state: grantedRoles.names.join() };
+}
+
+const roles = await call(channel, RPC.roleList, {}, NAMES_RESPONSE);
+for (const name of roles.names) {
     const permissions = await call(channel, RPC.roleGet, { name }, z.looseObject({}));
     yield { kind: "role", name, state: hashValue(JSON.stringify(permissions)) };
   }
@@ -82,12 +98,18 @@ async function* listAuth(channel: Channel): AsyncGenerator<Item> {
 async function* listKeys(channel: Channel, ttlByLease: ReadonlyMap<string, number>): AsyncGenerator<Item> {
   const all = prefixRange("");
   const own = prefixRange("drillbook/");
-  for (const first of [
-    { ...all, range_end: own["key"] },
-    prefixRange(START_PREFIX),
-    { ...all, key: own["range_end"] },
-  ]) {
-    for (let [range, limit, hasMore] = [first, 1, true]; hasMore;) {
+const beforeOwn = { ...all, range_end: own["key"] };
+const afterOwn = { ...all, key: own["range_end"] };
+
+for (const range of [beforeOwn, prefixRange(START_PREFIX), afterOwn]) yield* listRange(channel, range, ttlByLease);
+}
+
+async function* listRange(channel: Channel, wholeRange: Message, ttlByLease: ReadonlyMap<string, number>): AsyncGenerator<Item> {
+let range = wholeRange;
+let limit = 1;
+let hasMore = true;
+
+while (hasMore) {
       const { kvs, more } = await call(channel, RPC.range, { ...range, limit, serializable: true }, RANGE_RESPONSE);
       for (const { key, lease, value } of kvs) {
         // A lease that is not listed was granted a moment ago, for an unknown time.
@@ -99,5 +121,4 @@ async function* listKeys(channel: Channel, ttlByLease: ReadonlyMap<string, numbe
       range = { ...range, key: Buffer.concat([kvs.at(-1)?.key ?? Buffer.of(), Buffer.of(0)]) };
       hasMore = more && kvs.length > 0;
     }
-  }
 }

@@ -1,13 +1,7 @@
 /** The parts of etcd's rpc.proto and kv.proto that Drillbook uses. They are the same in etcd 3.5 to 3.7. */
-import { parse, type Type } from "protobufjs";
+import { parse } from "protobufjs";
 import { z } from "zod";
-import type { Reply } from "./channel.ts";
-
-export interface Rpc {
-  readonly path: string;
-  readonly request: Type;
-  readonly response: Type;
-}
+import type { Reply, Rpc } from "./channel.ts";
 
 const PROTO_DEFINITIONS = `
   syntax = "proto3";
@@ -58,21 +52,21 @@ const PROTO_DEFINITIONS = `
   message MemberListResponse { ResponseHeader header = 1; repeated Member members = 2; }
 
   message LeaseGrantRequest { int64 TTL = 1; int64 ID = 2; }
-message Lease { int64 ID = 1; }
-message LeaseLeasesResponse { repeated Lease leases = 2; }
-message LeaseTimeToLiveResponse { int64 TTL = 3; }
+  message Lease { int64 ID = 1; }
+  message LeaseLeasesResponse { repeated Lease leases = 2; }
+  message LeaseTimeToLiveResponse { int64 TTL = 3; }
 
-message AuthStatusResponse { bool enabled = 2; }
-message Named { string name = 1; }
-message Names { repeated string names = 2; }
-message UserAddOptions { bool no_password = 1; }
-message UserAddRequest { string name = 1; UserAddOptions options = 3; }
-message GrantRoleRequest { string name = 1; string role = 2; }
-message Permission { int32 type = 1; bytes key = 2; bytes range_end = 3; }
-message GrantPermissionRequest { string name = 1; Permission perm = 2; }
-message RoleGetResponse { repeated Permission perm = 2; }
+  message AuthStatusResponse { bool enabled = 2; }
+  message Named { string name = 1; }
+  message Names { repeated string names = 2; }
+  message UserAddOptions { bool no_password = 1; }
+  message UserAddRequest { string name = 1; UserAddOptions options = 3; }
+  message GrantRoleRequest { string name = 1; string role = 2; }
+  message Permission { int32 type = 1; bytes key = 2; bytes range_end = 3; }
+  message GrantPermissionRequest { string name = 1; Permission perm = 2; }
+  message RoleGetResponse { repeated Permission perm = 2; }
 
-message WatchCreateRequest { bytes key = 1; bytes range_end = 2; int64 start_revision = 3; }
+  message WatchCreateRequest { bytes key = 1; bytes range_end = 2; int64 start_revision = 3; }
   message WatchRequest { oneof request_union { WatchCreateRequest create_request = 1; } }
   enum EventType { PUT = 0; DELETE = 1; }
   message Event { EventType type = 1; KeyValue kv = 2; }

@@ -34,14 +34,17 @@ export async function fetchStatus(
     peerUrls: peerURLs,
     clientUrls: clientURLs,
   }));
-  return {
+const commonFields: MemberStatus = {
     ...EMPTY_STATUS,
     node,
     answered,
     reason: answered ? null : failureOf(statusReply).reason,
     members: members ?? null,
     stateHash: hashReply === null || hashAtRevision === undefined ? null : stateHashOf(hashReply, hashAtRevision),
-    ...(status && {
+};
+if (status === undefined) return commonFields;
+return {
+...commonFields,
       clusterId: status.header.cluster_id,
       memberId: status.header.member_id,
       leaderId: status.leader === "0" ? null : status.leader,
@@ -52,7 +55,6 @@ export async function fetchStatus(
       alarms: status.errors.map((error) => /\balarm:(\w+)/.exec(error)?.[1] ?? error.trim()),
       ...(status.dbSize !== null && { dataBytes: Number(status.dbSize) }),
       quotaBytes: status.dbSizeQuota ?? (await fetchQuotaFromMetrics(channel, timeoutMs)),
-    }),
   };
 }
 
@@ -86,9 +88,10 @@ export async function* scanKeys(
   if (marker === null) return incompleteScan("no marker was written");
   const readLocalRange = async (query: Message) => {
     const reply = await channel.call(RPC.range, { ...query, serializable: true }, timeoutMs);
-    return (
-      parseReply(RANGE_RESPONSE, reply) ?? { error: reply.kind === "error" ? reply.message : failureOf(reply).reason }
-    );
+const response = parseReply(RANGE_RESPONSE, reply);
+if (response !== undefined) return response;
+
+return { error: reply.kind === "error" ? reply.message : failureOf(reply).reason };
   };
   const markerResponse = await readLocalRange({ key: Buffer.from(marker.key) });
   if ("error" in markerResponse) return incompleteScan(markerResponse.error);
@@ -97,7 +100,8 @@ export async function* scanKeys(
   const markerValueHash = hashValue(markerKv.value);
   if (markerValueHash !== hashValue(marker.value)) return incompleteScan(MARKER_MISSING, markerValueHash);
   const revision = markerKv.mod_revision;
-  for (let range = prefixRange(prefix); ;) {
+let range = prefixRange(prefix);
+for (;;) {
     const page = await readLocalRange({ ...range, limit: PAGE_SIZE, revision });
     if ("error" in page) return incompleteScan(page.error, markerValueHash);
     const lastKv = page.kvs.at(-1);
@@ -118,7 +122,9 @@ function toStoredKey({ key, mod_revision, value, version }: KeyValue): StoredKey
 export function prefixRange(prefix: string): Message {
   // etcd rejects an empty key. It treats the range from a zero byte to a zero byte as all keys.
   if (prefix === "") return { key: Buffer.of(0), range_end: Buffer.of(0) };
+
   const key = Buffer.from(prefix);
   // UTF-8 has no byte 0xff, so incrementing the last byte cannot overflow.
-  return { key, range_end: Buffer.from(key.map((byte, index) => (index === key.length - 1 ? byte + 1 : byte))) };
+const rangeEnd = key.map((byte, index) => (index === key.length - 1 ? byte + 1 : byte));
+return { key, range_end: Buffer.from(rangeEnd) };
 }

@@ -4,7 +4,8 @@
  */
 import type { WatchEvent } from "../../ledger/index.ts";
 import type { TlsTarget } from "../http2/connections.ts";
-import { streamWatch, type WatchEnd, type WatchItem, type WatchMessage, type WatchOptions } from "../watches.ts";
+import { streamWatch } from "../http2/stream-watch.ts";
+import type { WatchEnd, WatchItem, WatchMessage, WatchOptions } from "../watches.ts";
 import { encode, grpcError, grpcHeaders, frameGrpcMessage, createMessageReader, type Message } from "./channel.ts";
 import { RPC, WATCH_RESPONSE } from "./rpc.ts";
 import { prefixRange } from "./status.ts";

@@ -32,23 +32,29 @@ export function openHttp2Client(options: TlsTarget): Http2Client {
 
   const getOrOpenLink = (): TrackedLink => {
     if (activeLink !== null && !activeLink.isRetired && activeLink.link.acceptsRequests()) return activeLink;
+
     const link = openLink(options, () => links.delete(connection));
     const connection: TrackedLink = { link, lastReplyAtMs: performance.now(), callsInFlight: 0, isRetired: false };
     links.add(connection);
-    return (activeLink = connection);
+activeLink = connection;
+return connection;
   };
+
   return {
     exchange: async (request, timeoutMs) => {
       if (isClosed) return { kind: "closed" };
+
       const connection = getOrOpenLink();
       connection.callsInFlight++;
       const sentAtMs = performance.now();
       const reply = await roundTrip(connection.link, request, timeoutMs);
       connection.callsInFlight--;
+
       if (reply.kind === "whole") connection.lastReplyAtMs = performance.now();
       // A connection that is silent for a whole timeout may be dead. Replace it, so that a recovery is seen promptly.
       if (reply.kind === "deadline" && connection.lastReplyAtMs <= sentAtMs) connection.isRetired = true;
       if (connection.isRetired && connection.callsInFlight === 0) connection.link[Symbol.dispose]();
+
       return isClosed && reply.kind === "failure" ? { kind: "closed" } : reply;
     },
     [Symbol.dispose]: () => {
@@ -130,6 +136,7 @@ export function openLink({ clientUrl, credentials }: TlsTarget, onClose?: () => 
 
   const fail = (listener: CallListener, code = "ERR_STREAM_PREMATURE_CLOSE"): void =>
     listener.failed({ kind: "failure", stage, code: socketErrorCode ?? code });
+
   const watchSocket = (socket: Socket): void => {
     socket.on("error", (error) => (socketErrorCode ??= codeOf(error)));
     socket.once("close", () => {
@@ -139,6 +146,7 @@ export function openLink({ clientUrl, credentials }: TlsTarget, onClose?: () => 
       onClose?.();
     });
   };
+
   const startSession = (socket: TLSSocket): void => {
     if (socket.alpnProtocol !== "h2") {
       socketErrorCode = "ERR_ALPN";
@@ -152,6 +160,7 @@ export function openLink({ clientUrl, credentials }: TlsTarget, onClose?: () => 
     for (const send of queuedCalls.values()) send(session);
     queuedCalls.clear();
   };
+
   const startStream = (client: ClientHttp2Session, request: HttpRequest, listener: CallListener): ClientHttp2Stream => {
     const { body = Buffer.alloc(0), headers, keepOpen = false } = request;
     const stream = client.request(headers, { endStream: body.length === 0 });

@@ -31,6 +31,7 @@ export interface CallOptions {
 }
 
 export function openApi(options: TlsTarget): Api {
+
   const http2Client = openHttp2Client(options);
   const baseServer = new ServerConfiguration(options.clientUrl, {});
   return {

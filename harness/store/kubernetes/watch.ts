@@ -6,7 +6,8 @@ import { StringDecoder } from "node:string_decoder";
 import { z } from "zod";
 import type { WatchEvent } from "../../ledger/index.ts";
 import type { TlsTarget } from "../http2/connections.ts";
-import { streamWatch, type WatchEnd, type WatchItem, type WatchMessage, type WatchOptions } from "../watches.ts";
+import { streamWatch } from "../http2/stream-watch.ts";
+import type { WatchEnd, WatchItem, WatchMessage, WatchOptions } from "../watches.ts";
 import { parseJson, toApiError, type Api } from "./api.ts";
 import { failureOf } from "./client.ts";
 import { keyOfObjectName, NAMESPACE, RESOURCE } from "./object.ts";
@@ -80,13 +81,8 @@ export function readWatchLine(line: string, fromRevision: string): ParsedWatchLi
   if (data.type === "ERROR") {
     const { code } = data.object;
     const reason = toApiError(code, data.object)?.message ?? `the status ${code}`;
-    return {
-      end: {
-        kind: "cancelled",
-        reason,
-        compactRevision: code === HTTP_GONE ? oldestAvailableRevision(reason, fromRevision) : null,
-      },
-    };
+const compactRevision = code === HTTP_GONE ? oldestAvailableRevision(reason, fromRevision) : null;
+return { end: { kind: "cancelled", reason, compactRevision } };
   }
   const { name, resourceVersion: revision } = data.object.metadata;
   // A deleted object comes with the revision of its deletion.

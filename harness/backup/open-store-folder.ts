@@ -2,7 +2,7 @@
 import { closeSync, constants, fstatSync, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { codeOf, DrillError, messageOf } from "../core/index.ts";
-import type { FolderView, ViewedFile } from "../backup/index.ts";
+import type { FolderView, ViewedFile } from "./folder-view.ts";
 
 /** How many folder levels to list. This is deep enough to reach etcd's files in member/wal. */
 const MAX_DEPTH = 3;
@@ -22,7 +22,7 @@ export function openStoreFolder(path: string, label: string): OpenedFolder {
     path: label,
     files: filesAtOpen.map(({ name, sizeBytes }) => ({ name, sizeBytes })),
     writtenAtUnixMs: filesAtOpen.length === 0 ? null : Math.max(...filesAtOpen.map(({ changedAtMs }) => changedAtMs)),
-    read(name, fromByte, lengthBytes) {
+read(name, fromByte, lengthBytes) {
       const file = descriptorByFileName.get(name) ?? openReadOnly(join(path, name), `${label}/${name}`);
       descriptorByFileName.set(name, file);
       return readRange(file, fromByte, lengthBytes);
@@ -39,9 +39,13 @@ export function openStoreFolder(path: string, label: string): OpenedFolder {
 export function readRange(file: number, fromByte: number, lengthBytes: number): Buffer {
   const bytes = Buffer.alloc(Math.min(lengthBytes, Math.max(0, fstatSync(file).size - fromByte)));
   let filledBytes = 0;
-  for (let bytesRead = -1; filledBytes < bytes.length && bytesRead !== 0; filledBytes += bytesRead) {
-    bytesRead = readSync(file, bytes, filledBytes, bytes.length - filledBytes, fromByte + filledBytes);
-  }
+
+while (filledBytes < bytes.length) {
+const bytesRead = readSync(file, bytes, filledBytes, bytes.length - filledBytes, fromByte + filledBytes);
+if (bytesRead === 0) break;
+filledBytes += bytesRead;
+}
+
   return bytes.subarray(0, filledBytes);
 }
 
@@ -52,7 +56,8 @@ interface ListedFile extends ViewedFile {
 function listFiles(path: string, label: string): readonly ListedFile[] {
   const files: ListedFile[] = [];
   const walk = (parent: string, depth: number): void => {
-    for (const { name } of withReadableErrors(label, () => readdirSync(join(path, parent), { withFileTypes: true }))) {
+const entries = withReadableErrors(label, () => readdirSync(join(path, parent), { withFileTypes: true }));
+for (const { name } of entries) {
       const child = parent === "" ? name : `${parent}/${name}`;
       // Follow symlinks, since the WAL can be on another disk. Skip dangling ones.
       const stats = statSync(join(path, child), { throwIfNoEntry: false });
