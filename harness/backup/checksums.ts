@@ -46,22 +46,29 @@ export function xxhash32(bytes: Buffer): number {
   let offset = 0;
   let hash = PRIME_5;
   if (bytes.length >= 16) {
-    let [a, b, c, d] = [(PRIME_1 + PRIME_2) | 0, PRIME_2 | 0, 0, -PRIME_1 | 0];
+    let a = (PRIME_1 + PRIME_2) | 0;
+    let b = PRIME_2 | 0;
+    let c = 0;
+    let d = -PRIME_1 | 0;
     for (; offset + 16 <= bytes.length; offset += 16) {
       a = xxhashRound(a, bytes.readInt32LE(offset));
       b = xxhashRound(b, bytes.readInt32LE(offset + 4));
       c = xxhashRound(c, bytes.readInt32LE(offset + 8));
       d = xxhashRound(d, bytes.readInt32LE(offset + 12));
     }
+
     hash = rotateLeft(a, 1) + rotateLeft(b, 7) + rotateLeft(c, 12) + rotateLeft(d, 18);
   }
+
   hash = (hash + bytes.length) | 0;
   for (; offset + 4 <= bytes.length; offset += 4) {
     hash = Math.imul(rotateLeft(hash + Math.imul(bytes.readInt32LE(offset), PRIME_3), 17), PRIME_4);
   }
+
   for (; offset < bytes.length; offset++) {
     hash = Math.imul(rotateLeft(hash + Math.imul(bytes.readUInt8(offset), PRIME_5), 11), PRIME_1);
   }
+
   hash = Math.imul(hash ^ (hash >>> 15), PRIME_2);
   hash = Math.imul(hash ^ (hash >>> 13), PRIME_3);
   return (hash ^ (hash >>> 16)) >>> 0;

@@ -46,6 +46,7 @@ describe("dqlite", () => {
       log(2, 2, entriesOfTerm(2, 8, 11)),
       log(3, 2, []),
     );
+
     expect(freshest).toEqual(["b"]);
     expect(reasons).toEqual([]);
     expect(candidates[0]).toMatchObject({
@@ -82,10 +83,12 @@ describe("dqlite", () => {
       ...log(2, 2, five),
       [closedSegmentName(11, 15)]: closedSegment(five.slice(0, 2), five.slice(2)),
     };
+
     expect(compare(a, rebatched)).toMatchObject({
       freshest: ["a", "b"],
       sameNames: [{ file: closedSegmentName(11, 15), entriesDiffer: false }],
     });
+
     const other = log(2, 3, entriesOfTerm(3, 5, 11));
     expect(compare(a, other)).toMatchObject({
       freshest: ["b"],
@@ -142,6 +145,7 @@ describe("dqlite", () => {
       [closedSegmentName(495, 520)]: closedSegment(entriesOfTerm(4, 26, 495)),
     };
     const { freshest, candidates, reasons } = compare(stale, fresh);
+
     expect(freshest).toEqual(["b"]);
     expect(candidates[0]?.loss).toMatchObject({
       atMost: 430n,
@@ -169,6 +173,7 @@ describe("dqlite", () => {
       { term: 1, kind: 3, data: encodeMemberList(DEFAULT_SERVERS.slice(0, 1)) },
     ]);
     const { freshest, reasons } = compare(made, log(2, 9, entriesOfTerm(9, 2, 11)));
+
     expect(freshest).toEqual([]);
     expect(reasons[0]).toContain("a forced membership change");
     expect(compare(made).freshest).toEqual(["a"]);

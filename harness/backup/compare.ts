@@ -35,25 +35,26 @@ export function compareStores(stores: readonly StoreReport[]): Comparison {
   if (bestStore === undefined && rankingObstacles.length === 0) {
     rankingObstacles.push(stores.every(isDamaged) ? "every store is damaged" : "no undamaged store has an entry");
   }
+
   return {
     freshest: freshest.map(({ folder }) => folder),
     furthest: furthestStores(rankableStores, lastReadableEntry).map(({ folder }) => folder),
     reasons: bestStore === undefined ? rankingObstacles : [...warningsOf(stores, bestStore)],
-candidates: stores.map((store) => candidateOf(store, bestStore)),
+    candidates: stores.map((store) => candidateOf(store, bestStore)),
     sameNames: allPairs(stores).flatMap(([a, b]) => findFileConflicts(a, b)),
     contradicts: contradictions.length > 0,
   };
 }
 
 function candidateOf(store: StoreReport, bestStore: StoreReport | undefined): RecoveryCandidate {
-const { folder } = store;
-if (bestStore === undefined || bestStore === store) return { folder, loss: null, droppedByFreshest: null };
+  const { folder } = store;
+  if (bestStore === undefined || bestStore === store) return { folder, loss: null, droppedByFreshest: null };
 
-return {
-folder,
-loss: lossOf(store, bestStore, bestStore.last),
-droppedByFreshest: lossOf(bestStore, store, lastReadableEntry(store)),
-};
+  return {
+    folder,
+    loss: lossOf(store, bestStore, bestStore.last),
+    droppedByFreshest: lossOf(bestStore, store, lastReadableEntry(store)),
+  };
 }
 
 /** Whether `a` is later in the log than `b`. Null counts as the earliest position. */
@@ -90,20 +91,23 @@ function* warningsOf(stores: readonly StoreReport[], bestStore: StoreReport): Ge
 /** Reasons why these data folders cannot be ranked by freshness. */
 function* rankingObstaclesOf(stores: readonly StoreReport[]): Generator<string> {
   const kinds = new Set(stores.map(({ store }) => store));
-if (kinds.size > 1) {
-yield `stores of ${[...kinds].join(" and ")} cannot be compared`;
-return;
-}
+  if (kinds.size > 1) {
+    yield `stores of ${[...kinds].join(" and ")} cannot be compared`;
+    return;
+  }
+
   for (const [a, b] of allPairs(stores)) {
     const names = `${a.folder} and ${b.folder}`;
     const ids = [a, b].map(({ identity }) => identity.clusterId?.toString(16)).join(" and ");
     if (clusterIdsDiffer(a, b)) yield `${names} belong to two clusters (${ids}), so their logs cannot be compared`;
+
     // dqlite has no cluster id. Assume that two stores belong to one cluster if they share a log entry or a member.
     const haveCommonMember = a.servers.some((x) => b.servers.some((y) => x.id === y.id && x.address === y.address));
     if (a.store === "dqlite" && a.last && b.last && !haveCommonMember && lastMatchingIndex(a, b) === 0n) {
       yield `${names} share no entry and no member: they may belong to two clusters`;
     }
   }
+
   for (const { folder, last, forcedReconfigIndex } of stores) {
     if (stores.length > 1 && last?.index === forcedReconfigIndex) {
       yield `${folder} ends with a forced membership change, whose term cannot be compared with the others`;
@@ -129,8 +133,9 @@ function findFileConflicts(a: StoreReport, b: StoreReport): readonly FileConflic
     const isCorrupt = [...a.findings, ...b.findings].some(
       (finding) => finding.file === file && finding.kind === "damage",
     );
-const entriesInA = fingerprintOfEntries(a, file);
-const entriesInB = fingerprintOfEntries(b, file);
+    const entriesInA = fingerprintOfEntries(a, file);
+    const entriesInB = fingerprintOfEntries(b, file);
+
     return {
       file,
       folders: [a.folder, b.folder],
@@ -140,8 +145,8 @@ const entriesInB = fingerprintOfEntries(b, file);
 }
 
 function fingerprintOfEntries({ log }: StoreReport, file: string): string {
-      const entries = log.flatMap((run) => run.entries).filter((entry) => entry.file === file);
-      return entries.map(({ term, digest }) => `${term} ${digest}`).join();
+  const entries = log.flatMap((run) => run.entries).filter((entry) => entry.file === file);
+  return entries.map(({ term, digest }) => `${term} ${digest}`).join();
 }
 
 /** The position of a log entry or of a snapshot. Only a log entry has a digest. */
@@ -153,6 +158,7 @@ function commonEntries(a: StoreReport, b: StoreReport): readonly (readonly [Posi
     const points = [...snapshots.map(({ position }) => position), ...log.flatMap(({ entries }) => entries)];
     return new Map(points.map((point) => [point.index, point]));
   };
+
   const pointsOfB = logPointsByIndex(b);
   return [...logPointsByIndex(a).values()].flatMap((point) => {
     const other = pointsOfB.get(point.index);
@@ -162,18 +168,20 @@ function commonEntries(a: StoreReport, b: StoreReport): readonly (readonly [Posi
 
 /** Returns the last index with the same term in both logs, or 0. The logs are equal up to there (raft paper, section 5.3). */
 function lastMatchingIndex(a: StoreReport, b: StoreReport): bigint {
-let lastIndex = 0n;
-for (const [entry, other] of commonEntries(a, b)) {
-if (entry.term === other.term) lastIndex = max(lastIndex, entry.index);
-}
-return lastIndex;
+  let lastIndex = 0n;
+  for (const [entry, other] of commonEntries(a, b)) {
+    if (entry.term === other.term) lastIndex = max(lastIndex, entry.index);
+  }
+  return lastIndex;
 }
 
 function contradictionOf(a: StoreReport, b: StoreReport): string | null {
   if (a.store !== b.store || clusterIdsDiffer(a, b)) return null;
+
   const addCauses = (description: string): string =>
     `${a.folder} and ${b.folder}: ${description}. Possible causes: two clusters, a forced new cluster, damage that no checksum covers, or a missing segment before an open one`;
   const match = lastMatchingIndex(a, b);
+
   for (const [{ digest, index, term }, other] of commonEntries(a, b)) {
     if (term === other.term && digest && other.digest && digest !== other.digest) {
       return addCauses(`entry ${index} of term ${term} differs in its content`);
@@ -182,6 +190,7 @@ function contradictionOf(a: StoreReport, b: StoreReport): string | null {
       return addCauses(`entry ${index} has terms ${term} and ${other.term}, though entry ${match} is the same in both`);
     }
   }
+
   return null;
 }
 
@@ -201,9 +210,11 @@ export interface Loss {
 /** Counts the log entries that `other` has and `chosenStore` lacks. `otherLogEnd` may lie beyond a damaged entry. */
 function lossOf(chosenStore: StoreReport, other: StoreReport, otherLogEnd: Position | null): Loss | null {
   if (otherLogEnd === null) return null;
+
   const chosenEndIndex = chosenStore.last?.index ?? 0n;
-const { commonIndex, reason } = lastCommonIndex(chosenStore, other);
+  const { commonIndex, reason } = lastCommonIndex(chosenStore, other);
   const lastKeptIndex = min(commonIndex, chosenEndIndex);
+
   return {
     atMost: max(otherLogEnd.index - lastKeptIndex, 0n),
     atLeast: max(otherLogEnd.index - chosenEndIndex, 0n),
@@ -224,9 +235,12 @@ function lastCommonIndex(chosenStore: StoreReport, other: StoreReport): { common
   // Only an election ensures that the fresher store has all committed entries. Forcing a new cluster needs no election.
   const hasNoForcedReconfig = chosenStore.forcedReconfigIndex === null && other.forcedReconfigIndex === null;
   const commitIndex = hasNoForcedReconfig ? min(stalerStore.committedAtLeast ?? 0n, stalerStore.last?.index ?? 0n) : 0n;
-if (commitIndex > match) return { commonIndex: commitIndex, reason: `entry ${commitIndex} was committed, and the logs share no later one` };
-const reason = match > 0n ? `both logs hold the same entry ${match}` : "the logs share no entry";
-return { commonIndex: match, reason };
+  if (commitIndex > match) {
+    return { commonIndex: commitIndex, reason: `entry ${commitIndex} was committed, and the logs share no later one` };
+  }
+
+  const reason = match > 0n ? `both logs hold the same entry ${match}` : "the logs share no entry";
+  return { commonIndex: match, reason };
 }
 
 function allPairs<T>(items: readonly T[]): readonly (readonly [T, T])[] {

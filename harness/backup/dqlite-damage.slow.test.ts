@@ -76,6 +76,7 @@ async function startOf(demo: string, copy: string, variables: Readonly<Record<st
     timeout: HANGS_AFTER_MS,
     interval: 20,
   });
+
   const came = await Promise.race([
     node.ended.then(() => "does not start" as const),
     serves.then(
@@ -83,7 +84,9 @@ async function startOf(demo: string, copy: string, variables: Readonly<Record<st
       () => "hangs" as const,
     ),
   ]);
+
   if (came !== null) return came;
+
   // Of what the first snapshot covers a few are enough.
   const keys = Array.from({ length: ALL }, (_, at) => at + 1).filter((key) => key > 1000 || key % 100 === 1);
   let lost = 0;
@@ -99,6 +102,7 @@ async function startOf(demo: string, copy: string, variables: Readonly<Record<st
       return "serves damaged data";
     }
   }
+
   return lost === 0 ? "serves all" : "serves without the end";
 }
 
@@ -164,6 +168,7 @@ test.for<readonly [damage: StoreDamage | null, start: Start]>([
     }
     throw error;
   }
+
   const [demo, made] = await storeOf(context);
   expect(await startOf(demo, await damagedCopy(made, damage), { LD_PRELOAD: library })).toBe(start);
 });

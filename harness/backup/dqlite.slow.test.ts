@@ -87,9 +87,11 @@ test("the freshest of three, and what the stale one lacks", async (context) => {
   expect(stores[0]?.servers).toHaveLength(3);
   expect(stores[0]?.snapshots.length).toBeGreaterThan(0);
   expect(first).toBeGreaterThan(1200n);
+
   const { freshest, candidates, reasons } = compareStores(stores);
   expect(reasons).toEqual([]);
   expect(freshest).toContain(first >= second ? FIRST : SECOND);
+
   const highest = first > second ? first : second;
   expect(candidates[2]?.loss).toMatchObject({ atMost: highest - third, fromIndex: third + 1n, toIndex: highest });
 });
@@ -102,6 +104,7 @@ async function opinionOfDqlite(
 ): Promise<bigint | "does not start" | "sets files aside"> {
   const copy = mkdtempSync(join(root, "opinion-"));
   cpSync(folder, join(copy, NODES[id - 1]?.db ?? ""), { recursive: true });
+
   await using node = startNode(demo, id, copy);
   const names = (): readonly string[] => readdirSync(join(copy, NODES[id - 1]?.db ?? ""));
   const isOver = vi.waitFor(() => expect(names().filter((name) => name.startsWith("open-"))).toEqual([]), {
@@ -113,7 +116,9 @@ async function opinionOfDqlite(
     isOver.catch(() => {});
     return "does not start";
   }
+
   if (names().some((name) => name.startsWith("corrupt-"))) return "sets files aside";
+
   return names().reduce((highest, name) => {
     const end = BigInt(/^\d+-(\d+)$/.exec(name)?.[1] ?? 0);
     return end > highest ? end : highest;

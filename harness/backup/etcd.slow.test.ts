@@ -22,7 +22,8 @@ const MEMBERS = [1, 2, 3].map((id) => ({ name: `m${id}`, url: `http://127.0.78.$
 const SNAPSHOT_COUNT = "100";
 
 function startMember(etcd: string, at: number, folder: string, listens = MEMBERS[at]): StartedProgram {
-  const [client, peer] = [`${listens?.url}:2379`, `${listens?.url}:2380`];
+  const client = `${listens?.url}:2379`;
+  const peer = `${listens?.url}:2380`;
   return startProgram(etcd, [
     ...["--name", MEMBERS[at]?.name ?? "", "--data-dir", folder, "--snapshot-count", SNAPSHOT_COUNT],
     ...["--listen-client-urls", client, "--advertise-client-urls", client],
@@ -89,12 +90,15 @@ function inRecord(byte: number): (bytes: Buffer) => number {
       records.push(frame);
       at = frame.endByte;
     }
+
     const isFit = ({ type, atByte, endByte }: WalRecord): boolean =>
       type === ENTRY_RECORD &&
       bytes[endByte - 1] === 0 &&
       Math.floor(atByte / SECTOR_BYTES) === Math.floor((endByte - 1) / SECTOR_BYTES);
+
     const record = records.slice(0, -10).findLast(isFit);
     if (record === undefined) throw new RangeError("no record lies so");
+
     return byte < 0 ? record.endByte + byte : record.atByte + byte;
   };
 }
@@ -180,15 +184,18 @@ test("three members, of which one stays behind; damage, and whether etcd starts 
     const folder = mkdtempSync(join(root, "damaged-"));
     cpSync(first.folder, folder, { recursive: true });
     change(folder);
+
     const { findings } = report(folder);
     expect(findings.map((one) => one.what).join("; "), what).toContain(says ?? "");
     expect(findings.length > 0, what).toBe(says !== null);
+
     await using member = startMember(etcd, 0, folder);
     // Alone it has no leader; that it asks the others for their votes shows that it has read its folder.
     const loaded = vi.waitFor(
       () => expect(member.output()).toMatch(/started as a peer|starting peer|became candidate|became pre-candidate/i),
       { timeout: 20_000, interval: 20 },
     );
+
     const outcome = await Promise.race([
       loaded.then(
         () => true,
@@ -196,6 +203,7 @@ test("three members, of which one stays behind; damage, and whether etcd starts 
       ),
       member.ended.then(() => false),
     ]);
+
     expect(outcome, `${what}: ${member.output().slice(-500)}`).toBe(starts);
     const isCut = readdirSync(join(folder, "member", "wal")).some((name) => name.endsWith(".broken"));
     expect(isCut, what).toBe(says?.startsWith("truncates") === true);

@@ -19,7 +19,8 @@ export function findingsOf({ contents, damage, sizeBytes }: Backup, etcdVersion:
   if (contents === null || damage.length > 0) {
     return damage.slice(0, MAX_DAMAGE_LINES).map((text) => failed(`The backup cannot be restored: ${text}.`));
   }
-const findings = contents.alarms.map((alarm) => failed(describeAlarm(alarm)));
+
+  const findings = contents.alarms.map((alarm) => failed(describeAlarm(alarm)));
   const tooOld = versionProblem(contents.etcdVersion, etcdVersion);
   // etcd 3.5 keeps the cluster's version in a file that a restore writes anew, and so does not notice.
   if (tooOld !== null && etcdVersion?.startsWith("3.5.") === true) {
@@ -30,6 +31,7 @@ const findings = contents.alarms.map((alarm) => failed(describeAlarm(alarm)));
   } else if (tooOld !== null) {
     findings.push(failed(`It ${tooOld}.`));
   }
+
   if (!contents.hasHash) {
     findings.push({
       outcome: "inconclusive",
@@ -40,18 +42,23 @@ const findings = contents.alarms.map((alarm) => failed(describeAlarm(alarm)));
     const text = "It holds no key. Check that the job saves the right cluster, and that etcd did not start empty.";
     findings.push({ outcome: "inconclusive", text });
   }
+
   return findings;
 }
 
 function describeAlarm(alarm: string): string {
-return alarm === "NOSPACE"
-        ? "It holds the alarm NOSPACE, so a restored cluster refuses writes. Compact, defragment, run `etcdctl alarm disarm`, and take a new backup."
-: `It holds the alarm ${alarm}, so a restored cluster refuses requests. Replace the corrupt member, run \`etcdctl alarm disarm\`, and take a new backup.`;
+  return alarm === "NOSPACE"
+    ? "It holds the alarm NOSPACE, so a restored cluster refuses writes. Compact, defragment, run `etcdctl alarm disarm`, and take a new backup."
+    : `It holds the alarm ${alarm}, so a restored cluster refuses requests. Replace the corrupt member, run \`etcdctl alarm disarm\`, and take a new backup.`;
 }
 
 /** Returns no finding if the backup is known to be new enough. */
 export function ageFindingsOf({ ageMs, timeSource }: Backup, maxAgeMs: number): BackupFinding[] {
-if (ageMs > maxAgeMs) return [{ outcome: "failed", text: `It is older than ${formatAge(maxAgeMs)}, by ${timeSource}.` }];
-if (ageMs < -CLOCK_SKEW_MS) return [{ outcome: "inconclusive", text: `Its age is not known: ${timeSource} lies in the future.` }];
-return [];
+  if (ageMs > maxAgeMs) {
+    return [{ outcome: "failed", text: `It is older than ${formatAge(maxAgeMs)}, by ${timeSource}.` }];
+  }
+  if (ageMs < -CLOCK_SKEW_MS) {
+    return [{ outcome: "inconclusive", text: `Its age is not known: ${timeSource} lies in the future.` }];
+  }
+  return [];
 }

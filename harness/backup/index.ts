@@ -13,14 +13,18 @@ export { isDamaged, type Finding, type StoreKind, type StoreReport } from "./rep
 export { scriptOf, type WayOut } from "./way-out.ts";
 
 const FILE_NAME_PATTERNS = {
-dqlite: [/^metadata[12]$/, /^open-\d+$/, /^\d{16,20}-\d{16,20}$/, /^snapshot-\d+-\d+-\d+(\.meta)?$/],
-etcd: [/^(member\/)?wal\/[0-9a-f]{16}-[0-9a-f]{16}\.wal$/, /^(member\/)?snap\/[0-9a-f]{16}-[0-9a-f]{16}\.snap$/, /^(member\/)?snap\/db$/],
+  dqlite: [/^metadata[12]$/, /^open-\d+$/, /^\d{16,20}-\d{16,20}$/, /^snapshot-\d+-\d+-\d+(\.meta)?$/],
+  etcd: [
+    /^(member\/)?wal\/[0-9a-f]{16}-[0-9a-f]{16}\.wal$/,
+    /^(member\/)?snap\/[0-9a-f]{16}-[0-9a-f]{16}\.snap$/,
+    /^(member\/)?snap\/db$/,
+  ],
 };
 
 /** Detects from the file names whether a folder holds data of dqlite, etcd or both. */
 export function detectStoreKinds(names: readonly string[]): readonly StoreKind[] {
-const hasFile = (pattern: RegExp): boolean => names.some((name) => pattern.test(name));
-return (["dqlite", "etcd"] as const).filter((store) => FILE_NAME_PATTERNS[store].some(hasFile));
+  const hasFile = (pattern: RegExp): boolean => names.some((name) => pattern.test(name));
+  return (["dqlite", "etcd"] as const).filter((store) => FILE_NAME_PATTERNS[store].some(hasFile));
 }
 
 /** Reads a data folder. Damage is listed in the report's findings instead of being thrown. */

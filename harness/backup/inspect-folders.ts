@@ -6,10 +6,10 @@ import { compareStores, detectStoreKinds, inspectStore, versionProblem, type Com
 import { isDamaged, isUnclear, type Finding, type StoreReport } from "./report.ts";
 
 export interface Inspection {
-readonly stores: readonly StoreReport[];
-readonly comparison: Comparison;
-/** `passed` if the freshest folder is known and all folders are intact. */
-readonly outcome: Outcome;
+  readonly stores: readonly StoreReport[];
+  readonly comparison: Comparison;
+  /** `passed` if the freshest folder is known and all folders are intact. */
+  readonly outcome: Outcome;
 }
 
 /**
@@ -17,21 +17,21 @@ readonly outcome: Outcome;
  * @throws DrillError `usage` for a duplicate folder or one without etcd or dqlite data; `environment` if unreadable.
  */
 export function inspectFolders(folders: readonly string[], cwd: string, etcdVersion: string | undefined): Inspection {
-const paths = folders.map((folder) => resolve(cwd, folder));
-const duplicate = folders.find((folder, index) => paths.indexOf(resolve(cwd, folder)) !== index);
+  const paths = folders.map((folder) => resolve(cwd, folder));
+  const duplicate = folders.find((folder, index) => paths.indexOf(resolve(cwd, folder)) !== index);
   if (duplicate !== undefined) throw badInput(`${duplicate} is given twice.`);
 
-const stores = folders.map((folder) => checkVersion(inspectFolder(resolve(cwd, folder), folder), etcdVersion));
+  const stores = folders.map((folder) => checkVersion(inspectFolder(resolve(cwd, folder), folder), etcdVersion));
   const comparison = compareStores(stores);
-return { stores, comparison, outcome: outcomeOf(stores, comparison) };
+  return { stores, comparison, outcome: outcomeOf(stores, comparison) };
 }
 
 function checkVersion(store: StoreReport, etcdVersion: string | undefined): StoreReport {
-const problem = versionProblem(store.backend?.clusterVersion ?? null, etcdVersion);
-if (problem === null) return store;
+  const problem = versionProblem(store.backend?.clusterVersion ?? null, etcdVersion);
+  if (problem === null) return store;
 
-const finding: Finding = { kind: "damage", file: null, atByte: null, what: `it ${problem}` };
-return { ...store, findings: [...store.findings, finding] };
+  const finding: Finding = { kind: "damage", file: null, atByte: null, what: `it ${problem}` };
+  return { ...store, findings: [...store.findings, finding] };
 }
 
 function inspectFolder(path: string, shownPath: string): StoreReport {
@@ -44,9 +44,11 @@ function inspectFolder(path: string, shownPath: string): StoreReport {
   if (secondStore !== undefined) {
     throw badInput(`${shownPath} holds files of dqlite and of etcd: name the folder of one store.`);
   }
+
   const report = inspectStore(folder, store);
   const changedFile = folder.findChangedFile();
   if (changedFile === undefined) return report;
+
   const description =
     "changed while it was read: the store is in use, so the result may be inconsistent. Stop it, and inspect it again";
   return {
@@ -58,8 +60,8 @@ function inspectFolder(path: string, shownPath: string): StoreReport {
 
 /** Returns a hint for a folder without etcd or dqlite data. Looks in subfolders, as go-dqlite makes one per address. */
 function suggestStoreFolder({ path }: OpenedFolder, names: readonly string[]): string {
-const subfolders = new Set(names.flatMap(parentFoldersOf));
-const stores = [...subfolders].filter((folder) => {
+  const subfolders = new Set(names.flatMap(parentFoldersOf));
+  const stores = [...subfolders].filter((folder) => {
     const files = names.filter((name) => name.startsWith(`${folder}/`)).map((name) => name.slice(folder.length + 1));
     return detectStoreKinds(files).length === 1;
   });
@@ -70,11 +72,11 @@ const stores = [...subfolders].filter((folder) => {
 
 /** Returns `a` and `a/b` for `a/b/c`. */
 function parentFoldersOf(name: string): string[] {
-return [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index));
+  return [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index));
 }
 
 function outcomeOf(stores: readonly StoreReport[], { freshest, contradicts }: Comparison): Outcome {
-if (contradicts || stores.some(isDamaged)) return "failed";
-if (freshest.length === 0 || stores.some(isUnclear)) return "inconclusive";
-return "passed";
+  if (contradicts || stores.some(isDamaged)) return "failed";
+  if (freshest.length === 0 || stores.some(isUnclear)) return "inconclusive";
+  return "passed";
 }

@@ -93,15 +93,19 @@ export function inspectJsonSchema(): unknown {
 
 /** The `--json` output, with 64-bit numbers as strings. */
 export function inspectionToJson({ stores, comparison }: Inspection, cwd: string): unknown {
-const output = { schemaVersion: INSPECT_SCHEMA_VERSION, stores: stores.map((store) => storeToJson(store, cwd)), comparison };
+  const output = {
+    schemaVersion: INSPECT_SCHEMA_VERSION,
+    stores: stores.map((store) => storeToJson(store, cwd)),
+    comparison,
+  };
 
-const json = JSON.stringify(output, (_, value: unknown) => (typeof value === "bigint" ? String(value) : value));
-return INSPECTION_SCHEMA.parse(JSON.parse(json));
+  const json = JSON.stringify(output, (_, value: unknown) => (typeof value === "bigint" ? String(value) : value));
+  return INSPECTION_SCHEMA.parse(JSON.parse(json));
 }
 
 function stateOf(store: StoreReport): "damaged" | "unclear" | "whole" {
-if (isDamaged(store)) return "damaged";
-return isUnclear(store) ? "unclear" : "whole";
+  if (isDamaged(store)) return "damaged";
+  return isUnclear(store) ? "unclear" : "whole";
 }
 
 function storeToJson(store: StoreReport, cwd: string): object {
@@ -113,7 +117,7 @@ function storeToJson(store: StoreReport, cwd: string): object {
       repairs: wayOut.repairs.map(({ name, explanation }) => ({ name, explanation })),
       script: scriptOf(wayOut, resolve(cwd, store.folder)).join("\n"),
     })),
-state: stateOf(store),
+    state: stateOf(store),
     entries: log.map(({ firstIndex, entries }) => ({
       fromIndex: firstIndex,
       toIndex: firstIndex + BigInt(entries.length) - 1n,

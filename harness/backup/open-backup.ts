@@ -30,6 +30,7 @@ export interface Backup extends Disposable {
 export async function openBackup(file: string, label: string): Promise<Backup> {
   const stats = tryOr(() => statSync(file), null);
   if (stats?.isFile() !== true) throw badInput(`There is no backup file ${label}.`);
+
   using cleanup = new DisposableStack();
   try {
     const head = viewOf(file, cleanup).read("", 0, HEAD_BYTES);
@@ -82,7 +83,8 @@ function timeOf(
 }
 
 function viewOf(path: string, cleanup: DisposableStack): FolderView {
-  const [descriptor, { size }] = [cleanup.adopt(openSync(path, "r"), closeSync), statSync(path)];
+  const descriptor = cleanup.adopt(openSync(path, "r"), closeSync);
+  const { size } = statSync(path);
 
   const read = (_name: string, fromByte: number, lengthBytes: number, spare?: Buffer): Buffer => {
     const length = Math.min(lengthBytes, Math.max(0, size - fromByte), 2 ** 31 - 1);

@@ -22,7 +22,7 @@ export function openStoreFolder(path: string, label: string): OpenedFolder {
     path: label,
     files: filesAtOpen.map(({ name, sizeBytes }) => ({ name, sizeBytes })),
     writtenAtUnixMs: filesAtOpen.length === 0 ? null : Math.max(...filesAtOpen.map(({ changedAtMs }) => changedAtMs)),
-read(name, fromByte, lengthBytes) {
+    read(name, fromByte, lengthBytes) {
       const file = descriptorByFileName.get(name) ?? openReadOnly(join(path, name), `${label}/${name}`);
       descriptorByFileName.set(name, file);
       return readRange(file, fromByte, lengthBytes);
@@ -40,11 +40,11 @@ export function readRange(file: number, fromByte: number, lengthBytes: number): 
   const bytes = Buffer.alloc(Math.min(lengthBytes, Math.max(0, fstatSync(file).size - fromByte)));
   let filledBytes = 0;
 
-while (filledBytes < bytes.length) {
-const bytesRead = readSync(file, bytes, filledBytes, bytes.length - filledBytes, fromByte + filledBytes);
-if (bytesRead === 0) break;
-filledBytes += bytesRead;
-}
+  while (filledBytes < bytes.length) {
+    const bytesRead = readSync(file, bytes, filledBytes, bytes.length - filledBytes, fromByte + filledBytes);
+    if (bytesRead === 0) break;
+    filledBytes += bytesRead;
+  }
 
   return bytes.subarray(0, filledBytes);
 }
@@ -56,8 +56,8 @@ interface ListedFile extends ViewedFile {
 function listFiles(path: string, label: string): readonly ListedFile[] {
   const files: ListedFile[] = [];
   const walk = (parent: string, depth: number): void => {
-const entries = withReadableErrors(label, () => readdirSync(join(path, parent), { withFileTypes: true }));
-for (const { name } of entries) {
+    const entries = withReadableErrors(label, () => readdirSync(join(path, parent), { withFileTypes: true }));
+    for (const { name } of entries) {
       const child = parent === "" ? name : `${parent}/${name}`;
       // Follow symlinks, since the WAL can be on another disk. Skip dangling ones.
       const stats = statSync(join(path, child), { throwIfNoEntry: false });
@@ -65,6 +65,7 @@ for (const { name } of entries) {
       if (stats?.isFile() === true) files.push({ name: child, sizeBytes: stats.size, changedAtMs: stats.mtimeMs });
     }
   };
+
   walk("", 1);
   return files.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
@@ -90,6 +91,7 @@ function withReadableErrors<T>(label: string, action: () => T): T {
     if (code === "ENOENT") throw new DrillError("usage", "inspect", `There is no file or folder ${label}.`);
     if (code === "ENOTDIR") throw new DrillError("usage", "inspect", `${label} is no folder. ${hint}`);
     if (code === "EIO") throw cause;
+
     const problem = ["EACCES", "EPERM"].includes(code)
       ? "may not be read by this user. Run it as root, or as the store's own user."
       : `cannot be read: ${messageOf(cause)}`;
@@ -99,7 +101,8 @@ function withReadableErrors<T>(label: string, action: () => T): T {
 
 function firstChangedFile(filesAtOpen: readonly ListedFile[], filesNow: readonly ListedFile[]): string | undefined {
   const signatureOf = ({ name, sizeBytes, changedAtMs }: ListedFile): string => `${name} ${sizeBytes} ${changedAtMs}`;
-  const [oldSignatures, newSignatures] = [new Set(filesAtOpen.map(signatureOf)), new Set(filesNow.map(signatureOf))];
+  const oldSignatures = new Set(filesAtOpen.map(signatureOf));
+  const newSignatures = new Set(filesNow.map(signatureOf));
   const changedFiles = [
     ...filesAtOpen.filter((file) => !newSignatures.has(signatureOf(file))),
     ...filesNow.filter((file) => !oldSignatures.has(signatureOf(file))),

@@ -95,7 +95,7 @@ export function isDamaged({ findings }: StoreReport): boolean {
 
 /** Whether something in the folder may be damage, or only the trace of a crash. */
 export function isUnclear({ findings }: StoreReport): boolean {
-return findings.some(({ kind }) => kind === "cannot-tell");
+  return findings.some(({ kind }) => kind === "cannot-tell");
 }
 
 /** Compares by term, then by index, as raft does (raft paper, section 5.4.1). The result is negative if `a` is behind. */
@@ -131,6 +131,7 @@ export function splitLogAtGaps(
   let last = snapshot?.position ?? null;
   let lastIn = snapshot?.file ?? null;
   let lastAfterGap: Position | null = null;
+
   for (const [i, entry] of entries.entries()) {
     const { file, index, term } = entry;
     if (entries[i - 1]?.index !== index - 1n) log.push({ firstIndex: index, entries: [] });
@@ -140,5 +141,6 @@ export function splitLogAtGaps(
     if (index > nextIndex) lastAfterGap = { term, index };
     if (index === last?.index) lastIn = file;
   }
+
   return { log, last, lastIn, beyond: lastAfterGap };
 }

@@ -46,25 +46,30 @@ async function finish(report: TrialReport): Promise<never> {
 
 /** Starts a program, and waits until it is ready, or without `isReady` until it has succeeded. */
 async function start(program: string, args: string[], timeoutMs: number, isReady?: () => Promise<unknown>) {
-const child = execa(programs[program] ?? "", args, { stdin: "ignore", stdout: "ignore", buffer: false, reject: false });
+  const child = execa(programs[program] ?? "", args, {
+    stdin: "ignore",
+    stdout: "ignore",
+    buffer: false,
+    reject: false,
+  });
 
-let output = "";
-child.stderr.on("data", (chunk) => {
-output = (output + String(chunk)).slice(-2000);
-});
+  let output = "";
+  child.stderr.on("data", (chunk) => {
+    output = (output + String(chunk)).slice(-2000);
+  });
 
-let result: Awaited<typeof child> | undefined;
-void child.then((ended) => (result = ended));
+  let result: Awaited<typeof child> | undefined;
+  void child.then((ended) => (result = ended));
 
-const deadline = AbortSignal.timeout(timeoutMs);
-while (!deadline.aborted) {
-if (result !== undefined) break;
+  const deadline = AbortSignal.timeout(timeoutMs);
+  while (!deadline.aborted) {
+    if (result !== undefined) break;
     if (await isReady?.().catch(() => false)) return;
-await delay(100);
-}
-if (isReady === undefined && result?.exitCode === 0) return;
+    await delay(100);
+  }
+  if (isReady === undefined && result?.exitCode === 0) return;
 
-const isProven = result?.exitCode !== undefined && !output.includes("no space left");
+  const isProven = result?.exitCode !== undefined && !output.includes("no space left");
   await finish({ failure: { program, isProven, output } });
 }
 
@@ -95,47 +100,47 @@ async function list(path: string, pick: (item: Item) => string | [], accept?: st
 }
 
 async function countObjects(path: string): Promise<{ count: number; error: string | null }> {
-        // The server decrypts and decodes each object, but sends only its metadata.
-        const accept = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
+  // The server decrypts and decodes each object, but sends only its metadata.
+  const accept = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
 
-try {
-const objects = await list(path, () => "", accept);
-return { count: objects.length, error: null };
-} catch (error) {
-            // Only this status means that an object cannot be read. A timeout says nothing about the backup.
-if (!(error instanceof Error) || error.cause !== 500) throw error;
-            return { count: 0, error: error.message };
-}
+  try {
+    const objects = await list(path, () => "", accept);
+    return { count: objects.length, error: null };
+  } catch (error) {
+    // Only this status means that an object cannot be read. A timeout says nothing about the backup.
+    if (!(error instanceof Error) || error.cause !== 500) throw error;
+    return { count: 0, error: error.message };
+  }
 }
 
 async function listStoredResources(aggregated: readonly string[]): Promise<ApiReport["lists"]> {
   const { groups } = JSON.parse(await get("/apis")) as { groups: { name: string; versions: { version: string }[] }[] };
-const coreGroup = { name: "", versions: [{ version: "v1" }] };
+  const coreGroup = { name: "", versions: [{ version: "v1" }] };
   const lists: ApiReport["lists"][number][] = [];
 
-for (const { name: group, versions } of [coreGroup, ...groups]) {
-if (aggregated.includes(group)) continue;
+  for (const { name: group, versions } of [coreGroup, ...groups]) {
+    if (aggregated.includes(group)) continue;
 
-for (const { version } of versions) {
+    for (const { version } of versions) {
       const base = group === "" ? "/api/v1" : `/apis/${group}/${version}`;
       const { resources } = JSON.parse(await get(base)) as { resources: { name: string; verbs: string[] }[] };
 
       for (const { name: resource, verbs } of resources) {
         // What cannot be watched is not stored. The preferred version comes first.
-const isListed = lists.some((listed) => listed.resource === resource && listed.group === group);
-if (!verbs.includes("watch") || isListed) continue;
+        const isListed = lists.some((listed) => listed.resource === resource && listed.group === group);
+        if (!verbs.includes("watch") || isListed) continue;
 
-const result = await countObjects(`${base}/${resource}`);
+        const result = await countObjects(`${base}/${resource}`);
         lists.push({ resource, group, ...result });
       }
     }
   }
 
-return lists;
+  return lists;
 }
 
 function minorOf(version: string): string {
-return /\d+\.\d+/.exec(version)?.[0] ?? "";
+  return /\d+\.\d+/.exec(version)?.[0] ?? "";
 }
 
 async function listEverything(): Promise<ApiReport> {
@@ -145,15 +150,15 @@ async function listEverything(): Promise<ApiReport> {
   const converted = await list("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", (item) =>
     item.spec.conversion?.strategy === "Webhook" ? item.metadata.name : [],
   );
-const lists = await listStoredResources(aggregated);
+  const lists = await listStoredResources(aggregated);
 
   const kubeletVersions = await list(
     "/api/v1/nodes",
     ({ status }) => minorOf(status.nodeInfo.kubeletVersion) || [],
   ).catch(() => []);
-const { gitVersion } = JSON.parse(await get("/version")) as { gitVersion: string };
+  const { gitVersion } = JSON.parse(await get("/version")) as { gitVersion: string };
 
-return { version: minorOf(gitVersion), kubeletVersions: [...new Set(kubeletVersions)], lists, aggregated, converted };
+  return { version: minorOf(gitVersion), kubeletVersions: [...new Set(kubeletVersions)], lists, aggregated, converted };
 }
 
 process.on("disconnect", () => process.exit(0));
@@ -171,12 +176,15 @@ writeFileSync("accounts.key", privateKey.export({ type: "sec1", format: "pem" })
 writeFileSync("tokens.csv", `${TOKEN},drillbook,drillbook,system:masters\n`);
 
 const apiFlags = [
-    `--etcd-servers=${ETCD_URL}`,
-    `--etcd-prefix=${prefix}`,
-    "--cert-dir=certificates",
-    "--token-auth-file=tokens.csv",
-"--bind-address=127.0.0.1", "--advertise-address=192.0.2.1", "--endpoint-reconciler-type=none",
-"--service-account-key-file=accounts.key", "--service-account-signing-key-file=accounts.key",
+  `--etcd-servers=${ETCD_URL}`,
+  `--etcd-prefix=${prefix}`,
+  "--cert-dir=certificates",
+  "--token-auth-file=tokens.csv",
+  "--bind-address=127.0.0.1",
+  "--advertise-address=192.0.2.1",
+  "--endpoint-reconciler-type=none",
+  "--service-account-key-file=accounts.key",
+  "--service-account-signing-key-file=accounts.key",
   "--service-account-issuer=drillbook",
   // Each list must come from etcd, and no webhook or policy of the backup may block the server's own first writes.
   "--watch-cache=false",

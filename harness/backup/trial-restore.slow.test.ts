@@ -94,8 +94,10 @@ async function makeBackups(programs: Readonly<Record<string, string>>): Promise<
     at("sa.key"),
     generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export({ type: "sec1", format: "pem" }),
   );
+
   await using etcd = startLoneEtcd(programs["etcd"] ?? "", at("data"));
   await etcd.isUp;
+
   const address = loopbackAddress();
   await using api = startProgram(programs["kube-apiserver"] ?? "", [
     ...[`--etcd-servers=${etcd.url}`, `--bind-address=${address}`, `--cert-dir=${at("certs")}`],
@@ -104,17 +106,20 @@ async function makeBackups(programs: Readonly<Record<string, string>>): Promise<
     ...["--service-account-issuer=test", `--token-auth-file=${at("tokens.csv")}`],
     `--encryption-provider-config=${at("right.json")}`,
   ]);
+
   const flags = [
     `--server=https://${address}:6443`,
     "--token=token",
     "--insecure-skip-tls-verify",
     `--cache-dir=${at("cache")}`,
   ];
+
   const kubectl = async (args: string, items: readonly object[] = []) =>
     execa(programs["kubectl"] ?? "", [...flags, ...args.split(" ")], {
       input: JSON.stringify({ apiVersion: "v1", kind: "List", items }),
       env: { NO_PROXY: "*" },
     });
+
   await vi.waitFor(async () => kubectl("get service kubernetes"), { timeout: 120_000, interval: 1000 });
   await kubectl("create --validate=false -f -", OBJECTS);
   await kubectl("wait --for=condition=Established crd --all");
@@ -192,16 +197,19 @@ test.for(["SIGINT", "SIGKILL"] as const)(
     await using inspect = await startInspect(context, "cluster.db", "--restore");
     const [tokens = ""] = await vi.waitUntil(() => globSync(at("tmp/*/tokens.csv")).at(0)?.split("\n"), 60_000);
     expect(statSync(join(tokens, "..")).mode & 0o077).toBe(0);
+
     const processes = globSync("/proc/[0-9]*").filter(
       (path) => tryOr(() => statSync(`${path}/cwd`).ino, 0) === statSync(join(tokens, "..")).ino,
     );
     expect(processes.length).toBeGreaterThan(2);
+
     // The table of routes has only its heading.
     expect(
       readFileSync(`${processes.at(-1)}/net/route`, "utf8")
         .trim()
         .split("\n"),
     ).toHaveLength(1);
+
     inspect.kill(signal);
     await vi.waitFor(() => expect(readdirSync(at("tmp"))).toEqual([]), 20_000);
     await vi.waitFor(

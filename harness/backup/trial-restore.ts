@@ -44,11 +44,11 @@ export async function tryRestore(
 ): Promise<readonly BackupFinding[]> {
   const config = options.encryptionConfig === undefined ? null : readConfig(options.encryptionConfig, options.cwd);
   const prefix = isAuthEnabled ? null : (kubernetes?.prefix ?? null);
-const programs = await programsFor(etcdVersion, prefix !== null, options);
+  const programs = await programsFor(etcdVersion, prefix !== null, options);
   const [etcd, , apiServer] = programs.map(({ name, version }) => `${name} ${version}`);
 
   const paths = Object.fromEntries(programs.map(({ name, path }) => [name, path]));
-const { api, failure } = await runWorker({ snapshot, programs: paths, prefix }, config);
+  const { api, failure } = await runWorker({ snapshot, programs: paths, prefix }, config);
 
   const reason = (output: string): string => (options.showData ? `: ${output}` : ". --show-data prints why.");
   if (failure !== undefined && failure.program !== "kube-apiserver") {
@@ -59,9 +59,9 @@ const { api, failure } = await runWorker({ snapshot, programs: paths, prefix }, 
   const findings: BackupFinding[] = [{ outcome: "passed", text: `It was restored, and ${etcd} serves it.` }];
   if (kubernetes === null) return findings;
 
-for (const key of missingKeys(kubernetes.resources, config)) {
-      findings.push({ outcome: "failed", text: `${options.encryptionConfig} lacks the key ${key}.` });
-}
+  for (const key of missingKeys(kubernetes.resources, config)) {
+    findings.push({ outcome: "failed", text: `${options.encryptionConfig} lacks the key ${key}.` });
+  }
 
   if (api === undefined) {
     const text = failure
@@ -73,23 +73,25 @@ for (const key of missingKeys(kubernetes.resources, config)) {
 }
 
 async function programsFor(etcdVersion: string | null, needsApiServer: boolean, options: TrialOptions) {
-const names = ["etcd", "etcdutl"];
-if (needsApiServer) names.push("kube-apiserver");
-const programs = await resolvePrograms(names, { progress: options.progress, versions: options.with ?? {} });
+  const names = ["etcd", "etcdutl"];
+  if (needsApiServer) names.push("kube-apiserver");
+  const programs = await resolvePrograms(names, { progress: options.progress, versions: options.with ?? {} });
 
   // Drillbook's default version must not make a good backup fail.
   const tooOld = options.with?.["etcd"] === undefined ? versionProblem(etcdVersion, programs[0]?.version) : null;
   if (tooOld !== null) throw badInput(`The backup ${tooOld}: add --with etcd=VERSION.`);
 
-return programs;
+  return programs;
 }
 
 async function runWorker(request: TrialRequest, config: EncryptionConfig | null): Promise<TrialReport> {
   using folder = privateFolder();
   if (config !== null) writeFileSync(join(folder.path, "encryption.json"), JSON.stringify(config), { mode: 0o600 });
+
   const userFlags = process.getuid?.() === 0 ? [] : ["--user", "--map-root-user"];
   const command = [process.execPath, WORKER_PATH, JSON.stringify(request)] as const;
   const [program, ...args] = isolationCommand({ kind: "namespaces", userFlags }, command);
+
   // The worker ends when its IPC channel closes, and everything in its namespaces ends with it.
   const worker = spawn(program, args, {
     cwd: folder.path,
@@ -99,27 +101,29 @@ async function runWorker(request: TrialRequest, config: EncryptionConfig | null)
   });
   let report: TrialReport | undefined;
   worker.on("message", (message: TrialReport) => (report = message));
+
   const [errors] = await Promise.all([readText(worker.stderr ?? process.stdin), once(worker, "close")]).catch(() => []);
   if (report === undefined) {
     const message = `--restore needs Linux, unshare and ip, and the right to create namespaces (docs/reference/hosts.md). ${errors ?? ""}`;
     throw new DrillError("environment", "restore", message.trim());
   }
-return report;
+
+  return report;
 }
 
 /** Returns the keys that the backup needs and the configuration lacks. None without a configuration. */
 function missingKeys(stored: StoredResources, config: EncryptionConfig | null): string[] {
-if (config === null) return [];
+  if (config === null) return [];
 
-const givenKeys = new Set<string>();
-for (const provider of config.resources.flatMap(({ providers }) => providers)) {
-for (const [kind, settings] of Object.entries(provider)) {
-for (const { name } of settings?.keys ?? []) givenKeys.add(`${kind}:${name}`);
-}
-}
+  const givenKeys = new Set<string>();
+  for (const provider of config.resources.flatMap(({ providers }) => providers)) {
+    for (const [kind, settings] of Object.entries(provider)) {
+      for (const { name } of settings?.keys ?? []) givenKeys.add(`${kind}:${name}`);
+    }
+  }
 
-const neededKeys = unique(stored.flatMap(({ encryptionKeys }) => encryptionKeys));
-return neededKeys.filter((key) => !isKms(key) && !givenKeys.has(key));
+  const neededKeys = unique(stored.flatMap(({ encryptionKeys }) => encryptionKeys));
+  return neededKeys.filter((key) => !isKms(key) && !givenKeys.has(key));
 }
 
 function isKms(key: string): boolean {
@@ -134,6 +138,7 @@ function readConfig(file: string, cwd: string): EncryptionConfig {
     null,
   );
   if (config === null) throw badInput(`--encryption-config ${file}: expected a readable EncryptionConfiguration.`);
+
   for (const resource of config.resources) {
     const providers = resource.providers.filter((provider) => !("kms" in provider));
     resource.providers = providers.length === 0 ? [{ identity: {} }] : providers;
@@ -142,7 +147,7 @@ function readConfig(file: string, cwd: string): EncryptionConfig {
 }
 
 function* apiFindings(
-stored: StoredResources,
+  stored: StoredResources,
   { aggregated, converted, kubeletVersions, lists, version }: ApiReport,
   { hasConfig, reason }: { readonly hasConfig: boolean; readonly reason: (output: string) => string },
 ): Generator<BackupFinding> {
@@ -151,6 +156,7 @@ stored: StoredResources,
   const listed = lists.filter(({ error }) => error === null);
   const objectCount = listed.reduce((sum, { count }) => sum + count, 0);
   yield note(`The API server of Kubernetes ${version} lists ${objectCount} objects of ${listed.length} kinds.`);
+
   for (const { count, encryptionKeys, name } of stored) {
     // Only some groups are part of the key in etcd.
     const matches = lists.filter(({ group, resource }) => name === resource || name === `${resource}.${group}`);
@@ -172,6 +178,7 @@ stored: StoredResources,
       yield { outcome: "failed", text: `The API server cannot read all ${name}${reason(error)}` };
     }
   }
+
   if (converted.length > 0) yield note(`Not checked: the conversion webhooks of ${converted.join(", ")}.`);
   if (aggregated.length > 0) {
     yield note(`Not checked: ${plural(aggregated.length, "aggregated API")}: ${aggregated.join(", ")}.`);

@@ -15,7 +15,8 @@ afterAll(() => rmSync(root, { recursive: true }));
 const at = (name: string): string => join(root, name);
 const sh = async (script: string) => execa("bash", ["-eo", "pipefail", "-c", script], { cwd: root, reject: false });
 
-const [OLD, NEW] = ["3.5.21", "3.6.14"];
+const OLD = "3.5.21";
+const NEW = "3.6.14";
 const KEYS = Array.from({ length: 200 }, (_, index) => `secret-name-${index}`);
 const VALUE = "secret-value".padEnd(500, ".");
 
@@ -48,14 +49,17 @@ async function makeBackups(etcds: Record<string, string>): Promise<void> {
     await etcd.kill();
     cpSync(at(`${name}/member/snap/db`), at(`${name}-copy.db`));
   }
+
   cpSync(at("good"), at("changed"), { recursive: true });
   await using etcd = startLoneEtcd(etcds[NEW] ?? "", at("changed"), "--strict-reconfig-check=false");
   await etcd.isUp;
+
   const alarm = async (action: string, name: string): Promise<unknown> =>
     fetch(`${etcd.url}/v3/maintenance/alarm`, {
       method: "POST",
       body: JSON.stringify({ action, alarm: name, memberID: 1 }),
     });
+
   await etcd.ctl("compact", "213", "--physical");
   await etcd.ctl("snapshot", "save", at("compacted.db"));
   for (const name of ["NOSPACE", "CORRUPT"]) {
@@ -63,11 +67,13 @@ async function makeBackups(etcds: Record<string, string>): Promise<void> {
     await etcd.ctl("snapshot", "save", at(`${name}.db`));
     await alarm("DEACTIVATE", name);
   }
+
   await etcd.ctl("member", "add", "joining", "--learner", "--peer-urls=http://127.0.0.1:1");
   await etcd.ctl("snapshot", "save", at("learner.db"));
   await etcd.ctl("user", "add", "root:password");
   await etcd.ctl("auth", "enable");
   await etcd.ctl("--user=root:password", "snapshot", "save", at("auth.db"));
+
   const good = readFileSync(at("good.db"));
   const changed = Buffer.from(good.toString("latin1").replace("secret-value", "secret-valuE"), "latin1");
   writeFileSync(at("byte.db"), changed);
@@ -97,6 +103,7 @@ async function restoreForReal(etcd: string, ...flags: readonly string[]) {
 async function serve(program: string, folder: string): Promise<{ does: string; revision?: string }> {
   await using etcd = startLoneEtcd(program, at(folder));
   if (!(await etcd.isUp)) return { does: "no start" };
+
   try {
     const reply = await etcd.ctl("--user=root:password", "get", "", "--prefix", "--keys-only", "-w=json");
     const { count, header } = JSON.parse(reply) as { count?: number; header: { revision: number } };
@@ -153,11 +160,14 @@ const KINDS: readonly (readonly [kind: string, make: string, unpack: string, say
 test.for(KINDS)("agrees with etcd on a backup: %s", async ([, make, unpack, says, version = NEW], context) => {
   const etcd = (await setUp(context))[version] ?? "";
   expect(await sh(make)).toMatchObject({ exitCode: 0 });
+
   const { code, out } = await inspect("backup", `--with=etcd=${version}`);
   expect(out).toMatch(says);
+
   const isUnpacked = !(await sh(`{ ${unpack}; } <backup >plain`)).failed;
   const real = isUnpacked ? await restoreForReal(etcd) : { does: "no unpacking" };
   expect(real.does === "serves", `etcd: ${real.does}\n${out}`).toBe(code === 0);
+
   if (code === 0) expect(out).toContain(`200 keys at revision ${real.revision}`);
   else if (code === 4) expect(await restoreForReal(etcd, "--skip-hash-check")).toMatchObject({ does: "serves" });
   else expect(code).toBe(1);
@@ -192,6 +202,7 @@ test(
   async (context) => {
     await setUp(context);
     await sh("gzip <good.db >good.gz; tar -cf good.tar good.db; python3 -m zipfile -c good.zip good.db");
+
     // Most bytes are values. Aim at the heads of pages and archives, and at their ends.
     const edit = fc.record({ page: fc.nat(), offset: fc.integer({ min: -128, max: 300 }), byte: fc.nat(255) });
     const file = fc.constantFrom("good.db", "rehashed", "rehashed", "good.gz", "good.tar", "good.zip");
@@ -205,14 +216,18 @@ test(
         for (const { byte, offset, page } of edits) {
           bytes[((page % Math.ceil(bytes.length / 4096)) * 4096 + offset + bytes.length) % bytes.length] = byte;
         }
+
         if (name === "rehashed") bytes = withHash(bytes.subarray(0, -32));
         else if (cut !== null) bytes = bytes.subarray(0, cut % bytes.length);
         writeFileSync(at("fuzzed"), bytes);
+
         const { code, out } = await inspect("fuzzed");
         expect(name === "good.zip" ? [0, 1, 2, 4] : [0, 1, 4], out).toContain(code);
+
         if (name === "good.db") expect(code === 0).toBe(bytes.equals(original));
       },
     );
+
     await fc.assert(property, { numRuns: 600 });
   },
 );

@@ -25,7 +25,7 @@ const LABELS = { failed: "FAILED", inconclusive: "cannot tell", passed: "note" }
 export async function inspectBackup(path: string, flags: InspectFlags, terminal: Terminal): Promise<number> {
   const { file, notes } = newestBackup(resolve(terminal.cwd, path), path);
   using backup = await openBackup(resolve(terminal.cwd, file), file);
-const { contents, sizeBytes, takenAt, timeSource } = backup;
+  const { contents, sizeBytes, takenAt, timeSource } = backup;
 
   const findings = findingsOf(backup, flags.with?.["etcd"]);
   if (flags.restore === true && contents !== null && findings.every(({ outcome }) => outcome !== "failed")) {
@@ -33,7 +33,7 @@ const { contents, sizeBytes, takenAt, timeSource } = backup;
     const progress = (line: string): void => void terminal.stderr.write(`${line}\n`);
     findings.push(...(await tryRestore(backup.path, contents, { ...flags, cwd: terminal.cwd, progress })));
   }
-if (flags.maxAge !== undefined) findings.push(...ageFindingsOf(backup, flags.maxAge));
+  if (flags.maxAge !== undefined) findings.push(...ageFindingsOf(backup, flags.maxAge));
   for (const text of notes) findings.push({ outcome: "passed", text });
 
   // The hash covers the file as it was saved, so damage from before that may show only when etcd starts.
@@ -42,38 +42,38 @@ if (flags.maxAge !== undefined) findings.push(...ageFindingsOf(backup, flags.max
   const outcome = worstOutcome(["passed", ...findings.map((finding) => finding.outcome)]);
   const lines = [
     `${file}: ${formatBytes(sizeBytes)}`,
-...Object.entries(factsOf(backup)).map(([label, value]) => `  ${label.padEnd(17)}${value}`),
+    ...Object.entries(factsOf(backup)).map(([label, value]) => `  ${label.padEnd(17)}${value}`),
     ...findings.map((finding) => `  ${LABELS[finding.outcome]}: ${finding.text}`),
     outcome === "passed" ? `PASSED  ${passedText}` : outcome.toUpperCase(),
   ];
 
   const json = { file, outcome, sizeBytes, takenAt, timeSource, contents, findings };
-const text = flags.json ? JSON.stringify(json, null, 2) : lines.map(printable).join("\n");
-await writeText(terminal.stdout, `${text}\n`);
+  const text = flags.json ? JSON.stringify(json, null, 2) : lines.map(printable).join("\n");
+  await writeText(terminal.stdout, `${text}\n`);
   return exitCodeOf(outcome);
 }
 
 /** Returns what is printed about a backup, by label. */
 function factsOf({ ageMs, contents, damage, takenAt, timeSource }: Backup): Record<string, string> {
-const age = `${formatAge(Math.max(0, ageMs))}, by ${timeSource} (${takenAt.toJSON()})`;
-if (contents === null || damage.length > 0) return { age };
+  const age = `${formatAge(Math.max(0, ageMs))}, by ${timeSource} (${takenAt.toJSON()})`;
+  if (contents === null || damage.length > 0) return { age };
 
   const { alarms, etcdVersion, isAuthEnabled, keys, kubernetes, members, revision } = contents;
   const list = (items: readonly string[]): string => items.join(", ") || "none";
-const memberNames = members.map(({ isLearner, name }) => (isLearner ? `${name} (learner)` : name));
-const facts = {
-age,
-"written by": `etcd ${etcdVersion ?? "of an unknown version"}`,
-data: `${plural(keys, "key")} at revision ${revision}`,
-members: list(memberNames.sort()),
-alarms: list(alarms),
-authentication: isAuthEnabled ? "on" : "off",
-};
-if (kubernetes === null) return facts;
+  const memberNames = members.map(({ isLearner, name }) => (isLearner ? `${name} (learner)` : name));
+  const facts = {
+    age,
+    "written by": `etcd ${etcdVersion ?? "of an unknown version"}`,
+    data: `${plural(keys, "key")} at revision ${revision}`,
+    members: list(memberNames.sort()),
+    alarms: list(alarms),
+    authentication: isAuthEnabled ? "on" : "off",
+  };
+  if (kubernetes === null) return facts;
 
-return {
-...facts,
-Kubernetes: list(kubernetes.resources.map(({ count, name }) => `${count} ${name}`)),
-"encryption keys": list(unique(kubernetes.resources.flatMap(({ encryptionKeys }) => encryptionKeys))),
-};
+  return {
+    ...facts,
+    Kubernetes: list(kubernetes.resources.map(({ count, name }) => `${count} ${name}`)),
+    "encryption keys": list(unique(kubernetes.resources.flatMap(({ encryptionKeys }) => encryptionKeys))),
+  };
 }

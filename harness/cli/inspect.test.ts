@@ -73,8 +73,10 @@ interface Said {
 }
 
 async function inspect(...args: readonly string[]): Promise<Said> {
-  const [stdout, stderr] = [new PassThrough(), new PassThrough()];
-  const [out, errors] = [text(stdout), text(stderr)];
+  const stdout = new PassThrough();
+  const stderr = new PassThrough();
+  const out = text(stdout);
+  const errors = text(stderr);
   const code = await runCommandLine(["inspect", ...args], { stdout, stderr, cwd: root, environment: {} });
   stdout.end();
   stderr.end();
@@ -219,7 +221,8 @@ describe("what it cannot use", () => {
 
 describe("it leaves no trace", () => {
   test("no byte, no name, no time of a file is other than before", async () => {
-    const [hashes, before] = [hashesOf("fresh"), tracesOf("fresh")];
+    const hashes = hashesOf("fresh");
+    const before = tracesOf("fresh");
     await inspect("fresh");
     await inspect("fresh", "stale", "--json");
     expect(tracesOf("fresh")).toEqual(before);

@@ -1,6 +1,14 @@
 /** `inspect`: compares data folders offline, read-only. */
 import { resolve } from "node:path";
-import { isDamaged, scriptOf, type Comparison, type Finding, type Loss, type StoreReport, type WayOut } from "../backup/index.ts";
+import {
+  isDamaged,
+  scriptOf,
+  type Comparison,
+  type Finding,
+  type Loss,
+  type StoreReport,
+  type WayOut,
+} from "../backup/index.ts";
 import { inspectFolders, type Inspection } from "../backup/inspect-folders.ts";
 import { inspectionToJson } from "../backup/inspection-json.ts";
 import { exitCodeOf } from "../core/index.ts";
@@ -13,12 +21,14 @@ import { printable, writeText, type Terminal } from "./terminal.ts";
  * @throws DrillError `usage` for a duplicate folder or one without etcd or dqlite data; `environment` if unreadable.
  */
 export async function inspect(folders: readonly string[], flags: InspectFlags, terminal: Terminal): Promise<number> {
-const { cwd } = terminal;
-const inspection = inspectFolders(folders, cwd, flags.with?.["etcd"]);
+  const { cwd } = terminal;
+  const inspection = inspectFolders(folders, cwd, flags.with?.["etcd"]);
 
-const text = flags.json ? JSON.stringify(inspectionToJson(inspection, cwd), null, 2) : formatInspection(inspection, cwd);
-await writeText(terminal.stdout, `${text}\n`);
-return exitCodeOf(inspection.outcome);
+  const text = flags.json
+    ? JSON.stringify(inspectionToJson(inspection, cwd), null, 2)
+    : formatInspection(inspection, cwd);
+  await writeText(terminal.stdout, `${text}\n`);
+  return exitCodeOf(inspection.outcome);
 }
 
 function formatInspection({ stores, comparison }: Inspection, cwd: string): string {
@@ -26,9 +36,9 @@ function formatInspection({ stores, comparison }: Inspection, cwd: string): stri
   const lines = [
     ...stores.flatMap((store) => [...storeLines(store), ""]),
     ...verdictLines(stores, comparison),
-...stores.flatMap((store) => waysOutLines(store, freshestStore, cwd)),
-];
-return lines.map(printable).join("\n");
+    ...stores.flatMap((store) => waysOutLines(store, freshestStore, cwd)),
+  ];
+  return lines.map(printable).join("\n");
 }
 
 /** How many findings of one kind are printed per data folder. `--json` lists all findings. */
@@ -41,30 +51,30 @@ const LABELS: Readonly<Record<Finding["kind"], string>> = {
 };
 
 function storeLines(store: StoreReport): readonly string[] {
-const { backend, beyond, committedAtLeast, folder } = store;
-const lines = [`${folder}: ${store.store}${identityText(store)}`, `  last entry  ${formatLastEntry(store)}`];
-if (beyond !== null) lines.push(`  beyond      ${formatPosition(beyond)}, behind what is missing or damaged`);
+  const { backend, beyond, committedAtLeast, folder } = store;
+  const lines = [`${folder}: ${store.store}${identityText(store)}`, `  last entry  ${formatLastEntry(store)}`];
+  if (beyond !== null) lines.push(`  beyond      ${formatPosition(beyond)}, behind what is missing or damaged`);
 
-const committed = committedAtLeast === null ? "not known" : `at least up to entry ${committedAtLeast}`;
-const snapshots = store.snapshots.map(({ position }) => formatPosition(position));
-lines.push(
+  const committed = committedAtLeast === null ? "not known" : `at least up to entry ${committedAtLeast}`;
+  const snapshots = store.snapshots.map(({ position }) => formatPosition(position));
+  lines.push(
     `  own term    ${store.currentTerm ?? "not known"}`,
-`  committed   ${committed}`,
-`  snapshots   ${snapshots.join("; ") || "none"}`,
-);
+    `  committed   ${committed}`,
+    `  snapshots   ${snapshots.join("; ") || "none"}`,
+  );
 
-if (backend !== null) {
-const { appliedIndex, clusterVersion, revision } = backend;
-lines.push(`  database    entry ${appliedIndex ?? "not known"} applied, revision ${revision ?? "not known"}`);
-if (clusterVersion) lines.push(`  written by  etcd ${clusterVersion}; older versions do not start on it`);
-}
+  if (backend !== null) {
+    const { appliedIndex, clusterVersion, revision } = backend;
+    lines.push(`  database    entry ${appliedIndex ?? "not known"} applied, revision ${revision ?? "not known"}`);
+    if (clusterVersion) lines.push(`  written by  etcd ${clusterVersion}; older versions do not start on it`);
+  }
 
-return [...lines, ...findingLines(store.findings)];
+  return [...lines, ...findingLines(store.findings)];
 }
 
 function formatLastEntry({ last, lastIn }: StoreReport): string {
-if (last === null) return "not known";
-return lastIn === null ? formatPosition(last) : `${formatPosition(last)} (${lastIn})`;
+  if (last === null) return "not known";
+  return lastIn === null ? formatPosition(last) : `${formatPosition(last)} (${lastIn})`;
 }
 
 function waysOutLines(store: StoreReport, freshestStore: StoreReport | undefined, cwd: string): readonly string[] {
@@ -109,10 +119,10 @@ function findingLines(findings: readonly Finding[]): readonly string[] {
 
   return (["damage", "cannot-tell", "note"] as const).flatMap((kind) => {
     const group = findings.filter((finding) => finding.kind === kind);
-const texts = group.slice(0, MAX_FINDINGS).map((finding) => `${formatLocation(finding)}${finding.what}`);
-if (group.length > MAX_FINDINGS) texts.push(`${group.length - MAX_FINDINGS} more; --json has all`);
+    const texts = group.slice(0, MAX_FINDINGS).map((finding) => `${formatLocation(finding)}${finding.what}`);
+    if (group.length > MAX_FINDINGS) texts.push(`${group.length - MAX_FINDINGS} more; --json has all`);
 
-return texts.map((text) => `  ${LABELS[kind]}: ${text}`);
+    return texts.map((text) => `  ${LABELS[kind]}: ${text}`);
   });
 }
 
@@ -123,62 +133,67 @@ function formatLocation({ file, atByte }: Finding): string {
 
 const DAMAGE_ADVICE =
   "If the other members still have quorum, replace a damaged one: that loses nothing. A backup is the last resort.";
-const COMMIT_CAVEAT = "What was committed cannot be known from folders alone; the freshest of a majority of the members has all of it.";
+const COMMIT_CAVEAT =
+  "What was committed cannot be known from folders alone; the freshest of a majority of the members has all of it.";
 
 function verdictLines(stores: readonly StoreReport[], comparison: Comparison): readonly string[] {
-const { freshest, furthest, reasons, sameNames } = comparison;
+  const { freshest, furthest, reasons, sameNames } = comparison;
   const bestStore = stores.find(({ folder }) => folder === freshest[0]);
-const hasDamage = stores.some(isDamaged);
-const lines = [freshestLine(bestStore, freshest, hasDamage), ...reasons.map((reason) => `  ${reason}.`)];
+  const hasDamage = stores.some(isDamaged);
+  const lines = [freshestLine(bestStore, freshest, hasDamage), ...reasons.map((reason) => `  ${reason}.`)];
 
-if (bestStore !== undefined) {
-lines.push(...alternativeLines(bestStore.folder, comparison));
-} else if (furthest.length > 0) {
-lines.push(`  The furthest entry that can be read is in ${furthest.join(" and ")}.`);
-}
+  if (bestStore !== undefined) {
+    lines.push(...alternativeLines(bestStore.folder, comparison));
+  } else if (furthest.length > 0) {
+    lines.push(`  The furthest entry that can be read is in ${furthest.join(" and ")}.`);
+  }
 
-lines.push(...sameNames.map(conflictLine));
-if (hasDamage) lines.push(DAMAGE_ADVICE);
-if (stores.length > 1) lines.push(COMMIT_CAVEAT);
-return lines;
+  lines.push(...sameNames.map(conflictLine));
+  if (hasDamage) lines.push(DAMAGE_ADVICE);
+  if (stores.length > 1) lines.push(COMMIT_CAVEAT);
+  return lines;
 }
 
 function freshestLine(bestStore: StoreReport | undefined, freshest: readonly string[], hasDamage: boolean): string {
-if (bestStore === undefined || bestStore.last === null) return "Freshest: cannot tell.";
+  if (bestStore === undefined || bestStore.last === null) return "Freshest: cannot tell.";
 
-const label = hasDamage ? "Freshest without damage" : "Freshest";
-const tieNote = freshest.length > 1 ? ", which hold the same log" : "";
-return `${label}: ${freshest.join(" and ")} (${formatPosition(bestStore.last)})${tieNote}.`;
+  const label = hasDamage ? "Freshest without damage" : "Freshest";
+  const tieNote = freshest.length > 1 ? ", which hold the same log" : "";
+  return `${label}: ${freshest.join(" and ")} (${formatPosition(bestStore.last)})${tieNote}.`;
 }
 
 /** Says what the other folders have and lack, compared with the freshest. */
 function alternativeLines(bestFolder: string, { candidates, freshest, furthest }: Comparison): readonly string[] {
-const lines: string[] = [];
+  const lines: string[] = [];
   const foldersWithLaterEntries = furthest.filter((folder) => !freshest.includes(folder));
-if (foldersWithLaterEntries.length > 0) lines.push(`  Entries beyond it are in ${foldersWithLaterEntries.join(" and ")}.`);
+  if (foldersWithLaterEntries.length > 0) {
+    lines.push(`  Entries beyond it are in ${foldersWithLaterEntries.join(" and ")}.`);
+  }
 
-for (const { folder, loss, droppedByFreshest } of candidates) {
-if (freshest.includes(folder)) continue;
+  for (const { folder, loss, droppedByFreshest } of candidates) {
+    if (freshest.includes(folder)) continue;
 
-lines.push(lossLine(folder, loss));
-if (droppedByFreshest !== null && droppedByFreshest.atMost > 0n) {
-lines.push(`  Choosing ${bestFolder} drops at most ${formatLostEntries(droppedByFreshest)} that only ${folder} has.`);
-}
-}
+    lines.push(lossLine(folder, loss));
+    if (droppedByFreshest !== null && droppedByFreshest.atMost > 0n) {
+      lines.push(
+        `  Choosing ${bestFolder} drops at most ${formatLostEntries(droppedByFreshest)} that only ${folder} has.`,
+      );
+    }
+  }
 
-return lines;
+  return lines;
 }
 
 function lossLine(folder: string, loss: Loss | null): string {
-if (loss === null) return `  Choosing ${folder} instead loses: cannot tell.`;
-return `  Choosing ${folder} instead: at most ${formatLostEntries(loss)} would be lost${formatMinimumLoss(loss)} (${loss.reason}).`;
+  if (loss === null) return `  Choosing ${folder} instead loses: cannot tell.`;
+  return `  Choosing ${folder} instead: at most ${formatLostEntries(loss)} would be lost${formatMinimumLoss(loss)} (${loss.reason}).`;
 }
 
 function formatLostEntries({ atMost, fromIndex, toIndex }: Loss): string {
   if (fromIndex === null || toIndex === null) return "0 entries";
 
-const range = fromIndex === toIndex ? fromIndex : `${fromIndex} to ${toIndex}`;
-return `${atMost} ${atMost === 1n ? "entry" : "entries"} (${range})`;
+  const range = fromIndex === toIndex ? fromIndex : `${fromIndex} to ${toIndex}`;
+  return `${atMost} ${atMost === 1n ? "entry" : "entries"} (${range})`;
 }
 
 function formatMinimumLoss({ atMost, atLeast: minimum, knownCommitted }: Loss): string {
@@ -188,11 +203,11 @@ function formatMinimumLoss({ atMost, atLeast: minimum, knownCommitted }: Loss): 
 
 function conflictLine({ file, folders, entriesDiffer }: Comparison["sameNames"][number]): string {
   const [firstFolder, secondFolder] = folders;
-const conflict = `  ${file} has the same name in ${firstFolder} and ${secondFolder}, other content`;
-if (entriesDiffer === null) return `${conflict}.`;
+  const conflict = `  ${file} has the same name in ${firstFolder} and ${secondFolder}, other content`;
+  if (entriesDiffer === null) return `${conflict}.`;
 
-const entriesNote = entriesDiffer ? "and other entries" : "but the same entries, written in other batches";
-return `${conflict}, ${entriesNote}.`;
+  const entriesNote = entriesDiffer ? "and other entries" : "but the same entries, written in other batches";
+  return `${conflict}, ${entriesNote}.`;
 }
 
 function formatPosition({ term, index }: { readonly term: bigint; readonly index: bigint }): string {

@@ -13,6 +13,7 @@ test("the clock is the same in another thread that has its base instant", async 
      });`,
     { eval: true, workerData: clock.baseInstantNs },
   );
+
   const [thereMs] = (await once(thread, "message")) as [number];
   const afterMs = clock.nowMs();
   expect(thereMs).toBeGreaterThanOrEqual(beforeMs);

@@ -23,6 +23,7 @@ export function systemClock(baseInstantNs: bigint = process.hrtime.bigint()): Cl
     sleep: async (ms, signal) => {
       signal?.throwIfAborted();
       if (ms <= 0) return;
+
       try {
         await delay(ms, undefined, signal === undefined ? {} : { signal });
       } catch (error) {
@@ -66,6 +67,7 @@ export async function finishesWithin(clock: Clock, work: Promise<unknown>, timeo
     () => false,
     () => true,
   );
+
   try {
     return await Promise.race([work.then(() => true), timeout]);
   } finally {

@@ -13,6 +13,6 @@ export async function exec(file: string, args: readonly string[], options: ExecO
   const { execa } = await import("execa");
   const defaults = { input: "", extendEnv: options.env === undefined, stripFinalNewline: false, cleanup: false };
 
-const { stdout } = await execa(file, args, { ...defaults, ...options });
-return stdout;
+  const { stdout } = await execa(file, args, { ...defaults, ...options });
+  return stdout;
 }

@@ -33,19 +33,19 @@ export function plural(count: number, noun: string): string {
 /** Formats a size in decimal units with three digits: "111 kB", "1.03 GB". */
 export function formatBytes(bytes: number): string {
   const exponent = [1e3, 1e6, 1e9].filter((unit) => bytes >= unit).length;
-const value = Number((bytes / 1000 ** exponent).toPrecision(3));
-const unit = ["bytes", "kB", "MB", "GB"][exponent];
-return `${value} ${unit}`;
+  const value = Number((bytes / 1000 ** exponent).toPrecision(3));
+  const unit = ["bytes", "kB", "MB", "GB"][exponent];
+  return `${value} ${unit}`;
 }
 
 /** Formats milliseconds in a unit that suits an age: "7.2 s", "26 h", "3.5 days". */
 export function formatAge(ageMs: number): string {
   const units = [
-{ unit: "days", unitMs: 86_400_000 },
-{ unit: "h", unitMs: 3_600_000 },
-{ unit: "min", unitMs: 60_000 },
-];
+    { unit: "days", unitMs: 86_400_000 },
+    { unit: "h", unitMs: 3_600_000 },
+    { unit: "min", unitMs: 60_000 },
+  ];
 
-const { unit, unitMs } = units.find((candidate) => ageMs >= 2 * candidate.unitMs) ?? { unit: "s", unitMs: 1000 };
+  const { unit, unitMs } = units.find((candidate) => ageMs >= 2 * candidate.unitMs) ?? { unit: "s", unitMs: 1000 };
   return `${Number((ageMs / unitMs).toFixed(1))} ${unit}`;
 }

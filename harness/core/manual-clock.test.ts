@@ -24,9 +24,11 @@ test("does not run ahead of files that are being written", async () => {
     }
     return clock.nowMs();
   };
+
   const writing = write();
   await clock.advance(1000);
   expect(await writing).toBe(0);
+
   await rm(folder, { recursive: true });
 });
 
@@ -35,6 +37,7 @@ test("wakes sleepers in the order in which they are due, at their time", async (
   const woken: unknown[] = [];
   for (const ms of [30, 10, 20]) void clock.sleep(ms).then(() => woken.push([ms, clock.nowMs()]));
   await clock.advance(25);
+
   expect([woken, clock.nowMs()]).toEqual([
     [
       [10, 10],

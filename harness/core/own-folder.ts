@@ -16,19 +16,22 @@ const XDG_ADVICE = "Set XDG_CACHE_HOME and XDG_STATE_HOME to folders that only y
 export function ownFolder(kind: keyof typeof XDG_FOLDERS, environment: NodeJS.ProcessEnv = process.env): string {
   const { variable, fallback } = XDG_FOLDERS[kind];
   const fromEnv = environment[variable];
-const parent = fromEnv !== undefined && isAbsolute(fromEnv) ? fromEnv : join(ownHome(), fallback);
-const folder = join(parent, "drillbook");
+  const parent = fromEnv !== undefined && isAbsolute(fromEnv) ? fromEnv : join(ownHome(), fallback);
+  const folder = join(parent, "drillbook");
+
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
   } catch (error) {
     throw folderError(`Cannot make ${folder}: ${messageOf(error)}. ${XDG_ADVICE}.`, error);
   }
+
   if (lstatSync(folder).isSymbolicLink()) {
     throw folderError(`${folder} is a link, which is not followed. ${XDG_ADVICE}.`);
   }
+
   const realPath = realpathSync(folder);
-refuseIfOthersCanChange(folder, realPath);
-return realPath;
+  refuseIfOthersCanChange(folder, realPath);
+  return realPath;
 }
 
 function refuseIfOthersCanChange(folder: string, realPath: string): void {
@@ -39,6 +42,7 @@ function refuseIfOthersCanChange(folder: string, realPath: string): void {
   if (foreignOwnedPath !== undefined) {
     throw folderError(`${foreignOwnedPath} belongs to another user, who could change ${folder}. ${XDG_ADVICE}.`);
   }
+
   const writablePaths = [realPath, ...ancestors].filter((path) => canOthersWrite(path, path !== realPath));
   if (writablePaths.length > 0) {
     throw folderError(

@@ -169,10 +169,12 @@ test("the values of variables with such names are found wherever they stand, in 
       ETCD_INITIAL_CLUSTER_TOKEN: "etcd-cluster",
     }),
   );
+
   expect(known.redact("x grüße-dich k3y-of-b /etc/key abc /home/me etcd-cluster")).toEqual({
     text: "x [secret left out: value of a variable] [secret left out: value of a variable] /etc/key abc /home/me etcd-cluster",
     secretCount: 2,
   });
+
   const bytes = Buffer.from("x grüße-dich").toString("latin1");
   expect(known.redact(bytes, "latin1").text).toBe("x [secret left out: value of a variable]");
 });
@@ -240,6 +242,7 @@ describe("a stream", () => {
     let out = 0;
     const chunk = Buffer.alloc(100_000, "A");
     stream.write(Buffer.from(pem("", "").slice(0, 27)));
+
     for (let turn = 1; turn <= 20; turn++) {
       out += stream.write(chunk).length;
       expect(turn * chunk.length - out).toBeLessThan(50_000);

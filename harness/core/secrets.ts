@@ -49,7 +49,7 @@ const OMITTED_RULES = ["aws", "gcp", "privatekey", "npm", "basicauth", "connecti
 
 /** secretlint's rules as scan functions. */
 const SECRETLINT_SCANNERS = (rules as readonly SecretlintRule[])
-.filter(({ meta }) => !OMITTED_RULES.some((name) => meta.id.endsWith(`-${name}`)))
+  .filter(({ meta }) => !OMITTED_RULES.some((name) => meta.id.endsWith(`-${name}`)))
   .map((rule) => {
     let spans: SecretSpan[] = [];
     const replacement = placeholder(rule.meta.id.replace(/.*-rule-/, ""));
@@ -60,6 +60,7 @@ const SECRETLINT_SCANNERS = (rules as readonly SecretlintRule[])
       },
       {},
     );
+
     return (content: string): readonly SecretSpan[] => {
       spans = [];
       scanner.file({ content });
@@ -70,30 +71,30 @@ const SECRETLINT_SCANNERS = (rules as readonly SecretlintRule[])
 /** Creates a finder for common secret formats and for these values. */
 export function secretFinder(knownValues: readonly string[] = []): SecretFinder {
   const values = knownValues.filter((value) => value.length >= KNOWN_SECRET_MIN_CHARACTERS).flatMap(spellingsOf);
-const textPatterns = patternsWith(values);
-const bytePatterns = patternsWith(values.map((value) => Buffer.from(value).toString("latin1")));
+  const textPatterns = patternsWith(values);
+  const bytePatterns = patternsWith(values.map((value) => Buffer.from(value).toString("latin1")));
 
   const find: SecretFinder["find"] = (text, encoding = "text") => {
-const patterns = encoding === "text" ? textPatterns : bytePatterns;
-const ownSpans = patterns.flatMap((pattern) => spansMatching(pattern, text));
-const secretlintSpans = SECRETLINT_SCANNERS.flatMap((scanText) => scanText(text));
-return outsidePlaceholders(text, mergeOverlaps([...ownSpans, ...secretlintSpans]));
-};
+    const patterns = encoding === "text" ? textPatterns : bytePatterns;
+    const ownSpans = patterns.flatMap((pattern) => spansMatching(pattern, text));
+    const secretlintSpans = SECRETLINT_SCANNERS.flatMap((scanText) => scanText(text));
+    return outsidePlaceholders(text, mergeOverlaps([...ownSpans, ...secretlintSpans]));
+  };
 
   return { find, redact: (text, encoding) => replaceSpans(text, find(text, encoding)) };
 }
 
 function patternsWith(knownSecrets: readonly string[]): readonly SecretPattern[] {
-if (knownSecrets.length === 0) return SECRET_PATTERNS;
-return [...SECRET_PATTERNS, { name: "value of a variable", pattern: patternMatchingAnyOf(knownSecrets) }];
+  if (knownSecrets.length === 0) return SECRET_PATTERNS;
+  return [...SECRET_PATTERNS, { name: "value of a variable", pattern: patternMatchingAnyOf(knownSecrets) }];
 }
 
 function spansMatching({ name, pattern }: SecretPattern, text: string): readonly SecretSpan[] {
-return Array.from(text.matchAll(pattern), (match) => {
-const secret = match[1] ?? match[0];
-const end = match.index + match[0].length;
-return { from: match.index, start: end - secret.length, end, replacement: placeholder(name) };
-});
+  return Array.from(text.matchAll(pattern), (match) => {
+    const secret = match[1] ?? match[0];
+    const end = match.index + match[0].length;
+    return { from: match.index, start: end - secret.length, end, replacement: placeholder(name) };
+  });
 }
 
 /** The secrets that a text spells out. Plain words are left out: `token: required` must not hide every "required". */
@@ -121,6 +122,7 @@ function replaceSpans(text: string, spans: readonly SecretSpan[]): RedactionResu
     parts.push(text.slice(offset, start), replacement);
     offset = end;
   }
+
   parts.push(text.slice(offset));
   return { text: parts.join(""), secretCount: spans.length };
 }
@@ -137,7 +139,6 @@ function outsidePlaceholders(text: string, spans: readonly SecretSpan[]): readon
 function placeholder(label: string): string {
   return `[secret left out: ${label}]`;
 }
-
 
 /** The values of the variables whose names mark them as secret. */
 export function secretValues(environment: Environment): readonly string[] {
@@ -159,7 +160,8 @@ function mergeOverlaps(spans: readonly SecretSpan[]): readonly SecretSpan[] {
     if (lastSpan === undefined || span.start >= lastSpan.end) {
       result.push(span);
     } else {
-      const [from, end] = [Math.min(lastSpan.from, span.from), Math.max(lastSpan.end, span.end)];
+      const from = Math.min(lastSpan.from, span.from);
+      const end = Math.max(lastSpan.end, span.end);
       result[result.length - 1] = { ...lastSpan, from, end };
     }
   }
@@ -180,14 +182,15 @@ export function streamRedactor(finder: SecretFinder): StreamRedactor {
   let pendingText = "";
   let unscannedBytes = 0;
   let redactionCount = 0;
+
   const flush = (limit: number): Buffer => {
     const spans = finder.find(pendingText, "latin1");
 
     // Never flush only part of a secret, or only its label (such as `password=`).
-let flushEnd = limit;
-for (const { from, end } of spans.toReversed()) {
-if (from < flushEnd && end > flushEnd) flushEnd = from;
-}
+    let flushEnd = limit;
+    for (const { from, end } of spans.toReversed()) {
+      if (from < flushEnd && end > flushEnd) flushEnd = from;
+    }
 
     const secretsToFlush = spans.filter(({ end }) => end <= flushEnd);
     const { text } = replaceSpans(pendingText.slice(0, flushEnd), secretsToFlush);
@@ -197,6 +200,7 @@ if (from < flushEnd && end > flushEnd) flushEnd = from;
     redactionCount += secretsToFlush.length;
     return Buffer.from(text, "latin1");
   };
+
   return {
     write: (chunk) => {
       pendingText += Buffer.from(chunk).toString("latin1");

@@ -52,8 +52,8 @@ async function createSelfSignedCa(commonName: string): Promise<KeyPair> {
   ];
 
   const fields = { name: toDn({ name: commonName }), keys, signingAlgorithm: KEY_ALGORITHM, ...validity(), extensions };
-const certificate = await x509.X509CertificateGenerator.createSelfSigned(fields, webcrypto);
-return toPemKeyPair(certificate, keys.privateKey);
+  const certificate = await x509.X509CertificateGenerator.createSelfSigned(fields, webcrypto);
+  return toPemKeyPair(certificate, keys.privateKey);
 }
 
 /** Creates a certificate authority from `existingCa`, or else from a new self-signed certificate. */
@@ -64,6 +64,7 @@ export async function makeAuthority(commonName: string, existingCa?: KeyPair): P
   const signingAlgorithm = { ...caCertificate.publicKey.algorithm, hash: "SHA-256" };
   const pkcs8 = createPrivateKey(caPair.key).export({ type: "pkcs8", format: "der" });
   const signingKey = await webcrypto.subtle.importKey("pkcs8", pkcs8, signingAlgorithm, false, ["sign"]);
+
   const issue = async (subject: CertificateSubject): Promise<Credentials> => {
     const { usages = ["server", "client"] } = subject;
     const { privateKey, publicKey } = await webcrypto.subtle.generateKey(KEY_ALGORITHM, true, ["sign", "verify"]);
@@ -75,12 +76,14 @@ export async function makeAuthority(commonName: string, existingCa?: KeyPair): P
       new x509.ExtendedKeyUsageExtension(usages.map((usage) => KEY_USAGE_OIDS[usage])),
       ...sanExtensions(subject.addresses ?? []),
     ];
+
     const issuerFields = { issuer: caCertificate.subjectName, signingKey, signingAlgorithm };
     const fields = { subject: toDn(subject), publicKey, ...issuerFields, ...validity(), extensions };
-const certificate = await x509.X509CertificateGenerator.create(fields, webcrypto);
-const pair = await toPemKeyPair(certificate, privateKey);
+    const certificate = await x509.X509CertificateGenerator.create(fields, webcrypto);
+    const pair = await toPemKeyPair(certificate, privateKey);
     return { ...pair, authority: caPair.certificate };
   };
+
   return { ...caPair, issue };
 }
 
@@ -96,9 +99,9 @@ function sanExtensions(addresses: readonly string[]): readonly x509.Extension[] 
 }
 
 function toDn({ name, organization }: Pick<CertificateSubject, "name" | "organization">): string {
-const attributes: x509.JsonName = [{ CN: [name] }];
-if (organization !== undefined) attributes.push({ O: [organization] });
-return new x509.Name(attributes).toString();
+  const attributes: x509.JsonName = [{ CN: [name] }];
+  if (organization !== undefined) attributes.push({ O: [organization] });
+  return new x509.Name(attributes).toString();
 }
 
 function validity(): { notBefore: Date; notAfter: Date } {

@@ -8,6 +8,7 @@ test("a standstill is recorded with its length, nothing is left out between entr
   const stopping = new AbortController();
   const entries: LedgerEntry[] = [];
   let lateByMs = 0;
+
   const lagging = {
     baseInstantNs: null,
     nowMs: clock.nowMs,
@@ -17,6 +18,7 @@ test("a standstill is recorded with its length, nothing is left out between entr
       await clock.sleep(ms + late, signal);
     },
   };
+
   const record = (entry: LedgerEntry): void => void entries.push(entry);
   const watch = watchLoopLag({ loop: "probes", clock: lagging, record, signal: stopping.signal });
   await clock.advance(990);
@@ -24,6 +26,7 @@ test("a standstill is recorded with its length, nothing is left out between entr
   await clock.advance(1500);
   stopping.abort();
   await watch.ended;
+
   expect(watch.stalledMs()).toBe(500);
   expect(entries).toEqual([
     { kind: "loop-lag", loop: "probes", atMs: 1000, sinceMs: 0, maxLagMs: 0 },

@@ -52,16 +52,16 @@ export function ownKeys({ openClient }: StoreConnection, run: RunContext): Conte
       await using client = openClient(node, options);
       for (const name of names) {
         // Try again, because dqlite may be locked, and the member's own copy may lag behind its answer.
-const tryToStore = async (): Promise<boolean> => {
-const write = await client.put(name, name);
-if (write.outcome !== "acknowledged") return false;
+        const tryToStore = async (): Promise<boolean> => {
+          const write = await client.put(name, name);
+          if (write.outcome !== "acknowledged") return false;
 
-const read = await client.getLocal(name);
-return read.value === name;
-};
+          const read = await client.getLocal(name);
+          return read.value === name;
+        };
 
-const isStored = await waitUntil(run, options.timeoutMs, tryToStore);
-if (!isStored) throw new Error(`${name} cannot be written`);
+        const isStored = await waitUntil(run, options.timeoutMs, tryToStore);
+        if (!isStored) throw new Error(`${name} cannot be written`);
       }
     },
     list: async function* (node) {
@@ -79,10 +79,12 @@ if (!isStored) throw new Error(`${name} cannot be written`);
 export async function stopMember(node: ClusterNode, run: RunContext, timeoutMs: number): Promise<void> {
   const { machine, name, process } = node;
   await machine.signal(process, "SIGTERM", "harness");
+
   const timeoutController = new AbortController();
   const timeout = run.clock.sleep(timeoutMs, AbortSignal.any([timeoutController.signal, run.signal])).then(() => true);
   const hasTimedOut = await Promise.race([machine.exited(process).then(() => false), timeout]);
   timeoutController.abort();
+
   const message = `${name}: ${process} still runs ${formatMs(timeoutMs)} after SIGTERM; see its log in the run's evidence`;
   if (hasTimedOut) throw new DrillError("environment", "stop", message);
 }
@@ -98,8 +100,8 @@ export function recordNode(
 /** Reads a process's log from `fromByte` to the end. The log includes the output from before any restarts. */
 export async function readProcessLog(machine: Pick<Node, "readLog">, process: string, fromByte = 0): Promise<Buffer> {
   const parts: Uint8Array[] = [];
-let offset = fromByte;
-for (;;) {
+  let offset = fromByte;
+  for (;;) {
     const part = await machine.readLog(process, offset);
     if (part.length === 0) return Buffer.concat(parts);
     parts.push(part);

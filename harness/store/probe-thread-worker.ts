@@ -18,7 +18,10 @@ const record = (entry: ProbeThreadMessage): void => parentPort?.postMessage(entr
 const context = { clock: systemClock(baseInstantNs), record, signal: stopController.signal };
 const lagMonitor = watchLoopLag({ loop: "probes", ...context });
 
-const clients = members.map(async ({ access, node }) => ({ node, client: await openClient(access, schedule.timeoutMs) }));
+const clients = members.map(async ({ access, node }) => ({
+  node,
+  client: await openClient(access, schedule.timeoutMs),
+}));
 await runServiceProbes(await Promise.all(clients), schedule, context, lagMonitor);
 await lagMonitor.ended;
 parentPort?.close();
@@ -29,8 +32,10 @@ async function openClient(access: ProbeAccess, timeoutMs: number): Promise<Store
     const rejectLocalRead = async (): Promise<never> => Promise.reject(new RangeError("a probe reads nothing"));
     return dqliteClient({ clientUrl, timeoutMs, lock: writeLock(access.lock), readLocal: rejectLocalRead });
   }
+
   const credentials = createSecureContext({ ca: access.authority, cert: access.certificate, key: access.privateKey });
   if (access.kind === "etcd") return etcdClient(openChannel({ clientUrl, credentials }), timeoutMs);
+
   // Import the Kubernetes client only when needed, because it is slow to load.
   const { openApi } = await import("./kubernetes/api.ts");
   const { objectClient } = await import("./kubernetes/client.ts");

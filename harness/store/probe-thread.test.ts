@@ -20,6 +20,7 @@ beforeAll(async () => {
     calls,
   };
   member = new Worker(new URL("../../fixtures/cluster/member-worker.ts", import.meta.url), { workerData: task });
+
   const [port] = (await once(member, "message")) as [number];
   access = {
     kind: "etcd",

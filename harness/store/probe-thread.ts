@@ -28,6 +28,7 @@ export async function runProbeThread(options: ProbeWorkerData & Omit<ProbeContex
   const fail = (problem: string, cause?: unknown): void =>
     failure.abort(new DrillError("harness", "probes", `the thread of the service probes ${problem}`, { cause }));
   thread.on("error", (error) => fail(`failed: ${messageOf(error)}`, error));
+
   thread.on("message", (entry: ProbeThreadMessage) => {
     try {
       if (!failure.signal.aborted) record(entry);
@@ -35,6 +36,7 @@ export async function runProbeThread(options: ProbeWorkerData & Omit<ProbeContex
       failure.abort(error);
     }
   });
+
   let killTimer: NodeJS.Timeout | undefined;
   using _stop = addAbortListener(AbortSignal.any([signal, failure.signal]), () => {
     thread.postMessage("stop");
@@ -43,6 +45,7 @@ export async function runProbeThread(options: ProbeWorkerData & Omit<ProbeContex
       void thread.terminate();
     }, schedule.timeoutMs + STOP_GRACE_MS);
   });
+
   // events.once would reject on an error, but this function must always wait until the thread has exited.
   const exitCode = await new Promise<number>((resolve) => thread.once("exit", resolve));
   if (exitCode !== 0 || !signal.aborted) fail(`exited unexpectedly with code ${exitCode}`);

@@ -25,6 +25,7 @@ function setting(): Setting {
   const entries: LedgerEntry[] = [];
   const abort = new AbortController();
   const run = { runId: "r", clock, random: seededRandom(1), signal: abort.signal, workDir: "", evidenceDir: "" };
+
   return {
     clock,
     run,
@@ -82,6 +83,7 @@ describe("probes", () => {
         return healthyStatus(node, node === "n1" ? "10" : "9");
       },
     });
+
     await using _probes = startProbes({ cluster, plan, run, recorder });
     await clock.advance(200);
     expect(asked).toEqual([undefined, "9", "9"]);
@@ -100,6 +102,7 @@ describe("probes", () => {
     await clock.advance(100);
     abort.abort();
     await clock.advance(1000);
+
     expect(Math.max(...serviceProbes(entries, "n1").map((probe) => probe.sentAtMs))).toBe(100);
     await probes[Symbol.asyncDispose]();
     expect(closed).toEqual(NODES);
@@ -122,6 +125,7 @@ describe("probes", () => {
     };
     const probes = startProbes({ cluster, plan, run, recorder: full });
     await clock.advance(100);
+
     await expect(probes[Symbol.asyncDispose]()).rejects.toThrow("disk full");
     expect(closed).toEqual(NODES);
   });
@@ -138,6 +142,7 @@ describe("probes", () => {
     });
     const probes = startProbes({ cluster, plan, run, recorder });
     await clock.advance(100);
+
     const told = { put: "3 write probes through n2", status: "2 cluster probes" }[hanging];
     const ended = Promise.resolve(probes[Symbol.asyncDispose]()).then(() => "in silence", String);
     expect(await runToCompletion(clock, ended)).toContain(told);
@@ -152,6 +157,7 @@ describe("probes", () => {
       ...clock,
       sleep: async (ms: number, signal?: AbortSignal) => clock.sleep(ms === 10 ? ms + lateByMs : ms, signal),
     };
+
     const cluster = fakeCluster({
       nodes: ["n1"],
       put: async () => {
@@ -163,15 +169,18 @@ describe("probes", () => {
         return unreachableStatus(node);
       },
     });
+
     const probes = startProbes({ cluster, plan, run: { ...run, clock: late }, recorder });
     await clock.advance(1000);
     lateByMs = 160;
     await clock.advance(2000);
     lateByMs = 0;
     await clock.advance(1000);
+
     const disposed = probes[Symbol.asyncDispose]();
     await clock.advance(300);
     await disposed;
+
     const known = (fromMs: number, untilMs: number): unknown[] => [
       ...new Set(
         serviceProbes(entries, "n1")
@@ -179,15 +188,18 @@ describe("probes", () => {
           .map((probe) => `${probe.ok} ${probe.reason}`),
       ),
     ];
+
     expect(known(0, 700)).toEqual(["false deadline"]);
     expect(known(1400, 2600)).toEqual(["null harness-stood-still"]);
     expect(known(3300, 4000)).toEqual(["false deadline"]);
+
     const looks = entries.filter((entry) => entry.kind === "cluster-probe");
     const reasons = (fromMs: number, untilMs: number): unknown[] => [
       ...new Set(
         looks.filter((one) => one.sentAtMs >= fromMs && one.sentAtMs < untilMs).map((one) => one.statuses[0]?.reason),
       ),
     ];
+
     expect(reasons(0, 600)).toEqual(["deadline"]);
     expect(reasons(1400, 2600)).toEqual(["harness-stood-still"]);
   });

@@ -40,13 +40,15 @@ export interface Stoppable extends AsyncDisposable {
 /** Runs tasks in the background until they are stopped or `parent` aborts. */
 export function startTasks(parent: AbortSignal | null, start: (signal: AbortSignal) => Promise<void>[]): Stoppable {
   const stopController = new AbortController();
-const signal = parent === null ? stopController.signal : AbortSignal.any([stopController.signal, parent]);
-const completion = settleAllOrThrow(start(signal));
+  const signal = parent === null ? stopController.signal : AbortSignal.any([stopController.signal, parent]);
+  const completion = settleAllOrThrow(start(signal));
   const completionWithoutError = completion.catch(() => undefined);
+
   const stop = async (): Promise<void> => {
     stopController.abort();
     await completion;
   };
+
   // If `stop` has already thrown the error, do not throw it again on disposal. It would become a SuppressedError.
   return { stop, [Symbol.asyncDispose]: async () => (stopController.signal.aborted ? completionWithoutError : stop()) };
 }
@@ -56,6 +58,7 @@ export function startProbes(options: ProbeOptions): AsyncDisposable {
   const { cluster, plan, recorder, run } = options;
   const schedule = plan.serviceProbe;
   const { baseInstantNs } = run.clock;
+
   return startTasks(run.signal, (signal) => {
     const context: ProbeContext = { clock: run.clock, record: (entry) => recorder.record(entry), signal };
     const lagMonitor = watchLoopLag({ loop: "drill", ...context });
@@ -67,6 +70,7 @@ export function startProbes(options: ProbeOptions): AsyncDisposable {
     if (members.length === cluster.nodes.length && baseInstantNs !== null) {
       return [...tasks, runProbeThread({ ...context, members, schedule, baseInstantNs })];
     }
+
     const { timeoutMs } = schedule;
     const clients = cluster.nodes.map(({ name }) => ({ node: name, client: cluster.openClient(name, { timeoutMs }) }));
     return [...tasks, runServiceProbes(clients, schedule, context, lagMonitor)];
@@ -77,12 +81,14 @@ async function runClusterProbes(options: ProbeOptions, context: ProbeContext, { 
   const { cluster, plan, recorder, run } = options;
   const { timeoutMs } = plan.clusterProbe;
   const { unsupported } = plan.store;
+
   /** If the harness itself stalled during the probe, mark an incomplete status so that the member is not blamed. */
   const markIfIncomplete = (status: MemberStatus): MemberStatus => {
     const { alarms, answered, clusterId, leaderId, memberId, members } = status;
     const fields = [leaderId, memberId, members, unsupported.alarms ?? alarms, unsupported["cluster-id"] ?? clusterId];
     return answered && !fields.includes(null) ? status : { ...status, reason: HARNESS_STALLED };
   };
+
   let hashAtRevision: string | undefined;
   await runPeriodic("cluster probes", plan.clusterProbe, context, async () => {
     const stalledBeforeSendMs = stalledMs();
@@ -91,12 +97,12 @@ async function runClusterProbes(options: ProbeOptions, context: ProbeContext, { 
     const replies = await Promise.all(cluster.nodes.map(async (node) => cluster.status(node.name, statusOptions)));
 
     // Let the next probe hash the data at the lowest reported revision, which every responding member has reached.
-const revisions = replies.flatMap(({ revision }) => revision ?? []);
-revisions.sort((a, b) => Number(BigInt(a) - BigInt(b)));
-hashAtRevision = revisions[0];
+    const revisions = replies.flatMap(({ revision }) => revision ?? []);
+    revisions.sort((a, b) => Number(BigInt(a) - BigInt(b)));
+    hashAtRevision = revisions[0];
 
-const hasStalled = stalledTooLong(stalledMs() - stalledBeforeSendMs, timeoutMs);
-const statuses = hasStalled ? replies.map(markIfIncomplete) : replies;
+    const hasStalled = stalledTooLong(stalledMs() - stalledBeforeSendMs, timeoutMs);
+    const statuses = hasStalled ? replies.map(markIfIncomplete) : replies;
     recorder.record({ kind: "cluster-probe", atMs: run.clock.nowMs(), sentAtMs, statuses });
   });
 }
@@ -118,7 +124,9 @@ export function startReadProbes({ cluster, recorder, run }: ClusterContext): Asy
         const ok = outcome === "acknowledged";
         recorder.record({ kind: "service-read", atMs: clock.nowMs(), node, sentAtMs, read, ok, reason });
       });
+
     await settleAllOrThrow([probeReads("local"), probeReads("linearizable")]);
   };
+
   return startTasks(run.signal, (signal) => cluster.nodes.map(async ({ name }) => readFromNode(name, signal)));
 }

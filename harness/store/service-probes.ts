@@ -79,8 +79,9 @@ export async function runPeriodic(
   const stopSignal = AbortSignal.any([signal, failure.signal]);
   const pendingTicks = new Set<Promise<void>>();
   const startMs = clock.nowMs();
-let tickIndex = 0;
-while (!stopSignal.aborted) {
+  let tickIndex = 0;
+
+  while (!stopSignal.aborted) {
     const tick = onTick()
       .catch((error: unknown) => failure.abort(error))
       .finally(() => pendingTicks.delete(tick));
@@ -89,10 +90,12 @@ while (!stopSignal.aborted) {
     tickIndex = Math.max(tickIndex + 1, Math.floor((clock.nowMs() - startMs) / periodMs));
     await sleepUnlessAborted(clock, startMs + tickIndex * periodMs - clock.nowMs(), stopSignal);
   }
+
   const drainTimeoutMs = timeoutMs + DRAIN_GRACE_MS;
   const isDrained = await finishesWithin(clock, Promise.all(pendingTicks), drainTimeoutMs);
   failure.signal.throwIfAborted();
   if (isDrained) return;
+
   const message = `${pendingTicks.size} ${label} were still under way ${formatMs(drainTimeoutMs)} after the last one was sent: the client ignores its timeout of ${formatMs(timeoutMs)}, or retries forever`;
   throw new DrillError("harness", "probes", message);
 }
@@ -121,15 +124,18 @@ export function watchLoopLag({ clock, loop, record, signal }: ProbeContext & Pic
     while (!signal.aborted) {
       const sleepStartMs = clock.nowMs();
       await sleepUnlessAborted(clock, SAMPLE_EVERY_MS, signal);
+
       const atMs = clock.nowMs();
       const lagMs = Math.max(0, atMs - sleepStartMs - SAMPLE_EVERY_MS);
       maxLagMs = Math.max(maxLagMs, lagMs);
       if (lagMs > IGNORED_LAG_MS) stalledMs += lagMs;
       if (!signal.aborted && atMs - sinceMs < RECORD_EVERY_MS) continue;
+
       record({ kind: "loop-lag", loop, atMs, sinceMs, maxLagMs });
       sinceMs = atMs;
       maxLagMs = 0;
     }
   };
+
   return { stalledMs: () => stalledMs, ended: sampleLag() };
 }

@@ -19,10 +19,13 @@ export function failoverEndpointFor(cluster: StoreConnection, member: string): F
   let nodeIndex = 0;
   const currentNode = (): string => nodes[nodeIndex % nodes.length] ?? member;
 
-return {
-nodes, current: currentNode, failOverFrom: (node) => {
-if (node === currentNode()) nodeIndex++;
-} };
+  return {
+    nodes,
+    current: currentNode,
+    failOverFrom: (node) => {
+      if (node === currentNode()) nodeIndex++;
+    },
+  };
 }
 
 // Each key has one writer and no overlapping writes, so its expected value is always known.
@@ -75,7 +78,7 @@ export function clientKeys(client: string, random: Random, unsupported: Unsuppor
     const index = random.integer(idleKeys.length);
     const key = idleKeys[index];
 
-// Fill the gap with the last key, so that no other key has to move.
+    // Fill the gap with the last key, so that no other key has to move.
     const lastKey = idleKeys.pop();
     if (lastKey !== undefined && index < idleKeys.length) idleKeys[index] = lastKey;
     return key;
@@ -85,12 +88,12 @@ export function clientKeys(client: string, random: Random, unsupported: Unsuppor
     const diceRoll = random.next();
     const reusedKey = diceRoll < OVERWRITE_SHARE + DELETE_SHARE ? takeIdleKey() : undefined;
     if (reusedKey !== undefined) {
-const isDelete = diceRoll < DELETE_SHARE && unsupported.deletes === undefined;
-return { op: isDelete ? "delete" : "put", key: reusedKey };
-}
+      const isDelete = diceRoll < DELETE_SHARE && unsupported.deletes === undefined;
+      return { op: isDelete ? "delete" : "put", key: reusedKey };
+    }
 
-const keyNumber = String(keyCount++).padStart(7, "0");
-return { op: "put", key: `${WORKLOAD_PREFIX}${client}/${keyNumber}` };
+    const keyNumber = String(keyCount++).padStart(7, "0");
+    return { op: "put", key: `${WORKLOAD_PREFIX}${client}/${keyNumber}` };
   };
 
   const planConditionalWrite = (): PlannedRequest | null => {
@@ -103,11 +106,13 @@ return { op: "put", key: `${WORKLOAD_PREFIX}${client}/${keyNumber}` };
   return {
     planWrite: () => {
       if (unsupported.transactions !== undefined) return { writes: [planSingleWrite()], onlyIf: null };
+
       const diceRoll = random.next();
       if (diceRoll < TRANSACTION_SHARE) {
         const length = MIN_TRANSACTION_WRITES + random.integer(MAX_TRANSACTION_WRITES - MIN_TRANSACTION_WRITES + 1);
         return { writes: Array.from({ length }, planSingleWrite), onlyIf: null };
       }
+
       const conditionalWrite = diceRoll < TRANSACTION_SHARE + CONDITIONAL_WRITE_SHARE ? planConditionalWrite() : null;
       return conditionalWrite ?? { writes: [planSingleWrite()], onlyIf: null };
     },

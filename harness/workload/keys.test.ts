@@ -21,19 +21,23 @@ describe("clientKeys", () => {
           const keys = clientKeys("c1", seededRandom(seed));
           const inFlight: PlannedRequest[] = [];
           const retired = new Set<string>();
+
           for (const { settleFirst, outcome } of timeslices) {
             const settled = settleFirst ? inFlight.shift() : undefined;
             if (settled !== undefined) {
               keys.endWrite(settled, { outcome, revision: outcome === "acknowledged" ? "7" : null }, null);
               if (outcome === "unknown") for (const key of keysOf(settled)) retired.add(key);
             }
+
             const request = keys.planWrite();
             const used = keysOf(request);
             expect(new Set(used).size).toBe(used.length);
+
             for (const key of used) {
               expect(inFlight.flatMap(keysOf)).not.toContain(key);
               expect(retired).not.toContain(key);
             }
+
             inFlight.push(request);
           }
         },
@@ -45,16 +49,20 @@ describe("clientKeys", () => {
     const keys = clientKeys("c1", seededRandom(1));
     const seen = { new: 0, overwrite: 0, delete: 0, transaction: 0, guarded: 0 };
     const known = new Set<string>();
+
     for (let turn = 0; turn < 1000; turn++) {
       const request = keys.planWrite();
       if (request.writes.length > 1) seen.transaction++;
       if (request.onlyIf !== null) seen.guarded++;
+
       for (const { op, key } of request.writes) {
         seen[op === "delete" ? "delete" : known.has(key) ? "overwrite" : "new"]++;
         known.add(key);
       }
+
       keys.endWrite(request, acknowledgedAt(String(turn)), null);
     }
+
     expect(seen.new).toBeGreaterThan(500);
     expect(seen.overwrite).toBeGreaterThan(200);
     expect(seen.delete).toBeGreaterThan(50);
@@ -73,6 +81,7 @@ describe("clientKeys", () => {
             const { key, revision } = request.onlyIf;
             expect(request.writes).toEqual([{ op: "put", key }]);
             expect(revision).toBe(told.get(key));
+
             // Every other condition does not hold, and the key is said to have changed at another revision.
             if (turn % 2 === 0) {
               const found = { outcome: "acknowledged", revision: `1${turn}`, value: "v", reason: null } as const;
@@ -81,6 +90,7 @@ describe("clientKeys", () => {
               continue;
             }
           }
+
           keys.endWrite(request, acknowledgedAt(String(turn)), null);
           for (const { op, key } of request.writes) told.set(key, op === "put" ? String(turn) : "0");
         }

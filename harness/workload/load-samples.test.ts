@@ -35,9 +35,11 @@ test("samples of an iteration bear its beginning, each user's its own", () => {
       point("iteration_duration", 600, 250),
     ],
   );
+
   const of = { metric: "checks{check:paid}", type: "rate" };
   expect(samples.take()).toEqual([{ ...of, samples: [[350, 500, 1]] }]);
   expect(samples.take()).toEqual([]);
+
   samples.read(point("checks", 700, 1, { check: "paid" }));
   // Of an iteration without an end it is only certain that it began after the one before, or after k6.
   expect(samples.take(true)).toEqual([

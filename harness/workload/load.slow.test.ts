@@ -36,8 +36,10 @@ test.for([
   const load = cleanup.use(startLoad({ ...served, programs, recorder, script }));
   const passed = (): readonly string[] =>
     checks.filter((name) => entries.some((one) => one.kind === "load" && one.metric === `checks{check:${name}}`));
+
   await expect.poll(passed, { timeout: 60_000 }).toEqual(checks);
   await load.stop();
+
   const values = entries.flatMap((one) =>
     one.kind === "load" && one.metric.startsWith("checks{") ? one.samples.map(([, , value]) => value) : [],
   );

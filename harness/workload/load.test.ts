@@ -34,6 +34,7 @@ test("k6 knows the cluster, is started again when it has ended, and ends when it
   try {
     const program = join(workDir, "k6");
     writeFileSync(program, STAND_IN, { mode: 0o755 });
+
     const clock = manualClock();
     const entries: LedgerEntry[] = [];
     const secure = { authority: "authority\n", certificate: "certificate\n", privateKey: "key\n" };
@@ -41,6 +42,7 @@ test("k6 knows the cluster, is started again when it has ended, and ends when it
       nodes: fakeCluster({ nodes: ["n1", "n2", "n3"], spares: ["n1"] }).nodes,
       probeAccess: (node: string) => ({ kind: "etcd" as const, clientUrl: `https://${node}:2379`, ...secure }),
     };
+
     const load = startLoad({
       cluster,
       programs: { k6: program },
@@ -55,6 +57,7 @@ test("k6 knows the cluster, is started again when it has ended, and ends when it
       },
       script: { path: "checkout.ts", plan: { script: { file: "checkout.ts", sha256: "" }, thresholds: [] } },
     });
+
     await expect.poll(() => entries.length, LIMIT).toBe(2);
     expect(entries).toMatchObject([
       // Spare machines come last.
@@ -62,10 +65,12 @@ test("k6 knows the cluster, is started again when it has ended, and ends when it
       { kind: "load-ended", exitCode: 107, stderrTail: "TypeError: no order" },
     ]);
     expect(readFileSync(`${program}.read`, "utf8")).toBe("certificate\nauthority\n");
+
     await clock.advance(1000);
     await expect
       .poll(() => readFileSync(`${program}.waiting`, { encoding: "utf8", flag: "a+" }), LIMIT)
       .toBe("waiting\n");
+
     await load.stop();
     expect(entries.slice(2)).toEqual([{ kind: "load-ended", atMs: 1000, exitCode: 105, stderrTail: "" }]);
   } finally {

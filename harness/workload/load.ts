@@ -34,22 +34,29 @@ const SYSTEM_TAGS =
   "proto,subproto,status,method,url,name,group,check,error,error_code,tls_version,scenario,service,expected_response,ip,ocsp_status,vu";
 
 const K6_FLAGS = [
-"--quiet", "--no-usage-report",
-// Otherwise k6 could abort during the outage. The drill evaluates the thresholds itself.
-"--no-thresholds", "--no-color", "--log-format=raw", "--address=", `--system-tags=${SYSTEM_TAGS}`, "--out=json=-",
+  "--quiet",
+  "--no-usage-report",
+  // Otherwise k6 could abort during the outage. The drill evaluates the thresholds itself.
+  "--no-thresholds",
+  "--no-color",
+  "--log-format=raw",
+  "--address=",
+  `--system-tags=${SYSTEM_TAGS}`,
+  "--out=json=-",
 ];
 
 /** Runs the k6 script until stopped, restarting it whenever it ends. Requests cut off by the stop are not recorded. */
 export function startLoad(options: LoadOptions): Stoppable {
-const { cluster, run } = options;
+  const { cluster, run } = options;
 
   const runUntilAborted = async (signal: AbortSignal): Promise<void> => {
     const endpoints = cluster.nodes
       .toSorted((a, b) => Number(a.initialRole === "spare") - Number(b.initialRole === "spare"))
       .flatMap(({ name }) => cluster.probeAccess(name) ?? []);
     const environment = await prepareK6Environment(join(run.workDir, "load"), endpoints);
+
     while (!signal.aborted) {
-await runK6Once(options, environment, signal);
+      await runK6Once(options, environment, signal);
       await sleepUnlessAborted(run.clock, RESTART_DELAY_MS, signal);
     }
   };
@@ -57,52 +64,58 @@ await runK6Once(options, environment, signal);
   return startTasks(run.signal, (signal) => [runUntilAborted(signal)]);
 }
 
-async function runK6Once({ programs, recorder, run, script }: LoadOptions, environment: Readonly<Record<string, string>>, signal: AbortSignal): Promise<void> {
-// execa is slow to load, and few drills run k6.
-const { execa } = await import("execa");
+async function runK6Once(
+  { programs, recorder, run, script }: LoadOptions,
+  environment: Readonly<Record<string, string>>,
+  signal: AbortSignal,
+): Promise<void> {
+  // execa is slow to load, and few drills run k6.
+  const { execa } = await import("execa");
 
-    const metrics = script.plan.thresholds.map(({ metric }) => metric);
-    const samples = k6OutputParser(metrics, run.clock.nowMs());
-    let stoppedAtMs = Infinity;
+  const metrics = script.plan.thresholds.map(({ metric }) => metric);
+  const samples = k6OutputParser(metrics, run.clock.nowMs());
+  let stoppedAtMs = Infinity;
 
-    const record = (includeUnfinished?: boolean): void => {
-      for (const batch of samples.take(includeUnfinished)) {
-        const keptSamples = batch.samples.filter(([, atMs]) => atMs <= stoppedAtMs);
-        if (keptSamples.length > 0) {
-          recorder.record({ kind: "load", atMs: run.clock.nowMs(), ...batch, samples: keptSamples });
-        }
+  const record = (includeUnfinished?: boolean): void => {
+    for (const batch of samples.take(includeUnfinished)) {
+      const keptSamples = batch.samples.filter(([, atMs]) => atMs <= stoppedAtMs);
+      if (keptSamples.length > 0) {
+        recorder.record({ kind: "load", atMs: run.clock.nowMs(), ...batch, samples: keptSamples });
       }
-    };
+    }
+  };
 
-const k6 = atNormalPriority(() => execa(...inNewSession(programs["k6"] ?? "k6", ["run", ...K6_FLAGS, script.path]), {
-env: { ...environment, K6_NO_SUMMARY: "true" },
-stdin: "ignore",
-buffer: false,
-reject: false,
-cleanup: false,
-cancelSignal: signal,
-killSignal: "SIGINT",
-forceKillAfterDelay: EXIT_TIMEOUT_MS,
-}));
+  const k6 = atNormalPriority(() =>
+    execa(...inNewSession(programs["k6"] ?? "k6", ["run", ...K6_FLAGS, script.path]), {
+      env: { ...environment, K6_NO_SUMMARY: "true" },
+      stdin: "ignore",
+      buffer: false,
+      reject: false,
+      cleanup: false,
+      cancelSignal: signal,
+      killSignal: "SIGINT",
+      forceKillAfterDelay: EXIT_TIMEOUT_MS,
+    }),
+  );
 
-    let lastError = "";
-createInterface(k6.stdout).on("line", (line) => samples.read(line));
-createInterface(k6.stderr).on("line", (line) => {
-// Indented lines belong to stack traces.
-if (/^\S/.test(line)) lastError = line;
-});
+  let lastError = "";
+  createInterface(k6.stdout).on("line", (line) => samples.read(line));
+  createInterface(k6.stderr).on("line", (line) => {
+    // Indented lines belong to stack traces.
+    if (/^\S/.test(line)) lastError = line;
+  });
 
-using _recording = setInterval(record, RECORD_EVERY_MS);
-    using _stop = addAbortListener(signal, () => {
-      stoppedAtMs = run.clock.nowMs();
-});
+  using _recording = setInterval(record, RECORD_EVERY_MS);
+  using _stop = addAbortListener(signal, () => {
+    stoppedAtMs = run.clock.nowMs();
+  });
 
-const { exitCode = null, originalMessage = "" } = await k6;
-const hasStarted = k6.pid !== undefined;
-const stderrTail = hasStarted ? lastError : originalMessage;
+  const { exitCode = null, originalMessage = "" } = await k6;
+  const hasStarted = k6.pid !== undefined;
+  const stderrTail = hasStarted ? lastError : originalMessage;
 
-    record(true);
-recorder.record({ kind: "load-ended", atMs: run.clock.nowMs(), exitCode, stderrTail });
+  record(true);
+  recorder.record({ kind: "load-ended", atMs: run.clock.nowMs(), exitCode, stderrTail });
 }
 
 /**
@@ -120,6 +133,7 @@ export async function prepareK6Environment(
     CERT_FILE: firstEndpoint?.certificate,
     KEY_FILE: firstEndpoint?.privateKey,
   };
+
   const environment: Record<string, string> = {
     ENDPOINT: firstEndpoint?.clientUrl ?? "",
     ENDPOINTS: endpoints.map(({ clientUrl }) => clientUrl).join(","),
@@ -128,12 +142,14 @@ export async function prepareK6Environment(
     // Otherwise k6 may download another build of itself.
     K6_AUTO_EXTENSION_RESOLUTION: "false",
   };
+
   for (const [name, content] of Object.entries(files)) {
     if (content === undefined) continue;
     const file = join(folder, `${name.toLowerCase()}.pem`);
     await writeFile(file, content, { mode: 0o600 });
     environment[name] = file;
   }
+
   // Go reads trusted CAs from SSL_CERT_FILE.
   return environment["CA_FILE"] === undefined ? environment : { ...environment, SSL_CERT_FILE: environment["CA_FILE"] };
 }

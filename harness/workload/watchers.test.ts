@@ -22,6 +22,7 @@ async function begin(plant: SimulationOptions = {}): Promise<Begun> {
     workDir: "/nowhere",
     evidenceDir: "/nowhere",
   };
+
   const entries: LedgerEntry[] = [];
   const recorder = { record: (entry: LedgerEntry): void => void entries.push(entry), flush: (): void => undefined };
   const world = memoryWorld(run, plant);
@@ -42,12 +43,14 @@ describe("startWatchers", () => {
     world.store.commit("drillbook/key/a", null);
     await clock.advance(10);
     await watchers.stop();
+
     for (const node of ["n1", "n2", "n3"]) {
       expect(eventsOf(entries, `watcher-${node}`)).toEqual([
         { op: "put", key: "drillbook/key/a", revision: "2" },
         { op: "delete", key: "drillbook/key/a", revision: "4" },
       ]);
     }
+
     expect(entries.filter((one) => one.kind === "watcher-stopped")).toMatchObject(
       ["n1", "n2", "n3"].map((node) => ({ node, attempts: 1, events: 2 })),
     );
@@ -64,11 +67,13 @@ describe("startWatchers", () => {
     await clock.advance(10);
     world.store.member("n2").up = false;
     await clock.advance(700);
+
     const missed = world.store.commit("drillbook/key/b", "1");
     world.store.overwrite("n2", world.store.member("n1"));
     world.store.member("n2").up = true;
     await clock.advance(1000);
     await watchers.stop();
+
     const attempts = entries.filter((one) => one.kind === "watch-open" && one.node === "n2");
     expect(attempts.map((one) => one.kind === "watch-open" && one.opened)).toEqual([true, false, false, true]);
     expect(attempts.at(-1)).toMatchObject({ fromRevision: String(last + 1), attempt: 4 });
@@ -79,11 +84,13 @@ describe("startWatchers", () => {
     const { clock, world, watchers, entries } = await begin();
     world.store.member("n2").up = false;
     await clock.advance(10);
+
     const missed = world.store.commit("drillbook/key/a", "1");
     world.store.overwrite("n2", world.store.member("n1"));
     world.store.member("n2").up = true;
     await clock.advance(1000);
     await watchers.stop();
+
     expect(eventsOf(entries, "watcher-n2").map((one) => one.revision)).toEqual([String(missed)]);
   });
 
@@ -109,6 +116,7 @@ describe("startWatchers", () => {
     };
     world.store.commit("drillbook/key/a", "1");
     await clock.advance(10);
+
     await expect(watchers.stop()).rejects.toThrow("planted: a watch that throws");
     await watchers[Symbol.asyncDispose]();
   });

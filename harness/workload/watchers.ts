@@ -26,6 +26,7 @@ export function startWatchers(context: ClusterContext): Watchers {
     if (watches !== null) {
       return nodeNames(cluster, "member").map(async (node) => runWatch(context, watches, node, signal));
     }
+
     recorder.record({
       kind: "no-watches",
       atMs: run.clock.nowMs(),
@@ -70,6 +71,7 @@ async function runWatch(context: ClusterContext, watches: Watches, member: strin
     const request = { kind: "watch-open", sentAtMs: clock.nowMs(), watcher, node, attempt, fromRevision } as const;
     const stream = watches.open(node, { prefix: WORKLOAD_PREFIX, fromRevision, openWithinMs: OPEN_TIMEOUT_MS, signal });
     let item = await stream.next();
+
     for (; item.done !== true; item = await stream.next()) {
       if (item.value.kind === "events") {
         addToBatch(item.value.events, clock.nowMs());
@@ -79,13 +81,16 @@ async function runWatch(context: ClusterContext, watches: Watches, member: strin
         fromRevision ??= item.value.revision;
       }
     }
-    const [watchEnd, atMs] = [item.value, clock.nowMs()];
+
+    const watchEnd = item.value;
+    const atMs = clock.nowMs();
     recordBatch();
     if (watchEnd.kind === "not-opened") {
       recorder.record({ ...request, atMs, opened: false, revision: null, reason: watchEnd.reason });
-endpoint.failOverFrom(node);
-return;
+      endpoint.failOverFrom(node);
+      return;
     }
+
     const reason = watchEnd.kind === "ended" ? null : watchEnd.reason;
     const compactRevision = watchEnd.kind === "cancelled" ? watchEnd.compactRevision : null;
     recorder.record({ kind: "watch-end", atMs, watcher, attempt, how: watchEnd.kind, compactRevision, reason });
@@ -93,8 +98,8 @@ return;
   };
 
   while (!signal.aborted) {
-attempts++;
-await watchOnce(endpoint.current(), attempts);
+    attempts++;
+    await watchOnce(endpoint.current(), attempts);
     await sleepUnlessAborted(clock, REOPEN_DELAY_MS, signal);
   }
   recorder.record({ kind: "watcher-stopped", atMs: clock.nowMs(), watcher, node: member, attempts, events });

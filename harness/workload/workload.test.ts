@@ -25,6 +25,7 @@ async function begin(change: (client: StoreClient) => StoreClient = (client) => 
   // As of a real clock, no two looks at it tell the same.
   let looks = 0;
   const moving = { ...clock, nowMs: (): number => clock.nowMs() + ++looks * 1e-6 };
+
   const run: RunContext = {
     runId: "run",
     clock: moving,
@@ -33,11 +34,13 @@ async function begin(change: (client: StoreClient) => StoreClient = (client) => 
     workDir: "/nowhere",
     evidenceDir: "/nowhere",
   };
+
   const entries: LedgerEntry[] = [];
   const recorder = { record: (entry: LedgerEntry): void => void entries.push(entry), flush: (): void => undefined };
   const world = memoryWorld(run);
   const sound = await world.start({ substrate: world.substrate, run, recorder, programs: {} });
   const cluster: Cluster = { ...sound, openClient: (node, options) => change(sound.openClient(node, options)) };
+
   return {
     clock,
     world,
@@ -59,9 +62,11 @@ describe("startWorkload", () => {
     world.store.member("n2").up = false;
     world.store.member("n3").up = false;
     await clock.advance(5000);
+
     const stopped = workload.stop();
     await clock.advance(PLAN.timeoutMs);
     await stopped;
+
     const writes = writesOf(entries);
     expect(writes.filter(isFirstOfRequest).length).toBe(601);
     expect(writes.filter((write) => write.sentAtMs - write.scheduledAtMs > 1)).toEqual([]);
@@ -81,6 +86,7 @@ describe("startWorkload", () => {
     const { clock, workload, entries } = await begin();
     await clock.advance(3000);
     await workload.stop();
+
     const last = new Map<string, OperationEntry>();
     for (const write of writesOf(entries)) {
       const before = last.get(write.key);
@@ -96,33 +102,40 @@ describe("startWorkload", () => {
     const { clock, world, workload, entries } = await begin();
     await clock.advance(3000);
     await workload.stop();
+
     const parts = writesOf(entries).filter((write) => write.transaction !== null);
     const transactions = [...Map.groupBy(parts, (write) => write.transaction).values()];
     expect(transactions.filter((one) => one.length > 1).length).toBeGreaterThan(10);
     expect(transactions.filter((one) => one.length === 1).length).toBeGreaterThan(3);
+
     for (const [first, ...others] of transactions) {
       expect(first?.transaction).toBe(first?.id);
       expect(first?.outcome).toBe("acknowledged");
       for (const other of others) expect({ ...first, ...differing(other) }).toEqual(other);
     }
+
     const puts = parts.filter((part) => part.op === "put");
     const stillThere = puts.filter(
       (put) => world.store.member("n1").data.get(put.key)?.revision === Number(put.revision),
     );
+
     expect(stillThere.length).toBeGreaterThan(10);
   });
 
   it("records a condition that did not hold as refused writes, and what was found instead as a read", async () => {
     const { clock, world, workload, entries } = await begin();
     await clock.advance(1000);
+
     // Somebody else changes every key, so that no client knows the revisions any more.
     const keys = [...world.store.member("n1").data.keys()].filter((key) => key.startsWith("drillbook/key/"));
     for (const key of keys) world.store.commit(key, "another's");
     await clock.advance(3000);
     await workload.stop();
+
     const operations = entries.filter((entry): entry is OperationEntry => entry.kind === "operation");
     const failed = operations.filter((one) => one.reason === "compare-failed");
     expect(failed.length).toBeGreaterThan(0);
+
     for (const one of failed) {
       expect(one).toMatchObject({ op: "put", outcome: "refused", revision: null, transaction: one.id });
       const found = operations.filter((other) => other.op === "get" && other.transaction === one.id);
@@ -130,6 +143,7 @@ describe("startWorkload", () => {
         { key: one.key, outcome: "acknowledged", valueHash: hashValue("another's"), sentAtMs: one.sentAtMs },
       ]);
     }
+
     expect(new Set(operations.map((one) => one.id)).size).toBe(operations.length);
     expect(entries.at(-1)).toMatchObject({ kind: "workload-stopped", sent: operations.length });
   });
@@ -138,10 +152,12 @@ describe("startWorkload", () => {
     const { clock, workload, entries } = await begin();
     await clock.advance(5000);
     await workload.stop();
+
     const operations = entries.filter((entry): entry is OperationEntry => entry.kind === "operation");
     const writers = new Map(operations.flatMap((one) => (one.op === "get" ? [] : [[one.key, one]])));
     const reads = operations.filter((one) => one.op === "get");
     const foreign = reads.filter((one) => writers.get(one.key)?.node !== one.node);
+
     expect(foreign.length).toBeGreaterThan(reads.length / 3);
     expect(foreign.length).toBeLessThan(reads.length);
   });
@@ -160,6 +176,7 @@ describe("startWorkload", () => {
       throw new Error("planted: a client that throws");
     };
     await clock.advance(100);
+
     await expect(workload.stop()).rejects.toThrow("planted: a client that throws");
     await workload[Symbol.asyncDispose]();
     expect(entries.filter((entry) => entry.kind === "workload-stopped")).toEqual([]);
@@ -175,6 +192,7 @@ describe("startWorkload", () => {
           : { ...client, [Symbol.asyncDispose]: async () => never },
       );
       await clock.advance(100);
+
       const told = what === "is never answered" ? "were still under way 6.00 s after" : "could not be closed";
       expect(
         await runToCompletion(
@@ -182,6 +200,7 @@ describe("startWorkload", () => {
           workload.stop().then(() => "in silence", String),
         ),
       ).toContain(told);
+
       await workload[Symbol.asyncDispose]();
       expect(entries.filter((entry) => entry.kind === "workload-stopped")).toEqual([]);
     },

@@ -58,10 +58,12 @@ export function startWorkload(options: WorkloadOptions): Workload {
     const node = endpoint.current();
     const store = storeClientByNode.get(node);
     if (store === undefined) throw new RangeError(`no client was opened for ${node}`);
+
     const sentAtMs = clock.nowMs();
     const result = await call(store);
     const commonFields = { kind: "operation", atMs: clock.nowMs(), client: name, node, sentAtMs, ...request } as const;
     if (!wasServed(result.attempt)) endpoint.failOverFrom(node);
+
     const record = (
       id: number,
       op: OperationEntry["op"],
@@ -71,6 +73,7 @@ export function startWorkload(options: WorkloadOptions): Workload {
       const valueHash = value === null ? null : hashValue(value);
       recorder.record({ ...commonFields, id, op, key, valueHash, outcome, revision, reason });
     };
+
     return { ...result, record };
   };
 
@@ -98,8 +101,8 @@ export function startWorkload(options: WorkloadOptions): Workload {
     const { attempt, found, record } = await send(client, { scheduledAtMs, transaction }, async (store) => {
       if (transaction !== null) return store.transact({ writes, onlyIf });
       const { key, value } = firstWrite;
-const request = value === null ? store.delete(key) : store.put(key, value);
-return { attempt: await request, found: null };
+      const request = value === null ? store.delete(key) : store.put(key, value);
+      return { attempt: await request, found: null };
     });
 
     client.keys.endWrite(plannedRequest, attempt, found);
@@ -109,14 +112,16 @@ return { attempt: await request, found: null };
 
   /** Starts operations at a fixed rate. Late operations are sent immediately, not dropped. */
   const runAtRate = async (perSecond: number, runOperation: typeof read, signal: AbortSignal): Promise<void> => {
-if (perSecond <= 0) {
-await once(signal, "abort");
-return;
-}
+    if (perSecond <= 0) {
+      await once(signal, "abort");
+      return;
+    }
+
     const startMs = clock.nowMs();
     for (let tick = 0; ; tick++) {
       const client = clients[tick % clients.length];
       if (client === undefined) throw new RangeError("a workload needs at least one client");
+
       const scheduledAtMs = startMs + (tick * 1000) / perSecond;
       await sleepUnlessAborted(clock, scheduledAtMs - clock.nowMs(), signal);
       if (signal.aborted) return;
@@ -143,8 +148,8 @@ return;
 
     firstError.signal.throwIfAborted();
     if (isDrained && isClosed) {
-recorder.record({ kind: "workload-stopped", atMs: clock.nowMs(), sent: sentCount, skippedTicks });
-return;
+      recorder.record({ kind: "workload-stopped", atMs: clock.nowMs(), sent: sentCount, skippedTicks });
+      return;
     }
 
     const message = isDrained
@@ -161,6 +166,7 @@ function openClients({ cluster, plan, store }: WorkloadOptions, random: Random):
   return Array.from({ length: plan.clients }, (_, index) => {
     const node = members[index % members.length];
     if (node === undefined) throw new RangeError("a workload needs a cluster with at least one node");
+
     const name = `c${index + 1}`;
     const endpoint = failoverEndpointFor(cluster, node);
     const storeClientByNode = new Map(

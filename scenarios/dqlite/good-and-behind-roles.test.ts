@@ -73,5 +73,6 @@ test("a new machine has no store, and is never good", () => {
       behind: "n3",
     });
   }
+
   expect(roles("log", [fresh("n1"), fresh("n2")])).toEqual({ good: null, other: "n1", behind: "n2" });
 });

@@ -9,6 +9,7 @@ test("of members that all answer, the one whose log ends first has failed", () =
     stored: { lastTerm: "1", lastIndex: String(index), fileNameIndex: null, writtenAtUnixMs: null, flaws: [] },
   }));
   const seen = "n3 ends at term 1, index 802, n1 ends at term 1, index 801, n2 ends at term 1, index 640";
+
   expect(laggingAndHealthyRoles(statuses)).toEqual([
     { role: "healthy", node: "n3", reason: `the highest term and index among undamaged stores: ${seen}` },
     { role: "failed", node: "n2", reason: `the shortest log among the others: ${seen}` },

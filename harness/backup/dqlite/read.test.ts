@@ -283,6 +283,7 @@ describe("what is wrong", () => {
       expect(report.last).toEqual({ term: 3n, index: 25n });
       return;
     }
+
     expect(report.findings.filter((one) => one.kind === kind).map((one) => one.what)).toContainEqual(
       expect.stringContaining(what),
     );

@@ -16,15 +16,16 @@ export function readDqlite(view: FolderView): StoreReport {
   const entries = readSegments(folder, snapshotIndex);
   const log = splitLogAtGaps(entries, newestSnapshot);
 
-checkMetadataExists(folder, entries);
-checkGaps(folder, entries, snapshotIndex, log.beyond !== null);
+  checkMetadataExists(folder, entries);
+  checkGaps(folder, entries, snapshotIndex, log.beyond !== null);
   for (const { name } of view.files.filter((file) => /^corrupt-\d+-/.test(file.name))) {
     folder.report("cannot-tell", name, "dqlite found this segment corrupt and set it aside; its entries are ignored");
   }
 
   const membershipChange = entries.findLast(({ kind }) => kind === MEMBERSHIP_CHANGE_KIND);
   const servers = (membershipChange && decodeMembership(membershipChange.data)) ?? newestSnapshot?.servers ?? [];
-  const [identity, forcedReconfigIndex] = [identityOf(view), checkTerms(folder, entries, currentTerm)];
+  const identity = identityOf(view);
+  const forcedReconfigIndex = checkTerms(folder, entries, currentTerm);
   checkSettings(folder, identity, servers);
 
   const report: StoreReport = {
@@ -47,23 +48,29 @@ checkGaps(folder, entries, snapshotIndex, log.beyond !== null);
 }
 
 function checkMetadataExists(folder: Inspector, entries: readonly SegmentEntry[]): void {
-const { files } = folder.view;
-const hasData = entries.length > 0 || files.some(({ name }) => SNAPSHOT_PATTERN.test(name));
-const hasMetadata = files.some(({ name }) => METADATA_FILE_PATTERN.test(name));
+  const { files } = folder.view;
+  const hasData = entries.length > 0 || files.some(({ name }) => SNAPSHOT_PATTERN.test(name));
+  const hasMetadata = files.some(({ name }) => METADATA_FILE_PATTERN.test(name));
 
-if (hasData && !hasMetadata) {
+  if (hasData && !hasMetadata) {
     const cause = "lost, or left out of a copy (as in MicroK8s's runbook)";
     folder.report("cannot-tell", null, `metadata1 and metadata2 are missing, with the term and vote: ${cause}`);
   }
 }
 
-function checkGaps(folder: Inspector, entries: readonly SegmentEntry[], snapshotIndex: bigint, hasUnreachableEntries: boolean): void {
+function checkGaps(
+  folder: Inspector,
+  entries: readonly SegmentEntry[],
+  snapshotIndex: bigint,
+  hasUnreachableEntries: boolean,
+): void {
   for (const [i, { file, index }] of entries.entries()) {
     const expectedIndex = (entries[i - 1]?.index ?? snapshotIndex) + 1n;
     if (index <= expectedIndex) continue;
+
     const gapText = `entries ${expectedIndex} to ${index - 1n} are missing before this file`;
     // dqlite never leaves a gap between segments, so report one even if the snapshot covers the missing entries.
-if (!hasUnreachableEntries || index <= snapshotIndex) {
+    if (!hasUnreachableEntries || index <= snapshotIndex) {
       folder.report("cannot-tell", file, `${gapText}; the snapshot covers them`);
     } else {
       folder.report("damage", file, `${gapText}; dqlite does not start, or starts without what follows`);
@@ -80,7 +87,8 @@ function checkSettings(
   { address, memberId }: MemberIdentity,
   servers: StoreReport["servers"],
 ): void {
-  const [info, cluster] = [folder.file("info.yaml"), folder.file("cluster.yaml")];
+  const info = folder.file("info.yaml");
+  const cluster = folder.file("cluster.yaml");
   if ((info === undefined) !== (cluster === undefined)) {
     folder.report(
       "cannot-tell",
@@ -88,12 +96,14 @@ function checkSettings(
       "is lost, or left out of a copy; dqlite does not start without it",
     );
   }
+
   if (cluster && folder.read(cluster, (bytes) => ADDRESS_PATTERN.test(String(bytes))) === false) {
     folder.report("damage", cluster.name, "lists no member; dqlite does not serve");
   }
   if (info && (address === null || memberId === null)) {
     folder.report("damage", info.name, "lacks the member's ID or address; dqlite does not start");
   }
+
   const loggedAddress = servers.find(({ id }) => id === memberId)?.address ?? address;
   if (address !== null && loggedAddress !== address) {
     folder.report("damage", "info.yaml", `says ${address}, but the log says ${loggedAddress}; dqlite does not serve`);
@@ -102,7 +112,9 @@ function checkSettings(
 
 /** Returns the highest raft index in any file name. Open segments have no index in their names. */
 export function highestIndexInFileNames(files: readonly ViewedFile[]): bigint | null {
-  const indexes = files.flatMap(({ name }) => (CLOSED_SEGMENT_PATTERN.exec(name) ?? SNAPSHOT_PATTERN.exec(name))?.[2] ?? []);
+  const indexes = files.flatMap(
+    ({ name }) => (CLOSED_SEGMENT_PATTERN.exec(name) ?? SNAPSHOT_PATTERN.exec(name))?.[2] ?? [],
+  );
   return indexes.length === 0 ? null : max(...indexes.map(BigInt));
 }
 
@@ -145,6 +157,7 @@ function checkTerms(folder: Inspector, entries: readonly SegmentEntry[], current
     }
     highestTerm = max(highestTerm, term);
   }
+
   if (forcedIndex !== null) {
     folder.report("note", null, `entry ${forcedIndex} is a forced membership change; its term 1 does not show its age`);
   }
@@ -155,6 +168,7 @@ function checkTerms(folder: Inspector, entries: readonly SegmentEntry[], current
       `stale or foreign metadata: its term is ${currentTerm}, the log's is ${highestTerm}`,
     );
   }
+
   return forcedIndex;
 }
 
@@ -173,8 +187,10 @@ function readCurrentTerm(folder: Inspector): bigint | null {
       if (bytes.length < 32) {
         return folder.report("cannot-tell", name, `${wrongSizeText}: a torn write, or damage; dqlite removes it`);
       }
+
       check(bytes.length === 32, `${wrongSizeText}; dqlite does not start`);
-      const [format, version] = [bytes.readBigUInt64LE(0), bytes.readBigUInt64LE(8)];
+      const format = bytes.readBigUInt64LE(0);
+      const version = bytes.readBigUInt64LE(8);
       check(format === 1n, `has the unknown format ${format}; dqlite does not start`);
       check(version > 0n, "has version 0; dqlite does not start");
       check(name === `metadata${2n - (version % 2n)}`, `has version ${version}, which belongs in the other file`);
@@ -182,6 +198,7 @@ function readCurrentTerm(folder: Inspector): bigint | null {
       folder.unchecked.push({ file: name, fromByte: 16, toByte: 32, what: "the term and the vote have no checksum" });
     });
   }
+
   const [newer, older] = metadataCopies.sort((a, b) => Number(b.version - a.version));
   if (newer && older && newer.version !== older.version + 1n) {
     folder.report("cannot-tell", newer.name, `versions ${older.version} and ${newer.version} are not consecutive`, 8);
@@ -189,5 +206,6 @@ function readCurrentTerm(folder: Inspector): bigint | null {
   if (newer && older && newer.term < older.term) {
     folder.report("damage", newer.name, `the term drops from ${older.term} to ${newer.term}`, 16);
   }
+
   return newer?.term ?? null;
 }

@@ -30,21 +30,25 @@ export interface SegmentEntry extends BatchEntry, LogEntry {}
 
 /** Reads all segments. Without a closed segment, the open segments start after the snapshot (canonical/raft src/uv.c). */
 export function readSegments(folder: Inspector, snapshotIndex: bigint): readonly SegmentEntry[] {
-const files = folder.view.files.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+  const files = folder.view.files.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
   const closedSegments = files.filter(({ name }) => CLOSED_SEGMENT_PATTERN.test(name));
-const openSegments = files.filter(({ name }) => OPEN_SEGMENT_PATTERN.test(name));
+  const openSegments = files.filter(({ name }) => OPEN_SEGMENT_PATTERN.test(name));
 
-const { log, nextIndex } = readClosedSegments(folder, closedSegments, snapshotIndex);
-return log.concat(readOpenSegments(folder, openSegments, nextIndex));
+  const { log, nextIndex } = readClosedSegments(folder, closedSegments, snapshotIndex);
+  return log.concat(readOpenSegments(folder, openSegments, nextIndex));
 }
 
 function append(log: SegmentEntry[], entries: readonly BatchEntry[], file: string, firstIndex: bigint): void {
-    for (const [i, entry] of entries.entries()) {
-      log.push({ ...entry, file, index: firstIndex + BigInt(i), digest: logEntryDigest(entry.kind, entry.data) });
-    }
+  for (const [i, entry] of entries.entries()) {
+    log.push({ ...entry, file, index: firstIndex + BigInt(i), digest: logEntryDigest(entry.kind, entry.data) });
+  }
 }
 
-function readClosedSegments(folder: Inspector, closedSegments: readonly ViewedFile[], snapshotIndex: bigint): { log: SegmentEntry[]; nextIndex: bigint } {
+function readClosedSegments(
+  folder: Inspector,
+  closedSegments: readonly ViewedFile[],
+  snapshotIndex: bigint,
+): { log: SegmentEntry[]; nextIndex: bigint } {
   const log: SegmentEntry[] = [];
   let nextIndex = snapshotIndex + 1n;
 
@@ -56,6 +60,7 @@ function readClosedSegments(folder: Inspector, closedSegments: readonly ViewedFi
     } else if (overlapsPrevious) {
       folder.report("damage", file.name, `overlaps ${closedSegments[i - 1]?.name}; its entries are ignored`);
     }
+
     nextIndex = lastIndex + 1n;
     folder.read(file, (bytes) => {
       const { endByte, entries, error } = parseSegment(bytes);
@@ -69,25 +74,27 @@ function readClosedSegments(folder: Inspector, closedSegments: readonly ViewedFi
       } else if (BigInt(entries.length) !== nextIndex - firstIndexInName) {
         damage(`holds ${entries.length} entries; its name says ${nextIndex - firstIndexInName}`);
       }
-if (!overlapsPrevious) append(log, entries, file.name, firstIndexInName);
-});
-}
 
-return { log, nextIndex };
+      if (!overlapsPrevious) append(log, entries, file.name, firstIndexInName);
+    });
+  }
+
+  return { log, nextIndex };
 }
 
 function readOpenSegments(folder: Inspector, openSegments: readonly ViewedFile[], firstIndex: bigint): SegmentEntry[] {
   const log: SegmentEntry[] = [];
-let nextIndex = firstIndex;
+  let nextIndex = firstIndex;
   let isNextIndexKnown = true;
 
-for (const file of openSegments) {
+  for (const file of openSegments) {
     const { entries = [], error } = folder.read(file, (bytes) => readOpenSegment(folder, file, bytes)) ?? {};
     if (isNextIndexKnown) {
-append(log, entries, file.name, nextIndex);
+      append(log, entries, file.name, nextIndex);
     } else if (entries.length > 0) {
       folder.report("damage", file.name, "follows a corrupt open segment; dqlite would give its entries wrong indexes");
     }
+
     nextIndex += BigInt(entries.length);
     isNextIndexKnown &&= error === null;
   }
@@ -106,11 +113,13 @@ function readOpenSegment(folder: Inspector, { name, sizeBytes }: ViewedFile, byt
     if (endByte === WORD_BYTES) folder.report("note", name, "has a header and no entry; dqlite removes it", 0);
     return segment;
   }
+
   // Look for valid entries after the error. If there are any, the cause is corruption and not a torn write.
   let laterEntryCount = 0;
   for (let offset = endByte + WORD_BYTES; offset < sizeBytes && laterEntryCount === 0; offset += WORD_BYTES) {
     laterEntryCount = readBatches(bytes, offset).entries.length;
   }
+
   if (endByte === 0 && sizeBytes >= WORD_BYTES) {
     folder.report("damage", name, `${error}; ${AUTO_RECOVERY_EFFECT}`, 0);
   } else if (laterEntryCount > 0) {
@@ -123,6 +132,7 @@ function readOpenSegment(folder: Inspector, { name, sizeBytes }: ViewedFile, byt
   } else {
     folder.report("cannot-tell", name, `${error}: a torn write, or damage. dqlite silently drops it`, endByte);
   }
+
   return segment;
 }
 
@@ -159,6 +169,7 @@ function readBatches(bytes: Buffer, fromByte: number): ParsedSegment {
     endByte: offset,
     error: `corrupt batch (${reason})`,
   });
+
   const crcOf = (start: number, stop: number): number => crc32HighestBitFirst(bytes.subarray(start, stop));
   while (offset + 16 <= bytes.length) {
     const entryCount = Number(bytes.readBigUInt64LE(offset + 8));
@@ -166,21 +177,27 @@ function readBatches(bytes: Buffer, fromByte: number): ParsedSegment {
     if (entryCount === 0 || entryCount > OPEN_SEGMENT_BYTES / 32) {
       return corruptBatch(`it claims ${entryCount} entries`);
     }
+
     const dataOffset = offset + 16 + entryCount * 16;
     if (dataOffset > bytes.length) break;
     if (crcOf(offset + 8, dataOffset) !== bytes.readUInt32LE(offset)) return corruptBatch("header checksum mismatch");
+
     const batch: BatchEntry[] = [];
     let dataEnd = dataOffset;
     for (let headerOffset = offset + 16; headerOffset < dataOffset; headerOffset += 16) {
-      const [kind, length] = [bytes.readUInt8(headerOffset + 8), bytes.readUInt32LE(headerOffset + 12)];
+      const kind = bytes.readUInt8(headerOffset + 8);
+      const length = bytes.readUInt32LE(headerOffset + 12);
       if (kind < 1 || kind > MEMBERSHIP_CHANGE_KIND) return corruptBatch(`it has an entry of the unknown kind ${kind}`);
       batch.push({ term: bytes.readBigUInt64LE(headerOffset), kind, data: bytes.subarray(dataEnd, dataEnd + length) });
       dataEnd += length;
     }
+
     if (dataEnd > bytes.length) break;
     if (crcOf(dataOffset, dataEnd) !== bytes.readUInt32LE(offset + 4)) return corruptBatch("data checksum mismatch");
+
     for (const entry of batch) entries.push(entry);
     offset = dataEnd;
   }
+
   return corruptBatch("the file ends within it");
 }

@@ -9,6 +9,7 @@ export function readBackend(folder: Inspector, file: ViewedFile, onKey?: KeyValu
   const meta = new Map<string, Buffer>();
   let revision: bigint | null = null;
   let hasInvalidKey = false;
+
   const visit: KeyValueVisitor = (bucket, key, value) => {
     onKey?.(bucket, key, value);
     if (bucket === "cluster" && String(key) === "clusterVersion") {
@@ -16,15 +17,19 @@ export function readBackend(folder: Inspector, file: ViewedFile, onKey?: KeyValu
     }
     if (bucket === "meta") meta.set(String(key), value);
     if (bucket !== "key") return;
+
     // A key is an 8-byte main revision, `_`, an 8-byte sub revision, and a final `t` if it is a tombstone.
     if ((key.length === 17 || key.length === 18) && key[8] === 0x5f) revision = key.readBigUInt64BE(0);
     else hasInvalidKey = true;
   };
+
   folder.parse(file.name, () => walkBoltDatabase(folder, file, visit));
   if (hasInvalidKey) folder.report("damage", file.name, "bucket key has an invalid revision");
+
   const description = "keys and values have no checksum; only the pages' structure and the two meta pages are checked";
   folder.unchecked.push({ file: file.name, fromByte: 0, toByte: file.sizeBytes, what: description });
   if (meta.size === 0 && folder.findings.some((finding) => finding.file === file.name)) return null;
+
   return {
     appliedIndex: decodeUint64(meta.get("consistent_index")),
     appliedTerm: decodeUint64(meta.get("term")),
@@ -35,7 +40,7 @@ export function readBackend(folder: Inspector, file: ViewedFile, onKey?: KeyValu
 }
 
 function decodeUint64(value: Buffer | undefined): bigint | null {
-return value?.length === 8 ? value.readBigUInt64BE(0) : null;
+  return value?.length === 8 ? value.readBigUInt64BE(0) : null;
 }
 
 /** Says why this version of etcd does not start on data that a cluster of `clusterVersion` wrote. Null if it does. */

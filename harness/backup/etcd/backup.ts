@@ -46,32 +46,37 @@ export function readBackup(view: FolderView, file: ViewedFile): BackupContents {
   if (hasHash && folder.parse(file.name, () => matchesHash(view, database)) === false) {
     folder.report("damage", file.name, "its content does not match the SHA-256 at its end");
   }
+
   const keys = new KeyCounter();
-const members: BackupContents["members"][number][] = [];
-const alarms = new Set<string>();
-  let [isAuthEnabled, undecodableCount, compactedRevision] = [false, 0, 1n];
+  const members: BackupContents["members"][number][] = [];
+  const alarms = new Set<string>();
+  let isAuthEnabled = false;
+  let undecodableCount = 0;
+  let compactedRevision = 1n;
+
   const backend = readBackend(folder, database, (bucket, key, value) => {
     if (bucket === "key") {
-const isDeletion = key.length > 17;
-const isDecoded = keys.apply(value, isDeletion);
-if (!isDecoded) undecodableCount++;
+      const isDeletion = key.length > 17;
+      const isDecoded = keys.apply(value, isDeletion);
+      if (!isDecoded) undecodableCount++;
     } else if (bucket === "members") {
       members.push(memberOf(String(value)));
     } else if (bucket === "alarm") {
       alarms.add(ALARM_NAMES[Number(valuesAt(key, 2)[0])] ?? "unknown");
     } else if (bucket === "auth" && String(key) === "authEnabled") {
       isAuthEnabled = value[0] === 1;
-}
-    else if (bucket === "meta" && String(key) === "scheduledCompactRev" && value.length >= 8) {
-    // A compaction may remove the last revision, if that was a deletion.
+    } else if (bucket === "meta" && String(key) === "scheduledCompactRev" && value.length >= 8) {
+      // A compaction may remove the last revision, if that was a deletion.
       compactedRevision = value.readBigUInt64BE(0);
     }
   });
+
   const damage = folder.findings
     .filter(({ kind }) => kind === "damage")
     .map(({ what }) => what.replace(/^(?=is )/, "it "));
   if (undecodableCount > 0) damage.push(`${undecodableCount} of its revisions cannot be decoded`);
   if (damage.length === 0 && backend?.appliedIndex === null) damage.push("it is a bbolt database, but not etcd's");
+
   const lastRevision = backend?.revision ?? 0n;
   return {
     damage,
@@ -87,7 +92,8 @@ if (!isDecoded) undecodableCount++;
 }
 
 function matchesHash(view: FolderView, { name, sizeBytes }: ViewedFile): boolean {
-  const [hash, chunk] = [createHash("sha256"), Buffer.alloc(CHUNK_BYTES)];
+  const hash = createHash("sha256");
+  const chunk = Buffer.alloc(CHUNK_BYTES);
   for (let offset = 0; offset < sizeBytes; offset += CHUNK_BYTES) {
     hash.update(view.read(name, offset, Math.min(CHUNK_BYTES, sizeBytes - offset), chunk));
   }
@@ -122,29 +128,32 @@ class KeyCounter {
   /** @returns false if the bytes are no mvccpb.KeyValue. */
   apply(keyValue: Buffer, isDeletion: boolean): boolean {
     const fields = fieldsOf(keyValue);
-const key = fields?.[1]?.[0];
-const value = fields?.[5]?.[0] ?? Buffer.of();
+    const key = fields?.[1]?.[0];
+    const value = fields?.[5]?.[0] ?? Buffer.of();
     if (fields === null || typeof key === "number" || typeof value === "number") return false;
+
     // `--bump-revision` writes a revision without a key.
     if (key === undefined) return true;
+
     const object = isDeletion ? null : storedObjectOf(key.toString("latin1"), value);
-if (object === null) {
-this.#live.set(key, isDeletion ? DELETED : PLAIN_KEY);
-return true;
-}
-this.#live.set(key, this.#placeOf(object));
-this.#lastValues.push(value);
-if (this.#lastValues.length > LAST_WRITES) this.#lastValues.shift();
+    if (object === null) {
+      this.#live.set(key, isDeletion ? DELETED : PLAIN_KEY);
+      return true;
+    }
+
+    this.#live.set(key, this.#placeOf(object));
+    this.#lastValues.push(value);
+    if (this.#lastValues.length > LAST_WRITES) this.#lastValues.shift();
     return true;
   }
 
   #placeOf(object: StoredObject): number {
     const id = `${object.prefix} ${object.resource} ${object.encryptionKey}`;
-if (!this.#placeByKind.has(id)) {
-this.#kinds.push(object);
-this.#placeByKind.set(id, this.#kinds.length);
-}
-return this.#placeByKind.get(id) ?? PLAIN_KEY;
+    if (!this.#placeByKind.has(id)) {
+      this.#kinds.push(object);
+      this.#placeByKind.set(id, this.#kinds.length);
+    }
+    return this.#placeByKind.get(id) ?? PLAIN_KEY;
   }
 
   kubernetes(): KubernetesContents | null {
@@ -153,15 +162,18 @@ return this.#placeByKind.get(id) ?? PLAIN_KEY;
       return kind ? { ...kind, count } : [];
     });
     const byResource = Map.groupBy(objects, ({ resource }) => resource);
+
     // Others use /registry, too. Their keys must not be taken for resources, whose names are printed.
     const prefix = byResource.get("namespaces")?.[0]?.prefix;
     if (prefix === undefined || this.#live.get(Buffer.from(`${prefix}/namespaces/kube-system`)) === 0) return null;
+
     const resources = [...byResource].map(([name, group]) => ({
       name,
       count: group.reduce((sum, { count }) => sum + count, 0),
       encryptionKeys: [...new Set(group.flatMap(({ encryptionKey }) => encryptionKey ?? []))].sort(),
     }));
     const newestMs = this.#lastValues.flatMap(timestampsOf).reduce((newest, ms) => (ms > newest ? ms : newest), 0);
+
     return {
       prefix,
       resources: resources.sort((a, b) => b.count - a.count || a.name.localeCompare(b.name)),

@@ -17,19 +17,23 @@ export function fieldsOf(bytes: Buffer): Fields | null {
     }
     return value;
   };
+
   while (position < bytes.length) {
     const tag = readVarint();
-    const [number, isBytes] = [Math.floor(tag / 8), tag % 8 === 2];
+    const number = Math.floor(tag / 8);
+    const isBytes = tag % 8 === 2;
     if (!(number >= 1 && number <= MAX_FIELD_NUMBER) || (!isBytes && tag % 8 !== 0)) return null;
+
     const value = readVarint();
-const values = (fields[number] ??= []);
-if (isBytes) {
-values.push(bytes.subarray(position, position + value));
-position += value;
-} else {
-values.push(value);
-}
+    const values = (fields[number] ??= []);
+    if (isBytes) {
+      values.push(bytes.subarray(position, position + value));
+      position += value;
+    } else {
+      values.push(value);
+    }
   }
+
   return position === bytes.length ? fields : null;
 }
 

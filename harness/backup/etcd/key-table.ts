@@ -15,26 +15,27 @@ export class KeyTable {
   /** The value 0 removes the key. */
   set(name: Uint8Array, value: number): void {
     this.#put(hashOf(name), value);
-if (this.#usedSlots >= 0.75 * this.#hashes.length) this.#grow();
-}
+    if (this.#usedSlots >= 0.75 * this.#hashes.length) this.#grow();
+  }
 
-#grow(): void {
-    const [hashes, values] = [this.#hashes, this.#values];
+  #grow(): void {
+    const hashes = this.#hashes;
+    const values = this.#values;
     this.#hashes = new Float64Array(2 * hashes.length);
     this.#values = new Uint32Array(2 * hashes.length);
     this.#usedSlots = 0;
 
-values.forEach((value, slot) => {
-if (value !== 0) this.#put(hashes[slot] ?? 0, value);
-});
+    values.forEach((value, slot) => {
+      if (value !== 0) this.#put(hashes[slot] ?? 0, value);
+    });
   }
 
   /** How many keys have each value. */
   counts(): ReadonlyMap<number, number> {
     const counts = new Map<number, number>();
-for (const value of this.#values) {
-if (value !== 0) counts.set(value, (counts.get(value) ?? 0) + 1);
-}
+    for (const value of this.#values) {
+      if (value !== 0) counts.set(value, (counts.get(value) ?? 0) + 1);
+    }
     return counts;
   }
 
@@ -55,11 +56,13 @@ if (value !== 0) counts.set(value, (counts.get(value) ?? 0) + 1);
 
 /** cyrb53 (public domain), cut to 52 bits and never 0. `crypto.hash` would take longer than reading the file. */
 function hashOf(name: Uint8Array): number {
-  let [a, b] = [0xdeadbeef, 0x41c6ce57];
+  let a = 0xdeadbeef;
+  let b = 0x41c6ce57;
   for (const byte of name) {
     a = Math.imul(a ^ byte, 2654435761);
     b = Math.imul(b ^ byte, 1597334677);
   }
+
   a = Math.imul(a ^ (a >>> 16), 2246822507) ^ Math.imul(b ^ (b >>> 13), 3266489909);
   b = Math.imul(b ^ (b >>> 16), 2246822507) ^ Math.imul(a ^ (a >>> 13), 3266489909);
   return 2 ** 32 * (b & 0xfffff) + (a >>> 0) + 1;

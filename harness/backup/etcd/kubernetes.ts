@@ -30,23 +30,22 @@ const INTERNAL_PATHS: ReadonlySet<string> = new Set(["ranges", "masterleases", "
 
 /** Returns null if the key is not that of a Kubernetes object. */
 export function storedObjectOf(key: string, value: Buffer): StoredObject | null {
-const prefix = PREFIXES.find((candidate) => key.startsWith(candidate));
-if (prefix === undefined) return null;
+  const prefix = PREFIXES.find((candidate) => key.startsWith(candidate));
+  if (prefix === undefined) return null;
 
-const [, group, name] = RESOURCE_PATTERN.exec(key.slice(prefix.length)) ?? [];
-if (name === undefined || INTERNAL_PATHS.has(name)) return null;
+  const [, group, name] = RESOURCE_PATTERN.exec(key.slice(prefix.length)) ?? [];
+  if (name === undefined || INTERNAL_PATHS.has(name)) return null;
 
   const path = group === undefined ? name : `${name}.${group}`;
-const encryption = ENCRYPTED_PATTERN.exec(value.toString("latin1", 0, 256));
-const encryptionKey = encryption === null ? null : `${encryption[1]}:${encryption[2]}`;
+  const encryption = ENCRYPTED_PATTERN.exec(value.toString("latin1", 0, 256));
+  const encryptionKey = encryption === null ? null : `${encryption[1]}:${encryption[2]}`;
   return { prefix, resource: RESOURCE_BY_PATH.get(path) ?? path, encryptionKey };
 }
 
 /** Returns the times at which an object was created and changed, in Unix milliseconds. None if it is encrypted. */
 export function timestampsOf(value: Buffer): readonly number[] {
-  if (value.toString("latin1", 0, PROTOBUF_MAGIC.length) === PROTOBUF_MAGIC)
-{
-  // Unknown.raw, its ObjectMeta, and there creationTimestamp and managedFields.time (apimachinery, generated.proto).
+  if (value.toString("latin1", 0, PROTOBUF_MAGIC.length) === PROTOBUF_MAGIC) {
+    // Unknown.raw, its ObjectMeta, and there creationTimestamp and managedFields.time (apimachinery, generated.proto).
     return valuesAt(value.subarray(PROTOBUF_MAGIC.length), 2, 1)
       .flatMap((metadata) => [...valuesAt(metadata, 8, 1), ...valuesAt(metadata, 17, 4, 1)])
       .flatMap((seconds) => (typeof seconds === "number" ? seconds * 1000 : []));

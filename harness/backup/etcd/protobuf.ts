@@ -24,86 +24,87 @@ export function decodeProtobuf<const S extends MessageShape>(
 ): { message: Message<S>; isCanonical: boolean } | DecodeError {
   const fields = Object.entries(shape);
   const values = new Map<string, bigint | Buffer>();
-const reader = new WireReader(bytes);
+  const reader = new WireReader(bytes);
 
-while (reader.hasMore) {
-const tag = reader.readVarint();
-    const [fieldNumber, wireType] = [Number(BigInt.asIntN(32, tag >> 3n)), Number(tag & 7n)];
+  while (reader.hasMore) {
+    const tag = reader.readVarint();
+    const fieldNumber = Number(BigInt.asIntN(32, tag >> 3n));
+    const wireType = Number(tag & 7n);
 
-// Fields inside a group are skipped.
-const field = reader.isInGroup ? undefined : fields[fieldNumber - 1];
-const [name = "", type] = field ?? [];
-if (!reader.isInGroup && fieldNumber <= 0) reader.fail("refused");
-if (type !== undefined && wireType !== WIRE[type]) reader.fail("refused");
-if (type === undefined || values.has(name)) reader.isCanonical = false;
+    // Fields inside a group are skipped.
+    const field = reader.isInGroup ? undefined : fields[fieldNumber - 1];
+    const [name = "", type] = field ?? [];
+    if (!reader.isInGroup && fieldNumber <= 0) reader.fail("refused");
+    if (type !== undefined && wireType !== WIRE[type]) reader.fail("refused");
+    if (type === undefined || values.has(name)) reader.isCanonical = false;
 
-const value = reader.readValue(wireType);
-if (value !== undefined) values.set(name, value);
-}
-if (reader.error !== undefined) return reader.error;
+    const value = reader.readValue(wireType);
+    if (value !== undefined) values.set(name, value);
+  }
+  if (reader.error !== undefined) return reader.error;
 
   const message = Object.fromEntries(fields.map(([name, type]) => [name, values.get(name) ?? FIELD_DEFAULTS[type]]));
-return { message: message as Message<S>, isCanonical: reader.isCanonical };
+  return { message: message as Message<S>, isCanonical: reader.isCanonical };
 }
 
 class WireReader {
-isCanonical = true;
-/** The first error. What is read after it means nothing. */
-error: DecodeError | undefined;
-readonly #bytes: Buffer;
-#position = 0;
-#groupDepth = 0;
+  isCanonical = true;
+  /** The first error. What is read after it means nothing. */
+  error: DecodeError | undefined;
+  readonly #bytes: Buffer;
+  #position = 0;
+  #groupDepth = 0;
 
-constructor(bytes: Buffer) {
-this.#bytes = bytes;
-}
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes;
+  }
 
-get isInGroup(): boolean {
-return this.#groupDepth > 0;
-}
+  get isInGroup(): boolean {
+    return this.#groupDepth > 0;
+  }
 
-get hasMore(): boolean {
-return this.error === undefined && (this.#position < this.#bytes.length || this.isInGroup);
-}
+  get hasMore(): boolean {
+    return this.error === undefined && (this.#position < this.#bytes.length || this.isInGroup);
+  }
 
-fail(error: DecodeError): void {
-this.error ??= error;
-}
+  fail(error: DecodeError): void {
+    this.error ??= error;
+  }
 
-/** Reads a number or bytes, and skips the other wire types. */
-readValue(wireType: number): bigint | Buffer | undefined {
-if (wireType === WIRE.number) return this.readVarint();
-if (wireType === WIRE.bytes) return this.#readBytes(Number(BigInt.asIntN(64, this.readVarint())));
+  /** Reads a number or bytes, and skips the other wire types. */
+  readValue(wireType: number): bigint | Buffer | undefined {
+    if (wireType === WIRE.number) return this.readVarint();
+    if (wireType === WIRE.bytes) return this.#readBytes(Number(BigInt.asIntN(64, this.readVarint())));
 
-if (wireType === WIRE.fixed64) this.#readBytes(8);
-else if (wireType === WIRE.fixed32) this.#readBytes(4);
-else if (wireType === WIRE.startGroup) this.#groupDepth++;
-else if (wireType === WIRE.endGroup && this.isInGroup) this.#groupDepth--;
-else this.fail("refused");
-return undefined;
-}
+    if (wireType === WIRE.fixed64) this.#readBytes(8);
+    else if (wireType === WIRE.fixed32) this.#readBytes(4);
+    else if (wireType === WIRE.startGroup) this.#groupDepth++;
+    else if (wireType === WIRE.endGroup && this.isInGroup) this.#groupDepth--;
+    else this.fail("refused");
+    return undefined;
+  }
 
-readVarint(): bigint {
-let value = 0n;
-for (let shift = 0n; shift < 64n; shift += 7n) {
-if (this.#position >= this.#bytes.length) this.fail("unexpected-eof");
+  readVarint(): bigint {
+    let value = 0n;
+    for (let shift = 0n; shift < 64n; shift += 7n) {
+      if (this.#position >= this.#bytes.length) this.fail("unexpected-eof");
 
-const byte = this.#bytes[this.#position++] ?? 0;
+      const byte = this.#bytes[this.#position++] ?? 0;
       value |= BigInt(byte & 0x7f) << shift;
-if ((byte === 0 && shift > 0n) || value >> 64n > 0n) this.isCanonical = false;
+      if ((byte === 0 && shift > 0n) || value >> 64n > 0n) this.isCanonical = false;
       if (byte < 0x80) return BigInt.asUintN(64, value);
     }
 
-this.fail("refused");
-return 0n;
-}
+    this.fail("refused");
+    return 0n;
+  }
 
-#readBytes(length: number): Buffer {
-const start = this.#position;
-this.#position += length;
+  #readBytes(length: number): Buffer {
+    const start = this.#position;
+    this.#position += length;
 
-if (length < 0) this.fail("refused");
-if (this.#position > this.#bytes.length) this.fail("unexpected-eof");
-return this.#bytes.subarray(start, this.#position);
-}
+    if (length < 0) this.fail("refused");
+    if (this.#position > this.#bytes.length) this.fail("unexpected-eof");
+    return this.#bytes.subarray(start, this.#position);
+  }
 }

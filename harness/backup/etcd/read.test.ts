@@ -140,11 +140,13 @@ describe("a folder that is whole", () => {
       }),
       FIRST,
     );
+
     const sent = {
       ...files,
       "member/snap/0000000000000002-000000000000000c.snap":
         small({ snaps: [[2, 12]] })["member/snap/0000000000000002-000000000000000c.snap"] ?? Buffer.alloc(0),
     };
+
     expect(findings(sent)).toEqual([]);
     expect(read(sent)).toMatchObject({ last: { term: 2n, index: 16n }, snapshots: [{ position: { index: 12n } }] });
   });
@@ -317,6 +319,7 @@ describe("any byte, any length", () => {
     const types = [...wal.keys()].filter(
       (at) => at % 8 === 1 && wal[at - 1] === 8 && (wal[at] ?? 0) <= 5 && (wal[at] ?? 0) > 0,
     );
+
     expect(types.length).toBeGreaterThan(8);
     for (const at of types) {
       for (let mask = 1; mask < 8; mask++) {

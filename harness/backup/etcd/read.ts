@@ -1,7 +1,15 @@
 /** Reads an etcd data folder (`--data-dir`, or its `member` folder). */
 import { crc32c } from "../checksums.ts";
 import { check, Inspector, type FolderView } from "../folder-view.ts";
-import { comparePositions, isDamaged, splitLogAtGaps, max, type Position, type StoredSnapshot, type StoreReport } from "../report.ts";
+import {
+  comparePositions,
+  isDamaged,
+  splitLogAtGaps,
+  max,
+  type Position,
+  type StoredSnapshot,
+  type StoreReport,
+} from "../report.ts";
 import { readBackend } from "./backend.ts";
 import { readMessage } from "./protobuf.ts";
 import { numberedFiles, readWal, type ReplayedWal } from "./wal.ts";
@@ -20,7 +28,7 @@ function readFolder(view: FolderView): EtcdFolder {
   const isWalWhole = folder.findings.every((finding) => finding.kind !== "damage" || wal.ignoredDamage.has(finding));
 
   const snapFiles = new Inspector(view);
-const snapshots = readUsableSnapshots(snapFiles, memberPrefix, wal);
+  const snapshots = readUsableSnapshots(snapFiles, memberPrefix, wal);
   const log = splitLogAtGaps(wal.entries, snapshots.at(-1));
   const lastIndex = log.last?.index ?? 0n;
 
@@ -38,11 +46,11 @@ const snapshots = readUsableSnapshots(snapFiles, memberPrefix, wal);
     folder.report("damage", null, `${gapText}, and no usable snapshot covers them; etcd does not start`);
   }
 
-const { backend, isDbWhole } = readDatabase(folder, memberPrefix);
+  const { backend, isDbWhole } = readDatabase(folder, memberPrefix);
   const appliedIndex = backend?.appliedIndex ?? null;
-if (appliedIndex !== null) {
-checkAppliedIndex(folder, memberPrefix, { appliedIndex, lastEntry: log.last, snapshot: snapshots.at(-1) });
-}
+  if (appliedIndex !== null) {
+    checkAppliedIndex(folder, memberPrefix, { appliedIndex, lastEntry: log.last, snapshot: snapshots.at(-1) });
+  }
 
   if (wal.forkIndex !== null) {
     folder.report("note", null, `it was started with --force-new-cluster, and diverges from entry ${wal.forkIndex} on`);
@@ -74,7 +82,7 @@ checkAppliedIndex(folder, memberPrefix, { appliedIndex, lastEntry: log.last, sna
 }
 
 function readUsableSnapshots(snapFiles: Inspector, memberPrefix: string, wal: ReplayedWal): StoredSnapshot[] {
-return numberedFiles(snapFiles, `${memberPrefix}snap/`, "snap").flatMap(({ file, sequence: term, index }) => {
+  return numberedFiles(snapFiles, `${memberPrefix}snap/`, "snap").flatMap(({ file, sequence: term, index }) => {
     const position = snapFiles.read(file, (bytes) => readSnapFile(bytes, { term, index }));
     // etcd loads only committed snapshots that the WAL lists (wal.go, ValidSnapshotEntries; snapshotter.go).
     const isListedInWal = position && wal.snapshots.some((snapshot) => comparePositions(snapshot, position) === 0);
@@ -82,55 +90,64 @@ return numberedFiles(snapFiles, `${memberPrefix}snap/`, "snap").flatMap(({ file,
   });
 }
 
-function readDatabase(folder: Inspector, memberPrefix: string): { backend: StoreReport["backend"]; isDbWhole: boolean } {
+function readDatabase(
+  folder: Inspector,
+  memberPrefix: string,
+): { backend: StoreReport["backend"]; isDbWhole: boolean } {
   const dbPath = `${memberPrefix}snap/db`;
   const dbFile = folder.file(dbPath);
   if (dbFile === undefined) {
     folder.report("damage", dbPath, "is missing, so etcd has only the keys in the WAL");
-return { backend: null, isDbWhole: true };
-}
+    return { backend: null, isDbWhole: true };
+  }
 
   const findingsBeforeDb = folder.findings.length;
-const backend = readBackend(folder, dbFile);
+  const backend = readBackend(folder, dbFile);
   const isDbWhole = folder.findings.slice(findingsBeforeDb).every(({ kind }) => kind !== "damage");
-return { backend, isDbWhole };
+  return { backend, isDbWhole };
 }
 
 interface Progress {
-readonly appliedIndex: bigint;
-readonly lastEntry: Position | null;
-readonly snapshot: StoredSnapshot | undefined;
+  readonly appliedIndex: bigint;
+  readonly lastEntry: Position | null;
+  readonly snapshot: StoredSnapshot | undefined;
 }
 
 /** Checks the database against the log (etcd server/storage/backend.go, RecoverSnapshotBackend). */
-function checkAppliedIndex(folder: Inspector, memberPrefix: string, { appliedIndex, lastEntry, snapshot }: Progress): void {
+function checkAppliedIndex(
+  folder: Inspector,
+  memberPrefix: string,
+  { appliedIndex, lastEntry, snapshot }: Progress,
+): void {
   const dbPath = `${memberPrefix}snap/db`;
-if (lastEntry !== null && appliedIndex > lastEntry.index) {
-folder.report("damage", dbPath, `has applied entry ${appliedIndex}, but the WAL ends with ${lastEntry.index}`);
-return;
-}
-
-const snapshotIndex = snapshot?.position.index ?? 0n;
-if (appliedIndex >= snapshotIndex) return;
-
-    const leaderSnapshotPath = `${memberPrefix}snap/${snapshotIndex.toString(16).padStart(16, "0")}.snap.db`;
-    if (folder.file(leaderSnapshotPath)) {
-      folder.report("note", leaderSnapshotPath, "a snapshot from the leader; etcd applies it at startup");
-    } else {
-      folder.report(
-        "damage",
-        dbPath,
-        `is at entry ${appliedIndex}, behind the snapshot at ${snapshotIndex}; etcd does not start`,
-      );
-    }
+  if (lastEntry !== null && appliedIndex > lastEntry.index) {
+    folder.report("damage", dbPath, `has applied entry ${appliedIndex}, but the WAL ends with ${lastEntry.index}`);
+    return;
   }
+
+  const snapshotIndex = snapshot?.position.index ?? 0n;
+  if (appliedIndex >= snapshotIndex) return;
+
+  const leaderSnapshotPath = `${memberPrefix}snap/${snapshotIndex.toString(16).padStart(16, "0")}.snap.db`;
+  if (folder.file(leaderSnapshotPath)) {
+    folder.report("note", leaderSnapshotPath, "a snapshot from the leader; etcd applies it at startup");
+  } else {
+    folder.report(
+      "damage",
+      dbPath,
+      `is at entry ${appliedIndex}, behind the snapshot at ${snapshotIndex}; etcd does not start`,
+    );
+  }
+}
 
 function readSnapFile(bytes: Buffer, expectedPosition: Position): Position {
   const startupEffect = "etcd sets it aside";
   check(bytes.length > 0, `is empty; ${startupEffect}`);
+
   const errorText = `cannot be decoded; ${startupEffect}`;
   const { crc, data } = readMessage(bytes, { crc: "number", data: "bytes" }, errorText);
   check(BigInt(crc32c(data)) === crc, `checksum mismatch; ${startupEffect}`);
+
   const { metadata } = readMessage(data, { data: "bytes", metadata: "bytes" }, errorText);
   const { index, term } = readMessage(metadata, { confState: "bytes", index: "number", term: "number" }, errorText);
   check(

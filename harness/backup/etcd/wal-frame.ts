@@ -36,8 +36,8 @@ interface InvalidFrame {
   readonly atStart: StartupAction;
   /** The offset at which the frame's data ends, according to its length field. */
   readonly dataEnd: number;
-/** The file ends within the frame. */
-readonly isCutOff: boolean;
+  /** The file ends within the frame. */
+  readonly isCutOff: boolean;
 }
 
 const RECORD_SHAPE = { type: "number", crc: "number", data: "bytes" } as const;
@@ -47,19 +47,19 @@ const RECORD_SHAPE = { type: "number", crc: "number", data: "bytes" } as const;
  * top byte is 0, or 0x80 plus the count of padding bytes; etcd reads only its bits 7 and 0 to 2 (decodeFrameSize).
  */
 function readFrameHeader(file: Buffer, atByte: number) {
-const header = atByte + WORD_BYTES > file.length ? 0n : file.readBigUInt64LE(atByte);
-const length = BigInt.asUintN(56, header);
-const topByte = Number(header >> 56n);
+  const header = atByte + WORD_BYTES > file.length ? 0n : file.readBigUInt64LE(atByte);
+  const length = BigInt.asUintN(56, header);
+  const topByte = Number(header >> 56n);
 
   const expectedPadding = Number(-length & 7n);
-const expectedTopByte = expectedPadding === 0 ? 0 : 0x80 + expectedPadding;
+  const expectedTopByte = expectedPadding === 0 ? 0 : 0x80 + expectedPadding;
 
-return {
-length: Number(length),
-padding: topByte >= 0x80 ? topByte & 7 : 0,
-isZero: header === 0n,
-isValid: topByte === expectedTopByte,
-};
+  return {
+    length: Number(length),
+    padding: topByte >= 0x80 ? topByte & 7 : 0,
+    isZero: header === 0n,
+    isValid: topByte === expectedTopByte,
+  };
 }
 
 /**
@@ -67,20 +67,25 @@ isValid: topByte === expectedTopByte,
  * @param priorCrc the previous record's checksum, if known. Checksums are chained across records and files.
  */
 export function readFrame(file: Buffer, atByte: number, priorCrc: number | null = null): WalRecord | InvalidFrame {
-const header = readFrameHeader(file, atByte);
+  const header = readFrameHeader(file, atByte);
   const dataOffset = atByte + WORD_BYTES;
-const dataEnd = header.length === 0 ? firstNonZero(file, atByte) : dataOffset + header.length;
-const endByte = dataOffset + header.length + header.padding;
+  const dataEnd = header.length === 0 ? firstNonZero(file, atByte) : dataOffset + header.length;
+  const endByte = dataOffset + header.length + header.padding;
 
-let anomaly = header.isValid ? null : "invalid length";
-const invalidFrame = (reason: string, atStart: StartupAction): InvalidFrame => ({ reason: anomaly ?? reason, atStart, dataEnd, isCutOff: false });
+  let anomaly = header.isValid ? null : "invalid length";
+  const invalidFrame = (reason: string, atStart: StartupAction): InvalidFrame => ({
+    reason: anomaly ?? reason,
+    atStart,
+    dataEnd,
+    isCutOff: false,
+  });
 
-if (atByte < file.length && endByte > file.length) {
-return { ...invalidFrame("the file ends within it", "truncated"), isCutOff: header.isValid };
-}
-if (header.isZero) return invalidFrame("zeros instead of a record", "end");
+  if (atByte < file.length && endByte > file.length) {
+    return { ...invalidFrame("the file ends within it", "truncated"), isCutOff: header.isValid };
+  }
+  if (header.isZero) return invalidFrame("zeros instead of a record", "end");
 
-const decoded = decodeProtobuf(file.subarray(dataOffset, dataOffset + header.length), RECORD_SHAPE);
+  const decoded = decodeProtobuf(file.subarray(dataOffset, dataOffset + header.length), RECORD_SHAPE);
   const startupActionFor = (error: DecodeError) => (hasZeroSector(file, dataOffset, endByte) ? "truncated" : error);
   if (typeof decoded === "string") return invalidFrame("invalid protobuf", startupActionFor(decoded));
 
@@ -110,7 +115,7 @@ export interface WalDamage extends InvalidFrame {
 
 /** Reads a WAL file's records. `priorCrc` is the last checksum of the previous file, if known. */
 export function readWalFile(file: Buffer, priorCrc: number | null): { records: WalRecord[]; damage: WalDamage | null } {
-const { records, badFrame } = readRecordsUntilInvalid(file, 0, priorCrc);
+  const { records, badFrame } = readRecordsUntilInvalid(file, 0, priorCrc);
   const atByte = records.at(-1)?.endByte ?? 0;
   if (badFrame.atStart === "end" && badFrame.dataEnd === file.length) return { records, damage: null };
 
@@ -118,14 +123,18 @@ const { records, badFrame } = readRecordsUntilInvalid(file, 0, priorCrc);
   return { records, damage: { ...badFrame, atByte, isTorn, later: validRecordsAfterDamage(file, atByte) } };
 }
 
-function readRecordsUntilInvalid(file: Buffer, fromByte: number, priorCrc: number | null): { records: WalRecord[]; badFrame: InvalidFrame } {
+function readRecordsUntilInvalid(
+  file: Buffer,
+  fromByte: number,
+  priorCrc: number | null,
+): { records: WalRecord[]; badFrame: InvalidFrame } {
   const records: WalRecord[] = [];
   let frame = readFrame(file, fromByte, priorCrc);
-while ("type" in frame) {
-records.push(frame);
-frame = readFrame(file, frame.endByte, frame.checksum);
-}
-return { records, badFrame: frame };
+  while ("type" in frame) {
+    records.push(frame);
+    frame = readFrame(file, frame.endByte, frame.checksum);
+  }
+  return { records, badFrame: frame };
 }
 
 /** Finds valid records after the damage. Requires two in a row, because verifying a checksum needs the previous one. */
@@ -133,7 +142,7 @@ function validRecordsAfterDamage(file: Buffer, damageOffset: number): readonly W
   const alignDown = (byte: number): number => byte - (byte % WORD_BYTES);
   // Skips zeros in one step: there can be 64 MB of them.
   for (let pos = damageOffset; pos < file.length; pos = alignDown(firstNonZero(file, alignDown(pos) + WORD_BYTES))) {
-const { records } = readRecordsUntilInvalid(file, pos, null);
+    const { records } = readRecordsUntilInvalid(file, pos, null);
     if (records.length > 1) return records.filter(({ atByte }) => atByte > damageOffset);
   }
   return [];

@@ -17,8 +17,10 @@ function told(file: Buffer): readonly [letter: string, isOdd: boolean] {
   const log = new ReplayedWal(0n);
   const folder = new Inspector(inMemoryFolder({}));
   for (const record of records) folder.parse("wal", () => log.apply(record, "wal"));
+
   const isOdd = folder.findings.length > 0;
   if (damage?.atStart === "refused") return [".", isOdd];
+
   const isCut = damage !== null && damage.atStart !== "end";
   const reached = Number(LAST - log.lastIndex);
   return [String.fromCodePoint((isCut ? "a" : "A").charCodeAt(0) + reached), isOdd];
@@ -28,6 +30,7 @@ test("of each bit of a WAL, etcd 3.6 makes what is said of it", () => {
   const written = Buffer.concat([readFileSync(sweep("3.6.14.wal")), ZEROS]);
   const rows = readFileSync(sweep("3.6.14.txt"), "utf8").trim().split("\n");
   expect(rows.length).toBeGreaterThan(1200);
+
   let odd = 0;
   // Every third byte: each place within a record comes up, in another record.
   for (const row of rows.filter((_, at) => at % 3 === 0)) {
@@ -41,6 +44,7 @@ test("of each bit of a WAL, etcd 3.6 makes what is said of it", () => {
       else expect(said, `byte ${at}, bit ${bit}`).toBe(letter);
     }
   }
+
   // Types of records, mostly.
   expect(odd).toBeLessThan(rows.length * 8 * 0.01);
 });

@@ -17,10 +17,10 @@ import {
 const PREALLOCATED_WAL_BYTES = 64_000_000;
 
 interface NumberedFile {
-readonly file: ViewedFile;
-/** The first number in the name. For a snapshot, that is its term. */
-readonly sequence: bigint;
-readonly index: bigint;
+  readonly file: ViewedFile;
+  /** The first number in the name. For a snapshot, that is its term. */
+  readonly sequence: bigint;
+  readonly index: bigint;
 }
 
 /** Lists WAL or snapshot files, oldest first, with the numbers in each name. */
@@ -28,25 +28,27 @@ export function numberedFiles({ view }: Inspector, prefix: string, extension: st
   const pattern = new RegExp(`^${prefix}.*([0-9a-f]{16})-([0-9a-f]{16})\\.${extension}$`);
   return view.files.flatMap((file) => {
     const match = pattern.exec(file.name);
-return match === null ? [] : [{ file, sequence: BigInt(`0x${match[1]}`), index: BigInt(`0x${match[2]}`) }];
+    return match === null ? [] : [{ file, sequence: BigInt(`0x${match[1]}`), index: BigInt(`0x${match[2]}`) }];
   });
 }
 
 export function readWal(folder: Inspector, prefix: string): ReplayedWal {
   const files = numberedFiles(folder, prefix, "wal");
-const firstSequence = files[0]?.sequence ?? 0n;
-const firstIndex = files[0]?.index ?? 0n;
+  const firstSequence = files[0]?.sequence ?? 0n;
+  const firstIndex = files[0]?.index ?? 0n;
   const log = new ReplayedWal(max(firstIndex - 1n, 0n));
   if (files.length === 0) folder.report("damage", prefix, "the WAL is missing. With --wal-dir, link member/wal to it");
+
   let lastCrc = firstSequence === 0n ? 0 : null;
   let nextSequence = firstSequence;
-for (const [fileIndex, { file, sequence, index }] of files.entries()) {
+  for (const [fileIndex, { file, sequence, index }] of files.entries()) {
     const { name } = file;
     const isLast = fileIndex === files.length - 1;
     const previousCrc: number | null = sequence === nextSequence ? lastCrc : null;
     if (sequence !== nextSequence) {
       folder.report("damage", name, `file ${nextSequence} of the WAL is missing before it; etcd does not start`);
     }
+
     nextSequence = sequence + 1n;
     lastCrc = null;
     folder.read(file, (bytes) => {
@@ -54,47 +56,58 @@ for (const [fileIndex, { file, sequence, index }] of files.entries()) {
       if (index > log.lastIndex + 1n) {
         folder.report("damage", name, `starts at entry ${index}, but the log before it ends with ${log.lastIndex}`);
       }
-replayRecords(folder, name, records, damage, log);
+      replayRecords(folder, name, records, damage, log);
       if (damage === null) lastCrc = records.at(-1)?.checksum ?? previousCrc;
       else reportDamage(folder, name, damage, isLast, log);
     });
+
     folder.unchecked.push({ file: name, fromByte: 0, toByte: 0, what: "the type of a record has no checksum" });
-if (isLast) checkPreallocation(folder, file);
+    if (isLast) checkPreallocation(folder, file);
   }
+
   if (log.committed > log.lastIndex) {
     folder.report("damage", null, `the commit index is ${log.committed}, but the last entry is ${log.lastIndex}`);
   }
+
   return log;
 }
 
-function replayRecords(folder: Inspector, name: string, records: readonly WalRecord[], damage: WalDamage | null, log: ReplayedWal): void {
-      if (records[0]?.type !== CHECKSUM_RECORD || records[1]?.type !== METADATA_RECORD) {
-        folder.report("damage", name, "does not begin with a checksum record and a metadata record", 0);
-      }
-      // Also replay the records after the damage, to learn how far the log reached.
-      for (const record of [...records, ...(damage?.later ?? [])]) {
-        folder.parse(name, () => log.apply(record, name), record.atByte);
-      }
-      for (const { anomaly, atByte } of records) {
-        if (anomaly === null) continue;
+function replayRecords(
+  folder: Inspector,
+  name: string,
+  records: readonly WalRecord[],
+  damage: WalDamage | null,
+  log: ReplayedWal,
+): void {
+  if (records[0]?.type !== CHECKSUM_RECORD || records[1]?.type !== METADATA_RECORD) {
+    folder.report("damage", name, "does not begin with a checksum record and a metadata record", 0);
+  }
 
-        const what = `corrupt record (${anomaly}); etcd ignores this`;
-        const finding: Finding = { kind: "damage", file: name, atByte, what };
-        folder.findings.push(finding);
-        log.ignoredDamage.add(finding);
-      }
+  // Also replay the records after the damage, to learn how far the log reached.
+  for (const record of [...records, ...(damage?.later ?? [])]) {
+    folder.parse(name, () => log.apply(record, name), record.atByte);
+  }
+
+  for (const { anomaly, atByte } of records) {
+    if (anomaly === null) continue;
+
+    const what = `corrupt record (${anomaly}); etcd ignores this`;
+    const finding: Finding = { kind: "damage", file: name, atByte, what };
+    folder.findings.push(finding);
+    log.ignoredDamage.add(finding);
+  }
 }
 
 function checkPreallocation(folder: Inspector, file: ViewedFile): void {
-if (file.sizeBytes >= PREALLOCATED_WAL_BYTES) return;
+  if (file.sizeBytes >= PREALLOCATED_WAL_BYTES) return;
 
-    const { name } = file;
-    const sizeText = `is ${file.sizeBytes} bytes long; etcd allocates ${PREALLOCATED_WAL_BYTES}`;
-    if (folder.file(`${name}.broken`)) {
-      folder.report("note", name, "etcd truncated it and kept the original as .broken");
-    } else {
-      folder.report("cannot-tell", name, `${sizeText}: truncated, perhaps by etcd at an earlier start`, file.sizeBytes);
-    }
+  const { name } = file;
+  const sizeText = `is ${file.sizeBytes} bytes long; etcd allocates ${PREALLOCATED_WAL_BYTES}`;
+  if (folder.file(`${name}.broken`)) {
+    folder.report("note", name, "etcd truncated it and kept the original as .broken");
+  } else {
+    folder.report("cannot-tell", name, `${sizeText}: truncated, perhaps by etcd at an earlier start`, file.sizeBytes);
+  }
 }
 
 /** What etcd does at startup for each kind of WAL damage. It never checks whether valid records follow. */
@@ -110,11 +123,13 @@ function reportDamage(folder: Inspector, file: string, damage: WalDamage, isLast
   // `atStart` is what etcd does about the damage at startup. It repairs only the last file.
   const atStart = isLast ? damage.atStart : "refused";
   log.truncatesOnStart = atStart !== "refused";
+
   const losesEntries = log.truncatesOnStart && later.some(({ type }) => type === ENTRY_RECORD);
   const effect = EFFECT_TEXT[atStart] + (losesEntries ? `, and silently drops the entries up to ${log.lastIndex}` : "");
   const text = `corrupt record (${reason})${later.length > 0 ? `, and ${later.length} valid records follow` : ""}`;
+
   // A power loss can leave an incomplete last record, or a hole of zeros.
-const mayBeCrash = later.length === 0 ? isTorn || damage.isCutOff : isTorn && atStart === "end";
+  const mayBeCrash = later.length === 0 ? isTorn || damage.isCutOff : isTorn && atStart === "end";
   if (isLast && mayBeCrash) folder.report("cannot-tell", file, `${text}: a torn write, or damage. ${effect}`, atByte);
   else folder.report("damage", file, `${text}. ${effect}`, atByte);
 }
@@ -182,6 +197,7 @@ export class ReplayedWal {
       index >= nextIndex || index > this.committed,
       `entry ${index} is rewritten, though ${this.committed} was committed`,
     );
+
     // A new leader can replace uncommitted entries. The later record wins and truncates the log.
     const insertPos = this.entries.findLastIndex((other) => other.index < index) + 1;
     const [replacedEntry] = this.entries.splice(insertPos, Infinity, entry);
@@ -190,8 +206,10 @@ export class ReplayedWal {
     if (replacedEntry?.index === index && replacedEntry.term === term && replacedEntry.digest !== digest) {
       this.forkIndex = index;
     }
+
     const isContiguous = index <= nextIndex || this.snapshots.some((snapshot) => snapshot.index + 1n === index);
     check(isContiguous, `entries ${nextIndex} to ${index - 1n} are missing before entry ${index}`);
+
     const previousTerm = this.entries[insertPos - 1]?.term ?? 0n;
     check(term >= previousTerm, `the term drops from ${previousTerm} to ${term} at entry ${index}`);
   }

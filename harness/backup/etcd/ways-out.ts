@@ -177,5 +177,5 @@ function walFilesBefore(folder: EtcdFolder, entryIndex: bigint): readonly string
 
 function filesOf({ memberPrefix, view }: EtcdFolder, kind: "snap" | "wal"): { name: string; index: bigint }[] {
   const files = numberedFiles(new Inspector(view), `${memberPrefix}${kind}/`, kind);
-return files.map(({ file, index }) => ({ name: file.name, index }));
+  return files.map(({ file, index }) => ({ name: file.name, index }));
 }

@@ -26,6 +26,7 @@ test("a read finds a value, or that there is none, or nothing", () => {
     outcome: "acknowledged",
     value: null,
   });
+
   for (const other of ["Error: no available dqlite leader server found\n", "v 1", "404 page not found"]) {
     expect(parseRead(whole(other)).outcome, other).toBe("unknown");
   }
@@ -57,6 +58,7 @@ test("keys are told apart whatever is in them, and each attempt is one request",
     response.end("done\n");
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
+
   await using client = dqliteClient({
     clientUrl: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     timeoutMs: 5000,
@@ -65,6 +67,7 @@ test("keys are told apart whatever is in them, and each attempt is one request",
   });
   await client.put("drillbook/a b?c%/1", "x");
   await client.get("drillbook/1");
+
   expect(asked).toEqual(["PUT /drillbook/a b?c%/1", "GET /drillbook/1"]);
   await expect(async () => client.delete("k")).rejects.toThrow("lacks deletes");
 });
@@ -78,6 +81,7 @@ test("writers of one thread go one after another", async () => {
     await new Promise((resolve) => setImmediate(resolve));
     order.push(`${name} ends`);
   };
+
   await Promise.all(["a", "b", "c"].map(write));
   expect(order).toEqual(["a begins", "a ends", "b begins", "b ends", "c begins", "c ends"]);
 });
@@ -91,13 +95,16 @@ test("a turn that another thread has and gives up is taken", async () => {
     Atomics.wait(go, 0, 0);
     Atomics.store(turn, 0, 0);
     Atomics.notify(turn, 0, 1);`;
+
   const go = new Int32Array(new SharedArrayBuffer(4));
   const thread = new Worker(code, { eval: true, workerData: [lock.shared, go.buffer] });
   await once(thread, "message");
+
   const exited = once(thread, "exit");
   const waiting = lock.acquire();
   Atomics.store(go, 0, 1);
   Atomics.notify(go, 0);
+
   using turn = await waiting;
   await exited;
   // Who had given way to one that hangs would not have it for itself.
@@ -109,6 +116,7 @@ test("a turn of one who hangs is over after a while, and is not given back twice
   const hanging = await lock.acquire();
   using turn = await lock.acquire();
   expect(turn.waitedMs).toBeGreaterThanOrEqual(300);
+
   hanging[Symbol.dispose]();
   const next = lock.acquire();
   turn[Symbol.dispose]();
@@ -118,21 +126,25 @@ test("a turn of one who hangs is over after a while, and is not given back twice
 test("a member that does not answer takes nobody's turn but once", async () => {
   await using server = createServer(() => undefined).listen(0, "127.0.0.1");
   await once(server, "listening");
+
   const taken: string[] = [];
   const lock = writeLock();
   const acquire = async (): ReturnType<typeof lock.acquire> => {
     taken.push("a turn");
     return lock.acquire();
   };
+
   await using client = dqliteClient({
     clientUrl: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     timeoutMs: 50,
     lock: { shared: lock.shared, acquire },
     readLocal: async () => Promise.reject(new Error("not asked")),
   });
+
   expect(await client.put("a", "1")).toMatchObject({ outcome: "unknown", reason: "deadline" });
   expect(await client.put("b", "1")).toMatchObject({ outcome: "unknown", reason: "deadline" });
   expect(taken).toHaveLength(1);
+
   server.closeAllConnections();
 });
 

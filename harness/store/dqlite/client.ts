@@ -51,8 +51,8 @@ function urlPathOf(key: string): string {
 }
 
 export function parseWrite(reply: HttpExchange): Attempt {
-const isDone = reply.kind === "whole" && reply.status === 200 && reply.text === "done\n";
-return isDone ? acknowledged(null) : notAcknowledged(failureOf(reply));
+  const isDone = reply.kind === "whole" && reply.status === 200 && reply.text === "done\n";
+  return isDone ? acknowledged(null) : notAcknowledged(failureOf(reply));
 }
 
 /** Interprets the reply to a read. An `Error: ` prefix marks a failure; no workload value starts with that. */

@@ -112,16 +112,19 @@ describe("three members", () => {
     const leader = leaderOf(await statusesOf(cluster));
     const frozen = cluster.nodes.find(({ name }) => name !== leader);
     if (frozen === undefined) throw new Error("there is a follower");
+
     await frozen.machine.signal(DQLITE_SERVICE, "SIGSTOP", "fault");
     await written(cluster, leader, "marker", "missed");
     expect(await cluster.status(frozen.name, { timeoutMs: 500 })).toMatchObject({
       answered: false,
       reason: "deadline",
     });
+
     const asked = { key: "marker", value: "missed" };
     expect((await readAllKeys(cluster, frozen.name, { ...asked, timeoutMs: 500 })).end).toMatchObject({
       complete: false,
     });
+
     await frozen.machine.signal(DQLITE_SERVICE, "SIGCONT", "fault");
     expect((await readAllKeys(cluster, frozen.name, { ...asked, timeoutMs: 20_000 })).end).toMatchObject({
       complete: true,
@@ -134,6 +137,7 @@ describe("three members", () => {
     const lost = cluster.nodes.find(({ name }) => name === leader);
     const other = cluster.nodes.find(({ name }) => name !== leader);
     if (lost === undefined || other === undefined) throw new Error("there are three");
+
     await lost.machine.signal(DQLITE_SERVICE, "SIGKILL", "fault");
     await lost.machine.exited(DQLITE_SERVICE);
     expect(await cluster.status(lost.name, { timeoutMs: 1000 })).toMatchObject({
@@ -141,13 +145,17 @@ describe("three members", () => {
       reason: "connection-refused",
     });
     expect(await put(cluster, lost.name, "w/refused", "x")).toMatchObject({ outcome: "refused" });
+
     await written(cluster, other.name, "marker", "without it");
     expect(leaderOf(await statusesOf(cluster))).not.toBe(lost.name);
+
     const { stored } = await cluster.status(lost.name, { timeoutMs: 1000, includeStoredLog: true });
     expect(Number(stored?.lastIndex)).toBeGreaterThan(30);
+
     await lost.machine.start(DQLITE_SERVICE, "fault");
     const { end } = await readAllKeys(cluster, lost.name, { key: "marker", value: "without it", timeoutMs: 60_000 });
     expect(end).toMatchObject({ complete: true });
+
     await vi.waitFor(async () => expect(votersOf(await statusesOf(cluster))).toEqual([3, 3, 3]), { timeout: 60_000 });
   });
 
@@ -155,23 +163,29 @@ describe("three members", () => {
     const { cluster, scratch } = await healthy(context);
     const programs = await programsOrSkip(context, ...requiredPrograms(platform));
     await written(cluster, "n3", "marker", "last");
+
     const { keys } = await readAllKeys(cluster, "n3", { key: "marker", value: "last", timeoutMs: 10_000 });
     const n3 = cluster.nodes.find(({ name }) => name === "n3");
     if (n3 === undefined) throw new Error("there are three");
+
     await n3.machine.signal(DQLITE_SERVICE, "SIGKILL", "fault");
     await n3.machine.exited(DQLITE_SERVICE);
+
     const copy = join(scratch.run.workDir, "copy");
     const folder = join(copy, LONE_DB);
     for (const name of n3.machine.disk.list(n3.dataDir)) {
       const content = await n3.machine.disk.readBytes(join(n3.dataDir, name));
       await folderDisk(scratch.run.workDir).write(join("/copy", LONE_DB, name), content);
     }
+
     const info = await readFile(join(folder, "info.yaml"), "utf8");
     const own = info.replace(/^Address: .*$/m, `Address: ${LONE_DB}`);
     await writeFile(join(folder, "info.yaml"), own);
     await writeFile(join(folder, "cluster.yaml"), own.replace(/^/gm, "  ").replace("  ", "- ").trimEnd());
+
     const reconfigure = `.reconfigure ${folder} ${folder}/cluster.yaml`;
     await promisify(execFile)(programs["dqlite"] ?? "", ["-s", LONE_DB, "demo", reconfigure]);
+
     await using lone = startProgram(programs["dqlite-demo"] ?? "", ["--api", LONE_API, "--db", LONE_DB, "--dir", copy]);
     const read = async (key: string): Promise<string> => (await fetch(`http://${LONE_API}/${key}`)).text();
     await vi.waitFor(async () => expect(await read("marker"), lone.output()).toBe("last\n"), { timeout: 20_000 });
@@ -185,6 +199,7 @@ describe("three members", () => {
     await cluster.restart("n1");
     await written(cluster, "n1", "marker", "restarted");
     await vi.waitFor(async () => expect(votersOf(await statusesOf(cluster))).toEqual([3, 3, 3]), { timeout: 60_000 });
+
     expect(
       scratch
         .processEvents()

@@ -78,6 +78,7 @@ describe("a call", () => {
     const reply = connections.exchange("/key", 10_000);
     await closing.promise;
     connections[Symbol.dispose]();
+
     expect(await reply).toEqual({ kind: "closed" });
     expect(await connections.exchange("/key", 10_000)).toEqual({ kind: "closed" });
   });
@@ -86,10 +87,12 @@ describe("a call", () => {
     let made = 0;
     const server = await memberThat((socket) => socket.write(answer('{"a":"1"}')));
     open.at(-1)?.server.on("connection", () => made++);
+
     using connections = openHttp(server);
     for (let turn = 0; turn < 3; turn++) {
       expect(await connections.exchange("/key", 10_000)).toEqual({ kind: "whole", status: 200, text: '{"a":"1"}' });
     }
+
     expect(made).toBe(1);
   });
 });

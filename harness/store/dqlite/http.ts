@@ -22,23 +22,27 @@ export function openHttp(clientUrl: string): HttpConnections {
   return {
     exchange: async (path, timeoutMs, body) => {
       if (isClosed) return { kind: "closed" };
+
       const httpRequest = request(clientUrl, { agent, path, method: body === undefined ? "GET" : "PUT" });
       // `once(...)` below catches errors before the response. This listener keeps later ones from crashing Node.
       httpRequest.on("error", () => undefined);
+
       let stage: CallStage = "connecting";
       httpRequest.once("socket", (socket) => {
-if (socket.connecting) {
-socket.once("connect", () => (stage = "sent"));
-} else {
-        // The connection was already open, so assume that the request was sent.
-stage = "sent";
-}
+        if (socket.connecting) {
+          socket.once("connect", () => (stage = "sent"));
+        } else {
+          // The connection was already open, so assume that the request was sent.
+          stage = "sent";
+        }
       });
+
       let isDeadlineArmed = true;
       using _deadline = setDeadline(timeoutMs, () => {
         if (isDeadlineArmed) httpRequest.destroy();
         isDeadlineArmed = false;
       });
+
       try {
         const [response] = (await once(httpRequest.end(body), "response")) as [IncomingMessage];
         return { kind: "whole", status: response.statusCode ?? 0, text: await text(response) };

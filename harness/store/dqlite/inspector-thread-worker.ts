@@ -24,14 +24,14 @@ function inspectFiles(descriptors: DescriptorsByName): StoredLog | null {
 
   const raftIndexInFileNames = highestIndexInFileNames(openedFolder.files);
   const { findings, last } = inspectStore(openedFolder, "dqlite");
-    // The settings say nothing about the log, and a runbook rewrites them.
-const logDamage = findings.filter(({ file, kind }) => kind === "damage" && file?.endsWith(".yaml") !== true);
+  // The settings say nothing about the log, and a runbook rewrites them.
+  const logDamage = findings.filter(({ file, kind }) => kind === "damage" && file?.endsWith(".yaml") !== true);
 
   return {
     lastTerm: last === null ? null : String(last.term),
     lastIndex: last === null ? null : String(last.index),
     fileNameIndex: raftIndexInFileNames === null ? null : String(raftIndexInFileNames),
     writtenAtUnixMs: Math.max(...files.map(({ mtimeMs }) => mtimeMs)),
-flaws: logDamage.map(({ file, what }) => (file === null ? what : `${file}: ${what}`)),
+    flaws: logDamage.map(({ file, what }) => (file === null ? what : `${file}: ${what}`)),
   };
 }

@@ -23,6 +23,7 @@ test("who asks a thread that was ended is told so, and who still waits for its a
     (error: unknown) => String(error),
   );
   await folders[Symbol.asyncDispose]();
+
   expect(await asked).toContain("the folder inspection thread has ended");
   await expect(folders.inspectFolder(folderDisk(import.meta.dirname), "/")).rejects.toThrow(
     "the folder inspection thread has ended",

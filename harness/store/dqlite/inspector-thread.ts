@@ -20,11 +20,11 @@ function openFiles(disk: Disk, folder: string, files: DisposableStack): Readonly
   const descriptors = new Map<string, number>();
   for (const name of disk.list(folder).toSorted()) {
     const path = `${folder}/${name}`;
-const isFile = tryOr(() => disk.stat(path).isFile, false);
-if (!isFile) continue;
+    const isFile = tryOr(() => disk.stat(path).isFile, false);
+    if (!isFile) continue;
 
-const file = files.use(disk.open(path));
-descriptors.set(name, file.descriptor);
+    const file = files.use(disk.open(path));
+    descriptors.set(name, file.descriptor);
   }
   return descriptors;
 }
@@ -34,10 +34,12 @@ export function openInspectorThread(): InspectorThread {
   const thread = new Worker(WORKER_URL, { name: "stored" });
   const pendingRequests: PromiseWithResolvers<StoredLog | null>[] = [];
   let exitError: DrillError | null = null;
+
   const rejectAll = (reason: string, cause?: unknown): void => {
     exitError ??= new DrillError("harness", "stored", `the folder inspection thread ${reason}`, { cause });
     for (const { reject } of pendingRequests.splice(0)) reject(exitError);
   };
+
   // Replies arrive in request order.
   thread.on("message", (answer: StoredLog | null) => {
     pendingRequests.shift()?.resolve(answer);
@@ -46,6 +48,7 @@ export function openInspectorThread(): InspectorThread {
   thread.on("error", (error) => rejectAll(`failed: ${messageOf(error)}`, error));
   thread.on("exit", () => rejectAll("has ended"));
   thread.unref();
+
   return {
     inspectFolder: async (disk, folder) => {
       if (exitError !== null) throw exitError;

@@ -23,9 +23,11 @@ function dumped(rows: Readonly<Record<string, string>>, isCheckpointed = false):
   const own = mkdtempSync(join(folder, "made-"));
   const database = new DatabaseSync(join(own, "demo"));
   database.exec("PRAGMA journal_mode = WAL; CREATE TABLE model (key TEXT, value TEXT, UNIQUE(key))");
+
   const insert = database.prepare("INSERT OR REPLACE INTO model(key, value) VALUES(?, ?)");
   for (const [key, value] of Object.entries(rows)) insert.run(key, value);
   if (isCheckpointed) database.exec("PRAGMA wal_checkpoint");
+
   const files = ["demo", "demo-wal"].map((name) => {
     const bytes = readFileSync(join(own, name));
     return [name, Buffer.concat([bytes, Buffer.alloc((8 - (bytes.length % 8)) % 8)])] as const;
@@ -45,6 +47,7 @@ async function readAllKeys(
     run,
   );
   const keys: StoredKey[] = [];
+
   for (;;) {
     const part = await parts.next();
     if (part.done === true) return { keys, end: part.value };
@@ -58,6 +61,7 @@ describe("a member", () => {
       [DUMP]: dumped({ "w/1": "old", "w/2": "b", "other/1": "c", [MARKER.key]: MARKER.value, "w/1 ": "d" }),
     });
     const { end, keys } = await readAllKeys(node, 5000);
+
     expect(keys.toSorted((a, b) => (a.key < b.key ? -1 : 1))).toEqual([
       { key: "w/1", valueHash: hashValue("old"), revision: null, version: null },
       { key: "w/1 ", valueHash: hashValue("d"), revision: null, version: null },
@@ -101,6 +105,7 @@ describe("a member", () => {
       complete: false,
       reason: "the dump is not a valid database",
     });
+
     await using silent = await fakeDqliteNode({});
     expect((await readAllKeys(silent, 150)).end).toMatchObject({
       complete: false,

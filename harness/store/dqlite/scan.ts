@@ -43,9 +43,11 @@ export async function* scanKeys(
       for (let offset = 0; offset < keys.length; offset += PAGE_SIZE) yield keys.slice(offset, offset + PAGE_SIZE);
       return { complete: true, reason: null, markerValueHash, revision: null, stateHash: null };
     }
+
     if (clock.nowMs() + POLL_INTERVAL_MS + MIN_ATTEMPT_MS >= deadlineMs) {
       return incompleteScan("rows" in result ? MARKER_MISSING : result.reason, markerValueHash);
     }
+
     await clock.sleep(POLL_INTERVAL_MS, signal);
   }
 }
@@ -64,6 +66,7 @@ interface DumpedTable {
 async function dumpTable(target: DumpTarget, timeoutMs: number): Promise<DumpedTable | Failure> {
   const reply = await sendRequests(target, [dumpRequest(DATABASE_NAME)], timeoutMs);
   if (reply.kind !== "answers") return classifyWireFailure(reply);
+
   await mkdir(target.folder, { recursive: true });
   await using folder = await mkdtempDisposable(join(target.folder, "dump-"));
   try {

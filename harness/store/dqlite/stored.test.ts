@@ -12,12 +12,15 @@ afterEach(() => rmSync(folder, { recursive: true }));
 test("a folder is read the same apart as at once", async () => {
   await using folders = openInspectorThread();
   expect(await folders.inspectFolder(folderDisk(folder), "/")).toBeNull();
+
   for (const name of ["metadata1", "metadata2", "open-1", "0000000000000001-0000000000000030"]) {
     writeFileSync(join(folder, name), "");
   }
+
   writeFileSync(join(folder, "snapshot-2-29-100"), "");
   const inAnHour = Math.ceil(Date.now() / 1000) + 3600;
   utimesSync(join(folder, "open-1"), inAnHour, inAnHour);
+
   const stored = await folders.inspectFolder(folderDisk(folder), "/");
   expect(stored).toMatchObject({ fileNameIndex: "30", writtenAtUnixMs: inAnHour * 1000 });
   expect(stored?.flaws).not.toEqual([]);

@@ -25,6 +25,7 @@ describe("a node", () => {
     );
     const reply = await sendRequests(node, [LEADER_REQUEST, MEMBERS_REQUEST], 5000);
     const bodies = reply.kind === "answers" ? reply.bodies : [];
+
     expect(bodies.map((body, index) => (index === 0 ? parseLeader(body) : parseMembers(body)))).toEqual([
       { id: "1" },
       [{ id: "1", address: "127.0.0.1:9001", role: "voter" }],
@@ -46,6 +47,7 @@ describe("a node", () => {
   test("that closes the connection, and one that nobody is at", async () => {
     const node = await fakeDqliteNode({}, { closesAtOnce: true });
     expect(await sendRequests(node, [LEADER_REQUEST], 5000)).toMatchObject({ kind: "failure", stage: "sent" });
+
     await node[Symbol.asyncDispose]();
     expect(await sendRequests(node, [LEADER_REQUEST], 5000)).toEqual({
       kind: "failure",
@@ -63,6 +65,7 @@ test("answers are read as they were written, and others are none", () => {
       fc.integer({ min: 0, max: 2 }),
     ),
   );
+
   fc.assert(
     fc.property(members, (listed) => {
       const plain = listed.map(([id, address, role]) => [id, address.replaceAll("\0", ""), role] as const);
@@ -71,12 +74,14 @@ test("answers are read as they were written, and others are none", () => {
       expect(parseMembers(DQLITE_REPLIES.members(plain).body)).toEqual(expected);
     }),
   );
+
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       const body = Buffer.from(bytes);
       for (const read of [parseLeader, parseMembers, parseDump]) expect(() => read(body)).not.toThrow();
     }),
   );
+
   expect(parseMembers(DQLITE_REPLIES.members([["1", "a", 7]]).body)).toBeNull();
   expect(parseDump(DQLITE_REPLIES.dump([["demo", Buffer.from("bytes of it")]]).body)).toEqual([
     { name: "demo", bytes: Buffer.from("bytes of it") },
@@ -91,6 +96,7 @@ describe("a view", () => {
       ["9", "10.0.0.9:9001", 0],
     ]);
     const bodies = [DQLITE_REPLIES.leader("0", "").body, members.body];
+
     expect(parseStatus({ kind: "answers", bodies }, SECOND)).toMatchObject({
       node: "n2",
       answered: true,
@@ -107,6 +113,7 @@ describe("a view", () => {
   test("of a member that is not there is data", async () => {
     const node = await fakeDqliteNode({});
     await node[Symbol.asyncDispose]();
+
     const place = { name: "n1", peerUrl: `dqlite://${node.host}:${node.port}` };
     expect(await fetchStatus(place, 5000)).toMatchObject({
       answered: false,

@@ -79,11 +79,13 @@ export async function sendRequests(
   const socket = connect({ host, port });
   let stage: CallStage = "connecting";
   const bodies: Buffer[] = [];
+
   const sendNext = (): void => {
     const request = requests[bodies.length];
     if (request === undefined) resolve({ kind: "answers", bodies });
     else socket.write(encodeMessage(request));
   };
+
   using _deadline = setTimeout(() => resolve({ kind: "deadline" }), timeoutMs);
   socket.on("error", (error) => resolve({ kind: "failure", stage, code: codeOf(error) }));
   socket.on("close", () => resolve({ kind: "failure", stage, code: "ECONNRESET" }));
@@ -92,21 +94,26 @@ export async function sendRequests(
     socket.write(encodeWord(PROTOCOL_VERSION));
     sendNext();
   });
+
   const chunks: Buffer[] = [];
   let receivedBytes = 0;
   socket.on("data", (chunk: Buffer) => {
     chunks.push(chunk);
     receivedBytes += chunk.length;
+
     // Join the chunks only once the whole reply has arrived, because a dump can come in a thousand chunks.
     const header = Buffer.concat(chunks.slice(0, HEADER_BYTES), HEADER_BYTES);
     const messageBytes = HEADER_BYTES + header.readUInt32LE(0) * WORD_BYTES;
     if (receivedBytes < messageBytes) return;
+
     const body = Buffer.concat(chunks.splice(0)).subarray(HEADER_BYTES, messageBytes);
     receivedBytes = 0;
     if (header[4] === FAILURE_RESPONSE_TYPE) return resolve(parseFailure(body));
+
     bodies.push(body);
     sendNext();
   });
+
   return await promise.finally(() => socket.destroy());
 }
 
@@ -135,7 +142,9 @@ export function parseLeader(body: Buffer | undefined): { readonly id: string | n
 export function parseMembers(body: Buffer | undefined): readonly WireMember[] | null {
   return parseBody(body, ({ text, word }) =>
     Array.from({ length: Number(word()) }, () => {
-      const [id, address, role] = [String(word()), text(), ROLE_NAMES[Number(word())]];
+      const id = String(word());
+      const address = text();
+      const role = ROLE_NAMES[Number(word())];
       if (role === undefined) throw new RangeError("unknown role");
       return { id, address, role };
     }),
@@ -156,18 +165,21 @@ interface BodyReader {
 
 function parseBody<T>(body: Buffer | undefined, parse: (reader: BodyReader) => T): T | null {
   if (body === undefined) return null;
+
   let offset = 0;
   const bytes = (count: number): Buffer => {
     if (offset + count > body.length) throw new RangeError("truncated body");
 
-const start = offset;
-offset += count;
-return body.subarray(start, offset);
+    const start = offset;
+    offset += count;
+    return body.subarray(start, offset);
   };
+
   const text = (): string => {
     const length = body.indexOf(0, offset) - offset;
     if (length < 0) throw new RangeError("unterminated text");
     return bytes(roundUpToWholeWords(length + 1)).toString("utf8", 0, length);
   };
+
   return tryOr(() => parse({ bytes, text, word: () => bytes(WORD_BYTES).readBigUInt64LE() }), null);
 }

@@ -100,12 +100,14 @@ async function full(): Promise<string> {
      });`,
     { eval: true },
   );
+
   opened.add(() => void listener.terminate());
   const [port] = (await once(listener, "message")) as [number];
   for (let n = 0; n < FILLERS; n++) {
     const filler = connectTcp(port, "127.0.0.1").on("error", () => undefined);
     opened.add(() => filler.destroy());
   }
+
   return `https://127.0.0.1:${port}`;
 }
 
@@ -115,6 +117,7 @@ describe("a call", () => {
     const url = await listening(server);
     server.close();
     await once(server, "close");
+
     expect(await put(channelTo(url))).toEqual({
       kind: "failure",
       stage: "connecting",
@@ -168,10 +171,12 @@ describe("a call", () => {
   test("a whole answer, and one that says no, with words of any kind", async () => {
     const { url } = await memberThat((stream) => answer(stream));
     expect(await put(channelTo(url))).toEqual({ kind: "answer", body: ANSWER });
+
     const message = "etcdserver: ä % too many";
     const trailers = { "grpc-status": "8", "grpc-message": encodeURIComponent(message) };
     const busy = await memberThat((stream) => answer(stream, Buffer.alloc(0), trailers));
     expect(await put(channelTo(busy.url))).toEqual({ kind: "error", code: 8, message });
+
     const early = await memberThat((stream) =>
       stream.respond({ ":status": 200, "grpc-status": "14", "grpc-message": "100%" }, { endStream: true }),
     );
@@ -208,6 +213,7 @@ describe("a call", () => {
     const reply = put(channel);
     await arrived.promise;
     channel[Symbol.dispose]();
+
     expect(await reply).toEqual({ kind: "closed" });
     expect(await put(channel)).toEqual({ kind: "closed" });
   });
@@ -220,6 +226,7 @@ describe("a connection", () => {
     });
     const channel = channelTo(url);
     const hanging = Array.from({ length: 50 }, async () => put(channel, 200, "hang"));
+
     expect(await put(channel)).toEqual({ kind: "answer", body: ANSWER });
     expect(new Set((await Promise.all(hanging)).map((reply) => reply.kind))).toEqual(new Set(["deadline"]));
     expect(sessions).toHaveLength(1);
@@ -254,6 +261,7 @@ describe("a connection", () => {
     const { url, sessions } = await memberThat(answer);
     const channel = channelTo(url);
     expect(await put(channel)).toMatchObject({ kind: "answer" });
+
     const [first] = sessions;
     first?.close();
     if (first !== undefined) await once(first, "close");
@@ -266,10 +274,12 @@ test("an answer that came in time is one, though this loop was too late to see i
   const { url } = await memberThat(answer);
   const channel = channelTo(url);
   await put(channel);
+
   const server = put(channel, 20);
   await new Promise((resolve) => setImmediate(resolve));
   // The server is of this process, and answers in the same rounds: stand still only after it has.
   for (let round = 0; round < 3; round++) await new Promise((resolve) => setImmediate(resolve));
+
   const until = performance.now() + 50;
   while (performance.now() < until);
   expect(await server).toMatchObject({ kind: "answer" });
@@ -280,10 +290,12 @@ test("a page is text, and only with the status 200", async () => {
     stream.respond({ ":status": 200 });
     stream.end("etcd_server_quota_backend_bytes 1\n");
   });
+
   expect(await channelTo(url).page("/metrics", 10_000)).toBe("etcd_server_quota_backend_bytes 1\n");
   const missing = await memberThat((stream) => {
     stream.respond({ ":status": 404 });
     stream.end("no");
   });
+
   expect(await channelTo(missing.url).page("/metrics", 10_000)).toBeNull();
 });

@@ -82,12 +82,14 @@ export function createMessageReader(responseType: Type): (chunk: Buffer) => read
     const bytes = unparsedTail.length === 0 ? chunk : Buffer.concat([unparsedTail, chunk]);
     const messages: (Message | null)[] = [];
     let offset = 0;
+
     while (bytes.length - offset >= HEAD_BYTES) {
       const end = offset + HEAD_BYTES + bytes.readUInt32BE(offset + 1);
       if (bytes.length < end) break;
       messages.push(bytes[offset] === 0 ? decode(responseType, bytes.subarray(offset + HEAD_BYTES, end)) : null);
       offset = end;
     }
+
     unparsedTail = bytes.subarray(offset);
     return messages;
   };

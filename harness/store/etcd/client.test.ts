@@ -18,6 +18,7 @@ async function answeredBy(reply: Reply): Promise<{ readonly came: TransactionAtt
     page: async () => null,
     [Symbol.dispose]: () => undefined,
   };
+
   const came = await etcdClient(channel, 1000).transact(WRITE);
   return { came, sent: sent[0] ?? {} };
 }

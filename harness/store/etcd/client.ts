@@ -51,6 +51,7 @@ function transactionRequest({ writes, onlyIf }: Transaction): Message {
       : { request_put: { key: Buffer.from(key), value: Buffer.from(value) } },
   );
   if (onlyIf === null) return { success: successOps };
+
   const key = Buffer.from(onlyIf.key);
   const compare = { key, target: "MOD", result: "EQUAL", mod_revision: onlyIf.revision };
   return { compare: [compare], success: successOps, failure: [{ request_range: { key } }] };

@@ -27,20 +27,20 @@ export function etcdContents(channelTo: (node: string) => Channel): Contents {
   return {
     write: async (node) => {
       using channel = channelTo(node);
-await writeStartData(channel);
+      await writeStartData(channel);
     },
     list: async function* (node) {
       using channel = channelTo(node);
       yield* listAuth(channel);
 
       const ttlByLease = new Map<string, number>();
-const { leases } = await call(channel, RPC.leases, {}, LEASES_RESPONSE);
-for (const { ID } of leases) {
-const { TTL } = await call(channel, RPC.leaseTimeToLive, { ID }, TTL_RESPONSE);
-const ttlMs = Number(TTL) * 1000;
-ttlByLease.set(ID, ttlMs);
-yield { kind: "lease", name: BigInt(ID).toString(16), state: "", ttlMs };
-}
+      const { leases } = await call(channel, RPC.leases, {}, LEASES_RESPONSE);
+      for (const { ID } of leases) {
+        const { TTL } = await call(channel, RPC.leaseTimeToLive, { ID }, TTL_RESPONSE);
+        const ttlMs = Number(TTL) * 1000;
+        ttlByLease.set(ID, ttlMs);
+        yield { kind: "lease", name: BigInt(ID).toString(16), state: "", ttlMs };
+      }
 
       yield* listKeys(channel, ttlByLease);
     },
@@ -48,26 +48,26 @@ yield { kind: "lease", name: BigInt(ID).toString(16), state: "", ttlMs };
 }
 
 async function writeStartData(channel: Channel): Promise<void> {
-const create = async (rpc: Rpc, request: Message): Promise<void> => {
-await call(channel, rpc, request, ANY_RESPONSE).catch(ignoreExisting);
-};
-const put = async (name: string, lease = "0"): Promise<void> =>
-create(RPC.put, { key: Buffer.from(START_PREFIX + name), value: Buffer.from(name), lease });
+  const create = async (rpc: Rpc, request: Message): Promise<void> => {
+    await call(channel, rpc, request, ANY_RESPONSE).catch(ignoreExisting);
+  };
+  const put = async (name: string, lease = "0"): Promise<void> =>
+    create(RPC.put, { key: Buffer.from(START_PREFIX + name), value: Buffer.from(name), lease });
 
-for (let index = 0; index < START_KEY_COUNT; index++) await put(`key-${index}`);
+  for (let index = 0; index < START_KEY_COUNT; index++) await put(`key-${index}`);
 
-await create(RPC.leaseGrant, START_LEASE);
-await put("leased", START_LEASE.ID);
+  await create(RPC.leaseGrant, START_LEASE);
+  await put("leased", START_LEASE.ID);
 
-await create(RPC.roleAdd, { name: START_NAME });
-await create(RPC.roleGrantPermission, { name: START_NAME, perm: prefixRange(START_PREFIX) });
-await create(RPC.userAdd, { name: START_NAME, options: { no_password: true } });
-await create(RPC.userGrantRole, { name: START_NAME, role: START_NAME });
+  await create(RPC.roleAdd, { name: START_NAME });
+  await create(RPC.roleGrantPermission, { name: START_NAME, perm: prefixRange(START_PREFIX) });
+  await create(RPC.userAdd, { name: START_NAME, options: { no_password: true } });
+  await create(RPC.userGrantRole, { name: START_NAME, role: START_NAME });
 }
 
 /** The user's snapshot may come from an earlier drill. The words are etcd's. */
 function ignoreExisting(error: Error): void {
-        if (!error.message.includes("already exists")) throw error;
+  if (!error.message.includes("already exists")) throw error;
 }
 
 async function call<T>(channel: Channel, rpc: Rpc, request: Message, schema: z.ZodType<T>): Promise<T> {
@@ -82,14 +82,14 @@ async function* listAuth(channel: Channel): AsyncGenerator<Item> {
   const { enabled } = await call(channel, RPC.authStatus, {}, z.object({ enabled: z.boolean().default(false) }));
   yield { kind: "setting", name: "authentication", state: enabled ? "on" : "off" };
 
-const users = await call(channel, RPC.userList, {}, NAMES_RESPONSE);
-for (const name of users.names) {
-const grantedRoles = await call(channel, RPC.userGet, { name }, NAMES_RESPONSE);
-yield { kind: "user", name, state: grantedRoles.names.join() };
-}
+  const users = await call(channel, RPC.userList, {}, NAMES_RESPONSE);
+  for (const name of users.names) {
+    const grantedRoles = await call(channel, RPC.userGet, { name }, NAMES_RESPONSE);
+    yield { kind: "user", name, state: grantedRoles.names.join() };
+  }
 
-const roles = await call(channel, RPC.roleList, {}, NAMES_RESPONSE);
-for (const name of roles.names) {
+  const roles = await call(channel, RPC.roleList, {}, NAMES_RESPONSE);
+  for (const name of roles.names) {
     const permissions = await call(channel, RPC.roleGet, { name }, z.looseObject({}));
     yield { kind: "role", name, state: hashValue(JSON.stringify(permissions)) };
   }
@@ -98,27 +98,32 @@ for (const name of roles.names) {
 async function* listKeys(channel: Channel, ttlByLease: ReadonlyMap<string, number>): AsyncGenerator<Item> {
   const all = prefixRange("");
   const own = prefixRange("drillbook/");
-const beforeOwn = { ...all, range_end: own["key"] };
-const afterOwn = { ...all, key: own["range_end"] };
+  const beforeOwn = { ...all, range_end: own["key"] };
+  const afterOwn = { ...all, key: own["range_end"] };
 
-for (const range of [beforeOwn, prefixRange(START_PREFIX), afterOwn]) yield* listRange(channel, range, ttlByLease);
+  for (const range of [beforeOwn, prefixRange(START_PREFIX), afterOwn]) yield* listRange(channel, range, ttlByLease);
 }
 
-async function* listRange(channel: Channel, wholeRange: Message, ttlByLease: ReadonlyMap<string, number>): AsyncGenerator<Item> {
-let range = wholeRange;
-let limit = 1;
-let hasMore = true;
+async function* listRange(
+  channel: Channel,
+  wholeRange: Message,
+  ttlByLease: ReadonlyMap<string, number>,
+): AsyncGenerator<Item> {
+  let range = wholeRange;
+  let limit = 1;
+  let hasMore = true;
 
-while (hasMore) {
-      const { kvs, more } = await call(channel, RPC.range, { ...range, limit, serializable: true }, RANGE_RESPONSE);
-      for (const { key, lease, value } of kvs) {
-        // A lease that is not listed was granted a moment ago, for an unknown time.
-        const ttl = lease === null ? {} : { ttlMs: ttlByLease.get(lease) ?? 0 };
-        yield { kind: "key", name: key.toString("latin1"), state: hashValue(value) + (lease ?? ""), ...ttl };
-      }
-      const bytes = kvs.reduce((sum, { value }) => sum + value.length, 0);
-      limit = Math.min(MAX_PAGE_KEYS, bytes < PAGE_BYTES ? 2 * limit : Math.ceil(limit / 2));
-      range = { ...range, key: Buffer.concat([kvs.at(-1)?.key ?? Buffer.of(), Buffer.of(0)]) };
-      hasMore = more && kvs.length > 0;
+  while (hasMore) {
+    const { kvs, more } = await call(channel, RPC.range, { ...range, limit, serializable: true }, RANGE_RESPONSE);
+    for (const { key, lease, value } of kvs) {
+      // A lease that is not listed was granted a moment ago, for an unknown time.
+      const ttl = lease === null ? {} : { ttlMs: ttlByLease.get(lease) ?? 0 };
+      yield { kind: "key", name: key.toString("latin1"), state: hashValue(value) + (lease ?? ""), ...ttl };
     }
+
+    const bytes = kvs.reduce((sum, { value }) => sum + value.length, 0);
+    limit = Math.min(MAX_PAGE_KEYS, bytes < PAGE_BYTES ? 2 * limit : Math.ceil(limit / 2));
+    range = { ...range, key: Buffer.concat([kvs.at(-1)?.key ?? Buffer.of(), Buffer.of(0)]) };
+    hasMore = more && kvs.length > 0;
+  }
 }

@@ -57,6 +57,7 @@ describe("a healthy cluster", () => {
       expect(await client.get(key)).toEqual({ ...put, value: "wért 🗄" });
       expect(await client.put(key, "")).toMatchObject({ outcome: "acknowledged" });
       expect(await client.get(key)).toMatchObject({ outcome: "acknowledged", value: "" });
+
       const removed = await client.delete(key);
       expect(BigInt(removed.revision ?? 0)).toBe(BigInt(put.revision ?? 0) + 2n);
       expect(await client.get(key)).toEqual({ outcome: "acknowledged", revision: null, value: null, reason: null });
@@ -124,20 +125,25 @@ describe("a healthy cluster", () => {
     await using client = stage.cluster.openClient("n1", { timeoutMs: 10_000 });
     const keys = Array.from({ length: 2001 }, (_, index) => `held/${index}`);
     const attempts: Attempt[] = [];
+
     for (let from = 0; from < keys.length; from += 50) {
       const batch = keys.slice(from, from + 50);
       attempts.push(...(await Promise.all(batch.map(async (key) => client.put(key, `value of ${key}`)))));
     }
+
     expect(attempts.every((attempt) => attempt.outcome === "acknowledged")).toBe(true);
     await client.put("helf", "after the prefix");
+
     const marker = await client.put("marker", "");
     await client.put("held/later", "after the marker");
+
     const revision = marker.revision ?? "";
     const hashes = new Set<string>();
     for (const { name } of stage.cluster.nodes) {
       await expect
         .poll(async () => BigInt((await stage.cluster.status(name, { timeoutMs: 2000 })).revision ?? 0))
         .toBeGreaterThan(BigInt(revision));
+
       const { keys: held, end } = await readAllKeys(stage.cluster, name, { prefix: "held/", key: "marker", value: "" });
       expect([...held.keys()].toSorted()).toEqual(keys.toSorted());
       expect(held.get("held/7")).toEqual({
@@ -147,8 +153,10 @@ describe("a healthy cluster", () => {
         version: "1",
       });
       expect(end).toMatchObject({ complete: true, revision, reason: null, stateHash: { revision } });
+
       hashes.add(JSON.stringify(end.stateHash));
     }
+
     expect(hashes.size).toBe(1);
   });
 
@@ -157,13 +165,16 @@ describe("a healthy cluster", () => {
     const revisions = async (): Promise<Set<string | null>> =>
       new Set((await statusesOf(stage.cluster)).map((status) => status.revision));
     await expect.poll(async () => (await revisions()).size).toBe(1);
+
     const [revision] = await revisions();
     if (typeof revision !== "string") throw new Error("no member told its revision");
+
     const statuses = await Promise.all(
       platform.members.map(async (node) => stage.cluster.status(node, { timeoutMs: 2000, hashAtRevision: revision })),
     );
     expect(statuses[0]?.stateHash).toEqual({ revision, compactRevision: "-1", hash: expect.stringMatching(/^\d+$/) });
     expect(new Set(statuses.map((status) => JSON.stringify(status.stateHash))).size).toBe(1);
+
     const ahead = await stage.cluster.status("n1", { timeoutMs: 2000, hashAtRevision: "9000000000000000000" });
     expect(ahead).toMatchObject({ answered: true, stateHash: null });
   });
@@ -178,17 +189,20 @@ describe("a healthy cluster", () => {
     ] as const) {
       expect(machine?.disk.stat(`/${file}`).mode).toBe(0o600);
     }
+
     const authority = stage.cluster.workstation.disk.readText("/etc/etcd/pki/ca.crt");
     const stranger = openChannel({
       clientUrl: node?.clientUrl ?? "",
       credentials: createSecureContext({ ca: authority }),
     });
+
     // In TLS 1.3 the refusal comes after the handshake, when the request may be on its way already.
     expect(await stranger.call(RPC.range, { key: Buffer.from("x") }, 5000)).toEqual({
       kind: "failure",
       stage: "sent",
       code: "ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED",
     });
+
     stranger[Symbol.dispose]();
   });
 
@@ -198,14 +212,17 @@ describe("a healthy cluster", () => {
     const results = await Promise.all(
       machines.map(async (machine) => runInFreshShell(machine, "etcdctl endpoint health && etcdutl version")),
     );
+
     expect(
       results.map((result) => result.exitCode),
       JSON.stringify(results),
     ).toEqual([0, 0, 0, 0]);
+
     const node = await runInFreshShell(
       stage.cluster.nodes[1]?.machine ?? stage.cluster.workstation,
       'test -d /var/lib/etcd/member && grep -c "^name: $(hostname)$" /etc/etcd/etcd.conf.yml',
     );
+
     expect(node).toEqual({ exitCode: 0, output: "1\n" });
   });
 
@@ -247,10 +264,12 @@ describe("a healthy cluster", () => {
     const before = await stage.cluster.status("n1", { timeoutMs: 2000 });
     const recorded = stage.entries.length;
     await stage.cluster.restart("n1");
+
     const events = stage.entries
       .slice(recorded)
       .filter((entry) => entry.kind === "process")
       .map(({ event, actor, node }) => [node, event, actor]);
+
     expect(events).toEqual([
       ["n1", "signalled", "harness"],
       ["n1", "exited", "harness"],
@@ -296,11 +315,14 @@ test("two clusters side by side: each is its own, one workstation reaches both, 
   const { cluster, entries } = await startTestCluster(two, { cleanup, programs });
   const { secondCluster } = cluster;
   if (secondCluster === null) throw new Error("the second cluster is missing");
+
   await vi.waitFor(async () => expect(distinctLeaderIds(await statusesOf(secondCluster))).toHaveLength(1), {
     timeout: 60_000,
   });
+
   const ids = [...(await statusesOf(cluster)), ...(await statusesOf(secondCluster))].map((status) => status.clusterId);
   expect(new Set(ids).size).toBe(2);
+
   const put = 'ETCDCTL_ENDPOINTS="$EVENTS_ENDPOINTS" etcdctl put of events';
   const get =
     'for at in "$MAIN_ENDPOINTS" "$EVENTS_ENDPOINTS"; do ETCDCTL_ENDPOINTS="$at" etcdctl get of --print-value-only; done';
@@ -309,6 +331,7 @@ test("two clusters side by side: each is its own, one workstation reaches both, 
     output: "main events\nOK\nevents\n",
   });
   expect(secondCluster.roleEnvironment([])).toMatchObject({ CLUSTER: "events" });
+
   const told = entries.map((one) => (one.kind === "second-cluster" ? `${one.cluster}: ${one.entry.kind}` : one.kind));
   expect(told.toSorted()).toEqual(["events: node", "events: process", "node", "process"]);
 });

@@ -30,6 +30,7 @@ test("numbers of 64 bits, keys of any bytes and names of values stay what they a
     target: fc.constantFrom("MOD", "VALUE"),
     result: fc.constantFrom("GREATER", "LESS"),
   });
+
   fc.assert(
     fc.property(fc.array(written, { minLength: 1 }), decimal(1n, 2n ** 64n - 1n), (compare, id) => {
       expect(decode(RPC.txn.request, Buffer.from(encode(RPC.txn.request, { compare })))).toEqual({ compare });

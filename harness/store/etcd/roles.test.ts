@@ -61,6 +61,7 @@ test("a role that is not bound has no variables", () => {
     { role: "survivor", node: null, reason: "" },
     { role: "replacement-1", node: "n2", reason: "" },
   ];
+
   expect(roleEnvironment(bindings, nodes)).toEqual({
     REPLACEMENT_1_NAME: "n2",
     REPLACEMENT_1_ADDRESS: "n2",
@@ -76,6 +77,7 @@ describe("roles of a runbook that prepares", () => {
   test("the first member by name is backed up, and who has no member is new", () => {
     const statuses = [silent("n5"), answering("n2"), silent("n4"), answering("n1")];
     expect(byRole(backedUpAndNewRoles(statuses))).toEqual({ "backed-up": "n1", "new-1": "n4", "new-2": "n5" });
+
     const slow = { ...silent("n3"), reason: "deadline" };
     expect(byRole(backedUpAndNewRoles([answering("n1"), slow, silent("n4")]))).toEqual({
       "backed-up": "n1",
@@ -93,6 +95,7 @@ describe("roles of a runbook that prepares", () => {
       "new-1": "n4",
       "new-2": "n5",
     });
+
     const slow = { ...silent("n3"), reason: "deadline" };
     expect(byRole(memberAndSpareRoles([answering("n1"), slow]))).toEqual({ "member-1": "n1", "new-1": null });
   });

@@ -44,6 +44,7 @@ async function read(channel: Calls, prefix = "k/"): Promise<{ keys: StoredKey[];
   const marker = { key: "f", value: "f", revision: "50" };
   const reading = scanKeys(channel, { prefix, marker, timeoutMs: 1000 });
   const keys: StoredKey[] = [];
+
   for (;;) {
     const part = await reading.next();
     if (part.done === true) return { keys, end: part.value };
@@ -59,6 +60,7 @@ describe("what a member holds", () => {
     };
     const { channel, calls } = memberOf([page(["k/a", "k/b"], true), page(["k/c"], false)], hash);
     const { keys, end } = await read(channel);
+
     expect(keys).toEqual(
       ["k/a", "k/b", "k/c"].map((key) => ({ key, valueHash: hashValue(`v:${key}`), revision: "3", version: "2" })),
     );
@@ -69,6 +71,7 @@ describe("what a member holds", () => {
       reason: null,
       stateHash: { revision: "47", compactRevision: "-1", hash: "5" },
     });
+
     const common = { range_end: bytes("k0"), limit: 1000, revision: "47", serializable: true };
     expect(calls.slice(0, 3)).toEqual([
       { key: bytes("f"), serializable: true },

@@ -114,11 +114,13 @@ describe("a view", () => {
       answered: false,
       reason: "unreadable-answer",
     });
+
     const noList = await fetchStatus(
       member({ status: STATUS, list: answer({ header, members: [{ name: "n1" }] }) }),
       "n1",
       { timeoutMs: 1 },
     );
+
     expect(noList).toMatchObject({ answered: true, members: null });
   });
 });

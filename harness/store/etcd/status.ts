@@ -34,27 +34,30 @@ export async function fetchStatus(
     peerUrls: peerURLs,
     clientUrls: clientURLs,
   }));
-const commonFields: MemberStatus = {
+
+  const commonFields: MemberStatus = {
     ...EMPTY_STATUS,
     node,
     answered,
     reason: answered ? null : failureOf(statusReply).reason,
     members: members ?? null,
     stateHash: hashReply === null || hashAtRevision === undefined ? null : stateHashOf(hashReply, hashAtRevision),
-};
-if (status === undefined) return commonFields;
-return {
-...commonFields,
-      clusterId: status.header.cluster_id,
-      memberId: status.header.member_id,
-      leaderId: status.leader === "0" ? null : status.leader,
-      term: status.raftTerm,
-      appliedIndex: status.raftAppliedIndex,
-      revision: status.header.revision,
-      // Reduce `memberID:123 alarm:NOSPACE ` to `NOSPACE`. Keep other errors, such as `etcdserver: no leader`.
-      alarms: status.errors.map((error) => /\balarm:(\w+)/.exec(error)?.[1] ?? error.trim()),
-      ...(status.dbSize !== null && { dataBytes: Number(status.dbSize) }),
-      quotaBytes: status.dbSizeQuota ?? (await fetchQuotaFromMetrics(channel, timeoutMs)),
+  };
+
+  if (status === undefined) return commonFields;
+
+  return {
+    ...commonFields,
+    clusterId: status.header.cluster_id,
+    memberId: status.header.member_id,
+    leaderId: status.leader === "0" ? null : status.leader,
+    term: status.raftTerm,
+    appliedIndex: status.raftAppliedIndex,
+    revision: status.header.revision,
+    // Reduce `memberID:123 alarm:NOSPACE ` to `NOSPACE`. Keep other errors, such as `etcdserver: no leader`.
+    alarms: status.errors.map((error) => /\balarm:(\w+)/.exec(error)?.[1] ?? error.trim()),
+    ...(status.dbSize !== null && { dataBytes: Number(status.dbSize) }),
+    quotaBytes: status.dbSizeQuota ?? (await fetchQuotaFromMetrics(channel, timeoutMs)),
   };
 }
 
@@ -86,31 +89,39 @@ export async function* scanKeys(
   mayHash = true,
 ): AsyncGenerator<readonly StoredKey[], ScanResult> {
   if (marker === null) return incompleteScan("no marker was written");
+
   const readLocalRange = async (query: Message) => {
     const reply = await channel.call(RPC.range, { ...query, serializable: true }, timeoutMs);
-const response = parseReply(RANGE_RESPONSE, reply);
-if (response !== undefined) return response;
+    const response = parseReply(RANGE_RESPONSE, reply);
+    if (response !== undefined) return response;
 
-return { error: reply.kind === "error" ? reply.message : failureOf(reply).reason };
+    return { error: reply.kind === "error" ? reply.message : failureOf(reply).reason };
   };
+
   const markerResponse = await readLocalRange({ key: Buffer.from(marker.key) });
   if ("error" in markerResponse) return incompleteScan(markerResponse.error);
+
   const [markerKv] = markerResponse.kvs;
   if (markerKv === undefined) return incompleteScan(MARKER_MISSING);
+
   const markerValueHash = hashValue(markerKv.value);
   if (markerValueHash !== hashValue(marker.value)) return incompleteScan(MARKER_MISSING, markerValueHash);
+
   const revision = markerKv.mod_revision;
-let range = prefixRange(prefix);
-for (;;) {
+  let range = prefixRange(prefix);
+  for (;;) {
     const page = await readLocalRange({ ...range, limit: PAGE_SIZE, revision });
     if ("error" in page) return incompleteScan(page.error, markerValueHash);
+
     const lastKv = page.kvs.at(-1);
     if (lastKv !== undefined) yield page.kvs.map(toStoredKey);
     if (!page.more) break;
     if (lastKv === undefined) return incompleteScan("a page was empty but had `more` set", markerValueHash);
+
     // Continue at the next possible key: the last key plus a zero byte.
     range = { ...range, key: Buffer.concat([lastKv.key, Buffer.of(0)]) };
   }
+
   const stateHash = mayHash ? stateHashOf(await channel.call(RPC.hashKv, { revision }, timeoutMs), revision) : null;
   return { complete: true, revision, markerValueHash, reason: null, stateHash };
 }
@@ -125,6 +136,6 @@ export function prefixRange(prefix: string): Message {
 
   const key = Buffer.from(prefix);
   // UTF-8 has no byte 0xff, so incrementing the last byte cannot overflow.
-const rangeEnd = key.map((byte, index) => (index === key.length - 1 ? byte + 1 : byte));
-return { key, range_end: Buffer.from(rangeEnd) };
+  const rangeEnd = key.map((byte, index) => (index === key.length - 1 ? byte + 1 : byte));
+  return { key, range_end: Buffer.from(rangeEnd) };
 }

@@ -35,6 +35,7 @@ function watching(
   const listen = async (): Promise<WatchEnd> => {
     const messages = cluster.watches?.open(node, { ...options, openWithinMs: 5000 });
     if (messages === undefined) throw new Error("etcd has watches");
+
     for (;;) {
       const next = await messages.next();
       if (next.done === true) return next.value;
@@ -42,6 +43,7 @@ function watching(
       else events.push(...next.value.events);
     }
   };
+
   return { created, events, end: listen() };
 }
 
@@ -52,17 +54,20 @@ test("a watch tells every change in order, and goes on at the revision that is a
   const prefix = "watched/go-on/";
   const first = watching(cluster, "n2", { prefix, fromRevision: null, signal: ending.signal });
   await first.created;
+
   const written = [
     await client.put(`${prefix}a`, "1"),
     await client.put(`${prefix}b`, "2"),
     await client.delete(`${prefix}a`),
   ];
   await vi.waitFor(() => expect(first.events).toHaveLength(3), { timeout: 10_000 });
+
   expect(first.events).toEqual([
     { op: "put", key: `${prefix}a`, revision: written[0]?.revision },
     { op: "put", key: `${prefix}b`, revision: written[1]?.revision },
     { op: "delete", key: `${prefix}a`, revision: written[2]?.revision },
   ]);
+
   const again = watching(cluster, "n3", {
     prefix,
     fromRevision: written[1]?.revision ?? null,
@@ -70,6 +75,7 @@ test("a watch tells every change in order, and goes on at the revision that is a
   });
   await vi.waitFor(() => expect(again.events).toEqual(first.events.slice(1)), { timeout: 10_000 });
   ending.abort();
+
   expect(await Promise.all([first.end, again.end])).toEqual([{ kind: "ended" }, { kind: "ended" }]);
 });
 
@@ -84,8 +90,10 @@ test("a watch from a revision to come is taken, and silent until then", async (c
   await watch.created;
   for (const name of ["a", "b", "c", "d"]) await client.put(`${prefix}${name}`, "1");
   await vi.waitFor(() => expect(watch.events.map((one) => one.key)).toContain(`${prefix}d`), { timeout: 10_000 });
+
   expect(watch.events.every((one) => BigInt(one.revision) >= BigInt(wanted))).toBe(true);
   expect(watch.events.map((one) => one.key)).not.toContain(`${prefix}a`);
+
   ending.abort();
   expect(await watch.end).toEqual({ kind: "ended" });
 });
@@ -105,12 +113,15 @@ test("a watch at a member that is stopped is lost, and nobody takes one while it
   const { signal } = new AbortController();
   const watch = watching(cluster, "n3", { prefix: "watched/", fromRevision: null, signal });
   await watch.created;
+
   const machine = cluster.nodes.find((node) => node.name === "n3")?.machine;
   await machine?.signal("etcd", "SIGKILL", "harness");
   await machine?.exited("etcd");
   expect(await watch.end).toMatchObject({ kind: "lost" });
+
   const refused = watching(cluster, "n3", { prefix: "watched/", fromRevision: null, signal });
   expect(await refused.end).toEqual({ kind: "not-opened", reason: "ECONNREFUSED" });
+
   await machine?.start("etcd", "harness");
   await vi.waitFor(async () => expect(distinctLeaderIds(await statusesOf(cluster))).toHaveLength(1), {
     timeout: 60_000,
@@ -122,9 +133,11 @@ test("a watch at a member that has lost its majority ends and says so", async (c
   const { signal } = new AbortController();
   const watch = watching(cluster, "n1", { prefix: "watched/", fromRevision: null, signal });
   await watch.created;
+
   const others = cluster.nodes.filter((node) => node.name !== "n1").map((node) => node.machine);
   for (const machine of others) await machine.signal("etcd", "SIGKILL", "harness");
   expect(await watch.end).toEqual({ kind: "lost", reason: "etcdserver: no leader" });
+
   for (const machine of others) await machine.start("etcd", "harness");
   await vi.waitFor(async () => expect(distinctLeaderIds(await statusesOf(cluster))).toHaveLength(1), {
     timeout: 60_000,

@@ -25,8 +25,10 @@ export function openWatch(target: TlsTarget, options: WatchOptions): AsyncGenera
 export function readWatchMessage(message: Message | null): readonly WatchItem[] {
   const { data } = WATCH_RESPONSE.safeParse(message);
   if (data === undefined) return [{ kind: "lost", reason: "a message that cannot be read" }];
+
   const items: WatchItem[] = [];
   if (data.created && !data.canceled) items.push({ kind: "created", revision: data.header.revision });
+
   const events = data.events.map(({ kv, type }): WatchEvent => ({
     op: type === "PUT" ? "put" : "delete",
     key: kv.key.toString(),
@@ -34,6 +36,7 @@ export function readWatchMessage(message: Message | null): readonly WatchItem[] 
   }));
   if (events.length > 0) items.push({ kind: "events", events });
   if (!data.canceled) return items;
+
   const compactRevision = data.compact_revision === "0" ? null : data.compact_revision;
   const reason =
     compactRevision === null ? "cancelled without a reason" : `compacted up to revision ${compactRevision}`;

@@ -36,8 +36,8 @@ export function openHttp2Client(options: TlsTarget): Http2Client {
     const link = openLink(options, () => links.delete(connection));
     const connection: TrackedLink = { link, lastReplyAtMs: performance.now(), callsInFlight: 0, isRetired: false };
     links.add(connection);
-activeLink = connection;
-return connection;
+    activeLink = connection;
+    return connection;
   };
 
   return {
@@ -78,6 +78,7 @@ export async function roundTrip(link: Http2Link, request: HttpRequest, timeoutMs
   const { promise, resolve } = Promise.withResolvers<Exchange>();
   const headers: IncomingHttpHeaders = {};
   const chunks: Buffer[] = [];
+
   const cancel = link.begin(request, {
     headers: (newHeaders) => void Object.assign(headers, newHeaders),
     data: (chunk) => void chunks.push(chunk),
@@ -85,6 +86,7 @@ export async function roundTrip(link: Http2Link, request: HttpRequest, timeoutMs
       resolve({ kind: "whole", status: Number(headers[":status"] ?? 0), headers, body: Buffer.concat(chunks) }),
     failed: resolve,
   });
+
   using _deadline = setDeadline(timeoutMs, () => {
     resolve({ kind: "deadline" });
     cancel();
@@ -153,6 +155,7 @@ export function openLink({ clientUrl, credentials }: TlsTarget, onClose?: () => 
       socket.destroy();
       return;
     }
+
     stage = "sent";
     session = connectHttp2(clientUrl, { createConnection: () => socket });
     // Lift the listener limit, since each pending call adds one. Ignore session errors: each stream reports its own.
@@ -169,6 +172,7 @@ export function openLink({ clientUrl, credentials }: TlsTarget, onClose?: () => 
     stream.once("response", () => (hasResponse = true));
     stream.on("response", listener.headers).on("trailers", listener.headers).on("data", listener.data);
     stream.on("error", (error) => (code = codeOf(error)));
+
     // If the request side is still open, the end of the response does not close the stream.
     if (keepOpen) stream.on("end", () => stream.close());
     stream.on("close", () => {
@@ -200,9 +204,11 @@ export function openLink({ clientUrl, credentials }: TlsTarget, onClose?: () => 
           fail(listener, codeOf(error));
         }
       };
+
       if (isClosed) fail(listener);
       else if (session === undefined) queuedCalls.set(listener, send);
       else send(session);
+
       return () => {
         queuedCalls.delete(listener);
         stream?.close(constants.NGHTTP2_CANCEL);

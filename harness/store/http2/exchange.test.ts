@@ -18,6 +18,7 @@ function standStill(ms: number): void {
 async function connection(): Promise<readonly [Socket, Socket]> {
   const server = createServer();
   await once(server.listen(0, "127.0.0.1"), "listening");
+
   const accepted = once(server, "connection") as Promise<[Socket]>;
   const near = connect((server.address() as AddressInfo).port, "127.0.0.1");
   const [far] = await accepted;

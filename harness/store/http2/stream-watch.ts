@@ -20,12 +20,14 @@ export async function* streamWatch(
   { endReason, onData, onHeaders, request }: WatchProtocol,
 ): AsyncGenerator<WatchMessage, WatchEnd> {
   if (signal.aborted) return { kind: "not-opened", reason: "client-closed" };
+
   const queue = new Readable({ objectMode: true, read: () => {} });
   const reportLost = (reason: string): void => void queue.push({ kind: "lost", reason });
   using openTimeoutTimer = setTimeout(() => reportLost("deadline"), openWithinMs);
   using _abort = addAbortListener(signal, () => reportLost("client-closed"));
   using link = openLink(target);
   let lastHeaders: IncomingHttpHeaders = {};
+
   link.begin(request, {
     headers: (headers) => {
       lastHeaders = headers;
@@ -35,6 +37,7 @@ export async function* streamWatch(
     ended: () => reportLost(endReason?.(lastHeaders) ?? "the stream ended"),
     failed: ({ code }) => reportLost(code),
   });
+
   let isOpen = false;
   for await (const item of queue as AsyncIterable<WatchItem>) {
     if (item.kind === "lost" && signal.aborted) break;
@@ -44,7 +47,9 @@ export async function* streamWatch(
       isOpen = true;
       clearTimeout(openTimeoutTimer);
     }
+
     yield item;
   }
+
   return isOpen ? { kind: "ended" } : { kind: "not-opened", reason: "client-closed" };
 }

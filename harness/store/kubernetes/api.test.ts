@@ -43,6 +43,7 @@ async function serverThat(
     for (const socket of sockets) socket.destroy();
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
+
   return {
     link: { clientUrl: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, credentials },
     requests: asked,
@@ -112,6 +113,7 @@ describe("a watch", () => {
       signal,
     });
     const told: (WatchMessage | WatchEnd)[] = [];
+
     for (;;) {
       const next = await watch.next();
       told.push(next.value);

@@ -31,7 +31,6 @@ export interface CallOptions {
 }
 
 export function openApi(options: TlsTarget): Api {
-
   const http2Client = openHttp2Client(options);
   const baseServer = new ServerConfiguration(options.clientUrl, {});
   return {
@@ -44,6 +43,7 @@ export function openApi(options: TlsTarget): Api {
         if (lastCall.reply.kind !== "whole") throw new Error(`no whole answer: ${lastCall.reply.kind}`);
         return toResponseContext(lastCall.reply);
       };
+
       try {
         const configuration = createConfiguration({ baseServer, httpApi: wrapHttpLibrary({ send }) });
         const body = await invoke(new CoreV1Api(configuration));

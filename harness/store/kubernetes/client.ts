@@ -22,13 +22,13 @@ export function objectClient(api: Api, timeoutMs: number): StoreClient {
       const patchOptions = { name: objectNameOf(key), namespace: NAMESPACE, fieldManager: "drillbook", force: true };
       const applyObject = async (core: CoreV1Api) =>
         core.patchNamespacedPodTemplate({ ...patchOptions, body: podTemplateOf(key, value) });
-const reply = await api.call(applyObject, { timeoutMs, contentType: PatchStrategy.ServerSideApply });
-return parseWrite(reply);
+      const reply = await api.call(applyObject, { timeoutMs, contentType: PatchStrategy.ServerSideApply });
+      return parseWrite(reply);
     },
     delete: async (key) => {
       const target = { name: objectNameOf(key), namespace: NAMESPACE };
-const reply = await api.call(async (core) => core.deleteNamespacedPodTemplate(target), { timeoutMs });
-return parseWrite(reply);
+      const reply = await api.call(async (core) => core.deleteNamespacedPodTemplate(target), { timeoutMs });
+      return parseWrite(reply);
     },
     // A read without a resourceVersion is a quorum read from etcd.
     get: async (key) => readObject(api, key, { timeoutMs }),
@@ -42,8 +42,8 @@ return parseWrite(reply);
 
 async function readObject(api: Api, key: string, options: CallOptions): Promise<Attempt> {
   const target = { name: objectNameOf(key), namespace: NAMESPACE };
-const reply = await api.call(async (core) => core.readNamespacedPodTemplate(target), options);
-return parseRead(reply, target.name);
+  const reply = await api.call(async (core) => core.readNamespacedPodTemplate(target), options);
+  return parseRead(reply, target.name);
 }
 
 /** Interprets the API's reply to a write. The write counts as acknowledged only if the reply has a revision. */

@@ -17,6 +17,7 @@ export function kubeconfig({ authority, certificate, key, server, serverName }: 
     value?.includes("-----BEGIN") ? { [`${field}-data`]: btoa(value) } : { [field]: value };
   const trust = pem("certificate-authority", authority);
   const name = "local";
+
   return stringify({
     apiVersion: "v1",
     kind: "Config",

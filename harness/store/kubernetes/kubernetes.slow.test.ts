@@ -34,14 +34,18 @@ test("an object is made, changed, deleted and made anew, each at a revision of e
     await client.delete(key),
     await client.put(key, "third"),
   ];
+
   expect(attempts.map(({ outcome }) => outcome)).toEqual(Array<string>(4).fill("acknowledged"));
   const revisions = attempts.map(({ revision }) => Number(revision));
   expect(revisions).toEqual(revisions.toSorted((a, b) => a - b));
   expect(new Set(revisions).size).toBe(4);
+
   const now = Number((await store.status(N1, { timeoutMs: REQUEST_TIMEOUT_MS })).revision);
   expect(now).toBeGreaterThanOrEqual(revisions[3] ?? Infinity);
+
   const found = { outcome: "acknowledged", revision: attempts[3]?.revision, value: "third", reason: null };
   expect(await client.get(key)).toEqual(found);
+
   await vi.waitFor(async () => expect(await client.getLocal(key)).toEqual(found), { timeout: REQUEST_TIMEOUT_MS });
 });
 
@@ -64,6 +68,7 @@ function watching(
   const listen = async (): Promise<WatchEnd> => {
     const messages = cluster.watches?.open(N1, { ...options, openWithinMs: REQUEST_TIMEOUT_MS });
     if (messages === undefined) throw new Error("the API has watches");
+
     for (;;) {
       const next = await messages.next();
       if (next.done === true) return next.value;
@@ -71,6 +76,7 @@ function watching(
       else events.push(...next.value.events);
     }
   };
+
   return { created, events, end: listen() };
 }
 
@@ -81,6 +87,7 @@ test("a watch tells every change below its prefix in order, and goes on at the r
   const prefix = "drillbook/key/watched/";
   const before = await client.put("drillbook/key/elsewhere", "before");
   const first = watching(cluster, { prefix, fromRevision: null, signal });
+
   expect(Number(await first.created)).toBeGreaterThanOrEqual(Number(before.revision));
   const written = [
     await client.put(`${prefix}a`, "1"),
@@ -89,11 +96,13 @@ test("a watch tells every change below its prefix in order, and goes on at the r
   ];
   await client.put("drillbook/key/elsewhere", "after");
   await vi.waitFor(() => expect(first.events).toHaveLength(3), { timeout: REQUEST_TIMEOUT_MS });
+
   expect(first.events).toEqual([
     { op: "put", key: `${prefix}a`, revision: written[0]?.revision },
     { op: "put", key: `${prefix}a`, revision: written[1]?.revision },
     { op: "delete", key: `${prefix}a`, revision: written[2]?.revision },
   ]);
+
   const again = watching(cluster, { prefix, fromRevision: written[1]?.revision ?? null, signal });
   await vi.waitFor(() => expect(again.events).toEqual(first.events.slice(1)), { timeout: REQUEST_TIMEOUT_MS });
   ending.abort();
@@ -104,8 +113,10 @@ test("without etcd a write is not acknowledged and its fate unknown, while the s
   const { client, cluster, store } = await served(context);
   const key = "drillbook/key/stalled";
   await client.put(key, "before");
+
   const machine = store.nodes[0]?.machine;
   await machine?.signal("etcd", "SIGSTOP", "harness");
+
   await using hasty = cluster.openClient(N1, { timeoutMs: 1500 });
   const [put, read, local] = await Promise.all([hasty.put(key, "stalled"), hasty.get(key), hasty.getLocal(key)]);
   await machine?.signal("etcd", "SIGCONT", "harness");

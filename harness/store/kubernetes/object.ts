@@ -36,6 +36,7 @@ export function parseObject({ kind, metadata, template }: V1PodTemplate): Stored
   const revision = metadata?.resourceVersion;
   if (kind !== undefined && kind !== "PodTemplate") return null;
   if (revision === undefined || !/^\d+$/.test(revision)) return null;
+
   const { generation } = metadata ?? {};
   return {
     value: template?.metadata?.annotations?.[VALUE_ANNOTATION] ?? null,

@@ -76,6 +76,7 @@ describe("the outcome table", () => {
         .filter((code) => !turnedAway.has(code))
         .map((code) => refusal(code)),
     );
+
     fc.assert(fc.property(anyReply, (reply) => failureOf(reply).outcome === "unknown"));
   });
 });

@@ -18,6 +18,7 @@ export async function* openObjectWatch(
   { fromRevision, openWithinMs: timeoutMs, prefix, signal }: WatchOptions,
 ): AsyncGenerator<WatchMessage, WatchEnd> {
   if (signal.aborted) return { kind: "not-opened", reason: "client-closed" };
+
   const deadlineMs = performance.now() + timeoutMs;
   let startRevision = fromRevision;
   let revision: string | null = null;
@@ -29,14 +30,17 @@ export async function* openObjectWatch(
     if (!/^\d+$/.test(revision)) {
       return { kind: "not-opened", reason: signal.aborted ? "client-closed" : failureOf(reply).reason };
     }
+
     startRevision = String(BigInt(revision) + 1n);
   }
+
   const watchItemsOfLine = (text: string): readonly WatchItem[] => {
     const line = readWatchLine(text, startRevision);
     if (line === null) return [{ kind: "lost", reason: "a line that cannot be read" }];
     if ("end" in line) return [line.end];
     return line.event.key.startsWith(prefix) ? [{ kind: "events", events: [line.event] }] : [];
   };
+
   // A watch starts after the given resourceVersion, so subtract one.
   const path = `/api/v1/namespaces/${NAMESPACE}/${RESOURCE}?watch=true&resourceVersion=${BigInt(startRevision) - 1n}`;
   const splitLines = lineReader();
@@ -81,9 +85,10 @@ export function readWatchLine(line: string, fromRevision: string): ParsedWatchLi
   if (data.type === "ERROR") {
     const { code } = data.object;
     const reason = toApiError(code, data.object)?.message ?? `the status ${code}`;
-const compactRevision = code === HTTP_GONE ? oldestAvailableRevision(reason, fromRevision) : null;
-return { end: { kind: "cancelled", reason, compactRevision } };
+    const compactRevision = code === HTTP_GONE ? oldestAvailableRevision(reason, fromRevision) : null;
+    return { end: { kind: "cancelled", reason, compactRevision } };
   }
+
   const { name, resourceVersion: revision } = data.object.metadata;
   // A deleted object comes with the revision of its deletion.
   return { event: { op: data.type === "DELETED" ? "delete" : "put", key: keyOfObjectName(name), revision } };
