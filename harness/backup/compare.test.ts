@@ -16,9 +16,9 @@ import { compareStores, type Comparison } from "./compare.ts";
 import { inspectStore, detectStoreKinds } from "./index.ts";
 import type { StoreReport } from "./report.ts";
 
-/** The folders under the names a, b, c. */
+/** Compares the folders, named a, b and c. */
 function compare(...folders: readonly FileContents[]): Comparison {
-  return compareStores(folders.map((files, at) => report(files, "abc"[at] ?? "more")));
+  return compareStores(folders.map((files, index) => report(files, "abc"[index] ?? "more")));
 }
 
 function report(files: FileContents, path: string): StoreReport {
@@ -26,7 +26,7 @@ function report(files: FileContents, path: string): StoreReport {
   return inspectStore(inMemoryFolder(files, path), store);
 }
 
-/** Entries 1 to 10 of term 1 in a closed segment, and what else there is in another. */
+/** Builds a folder with entries 1 to 10 of term 1 in one closed segment, and `rest` in a second. */
 function log(id: number, term: number, rest: readonly RaftEntryFields[], version = 7): FileContents {
   return {
     ...metadataFile(version, term),
@@ -40,7 +40,7 @@ function log(id: number, term: number, rest: readonly RaftEntryFields[], version
 const members = (term: number): RaftEntryFields => ({ term, kind: 3, data: encodeMemberList(DEFAULT_SERVERS) });
 
 describe("dqlite", () => {
-  test("the longer log of the same term is the freshest; the other is its beginning", () => {
+  test("prefers the longer log within one term", () => {
     const { freshest, candidates, reasons } = compare(
       log(1, 2, entriesOfTerm(2, 5, 11)),
       log(2, 2, entriesOfTerm(2, 8, 11)),
@@ -57,7 +57,7 @@ describe("dqlite", () => {
     expect(candidates[2]).toMatchObject({ loss: { atMost: 8n, fromIndex: 11n, toIndex: 18n } });
   });
 
-  test("a longer log with a lower term loses, and what only it has is said", () => {
+  test("prefers the higher term to the longer log, and reports the dropped entries", () => {
     const { freshest, candidates } = compare(log(1, 2, entriesOfTerm(2, 500, 11)), log(2, 3, entriesOfTerm(3, 4, 11)));
     expect(freshest).toEqual(["b"]);
     expect(candidates[0]).toMatchObject({
@@ -66,7 +66,7 @@ describe("dqlite", () => {
     });
   });
 
-  test("two that hold the same are both the freshest", () => {
+  test("names both folders as freshest when their logs are equal", () => {
     const { freshest, candidates } = compare(
       log(1, 2, entriesOfTerm(2, 5, 11)),
       log(2, 2, entriesOfTerm(2, 5, 11)),
@@ -76,7 +76,7 @@ describe("dqlite", () => {
     expect(candidates[1]).toMatchObject({ loss: { atMost: 0n, fromIndex: null, toIndex: null } });
   });
 
-  test("equal names with other content are told apart: other entries, or the same in other batches", () => {
+  test("tells different entries from different batching in files of the same name", () => {
     const five = entriesOfTerm(2, 5, 11);
     const a = log(1, 2, five);
     const rebatched = {
@@ -96,7 +96,7 @@ describe("dqlite", () => {
     });
   });
 
-  test("the freshest is damaged: the best without damage is named, and what it lacks", () => {
+  test("names the best undamaged folder when the furthest is damaged", () => {
     const damaged = withFlippedBits(log(1, 2, entriesOfTerm(2, 8, 11)), closedSegmentName(1, 10), 300, 1);
     const { freshest, furthest, candidates, reasons } = compare(damaged, log(2, 2, entriesOfTerm(2, 5, 11)));
     expect(freshest).toEqual(["b"]);
@@ -105,19 +105,19 @@ describe("dqlite", () => {
     expect(candidates[0]?.droppedByFreshest).toMatchObject({ atMost: 3n, fromIndex: 16n, toIndex: 18n });
   });
 
-  test("all are damaged: cannot tell", () => {
+  test("names no freshest folder when all are damaged", () => {
     const damaged = withFlippedBits(log(1, 2, entriesOfTerm(2, 8, 11)), closedSegmentName(11, 18), 100, 1);
     expect(compare(damaged)).toMatchObject({ freshest: [], furthest: ["a"], reasons: ["every store is damaged"] });
   });
 
-  test("one entry of one term that differs: two clusters or damage, and no freshest", () => {
+  test("reports a contradiction when an entry differs within one term", () => {
     const other = [...entriesOfTerm(2, 4, 11), { term: 2, data: Buffer.from("something else!!") }];
     const { freshest, contradicts, reasons } = compare(log(1, 2, entriesOfTerm(2, 5, 11)), log(2, 2, other));
     expect({ freshest, contradicts }).toEqual({ freshest: [], contradicts: true });
     expect(reasons[0]).toContain("entry 15 of term 2 differs in its content");
   });
 
-  test("a segment is missing before an open one, which only another folder shows", () => {
+  test("detects a missing segment before an open one by comparing folders", () => {
     const open = { "open-1": openSegment(entriesOfTerm(2, 3, 16)) };
     const whole = { ...log(1, 2, entriesOfTerm(2, 5, 11)), ...open };
     expect(
@@ -125,13 +125,13 @@ describe("dqlite", () => {
     ).toMatchObject({ freshest: [], contradicts: true });
   });
 
-  test("logs that cannot have parted like that", () => {
+  test("reports a contradiction when terms differ before a common entry", () => {
     const a = log(1, 3, [...entriesOfTerm(2, 2, 11), ...entriesOfTerm(3, 2, 13)]);
     const b = log(2, 3, [...entriesOfTerm(1, 2, 11), ...entriesOfTerm(3, 2, 13)]);
     expect(compare(a, b).reasons[0]).toContain("though entry 14 is the same in both");
   });
 
-  test("no entry in common: bounded by what was committed, where the members are the same", () => {
+  test("bounds the loss by the commit index when the logs share no entry", () => {
     const stale = {
       ...metadataFile(7, 4),
       ...metadataFile(8, 4),
@@ -157,7 +157,7 @@ describe("dqlite", () => {
     expect(reasons).toContainEqual(expect.stringContaining("no entry in common with the freshest"));
   });
 
-  test("no entry and no member in common: cannot tell", () => {
+  test("does not rank folders that share no entry and no member", () => {
     const a = { ...metadataFile(7, 4), ...snapshotFiles(3, 90) };
     const b = { ...metadataFile(7, 4), ...snapshotFiles(4, 500, undefined, [{ id: 7, address: "elsewhere:1" }]) };
     expect(compare(a, b)).toMatchObject({
@@ -167,19 +167,19 @@ describe("dqlite", () => {
     });
   });
 
-  test("members given by hand: the mark has term 1, so it is not ordered", () => {
-    const made = log(1, 9, [
+  test("does not rank a log that ends with a forced membership change", () => {
+    const reconfigured = log(1, 9, [
       ...entriesOfTerm(9, 3, 11),
       { term: 1, kind: 3, data: encodeMemberList(DEFAULT_SERVERS.slice(0, 1)) },
     ]);
-    const { freshest, reasons } = compare(made, log(2, 9, entriesOfTerm(9, 2, 11)));
+    const { freshest, reasons } = compare(reconfigured, log(2, 9, entriesOfTerm(9, 2, 11)));
 
     expect(freshest).toEqual([]);
     expect(reasons[0]).toContain("a forced membership change");
-    expect(compare(made).freshest).toEqual(["a"]);
+    expect(compare(reconfigured).freshest).toEqual(["a"]);
   });
 
-  test("two folders of one member", () => {
+  test("warns about two copies of the same member", () => {
     expect(compare(log(1, 2, entriesOfTerm(2, 5, 11)), log(1, 2, [])).reasons).toEqual([
       expect.stringContaining("of the same member"),
     ]);
@@ -187,18 +187,18 @@ describe("dqlite", () => {
 });
 
 describe("etcd", () => {
-  const member = (id: number, over: Partial<FolderSpec>): FileContents =>
+  const member = (id: number, overrides: Partial<FolderSpec>): FileContents =>
     etcdFolder({
       memberId: BigInt(id),
       wal: [[...walEntries(2, 1, 20), { kind: "state", term: 2, committed: 18 }]],
       applied: 18,
-      ...over,
+      ...overrides,
     });
   const behind = (to: number): FolderSpec["wal"] => [
     [...walEntries(2, 1, to), { kind: "state", term: 2, committed: to - 1 }],
   ];
 
-  test("the longer log, and how much of the loss was surely committed", () => {
+  test("prefers the longer log, and counts the committed entries that the other lacks", () => {
     const { freshest, candidates } = compare(member(1, {}), member(2, { wal: behind(12), applied: 11 }));
     expect(freshest).toEqual(["a"]);
     expect(candidates[1]?.loss).toMatchObject({
@@ -210,8 +210,8 @@ describe("etcd", () => {
     });
   });
 
-  // As --force-new-cluster leaves it when there was an entry beyond the commit.
-  test("one that was made a cluster of its own by hand writes entries in the same term: not ordered", () => {
+  // --force-new-cluster overwrites an uncommitted entry within the same term.
+  test("does not rank a member after --force-new-cluster", () => {
     const records = [...walEntries(2, 1, 20), { kind: "state", term: 2, committed: 19 }] as const;
     const forced = member(1, { wal: [[...records, { kind: "entry", term: 2, index: 20, data: "remove the others" }]] });
     const { freshest, reasons, contradicts } = compare(forced, member(2, { wal: [records] }));
@@ -225,18 +225,18 @@ describe("etcd", () => {
     ]);
   });
 
-  test("a restored cluster has another id: not compared", () => {
+  test("does not rank folders with different cluster ids", () => {
     const { freshest, reasons } = compare(member(1, {}), member(2, { clusterId: 5n }));
     expect(freshest).toEqual([]);
     expect(reasons[0]).toContain("to two clusters (ef37ad9dc622a7c4 and 5)");
   });
 
-  test("with dqlite: not compared", () => {
+  test("does not rank an etcd folder against a dqlite folder", () => {
     expect(compare(member(1, {}), log(1, 2, [])).reasons[0]).toContain("stores of etcd and dqlite cannot be compared");
   });
 });
 
-describe("which store a folder is", () => {
+describe("detectStoreKinds", () => {
   test.each<readonly [readonly string[], readonly string[]]>([
     [["metadata1", "cluster.crt"], ["dqlite"]],
     [["0000000000000001-0000000000000001"], ["dqlite"]],
@@ -247,5 +247,5 @@ describe("which store a folder is", () => {
       ["dqlite", "etcd"],
     ],
     [["a/metadata1", "readme"], []],
-  ])("%s", (names, stores) => expect(detectStoreKinds(names)).toEqual(stores));
+  ])("classifies the files %j as %j", (names, stores) => expect(detectStoreKinds(names)).toEqual(stores));
 });

@@ -1,12 +1,12 @@
 /**
- * What dqlite itself does at its start with a damaged file, and what `inspect` says of the folder before: the table of docs/reference/data-folders.md.
- * One member, with closed segments, a snapshot, and a last segment that is open; every write of it was acknowledged.
+ * Compares what `inspect` says of a damaged folder with how dqlite starts on it (docs/reference/data-folders.md).
+ * The member has closed segments, a snapshot and an open segment. All its writes were acknowledged.
  */
-import { execFileSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { execa } from "execa";
 import { afterAll, expect, test, vi, type TestContext } from "vitest";
 import { folderDisk } from "../machine/disk/open-disk.ts";
 import { followWayOut, printedWaysOut } from "../../fixtures/inspect/command.ts";
@@ -27,7 +27,7 @@ const DB = `${HOST}:9001`;
 
 /** Each start closes the segments that were open. A snapshot is taken after 1024 entries, within the third. */
 const WRITES = [300, 300, 500, 60] as const;
-/** Some rows a page, so that a lost page is missed. */
+/** Only a few values fit a page, so that a lost page shows. */
 const valueOf = (key: number): string => `value ${key} ${"x".repeat(500)}`;
 const ALL = WRITES.reduce((sum, count) => sum + count, 0);
 
@@ -47,27 +47,27 @@ async function answerOf(method: "GET" | "PUT", key: number): Promise<string | nu
 let folder: Promise<string> | undefined;
 
 /** Made by the first test that finds the program. */
-async function storeOf(context: TestContext): Promise<readonly [demo: string, folder: string]> {
+async function storeOf(context: TestContext): Promise<{ demo: string; original: string }> {
   const { "dqlite-demo": demo = "" } = await programsOrSkip(context, "dqlite-demo");
-  folder ??= written(demo);
-  return [demo, await folder];
+  folder ??= writeFolder(demo);
+  return { demo, original: await folder };
 }
 
-async function written(demo: string): Promise<string> {
-  const made = join(root, "made");
+async function writeFolder(demo: string): Promise<string> {
+  const original = join(root, "made");
   let key = 0;
   for (const count of WRITES) {
-    await using node = startNode(demo, made);
+    await using node = startNode(demo, original);
     await vi.waitFor(async () => expect(await answerOf("PUT", key)).toBe("done\n"), { timeout: 20_000, interval: 20 });
     for (const end = key + count; key < end;) expect(await answerOf("PUT", ++key)).toBe("done\n");
     await node.kill();
   }
-  return made;
+  return original;
 }
 
 type Start = "serves all" | "serves without the end" | "serves damaged data" | "does not start" | "hangs";
 
-/** Longer than any start of it takes. */
+/** Longer than any successful start. */
 const HANGS_AFTER_MS = 4000;
 
 async function startOf(demo: string, copy: string, variables: Readonly<Record<string, string>> = {}): Promise<Start> {
@@ -77,7 +77,7 @@ async function startOf(demo: string, copy: string, variables: Readonly<Record<st
     interval: 20,
   });
 
-  const came = await Promise.race([
+  const failure = await Promise.race([
     node.ended.then(() => "does not start" as const),
     serves.then(
       () => null,
@@ -85,10 +85,10 @@ async function startOf(demo: string, copy: string, variables: Readonly<Record<st
     ),
   ]);
 
-  if (came !== null) return came;
+  if (failure !== null) return failure;
 
-  // Of what the first snapshot covers a few are enough.
-  const keys = Array.from({ length: ALL }, (_, at) => at + 1).filter((key) => key > 1000 || key % 100 === 1);
+  // Sample the keys that the snapshot covers, and read all later ones.
+  const keys = Array.from({ length: ALL }, (_, index) => index + 1).filter((key) => key > 1000 || key % 100 === 1);
   let lost = 0;
   for (const key of keys) {
     const answer = await answerOf("GET", key);
@@ -96,9 +96,8 @@ async function startOf(demo: string, copy: string, variables: Readonly<Record<st
       if (lost > 0) return "serves damaged data";
     } else if (answer === NO_SUCH_KEY) {
       lost++;
-    }
-    // A read of it fails, or the process ends of it.
-    else {
+    } else {
+      // The read failed, or crashed the process.
       return "serves damaged data";
     }
   }
@@ -109,15 +108,16 @@ async function startOf(demo: string, copy: string, variables: Readonly<Record<st
 /** How Go's database/sql says that there is no such key. */
 const NO_SUCH_KEY = "Error: sql: no rows in result set\n";
 
-type Said = "damage" | "cannot tell" | "nothing";
+type Verdict = "damage" | "cannot tell" | "nothing";
 
-function saidOf(path: string): Said {
+function verdictOf(path: string): Verdict {
   using view = openStoreFolder(path, path);
   const kinds = new Set(inspectStore(view, "dqlite").findings.map(({ kind }) => kind));
-  return kinds.has("damage") ? "damage" : kinds.has("cannot-tell") ? "cannot tell" : "nothing";
+  if (kinds.has("damage")) return "damage";
+  return kinds.has("cannot-tell") ? "cannot tell" : "nothing";
 }
 
-test.for<readonly [damage: StoreDamage | null, said: Said, start: Start]>([
+test.for<readonly [damage: StoreDamage | null, verdict: Verdict, start: Start]>([
   [null, "nothing", "serves all"],
   ["closed-segment-byte", "damage", "does not start"],
   ["closed-segment-truncated", "damage", "does not start"],
@@ -126,42 +126,42 @@ test.for<readonly [damage: StoreDamage | null, said: Said, start: Start]>([
   // Auto-recovery: it is set aside, with all that come after it.
   ["last-closed-segment-byte", "damage", "serves without the end"],
   ["last-closed-segment-truncated", "damage", "does not start"],
-  // What the open segment holds is taken for what should come in its place.
+  // dqlite gives the open segment's entries the indexes of the missing ones.
   ["last-closed-segment-missing", "nothing", "serves damaged data"],
   ["open-segment-byte", "damage", "serves without the end"],
   ["open-segment-truncated", "cannot tell", "does not start"],
   ["open-segment-missing", "nothing", "serves without the end"],
   ["snapshot-byte", "damage", "does not start"],
   ["snapshot-truncated", "damage", "hangs"],
-  // The log begins with the first entry still.
+  // The log still begins with entry 1.
   ["snapshot-missing", "nothing", "serves all"],
   ["metadata-missing", "cannot tell", "does not start"],
-])("%s: inspect says %s, dqlite %s", async ([damage, said, start], context) => {
-  const [demo, made] = await storeOf(context);
-  const copy = await damagedCopy(made, damage);
-  expect(saidOf(join(copy, DB))).toBe(said);
+])("reports %s as '%s', and dqlite %s", async ([damage, verdict, start], context) => {
+  const { demo, original } = await storeOf(context);
+  const copy = await damagedCopy(original, damage);
+  expect(verdictOf(join(copy, DB))).toBe(verdict);
   expect(await startOf(demo, copy)).toBe(start);
 });
 
-async function damagedCopy(made: string, damage: StoreDamage | null): Promise<string> {
+async function damagedCopy(original: string, damage: StoreDamage | null): Promise<string> {
   const copy = mkdtempSync(join(root, "copy-"));
-  cpSync(made, copy, { recursive: true });
+  cpSync(original, copy, { recursive: true });
   const [node] = fakeCluster({ nodes: ["n1"], machine: { disk: folderDisk(copy) } }).nodes;
   if (node === undefined) throw new Error("no node");
   if (damage !== null) await damageStore(damage, { ...node, dataDir: `/${DB}` });
   return copy;
 }
 
-// Without it the first does not start, as a closed segment before the last never does; what is open is cut off all the same.
+// Without auto-recovery, a corrupt last closed segment stops the start. A corrupt open one is still truncated.
 test.for<readonly [damage: StoreDamage | null, start: Start]>([
   [null, "serves all"],
   ["last-closed-segment-byte", "does not start"],
   ["open-segment-byte", "serves without the end"],
-])("%s, with auto-recovery switched off: %s", async ([damage, start], context) => {
+])("starts dqlite without auto-recovery after %s: it %s", async ([damage, start], context) => {
   const library = join(root, "no-auto-recovery.so");
   const source = fileURLToPath(new URL("../../fixtures/dqlite/no-auto-recovery.c", import.meta.url));
   try {
-    execFileSync("cc", ["-shared", "-fPIC", "-o", library, source, "-ldl"]);
+    await execa("cc", ["-shared", "-fPIC", "-o", library, source, "-ldl"]);
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code === "ENOENT") {
       context.skip("no C compiler (cc) in PATH");
@@ -169,8 +169,8 @@ test.for<readonly [damage: StoreDamage | null, start: Start]>([
     throw error;
   }
 
-  const [demo, made] = await storeOf(context);
-  expect(await startOf(demo, await damagedCopy(made, damage), { LD_PRELOAD: library })).toBe(start);
+  const { demo, original } = await storeOf(context);
+  expect(await startOf(demo, await damagedCopy(original, damage), { LD_PRELOAD: library })).toBe(start);
 });
 
 interface Incident {
@@ -202,8 +202,8 @@ const CASES = Object.entries(INCIDENTS).flatMap(([repair, incidents]) =>
 );
 
 test.for(CASES)("keeps all keys by the way out of $title", async ({ damage, edits = {}, repair }, context) => {
-  const [demo, made] = await storeOf(context);
-  const copy = await damagedCopy(made, damage ?? null);
+  const { demo, original } = await storeOf(context);
+  const copy = await damagedCopy(original, damage ?? null);
   const dataDir = join(copy, DB);
   for (const [file, edit] of Object.entries(edits)) {
     writeFileSync(join(dataDir, file), edit(readFileSync(join(dataDir, file), "utf8")));

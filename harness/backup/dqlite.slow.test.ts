@@ -1,5 +1,5 @@
 /**
- * Real dqlite folders, and dqlite's own opinion of them: at its start it closes the open segments, and names them by the entries that it found.
+ * Compares the reader with dqlite, which closes the open segments at startup and names them by their entries.
  */
 import {
   copyFileSync,
@@ -33,7 +33,7 @@ const [FIRST, SECOND, THIRD] = NODES.map(({ db, id }) => join(root, `n${id}`, db
 const EARLY_WRITES = 100;
 const LATE_WRITES = 1200;
 
-/** The third node misses most of it; then all are killed. Done by the first test that finds the program. */
+/** The third node misses most writes; then all are killed. The first test that runs writes the folders. */
 let folders: Promise<string> | undefined;
 
 async function writtenFolders(context: TestContext): Promise<string> {
@@ -63,7 +63,7 @@ function startNode(demo: string, id: number, folder: string = join(root, `n${id}
 
 async function write(from: number, count: number): Promise<void> {
   for (let key = from; key < from + count; key++) {
-    // The node may not have a leader yet, and this is no drill: what counts is that so many are written.
+    // Retry, because the node may not have a leader yet.
     await vi.waitFor(
       async () => {
         const answer = await fetch(`http://127.0.77.1:8001/key${key}`, { method: "PUT", body: `value ${key}` });
@@ -79,7 +79,7 @@ function report(path: string): StoreReport {
   return inspectStore(folder, "dqlite");
 }
 
-test("the freshest of three, and what the stale one lacks", async (context) => {
+test("finds the freshest of three real folders, and the entries that the stale one lacks", async (context) => {
   await writtenFolders(context);
   const stores = [FIRST, SECOND, THIRD].map(report);
   const [first, second, third] = stores.map(({ last }) => last?.index ?? 0n) as [bigint, bigint, bigint];
@@ -128,7 +128,7 @@ async function opinionOfDqlite(
 test.for<readonly [string, string, number]>([
   ["FIRST", FIRST, 1],
   ["THIRD", THIRD, 3],
-])("dqlite itself finds the same last entry: %s", async ([, folder, id], context) => {
+])("finds the same last entry as dqlite in the folder %s", async ([, folder, id], context) => {
   const demo = await writtenFolders(context);
   expect(await opinionOfDqlite(demo, folder, id)).toBe(report(folder).last?.index);
 });
@@ -143,11 +143,11 @@ function damaged(change: (folder: string) => void): string {
 
 /** Changes a byte of the last file of that kind, or of one before it. */
 function flip(folder: string, kind: RegExp, share: number, fromEnd = 1): void {
-  const names = readdirSync(folder).filter((one) => kind.test(one));
+  const names = readdirSync(folder).filter((file) => kind.test(file));
   const name = names.toSorted().at(-fromEnd) ?? "";
   const bytes = readFileSync(join(folder, name));
-  const at = Math.floor(bytes.length * share);
-  bytes[at] = (bytes[at] ?? 0) ^ 0x10;
+  const offset = Math.floor(bytes.length * share);
+  bytes[offset] = (bytes[offset] ?? 0) ^ 0x10;
   writeFileSync(join(folder, name), bytes);
 }
 
@@ -159,7 +159,7 @@ test.for<readonly [string, "does not start" | "sets files aside", (folder: strin
   ["a byte in the last closed segment", "sets files aside", (folder) => flip(folder, CLOSED, 0.5)],
   ["a byte in the newest snapshot", "does not start", (folder) => flip(folder, /^snapshot-[\d-]+$/, 0.5)],
   ["a byte in its .meta", "does not start", (folder) => flip(folder, /\.meta$/, 0.9)],
-])("%s is found; dqlite %s", async ([, opinion, change], context) => {
+])("detects damage to %s, on which dqlite %s", async ([, opinion, change], context) => {
   const demo = await writtenFolders(context);
   const folder = damaged(change);
   expect(isDamaged(report(folder))).toBe(true);

@@ -1,8 +1,8 @@
-/** Real etcd folders: what is read from them is held against what the members said of themselves, what etcdutl says, and whether etcd starts from them. */
-import { execFileSync } from "node:child_process";
+/** Compares what is read from real etcd folders with the members' status, with etcdutl, and with how etcd starts. */
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { execa } from "execa";
 import { afterAll, expect, test, vi } from "vitest";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
 import { startProgram, type StartedProgram } from "../../fixtures/live/started-program.ts";
@@ -18,22 +18,31 @@ afterAll(() => rmSync(root, { recursive: true }));
 /** Loopback addresses that nothing else here uses. */
 const MEMBERS = [1, 2, 3].map((id) => ({ name: `m${id}`, url: `http://127.0.78.${id}`, folder: join(root, `m${id}`) }));
 
-/** Of the raft log; the default of 10000 would take minutes to reach. */
+/** The entries between snapshots. The default of 10000 would take minutes to reach. */
 const SNAPSHOT_COUNT = "100";
 
-function startMember(etcd: string, at: number, folder: string, listens = MEMBERS[at]): StartedProgram {
+const LOADED_MESSAGES = ["started as a peer", "starting peer", "became candidate", "became pre-candidate"];
+
+function hasLoadedFolder(output: string): boolean {
+  return LOADED_MESSAGES.some((message) => output.toLowerCase().includes(message));
+}
+
+function startMember(etcd: string, position: number, folder: string, listens = MEMBERS[position]): StartedProgram {
   const client = `${listens?.url}:2379`;
   const peer = `${listens?.url}:2380`;
   return startProgram(etcd, [
-    ...["--name", MEMBERS[at]?.name ?? "", "--data-dir", folder, "--snapshot-count", SNAPSHOT_COUNT],
+    ...["--name", MEMBERS[position]?.name ?? "", "--data-dir", folder, "--snapshot-count", SNAPSHOT_COUNT],
     ...["--listen-client-urls", client, "--advertise-client-urls", client],
-    ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", `${MEMBERS[at]?.url}:2380`],
+    ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", `${MEMBERS[position]?.url}:2380`],
     ...["--initial-cluster", MEMBERS.map(({ name, url }) => `${name}=${url}:2380`).join(",")],
   ]);
 }
 
-async function call(at: number, path: string, body: object): Promise<Record<string, unknown>> {
-  const answer = await fetch(`${MEMBERS[at]?.url}:2379/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
+async function call(position: number, path: string, body: object): Promise<Record<string, unknown>> {
+  const answer = await fetch(`${MEMBERS[position]?.url}:2379/v3/${path}`, {
+    method: "POST",
+    body: JSON.stringify(body),
+  });
   expect(answer.status).toBe(200);
   return (await answer.json()) as Record<string, unknown>;
 }
@@ -53,8 +62,8 @@ interface Status {
   readonly raftTerm: string;
 }
 
-async function statusOf(at: number): Promise<Status> {
-  return (await call(at, "maintenance/status", {})) as unknown as Status;
+async function statusOf(position: number): Promise<Status> {
+  return (await call(position, "maintenance/status", {})) as unknown as Status;
 }
 
 function report(path: string): StoreReport {
@@ -66,29 +75,29 @@ function report(path: string): StoreReport {
 function flip(folder: string, kind: RegExp, place: (bytes: Buffer) => number): void {
   const name =
     readdirSync(folder, { recursive: true, encoding: "utf8" })
-      .filter((one) => kind.test(one))
+      .filter((file) => kind.test(file))
       .toSorted()
       .at(-1) ?? "";
   const bytes = readFileSync(join(folder, name));
-  const at = place(bytes);
-  bytes[at] = (bytes[at] ?? 0) ^ 0x10;
+  const position = place(bytes);
+  bytes[position] = (bytes[position] ?? 0) ^ 0x10;
   writeFileSync(join(folder, name), bytes);
 }
 
 const SECTOR_BYTES = 512;
 
 /**
- * A record of the WAL that lies within one sector, as no unfinished write does, with ten behind it. What etcd makes of a byte that is wrong depends on where in its
- * record it is (docs/reference/data-folders.md): byte 7 is the end of its length, byte 20 is in its data, the last one fills it up.
+ * Picks a byte of a WAL record that lies within one sector (unlike a torn write) and has ten records after it.
+ * Bytes 0 to 7 are its length, byte 20 is data, and byte -1 is padding (docs/reference/data-folders.md).
  */
 function inRecord(byte: number): (bytes: Buffer) => number {
   return (bytes) => {
     const records: WalRecord[] = [];
-    for (let at = 0; ;) {
-      const frame = readFrame(bytes, at);
+    for (let position = 0; ;) {
+      const frame = readFrame(bytes, position);
       if ("reason" in frame) break;
       records.push(frame);
-      at = frame.endByte;
+      position = frame.endByte;
     }
 
     const isFit = ({ type, atByte, endByte }: WalRecord): boolean =>
@@ -108,12 +117,13 @@ const share =
   (bytes) =>
     Math.floor(bytes.findLastIndex((byte) => byte !== 0) * part);
 
-test("three members, of which one stays behind; damage, and whether etcd starts from it", async (context) => {
+test("ranks three real members, and predicts whether etcd starts after each kind of damage", async (context) => {
   const { etcd = "", etcdutl = "" } = await programsOrSkip(context, "etcd", "etcdutl");
   await using started = new AsyncDisposableStack();
-  const members = MEMBERS.map(({ folder }, at) => started.use(startMember(etcd, at, folder)));
+  const members = MEMBERS.map(({ folder }, position) => started.use(startMember(etcd, position, folder)));
   await vi.waitFor(async () => put(0, 1), { timeout: 30_000, interval: 100 });
   await put(1, 150);
+
   // A follower stays behind, so that the others go on without an election.
   const staleAt = (await statusOf(1)).header.member_id === (await statusOf(1)).leader ? 2 : 1;
   await vi.waitFor(async () => expect((await statusOf(staleAt)).raftAppliedIndex).toBe((await statusOf(0)).raftIndex), {
@@ -121,6 +131,7 @@ test("three members, of which one stays behind; damage, and whether etcd starts 
   });
   const stale = await statusOf(staleAt);
   await members[staleAt]?.kill();
+
   await put(151, 350);
   const fresh = await statusOf(0);
   // A backend writes its changes in batches; the end of one shows in the file's own revision.
@@ -130,11 +141,10 @@ test("three members, of which one stays behind; damage, and whether etcd starts 
   );
   await Promise.all(members.map(async (member) => member.kill()));
 
-  const [first, second, third] = [0, 3 - staleAt, staleAt].map((at) => report(MEMBERS[at]?.folder ?? "")) as [
-    StoreReport,
-    StoreReport,
-    StoreReport,
-  ];
+  const reportOf = (index: number): StoreReport => report(MEMBERS[index]?.folder ?? "");
+  const first = reportOf(0);
+  const second = reportOf(3 - staleAt);
+  const third = reportOf(staleAt);
   expect([first, second, third].flatMap(({ findings }) => findings)).toEqual([]);
   expect(first.identity).toMatchObject({
     clusterId: BigInt(fresh.header.cluster_id),
@@ -156,12 +166,9 @@ test("three members, of which one stays behind; damage, and whether etcd starts 
     toIndex: BigInt(fresh.raftIndex),
   });
 
-  const said = JSON.parse(
-    execFileSync(etcdutl, ["snapshot", "status", join(first.folder, "member", "snap", "db"), "-w", "json"], {
-      encoding: "utf8",
-    }),
-  ) as { readonly revision: number };
-  expect(first.backend?.revision).toBe(BigInt(said.revision));
+  const { stdout } = await execa(etcdutl, ["snapshot", "status", join(first.folder, "member/snap/db"), "-w", "json"]);
+  const snapshotStatus = JSON.parse(stdout) as { readonly revision: number };
+  expect(first.backend?.revision).toBe(BigInt(snapshotStatus.revision));
 
   for (const [what, starts, says, change] of [
     ["nothing", true, null, () => {}],
@@ -186,15 +193,15 @@ test("three members, of which one stays behind; damage, and whether etcd starts 
     change(folder);
 
     const { findings } = report(folder);
-    expect(findings.map((one) => one.what).join("; "), what).toContain(says ?? "");
+    expect(findings.map((finding) => finding.what).join("; "), what).toContain(says ?? "");
     expect(findings.length > 0, what).toBe(says !== null);
 
     await using member = startMember(etcd, 0, folder);
-    // Alone it has no leader; that it asks the others for their votes shows that it has read its folder.
-    const loaded = vi.waitFor(
-      () => expect(member.output()).toMatch(/started as a peer|starting peer|became candidate|became pre-candidate/i),
-      { timeout: 20_000, interval: 20 },
-    );
+    // A lone member finds no leader. Asking for votes shows that it has loaded its folder.
+    const loaded = vi.waitFor(() => expect(member.output()).toSatisfy(hasLoadedFolder), {
+      timeout: 20_000,
+      interval: 20,
+    });
 
     const outcome = await Promise.race([
       loaded.then(

@@ -12,8 +12,8 @@ import { startProgram } from "../../fixtures/live/started-program.ts";
 import { tryOr } from "../core/index.ts";
 
 const root = mkdtempSync(join(tmpdir(), "drillbook-trial-"));
-const at = (name: string): string => join(root, name);
-mkdirSync(at("tmp"));
+const pathOf = (name: string): string => join(root, name);
+mkdirSync(pathOf("tmp"));
 afterAll(() => rmSync(root, { recursive: true }));
 afterEach(() => void vi.unstubAllEnvs());
 
@@ -21,7 +21,7 @@ function writeConfig(file: string, name: string, secret: string): void {
   const providers = [{ aescbc: { keys: [{ name, secret: btoa(secret.repeat(32)) }] } }, { identity: {} }];
   const resources = [{ resources: ["secrets"], providers }];
   writeFileSync(
-    at(file),
+    pathOf(file),
     JSON.stringify({ apiVersion: "apiserver.config.k8s.io/v1", kind: "EncryptionConfiguration", resources }),
   );
 }
@@ -83,35 +83,35 @@ const LATER_OBJECTS = [
   },
 ];
 
-let made: Promise<void> | undefined;
+let backupsMade: Promise<void> | undefined;
 
 async function makeBackups(programs: Readonly<Record<string, string>>): Promise<void> {
   writeConfig("right.json", "key1", "a");
   writeConfig("other-name.json", "key2", "a");
   writeConfig("other-secret.json", "key1", "b");
-  writeFileSync(at("tokens.csv"), "token,admin,admin,system:masters\n");
+  writeFileSync(pathOf("tokens.csv"), "token,admin,admin,system:masters\n");
   writeFileSync(
-    at("sa.key"),
+    pathOf("sa.key"),
     generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export({ type: "sec1", format: "pem" }),
   );
 
-  await using etcd = startLoneEtcd(programs["etcd"] ?? "", at("data"));
+  await using etcd = startLoneEtcd(programs["etcd"] ?? "", pathOf("data"));
   await etcd.isUp;
 
   const address = loopbackAddress();
   await using api = startProgram(programs["kube-apiserver"] ?? "", [
-    ...[`--etcd-servers=${etcd.url}`, `--bind-address=${address}`, `--cert-dir=${at("certs")}`],
+    ...[`--etcd-servers=${etcd.url}`, `--bind-address=${address}`, `--cert-dir=${pathOf("certs")}`],
     ...["--advertise-address=192.0.2.1", "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/12"],
-    ...[`--service-account-key-file=${at("sa.key")}`, `--service-account-signing-key-file=${at("sa.key")}`],
-    ...["--service-account-issuer=test", `--token-auth-file=${at("tokens.csv")}`],
-    `--encryption-provider-config=${at("right.json")}`,
+    ...[`--service-account-key-file=${pathOf("sa.key")}`, `--service-account-signing-key-file=${pathOf("sa.key")}`],
+    ...["--service-account-issuer=test", `--token-auth-file=${pathOf("tokens.csv")}`],
+    `--encryption-provider-config=${pathOf("right.json")}`,
   ]);
 
   const flags = [
     `--server=https://${address}:6443`,
     "--token=token",
     "--insecure-skip-tls-verify",
-    `--cache-dir=${at("cache")}`,
+    `--cache-dir=${pathOf("cache")}`,
   ];
 
   const kubectl = async (args: string, items: readonly object[] = []) =>
@@ -125,17 +125,17 @@ async function makeBackups(programs: Readonly<Record<string, string>>): Promise<
   await kubectl("wait --for=condition=Established crd --all");
   await kubectl("create --validate=false -f -", LATER_OBJECTS);
   await api.kill();
-  await etcd.ctl("snapshot", "save", at("cluster.db"));
+  await etcd.ctl("snapshot", "save", pathOf("cluster.db"));
   await putKeys(etcd, ["/registry/secrets/default/secret-name"], "k8s:enc:kms:v2:vault:sealed");
   await putKeys(etcd, ["/registry/podsecuritypolicy/secret-name"], "k8s\0");
-  await etcd.ctl("snapshot", "save", at("kms.db"));
+  await etcd.ctl("snapshot", "save", pathOf("kms.db"));
 }
 
 async function startInspect(context: TestContext, ...args: readonly string[]): Promise<DrillbookProcess> {
   const programs = await programsOrSkip(context, "etcd", "kube-apiserver", "kubectl");
-  await (made ??= makeBackups(programs));
-  vi.stubEnv("TMPDIR", at("tmp"));
-  return startDrillbook(["inspect", ...args], { cwd: root, stateDir: at("state") });
+  await (backupsMade ??= makeBackups(programs));
+  vi.stubEnv("TMPDIR", pathOf("tmp"));
+  return startDrillbook(["inspect", ...args], { cwd: root, stateDir: pathOf("state") });
 }
 
 test.for([
@@ -180,14 +180,14 @@ test.for([
     4,
     [/need a KMS plugin/, /1 podsecuritypolicy, which this API server does not serve/],
   ],
-] as const)("a Kubernetes backup %s", { timeout: 240_000 }, async ([, args, exitCode, patterns], context) => {
+] as const)("inspects a Kubernetes backup %s", { timeout: 240_000 }, async ([, args, exitCode, patterns], context) => {
   await using inspect = await startInspect(context, ...args.split(" "));
   const ended = await inspect.ended;
   const output = inspect.out() + inspect.err();
   for (const pattern of patterns) expect(output).toMatch(pattern);
   expect(ended.exitCode, output).toBe(exitCode);
   expect(output).not.toMatch(/secret-(?:name|value)/);
-  expect(readdirSync(at("tmp"))).toEqual([]);
+  expect(readdirSync(pathOf("tmp"))).toEqual([]);
 });
 
 test.for(["SIGINT", "SIGKILL"] as const)(
@@ -195,7 +195,7 @@ test.for(["SIGINT", "SIGKILL"] as const)(
   { timeout: 240_000 },
   async (signal, context) => {
     await using inspect = await startInspect(context, "cluster.db", "--restore");
-    const [tokens = ""] = await vi.waitUntil(() => globSync(at("tmp/*/tokens.csv")).at(0)?.split("\n"), 60_000);
+    const [tokens = ""] = await vi.waitUntil(() => globSync(pathOf("tmp/*/tokens.csv")).at(0)?.split("\n"), 60_000);
     expect(statSync(join(tokens, "..")).mode & 0o077).toBe(0);
 
     const processes = globSync("/proc/[0-9]*").filter(
@@ -211,7 +211,7 @@ test.for(["SIGINT", "SIGKILL"] as const)(
     ).toHaveLength(1);
 
     inspect.kill(signal);
-    await vi.waitFor(() => expect(readdirSync(at("tmp"))).toEqual([]), 20_000);
+    await vi.waitFor(() => expect(readdirSync(pathOf("tmp"))).toEqual([]), 20_000);
     await vi.waitFor(
       () => expect(processes.filter((path) => tryOr(() => statSync(`${path}/cwd`), null))).toEqual([]),
       20_000,

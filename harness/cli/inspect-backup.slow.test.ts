@@ -12,7 +12,7 @@ import { runInspect } from "../../fixtures/inspect/command.ts";
 
 const root = mkdtempSync(join(tmpdir(), "drillbook-backups-"));
 afterAll(() => rmSync(root, { recursive: true }));
-const at = (name: string): string => join(root, name);
+const pathOf = (name: string): string => join(root, name);
 const sh = async (script: string) => execa("bash", ["-eo", "pipefail", "-c", script], { cwd: root, reject: false });
 
 const OLD = "3.5.21";
@@ -26,13 +26,13 @@ async function inspect(...args: readonly string[]): Promise<{ code: number; out:
   return { code, out };
 }
 
-let made: Promise<void> | undefined;
+let backupsMade: Promise<void> | undefined;
 
 /** Makes the backups and the data folder `good` once. Returns the paths of etcd by version. */
 async function setUp(context: TestContext): Promise<Record<string, string>> {
   const programs = await programsOrSkip(context, `etcd@${OLD}`, `etcd@${NEW}`);
   const etcds = { [OLD]: programs[`etcd-${OLD}`] ?? "", [NEW]: programs[`etcd-${NEW}`] ?? "" };
-  await (made ??= makeBackups(etcds));
+  await (backupsMade ??= makeBackups(etcds));
   return etcds;
 }
 
@@ -41,17 +41,17 @@ async function makeBackups(etcds: Record<string, string>): Promise<void> {
     [OLD, "old"],
     [NEW, "good"],
   ] as const) {
-    await using etcd = startLoneEtcd(etcds[version] ?? "", at(name), "--snapshot-count=50");
+    await using etcd = startLoneEtcd(etcds[version] ?? "", pathOf(name), "--snapshot-count=50");
     await etcd.isUp;
     await putKeys(etcd, ["deleted", ...KEYS, ...KEYS.slice(0, 10)], VALUE);
     await etcd.ctl("del", "deleted");
-    await etcd.ctl("snapshot", "save", at(`${name}.db`));
+    await etcd.ctl("snapshot", "save", pathOf(`${name}.db`));
     await etcd.kill();
-    cpSync(at(`${name}/member/snap/db`), at(`${name}-copy.db`));
+    cpSync(pathOf(`${name}/member/snap/db`), pathOf(`${name}-copy.db`));
   }
 
-  cpSync(at("good"), at("changed"), { recursive: true });
-  await using etcd = startLoneEtcd(etcds[NEW] ?? "", at("changed"), "--strict-reconfig-check=false");
+  cpSync(pathOf("good"), pathOf("changed"), { recursive: true });
+  await using etcd = startLoneEtcd(etcds[NEW] ?? "", pathOf("changed"), "--strict-reconfig-check=false");
   await etcd.isUp;
 
   const alarm = async (action: string, name: string): Promise<unknown> =>
@@ -61,27 +61,27 @@ async function makeBackups(etcds: Record<string, string>): Promise<void> {
     });
 
   await etcd.ctl("compact", "213", "--physical");
-  await etcd.ctl("snapshot", "save", at("compacted.db"));
+  await etcd.ctl("snapshot", "save", pathOf("compacted.db"));
   for (const name of ["NOSPACE", "CORRUPT"]) {
     await alarm("ACTIVATE", name);
-    await etcd.ctl("snapshot", "save", at(`${name}.db`));
+    await etcd.ctl("snapshot", "save", pathOf(`${name}.db`));
     await alarm("DEACTIVATE", name);
   }
 
   await etcd.ctl("member", "add", "joining", "--learner", "--peer-urls=http://127.0.0.1:1");
-  await etcd.ctl("snapshot", "save", at("learner.db"));
+  await etcd.ctl("snapshot", "save", pathOf("learner.db"));
   await etcd.ctl("user", "add", "root:password");
   await etcd.ctl("auth", "enable");
-  await etcd.ctl("--user=root:password", "snapshot", "save", at("auth.db"));
+  await etcd.ctl("--user=root:password", "snapshot", "save", pathOf("auth.db"));
 
-  const good = readFileSync(at("good.db"));
+  const good = readFileSync(pathOf("good.db"));
   const changed = Buffer.from(good.toString("latin1").replace("secret-value", "secret-valuE"), "latin1");
-  writeFileSync(at("byte.db"), changed);
+  writeFileSync(pathOf("byte.db"), changed);
   writeFileSync(
-    at("newer.db"),
+    pathOf("newer.db"),
     withHash(Buffer.from(good.toString("latin1", 0, good.length - 32).replaceAll("3.6.0", "3.7.0"), "latin1")),
   );
-  writeFileSync(at("page.db"), withHash(withoutPagesOf(good.subarray(0, -32), "secret-name-77")));
+  writeFileSync(pathOf("page.db"), withHash(withoutPagesOf(good.subarray(0, -32), "secret-name-77")));
 }
 
 function withoutPagesOf(database: Buffer, text: string): Buffer {
@@ -94,14 +94,14 @@ function withoutPagesOf(database: Buffer, text: string): Buffer {
 
 /** What etcd does with a restored snapshot: `serves` all keys and a write, or where it stops. */
 async function restoreForReal(etcd: string, ...flags: readonly string[]) {
-  rmSync(at("restored"), { recursive: true, force: true });
-  const args = ["snapshot", "restore", at("plain"), `--data-dir=${at("restored")}`, ...flags];
+  rmSync(pathOf("restored"), { recursive: true, force: true });
+  const args = ["snapshot", "restore", pathOf("plain"), `--data-dir=${pathOf("restored")}`, ...flags];
   if ((await execa(join(dirname(etcd), "etcdutl"), args, { reject: false })).failed) return { does: "no restore" };
   return serve(etcd, "restored");
 }
 
 async function serve(program: string, folder: string): Promise<{ does: string; revision?: string }> {
-  await using etcd = startLoneEtcd(program, at(folder));
+  await using etcd = startLoneEtcd(program, pathOf(folder));
   if (!(await etcd.isUp)) return { does: "no start" };
 
   try {
@@ -116,12 +116,8 @@ async function serve(program: string, folder: string): Promise<{ does: string; r
 
 /** The kind, how to make `backup` and to unpack it, what `inspect` says, and the version that restores it. */
 const KINDS: readonly (readonly [kind: string, make: string, unpack: string, says: RegExp, version?: string])[] = [
-  [
-    "whole",
-    "cp good.db backup",
-    "cat",
-    /written by +etcd 3\.6\n.*200 keys at revision 213\n.*default\n.*none\n.*off\n/,
-  ],
+  ["whole", "cp good.db backup", "cat", /200 keys at revision 213\n.*default\n.*none\n.*off\n/],
+  ["the current version", "cp good.db backup", "cat", /written by +etcd 3\.6\n.*200 keys/],
   ["compacted after a deletion", "cp compacted.db backup", "cat", /PASSED/],
   ["cut, with the size of a hash left over", "head -c -4096 good.db >backup", "cat", /SHA-256/],
   ["cut at a page", "head -c -4128 good.db >backup", "cat", /: it is truncated/],
@@ -196,49 +192,45 @@ test.for([
   });
 });
 
-test(
-  "a fuzzed backup gives a verdict, and passes only if it is unchanged or hashed again",
-  { timeout: 120_000 },
-  async (context) => {
-    await setUp(context);
-    await sh("gzip <good.db >good.gz; tar -cf good.tar good.db; python3 -m zipfile -c good.zip good.db");
+test("passes a fuzzed backup only if it is unchanged or hashed again", { timeout: 120_000 }, async (context) => {
+  await setUp(context);
+  await sh("gzip <good.db >good.gz; tar -cf good.tar good.db; python3 -m zipfile -c good.zip good.db");
 
-    // Most bytes are values. Aim at the heads of pages and archives, and at their ends.
-    const edit = fc.record({ page: fc.nat(), offset: fc.integer({ min: -128, max: 300 }), byte: fc.nat(255) });
-    const file = fc.constantFrom("good.db", "rehashed", "rehashed", "good.gz", "good.tar", "good.zip");
-    const property = fc.asyncProperty(
-      file,
-      fc.array(edit, { minLength: 1 }),
-      fc.option(fc.nat(), { freq: 2 }),
-      async (name, edits, cut) => {
-        const original = readFileSync(at(name === "rehashed" ? "good.db" : name));
-        let bytes: Buffer = Buffer.from(original);
-        for (const { byte, offset, page } of edits) {
-          bytes[((page % Math.ceil(bytes.length / 4096)) * 4096 + offset + bytes.length) % bytes.length] = byte;
-        }
+  // Most bytes are values. Aim at the heads of pages and archives, and at their ends.
+  const edit = fc.record({ page: fc.nat(), offset: fc.integer({ min: -128, max: 300 }), byte: fc.nat(255) });
+  const file = fc.constantFrom("good.db", "rehashed", "rehashed", "good.gz", "good.tar", "good.zip");
+  const property = fc.asyncProperty(
+    file,
+    fc.array(edit, { minLength: 1 }),
+    fc.option(fc.nat(), { freq: 2 }),
+    async (name, edits, cut) => {
+      const original = readFileSync(pathOf(name === "rehashed" ? "good.db" : name));
+      let bytes: Buffer = Buffer.from(original);
+      for (const { byte, offset, page } of edits) {
+        bytes[((page % Math.ceil(bytes.length / 4096)) * 4096 + offset + bytes.length) % bytes.length] = byte;
+      }
 
-        if (name === "rehashed") bytes = withHash(bytes.subarray(0, -32));
-        else if (cut !== null) bytes = bytes.subarray(0, cut % bytes.length);
-        writeFileSync(at("fuzzed"), bytes);
+      if (name === "rehashed") bytes = withHash(bytes.subarray(0, -32));
+      else if (cut !== null) bytes = bytes.subarray(0, cut % bytes.length);
+      writeFileSync(pathOf("fuzzed"), bytes);
 
-        const { code, out } = await inspect("fuzzed");
-        expect(name === "good.zip" ? [0, 1, 2, 4] : [0, 1, 4], out).toContain(code);
+      const { code, out } = await inspect("fuzzed");
+      expect(name === "good.zip" ? [0, 1, 2, 4] : [0, 1, 4], out).toContain(code);
 
-        if (name === "good.db") expect(code === 0).toBe(bytes.equals(original));
-      },
-    );
+      if (name === "good.db") expect(code === 0).toBe(bytes.equals(original));
+    },
+  );
 
-    await fc.assert(property, { numRuns: 600 });
-  },
-);
+  await fc.assert(property, { numRuns: 600 });
+});
 
 const zeroPage = (folder: string): void =>
   writeFileSync(
-    at(`${folder}/member/snap/db`),
-    withoutPagesOf(readFileSync(at(`${folder}/member/snap/db`)), "secret-name-77"),
+    pathOf(`${folder}/member/snap/db`),
+    withoutPagesOf(readFileSync(pathOf(`${folder}/member/snap/db`)), "secret-name-77"),
   );
 const empty = (pattern: string) => (folder: string) =>
-  globSync(at(`${folder}/member/${pattern}`)).forEach((file) => truncateSync(file));
+  globSync(pathOf(`${folder}/member/${pattern}`)).forEach((file) => truncateSync(file));
 
 test.for([
   ["a zeroed page", zeroPage, true],

@@ -66,13 +66,13 @@ write("both", { ...FRESH, "member/snap/db": Buffer.alloc(1) });
 write("demo", Object.fromEntries(Object.entries(FRESH).map(([name, bytes]) => [`127.0.0.1:9001/${name}`, bytes])));
 write("empty", { readme: Buffer.alloc(1) });
 
-interface Said {
+interface Output {
   readonly code: number;
   readonly out: string;
   readonly errors: string;
 }
 
-async function inspect(...args: readonly string[]): Promise<Said> {
+async function inspect(...args: readonly string[]): Promise<Output> {
   const stdout = new PassThrough();
   const stderr = new PassThrough();
   const out = text(stdout);
@@ -83,8 +83,8 @@ async function inspect(...args: readonly string[]): Promise<Said> {
   return { code, out: await out, errors: await errors };
 }
 
-describe("what it says", () => {
-  test("the freshest of two, and what the other would lose", async () => {
+describe("output", () => {
+  test("names the freshest of two folders, and what choosing the other loses", async () => {
     const { code, out } = await inspect("stale", "fresh");
     expect(out).toMatchInlineSnapshot(`
       "stale: dqlite, member 2 at 10.0.0.2:19001
@@ -109,7 +109,7 @@ describe("what it says", () => {
     expect(code).toBe(0);
   });
 
-  test("damage: named with its place, and the best without it", async () => {
+  test("locates damage, and names the best undamaged folder", async () => {
     const { code, out } = await inspect("damaged", "stale");
     expect(out).toMatchInlineSnapshot(`
       "damaged: dqlite, member 1 at 10.0.0.1:19001
@@ -141,13 +141,13 @@ describe("what it says", () => {
     expect(code).toBe(1);
   });
 
-  test("an end that may be a crash or damage: cannot tell", async () => {
+  test("exits with 4 for a last write that may be torn", async () => {
     const { code, out } = await inspect("torn");
     expect(out).toContain("cannot tell: open-1, byte 8");
     expect(code).toBe(4);
   });
 
-  test("another store", async () => {
+  test("describes an etcd folder", async () => {
     const { code, out } = await inspect("etcd");
     expect(out).toMatchInlineSnapshot(`
       "etcd: etcd, member 8211f1d0f64f3269, cluster ef37ad9dc622a7c4
@@ -165,7 +165,7 @@ describe("what it says", () => {
     expect((await inspect("etcd", "fresh")).code).toBe(4);
   });
 
-  test("one JSON object that its schema describes", async () => {
+  test("prints one JSON object with --json", async () => {
     const { code, out } = await inspect("stale", "fresh", "--json");
     expect(code).toBe(0);
     expect(JSON.parse(out)).toMatchObject({
@@ -183,32 +183,39 @@ test.for([
   [25, 0, "25 h, by the file's modification time"],
   [27, 1, "It is older than 26 h, by the file's modification time."],
   [-1, 4, "lies in the future"],
-] as const)("--max-age 26h for a backup that is %d hours old exits with %d", async ([hours, exitCode, said]) => {
-  write("backups", { "a.db": snapshotOf(1) });
-  const time = new Date(Date.now() - hours * 3_600_000);
-  utimesSync(join(root, "backups/a.db"), time, time);
-  const { code, out } = await inspect("backups/a.db", "--max-age=26h");
-  expect([code, out]).toEqual([exitCode, expect.stringContaining(said)]);
-});
+] as const)(
+  "checks --max-age 26h on a backup that is %d hours old, and exits with %d",
+  async ([hours, exitCode, expectedText]) => {
+    write("backups", { "a.db": snapshotOf(1) });
+    const time = new Date(Date.now() - hours * 3_600_000);
+    utimesSync(join(root, "backups/a.db"), time, time);
+    const { code, out } = await inspect("backups/a.db", "--max-age=26h");
+    expect([code, out]).toEqual([exitCode, expect.stringContaining(expectedText)]);
+  },
+);
 
-describe("what it cannot use", () => {
+describe("bad input", () => {
   test.each<readonly [string, readonly string[], string]>([
-    ["no such folder", ["nowhere"], "There is no file or folder nowhere."],
+    ["a missing folder", ["nowhere"], "There is no file or folder nowhere."],
     ["a file beside a folder", ["fresh/metadata1", "stale"], "Name one backup, or data folders."],
-    ["no such backup", ["gone.db", "--max-age=1h"], "There is no backup file gone.db."],
+    ["a missing backup", ["gone.db", "--max-age=1h"], "There is no backup file gone.db."],
     ["a key without --restore", ["fresh/metadata1", "--encryption-config=a"], "need --restore"],
-    ["no store", ["empty"], "empty holds no store of dqlite or etcd. dqlite: the folder with metadata1"],
-    ["the store is below it", ["demo"], "Did you mean demo/127.0.0.1:9001?"],
+    [
+      "a folder without a store",
+      ["empty"],
+      "empty holds no store of dqlite or etcd. dqlite: the folder with metadata1",
+    ],
+    ["the parent of a store", ["demo"], "Did you mean demo/127.0.0.1:9001?"],
     ["two stores", ["both"], "both holds files of dqlite and of etcd"],
     ["the same folder twice", ["fresh", "./fresh/"], "./fresh/ is given twice."],
-    ["nothing", [], "missing required argument 'path'"],
-  ])("%s: exit code 2, the place and the remedy", async (_, args, said) => {
+    ["no argument", [], "missing required argument 'path'"],
+  ])("exits with 2 and a remedy for %s", async (_, args, expectedText) => {
     const { code, out, errors } = await inspect(...args);
-    expect(errors).toContain(said);
+    expect(errors).toContain(expectedText);
     expect({ code, out }).toEqual({ code: 2, out: "" });
   });
 
-  test("a folder that this user may not read: exit code 3", async ({ skip }) => {
+  test("exits with 3 for a folder that the user may not read", async ({ skip }) => {
     skip(process.getuid?.() === 0, "root may read every folder; run the tests as an ordinary user");
     write("locked", FRESH);
     chmodSync(join(root, "locked"), 0);
@@ -219,8 +226,8 @@ describe("what it cannot use", () => {
   });
 });
 
-describe("it leaves no trace", () => {
-  test("no byte, no name, no time of a file is other than before", async () => {
+describe("file access", () => {
+  test("changes no content, name or time of a file", async () => {
     const hashes = hashesOf("fresh");
     const before = tracesOf("fresh");
     await inspect("fresh");
@@ -229,7 +236,7 @@ describe("it leaves no trace", () => {
     expect(hashesOf("fresh")).toEqual(hashes);
   });
 
-  test("a store that is in use is said to be so", () => {
+  test("notices a file that changes while the folder is open", () => {
     write("used", FRESH);
     using folder = openStoreFolder(join(root, "used"), "used");
     expect(folder.findChangedFile()).toBeUndefined();
@@ -237,7 +244,7 @@ describe("it leaves no trace", () => {
     expect(folder.findChangedFile()).toBe("open-1");
   });
 
-  test("a WAL that lies elsewhere is read through its link", async () => {
+  test("follows a link to the WAL", async () => {
     write(
       "linked",
       withoutFile(etcdFolder({ wal: [[]], applied: 0 }), "member/wal/0000000000000000-0000000000000000.wal"),
@@ -263,8 +270,8 @@ function hashesOf(name: string): readonly string[] {
   );
 }
 
-// `npx vitest run harness/cli/inspect -u` writes it anew after a wanted change.
-test("the published JSON Schema is that of the code", async () => {
+// After an intended change, update it with `npx vitest run harness/cli/inspect -u`.
+test("keeps the published JSON Schema current", async () => {
   await expect(`${JSON.stringify(inspectJsonSchema(), undefined, 2)}\n`).toMatchFileSnapshot(
     "../../docs/reference/inspect.schema.json",
   );

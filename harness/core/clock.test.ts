@@ -3,7 +3,7 @@ import { Worker } from "node:worker_threads";
 import { expect, test } from "vitest";
 import { systemClock } from "./clock.ts";
 
-test("the clock is the same in another thread that has its base instant", async () => {
+test("shows the same time in a thread with the same base instant", async () => {
   const clock = systemClock();
   const beforeMs = clock.nowMs();
   const thread = new Worker(
@@ -20,7 +20,7 @@ test("the clock is the same in another thread that has its base instant", async 
   expect(thereMs).toBeLessThanOrEqual(afterMs);
 });
 
-test("times are whole microseconds", () => {
+test("returns whole microseconds", () => {
   const clock = systemClock();
   for (let turn = 0; turn < 100; turn++) expect(Number.isInteger(Number((clock.nowMs() * 1000).toFixed(6)))).toBe(true);
 });

@@ -11,7 +11,7 @@ test.each<readonly [number, Rounding, string]>([
   [24_579.9, "down", "24.57 s"],
   [1100, "up", "1.10 s"],
   [60_000, "up", "60.00 s"],
-])("%d ms rounded %s reads %s", (durationMs, rounding, text) => {
+])("formats %d ms, rounded %s, as %s", (durationMs, rounding, text) => {
   expect(formatMs(durationMs, rounding)).toBe(text);
 });
 
@@ -23,6 +23,6 @@ test.each([
   ["0s", 0],
   ["-3s", undefined],
   ["soon", undefined],
-])("%s from people is %s", (text, durationMs) => {
+])("parses %s as %s", (text, durationMs) => {
   expect(parseDurationMs(text)).toBe(durationMs);
 });

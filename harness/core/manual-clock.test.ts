@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 
-/** A clock that somebody moves on all the time, by sleeping again and again. */
+/** A manual clock that always has a pending sleep. */
 function ticking(): ReturnType<typeof manualClock> {
   const clock = manualClock();
   const tick = async (): Promise<never> => {
@@ -47,7 +47,7 @@ test("wakes sleepers in the order in which they are due, at their time", async (
   ]);
 });
 
-test("drives work to its end, gives its value and its error, and tells of work that hangs", async () => {
+test("returns the work's result or error from runToCompletion, and rejects if the work hangs", async () => {
   const clock = ticking();
   const later = async (): Promise<number> => clock.sleep(700).then(() => clock.nowMs());
   const fails = async (): Promise<number> => clock.sleep(10).then(() => Promise.reject(new Error("planted")));

@@ -1,4 +1,4 @@
-/** Whose folders are believed: only what nobody else could have written in. */
+/** Drillbook trusts only folders that no other user can write. */
 import {
   chmodSync,
   chownSync,
@@ -24,19 +24,19 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(base, { recursive: true, force: true }));
 
-const own = (): string => ownFolder("state", { XDG_STATE_HOME: join(base, "state") });
+const openOwnFolder = (): string => ownFolder("state", { XDG_STATE_HOME: join(base, "state") });
 const folder = (): string => join(base, "state", "drillbook");
 
-test("it is made for its owner alone, with the folders on the way", () => {
-  expect(own()).toBe(folder());
+test("creates the folder and its parents with mode 0700", () => {
+  expect(openOwnFolder()).toBe(folder());
   expect(statSync(folder()).mode & 0o777).toBe(0o700);
   expect(statSync(join(base, "state")).mode & 0o777).toBe(0o700);
-  expect(own()).toBe(folder());
+  expect(openOwnFolder()).toBe(folder());
 });
 
-test("below a sticky folder that everybody can write, such as /tmp, it is safe", () => {
+test("accepts a world-writable parent that is sticky, such as /tmp", () => {
   chmodSync(base, 0o1777);
-  expect(own()).toBe(folder());
+  expect(openOwnFolder()).toBe(folder());
 });
 
 const refused: readonly [string, RegExp, () => void][] = [
@@ -62,11 +62,11 @@ const refused: readonly [string, RegExp, () => void][] = [
   ],
 ];
 
-test.each(refused)("one %s is refused, with a remedy", (_what, flaw, spoil) => {
-  own();
+test.each(refused)("refuses a folder %s, with a remedy", (_what, expectedError, spoil) => {
+  openOwnFolder();
   spoil();
-  expect(own).toThrow(flaw);
-  expect(own).toThrow(/Set XDG_CACHE_HOME and XDG_STATE_HOME to folders that only you can write/);
+  expect(openOwnFolder).toThrow(expectedError);
+  expect(openOwnFolder).toThrow("Set XDG_CACHE_HOME and XDG_STATE_HOME to folders that only you can write");
 });
 
 // Only root can give a folder away.
@@ -83,14 +83,14 @@ const foreign: readonly [string, RegExp, () => void][] = [
   ],
 ];
 
-test.for(foreign)("one %s is refused", ([, flaw, spoil], { skip }) => {
+test.for(foreign)("refuses a folder %s", ([, expectedError, spoil], { skip }) => {
   skip(process.getuid?.() !== 0, "only root can give a folder away; run the tests as root");
-  own();
+  openOwnFolder();
   spoil();
-  expect(own).toThrow(flaw);
+  expect(openOwnFolder).toThrow(expectedError);
 });
 
-test("where HOME is another user's, the home folder of this user's account is taken", ({ skip }) => {
+test("uses the account's home folder when HOME belongs to another user", ({ skip }) => {
   skip(!existsSync(userInfo().homedir), "this account has no home folder");
   if (process.getuid?.() === 0) chownSync(base, OTHER_ID, 0);
   vi.stubEnv("HOME", process.getuid?.() === 0 ? base : "/");

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { SECRET_MAX_CHARACTERS, secretFinder, secretValues, streamRedactor } from "./secrets.ts";
 
-/** Put together here, so that no scanner takes this file for one that holds a key. */
+/** Assembled at run time, so that secret scanners do not flag this file. */
 const pem = (kind: string, body: string): string =>
   `-----BEGIN ${kind}PRIVATE KEY-----\n${body}\n-----END ${kind}PRIVATE KEY-----`;
 const BODY = Array.from({ length: 20 }, (_, line) =>
@@ -13,7 +13,7 @@ const HEX = "0123456789abcdef".repeat(4);
 const inBase64 = (text: string): string => Buffer.from(text).toString("base64");
 const finder = secretFinder();
 
-/** What is to be replaced stands between « and »; a · keeps scanners from taking a made-up secret for a real one. */
+/** Each secret is between « and ». A · keeps secret scanners from flagging the made-up ones. */
 const SECRETS: readonly (readonly [kind: string, text: string])[] = [
   ["a private key", `a\n«${pem("", BODY)}»\nb`],
   ["an RSA key", `x «${pem("RSA ", BODY)}» y`],
@@ -90,10 +90,10 @@ const SECRETS: readonly (readonly [kind: string, text: string])[] = [
   ["Vault's token", `remote: «hv·s.${"a1".repeat(46)}» x`],
 ];
 
-/** What stands before a secret, the secret, and what stands behind it. */
+/** Returns the text before the secret, the secret, and the text after it. */
 const split = (marked: string): readonly string[] => marked.replaceAll("·", "").split(/[«»]/);
 
-test.each(SECRETS)("is replaced, and what stands around it stays: %s", (_kind, marked) => {
+test.each(SECRETS)("redacts %s and keeps the text around it", (_kind, marked) => {
   const [before = "", secret = "", after = ""] = split(marked);
   const { text, secretCount } = finder.redact(before + secret + after);
   expect(text.replace(/\[secret left out: [\w -]+\]/, "«»")).toBe(`${before}«»${after}`);
@@ -101,7 +101,7 @@ test.each(SECRETS)("is replaced, and what stands around it stays: %s", (_kind, m
   expect(finder.redact(text)).toEqual({ text, secretCount: 0 });
 });
 
-test("a secret before another one is replaced, too", () => {
+test("redacts several secrets in one line", () => {
   const token = `glpat-${HEX.slice(0, 20)}`;
   expect(finder.redact(`https://${token}:hunter2@a mysql --password=hunter2 -p hunter2`).text).toBe(
     "https://[secret left out: gitlab]:[secret left out: password]@a mysql --password=[secret left out: named a secret] -p [secret left out: password]",
@@ -154,11 +154,11 @@ test.each([
   ["an empty password", "PASSWORD= x\npassword: ''\n"],
   ["a count of tokens", "tokens: 5\nsecrets=3"],
   ["prose", "the token of the cluster, a secret: no"],
-])("stays: %s", (_what, text) => {
+])("does not redact %s", (_what, text) => {
   expect(finder.redact(text)).toEqual({ text, secretCount: 0 });
 });
 
-test("the values of variables with such names are found wherever they stand, in bytes too", () => {
+test("redacts the values of secret variables, in text and in bytes", () => {
   const known = secretFinder(
     secretValues({
       CI_TOKEN: "grüße-dich",
@@ -179,11 +179,17 @@ test("the values of variables with such names are found wherever they stand, in 
   expect(known.redact(bytes, "latin1").text).toBe("x [secret left out: value of a variable]");
 });
 
-describe("a stream", () => {
-  const through = (bytes: Buffer, chunkBytes: number, over = finder): { text: Buffer; secretCount: number } => {
-    const stream = streamRedactor(over);
+describe("streamRedactor", () => {
+  const redactInChunks = (
+    bytes: Buffer,
+    chunkBytes: number,
+    secrets = finder,
+  ): { text: Buffer; secretCount: number } => {
+    const stream = streamRedactor(secrets);
     const parts: Buffer[] = [];
-    for (let at = 0; at < bytes.length; at += chunkBytes) parts.push(stream.write(bytes.subarray(at, at + chunkBytes)));
+    for (let offset = 0; offset < bytes.length; offset += chunkBytes) {
+      parts.push(stream.write(bytes.subarray(offset, offset + chunkBytes)));
+    }
     parts.push(stream.end());
     return { text: Buffer.concat(parts), secretCount: stream.redactionCount() };
   };
@@ -198,19 +204,19 @@ describe("a stream", () => {
       .map((text) => Buffer.from(text)),
   );
 
-  test.each(SECRETS)("that writes a part of an endless line in which stands %s, hides it", (_kind, marked) => {
+  test.each(SECRETS)("redacts %s when a flush falls within it", (_kind, marked) => {
     const text = split(marked).join("");
     for (const share of [0.2, 0.4, 0.6, 0.8]) {
-      // The first look writes all but the last SECRET_MAX_CHARACTERS.
+      // The first flush writes all but the last SECRET_MAX_CHARACTERS.
       const behind = SECRET_MAX_CHARACTERS - Math.round(text.length * share);
       const line = Buffer.from(`${"y ".repeat(500)}${text}${" y".repeat(behind).slice(0, behind)}`);
       const expected = finder.redact(line.toString("latin1"), "latin1");
-      const seen = through(line, 1000 + text.length + behind);
-      expect(seen.text.toString("latin1")).toBe(expected.text);
+      const streamed = redactInChunks(line, 1000 + text.length + behind);
+      expect(streamed.text.toString("latin1")).toBe(expected.text);
     }
   });
 
-  test("says the same however it is cut into chunks, and lets no secret through", () => {
+  test("redacts the same secrets for any chunk size", () => {
     fc.assert(
       fc.property(
         fc.array(part, { maxLength: 8 }),
@@ -218,34 +224,34 @@ describe("a stream", () => {
         (parts, chunkBytes) => {
           const bytes = Buffer.concat(parts);
           const expected = known.redact(bytes.toString("latin1"), "latin1");
-          const seen = through(bytes, Math.max(chunkBytes, Math.ceil(bytes.length / 2000)), known);
-          expect(seen.text.toString("latin1")).toBe(expected.text);
-          expect(seen.secretCount).toBe(expected.secretCount);
-          expect(seen.text.toString()).not.toMatch(/hunter2|MIIEvQ|value-of-the-variable/);
+          const streamed = redactInChunks(bytes, Math.max(chunkBytes, Math.ceil(bytes.length / 2000)), known);
+          expect(streamed.text.toString("latin1")).toBe(expected.text);
+          expect(streamed.secretCount).toBe(expected.secretCount);
+          expect(streamed.text.toString()).not.toMatch(/hunter2|MIIEvQ|value-of-the-variable/);
         },
       ),
       { numRuns: 200 },
     );
   });
 
-  test("what is no secret comes out byte by byte as it went in", () => {
+  test("passes other bytes through unchanged", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 3000 }), fc.integer({ min: 1, max: 500 }), (bytes, chunkBytes) => {
         const plain = Buffer.from(bytes.filter((byte) => byte < 0x30 || byte > 0x7f));
-        expect(through(plain, chunkBytes)).toEqual({ text: plain, secretCount: 0 });
+        expect(redactInChunks(plain, chunkBytes)).toEqual({ text: plain, secretCount: 0 });
       }),
     );
   });
 
-  test("an endless line and a key without an end hold back a bounded part", () => {
+  test("limits its buffer for an unterminated key in an endless line", () => {
     const stream = streamRedactor(finder);
-    let out = 0;
+    let writtenBytes = 0;
     const chunk = Buffer.alloc(100_000, "A");
     stream.write(Buffer.from(pem("", "").slice(0, 27)));
 
     for (let turn = 1; turn <= 20; turn++) {
-      out += stream.write(chunk).length;
-      expect(turn * chunk.length - out).toBeLessThan(50_000);
+      writtenBytes += stream.write(chunk).length;
+      expect(turn * chunk.length - writtenBytes).toBeLessThan(50_000);
     }
   });
 });

@@ -16,8 +16,8 @@ const members = await Promise.all(
 const made = { authority: ca, members, client: await ca.issue({ name: "client", usages: ["client"] }) };
 const authority = new X509Certificate(made.authority.certificate);
 
-describe("the certificates of a run", () => {
-  test.each(nodes)("$name: chains to the authority, has its address, serves and dials", ({ name, address }) => {
+describe("makeAuthority", () => {
+  test.each(nodes)("issues $name a server and client certificate for its address", ({ name, address }) => {
     const pair = members[nodes.findIndex((node) => node.name === name)];
     const certificate = new X509Certificate(pair?.certificate ?? "");
     expect(certificate.verify(authority.publicKey)).toBe(true);
@@ -30,14 +30,14 @@ describe("the certificates of a run", () => {
     expect(certificate.ca).toBe(false);
   });
 
-  test("the client's certificate names no address and cannot serve", () => {
+  test("issues a client certificate without addresses or server usage", () => {
     const certificate = new X509Certificate(made.client.certificate);
     expect(certificate.verify(authority.publicKey)).toBe(true);
     expect(certificate.subjectAltName).toBeUndefined();
     expect(certificate.keyUsage).toEqual([CLIENT_AUTH]);
   });
 
-  test("the authority signs itself and nothing is shared with another run", async () => {
+  test("creates a new self-signed CA for each run", async () => {
     expect(authority.ca).toBe(true);
     expect(authority.verify(authority.publicKey)).toBe(true);
     expect(authority.checkPrivateKey(createPrivateKey(made.authority.key))).toBe(true);
@@ -45,7 +45,7 @@ describe("the certificates of a run", () => {
     expect(new X509Certificate(made.client.certificate).verify(other.publicKey)).toBe(false);
   });
 
-  test("all of it is valid now", () => {
+  test("issues certificates that are valid now", () => {
     for (const pem of [
       made.authority.certificate,
       made.client.certificate,

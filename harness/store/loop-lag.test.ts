@@ -3,7 +3,7 @@ import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import { watchLoopLag } from "./service-probes.ts";
 
-test("a standstill is recorded with its length, nothing is left out between entries, and the rest is told at the end", async () => {
+test("records the length of a stall, in intervals without gaps up to the stop", async () => {
   const clock = manualClock();
   const stopping = new AbortController();
   const entries: LedgerEntry[] = [];

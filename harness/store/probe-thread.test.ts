@@ -7,7 +7,7 @@ import type { ProbeAccess } from "./store.ts";
 import { loopbackCertificates } from "../../fixtures/certificates.ts";
 import { runProbeThread, type ProbeThreadMessage } from "./probe-thread.ts";
 
-const grid = { periodMs: 5, timeoutMs: 60_000 };
+const SCHEDULE = { periodMs: 5, timeoutMs: 60_000 };
 const calls = new Int32Array(new SharedArrayBuffer(4));
 let member: Worker;
 let access: Extract<ProbeAccess, { readonly kind: "etcd" }>;
@@ -32,7 +32,7 @@ beforeAll(async () => {
 });
 afterAll(async () => member.terminate());
 
-test("the probes go on, on the same clock, while the drill's own loop stands still", async () => {
+test("keeps probing on the shared clock while the main thread is blocked", async () => {
   const clock = systemClock();
   const baseInstantNs = clock.baseInstantNs ?? 0n;
   const stopping = new AbortController();
@@ -40,7 +40,7 @@ test("the probes go on, on the same clock, while the drill's own loop stands sti
   const record = (entry: ProbeThreadMessage): void => void entries.push(entry);
   const running = runProbeThread({
     members: [{ node: "n1", access }],
-    schedule: grid,
+    schedule: SCHEDULE,
     baseInstantNs,
     record,
     signal: stopping.signal,
@@ -57,15 +57,15 @@ test("the probes go on, on the same clock, while the drill's own loop stands sti
   const probes = entries.filter((entry) => entry.kind === "service-probe");
   expect(probes.every((probe) => probe.ok === true && probe.sentAtMs <= probe.atMs)).toBe(true);
   const meanwhile = probes.filter((probe) => probe.sentAtMs > standsStillFromMs && probe.sentAtMs < standsStillToMs);
-  // The others of the ten were on their way already.
+  // Some of the ten were sent before the block began.
   expect(meanwhile.length).toBeGreaterThanOrEqual(5);
   expect(entries).toContainEqual(expect.objectContaining({ kind: "loop-lag", loop: "probes" }));
 });
 
-test("what cannot be recorded ends the thread, and is thrown", async () => {
+test("stops the thread and rethrows when recording fails", async () => {
   const running = runProbeThread({
     members: [{ node: "n1", access }],
-    schedule: grid,
+    schedule: SCHEDULE,
     baseInstantNs: 0n,
     record: () => {
       throw new Error("disk full");
@@ -75,10 +75,10 @@ test("what cannot be recorded ends the thread, and is thrown", async () => {
   await expect(running).rejects.toThrow("disk full");
 });
 
-test("a thread that cannot work says so", async () => {
+test("rejects when the thread fails", async () => {
   const running = runProbeThread({
     members: [{ node: "n1", access: { ...access, privateKey: "no key" } }],
-    schedule: grid,
+    schedule: SCHEDULE,
     baseInstantNs: 0n,
     record: () => undefined,
     signal: new AbortController().signal,

@@ -12,7 +12,7 @@ const plan = {
 };
 const NODES = ["n1", "n2", "n3"];
 
-interface Setting {
+interface Setup {
   readonly clock: ManualClock;
   readonly run: RunContext;
   readonly entries: LedgerEntry[];
@@ -20,7 +20,7 @@ interface Setting {
   readonly abort: AbortController;
 }
 
-function setting(): Setting {
+function setUp(): Setup {
   const clock = manualClock();
   const entries: LedgerEntry[] = [];
   const abort = new AbortController();
@@ -39,8 +39,8 @@ const serviceProbes = (entries: readonly LedgerEntry[], node: string) =>
   entries.filter((entry) => entry.kind === "service-probe").filter((entry) => entry.node === node);
 
 describe("probes", () => {
-  test("keep their rate while a member hangs, and while the look at it hangs", async () => {
-    const { clock, run, entries, recorder } = setting();
+  test("keep their rate while a member's writes and status calls hang", async () => {
+    const { clock, run, entries, recorder } = setUp();
     const hang = async (ms: number): Promise<void> => clock.sleep(ms);
     const cluster = fakeCluster({
       nodes: NODES,
@@ -65,20 +65,20 @@ describe("probes", () => {
     expect(serviceProbes(entries, "n1").map((probe) => probe.sentAtMs)).toEqual(everyTick);
     expect(serviceProbes(entries, "n2").map((probe) => probe.sentAtMs)).toEqual(everyTick);
     expect(serviceProbes(entries, "n2").every((probe) => !probe.ok && probe.atMs === probe.sentAtMs + 200)).toBe(true);
-    const looks = entries.filter((entry) => entry.kind === "cluster-probe");
-    expect(looks.map((probe) => [probe.sentAtMs, probe.atMs])).toEqual(
+    const clusterProbes = entries.filter((entry) => entry.kind === "cluster-probe");
+    expect(clusterProbes.map((probe) => [probe.sentAtMs, probe.atMs])).toEqual(
       Array.from({ length: 11 }, (_, turn) => [turn * 100, turn * 100 + 300]),
     );
   });
 
-  test("hash at the smallest revision that was seen in the last look", async () => {
-    const { clock, run, recorder } = setting();
-    const asked: (string | undefined)[] = [];
+  test("request the hash at the lowest revision of the previous probe", async () => {
+    const { clock, run, recorder } = setUp();
+    const requestedRevisions: (string | undefined)[] = [];
     const cluster = fakeCluster({
       nodes: NODES,
       put: async () => ACKNOWLEDGED,
       status: async (node, hashAtRevision) => {
-        if (node === "n1") asked.push(hashAtRevision);
+        if (node === "n1") requestedRevisions.push(hashAtRevision);
         if (node === "n3") return unreachableStatus(node);
         return healthyStatus(node, node === "n1" ? "10" : "9");
       },
@@ -86,11 +86,11 @@ describe("probes", () => {
 
     await using _probes = startProbes({ cluster, plan, run, recorder });
     await clock.advance(200);
-    expect(asked).toEqual([undefined, "9", "9"]);
+    expect(requestedRevisions).toEqual([undefined, "9", "9"]);
   });
 
   test("end by themselves when the run ends, and close their clients when disposed", async () => {
-    const { clock, run, entries, recorder, abort } = setting();
+    const { clock, run, entries, recorder, abort } = setUp();
     const closed: string[] = [];
     const cluster = fakeCluster({
       nodes: NODES,
@@ -108,8 +108,8 @@ describe("probes", () => {
     expect(closed).toEqual(NODES);
   });
 
-  test("give the ledger's failure to whoever disposes them, and still close their clients", async () => {
-    const { clock, run } = setting();
+  test("rethrow a ledger error on disposal, and still close their clients", async () => {
+    const { clock, run } = setUp();
     const closed: string[] = [];
     const cluster = fakeCluster({
       nodes: NODES,
@@ -130,8 +130,8 @@ describe("probes", () => {
     expect(closed).toEqual(NODES);
   });
 
-  test.each(["put", "status"] as const)("that are never answered (%s) are told, not waited for", async (hanging) => {
-    const { clock, run, recorder } = setting();
+  test.each(["put", "status"] as const)("reject on disposal when a %s call never returns", async (hanging) => {
+    const { clock, run, recorder } = setUp();
     const never = new Promise<never>(() => undefined);
     const closed: string[] = [];
     const cluster = fakeCluster({
@@ -143,15 +143,15 @@ describe("probes", () => {
     const probes = startProbes({ cluster, plan, run, recorder });
     await clock.advance(100);
 
-    const told = { put: "3 write probes through n2", status: "2 cluster probes" }[hanging];
+    const expectedError = { put: "3 write probes through n2", status: "2 cluster probes" }[hanging];
     const ended = Promise.resolve(probes[Symbol.asyncDispose]()).then(() => "in silence", String);
-    expect(await runToCompletion(clock, ended)).toContain(told);
+    expect(await runToCompletion(clock, ended)).toContain(expectedError);
     expect(closed.toSorted()).toEqual(NODES);
   });
 
-  test("a loop that stands still accuses nobody: what was not acknowledged meanwhile proves nothing", async () => {
-    const { clock, run, entries, recorder } = setting();
-    // Each sleep of the watch is late by as much as this.
+  test("blame the harness for failures while its event loop stalls", async () => {
+    const { clock, run, entries, recorder } = setUp();
+    // Delays each sample of the lag monitor.
     let lateByMs = 0;
     const late = {
       ...clock,
@@ -181,7 +181,7 @@ describe("probes", () => {
     await clock.advance(300);
     await disposed;
 
-    const known = (fromMs: number, untilMs: number): unknown[] => [
+    const resultsBetween = (fromMs: number, untilMs: number): unknown[] => [
       ...new Set(
         serviceProbes(entries, "n1")
           .filter((probe) => probe.sentAtMs >= fromMs && probe.sentAtMs < untilMs)
@@ -189,14 +189,16 @@ describe("probes", () => {
       ),
     ];
 
-    expect(known(0, 700)).toEqual(["false deadline"]);
-    expect(known(1400, 2600)).toEqual(["null harness-stood-still"]);
-    expect(known(3300, 4000)).toEqual(["false deadline"]);
+    expect(resultsBetween(0, 700)).toEqual(["false deadline"]);
+    expect(resultsBetween(1400, 2600)).toEqual(["null harness-stood-still"]);
+    expect(resultsBetween(3300, 4000)).toEqual(["false deadline"]);
 
-    const looks = entries.filter((entry) => entry.kind === "cluster-probe");
+    const clusterProbes = entries.filter((entry) => entry.kind === "cluster-probe");
     const reasons = (fromMs: number, untilMs: number): unknown[] => [
       ...new Set(
-        looks.filter((one) => one.sentAtMs >= fromMs && one.sentAtMs < untilMs).map((one) => one.statuses[0]?.reason),
+        clusterProbes
+          .filter((probe) => probe.sentAtMs >= fromMs && probe.sentAtMs < untilMs)
+          .map((probe) => probe.statuses[0]?.reason),
       ),
     ];
 

@@ -12,17 +12,17 @@ const acknowledgedAt = (revision: string): { readonly outcome: "acknowledged"; r
 });
 
 describe("clientKeys", () => {
-  it("never has two writes of one key under way, and never uses a key of unknown fate again", () => {
+  it("never overlaps writes to a key, or reuses a key after an unknown outcome", () => {
     fc.assert(
       fc.property(
         fc.integer(),
         fc.array(fc.record({ settleFirst: fc.boolean(), outcome: outcomes }), { maxLength: 300 }),
-        (seed, timeslices) => {
+        (seed, steps) => {
           const keys = clientKeys("c1", seededRandom(seed));
           const inFlight: PlannedRequest[] = [];
           const retired = new Set<string>();
 
-          for (const { settleFirst, outcome } of timeslices) {
+          for (const { settleFirst, outcome } of steps) {
             const settled = settleFirst ? inFlight.shift() : undefined;
             if (settled !== undefined) {
               keys.endWrite(settled, { outcome, revision: outcome === "acknowledged" ? "7" : null }, null);
@@ -45,7 +45,7 @@ describe("clientKeys", () => {
     );
   });
 
-  it("overwrites, deletes, and writes several keys at once, and not only creates", () => {
+  it("mixes creates, overwrites, deletes, transactions and conditional writes", () => {
     const keys = clientKeys("c1", seededRandom(1));
     const seen = { new: 0, overwrite: 0, delete: 0, transaction: 0, guarded: 0 };
     const known = new Set<string>();
@@ -56,7 +56,8 @@ describe("clientKeys", () => {
       if (request.onlyIf !== null) seen.guarded++;
 
       for (const { op, key } of request.writes) {
-        seen[op === "delete" ? "delete" : known.has(key) ? "overwrite" : "new"]++;
+        const kindOfPut = known.has(key) ? "overwrite" : "new";
+        seen[op === "delete" ? "delete" : kindOfPut]++;
         known.add(key);
       }
 
@@ -70,35 +71,35 @@ describe("clientKeys", () => {
     expect(seen.guarded).toBeGreaterThan(20);
   });
 
-  it("expects of a key the revision that it was last told: of a put, of a delete, or what was found instead", () => {
+  it("makes conditional writes expect the key's last known revision", () => {
     fc.assert(
       fc.property(fc.integer(), (seed) => {
         const keys = clientKeys("c1", seededRandom(seed));
-        const told = new Map<string, string>();
+        const revisionByKey = new Map<string, string>();
         for (let turn = 1; turn < 200; turn++) {
           const request = keys.planWrite();
           if (request.onlyIf !== null) {
             const { key, revision } = request.onlyIf;
             expect(request.writes).toEqual([{ op: "put", key }]);
-            expect(revision).toBe(told.get(key));
+            expect(revision).toBe(revisionByKey.get(key));
 
-            // Every other condition does not hold, and the key is said to have changed at another revision.
+            // Every second condition fails, and reports another revision.
             if (turn % 2 === 0) {
               const found = { outcome: "acknowledged", revision: `1${turn}`, value: "v", reason: null } as const;
               keys.endWrite(request, { outcome: "refused", revision: null }, found);
-              told.set(key, `1${turn}`);
+              revisionByKey.set(key, `1${turn}`);
               continue;
             }
           }
 
           keys.endWrite(request, acknowledgedAt(String(turn)), null);
-          for (const { op, key } of request.writes) told.set(key, op === "put" ? String(turn) : "0");
+          for (const { op, key } of request.writes) revisionByKey.set(key, op === "put" ? String(turn) : "0");
         }
       }),
     );
   });
 
-  it("lets others read every key that was answered, also one of unknown fate", () => {
+  it("offers a key for cross-client reads once its write has ended, even with an unknown outcome", () => {
     const keys = clientKeys("c1", seededRandom(3));
     expect(keys.planCrossClientRead()).toBeNull();
     const request = keys.planWrite();

@@ -17,7 +17,7 @@ const point = (
     data: { time: new Date(ZERO + atMs).toISOString(), value, tags, metadata: { vu } },
   });
 
-const variant = (thresholds: readonly string[], lines: readonly string[]): ReturnType<typeof k6OutputParser> => {
+const parserAfter = (thresholds: readonly string[], lines: readonly string[]): ReturnType<typeof k6OutputParser> => {
   const samples = k6OutputParser(thresholds, 100, ZERO + 100);
   for (const line of [JSON.stringify({ type: "Metric", metric: "checks", data: { type: "rate" } }), ...lines]) {
     samples.read(line);
@@ -25,8 +25,8 @@ const variant = (thresholds: readonly string[], lines: readonly string[]): Retur
   return samples;
 };
 
-test("samples of an iteration bear its beginning, each user's its own", () => {
-  const samples = variant(
+test("stamps each sample with the start of its virtual user's iteration", () => {
+  const samples = parserAfter(
     [],
     [
       point("checks", 500, 1, { check: "paid" }),
@@ -36,15 +36,15 @@ test("samples of an iteration bear its beginning, each user's its own", () => {
     ],
   );
 
-  const of = { metric: "checks{check:paid}", type: "rate" };
-  expect(samples.take()).toEqual([{ ...of, samples: [[350, 500, 1]] }]);
+  const checkMetric = { metric: "checks{check:paid}", type: "rate" };
+  expect(samples.take()).toEqual([{ ...checkMetric, samples: [[350, 500, 1]] }]);
   expect(samples.take()).toEqual([]);
 
   samples.read(point("checks", 700, 1, { check: "paid" }));
-  // Of an iteration without an end it is only certain that it began after the one before, or after k6.
+  // An unfinished iteration is dated from the end of the previous one, or from the start of k6.
   expect(samples.take(true)).toEqual([
     {
-      ...of,
+      ...checkMetric,
       samples: [
         [100, 510, 0],
         [600, 700, 1],
@@ -60,7 +60,10 @@ test.each<[string, boolean]>([
   ["http_req_duration{name:logout}", false],
   ["http_req_duration{name:login,status:200}", false],
   ["http_reqs", false],
-])("a threshold on %s keeps the sample: %s", (threshold, kept) => {
-  const samples = variant([threshold], [point("http_req_duration", 500, 7, { name: "login", url: "https://x:1/a" })]);
+])("applies the threshold selector %s (keeps the sample: %s)", (threshold, kept) => {
+  const samples = parserAfter(
+    [threshold],
+    [point("http_req_duration", 500, 7, { name: "login", url: "https://x:1/a" })],
+  );
   expect(samples.take(true).map(({ metric }) => metric)).toEqual(kept ? [threshold] : []);
 });

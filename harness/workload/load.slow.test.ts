@@ -1,4 +1,4 @@
-/** The example scripts, by real k6 on what each was written for. */
+/** Runs the example scripts with the real k6, against real servers. */
 import { fileURLToPath } from "node:url";
 import { expect, test, type TestContext } from "vitest";
 import { startKubeApi, apiProgramsOrSkip } from "../../fixtures/live/api-on-etcd.ts";
@@ -25,7 +25,7 @@ async function apiServer(context: TestContext, cleanup: AsyncDisposableStack): P
 test.for([
   { file: "scenarios/etcd/power-cut/orders.js", serve: members, checks: ["order written", "order read"] },
   { file: "fixtures/k6/kubernetes.js", serve: apiServer, checks: ["created", "read", "deleted"] },
-])("$file is served, and each of its checks passes", async ({ checks, file, serve }, context) => {
+])("passes every check of $file", async ({ checks, file, serve }, context) => {
   await using cleanup = new AsyncDisposableStack();
   const programs = await programsOrSkip(context, "k6");
   const served = await serve(context, cleanup);
@@ -35,13 +35,13 @@ test.for([
   const script = { path, plan: { script: { file, sha256: "" }, thresholds: [] } };
   const load = cleanup.use(startLoad({ ...served, programs, recorder, script }));
   const passed = (): readonly string[] =>
-    checks.filter((name) => entries.some((one) => one.kind === "load" && one.metric === `checks{check:${name}}`));
+    checks.filter((name) => entries.some((entry) => entry.kind === "load" && entry.metric === `checks{check:${name}}`));
 
   await expect.poll(passed, { timeout: 60_000 }).toEqual(checks);
   await load.stop();
 
-  const values = entries.flatMap((one) =>
-    one.kind === "load" && one.metric.startsWith("checks{") ? one.samples.map(([, , value]) => value) : [],
+  const values = entries.flatMap((entry) =>
+    entry.kind === "load" && entry.metric.startsWith("checks{") ? entry.samples.map(([, , value]) => value) : [],
   );
   expect(new Set(values)).toEqual(new Set([1]));
 });

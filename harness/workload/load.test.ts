@@ -10,26 +10,14 @@ import type { LedgerEntry } from "../ledger/index.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { startLoad } from "./load.ts";
 
-/** The first time it measures something and fails; then it runs until it is told to end. */
-const STAND_IN = `#!/usr/bin/env bash
-cat "$CERT_FILE" "$SSL_CERT_FILE" > "$0.read"
-if mkdir "$0.again" 2>/dev/null; then
-  echo '{"type":"Metric","metric":"checks","data":{"type":"rate"}}'
-  echo '{"type":"Point","metric":"checks","data":{"time":"2026-01-02T03:04:05Z","value":1,"tags":{"check":"'$ENDPOINTS'"},"metadata":{"vu":"1"}}}'
-  printf 'TypeError: no order\\n\\tat checkout.ts:7\\n' >&2
-  exit 107
-fi
-trap 'kill $!; exit 105' INT
-sleep 600 & echo waiting > "$0.waiting"
-wait
-`;
+const STAND_IN = readFileSync(new URL("../../fixtures/k6/stand-in.sh", import.meta.url));
 
-/** A limit here ends a hang; it measures nothing. */
+/** Only ends a hang. No test measures time. */
 const LIMIT = { timeout: 50_000 };
 
 beforeEach(skipWithoutMachines);
 
-test("k6 knows the cluster, is started again when it has ended, and ends when it is told to", async () => {
+test("passes the endpoints to k6, restarts it when it exits, and interrupts it on stop", async () => {
   const workDir = mkdtempSync(join(tmpdir(), "drillbook-load-"));
   try {
     const program = join(workDir, "k6");

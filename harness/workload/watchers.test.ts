@@ -5,14 +5,14 @@ import { manualClock, type ManualClock } from "../../fixtures/in-memory/manual-c
 import type { LedgerEntry, WatchEvent } from "../ledger/index.ts";
 import { startWatchers, type Watchers } from "./watchers.ts";
 
-interface Begun {
+interface Setup {
   readonly clock: ManualClock;
   readonly world: MemoryWorld;
   readonly watchers: Watchers;
   readonly entries: LedgerEntry[];
 }
 
-async function begin(plant: SimulationOptions = {}): Promise<Begun> {
+async function setUp(options: SimulationOptions = {}): Promise<Setup> {
   const clock = manualClock();
   const run: RunContext = {
     runId: "run",
@@ -25,7 +25,7 @@ async function begin(plant: SimulationOptions = {}): Promise<Begun> {
 
   const entries: LedgerEntry[] = [];
   const recorder = { record: (entry: LedgerEntry): void => void entries.push(entry), flush: (): void => undefined };
-  const world = memoryWorld(run, plant);
+  const world = memoryWorld(run, options);
   const cluster = await world.start({ substrate: world.substrate, run, recorder, programs: {} });
   const watchers = startWatchers({ cluster, run, recorder });
   await clock.advance(10);
@@ -33,11 +33,11 @@ async function begin(plant: SimulationOptions = {}): Promise<Begun> {
 }
 
 const eventsOf = (entries: readonly LedgerEntry[], watcher: string): readonly WatchEvent[] =>
-  entries.flatMap((one) => (one.kind === "watch-events" && one.watcher === watcher ? one.events : []));
+  entries.flatMap((entry) => (entry.kind === "watch-events" && entry.watcher === watcher ? entry.events : []));
 
 describe("startWatchers", () => {
-  it("records what each member tells of the workload's keys, and its own count", async () => {
-    const { clock, world, watchers, entries } = await begin();
+  it("records each member's events for the workload's keys, and their count", async () => {
+    const { clock, world, watchers, entries } = await setUp();
     world.store.commit("drillbook/key/a", "1");
     world.store.commit("drillbook/probe/n1", "1");
     world.store.commit("drillbook/key/a", null);
@@ -51,18 +51,18 @@ describe("startWatchers", () => {
       ]);
     }
 
-    expect(entries.filter((one) => one.kind === "watcher-stopped")).toMatchObject(
+    expect(entries.filter((entry) => entry.kind === "watcher-stopped")).toMatchObject(
       ["n1", "n2", "n3"].map((node) => ({ node, attempts: 1, events: 2 })),
     );
-    expect(entries.filter((one) => one.kind === "watch-end").map((one) => one.how)).toEqual([
+    expect(entries.filter((entry) => entry.kind === "watch-end").map((entry) => entry.how)).toEqual([
       "ended",
       "ended",
       "ended",
     ]);
   });
 
-  it("opens again after the last revision that it saw, and records every attempt", async () => {
-    const { clock, world, watchers, entries } = await begin();
+  it("resumes after the last revision that it saw, and records every attempt", async () => {
+    const { clock, world, watchers, entries } = await setUp();
     const last = world.store.commit("drillbook/key/a", "1");
     await clock.advance(10);
     world.store.member("n2").up = false;
@@ -74,14 +74,14 @@ describe("startWatchers", () => {
     await clock.advance(1000);
     await watchers.stop();
 
-    const attempts = entries.filter((one) => one.kind === "watch-open" && one.node === "n2");
-    expect(attempts.map((one) => one.kind === "watch-open" && one.opened)).toEqual([true, false, false, true]);
+    const attempts = entries.filter((entry) => entry.kind === "watch-open" && entry.node === "n2");
+    expect(attempts.map((entry) => entry.kind === "watch-open" && entry.opened)).toEqual([true, false, false, true]);
     expect(attempts.at(-1)).toMatchObject({ fromRevision: String(last + 1), attempt: 4 });
-    expect(eventsOf(entries, "watcher-n2").map((one) => one.revision)).toEqual([String(last), String(missed)]);
+    expect(eventsOf(entries, "watcher-n2").map((event) => event.revision)).toEqual([String(last), String(missed)]);
   });
 
-  it("goes on from the store's own revision when nothing had come yet, so that nothing is missed", async () => {
-    const { clock, world, watchers, entries } = await begin();
+  it("resumes from the store's revision if no event has arrived yet", async () => {
+    const { clock, world, watchers, entries } = await setUp();
     world.store.member("n2").up = false;
     await clock.advance(10);
 
@@ -91,26 +91,26 @@ describe("startWatchers", () => {
     await clock.advance(1000);
     await watchers.stop();
 
-    expect(eventsOf(entries, "watcher-n2").map((one) => one.revision)).toEqual([String(missed)]);
+    expect(eventsOf(entries, "watcher-n2").map((event) => event.revision)).toEqual([String(missed)]);
   });
 
-  it("stops once, also while nobody answers", async () => {
-    const { clock, world, watchers, entries } = await begin();
+  it("stops only once, even while all members are down", async () => {
+    const { clock, world, watchers, entries } = await setUp();
     for (const node of ["n1", "n2", "n3"]) world.store.member(node).up = false;
     await clock.advance(600);
     await Promise.all([watchers.stop(), watchers.stop()]);
     await watchers[Symbol.asyncDispose]();
-    expect(entries.filter((one) => one.kind === "watcher-stopped")).toHaveLength(3);
+    expect(entries.filter((entry) => entry.kind === "watcher-stopped")).toHaveLength(3);
   });
 
-  it("says that there are no watches where the system has none", async () => {
-    const { watchers, entries } = await begin({ watches: "none" });
+  it("records no-watches for a store without watches", async () => {
+    const { watchers, entries } = await setUp({ watches: "none" });
     await watchers.stop();
-    expect(entries.filter((one) => one.kind.includes("watch"))).toMatchObject([{ kind: "no-watches" }]);
+    expect(entries.filter((entry) => entry.kind.includes("watch"))).toMatchObject([{ kind: "no-watches" }]);
   });
 
-  it("tells of a defect when it is stopped, instead of only missing it", async () => {
-    const { clock, world, watchers } = await begin();
+  it("rethrows a watcher's error on stop", async () => {
+    const { clock, world, watchers } = await setUp();
     world.store.member("n1").changes.slice = () => {
       throw new Error("planted: a watch that throws");
     };

@@ -15,20 +15,20 @@ const PLAN: WorkloadPlan = {
   minimum: { windowMs: 5000, acknowledgedShare: 0.9, lastWriteWithinMs: 50 },
 };
 
-async function begin(change: (client: StoreClient) => StoreClient = (client) => client): Promise<{
+async function setUp(change: (client: StoreClient) => StoreClient = (client) => client): Promise<{
   clock: ManualClock;
   world: ReturnType<typeof memoryWorld>;
   workload: Workload;
   entries: LedgerEntry[];
 }> {
   const clock = manualClock();
-  // As of a real clock, no two looks at it tell the same.
-  let looks = 0;
-  const moving = { ...clock, nowMs: (): number => clock.nowMs() + ++looks * 1e-6 };
+  // Like a real clock, it never returns the same time twice.
+  let clockReads = 0;
+  const driftingClock = { ...clock, nowMs: (): number => clock.nowMs() + ++clockReads * 1e-6 };
 
   const run: RunContext = {
     runId: "run",
-    clock: moving,
+    clock: driftingClock,
     random: seededRandom(7),
     signal: new AbortController().signal,
     workDir: "/nowhere",
@@ -38,8 +38,11 @@ async function begin(change: (client: StoreClient) => StoreClient = (client) => 
   const entries: LedgerEntry[] = [];
   const recorder = { record: (entry: LedgerEntry): void => void entries.push(entry), flush: (): void => undefined };
   const world = memoryWorld(run);
-  const sound = await world.start({ substrate: world.substrate, run, recorder, programs: {} });
-  const cluster: Cluster = { ...sound, openClient: (node, options) => change(sound.openClient(node, options)) };
+  const healthyCluster = await world.start({ substrate: world.substrate, run, recorder, programs: {} });
+  const cluster: Cluster = {
+    ...healthyCluster,
+    openClient: (node, options) => change(healthyCluster.openClient(node, options)),
+  };
 
   return {
     clock,
@@ -57,7 +60,7 @@ const differing = ({ id, op, key, valueHash }: OperationEntry): Partial<Operatio
 
 describe("startWorkload", () => {
   it("keeps its schedule while no member answers", async () => {
-    const { clock, world, workload, entries } = await begin();
+    const { clock, world, workload, entries } = await setUp();
     await clock.advance(1000);
     world.store.member("n2").up = false;
     world.store.member("n3").up = false;
@@ -74,7 +77,7 @@ describe("startWorkload", () => {
   });
 
   it("records every operation that it sent, and its own count of them", async () => {
-    const { clock, workload, entries } = await begin();
+    const { clock, workload, entries } = await setUp();
     await clock.advance(2000);
     await workload.stop();
     const operations = entries.filter((entry) => entry.kind === "operation");
@@ -83,7 +86,7 @@ describe("startWorkload", () => {
   });
 
   it("writes each key from one client only, one operation after the other", async () => {
-    const { clock, workload, entries } = await begin();
+    const { clock, workload, entries } = await setUp();
     await clock.advance(3000);
     await workload.stop();
 
@@ -98,15 +101,15 @@ describe("startWorkload", () => {
     }
   });
 
-  it("sends transactions, and records each of their keys with their one answer", async () => {
-    const { clock, world, workload, entries } = await begin();
+  it("records each key of a transaction with the shared outcome", async () => {
+    const { clock, world, workload, entries } = await setUp();
     await clock.advance(3000);
     await workload.stop();
 
     const parts = writesOf(entries).filter((write) => write.transaction !== null);
     const transactions = [...Map.groupBy(parts, (write) => write.transaction).values()];
-    expect(transactions.filter((one) => one.length > 1).length).toBeGreaterThan(10);
-    expect(transactions.filter((one) => one.length === 1).length).toBeGreaterThan(3);
+    expect(transactions.filter((writes) => writes.length > 1).length).toBeGreaterThan(10);
+    expect(transactions.filter((writes) => writes.length === 1).length).toBeGreaterThan(3);
 
     for (const [first, ...others] of transactions) {
       expect(first?.transaction).toBe(first?.id);
@@ -122,8 +125,8 @@ describe("startWorkload", () => {
     expect(stillThere.length).toBeGreaterThan(10);
   });
 
-  it("records a condition that did not hold as refused writes, and what was found instead as a read", async () => {
-    const { clock, world, workload, entries } = await begin();
+  it("records a failed condition as a refused write and a read", async () => {
+    const { clock, world, workload, entries } = await setUp();
     await clock.advance(1000);
 
     // Somebody else changes every key, so that no client knows the revisions any more.
@@ -133,45 +136,52 @@ describe("startWorkload", () => {
     await workload.stop();
 
     const operations = entries.filter((entry): entry is OperationEntry => entry.kind === "operation");
-    const failed = operations.filter((one) => one.reason === "compare-failed");
+    const failed = operations.filter((operation) => operation.reason === "compare-failed");
     expect(failed.length).toBeGreaterThan(0);
 
-    for (const one of failed) {
-      expect(one).toMatchObject({ op: "put", outcome: "refused", revision: null, transaction: one.id });
-      const found = operations.filter((other) => other.op === "get" && other.transaction === one.id);
+    for (const operation of failed) {
+      expect(operation).toMatchObject({ op: "put", outcome: "refused", revision: null, transaction: operation.id });
+      const found = operations.filter((other) => other.op === "get" && other.transaction === operation.id);
       expect(found).toMatchObject([
-        { key: one.key, outcome: "acknowledged", valueHash: hashValue("another's"), sentAtMs: one.sentAtMs },
+        {
+          key: operation.key,
+          outcome: "acknowledged",
+          valueHash: hashValue("another's"),
+          sentAtMs: operation.sentAtMs,
+        },
       ]);
     }
 
-    expect(new Set(operations.map((one) => one.id)).size).toBe(operations.length);
+    expect(new Set(operations.map((operation) => operation.id)).size).toBe(operations.length);
     expect(entries.at(-1)).toMatchObject({ kind: "workload-stopped", sent: operations.length });
   });
 
-  it("reads keys that others write through other members, and its own", async () => {
-    const { clock, workload, entries } = await begin();
+  it("reads both its own keys and those written through other members", async () => {
+    const { clock, workload, entries } = await setUp();
     await clock.advance(5000);
     await workload.stop();
 
     const operations = entries.filter((entry): entry is OperationEntry => entry.kind === "operation");
-    const writers = new Map(operations.flatMap((one) => (one.op === "get" ? [] : [[one.key, one]])));
-    const reads = operations.filter((one) => one.op === "get");
-    const foreign = reads.filter((one) => writers.get(one.key)?.node !== one.node);
+    const writers = new Map(
+      operations.flatMap((operation) => (operation.op === "get" ? [] : [[operation.key, operation]])),
+    );
+    const reads = operations.filter((operation) => operation.op === "get");
+    const foreign = reads.filter((operation) => writers.get(operation.key)?.node !== operation.node);
 
     expect(foreign.length).toBeGreaterThan(reads.length / 3);
     expect(foreign.length).toBeLessThan(reads.length);
   });
 
-  it("stops once, however often it is told to", async () => {
-    const { clock, workload, entries } = await begin();
+  it("stops only once when stop is called twice", async () => {
+    const { clock, workload, entries } = await setUp();
     await clock.advance(100);
     await Promise.all([workload.stop(), workload.stop()]);
     await workload[Symbol.asyncDispose]();
     expect(entries.filter((entry) => entry.kind === "workload-stopped")).toHaveLength(1);
   });
 
-  it("tells of an operation that failed by a defect when it is stopped, instead of only missing it", async () => {
-    const { clock, world, workload, entries } = await begin();
+  it("rethrows an operation's error on stop", async () => {
+    const { clock, world, workload, entries } = await setUp();
     world.store.commitAt = () => {
       throw new Error("planted: a client that throws");
     };
@@ -183,23 +193,19 @@ describe("startWorkload", () => {
   });
 
   it.each(["is never answered", "has a client that is never closed"])(
-    "tells of an operation that %s when it is stopped, instead of waiting for it",
+    "rejects on stop if an operation %s",
     async (what) => {
       const never = new Promise<never>(() => undefined);
-      const { clock, workload, entries } = await begin((client) =>
+      const { clock, workload, entries } = await setUp((client) =>
         what === "is never answered"
           ? { ...client, put: async () => never }
           : { ...client, [Symbol.asyncDispose]: async () => never },
       );
       await clock.advance(100);
 
-      const told = what === "is never answered" ? "were still under way 6.00 s after" : "could not be closed";
-      expect(
-        await runToCompletion(
-          clock,
-          workload.stop().then(() => "in silence", String),
-        ),
-      ).toContain(told);
+      const expectedError = what === "is never answered" ? "were still under way 6.00 s after" : "could not be closed";
+      const error = workload.stop().then(() => "no error", String);
+      expect(await runToCompletion(clock, error)).toContain(expectedError);
 
       await workload[Symbol.asyncDispose]();
       expect(entries.filter((entry) => entry.kind === "workload-stopped")).toEqual([]);

@@ -48,8 +48,8 @@ function kinds({ findings }: StoreReport): readonly Finding["kind"][] {
   return findings.map(({ kind }) => kind);
 }
 
-describe("a folder that is whole", () => {
-  test("says what is in it", () => {
+describe("an intact folder", () => {
+  test("reports the identity, log and snapshots", () => {
     const report = read(WHOLE);
     expect(report).toMatchObject({
       identity: { clusterId: null, memberId: 2n, address: "10.0.0.2:19001" },
@@ -67,7 +67,7 @@ describe("a folder that is whole", () => {
     expect(report.log[0]).toMatchObject({ firstIndex: 1n, entries: { length: 35 } });
   });
 
-  test("the members are those of the last entry that changes them", () => {
+  test("takes the members from the last membership change", () => {
     const change: RaftEntryFields = { term: 3, kind: 3, data: encodeMemberList([{ id: 9, address: "a:1" }]) };
     expect(read({ ...WHOLE, "open-1": openSegment([change]) }).servers).toEqual([{ id: 9n, address: "a:1" }]);
   });
@@ -84,12 +84,12 @@ describe("a folder that is whole", () => {
       { last: { term: 4n, index: 99n }, lastIn: "snapshot-4-99-1000" },
     ],
     [
-      "open segments go on behind the snapshot",
+      "open segments after the snapshot",
       { ...metadataFile(1, 4), ...snapshotFiles(4, 99), "open-7": openSegment(entriesOfTerm(4, 2)) },
       { last: { term: 4n, index: 101n } },
     ],
     [
-      "older segments are behind the snapshot",
+      "only segments older than the snapshot",
       {
         ...metadataFile(1, 4),
         ...snapshotFiles(4, 99),
@@ -97,22 +97,22 @@ describe("a folder that is whole", () => {
       },
       { last: { term: 4n, index: 99n } },
     ],
-    ["nothing was ever written", metadataFile(1, 0), { last: null, log: [] }],
+    ["no entry at all", metadataFile(1, 0), { last: null, log: [] }],
     [
       "a snapshot that is not compressed",
       { ...metadataFile(1, 4), ...snapshotFiles(4, 99, snapshotContent()) },
       { last: { term: 4n, index: 99n } },
     ],
-  ])("%s", (_, files, expected) => {
+  ])("finds the end of the log with %s", (_, files, expected) => {
     expect(read(files)).toMatchObject({ ...expected, findings: [] });
   });
 });
 
-describe("what is wrong", () => {
+describe("a damaged folder", () => {
   const damagedClosed = withFlippedBits(WHOLE, closedSegmentName(21, 30), 60, 1);
   test.each<readonly [string, FileContents, Finding["kind"], string, Partial<StoreReport>]>([
     [
-      "a byte in a closed segment",
+      "a wrong byte in a closed segment",
       damagedClosed,
       "damage",
       "corrupt batch",
@@ -125,44 +125,43 @@ describe("what is wrong", () => {
       "the file ends within",
       { last: { term: 3n, index: 35n } },
     ],
-    ["a closed segment is missing", withoutFile(WHOLE, closedSegmentName(21, 30)), "damage", "the last entry", {}],
     [
-      "a closed segment before the snapshot is missing",
+      "a missing closed segment before the snapshot",
       withoutFile(WHOLE, closedSegmentName(11, 20)),
       "cannot-tell",
       "entries 11 to 20 are missing",
       { last: { term: 3n, index: 35n } },
     ],
     [
-      "a closed segment is empty",
+      "an empty closed segment",
       { ...WHOLE, [closedSegmentName(21, 30)]: Buffer.alloc(0) },
       "damage",
       "ends with zeros",
       {},
     ],
     [
-      "a closed segment holds fewer entries than its name says",
+      "a closed segment with fewer entries than its name says",
       { ...WHOLE, [closedSegmentName(21, 30)]: closedSegment(entriesOfTerm(2, 9)) },
       "damage",
       "holds 9 entries; its name says 10",
       {},
     ],
     [
-      "closed segments overlap",
+      "overlapping closed segments",
       { ...WHOLE, [closedSegmentName(25, 30)]: closedSegment(entriesOfTerm(2, 6)) },
       "damage",
       "overlaps",
       { last: { term: 3n, index: 35n } },
     ],
     [
-      "the last batch of an open segment",
+      "a corrupt last batch in an open segment",
       withFlippedBits(WHOLE, "open-1", 8 + 24 + 48 + 48 + 20, 1),
       "cannot-tell",
       "a torn write",
       { last: { term: 2n, index: 33n } },
     ],
     [
-      "a batch of an open segment with whole ones behind",
+      "a corrupt batch before valid ones in an open segment",
       withFlippedBits(WHOLE, "open-1", 40, 1),
       "damage",
       "2 valid entries follow",
@@ -176,20 +175,20 @@ describe("what is wrong", () => {
       { last: { term: 3n, index: 35n } },
     ],
     [
-      "entries in an open segment behind a broken one",
+      "entries in an open segment after a corrupt one",
       { ...withFlippedBits(WHOLE, "open-1", 40, 1), "open-2": openSegment(entriesOfTerm(3, 1)) },
       "damage",
       "wrong indexes",
       {},
     ],
     [
-      "the format of a segment",
+      "an unknown segment format",
       withFlippedBits(WHOLE, closedSegmentName(21, 30), 0, 6),
       "damage",
       "has the unknown format 7",
       {},
     ],
-    ["the draft of a format", withFlippedBits(WHOLE, "open-1", 0, 3), "damage", "has the unknown format 2", {}],
+    ["a draft segment format", withFlippedBits(WHOLE, "open-1", 0, 3), "damage", "has the unknown format 2", {}],
     [
       "an entry of an unknown kind",
       { ...WHOLE, [closedSegmentName(21, 30)]: closedSegment([{ term: 2, kind: 4 as 3 }]) },
@@ -198,7 +197,7 @@ describe("what is wrong", () => {
       {},
     ],
     [
-      "a byte in a compressed snapshot",
+      "a wrong byte in a compressed snapshot",
       withFlippedBits(WHOLE, "snapshot-2-20-1000", 500, 1),
       "damage",
       "content checksum mismatch",
@@ -219,7 +218,7 @@ describe("what is wrong", () => {
       {},
     ],
     [
-      "a byte in a snapshot's .meta",
+      "a wrong byte in a snapshot's .meta",
       withFlippedBits(WHOLE, "snapshot-2-20-1000.meta", 50, 1),
       "damage",
       "checksum mismatch",
@@ -234,7 +233,7 @@ describe("what is wrong", () => {
     ],
     ["an empty snapshot", { ...WHOLE, "snapshot-2-20-1000": Buffer.alloc(0) }, "note", "with its data", {}],
     [
-      "no metadata",
+      "missing metadata",
       withoutFile(withoutFile(WHOLE, "metadata1"), "metadata2"),
       "cannot-tell",
       "metadata1 and metadata2 are missing",
@@ -248,7 +247,7 @@ describe("what is wrong", () => {
       { currentTerm: 2n },
     ],
     [
-      "metadata of another time",
+      "metadata versions that are not consecutive",
       { ...WHOLE, ...metadataFile(12, 9) },
       "cannot-tell",
       "are not consecutive",
@@ -276,21 +275,21 @@ describe("what is wrong", () => {
       "set it aside",
       {},
     ],
-  ])("%s", (_, files, kind, what, expected) => {
+  ])("reports %s", (_, files, kind, what, expected) => {
     const report = read(files);
-    if (what === "the last entry") {
-      // An open segment does not say its first index: this is seen in a comparison with another folder only.
-      expect(report.last).toEqual({ term: 3n, index: 25n });
-      return;
-    }
+    const descriptions = report.findings.filter((finding) => finding.kind === kind).map((finding) => finding.what);
 
-    expect(report.findings.filter((one) => one.kind === kind).map((one) => one.what)).toContainEqual(
-      expect.stringContaining(what),
-    );
+    expect(descriptions).toContainEqual(expect.stringContaining(what));
     expect(report).toMatchObject(expected);
   });
 
-  test("a log that does not reach back to its snapshot", () => {
+  // An open segment does not store its first index, so only a comparison with another folder shows the loss.
+  test("numbers the open segment too low when the last closed segment is missing", () => {
+    const report = read(withoutFile(WHOLE, closedSegmentName(21, 30)));
+    expect(report.last).toEqual({ term: 3n, index: 25n });
+  });
+
+  test("reports a gap between the snapshot and the log", () => {
     const report = read({
       ...withoutFile(WHOLE, closedSegmentName(21, 30)),
       [closedSegmentName(25, 30)]: closedSegment(entriesOfTerm(2, 6)),
@@ -299,12 +298,12 @@ describe("what is wrong", () => {
     expect(kinds(report)).toContain("damage");
   });
 
-  test("a log that begins later than anything that is left", () => {
+  test("finds no usable entry when the snapshot and the first segment are missing", () => {
     const report = read(withoutFile(withoutFile(WHOLE, "snapshot-2-20-1000"), closedSegmentName(1, 10)));
     expect(report).toMatchObject({ last: null, beyond: { term: 3n, index: 35n } });
   });
 
-  test("members given by hand leave their mark, which is no damage", () => {
+  test("reports a forced membership change as a note", () => {
     const mark = closedSegment([{ term: 1, kind: 3, data: encodeMemberList(DEFAULT_SERVERS.slice(0, 1)) }]);
     const report = read({ ...withoutFile(withoutFile(WHOLE, "open-1"), "open-2"), [closedSegmentName(31, 31)]: mark });
     expect(report).toMatchObject({ forcedReconfigIndex: 31n, last: { term: 1n, index: 31n }, servers: { length: 1 } });
@@ -312,43 +311,43 @@ describe("what is wrong", () => {
   });
 });
 
-describe("any byte, any length", () => {
-  // Open segments are small here, so that there are few zeros to choose; that this is a finding is taken out.
+describe("random damage", () => {
+  // Short open segments keep random offsets out of the zeros. Findings about their size are in the baseline.
   const small: FileContents = {
     ...WHOLE,
     "open-1": Buffer.concat([closedSegment(entriesOfTerm(2, 3, 31), entriesOfTerm(3, 2, 34))], 1024),
     "open-2": Buffer.alloc(512),
   };
-  const usual = read(small);
-  const news = (files: FileContents): boolean =>
-    JSON.stringify(read(files).findings) !== JSON.stringify(usual.findings);
+  const baseline = read(small);
+  const changesFindings = (files: FileContents): boolean =>
+    JSON.stringify(read(files).findings) !== JSON.stringify(baseline.findings);
   const names = Object.keys(small).filter((name) => !/^(info|cluster)/.test(name));
   const place = fc
     .constantFrom(...names)
     .chain((name) => fc.record({ name: fc.constant(name), at: fc.nat((small[name]?.length ?? 1) - 1) }));
 
-  test("a flipped byte is found, or lies where the report says that nothing is checked", () => {
+  test("detects a flipped byte outside the unchecked ranges", () => {
     fc.assert(
       fc.property(place, fc.integer({ min: 1, max: 255 }), ({ name, at }, mask) => {
-        const isUnchecked = usual.unchecked.some(
+        const isUnchecked = baseline.unchecked.some(
           ({ file, fromByte, toByte }) => file === name && fromByte <= at && at < toByte,
         );
-        expect(isUnchecked || news(withFlippedBits(small, name, at, mask)), `${name} byte ${at}`).toBe(true);
+        expect(isUnchecked || changesFindings(withFlippedBits(small, name, at, mask)), `${name} byte ${at}`).toBe(true);
       }),
       { numRuns: 2000 },
     );
   });
 
-  test("a file that is cut off is found", () => {
+  test("detects a truncated file", () => {
     fc.assert(
       fc.property(place, ({ name, at }) => {
-        expect(news(withTruncatedFile(small, name, at)), `${name} to ${at} bytes`).toBe(true);
+        expect(changesFindings(withTruncatedFile(small, name, at)), `${name} to ${at} bytes`).toBe(true);
       }),
       { numRuns: 500 },
     );
   });
 
-  test("whatever stands in a file, reading ends and gives a report", () => {
+  test("returns a report for any file content", () => {
     fc.assert(
       fc.property(fc.constantFrom(...names), fc.uint8Array({ maxLength: 300 }), (name, bytes) => {
         expect(read({ ...small, [name]: Buffer.from(bytes) }).store).toBe("dqlite");

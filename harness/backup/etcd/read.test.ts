@@ -38,7 +38,7 @@ const MEMBER: FolderSpec = {
 
 // 64 MB of zeros in each file are made once.
 const WHOLE = etcdFolder(MEMBER);
-/** The same with few zeros; that this is a finding is taken out where it is used. */
+/** The same folder with a short WAL file. */
 const small = (member: Partial<FolderSpec> = {}): FileContents =>
   etcdFolder({ ...MEMBER, allocatedBytes: 4096, ...member });
 
@@ -46,13 +46,13 @@ function read(files: FileContents): StoreReport {
   return readEtcd(inMemoryFolder(files));
 }
 
-/** Without what the small size brings. */
+/** Returns the findings, except for the one about the short WAL file. */
 function findings(files: FileContents): readonly Finding[] {
   return read(files).findings.filter(({ what }) => !what.includes("etcd allocates"));
 }
 
-describe("a folder that is whole", () => {
-  test("says what is in it", () => {
+describe("an intact folder", () => {
+  test("reports the identity, log, snapshots and database", () => {
     expect(read(WHOLE)).toMatchObject({
       identity: { clusterId: 0xef37ad9dc622a7c4n, memberId: 0x8211f1d0f64f3269n },
       currentTerm: 3n,
@@ -66,25 +66,30 @@ describe("a folder that is whole", () => {
     });
   });
 
-  test("the folder member alone is the same", () => {
+  test("reads the member subfolder by itself", () => {
     const inside = Object.fromEntries(
       Object.entries(WHOLE).map(([name, bytes]) => [name.slice("member/".length), bytes]),
     );
     expect(read(inside)).toMatchObject({ last: { index: 16n }, findings: [] });
   });
 
-  const [one = [], two = []] = MEMBER.wal;
+  const [firstFile = [], secondFile = []] = MEMBER.wal;
   test.each<readonly [string, Partial<FolderSpec>, Partial<StoreReport>]>([
     [
       "a new leader replaces what was not committed",
-      { wal: [one, [...two, { kind: "entry", term: 4, index: 16 }, { kind: "state", term: 4, committed: 16 }]] },
+      {
+        wal: [
+          firstFile,
+          [...secondFile, { kind: "entry", term: 4, index: 16 }, { kind: "state", term: 4, committed: 16 }],
+        ],
+      },
       { last: { term: 4n, index: 16n } },
     ],
     [
       "a new leader replaces more than it writes",
       {
         wal: [
-          one,
+          firstFile,
           [
             { kind: "state", term: 2, committed: 10 },
             ...walEntries(2, 11, 16),
@@ -100,9 +105,9 @@ describe("a folder that is whole", () => {
       "a leader sent a snapshot beyond the log",
       {
         wal: [
-          one,
+          firstFile,
           [
-            ...two,
+            ...secondFile,
             { kind: "snapshot", term: 4, index: 90 },
             { kind: "state", term: 4, committed: 90 },
             ...walEntries(4, 91, 92),
@@ -119,20 +124,23 @@ describe("a folder that is whole", () => {
     [
       "a leader sent a snapshot, and nothing yet behind it",
       {
-        wal: [one, [...two, { kind: "snapshot", term: 4, index: 90 }, { kind: "state", term: 4, committed: 90 }]],
+        wal: [
+          firstFile,
+          [...secondFile, { kind: "snapshot", term: 4, index: 90 }, { kind: "state", term: 4, committed: 90 }],
+        ],
         snaps: [[4, 90]],
         applied: 90,
       },
       { last: { term: 4n, index: 90n } },
     ],
-    ["no entry yet", { wal: [[]], snaps: [], applied: 0 }, { last: null }],
-  ])("%s", (_, member, expected) => {
+    ["there is no entry yet", { wal: [[]], snaps: [], applied: 0 }, { last: null }],
+  ])("finds the end of the log when %s", (_, member, expected) => {
     const files = small(member);
     expect(findings(files)).toEqual([]);
     expect(read(files)).toMatchObject(expected);
   });
 
-  test("old files of the WAL that a snapshot made superfluous are gone", () => {
+  test("accepts a purged WAL file that a snapshot covers", () => {
     const files = withoutFile(
       small({
         snaps: [[2, 8]],
@@ -152,35 +160,35 @@ describe("a folder that is whole", () => {
   });
 });
 
-describe("what is wrong", () => {
+describe("a damaged folder", () => {
   const files = small();
   const written = lastWrittenByte(files[SECOND] ?? Buffer.alloc(0));
   const after = (...records: readonly WalRecordSpec[]): FileContents =>
     small({ wal: [MEMBER.wal[0] ?? [], [...(MEMBER.wal[1] ?? []), ...records]] });
   test.each<readonly [string, FileContents, Finding["kind"], string, Partial<StoreReport>]>([
     [
-      "a byte of an entry, with others behind",
+      "a corrupt entry before valid records",
       withFlippedBits(files, FIRST, 180, 1),
       "damage",
       "valid records follow",
       {},
     ],
     [
-      "the length of a record, with others behind",
+      "a corrupt length before valid records",
       withFlippedBits(files, SECOND, 149, 1),
       "damage",
       "truncates the file here at startup, and silently drops the entries up to 16",
       { last: { term: 2n, index: 12n }, beyond: { term: 2n, index: 16n } },
     ],
     [
-      "the mark at a record's length",
+      "a corrupt padding flag",
       withFlippedBits(files, SECOND, 215, 0x10),
       "damage",
       "etcd ignores this",
       { last: { term: 2n, index: 16n }, beyond: null },
     ],
     [
-      "a byte of the last record",
+      "a corrupt last record",
       withFlippedBits(files, SECOND, written - 3, 1),
       "damage",
       "corrupt record",
@@ -195,20 +203,20 @@ describe("what is wrong", () => {
       { beyond: { term: 2n, index: 16n } },
     ],
     [
-      "an older file of the WAL is missing",
+      "a missing older WAL file",
       withoutFile(small({ wal: [...MEMBER.wal, []] }), SECOND),
       "damage",
       "file 1 of the WAL is missing",
       {},
     ],
     [
-      "the first file of the WAL is missing, and no snapshot covers it",
+      "a missing first WAL file that no snapshot covers",
       withoutFile(withoutFile(files, FIRST), SNAP),
       "damage",
       "are missing",
       { last: null, beyond: { term: 2n, index: 16n } },
     ],
-    ["no WAL at all", withoutFile(withoutFile(files, FIRST), SECOND), "damage", "--wal-dir", { last: null }],
+    ["a missing WAL", withoutFile(withoutFile(files, FIRST), SECOND), "damage", "--wal-dir", { last: null }],
     [
       "a hole in the WAL",
       small({
@@ -221,31 +229,31 @@ describe("what is wrong", () => {
       { last: { term: 1n, index: 3n }, beyond: { term: 1n, index: 9n } },
     ],
     [
-      "something behind the end of the WAL",
+      "data after the end of the WAL",
       withFlippedBits(files, SECOND, 4000, 1),
       "cannot-tell",
       "a torn write",
       { last: { term: 2n, index: 16n } },
     ],
     [
-      "a snapshot's file",
+      "a corrupt .snap file",
       withFlippedBits(files, SNAP, 20, 1),
       "note",
       "checksum mismatch",
       { last: { term: 2n, index: 16n }, snapshots: [] },
     ],
-    ["an empty snapshot's file", { ...files, [SNAP]: Buffer.alloc(0) }, "note", "is empty", {}],
-    ["no database", withoutFile(files, DB), "damage", "is missing", { backend: null }],
+    ["an empty .snap file", { ...files, [SNAP]: Buffer.alloc(0) }, "note", "is empty", {}],
+    ["a missing database", withoutFile(files, DB), "damage", "is missing", { backend: null }],
     ["a database that is cut off", withTruncatedFile(files, DB, 3 * PAGE_BYTES), "damage", "is truncated", {}],
     [
-      "one meta page of the database",
+      "one corrupt meta page",
       withFlippedBits(files, DB, PAGE_BYTES + 20, 1),
       "cannot-tell",
       "meta page 1",
       { backend: { appliedIndex: 15n, appliedTerm: 2n, revision: 100n, storageVersion: null, clusterVersion: null } },
     ],
     [
-      "both meta pages of the database",
+      "two corrupt meta pages",
       withFlippedBits(withFlippedBits(files, DB, 20, 1), DB, PAGE_BYTES + 20, 1),
       "damage",
       "etcd does not start",
@@ -254,7 +262,7 @@ describe("what is wrong", () => {
     ["a database that is ahead of the WAL", small({ applied: 17 }), "damage", "the WAL ends with 16", {}],
     ["a database that is behind the snapshot", small({ applied: 7 }), "damage", "behind the snapshot at 8", {}],
     [
-      "an entry that was committed comes again",
+      "a rewritten committed entry",
       after({ kind: "entry", term: 4, index: 15 }),
       "damage",
       "is rewritten, though 15 was committed",
@@ -262,7 +270,13 @@ describe("what is wrong", () => {
     ],
     ["terms that fall", after({ kind: "state", term: 2, committed: 15 }), "damage", "the term drops", {}],
     ["a commit that falls", after({ kind: "state", term: 3, committed: 14 }), "damage", "drops from 15 to 14", {}],
-    ["a commit behind the end", after({ kind: "state", term: 3, committed: 99 }), "damage", "the last entry is 16", {}],
+    [
+      "a commit index after the last entry",
+      after({ kind: "state", term: 3, committed: 99 }),
+      "damage",
+      "the last entry is 16",
+      {},
+    ],
     [
       "what etcd set aside",
       { ...files, "member/snap/0000000000000001-0000000000000004.snap.broken": Buffer.alloc(1) },
@@ -270,51 +284,52 @@ describe("what is wrong", () => {
       "set it aside",
       {},
     ],
-  ])("%s", (_, changed, kind, what, expected) => {
+  ])("reports %s", (_, changed, kind, what, expected) => {
     expect(
       findings(changed)
-        .filter((one) => one.kind === kind)
-        .map((one) => one.what),
+        .filter((finding) => finding.kind === kind)
+        .map((finding) => finding.what),
     ).toContainEqual(expect.stringContaining(what));
     expect(read(changed)).toMatchObject(expected);
   });
 
-  test("where etcd starts from less, nothing says that it does not start", () => {
-    const said = findings(withFlippedBits(files, SECOND, 149, 1)).map(({ what }) => what);
-    expect(said.filter((what) => what.includes("does not start"))).toEqual([]);
+  test("does not predict a failed start when etcd truncates the WAL", () => {
+    const descriptions = findings(withFlippedBits(files, SECOND, 149, 1)).map(({ what }) => what);
+    expect(descriptions.filter((what) => what.includes("does not start"))).toEqual([]);
   });
 
-  test("a WAL that etcd itself repaired is said to be so", () => {
+  test("reports a WAL that etcd has repaired as a note", () => {
     const repaired = { ...files, [`${SECOND}.broken`]: Buffer.alloc(1) };
     expect(read(repaired).findings).toMatchObject([{ kind: "note", file: SECOND }]);
   });
 });
 
-describe("any byte, any length", () => {
+describe("random damage", () => {
   const files = small();
-  const usual = JSON.stringify(read(files).findings);
-  const news = (changed: FileContents): boolean => JSON.stringify(read(changed).findings) !== usual;
+  const baseline = JSON.stringify(read(files).findings);
+  const changesFindings = (changed: FileContents): boolean => JSON.stringify(read(changed).findings) !== baseline;
   const place = fc
     .constantFrom(...Object.keys(files))
     .chain((name) => fc.record({ name: fc.constant(name), at: fc.nat((files[name]?.length ?? 1) - 1) }));
 
-  test("a flipped byte is found, or lies where the report says that nothing is checked", () => {
+  test("detects a flipped byte outside the unchecked ranges", () => {
     const { unchecked } = read(files);
     fc.assert(
       fc.property(place, fc.integer({ min: 1, max: 255 }), ({ name, at }, mask) => {
         const isUnchecked = unchecked.some(
           ({ file, fromByte, toByte }) => file === name && fromByte <= at && at < toByte,
         );
-        expect(isUnchecked || news(withFlippedBits(files, name, at, mask)), `${name} byte ${at} xor ${mask}`).toBe(
-          true,
-        );
+        expect(
+          isUnchecked || changesFindings(withFlippedBits(files, name, at, mask)),
+          `${name} byte ${at} xor ${mask}`,
+        ).toBe(true);
       }),
       { numRuns: 3000 },
     );
   });
 
   // The types of records have no checksum of their own.
-  test("another type of any record is found", () => {
+  test("detects a changed type in any record", () => {
     const wal = files[SECOND] ?? Buffer.alloc(0);
     const types = [...wal.keys()].filter(
       (at) => at % 8 === 1 && wal[at - 1] === 8 && (wal[at] ?? 0) <= 5 && (wal[at] ?? 0) > 0,
@@ -323,21 +338,21 @@ describe("any byte, any length", () => {
     expect(types.length).toBeGreaterThan(8);
     for (const at of types) {
       for (let mask = 1; mask < 8; mask++) {
-        expect(news(withFlippedBits(files, SECOND, at, mask)), `byte ${at} xor ${mask}`).toBe(true);
+        expect(changesFindings(withFlippedBits(files, SECOND, at, mask)), `byte ${at} xor ${mask}`).toBe(true);
       }
     }
   });
 
-  test("a file that is cut off is found", () => {
+  test("detects a truncated file", () => {
     fc.assert(
       fc.property(place, ({ name, at }) => {
-        expect(news(withTruncatedFile(files, name, at)), `${name} to ${at} bytes`).toBe(true);
+        expect(changesFindings(withTruncatedFile(files, name, at)), `${name} to ${at} bytes`).toBe(true);
       }),
       { numRuns: 500 },
     );
   });
 
-  test("whatever stands in a file, reading ends and gives a report", () => {
+  test("returns a report for any file content", () => {
     fc.assert(
       fc.property(fc.constantFrom(...Object.keys(files)), fc.uint8Array({ maxLength: 300 }), (name, bytes) => {
         expect(read({ ...files, [name]: Buffer.from(bytes) }).store).toBe("etcd");
@@ -346,7 +361,7 @@ describe("any byte, any length", () => {
     );
   });
 
-  test("a byte within the database's pages never keeps the reader from ending", () => {
+  test("still reads the log after any flipped byte in the database", () => {
     fc.assert(
       fc.property(fc.nat((files[DB]?.length ?? 1) - 1), fc.integer({ min: 1, max: 255 }), (at, mask) => {
         expect(read(withFlippedBits(files, DB, at, mask)).last).toEqual({ term: 2n, index: 16n });

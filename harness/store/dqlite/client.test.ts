@@ -11,7 +11,7 @@ import type { HttpExchange } from "./http.ts";
 
 const whole = (text: string, status = 200): HttpExchange => ({ kind: "whole", status, text });
 
-test("a write is acknowledged by one word alone", () => {
+test("acknowledges a write only for the exact reply 'done'", () => {
   expect(parseWrite(whole("done\n"))).toMatchObject({ outcome: "acknowledged", revision: null });
   for (const other of ["done", "", "value\n", "Error: database is locked\n", "done\ndone\n"]) {
     expect(parseWrite(whole(other)).outcome, other).toBe("unknown");
@@ -19,7 +19,7 @@ test("a write is acknowledged by one word alone", () => {
   expect(parseWrite(whole("done\n", 500)).outcome).toBe("unknown");
 });
 
-test("a read finds a value, or that there is none, or nothing", () => {
+test("parses a read as a value, a missing key or a failure", () => {
   expect(parseRead(whole("v 1\n"))).toMatchObject({ outcome: "acknowledged", value: "v 1" });
   expect(parseRead(whole("\n"))).toMatchObject({ outcome: "acknowledged", value: "" });
   expect(parseRead(whole("Error: sql: no rows in result set\n"))).toMatchObject({
@@ -40,21 +40,21 @@ test.each([
   [whole("404 page not found\n", 404), "unreadable-answer"],
   [{ kind: "deadline" } as const, "deadline"],
   [{ kind: "failure", stage: "sent", code: "ECONNRESET" } as const, "reset"],
-])("%j is %s, and unknown", (came, reason) => {
-  expect(failureOf(came)).toMatchObject({ reason, outcome: "unknown" });
+])("classifies %j as unknown, with the reason %s", (reply, reason) => {
+  expect(failureOf(reply)).toMatchObject({ reason, outcome: "unknown" });
 });
 
-test("only what was never sent is refused", () => {
+test("classifies only unsent requests as refused", () => {
   const refused = OUTCOME_TABLE.filter(({ outcome }) => outcome === "refused").map(({ reason }) => reason);
   expect(refused).toEqual(["connection-refused", "unreachable", "connect-failed", "handshake-failed"]);
-  const nobody = { kind: "failure", stage: "connecting", code: "ECONNREFUSED" } as const;
-  expect(parseWrite(nobody)).toMatchObject({ outcome: "refused", reason: "connection-refused" });
+  const connectionRefused = { kind: "failure", stage: "connecting", code: "ECONNREFUSED" } as const;
+  expect(parseWrite(connectionRefused)).toMatchObject({ outcome: "refused", reason: "connection-refused" });
 });
 
-test("keys are told apart whatever is in them, and each attempt is one request", async () => {
-  const asked: string[] = [];
+test("escapes keys in the URL, and sends one request for each attempt", async () => {
+  const requests: string[] = [];
   await using server = createServer((request, response) => {
-    asked.push(`${request.method} ${decodeURIComponent(request.url ?? "")}`);
+    requests.push(`${request.method} ${decodeURIComponent(request.url ?? "")}`);
     response.end("done\n");
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
@@ -68,15 +68,15 @@ test("keys are told apart whatever is in them, and each attempt is one request",
   await client.put("drillbook/a b?c%/1", "x");
   await client.get("drillbook/1");
 
-  expect(asked).toEqual(["PUT /drillbook/a b?c%/1", "GET /drillbook/1"]);
+  expect(requests).toEqual(["PUT /drillbook/a b?c%/1", "GET /drillbook/1"]);
   await expect(async () => client.delete("k")).rejects.toThrow("lacks deletes");
 });
 
-test("writers of one thread go one after another", async () => {
+test("serializes the writers of one thread", async () => {
   const lock = writeLock();
   const order: string[] = [];
   const write = async (name: string): Promise<void> => {
-    using _turn = await lock.acquire();
+    using _guard = await lock.acquire();
     order.push(`${name} begins`);
     await new Promise((resolve) => setImmediate(resolve));
     order.push(`${name} ends`);
@@ -86,7 +86,7 @@ test("writers of one thread go one after another", async () => {
   expect(order).toEqual(["a begins", "a ends", "b begins", "b ends", "c begins", "c ends"]);
 });
 
-test("a turn that another thread has and gives up is taken", async () => {
+test("acquires the lock when another thread releases it", async () => {
   const lock = writeLock();
   const code = `const { parentPort, workerData } = require("node:worker_threads");
     const [turn, go] = [new Int32Array(workerData[0]), new Int32Array(workerData[1])];
@@ -105,25 +105,25 @@ test("a turn that another thread has and gives up is taken", async () => {
   Atomics.store(go, 0, 1);
   Atomics.notify(go, 0);
 
-  using turn = await waiting;
+  using guard = await waiting;
   await exited;
-  // Who had given way to one that hangs would not have it for itself.
-  expect(turn.isAcquired).toBe(true);
+  // After a timeout, `acquire` would also return, but without the lock.
+  expect(guard.isAcquired).toBe(true);
 });
 
-test("a turn of one who hangs is over after a while, and is not given back twice", async () => {
+test("expires the lock of a hung writer, and ignores its late release", async () => {
   const lock = writeLock();
   const hanging = await lock.acquire();
-  using turn = await lock.acquire();
-  expect(turn.waitedMs).toBeGreaterThanOrEqual(300);
+  using guard = await lock.acquire();
+  expect(guard.waitedMs).toBeGreaterThanOrEqual(300);
 
   hanging[Symbol.dispose]();
   const next = lock.acquire();
-  turn[Symbol.dispose]();
+  guard[Symbol.dispose]();
   expect((await next).isAcquired).toBe(true);
 });
 
-test("a member that does not answer takes nobody's turn but once", async () => {
+test("skips the lock for a member that has stopped answering", async () => {
   await using server = createServer(() => undefined).listen(0, "127.0.0.1");
   await once(server, "listening");
 
@@ -156,6 +156,6 @@ test.each([
   ["Error: start node: raft_start(): io: last entry on disk has index 10", true],
   ["2026/11/22 06:10:32 127.0.88.1:8001: DEBUG: attempt 1: server 127.0.88.1:9001: connected", false],
   ["a line that says Error: in the middle", false],
-])("%s: fatal %s", (line, fatal) => {
+])("classifies the log line %s (fatal: %s)", (line, fatal) => {
   expect(isFatalLogLine(line)).toBe(fatal);
 });

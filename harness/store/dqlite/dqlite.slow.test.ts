@@ -1,8 +1,7 @@
-/** dqlite on the process substrate, with the real programs: what the harness relies on is seen here to be so. */
-import { execFile } from "node:child_process";
+/** Checks the behaviour that the harness relies on against the real dqlite. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { promisify } from "node:util";
+import { execa } from "execa";
 import { afterAll, describe, expect, test, vi, type TestContext } from "vitest";
 import { folderDisk } from "../../machine/disk/open-disk.ts";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
@@ -18,7 +17,8 @@ import { hashValue } from "../members.ts";
 import { dqlite, DQLITE_SERVICE } from "../../platforms/microk8s/dqlite.ts";
 
 /** Loopback addresses that nothing else here uses, for a copy of a member that is opened alone. */
-const [LONE_DB, LONE_API] = ["127.0.78.1:9001", "127.0.78.1:8001"] as const;
+const LONE_DB = "127.0.78.1:9001";
+const LONE_API = "127.0.78.1:8001";
 
 const platform = dqlite({ members: 3 });
 const cleanup = new AsyncDisposableStack();
@@ -55,8 +55,8 @@ async function put(cluster: Cluster, node: string, key: string, value: string): 
   return await client.put(key, value);
 }
 
-/** Tries until it is acknowledged: what is waited for is a leader, and this is no drill. */
-async function written(cluster: Cluster, node: string, key: string, value: string): Promise<void> {
+/** Retries the write until it is acknowledged, since there may be no leader yet. */
+async function putUntilAcknowledged(cluster: Cluster, node: string, key: string, value: string): Promise<void> {
   const acknowledged = { outcome: "acknowledged", revision: null };
   await vi.waitFor(async () => expect(await put(cluster, node, key, value)).toMatchObject(acknowledged), {
     timeout: 60_000,
@@ -93,7 +93,7 @@ describe("three members", () => {
   test("report the Raft log in their data folders", async (context) => {
     const { cluster } = await healthy(context);
     for (let count = 0; count < 30; count++) {
-      await written(cluster, `n${(count % 3) + 1}`, `w/${count}`, `value ${count}`);
+      await putUntilAcknowledged(cluster, `n${(count % 3) + 1}`, `w/${count}`, `value ${count}`);
     }
 
     const stored = await Promise.all(
@@ -101,37 +101,37 @@ describe("three members", () => {
         async ({ name }) => (await cluster.status(name, { timeoutMs: 1000, includeStoredLog: true })).stored,
       ),
     );
-    for (const one of stored) {
-      expect(one?.flaws).toEqual([]);
-      expect(Number(one?.lastIndex)).toBeGreaterThan(30);
+    for (const log of stored) {
+      expect(log?.flaws).toEqual([]);
+      expect(Number(log?.lastIndex)).toBeGreaterThan(30);
     }
   });
 
-  test("of which one stands still: it is down, which is data, and it does not hold what it missed until it goes on", async (context) => {
+  test("report a frozen member as unanswered, and scan it once it resumes", async (context) => {
     const { cluster } = await healthy(context);
     const leader = leaderOf(await statusesOf(cluster));
     const frozen = cluster.nodes.find(({ name }) => name !== leader);
     if (frozen === undefined) throw new Error("there is a follower");
 
     await frozen.machine.signal(DQLITE_SERVICE, "SIGSTOP", "fault");
-    await written(cluster, leader, "marker", "missed");
+    await putUntilAcknowledged(cluster, leader, "marker", "missed");
     expect(await cluster.status(frozen.name, { timeoutMs: 500 })).toMatchObject({
       answered: false,
       reason: "deadline",
     });
 
-    const asked = { key: "marker", value: "missed" };
-    expect((await readAllKeys(cluster, frozen.name, { ...asked, timeoutMs: 500 })).end).toMatchObject({
+    const marker = { key: "marker", value: "missed" };
+    expect((await readAllKeys(cluster, frozen.name, { ...marker, timeoutMs: 500 })).end).toMatchObject({
       complete: false,
     });
 
     await frozen.machine.signal(DQLITE_SERVICE, "SIGCONT", "fault");
-    expect((await readAllKeys(cluster, frozen.name, { ...asked, timeoutMs: 20_000 })).end).toMatchObject({
+    expect((await readAllKeys(cluster, frozen.name, { ...marker, timeoutMs: 20_000 })).end).toMatchObject({
       complete: true,
     });
   });
 
-  test("of which the leader is killed: the others elect one, and it comes back with what it missed", async (context) => {
+  test("elect a new leader when theirs is killed, and let it catch up", async (context) => {
     const { cluster } = await healthy(context);
     const leader = leaderOf(await statusesOf(cluster));
     const lost = cluster.nodes.find(({ name }) => name === leader);
@@ -146,7 +146,7 @@ describe("three members", () => {
     });
     expect(await put(cluster, lost.name, "w/refused", "x")).toMatchObject({ outcome: "refused" });
 
-    await written(cluster, other.name, "marker", "without it");
+    await putUntilAcknowledged(cluster, other.name, "marker", "without it");
     expect(leaderOf(await statusesOf(cluster))).not.toBe(lost.name);
 
     const { stored } = await cluster.status(lost.name, { timeoutMs: 1000, includeStoredLog: true });
@@ -159,10 +159,10 @@ describe("three members", () => {
     await vi.waitFor(async () => expect(votersOf(await statusesOf(cluster))).toEqual([3, 3, 3]), { timeout: 60_000 });
   });
 
-  test("of which one ends: its folder, opened as a single voter's, holds what it had told that it holds", async (context) => {
+  test("have the scanned keys on disk, as a copy started alone shows", async (context) => {
     const { cluster, scratch } = await healthy(context);
     const programs = await programsOrSkip(context, ...requiredPrograms(platform));
-    await written(cluster, "n3", "marker", "last");
+    await putUntilAcknowledged(cluster, "n3", "marker", "last");
 
     const { keys } = await readAllKeys(cluster, "n3", { key: "marker", value: "last", timeoutMs: 10_000 });
     const n3 = cluster.nodes.find(({ name }) => name === "n3");
@@ -179,12 +179,12 @@ describe("three members", () => {
     }
 
     const info = await readFile(join(folder, "info.yaml"), "utf8");
-    const own = info.replace(/^Address: .*$/m, `Address: ${LONE_DB}`);
-    await writeFile(join(folder, "info.yaml"), own);
-    await writeFile(join(folder, "cluster.yaml"), own.replace(/^/gm, "  ").replace("  ", "- ").trimEnd());
+    const loneInfo = info.replace(/^Address: .*$/m, `Address: ${LONE_DB}`);
+    await writeFile(join(folder, "info.yaml"), loneInfo);
+    await writeFile(join(folder, "cluster.yaml"), loneInfo.replace(/^/gm, "  ").replace("  ", "- ").trimEnd());
 
     const reconfigure = `.reconfigure ${folder} ${folder}/cluster.yaml`;
-    await promisify(execFile)(programs["dqlite"] ?? "", ["-s", LONE_DB, "demo", reconfigure]);
+    await execa(programs["dqlite"] ?? "", ["-s", LONE_DB, "demo", reconfigure]);
 
     await using lone = startProgram(programs["dqlite-demo"] ?? "", ["--api", LONE_API, "--db", LONE_DB, "--dir", copy]);
     const read = async (key: string): Promise<string> => (await fetch(`http://${LONE_API}/${key}`)).text();
@@ -194,10 +194,10 @@ describe("three members", () => {
     await vi.waitFor(async () => expect(votersOf(await statusesOf(cluster))).toEqual([3, 3, 3]), { timeout: 60_000 });
   });
 
-  test("are restarted in good order", async (context) => {
+  test("restart gracefully", async (context) => {
     const { cluster, scratch } = await healthy(context);
     await cluster.restart("n1");
-    await written(cluster, "n1", "marker", "restarted");
+    await putUntilAcknowledged(cluster, "n1", "marker", "restarted");
     await vi.waitFor(async () => expect(votersOf(await statusesOf(cluster))).toEqual([3, 3, 3]), { timeout: 60_000 });
 
     expect(

@@ -1,4 +1,4 @@
-/** The ways in which a call can go wrong, each by a server that goes wrong in that way. */
+/** Tests each way in which an HTTP call can fail, with a server that fails that way. */
 import { once } from "node:events";
 import { createServer as createTcpServer, type AddressInfo, type Server, type Socket } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
@@ -36,7 +36,7 @@ const answer = (body: string, length = body.length): string =>
   `HTTP/1.1 200 OK\r\ncontent-length: ${length}\r\n\r\n${body}`;
 
 describe("a call", () => {
-  test("nobody listens", async () => {
+  test("fails while connecting when nothing listens", async () => {
     const server = createTcpServer();
     const url = await listening(server);
     server.close();
@@ -44,17 +44,17 @@ describe("a call", () => {
     expect(await callTo(url)).toEqual({ kind: "failure", stage: "connecting", code: "ECONNREFUSED" });
   });
 
-  test("the connection is dropped after the request was sent", async () => {
+  test("counts as sent when the connection drops after the request", async () => {
     const url = await memberThat((socket) => socket.destroy());
     expect(await callTo(url)).toEqual({ kind: "failure", stage: "sent", code: "ECONNRESET" });
   });
 
-  test("the connection is dropped within the answer", async () => {
+  test("counts as sent when the connection drops within the answer", async () => {
     const url = await memberThat((socket) => socket.end(answer("{}", 100)));
     expect(await callTo(url)).toMatchObject({ kind: "failure", stage: "sent" });
   });
 
-  test("an idle connection that the server has closed counts as sent: nobody can tell what arrived", async () => {
+  test("counts as sent when the server drops a reused connection", async () => {
     let served = 0;
     const url = await memberThat((socket) => (served++ === 0 ? socket.write(answer("{}")) : socket.destroy()));
     using connections = openHttp(url);
@@ -62,16 +62,16 @@ describe("a call", () => {
     expect(await connections.exchange("/key", 10_000)).toEqual({ kind: "failure", stage: "sent", code: "ECONNRESET" });
   });
 
-  test("nothing comes within the deadline", async () => {
+  test("times out when no answer arrives", async () => {
     expect(await callTo(await memberThat(() => undefined), 50)).toEqual({ kind: "deadline" });
   });
 
-  test("only a part comes within the deadline", async () => {
+  test("times out when only part of the answer arrives", async () => {
     const url = await memberThat((socket) => socket.write(answer("{}", 100)));
     expect(await callTo(url, 200)).toEqual({ kind: "deadline" });
   });
 
-  test("our side closes it", async () => {
+  test("returns closed once the client is disposed", async () => {
     const closing = Promise.withResolvers<void>();
     const url = await memberThat(() => closing.resolve());
     const connections = openHttp(url);
@@ -83,16 +83,16 @@ describe("a call", () => {
     expect(await connections.exchange("/key", 10_000)).toEqual({ kind: "closed" });
   });
 
-  test("a whole answer, and the next one on the same connection", async () => {
-    let made = 0;
+  test("reuses the connection after a complete answer", async () => {
+    let connectionCount = 0;
     const server = await memberThat((socket) => socket.write(answer('{"a":"1"}')));
-    open.at(-1)?.server.on("connection", () => made++);
+    open.at(-1)?.server.on("connection", () => connectionCount++);
 
     using connections = openHttp(server);
     for (let turn = 0; turn < 3; turn++) {
       expect(await connections.exchange("/key", 10_000)).toEqual({ kind: "whole", status: 200, text: '{"a":"1"}' });
     }
 
-    expect(made).toBe(1);
+    expect(connectionCount).toBe(1);
   });
 });

@@ -1,4 +1,4 @@
-/** What a member itself holds, from files that it hands out. */
+/** Reads a member's keys from a dump of its database. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -18,10 +18,10 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const MARKER = { key: "drillbook/marker/1", value: "run", revision: null };
 const DUMP = 15;
 
-/** A dump as a member hands it out: a database, and a WAL that holds its latest changes. */
+/** Builds a member's dump: a database, and a WAL that holds its latest changes. */
 function dumped(rows: Readonly<Record<string, string>>, isCheckpointed = false): WireMessage {
-  const own = mkdtempSync(join(folder, "made-"));
-  const database = new DatabaseSync(join(own, "demo"));
+  const databaseFolder = mkdtempSync(join(folder, "made-"));
+  const database = new DatabaseSync(join(databaseFolder, "demo"));
   database.exec("PRAGMA journal_mode = WAL; CREATE TABLE model (key TEXT, value TEXT, UNIQUE(key))");
 
   const insert = database.prepare("INSERT OR REPLACE INTO model(key, value) VALUES(?, ?)");
@@ -29,7 +29,7 @@ function dumped(rows: Readonly<Record<string, string>>, isCheckpointed = false):
   if (isCheckpointed) database.exec("PRAGMA wal_checkpoint");
 
   const files = ["demo", "demo-wal"].map((name) => {
-    const bytes = readFileSync(join(own, name));
+    const bytes = readFileSync(join(databaseFolder, name));
     return [name, Buffer.concat([bytes, Buffer.alloc((8 - (bytes.length % 8)) % 8)])] as const;
   });
   database.close();
@@ -37,12 +37,12 @@ function dumped(rows: Readonly<Record<string, string>>, isCheckpointed = false):
 }
 
 async function readAllKeys(
-  place: Omit<DumpTarget, "folder">,
+  target: Omit<DumpTarget, "folder">,
   timeoutMs: number,
 ): Promise<{ readonly keys: readonly StoredKey[]; readonly end: ScanResult }> {
   const run = { clock: systemClock(), signal: new AbortController().signal };
   const parts = scanKeys(
-    { host: place.host, port: place.port, folder },
+    { host: target.host, port: target.port, folder },
     { prefix: "w/", marker: MARKER, timeoutMs },
     run,
   );
@@ -55,8 +55,8 @@ async function readAllKeys(
   }
 }
 
-describe("a member", () => {
-  test("that holds the marker is read whole: what is below the prefix, with the latest value", async () => {
+describe("reading a dump", () => {
+  test("returns the keys under the prefix when the member has the marker", async () => {
     await using node = await fakeDqliteNode({
       [DUMP]: dumped({ "w/1": "old", "w/2": "b", "other/1": "c", [MARKER.key]: MARKER.value, "w/1 ": "d" }),
     });
@@ -77,7 +77,7 @@ describe("a member", () => {
     expect(readdirSync(folder).filter((name) => name.startsWith("dump-"))).toEqual([]);
   });
 
-  test("that gets the marker later is waited for", async () => {
+  test("waits for a marker that arrives late", async () => {
     const answers: Record<number, WireMessage> = { [DUMP]: dumped({ "w/1": "a" }) };
     await using node = await fakeDqliteNode(answers);
     const reading = readAllKeys(node, 20_000);
@@ -85,13 +85,13 @@ describe("a member", () => {
     expect((await reading).keys).toHaveLength(2);
   });
 
-  test("that never gets it is not read: nothing of it may be taken for lost", async () => {
+  test("returns no keys and is incomplete when the marker never arrives", async () => {
     await using node = await fakeDqliteNode({ [DUMP]: dumped({ "w/1": "a", [MARKER.key]: "of another pass" }) });
     expect(await readAllKeys(node, 250)).toEqual({
       keys: [],
       end: {
         complete: false,
-        reason: "it does not hold the marker",
+        reason: "marker-missing",
         revision: null,
         markerValueHash: hashValue("of another pass"),
         stateHash: null,
@@ -99,7 +99,7 @@ describe("a member", () => {
     });
   });
 
-  test("that hands out no database, or nothing", async () => {
+  test("is incomplete for an invalid dump or no answer", async () => {
     await using broken = await fakeDqliteNode({ [DUMP]: DQLITE_REPLIES.dump([["demo", Buffer.alloc(4096, 7)]]) });
     expect((await readAllKeys(broken, 150)).end).toMatchObject({
       complete: false,
@@ -115,7 +115,7 @@ describe("a member", () => {
     });
   });
 
-  test("says that its database is corrupt, or hands out one that is", async () => {
+  test("reports corruption from the member's error or from the dump itself", async () => {
     const { body, type } = DQLITE_REPLIES.failure(11n, "failed to dump database");
     const database = Buffer.from(parseDump(dumped({ "w/1": "a" }, true).body)?.[0]?.bytes ?? []).fill(7, 4096);
     for (const reply of [
@@ -124,14 +124,14 @@ describe("a member", () => {
       DQLITE_REPLIES.dump([["demo", database]]),
     ]) {
       await using node = await fakeDqliteNode({ [DUMP]: reply });
-      expect((await readAllKeys(node, 1000)).end).toMatchObject({ complete: false, reason: "its database is corrupt" });
+      expect((await readAllKeys(node, 1000)).end).toMatchObject({ complete: false, reason: "database-corrupt" });
     }
   });
 
-  test("is read for one key", async () => {
+  test("finds a single key with readLocal", async () => {
     await using node = await fakeDqliteNode({ [DUMP]: dumped({ "w/1": "a" }) });
-    const place = { host: node.host, port: node.port, folder };
-    expect(await readLocal(place, "w/1", 5000)).toMatchObject({ outcome: "acknowledged", value: "a" });
-    expect(await readLocal(place, "w/2", 5000)).toMatchObject({ outcome: "acknowledged", value: null });
+    const target = { host: node.host, port: node.port, folder };
+    expect(await readLocal(target, "w/1", 5000)).toMatchObject({ outcome: "acknowledged", value: "a" });
+    expect(await readLocal(target, "w/2", 5000)).toMatchObject({ outcome: "acknowledged", value: null });
   });
 });

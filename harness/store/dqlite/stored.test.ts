@@ -9,9 +9,9 @@ let folder: string;
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "drillbook-stored-"))));
 afterEach(() => rmSync(folder, { recursive: true }));
 
-test("a folder is read the same apart as at once", async () => {
-  await using folders = openInspectorThread();
-  expect(await folders.inspectFolder(folderDisk(folder), "/")).toBeNull();
+test("reports a folder's highest file name index, newest write time and damage", async () => {
+  await using inspector = openInspectorThread();
+  expect(await inspector.inspectFolder(folderDisk(folder), "/")).toBeNull();
 
   for (const name of ["metadata1", "metadata2", "open-1", "0000000000000001-0000000000000030"]) {
     writeFileSync(join(folder, name), "");
@@ -21,7 +21,7 @@ test("a folder is read the same apart as at once", async () => {
   const inAnHour = Math.ceil(Date.now() / 1000) + 3600;
   utimesSync(join(folder, "open-1"), inAnHour, inAnHour);
 
-  const stored = await folders.inspectFolder(folderDisk(folder), "/");
+  const stored = await inspector.inspectFolder(folderDisk(folder), "/");
   expect(stored).toMatchObject({ fileNameIndex: "30", writtenAtUnixMs: inAnHour * 1000 });
   expect(stored?.flaws).not.toEqual([]);
 });

@@ -1,4 +1,4 @@
-/** dqlite's protocol, against a node made of bytes. */
+/** Tests dqlite's wire protocol against a fake node. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { DQLITE_REPLIES, fakeDqliteNode } from "../../../fixtures/cluster/dqlite-node.ts";
@@ -16,8 +16,8 @@ import {
 const FIRST = { name: "n1", peerUrl: "dqlite://127.0.0.1:9001" };
 const SECOND = { name: "n2", peerUrl: "dqlite://127.0.0.2:9001" };
 
-describe("a node", () => {
-  test("answers one request after another on one connection, in parts of any size", async () => {
+describe("sendRequests", () => {
+  test("reads chunked replies in order over one connection", async () => {
     const members = DQLITE_REPLIES.members([["1", "127.0.0.1:9001", 0]]);
     await using node = await fakeDqliteNode(
       { 0: DQLITE_REPLIES.leader("1", "127.0.0.1:9001"), 16: members },
@@ -33,18 +33,18 @@ describe("a node", () => {
     expect(node.connectionCount()).toBe(1);
   });
 
-  test("that says what went wrong is quoted", async () => {
+  test("returns the node's error message", async () => {
     await using node = await fakeDqliteNode({ 15: DQLITE_REPLIES.failure(5n, "failed to dump database") });
     const reply = await sendRequests(node, [dumpRequest("demo")], 5000);
     expect(reply).toEqual({ kind: "error", message: "failed to dump database" });
   });
 
-  test("that says nothing is given up at the deadline", async () => {
+  test("times out when the node is silent", async () => {
     await using node = await fakeDqliteNode({});
     expect(await sendRequests(node, [LEADER_REQUEST], 50)).toEqual({ kind: "deadline" });
   });
 
-  test("that closes the connection, and one that nobody is at", async () => {
+  test("tells a closed connection from a refused one", async () => {
     const node = await fakeDqliteNode({}, { closesAtOnce: true });
     expect(await sendRequests(node, [LEADER_REQUEST], 5000)).toMatchObject({ kind: "failure", stage: "sent" });
 
@@ -57,7 +57,7 @@ describe("a node", () => {
   });
 });
 
-test("answers are read as they were written, and others are none", () => {
+test("parses valid replies, and never throws for malformed ones", () => {
   const members = fc.array(
     fc.tuple(
       fc.bigInt({ min: 1n, max: 2n ** 64n - 1n }).map(String),
@@ -88,8 +88,8 @@ test("answers are read as they were written, and others are none", () => {
   ]);
 });
 
-describe("a view", () => {
-  test("of a member that has no leader: it answers, and finds itself by its address", async () => {
+describe("a member's status", () => {
+  test("finds the member id by address, even without a leader", async () => {
     const members = DQLITE_REPLIES.members([
       ["7", "127.0.0.1:9001", 0],
       ["8", "127.0.0.2:9001", 2],
@@ -110,7 +110,7 @@ describe("a view", () => {
     });
   });
 
-  test("of a member that is not there is data", async () => {
+  test("is unanswered when the connection is refused", async () => {
     const node = await fakeDqliteNode({});
     await node[Symbol.asyncDispose]();
 
@@ -122,7 +122,7 @@ describe("a view", () => {
     });
   });
 
-  test("of what is no dqlite node is no answer", () => {
+  test("is unanswered when the reply is malformed", () => {
     const bodies = [Buffer.alloc(0), Buffer.alloc(0)];
     expect(parseStatus({ kind: "answers", bodies }, FIRST)).toMatchObject({
       answered: false,

@@ -1,4 +1,4 @@
-/** The ways in which a call on a shared connection can go wrong, each by a server that goes wrong in that way. */
+/** Tests each way in which a gRPC call can fail, with a server that fails that way. */
 import { once } from "node:events";
 import {
   createSecureServer,
@@ -28,16 +28,16 @@ const credentials = createSecureContext({
 });
 const member = certificates.server;
 
-const opened = new Set<() => void>();
+const cleanups = new Set<() => void>();
 afterEach(() => {
-  for (const close of opened) close();
-  opened.clear();
+  for (const close of cleanups) close();
+  cleanups.clear();
 });
 
 async function listening(server: Server | Http2SecureServer): Promise<string> {
   const sockets = new Set<Socket>();
   server.on("connection", (socket: Socket) => sockets.add(socket.on("error", () => undefined)));
-  opened.add(() => {
+  cleanups.add(() => {
     server.close();
     for (const socket of sockets) socket.destroy();
   });
@@ -46,7 +46,7 @@ async function listening(server: Server | Http2SecureServer): Promise<string> {
   return `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** A member that does `serve` with each stream, and the connections it has had. */
+/** Starts a member that handles each stream with `serve`, and collects its sessions. */
 async function memberThat(
   serve: (stream: ServerHttp2Stream) => void,
 ): Promise<{ readonly url: string; readonly sessions: readonly ServerHttp2Session[] }> {
@@ -70,11 +70,10 @@ async function memberThat(
 
 function channelTo(clientUrl: string): Channel {
   const channel = openChannel({ clientUrl, credentials });
-  opened.add(() => channel[Symbol.dispose]());
+  cleanups.add(() => channel[Symbol.dispose]());
   return channel;
 }
 
-/** One put. */
 const put = async (channel: Channel, timeoutMs = 10_000, key = "k"): Promise<Reply> =>
   channel.call(RPC.put, { key: Buffer.from(key) }, timeoutMs);
 
@@ -87,11 +86,11 @@ const answer = (stream: ServerHttp2Stream, body: Buffer = MESSAGE, trailers: obj
   stream.end(body);
 };
 
-/** More than the queue of `full` holds. */
+/** More connections than the listen backlog holds. */
 const FILLERS = 4;
 
-/** A member that listens, takes no connection, and has no room left for one to wait in: it is like one behind a network that drops packets. */
-async function full(): Promise<string> {
+/** Starts a listener with a full backlog, which acts like a member behind a network that drops packets. */
+async function listenerWithFullBacklog(): Promise<string> {
   const listener = new Worker(
     `const server = require("node:net").createServer();
      server.listen({ port: 0, host: "127.0.0.1", backlog: 1 }, () => {
@@ -101,18 +100,18 @@ async function full(): Promise<string> {
     { eval: true },
   );
 
-  opened.add(() => void listener.terminate());
+  cleanups.add(() => void listener.terminate());
   const [port] = (await once(listener, "message")) as [number];
   for (let n = 0; n < FILLERS; n++) {
     const filler = connectTcp(port, "127.0.0.1").on("error", () => undefined);
-    opened.add(() => filler.destroy());
+    cleanups.add(() => filler.destroy());
   }
 
   return `https://127.0.0.1:${port}`;
 }
 
 describe("a call", () => {
-  test("nobody listens", async () => {
+  test("fails while connecting when nothing listens", async () => {
     const server = createTcpServer();
     const url = await listening(server);
     server.close();
@@ -125,7 +124,7 @@ describe("a call", () => {
     });
   });
 
-  test("the connection is dropped in the handshake", async () => {
+  test("fails in the handshake when the connection is reset there", async () => {
     const url = await listening(createTcpServer((socket) => socket.once("data", () => socket.resetAndDestroy())));
     expect(await put(channelTo(url))).toEqual({
       kind: "failure",
@@ -134,12 +133,12 @@ describe("a call", () => {
     });
   });
 
-  test("the connection is dropped after the request was sent: nobody can tell what arrived", async () => {
+  test("counts as sent when the connection drops after the request", async () => {
     const { url } = await memberThat((stream) => stream.session?.destroy());
     expect(await put(channelTo(url))).toMatchObject({ kind: "failure", stage: "sent" });
   });
 
-  test("the member resets the stream within its answer", async () => {
+  test("counts as sent when the member resets the stream within its answer", async () => {
     const { url } = await memberThat((stream) => {
       stream.respond({ ":status": 200 });
       stream.write(MESSAGE, () => stream.destroy(new Error("planted")));
@@ -163,12 +162,12 @@ describe("a call", () => {
       },
       404,
     ],
-  ])("an answer that %s is none", async (_what, serve, status) => {
+  ])("is unreadable when the answer %s", async (_what, serve, status) => {
     const { url } = await memberThat(serve);
     expect(await put(channelTo(url))).toEqual({ kind: "unreadable", status });
   });
 
-  test("a whole answer, and one that says no, with words of any kind", async () => {
+  test("returns the answer, or the gRPC error with its decoded message", async () => {
     const { url } = await memberThat((stream) => answer(stream));
     expect(await put(channelTo(url))).toEqual({ kind: "answer", body: ANSWER });
 
@@ -183,13 +182,13 @@ describe("a call", () => {
     expect(await put(channelTo(early.url))).toEqual({ kind: "error", code: 14, message: "100%" });
   });
 
-  test("the member is of another authority: nothing was sent", async () => {
+  test("fails in the handshake when another CA signed the member's certificate", async () => {
     const other = (await loopbackCertificates()).server;
     const url = await listening(createSecureServer({ cert: other.certificate, key: other.key }));
     expect(await put(channelTo(url))).toMatchObject({ kind: "failure", stage: "handshake" });
   });
 
-  test("the member does not speak HTTP/2: nothing was sent", async () => {
+  test("fails in the handshake when the member does not speak HTTP/2", async () => {
     const server = createTlsServer({ cert: member?.certificate, key: member?.key });
     expect(await put(channelTo(await listening(server)))).toEqual({
       kind: "failure",
@@ -198,7 +197,7 @@ describe("a call", () => {
     });
   });
 
-  test("only a part of the answer comes in time", async () => {
+  test("times out when only part of the answer arrives", async () => {
     const { url } = await memberThat((stream) => {
       stream.respond({ ":status": 200 });
       stream.write(MESSAGE);
@@ -206,7 +205,7 @@ describe("a call", () => {
     expect(await put(channelTo(url), 200)).toEqual({ kind: "deadline" });
   });
 
-  test("our side closes it", async () => {
+  test("returns closed once the channel is disposed", async () => {
     const arrived = Promise.withResolvers<void>();
     const { url } = await memberThat(() => arrived.resolve());
     const channel = channelTo(url);
@@ -220,7 +219,7 @@ describe("a call", () => {
 });
 
 describe("a connection", () => {
-  test("carries calls side by side: one that hangs holds up no other and costs no connection", async () => {
+  test("keeps serving calls while others hang on it", async () => {
     const { url, sessions } = await memberThat((stream) => {
       stream.on("data", (body: Buffer) => (body.includes("hang") ? undefined : answer(stream)));
     });
@@ -232,7 +231,7 @@ describe("a connection", () => {
     expect(sessions).toHaveLength(1);
   });
 
-  test("that was silent for a whole time-out is not used again: it may be dead", async () => {
+  test("is replaced after it was silent for a whole timeout", async () => {
     let silent = true;
     const { url, sessions } = await memberThat((stream) => (silent ? undefined : answer(stream)));
     const channel = channelTo(url);
@@ -242,14 +241,15 @@ describe("a connection", () => {
     expect(sessions).toHaveLength(2);
   });
 
-  test("whose handshake does not end is given up too", async () => {
+  test("times out when its handshake hangs", async () => {
     const channel = channelTo(await listening(createTcpServer()));
     expect(await put(channel, 50)).toEqual({ kind: "deadline" });
   });
 
-  test("that is never made is gone when the client is closed", async () => {
-    const channel = channelTo(await full());
-    const connecting = (): number => process.getActiveResourcesInfo().filter((one) => one === "ConnectWrap").length;
+  test("stops connecting when the channel is disposed", async () => {
+    const channel = channelTo(await listenerWithFullBacklog());
+    const connecting = (): number =>
+      process.getActiveResourcesInfo().filter((resource) => resource === "ConnectWrap").length;
     expect(await put(channel, 50)).toEqual({ kind: "deadline" });
     const before = connecting();
     channel[Symbol.dispose]();
@@ -257,7 +257,7 @@ describe("a connection", () => {
     expect(connecting()).toBe(before - 1);
   });
 
-  test("that the member has closed is replaced", async () => {
+  test("is replaced after the member closes it", async () => {
     const { url, sessions } = await memberThat(answer);
     const channel = channelTo(url);
     expect(await put(channel)).toMatchObject({ kind: "answer" });
@@ -270,14 +270,14 @@ describe("a connection", () => {
   });
 });
 
-test("an answer that came in time is one, though this loop was too late to see it in time", async () => {
+test("accepts an answer that arrived while the event loop was blocked", async () => {
   const { url } = await memberThat(answer);
   const channel = channelTo(url);
   await put(channel);
 
   const server = put(channel, 20);
   await new Promise((resolve) => setImmediate(resolve));
-  // The server is of this process, and answers in the same rounds: stand still only after it has.
+  // The server shares this event loop, so let it answer before blocking.
   for (let round = 0; round < 3; round++) await new Promise((resolve) => setImmediate(resolve));
 
   const until = performance.now() + 50;
@@ -285,7 +285,7 @@ test("an answer that came in time is one, though this loop was too late to see i
   expect(await server).toMatchObject({ kind: "answer" });
 });
 
-test("a page is text, and only with the status 200", async () => {
+test("returns a page's text only for status 200", async () => {
   const { url } = await memberThat((stream) => {
     stream.respond({ ":status": 200 });
     stream.end("etcd_server_quota_backend_bytes 1\n");

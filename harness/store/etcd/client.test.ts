@@ -1,4 +1,4 @@
-/** What an answer of `KV/Txn` means for the writes in it. That etcd answers so is seen in etcd.live.test.ts. */
+/** Interprets replies to `KV/Txn`. etcd.live.test.ts checks that etcd replies this way. */
 import { describe, expect, test } from "vitest";
 import type { TransactionAttempt } from "../store.ts";
 import { etcdClient } from "./client.ts";
@@ -8,7 +8,7 @@ const header = { cluster_id: "1", member_id: "2", revision: "50" };
 const bytes = (text: string): Buffer => Buffer.from(text);
 const WRITE = { writes: [{ key: "k", value: "v" }], onlyIf: { key: "k", revision: "3" } };
 
-async function answeredBy(reply: Reply): Promise<{ readonly came: TransactionAttempt; readonly sent: object }> {
+async function answeredBy(reply: Reply): Promise<{ readonly result: TransactionAttempt; readonly sent: object }> {
   const sent: object[] = [];
   const channel: Channel = {
     call: async (_rpc, request) => {
@@ -19,14 +19,14 @@ async function answeredBy(reply: Reply): Promise<{ readonly came: TransactionAtt
     [Symbol.dispose]: () => undefined,
   };
 
-  const came = await etcdClient(channel, 1000).transact(WRITE);
-  return { came, sent: sent[0] ?? {} };
+  const result = await etcdClient(channel, 1000).transact(WRITE);
+  return { result, sent: sent[0] ?? {} };
 }
 
 const answer = (body: Message): Reply => ({ kind: "answer", body });
 
 describe("a transaction", () => {
-  test("asks for all or nothing, with the key itself in the else branch", async () => {
+  test("sends its condition, its writes, and a read of the key in the else branch", async () => {
     const { sent } = await answeredBy({ kind: "deadline" });
     expect(sent).toEqual({
       compare: [{ key: bytes("k"), target: "MOD", result: "EQUAL", mod_revision: "3" }],
@@ -35,9 +35,9 @@ describe("a transaction", () => {
     });
   });
 
-  test("is acknowledged when it says that it succeeded, with its revision", async () => {
-    const { came } = await answeredBy(answer({ header, succeeded: true, responses: [{ response_put: {} }] }));
-    expect(came).toEqual({
+  test("is acknowledged with its revision when it succeeds", async () => {
+    const { result } = await answeredBy(answer({ header, succeeded: true, responses: [{ response_put: {} }] }));
+    expect(result).toEqual({
       attempt: { outcome: "acknowledged", revision: "50", value: null, reason: null },
       found: null,
     });
@@ -51,8 +51,8 @@ describe("a transaction", () => {
       { revision: "9", value: "other" },
     ],
   ])("is refused when its else branch found %s", async (_what, range, found) => {
-    const { came } = await answeredBy(answer({ header, responses: [{ response_range: range }] }));
-    expect(came).toEqual({
+    const { result } = await answeredBy(answer({ header, responses: [{ response_range: range }] }));
+    expect(result).toEqual({
       attempt: { outcome: "refused", revision: null, value: null, reason: "compare-failed" },
       found: { outcome: "acknowledged", reason: null, ...found },
     });
@@ -66,8 +66,8 @@ describe("a transaction", () => {
     ["success that is no boolean", answer({ header, succeeded: "no", responses: [{ response_range: {} }] })],
     ["an else branch that cannot be read", answer({ header, responses: [{ response_range: { kvs: [{}] } }] })],
     ["an error", { kind: "error", code: 14, message: "etcdserver: request timed out" }],
-  ])("is of unknown outcome when it says neither: %s", async (_what, reply) => {
-    const { came } = await answeredBy(reply);
-    expect(came).toMatchObject({ attempt: { outcome: "unknown", revision: null }, found: null });
+  ])("has an unknown outcome after %s", async (_what, reply) => {
+    const { result } = await answeredBy(reply);
+    expect(result).toMatchObject({ attempt: { outcome: "unknown", revision: null }, found: null });
   });
 });

@@ -1,4 +1,4 @@
-/** etcd on the process substrate, with the real programs: what the harness relies on is seen here to be so. */
+/** Checks the behaviour that the harness relies on against the real etcd. */
 import { createSecureContext } from "node:tls";
 import { afterAll, describe, expect, test, vi, type TestContext } from "vitest";
 import {
@@ -28,7 +28,7 @@ describe("a healthy cluster", () => {
   /** One cluster for all tests of this group, in their order; provisioned by the first that does not skip. */
   const healthy = async (context: TestContext): Promise<TestCluster> => {
     const programs = await programsOrSkip(context, ...requiredPrograms(platform));
-    // The next version may not be here, and any server will do for it.
+    // The next version may not be installed, so the current one stands in for it.
     return (shared ??= startTestCluster(platform, {
       cleanup,
       programs: { ...programs, "etcd-next": programs["etcd"] ?? "" },
@@ -64,7 +64,7 @@ describe("a healthy cluster", () => {
     }
   });
 
-  test("a transaction is applied whole at one revision, or not at all when its condition does not hold", async (context) => {
+  test("applies a transaction at one revision, or not at all if its condition fails", async (context) => {
     const stage = await healthy(context);
     await using client = stage.cluster.openClient("n2", { timeoutMs: 5000 });
     const before = await client.put("txn/gone", "old");
@@ -111,16 +111,16 @@ describe("a healthy cluster", () => {
     expect(twice.attempt).toMatchObject({ outcome: "refused", reason: "invalid-argument" });
   });
 
-  test("a request that etcd finds wrong is refused", async (context) => {
+  test("classifies an invalid request as refused", async (context) => {
     const stage = await healthy(context);
     await using client = stage.cluster.openClient("n1", { timeoutMs: 5000 });
     expect(await client.put("", "value")).toMatchObject({ outcome: "refused", reason: "invalid-argument" });
-    // Also never applied, but turned away by gRPC's own limit, which etcd's words do not cover: not on the allow-list.
+    // gRPC's own size limit rejects this one. That error is not on the allow-list, so the outcome stays unknown.
     const large = await client.put("large", "x".repeat(2 * 1024 * 1024));
     expect(large).toMatchObject({ outcome: "unknown", reason: "other-error" });
   });
 
-  test("each member tells every key it holds at a revision, over several pages, with equal hashes", async (context) => {
+  test("scans several pages at the marker's revision, with equal hashes on all members", async (context) => {
     const stage = await healthy(context);
     await using client = stage.cluster.openClient("n1", { timeoutMs: 10_000 });
     const keys = Array.from({ length: 2001 }, (_, index) => `held/${index}`);
@@ -160,7 +160,7 @@ describe("a healthy cluster", () => {
     expect(hashes.size).toBe(1);
   });
 
-  test("a view tells the hash at a revision, and null where the member cannot", async (context) => {
+  test("reports the state hash at a revision, and null for a future revision", async (context) => {
     const stage = await healthy(context);
     const revisions = async (): Promise<Set<string | null>> =>
       new Set((await statusesOf(stage.cluster)).map((status) => status.revision));
@@ -179,7 +179,7 @@ describe("a healthy cluster", () => {
     expect(ahead).toMatchObject({ answered: true, stateHash: null });
   });
 
-  test("keys are readable by their owner only, and nobody is served without a certificate", async (context) => {
+  test("keeps private keys at mode 0600, and rejects a client without a certificate", async (context) => {
     const stage = await healthy(context);
     const [node] = stage.cluster.nodes;
     for (const [machine, file] of [
@@ -206,7 +206,7 @@ describe("a healthy cluster", () => {
     stranger[Symbol.dispose]();
   });
 
-  test("the operator's tools work on each node and on the workstation", async (context) => {
+  test("runs etcdctl and etcdutl on each node and on the workstation", async (context) => {
     const stage = await healthy(context);
     const machines = [stage.cluster.workstation, ...stage.cluster.nodes.map((node) => node.machine)];
     const results = await Promise.all(
@@ -226,7 +226,7 @@ describe("a healthy cluster", () => {
     expect(node).toEqual({ exitCode: 0, output: "1\n" });
   });
 
-  test("a member killed under load: what was acknowledged is there, what was refused is not", async (context) => {
+  test("keeps acknowledged writes and no refused ones when a member is killed under load", async (context) => {
     const stage = await healthy(context);
     const node = stage.cluster.nodes[2];
     await using client = stage.cluster.openClient("n3", { timeoutMs: 5000 });
@@ -241,7 +241,7 @@ describe("a healthy cluster", () => {
     const outcomes = new Map<string, Attempt>();
     for (const [key, attempt] of attempts) outcomes.set(key, await attempt);
     const keysThatWere = (outcome: string): string[] =>
-      [...outcomes].filter(([, one]) => one.outcome === outcome).map(([key]) => key);
+      [...outcomes].filter(([, attempt]) => attempt.outcome === outcome).map(([key]) => key);
     expect(keysThatWere("acknowledged").length).toBeGreaterThan(0);
     expect(keysThatWere("refused").length).toBeGreaterThan(0);
     expect(await client.put("kill/late", "x")).toMatchObject({ outcome: "refused", reason: "connection-refused" });
@@ -259,7 +259,7 @@ describe("a healthy cluster", () => {
     expect(keysThatWere("refused").filter((key) => keys.has(key))).toEqual([]);
   });
 
-  test("an orderly restart: a new process of the same member", async (context) => {
+  test("keeps the member id across a graceful restart", async (context) => {
     const stage = await healthy(context);
     const before = await stage.cluster.status("n1", { timeoutMs: 2000 });
     const recorded = stage.entries.length;
@@ -281,7 +281,7 @@ describe("a healthy cluster", () => {
     expect((await stage.cluster.status("n1", { timeoutMs: 2000 })).memberId).toBe(before.memberId);
   });
 
-  test("the next version goes on with a member's data; where it cannot, it ends with a fatal line", async (context) => {
+  test("starts the next version on a member's data, and logs a fatal line when the WAL is gone", async (context) => {
     const { cluster } = await healthy(context);
     const [node] = cluster.nodes;
     if (node === undefined) throw new Error("there is no node");
@@ -308,11 +308,11 @@ describe("a healthy cluster", () => {
   });
 });
 
-test("two clusters side by side: each is its own, one workstation reaches both, and every line of the second names it", async (context) => {
+test("runs a second cluster with its own id and ledger entries, from the same workstation", async (context) => {
   await using cleanup = new AsyncDisposableStack();
-  const two = etcd({ name: "main", members: 1, secondCluster: { name: "events", members: 1 } });
-  const programs = await programsOrSkip(context, ...requiredPrograms(two));
-  const { cluster, entries } = await startTestCluster(two, { cleanup, programs });
+  const twoClusters = etcd({ name: "main", members: 1, secondCluster: { name: "events", members: 1 } });
+  const programs = await programsOrSkip(context, ...requiredPrograms(twoClusters));
+  const { cluster, entries } = await startTestCluster(twoClusters, { cleanup, programs });
   const { secondCluster } = cluster;
   if (secondCluster === null) throw new Error("the second cluster is missing");
 
@@ -332,6 +332,8 @@ test("two clusters side by side: each is its own, one workstation reaches both, 
   });
   expect(secondCluster.roleEnvironment([])).toMatchObject({ CLUSTER: "events" });
 
-  const told = entries.map((one) => (one.kind === "second-cluster" ? `${one.cluster}: ${one.entry.kind}` : one.kind));
-  expect(told.toSorted()).toEqual(["events: node", "events: process", "node", "process"]);
+  const entryKinds = entries.map((entry) =>
+    entry.kind === "second-cluster" ? `${entry.cluster}: ${entry.entry.kind}` : entry.kind,
+  );
+  expect(entryKinds.toSorted()).toEqual(["events: node", "events: process", "node", "process"]);
 });

@@ -10,7 +10,7 @@ test.each([
   'invalid value "x" for flag -election-timeout: parse error',
   '{"level":"warn","msg":"failed to verify flags","error":"open /nope: no such file or directory"}',
   '{"level":"fatal","ts":"2026-01-02T03:04:05.000Z","msg":"cut off in the mid',
-])("%s", (line) => expect(isFatalLogLine(line)).toBe(true));
+])("detects the fatal line %s", (line) => expect(isFatalLogLine(line)).toBe(true));
 
 test.each([
   "",
@@ -19,7 +19,7 @@ test.each([
   '{"level":"error","msg":"panic: was here"}',
   '=== started at 50.000 ms: ["etcd","--log-level=fatal"]',
   "  panic: in the middle of something else",
-])("not %s", (line) => expect(isFatalLogLine(line)).toBe(false));
+])("ignores the line %s", (line) => expect(isFatalLogLine(line)).toBe(false));
 
 test.each([
   [
@@ -27,4 +27,4 @@ test.each([
     "8869db2307bcb527",
   ],
   ['{"level":"info","msg":"added member","local-member-cluster-id":"8869db2307bcb527"}', null],
-])("%s names the cluster %s", (line, id) => expect(parseMismatchedClusterId(line)).toBe(id));
+])("parses the mismatched cluster id in %s as %s", (line, id) => expect(parseMismatchedClusterId(line)).toBe(id));

@@ -18,11 +18,11 @@ const WRITTEN = Buffer.from([
   1,
 ]);
 
-test("an answer of etcd's", () => {
+test("decodes a response as etcd writes it", () => {
   expect(decode(HASH, WRITTEN)).toEqual({ header: { cluster_id: "1" }, hash: 300, compact_revision: "-1" });
 });
 
-test("numbers of 64 bits, keys of any bytes and names of values stay what they are", () => {
+test("round-trips 64-bit integers, binary keys and enums", () => {
   const decimal = (min: bigint, max: bigint): fc.Arbitrary<string> => fc.bigInt({ min, max }).map(String);
   const written = fc.record({
     key: fc.uint8Array({ minLength: 1 }).map((bytes) => Buffer.from(bytes)),
@@ -40,11 +40,11 @@ test("numbers of 64 bits, keys of any bytes and names of values stay what they a
   );
 });
 
-test("fields that nobody named are passed over, of whatever wire type", () => {
+test("skips unknown fields of any wire type", () => {
   const unknown = Buffer.from([0xf8, 1, 5, 0xf9, 1, 1, 2, 3, 4, 5, 6, 7, 8, 0xfa, 1, 1, 0, 0xfd, 1, 1, 2, 3, 4]);
   expect(decode(HASH, Buffer.concat([unknown, WRITTEN, unknown]))).toMatchObject({ hash: 300 });
 });
 
-test.each([1, 2, 3, 5, 6, 8, 12])("a message that is cut after %i bytes is none", (bytes) => {
+test.each([1, 2, 3, 5, 6, 8, 12])("returns null for a message truncated to %i bytes", (bytes) => {
   expect(decode(HASH, WRITTEN.subarray(0, bytes))).toBeNull();
 });

@@ -6,7 +6,7 @@ import { OUTCOME_TABLE, failureOf } from "./client.ts";
 
 const grpc = (code: number, message: string): Reply => ({ kind: "error", code, message });
 
-/** At least one reply for each row of the table, and what must come of it. */
+/** At least one reply for each row of the table, with its expected outcome. */
 const CASES: readonly { readonly reply: Reply; readonly reason: string; readonly outcome: Failure["outcome"] }[] = [
   { reply: { kind: "deadline" }, reason: "deadline", outcome: "unknown" },
   { reply: { kind: "closed" }, reason: "client-closed", outcome: "unknown" },
@@ -57,12 +57,12 @@ const CASES: readonly { readonly reply: Reply; readonly reason: string; readonly
 ];
 
 describe("the outcome table", () => {
-  test.each(CASES)("$reason: $reply", ({ reply, reason, outcome }) => {
+  test.each(CASES)("classifies $reply as $reason", ({ reply, reason, outcome }) => {
     expect(failureOf(reply)).toMatchObject({ reason, outcome });
   });
 
   test("has no row without a case here", () => {
-    const tested = new Set(CASES.map((one) => one.reason));
+    const tested = new Set(CASES.map((testCase) => testCase.reason));
     expect(OUTCOME_TABLE.map((row) => row.reason).filter((reason) => !tested.has(reason))).toEqual([]);
   });
 
@@ -70,7 +70,7 @@ describe("the outcome table", () => {
     expect(new Set(OUTCOME_TABLE.map((row) => row.reason)).size).toBe(OUTCOME_TABLE.length);
   });
 
-  test("refuses nothing that was sent, unless etcd said so in words of its own", () => {
+  test("classifies a sent request as unknown unless etcd explicitly rejects it", () => {
     const anyReply: fc.Arbitrary<Reply> = fc.oneof(
       fc.record({ kind: fc.constant("failure" as const), stage: fc.constant("sent" as const), code: fc.string() }),
       fc.record({ kind: fc.constant("unreadable" as const), status: fc.nat(599) }),

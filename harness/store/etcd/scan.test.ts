@@ -14,7 +14,7 @@ const page = (keys: readonly string[], more: boolean): Reply => ({
   body: { header: HEADER, ...(keys.length === 0 ? {} : { kvs: keys.map(item) }), ...(more ? { more } : {}) },
 });
 
-/** What a member answers that holds the marker, at a number of its own. */
+/** The reply of a member that has the marker, at another revision than the writer saw. */
 const markerReply = (value = "f"): Reply => ({
   kind: "answer",
   body: { header: HEADER, kvs: [{ key: bytes("f"), mod_revision: "47", version: "1", value: bytes(value) }] },
@@ -52,8 +52,8 @@ async function read(channel: Calls, prefix = "k/"): Promise<{ keys: StoredKey[];
   }
 }
 
-describe("what a member holds", () => {
-  test("is read page by page from the key after the last, at the revision at which this member holds the marker, from it alone", async () => {
+describe("scanKeys", () => {
+  test("reads local pages at the revision that the marker has on this member", async () => {
     const hash: Reply = {
       kind: "answer",
       body: { header: HEADER, hash: 5, compact_revision: "-1", hash_revision: "47" },
@@ -80,7 +80,7 @@ describe("what a member holds", () => {
     ]);
   });
 
-  test("nothing is complete too, and without the hash it says so", async () => {
+  test("completes without any key or state hash", async () => {
     const { channel } = memberOf([page([], false)]);
     expect(await read(channel)).toEqual({
       keys: [],
@@ -88,17 +88,17 @@ describe("what a member holds", () => {
     });
   });
 
-  test("all keys, when the prefix is empty", async () => {
+  test("reads all keys for an empty prefix", async () => {
     const { channel, calls } = memberOf([page([], false)]);
     await read(channel, "");
     expect(calls[1]).toMatchObject({ key: bytes("\0"), range_end: bytes("\0") });
   });
 
   test.each<[string, Reply, string | null, string]>([
-    ["does not hold the marker", page([], false), null, "it does not hold the marker"],
-    ["holds another value there", markerReply("g"), hashValue("g"), "it does not hold the marker"],
-    ["does not say", { kind: "deadline" }, null, "deadline"],
-  ])("of a member that %s nothing is read", async (_, marker, markerValueHash, reason) => {
+    ["does not hold the marker", page([], false), null, "marker-missing"],
+    ["holds another value there", markerReply("g"), hashValue("g"), "marker-missing"],
+    ["does not answer", { kind: "deadline" }, null, "deadline"],
+  ])("reads nothing from a member that %s", async (_, marker, markerValueHash, reason) => {
     const { channel, calls } = memberOf([page(["k/a"], false)], { kind: "deadline" }, marker);
     expect(await read(channel)).toEqual({
       keys: [],
@@ -109,7 +109,7 @@ describe("what a member holds", () => {
 
   test.each<[string, Reply, string]>([
     ["does not answer", { kind: "deadline" }, "deadline"],
-    ["says no", { kind: "error", code: 11, message: "compacted" }, "compacted"],
+    ["returns an error", { kind: "error", code: 11, message: "compacted" }, "compacted"],
     ["answers what is no range", { kind: "answer", body: {} }, "unreadable-answer"],
     [
       "has a key that cannot be read",

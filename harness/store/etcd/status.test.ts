@@ -33,8 +33,8 @@ function member(replies: Replies): Pick<Channel, "call" | "page"> {
   };
 }
 
-describe("a view", () => {
-  test("of a member that says everything", async () => {
+describe("fetchStatus", () => {
+  test("fills every field when all calls succeed", async () => {
     const channel = member({ status: STATUS, list: LIST, hash: HASH });
     expect(await fetchStatus(channel, "n1", { timeoutMs: 1, hashAtRevision: "5" })).toEqual({
       node: "n1",
@@ -57,7 +57,7 @@ describe("a view", () => {
     });
   });
 
-  test.each([{ leader: "0" }, {}])("without a leader: %j", async (leader) => {
+  test.each([{ leader: "0" }, {}])("reports no leader for %j", async (leader) => {
     const status = await fetchStatus(
       member({ status: answer({ header, ...leader, errors: ["etcdserver: no leader"] }) }),
       "n1",
@@ -66,13 +66,13 @@ describe("a view", () => {
     expect(status).toMatchObject({ answered: true, memberId: "9", leaderId: null, alarms: ["etcdserver: no leader"] });
   });
 
-  test("with alarms, of whichever member", async () => {
+  test("lists the alarms of any member", async () => {
     const errors = ["memberID:10276657743932975437 alarm:NOSPACE ", "alarm:CORRUPT "];
     const status = await fetchStatus(member({ status: answer({ header, errors }) }), "n1", { timeoutMs: 1 });
     expect(status.alarms).toEqual(["NOSPACE", "CORRUPT"]);
   });
 
-  test("of a member that answers in part: null is what it did not say", async () => {
+  test("leaves the fields of failed calls null", async () => {
     const status = await fetchStatus(member({ list: LIST }), "n1", { timeoutMs: 1 });
     expect(status).toMatchObject({
       answered: true,
@@ -99,12 +99,12 @@ describe("a view", () => {
     ["etcd_server_quota_backend_bytes 0\n", null],
     ["etcd_server_quota_backend_bytes NaN\n", null],
     [undefined, null],
-  ])("of a member before 3.6, whose quota stands in its metrics: %j", async (metrics, quotaBytes) => {
+  ])("reads the quota of etcd 3.5 from the metrics %j", async (metrics, quotaBytes) => {
     const replies = { status: answer({ header, leader: "9" }), ...(metrics === undefined ? {} : { metrics }) };
     expect((await fetchStatus(member(replies), "n1", { timeoutMs: 1 })).quotaBytes).toBe(quotaBytes);
   });
 
-  test("of a member that answers nothing, or nothing that can be read", async () => {
+  test("treats missing and malformed replies as unanswered", async () => {
     expect(await fetchStatus(member({}), "n1", { timeoutMs: 1 })).toMatchObject({
       answered: false,
       reason: "deadline",

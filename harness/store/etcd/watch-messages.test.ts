@@ -10,7 +10,7 @@ const key = "drillbook/key/ä";
 const bytes = Buffer.from(key);
 
 test.each<readonly [string, Message, readonly WatchItem[]]>([
-  ["created", { header, created: true }, [{ kind: "created", revision: "7" }]],
+  ["the creation of a watch", { header, created: true }, [{ kind: "created", revision: "7" }]],
   [
     "a put, whose type is left out, and a delete",
     {
@@ -31,25 +31,21 @@ test.each<readonly [string, Message, readonly WatchItem[]]>([
     ],
   ],
   [
-    "the wanted revisions are compacted",
+    "a cancellation by compaction",
     { header: { cluster_id: "1", member_id: "2" }, canceled: true, compact_revision: "4" },
     [{ kind: "cancelled", reason: "compacted up to revision 4", compactRevision: "4" }],
   ],
   [
-    "cancelled for another reason",
+    "a cancellation for another reason",
     { header, canceled: true, cancel_reason: "etcdserver: permission denied" },
     [{ kind: "cancelled", reason: "etcdserver: permission denied", compactRevision: null }],
   ],
   ["progress, which holds no event", { header }, []],
   ["an event without a revision", { header, events: [{ kv: { key: bytes } }] }, malformed],
-  ["an event about nothing", { header, events: [{ type: "DELETE" }] }, malformed],
-  [
-    "an event of a kind that nobody knows",
-    { header, events: [{ type: 2, kv: { key: bytes, mod_revision: "1" } }] },
-    malformed,
-  ],
-  ["something else", {}, malformed],
-])("%s", (_what, message, answer) => {
+  ["an event without a key", { header, events: [{ type: "DELETE" }] }, malformed],
+  ["an event of an unknown type", { header, events: [{ type: 2, kv: { key: bytes, mod_revision: "1" } }] }, malformed],
+  ["an empty message", {}, malformed],
+])("interprets %s", (_what, message, answer) => {
   expect(readWatchMessage(decode(RPC.watch.response, Buffer.from(encode(RPC.watch.response, message))) ?? {})).toEqual(
     answer,
   );

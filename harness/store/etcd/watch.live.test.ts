@@ -1,4 +1,4 @@
-/** Watches on real etcd: what the harness relies on is seen here to be so. */
+/** Checks the behaviour of watches that the harness relies on against the real etcd. */
 import { afterAll, expect, test, vi, type TestContext } from "vitest";
 import {
   distinctLeaderIds,
@@ -24,7 +24,7 @@ const healthy = async (context: TestContext): Promise<TestCluster> => {
   return (shared ??= startTestCluster(platform, { cleanup, programs }));
 };
 
-/** A watch that is listened to from now on. */
+/** Opens a watch and collects its events. */
 function watching(
   cluster: Cluster,
   node: string,
@@ -47,7 +47,7 @@ function watching(
   return { created, events, end: listen() };
 }
 
-test("a watch tells every change in order, and goes on at the revision that is asked for", async (context) => {
+test("delivers every change in order, and resumes at a given revision", async (context) => {
   const { cluster } = await healthy(context);
   await using client = cluster.openClient("n1", { timeoutMs: 5000 });
   const ending = new AbortController();
@@ -79,7 +79,7 @@ test("a watch tells every change in order, and goes on at the revision that is a
   expect(await Promise.all([first.end, again.end])).toEqual([{ kind: "ended" }, { kind: "ended" }]);
 });
 
-test("a watch from a revision to come is taken, and silent until then", async (context) => {
+test("accepts a future revision, and delivers nothing before it", async (context) => {
   const { cluster } = await healthy(context);
   await using client = cluster.openClient("n1", { timeoutMs: 5000 });
   const ending = new AbortController();
@@ -89,16 +89,16 @@ test("a watch from a revision to come is taken, and silent until then", async (c
   const watch = watching(cluster, "n1", { prefix, fromRevision: wanted, signal: ending.signal });
   await watch.created;
   for (const name of ["a", "b", "c", "d"]) await client.put(`${prefix}${name}`, "1");
-  await vi.waitFor(() => expect(watch.events.map((one) => one.key)).toContain(`${prefix}d`), { timeout: 10_000 });
+  await vi.waitFor(() => expect(watch.events.map((event) => event.key)).toContain(`${prefix}d`), { timeout: 10_000 });
 
-  expect(watch.events.every((one) => BigInt(one.revision) >= BigInt(wanted))).toBe(true);
-  expect(watch.events.map((one) => one.key)).not.toContain(`${prefix}a`);
+  expect(watch.events.every((event) => BigInt(event.revision) >= BigInt(wanted))).toBe(true);
+  expect(watch.events.map((event) => event.key)).not.toContain(`${prefix}a`);
 
   ending.abort();
   expect(await watch.end).toEqual({ kind: "ended" });
 });
 
-test("a watch whose revisions are gone is told so", async (context) => {
+test("cancels a watch from a compacted revision", async (context) => {
   const { cluster } = await healthy(context);
   await using client = cluster.openClient("n1", { timeoutMs: 5000 });
   const { revision } = await client.put("elsewhere", "2");
@@ -108,7 +108,7 @@ test("a watch whose revisions are gone is told so", async (context) => {
   expect(await watch.end).toMatchObject({ kind: "cancelled", compactRevision: revision });
 });
 
-test("a watch at a member that is stopped is lost, and nobody takes one while it is down", async (context) => {
+test("loses a watch when its member is killed, and opens none while it is down", async (context) => {
   const { cluster } = await healthy(context);
   const { signal } = new AbortController();
   const watch = watching(cluster, "n3", { prefix: "watched/", fromRevision: null, signal });
@@ -128,7 +128,7 @@ test("a watch at a member that is stopped is lost, and nobody takes one while it
   });
 });
 
-test("a watch at a member that has lost its majority ends and says so", async (context) => {
+test("ends a watch with 'no leader' when its member loses quorum", async (context) => {
   const { cluster } = await healthy(context);
   const { signal } = new AbortController();
   const watch = watching(cluster, "n1", { prefix: "watched/", fromRevision: null, signal });

@@ -1,20 +1,20 @@
-/** How late an answer may be heard, on a real loop that stands still. */
+/** Tests deadlines on a real event loop that stalls. */
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { expect, test } from "vitest";
 import { roundTrip, type Http2Link } from "./connections.ts";
 
 const TIMEOUT_MS = 50;
-/** Before the deadline is looked at, and then before the answer is: two turns of the loop. */
+/** The stalls before the deadline is checked, and before the answer is read. */
 const FIRST_MS = 60;
 const SECOND_MS = 20;
 
-/** Keeps the processor: what a machine that gives it to others looks like from inside. */
-function standStill(ms: number): void {
+/** Blocks the event loop, as an overloaded host does. */
+function blockEventLoop(ms: number): void {
   for (const untilMs = performance.now() + ms; performance.now() < untilMs;);
 }
 
-/** Both ends of a connection on loopback: what is written into one is there to be read at the other at once. */
+/** Returns both ends of a loopback connection. */
 async function connection(): Promise<readonly [Socket, Socket]> {
   const server = createServer();
   await once(server.listen(0, "127.0.0.1"), "listening");
@@ -27,11 +27,11 @@ async function connection(): Promise<readonly [Socket, Socket]> {
   return [near, far];
 }
 
-test("one that has come when the time-out is looked at is heard, and may be late by two standstills", async () => {
+test("accepts an answer that is pending at the deadline, even after two stalls", async () => {
   const [[other, toOther], [own, toOwn]] = await Promise.all([connection(), connection()]);
   const order: string[] = [];
   other.once("data", () => {
-    standStill(SECOND_MS);
+    blockEventLoop(SECOND_MS);
     order.push("second standstill");
   });
   const link: Http2Link = {
@@ -48,17 +48,17 @@ test("one that has come when the time-out is looked at is heard, and may be late
   setTimeout(() => {
     toOther.write("x");
     toOwn.write("x");
-    standStill(FIRST_MS);
+    blockEventLoop(FIRST_MS);
     order.push("first standstill");
   }, TIMEOUT_MS);
-  // As the watch on the loop does it, in the same turn: what it is late by is one standstill, and its next look begins then.
+  // Stands for the lag monitor, which samples between the two stalls.
   setTimeout(() => order.push("look"), TIMEOUT_MS);
-  const coming = roundTrip(link, { headers: {} }, TIMEOUT_MS);
+  const pendingReply = roundTrip(link, { headers: {} }, TIMEOUT_MS);
   // The three timers may have begun in different milliseconds. Now all are due in one turn.
-  standStill(TIMEOUT_MS + 2);
-  const came = await coming;
+  blockEventLoop(TIMEOUT_MS + 2);
+  const reply = await pendingReply;
   for (const socket of [other, toOther, own, toOwn]) socket.destroy();
 
   expect(order).toEqual(["first standstill", "look", "second standstill", "answer"]);
-  expect(came.kind).toBe("whole");
+  expect(reply.kind).toBe("whole");
 });

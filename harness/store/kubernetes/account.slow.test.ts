@@ -1,4 +1,4 @@
-/** The account of writes over objects of a real API: what was acknowledged is held, and what is lost or comes back beneath the API is seen. */
+/** Checks the key histories against a real API server, with changes made directly in etcd. */
 import { afterAll, expect, test } from "vitest";
 import { startKubeApi, apiProgramsOrSkip, N1, REQUEST_TIMEOUT_MS } from "../../../fixtures/live/api-on-etcd.ts";
 import { readAllKeys, runInFreshShell } from "../../../fixtures/live/etcd-cluster.ts";
@@ -28,7 +28,7 @@ const PLAN = {
 /** Where the API keeps an object in etcd. */
 const placeOf = (key: string): string => `/registry/podtemplates/default/${objectNameOf(key)}`;
 
-test("a workload's objects are all kept; one that is taken away is lost, and one that is put back as it was is resurrected", async (context) => {
+test("accounts for all objects, and detects one deleted and one rolled back in etcd", async (context) => {
   const { client, cluster, etcdFixture } = await startKubeApi({ cleanup, programs: await apiProgramsOrSkip(context) });
   const { entries, recorder, run } = etcdFixture;
   const workload = startWorkload({
@@ -47,7 +47,7 @@ test("a workload's objects are all kept; one that is taken away is lost, and one
   expect(new Set(acknowledged.map(({ op }) => op))).toEqual(new Set(["put", "delete"]));
   const others = writes.filter(({ outcome }) => outcome !== "acknowledged");
   expect(others.filter(({ op, reason }) => op !== "delete" || reason !== "not-there")).toEqual([]);
-  // Each write is one change of the store, told with its own number.
+  // Each write has a revision of its own.
   expect(new Set(acknowledged.map(({ revision }) => revision)).size).toBe(acknowledged.length);
 
   let markers = 0;
@@ -70,18 +70,20 @@ test("a workload's objects are all kept; one that is taken away is lost, and one
   const puts = ({ writes: all }: KeyHistory): readonly WriteEntry[] =>
     all.filter(({ op, outcome }) => op === "put" && outcome === "acknowledged");
   const whole = [...byKey.values()].filter(({ writes: all }) => all.every(({ outcome }) => outcome === "acknowledged"));
-  const taken = whole.find(({ writes: all }) => all.length === 1);
-  const back = whole.find((one) => puts(one).length > 1 && one.writes.at(-1)?.op === "put");
-  const [first] = back === undefined ? [] : puts(back);
-  if (taken === undefined || back === undefined || first === undefined) throw new Error("the workload was too short");
-  const place = placeOf(back.key);
+  const deleted = whole.find(({ writes: all }) => all.length === 1);
+  const rolledBack = whole.find((history) => puts(history).length > 1 && history.writes.at(-1)?.op === "put");
+  const [first] = rolledBack === undefined ? [] : puts(rolledBack);
+  if (deleted === undefined || rolledBack === undefined || first === undefined) {
+    throw new Error("the workload was too short");
+  }
+  const place = placeOf(rolledBack.key);
   // Without the newline that etcdctl adds.
-  const beneath = `set -e
-etcdctl del ${placeOf(taken.key)}
+  const tamperScript = `set -e
+etcdctl del ${placeOf(deleted.key)}
 etcdctl get ${place} --rev=${first.revision} --print-value-only | head --bytes=-1 | etcdctl put ${place}`;
-  expect(await runInFreshShell(cluster.workstation, beneath)).toMatchObject({ exitCode: 0, output: "1\nOK\n" });
-  const later = back.writes.length - 1 - back.writes.indexOf(first);
+  expect(await runInFreshShell(cluster.workstation, tamperScript)).toMatchObject({ exitCode: 0, output: "1\nOK\n" });
+  const later = rolledBack.writes.length - 1 - rolledBack.writes.indexOf(first);
   expect(new Set(wrong(await verdicts()).map(String))).toEqual(
-    new Set([`${taken.key},1,false`, `${back.key},${later},true`]),
+    new Set([`${deleted.key},1,false`, `${rolledBack.key},${later},true`]),
   );
 });

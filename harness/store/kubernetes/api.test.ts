@@ -1,4 +1,4 @@
-/** The ways in which a server of the API can go wrong, each by a server that goes wrong in that way. */
+/** Tests each way in which an API call can fail, with a server that fails that way. */
 import { once } from "node:events";
 import { createSecureServer, type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo, Socket } from "node:net";
@@ -12,33 +12,33 @@ import { objectClient } from "./client.ts";
 import { openObjectWatch } from "./watch.ts";
 
 const authority = await makeAuthority("test");
-const own = await authority.issue({ name: "server", addresses: ["127.0.0.1"], usages: ["server"] });
+const serverPair = await authority.issue({ name: "server", addresses: ["127.0.0.1"], usages: ["server"] });
 const credentials = createSecureContext({ ca: authority.certificate });
 
-const opened = new Set<() => void>();
+const cleanups = new Set<() => void>();
 afterEach(() => {
-  for (const close of opened) close();
-  opened.clear();
+  for (const close of cleanups) close();
+  cleanups.clear();
 });
 
-/** What was asked for: method, path and content type. */
-type Asked = readonly [method: string, path: string, type: string | undefined];
+/** A request that the server received. */
+type ReceivedRequest = readonly [method: string, path: string, type: string | undefined];
 
-/** A server that does `serve` with each request, and what it was asked for. */
+/** Starts a server that handles each request with `serve`, and collects the requests. */
 async function serverThat(
   serve: (stream: ServerHttp2Stream) => void,
-): Promise<{ readonly link: TlsTarget; readonly requests: readonly Asked[] }> {
-  const asked: Asked[] = [];
+): Promise<{ readonly link: TlsTarget; readonly requests: readonly ReceivedRequest[] }> {
+  const requests: ReceivedRequest[] = [];
   const sockets = new Set<Socket>();
-  const server = createSecureServer({ cert: own.certificate, key: own.key });
+  const server = createSecureServer({ cert: serverPair.certificate, key: serverPair.key });
   server.on("connection", (socket: Socket) => sockets.add(socket.on("error", () => undefined)));
   server.on("session", (session) => session.on("error", () => undefined));
   server.on("stream", (stream, headers) => {
     stream.on("error", () => undefined);
-    asked.push([String(headers[":method"]), String(headers[":path"]), headers["content-type"]]);
+    requests.push([String(headers[":method"]), String(headers[":path"]), headers["content-type"]]);
     serve(stream);
   });
-  opened.add(() => {
+  cleanups.add(() => {
     server.close();
     for (const socket of sockets) socket.destroy();
   });
@@ -46,11 +46,11 @@ async function serverThat(
 
   return {
     link: { clientUrl: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, credentials },
-    requests: asked,
+    requests,
   };
 }
 
-const says =
+const replyWith =
   (status: number, text: string, type = "application/json") =>
   (stream: ServerHttp2Stream): void => {
     stream.respond({ ":status": status, "content-type": type });
@@ -62,14 +62,14 @@ const OBJECT = JSON.stringify({ kind: "PodTemplate", metadata: { name: "x", reso
 const silent = (): void => undefined;
 
 describe("a call", () => {
-  test("is one request, of the kind that the API takes for it", async () => {
-    const { requests: asked, link } = await serverThat(says(200, OBJECT));
+  test("sends one request, with the method and content type of its operation", async () => {
+    const { requests, link } = await serverThat(replyWith(200, OBJECT));
     await using client = objectClient(openApi(link), 5000);
     expect((await client.put(KEY, "v")).revision).toBe("7");
     expect((await client.delete(KEY)).revision).toBe("7");
     expect((await client.get(KEY)).revision).toBe("7");
     expect((await client.getLocal(KEY)).revision).toBe("7");
-    expect(asked).toEqual([
+    expect(requests).toEqual([
       ["PATCH", `${PATH}?fieldManager=drillbook&force=true`, "application/apply-patch+yaml"],
       ["DELETE", PATH, "application/json"],
       ["GET", PATH, undefined],
@@ -78,22 +78,22 @@ describe("a call", () => {
   });
 
   test.each<readonly [string, (stream: ServerHttp2Stream) => void, string]>([
-    ["a page of somebody else", says(200, "<html>", "text/html"), "unreadable-answer"],
-    ["half an object", says(200, OBJECT.slice(0, 20)), "unreadable-answer"],
-    ["an error without a word", says(503, ""), "unreadable-answer"],
+    ["an HTML page", replyWith(200, "<html>", "text/html"), "unreadable-answer"],
+    ["half an object", replyWith(200, OBJECT.slice(0, 20)), "unreadable-answer"],
+    ["an error without a body", replyWith(503, ""), "unreadable-answer"],
     [
-      "what etcd says",
-      says(500, JSON.stringify({ kind: "Status", message: "etcdserver: leader changed" })),
+      "an error from etcd",
+      replyWith(500, JSON.stringify({ kind: "Status", message: "etcdserver: leader changed" })),
       "server-error",
     ],
     ["nothing", silent, "deadline"],
     ["a reset", (stream) => stream.close(2), "connection-lost"],
     ["the end of the connection", (stream) => stream.session?.destroy(), "reset"],
-  ])("that is answered by %s is tried once, and nobody knows what came of it", async (_, serve, reason) => {
-    const { requests: asked, link } = await serverThat(serve);
+  ])("has an unknown outcome and is not retried when the reply is %s", async (_, serve, reason) => {
+    const { requests, link } = await serverThat(serve);
     await using client = objectClient(openApi(link), 500);
     expect(await client.put(KEY, "v")).toEqual({ outcome: "unknown", revision: null, value: null, reason });
-    expect(asked).toHaveLength(1);
+    expect(requests).toHaveLength(1);
   });
 });
 
@@ -101,9 +101,11 @@ describe("a watch", () => {
   const line = (revision: number): string =>
     `${JSON.stringify({ type: "ADDED", object: { metadata: { name: "drillbook.key.a", resourceVersion: String(revision) } } })}\n`;
 
-  /** Everything that a watch from revision 5 on tells of a server. */
-  const toldBy = async (serve: (stream: ServerHttp2Stream) => void): Promise<readonly (WatchMessage | WatchEnd)[]> => {
-    const { requests: asked, link } = await serverThat(serve);
+  /** Watches from revision 5, and returns all messages and the end. */
+  const messagesFrom = async (
+    serve: (stream: ServerHttp2Stream) => void,
+  ): Promise<readonly (WatchMessage | WatchEnd)[]> => {
+    const { requests, link } = await serverThat(serve);
     using api = openApi(link);
     const { signal } = new AbortController();
     const watch = openObjectWatch(link, api, {
@@ -112,16 +114,16 @@ describe("a watch", () => {
       openWithinMs: 500,
       signal,
     });
-    const told: (WatchMessage | WatchEnd)[] = [];
+    const messages: (WatchMessage | WatchEnd)[] = [];
 
     for (;;) {
       const next = await watch.next();
-      told.push(next.value);
+      messages.push(next.value);
       if (next.done !== true) continue;
-      expect(asked.map(([, path]) => path)).toEqual([
+      expect(requests.map(([, path]) => path)).toEqual([
         `${PATH.slice(0, PATH.lastIndexOf("/"))}?watch=true&resourceVersion=4`,
       ]);
-      return told;
+      return messages;
     }
   };
   const CREATED = { kind: "created", revision: null };
@@ -132,11 +134,11 @@ describe("a watch", () => {
 
   test.each<readonly [string, (stream: ServerHttp2Stream) => void, readonly unknown[]]>([
     ["says nothing", silent, [{ kind: "not-opened", reason: "deadline" }]],
-    ["refuses it", says(403, "{}"), [{ kind: "not-opened", reason: "the status 403" }]],
-    ["ends it", says(200, line(5)), [CREATED, event("5"), { kind: "lost", reason: "the stream ended" }]],
+    ["refuses it", replyWith(403, "{}"), [{ kind: "not-opened", reason: "the status 403" }]],
+    ["ends it", replyWith(200, line(5)), [CREATED, event("5"), { kind: "lost", reason: "the stream ended" }]],
     [
-      "says what nobody can read",
-      says(200, `${line(5)}{"type":\n${line(6)}`),
+      "sends a malformed line",
+      replyWith(200, `${line(5)}{"type":\n${line(6)}`),
       [CREATED, event("5"), { kind: "lost", reason: "a line that cannot be read" }],
     ],
     [
@@ -147,7 +149,7 @@ describe("a watch", () => {
       },
       [CREATED, event("5"), { kind: "lost", reason: expect.any(String) }],
     ],
-  ])("at a server that %s is told so", async (_, serve, told) => {
-    expect(await toldBy(serve)).toEqual(told);
+  ])("ends with a reason when the server %s", async (_, serve, messages) => {
+    expect(await messagesFrom(serve)).toEqual(messages);
   });
 });

@@ -1,4 +1,4 @@
-/** What the client makes of answers; what a real server answers is in kubernetes.slow.test.ts. */
+/** Interprets replies. kubernetes.slow.test.ts checks that a real server replies this way. */
 import { describe, expect, test } from "vitest";
 import { parseRead, parseWrite } from "./client.ts";
 import { podTemplateOf, parseObject } from "./object.ts";
@@ -11,21 +11,24 @@ const stored = Object.assign(podTemplateOf("drillbook/key/c1/0000001", "v"), {
 const refused = (code: number, details: object): Reply<never> =>
   parseApiError({ status: code, body: Buffer.from(JSON.stringify({ kind: "Status", code, message: "m", details })) });
 
-describe("an object", () => {
-  test("tells its value, its revision and how often it was changed", () => {
+describe("parseObject", () => {
+  test("returns the value, revision and version", () => {
     expect(parseObject(stored)).toEqual({ value: "v", revision: "42", version: "3" });
   });
 
-  test("that somebody else made has no value", () => {
+  test("returns no value for an object that the drill did not write", () => {
     expect(parseObject({ metadata: { name: "x", resourceVersion: "9" } })).toMatchObject({
       value: null,
       revision: "9",
     });
   });
 
-  test.each([{ kind: "Status" }, { metadata: {} }, { metadata: { resourceVersion: "" } }])("is none: %j", (answer) => {
-    expect(parseObject(answer)).toBeNull();
-  });
+  test.each([{ kind: "Status" }, { metadata: {} }, { metadata: { resourceVersion: "" } }])(
+    "returns null for %j",
+    (answer) => {
+      expect(parseObject(answer)).toBeNull();
+    },
+  );
 });
 
 describe("a write", () => {
@@ -45,7 +48,7 @@ describe("a write", () => {
     });
   });
 
-  test("that found nothing to delete deleted nothing", () => {
+  test("is refused when the object to delete is missing", () => {
     expect(parseWrite(refused(404, { kind: "podtemplates", name: NAME }))).toMatchObject({
       outcome: "refused",
       reason: "not-there",
@@ -54,7 +57,7 @@ describe("a write", () => {
 });
 
 describe("a read", () => {
-  test("finds what is there", () => {
+  test("returns the stored value and revision", () => {
     expect(parseRead({ kind: "answer", body: stored }, NAME)).toMatchObject({
       outcome: "acknowledged",
       revision: "42",
@@ -62,7 +65,7 @@ describe("a read", () => {
     });
   });
 
-  test("finds that nothing is there only by the server's word on that very object", () => {
+  test("reports a missing key only for a 404 that names the object", () => {
     const absent = { outcome: "acknowledged", revision: null, value: null, reason: null };
     expect(parseRead(refused(404, { kind: "podtemplates", name: NAME }), NAME)).toEqual(absent);
     for (const details of [{}, { kind: "namespaces", name: NAME }, { kind: "podtemplates", name: "other" }]) {

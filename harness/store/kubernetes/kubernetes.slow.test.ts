@@ -1,4 +1,4 @@
-/** Objects through a real API server on real etcd: what the harness relies on is seen here to be so. */
+/** Checks the behaviour that the harness relies on against a real API server on etcd. */
 import { afterAll, expect, test, vi, type TestContext } from "vitest";
 import {
   startKubeApi,
@@ -25,7 +25,7 @@ const served = async (context: TestContext): Promise<ApiOnEtcd> => {
 
 storeContract(storeOf({ store: "etcd", workloadKind: "objects" }), served);
 
-test("an object is made, changed, deleted and made anew, each at a revision of etcd's own that nothing else has", async (context) => {
+test("gives each create, update and delete its own etcd revision", async (context) => {
   const { client, store } = await served(context);
   const key = "drillbook/key/c1/0000000";
   const attempts = [
@@ -54,7 +54,7 @@ test("refuses to delete a missing object", async (context) => {
   expect(await client.delete("drillbook/key/never")).toMatchObject({ outcome: "refused", reason: "not-there" });
 });
 
-/** A watch that is listened to from now on. */
+/** Opens a watch and collects its events. */
 function watching(
   cluster: Cluster,
   options: { readonly prefix: string; readonly fromRevision: string | null; readonly signal: AbortSignal },
@@ -80,7 +80,7 @@ function watching(
   return { created, events, end: listen() };
 }
 
-test("a watch tells every change below its prefix in order, and goes on at the revision that is asked for", async (context) => {
+test("watches every change under a prefix in order, and resumes at a given revision", async (context) => {
   const { client, cluster } = await served(context);
   const ending = new AbortController();
   const { signal } = ending;
@@ -109,7 +109,7 @@ test("a watch tells every change below its prefix in order, and goes on at the r
   expect(await Promise.all([first.end, again.end])).toEqual([{ kind: "ended" }, { kind: "ended" }]);
 });
 
-test("without etcd a write is not acknowledged and its fate unknown, while the server tells what it has", async (context) => {
+test("serves only local reads while etcd is frozen", async (context) => {
   const { client, cluster, store } = await served(context);
   const key = "drillbook/key/stalled";
   await client.put(key, "before");
@@ -125,7 +125,7 @@ test("without etcd a write is not acknowledged and its fate unknown, while the s
   expect(local).toMatchObject({ outcome: "acknowledged", value: "before" });
 });
 
-test("a watch at a server that is killed is lost, nothing is sent to one that is not there, and one that is started again has forgotten", async (context) => {
+test("loses watches when the API server is killed, and cannot resume them after its restart", async (context) => {
   const { client, cluster, kill, restart } = await served(context);
   const { signal } = new AbortController();
   const prefix = "drillbook/key/forgotten/";

@@ -5,13 +5,13 @@ test.each([
   ["drillbook/key/c1/0000012", "drillbook.key.c1.0000012"],
   ["drillbook/marker/after-convergence/main-1", "drillbook.marker.after-convergence.main-1"],
   ["k", "k"],
-])("%s is %s", (key, name) => {
+])("converts the key %s to the name %s and back", (key, name) => {
   expect(objectNameOf(key)).toBe(name);
   expect(keyOfObjectName(name)).toBe(key);
 });
 
 test.each(["", "/k", "k/", "a//b", "a.b", "Key", "a_b", "-a", "a-/b", "é", "a".repeat(254)])(
-  "no object is named after %j",
+  "rejects the key %j",
   (key) => {
     expect(() => objectNameOf(key)).toThrow(RangeError);
   },

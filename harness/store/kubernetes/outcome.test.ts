@@ -11,7 +11,7 @@ const refusal = (code: number, resource: string | null = null): Reply<never> => 
   target: resource === null ? null : { resource, name: "drillbook.key.c1.0000001" },
 });
 
-/** At least one reply for each row of the table, and what must come of it. */
+/** At least one reply for each row of the table, with its expected outcome. */
 const CASES: readonly {
   readonly reply: Reply<unknown>;
   readonly reason: string;
@@ -53,12 +53,12 @@ const CASES: readonly {
 ];
 
 describe("the outcome table", () => {
-  test.each(CASES)("$reason: $reply", ({ reply, reason, outcome }) => {
+  test.each(CASES)("classifies $reply as $reason", ({ reply, reason, outcome }) => {
     expect(failureOf(reply)).toMatchObject({ reason, outcome });
   });
 
   test("has no row without a case here", () => {
-    const tested = new Set(CASES.map((one) => one.reason));
+    const tested = new Set(CASES.map((testCase) => testCase.reason));
     expect(OUTCOME_TABLE.map((row) => row.reason).filter((reason) => !tested.has(reason))).toEqual([]);
   });
 
@@ -66,7 +66,7 @@ describe("the outcome table", () => {
     expect(new Set(OUTCOME_TABLE.map((row) => row.reason)).size).toBe(OUTCOME_TABLE.length);
   });
 
-  test("refuses nothing that was sent, unless the server said that it did not write", () => {
+  test("classifies a sent request as unknown unless the server explicitly rejects it", () => {
     const turnedAway = new Set([400, 401, 403, 404, 405, 413, 415, 422, 429]);
     const anyReply: fc.Arbitrary<Reply<unknown>> = fc.oneof(
       fc.record({ kind: fc.constant("failure" as const), stage: fc.constant("sent" as const), code: fc.string() }),

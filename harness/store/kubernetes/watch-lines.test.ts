@@ -5,31 +5,31 @@ const line = (type: string, object: unknown): string => JSON.stringify({ type, o
 const object = { kind: "PodTemplate", metadata: { name: "drillbook.key.c1.0000001", resourceVersion: "42" } };
 const status = (code: number, message: string): unknown => ({ kind: "Status", status: "Failure", code, message });
 
-describe("a line of a watch", () => {
+describe("readWatchLine", () => {
   test.each([
     ["ADDED", "put"],
     ["MODIFIED", "put"],
     ["DELETED", "delete"],
-  ])("%s is a %s", (type, op) => {
+  ])("reads %s as a %s", (type, op) => {
     expect(readWatchLine(line(type, object), "7")).toEqual({
       event: { op, key: "drillbook/key/c1/0000001", revision: "42" },
     });
   });
 
-  test("that revisions are gone tells from which on they are kept", () => {
+  test("takes the oldest available revision from a 410 error", () => {
     const reason = "too old resource version: 6 (1200)";
     expect(readWatchLine(line("ERROR", status(410, reason)), "7")).toEqual({
       end: { kind: "cancelled", reason, compactRevision: "1201" },
     });
   });
 
-  test("that revisions are gone, and not how many, tells of what was asked for", () => {
+  test("falls back to the requested revision when a 410 error names none", () => {
     expect(readWatchLine(line("ERROR", status(410, "it is too old")), "7")).toMatchObject({
       end: { compactRevision: "7" },
     });
   });
 
-  test("another error ends it, and nothing is gone", () => {
+  test("cancels without a compact revision for other errors", () => {
     expect(readWatchLine(line("ERROR", status(500, "etcdserver: no leader")), "7")).toEqual({
       end: { kind: "cancelled", reason: "etcdserver: no leader", compactRevision: null },
     });
@@ -44,12 +44,12 @@ describe("a line of a watch", () => {
     line("ADDED", { metadata: { name: "", resourceVersion: "42" } }),
     line("ADDED", { metadata: { name: "a", resourceVersion: "later" } }),
     line("ERROR", {}),
-  ])("is not taken for anything: %s", (text) => {
+  ])("returns null for the malformed line %s", (text) => {
     expect(readWatchLine(text, "7")).toBeNull();
   });
 });
 
-test("lines come whole, however the stream is cut, and the last one when it has ended", () => {
+test("returns only complete lines, for any chunk size", () => {
   const text = `${line("ADDED", { name: "ä" })}\n\n${line("ERROR", "ü")}\nrest`;
   const bytes = Buffer.from(text, "utf8");
   for (let size = 1; size <= bytes.length; size++) {
