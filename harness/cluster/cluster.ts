@@ -1,4 +1,4 @@
-import type { Machine } from "../machine/index.ts";
+import type { MachineDriver } from "../machine/index.ts";
 import type { ClusterNode, RoleBinding, StoreConnection } from "../store/index.ts";
 
 /** A running platform. Disposing it only closes its clients; its machines and processes are removed separately. */
@@ -10,7 +10,7 @@ export interface Cluster extends StoreConnection {
   /** Kubernetes' worker nodes. Steps can run on them, but they get no role and no probe. */
   readonly workers?: readonly ClusterNode[];
   /** The machine of the person who follows the runbook. It has the cluster's client tools and credentials. */
-  readonly workstation: Machine;
+  readonly workstation: MachineDriver;
   /** Reboots the member's machine, or else restarts the member. Does not wait until it accepts requests again. */
   restart(node: string): Promise<void>;
   /**

@@ -11,7 +11,7 @@ import {
 } from "../store/index.ts";
 import type { Cluster } from "./cluster.ts";
 import { isRebooted } from "./features.ts";
-import { hostOf, nodesOfGroup, portsOf, servicesOf, type NodeGroup, type NodeRequest, type Nodes } from "./nodes.ts";
+import { nodesOfGroup, portsOf, servicesOf, type NodeGroup, type NodeRequest, type Nodes } from "./nodes.ts";
 import type { Access, Member } from "./platform.ts";
 import { mayHash } from "./start-data.ts";
 
@@ -79,8 +79,7 @@ async function reachApiServers(group: NodeGroup, started: StartedPlatform): Prom
 
   return {
     credentials: credentialsOf("api", started),
-    urlOf: (node) =>
-      exposedUrls?.[group.members.indexOf(node)] ?? `https://${nodeNamed(nodes, node).machine.address}:${port}`,
+    urlOf: (node) => exposedUrls?.[group.members.indexOf(node)] ?? `https://${nodeNamed(nodes, node).address}:${port}`,
   };
 }
 
@@ -115,17 +114,14 @@ async function restartServices(node: ClusterNode, member: Member, run: RunContex
   for (const service of startOrder) await machine.start(service, "harness");
 }
 
-function upgraderOf(
-  { member, store }: NodeGroup,
-  { created, programs, run }: StartedPlatform,
-): Cluster["startUpgraded"] {
+function upgraderOf({ member, store }: NodeGroup, { created, programs }: StartedPlatform): Cluster["startUpgraded"] {
   const { upgrade } = member;
   if (upgrade === undefined || programs[`${store.program}-next`] === undefined) return undefined;
 
-  return async (node) => {
-    const { machine, process } = nodeNamed(created.nodes, node);
-    const isSwitched = await upgrade(hostOf(machine, run));
-    if (isSwitched) await machine.start(process, "harness");
+  return async (name) => {
+    const node = nodeNamed(created.nodes, name);
+    const isSwitched = await upgrade(node);
+    if (isSwitched) await node.machine.start(node.process, "harness");
     return isSwitched;
   };
 }

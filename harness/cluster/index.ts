@@ -2,7 +2,9 @@
 export type { Cluster } from "./cluster.ts";
 export { definePlatform } from "./define-platform.ts";
 export * from "./features.ts";
-export { hostOf, type StartOptions } from "./nodes.ts";
+export { machineOf, requireAbsolute } from "./machine-of.ts";
+export type { StartOptions } from "./nodes.ts";
+export { commandLineOn, createShell, startCommand, type ShellCall } from "./shell.ts";
 export type * from "./platform.ts";
 export * from "./requirements.ts";
 export { startCluster } from "./start-cluster.ts";

@@ -1,10 +1,9 @@
 /** Makes a node of kind like a server of a kubeadm cluster: with etcd's tools, sudo and SSH. */
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { UNSET_LIST_VARIABLE, type Machine } from "../machine/index.ts";
+import { UNSET_LIST_VARIABLE, type Machine, type MachineDriver } from "../machine/index.ts";
 import type { ClusterNode } from "../store/index.ts";
-import { hostOf, ownVariablesOf, type NodeRequest } from "./nodes.ts";
-import type { Host } from "./platform.ts";
+import { ownVariablesOf, type NodeRequest } from "./nodes.ts";
 
 /** With the workstation's files, root reaches every other machine. */
 const SSH_FILES = [
@@ -15,8 +14,8 @@ const SSH_FILES = [
 /** Installs what a base image would have. Runs on each node, and on each replacement. */
 export async function installNode(
   node: ClusterNode,
-  workstation: Machine,
-  { platform, programs, run }: NodeRequest,
+  workstation: MachineDriver,
+  { platform, programs }: NodeRequest,
 ): Promise<void> {
   const { machine } = node;
   for (const name of new Set([...Object.keys(platform.programs), "crictl"])) {
@@ -38,14 +37,14 @@ export async function installNode(
     0o440,
   );
   await node.run("systemctl enable --now ssh");
-  await platform.install?.(hostOf(machine, run));
+  await platform.install?.(node);
 }
 
 /** kind's default, in which the tenth address is the DNS server's. */
 const SERVICE_SUBNET = "10.96.0.0/16";
 
 /** Lets the workstation reach the nodes by name, and the Services through the last node. */
-export async function connectWorkstation(workstation: Host, nodes: readonly ClusterNode[]): Promise<void> {
+export async function connectWorkstation(workstation: Machine, nodes: readonly ClusterNode[]): Promise<void> {
   const hosts = nodes.map(({ machine }) => `${machine.address} ${machine.name}`);
   await workstation.run(`echo '${hosts.join("\n")}' >>/etc/hosts
     ip route add ${SERVICE_SUBNET} via ${nodes.at(-1)?.machine.address}

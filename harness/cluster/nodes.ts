@@ -1,11 +1,11 @@
 /** What the ways to run a member have in common. Each has a file `on-*.ts`. */
-import { fileURLToPath } from "node:url";
-import { millisecondsOf, type RunContext } from "../core/index.ts";
+import type { RunContext } from "../core/index.ts";
 import type { Recorder } from "../ledger/index.ts";
-import { runOn, type Machine, type Node, type Substrate } from "../machine/index.ts";
+import type { Machine, MachineDriver, NodeDriver, Substrate } from "../machine/index.ts";
 import { nodeNamed, type ClusterNode, type Ports, type Store } from "../store/index.ts";
 import { nodeNamesOf } from "./features.ts";
-import type { Host, Member, Platform, Site } from "./platform.ts";
+import { machineOf } from "./machine-of.ts";
+import type { Member, Platform, Site } from "./platform.ts";
 
 /** The nodes of the first or of the second cluster. */
 export interface NodeGroup {
@@ -40,7 +40,7 @@ export interface Nodes extends Partial<Pick<Site, "kubectl" | "namespace" | "sta
   readonly workers?: readonly ClusterNode[];
   /** The machines that `setup` configures. */
   readonly machines: readonly Machine[];
-  readonly workstation: Machine;
+  readonly workstation: MachineDriver;
   /** Makes a port of each pod reachable, and returns the URLs. Absent if the nodes' own addresses are reachable. */
   expose?(pods: readonly string[], port: number): Promise<readonly string[]>;
   /** Restarts a member. Absent if Drillbook stops and starts the member itself. */
@@ -48,23 +48,9 @@ export interface Nodes extends Partial<Pick<Site, "kubectl" | "namespace" | "sta
   leftRunning?(): readonly string[];
 }
 
-export function hostOf(machine: Machine, { signal }: Pick<RunContext, "signal">): Host {
-  const run: Host["run"] = async (script, { timeout = "2m" } = {}) =>
-    runOn(machine, script, { signal, timeoutMs: millisecondsOf(timeout) });
-  return {
-    name: machine.name,
-    address: machine.address,
-    run,
-    read: async (path) => run(`cat -- '${path.replaceAll("'", String.raw`'\''`)}'`),
-    write: async (path, content, mode) => machine.disk.write(path, content, mode),
-    copy: async (source, path) => machine.disk.copyIn(source instanceof URL ? fileURLToPath(source) : source, path),
-    export: async (variables) => machine.export(variables),
-  };
-}
-
 /** The variables that describe a node in its own shells. */
-export function ownVariablesOf({ clientUrl, machine, name, peerUrl }: ClusterNode): Record<string, string> {
-  return { NODE_NAME: name, NODE_ADDRESS: machine.address, CLIENT_URL: clientUrl, PEER_URL: peerUrl };
+export function ownVariablesOf({ address, clientUrl, name, peerUrl }: ClusterNode): Record<string, string> {
+  return { NODE_NAME: name, NODE_ADDRESS: address, CLIENT_URL: clientUrl, PEER_URL: peerUrl };
 }
 
 export function portsOf({ member, store }: NodeGroup): Ports {
@@ -84,7 +70,7 @@ export function servicesOf({ process }: ClusterNode, { apiServer }: Member): rea
 export function clusterNode(
   { run }: NodeRequest,
   group: NodeGroup,
-  machine: Node,
+  machine: NodeDriver,
   fields: Pick<ClusterNode, "process"> & { readonly processTag?: string; readonly host?: string },
 ): ClusterNode {
   const { host = machine.address, process } = fields;
@@ -92,9 +78,8 @@ export function clusterNode(
   const { clientUrl, peerUrl } = store.urlsOf(host, portsOf(group));
 
   return {
-    name: machine.name,
+    ...machineOf(machine, run, peerUrl),
     clientUrl,
-    peerUrl,
     initialRole: members.includes(machine.name) ? "member" : "spare",
     dataDir: member.dataDir,
     diskDir: member.disk?.path,
@@ -102,6 +87,6 @@ export function clusterNode(
     process,
     processTag: fields.processTag ?? `--advertise-client-urls=${clientUrl}`,
     machine,
-    run: hostOf(machine, run).run,
+    disk: machine.disk,
   };
 }

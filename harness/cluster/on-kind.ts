@@ -12,12 +12,13 @@ import {
   runDocker,
   watchPodProcesses,
   type KindCluster,
-  type Machine,
+  type MachineDriver,
   type PodProcesses,
 } from "../machine/index.ts";
 import { kubeconfig, parseKubeconfig, stopMember, type ClusterNode } from "../store/index.ts";
 import { connectWorkstation, installNode } from "./kind-node.ts";
-import { clusterNode, hostOf, type NodeGroup, type NodeRequest, type Nodes } from "./nodes.ts";
+import { machineOf } from "./machine-of.ts";
+import { clusterNode, type NodeGroup, type NodeRequest, type Nodes } from "./nodes.ts";
 import type { RunsAsStatefulSet, Site } from "./platform.ts";
 
 const process = ETCD_CONTAINER;
@@ -41,12 +42,12 @@ export async function asStaticPods(request: NodeRequest): Promise<Nodes> {
   await Promise.all(nodes.map(async ({ install }) => install()));
   const members = nodes.slice(0, platform.members.length);
   for (const node of members) await node.run(INSTALL_KUBECONFIG);
-  await connectWorkstation(hostOf(workstation, run), nodes);
+  await connectWorkstation(machineOf(workstation, run), nodes);
   let containerCount = 0;
   return {
     nodes: members,
     workers: nodes.slice(members.length),
-    machines: nodes.map(({ machine }) => machine),
+    machines: nodes,
     workstation,
     kubectl: cluster.kubectl,
     startContainer: async (image, files) => {
@@ -71,8 +72,11 @@ export async function asStaticPods(request: NodeRequest): Promise<Nodes> {
 export async function asStatefulSet(request: NodeRequest, namespace: string): Promise<Nodes> {
   const { cleanup, groups, run } = request;
   const { cluster, workstation } = await startKind(request, 1);
-  const machine = kindMachine(() => cluster, run);
-  await hostOf(machine, run).run(INSTALL_KUBECONFIG);
+  const machine = machineOf(
+    kindMachine(() => cluster, run),
+    run,
+  );
+  await machine.run(INSTALL_KUBECONFIG);
   const processesByPod = new Map<string, PodProcesses>();
   const nodes = groups.flatMap((group) => {
     const { argumentOf, claim, service } = group.member.runsAs as RunsAsStatefulSet;
@@ -113,7 +117,7 @@ export async function asStatefulSet(request: NodeRequest, namespace: string): Pr
 async function startKind(
   { platform, programs, run, substrate }: NodeRequest,
   nodeCount: number,
-): Promise<{ readonly cluster: KindCluster; readonly workstation: Machine }> {
+): Promise<{ readonly cluster: KindCluster; readonly workstation: MachineDriver }> {
   const { kind: _kind, ...workstationPrograms } = programs;
   const workstation = await substrate.createWorkstation({ name: "workstation", programs: workstationPrograms });
   const { engine, network } = substrate;

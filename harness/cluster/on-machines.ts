@@ -1,49 +1,73 @@
 /** Members that run as systemd services or as Docker containers, each on a machine of its own. */
-import { serviceCgroupSuffix, withMemberContainers, type Node } from "../machine/index.ts";
-import { clusterNode, hostOf, ownVariablesOf, type NodeGroup, type NodeRequest, type Nodes } from "./nodes.ts";
+import { serviceCgroupSuffix, withMemberContainers, type Machine, type NodeDriver } from "../machine/index.ts";
+import type { ClusterNode } from "../store/index.ts";
+import { nodeNamesOf } from "./features.ts";
+import { machineOf } from "./machine-of.ts";
+import { clusterNode, ownVariablesOf, type NodeGroup, type NodeRequest, type Nodes } from "./nodes.ts";
+import type { Platform, RunsAsContainer, RunsAsService } from "./platform.ts";
+
+type Install = (machine: Machine) => Promise<void>;
 
 export async function onMachines(request: NodeRequest): Promise<Nodes> {
-  const { cleanup, groups, platform, programs, run, substrate } = request;
-  // Prepare one machine at a time. In parallel, RKE's image builds stalled the harness for up to 0.6 s.
+  const { groups, platform, programs, substrate } = request;
+  const install = queuedInstall(platform);
+
+  const pendingNodes = groups.flatMap((group) =>
+    nodeNamesOf(group).map(async (name) => createNode(name, group, request, install)),
+  );
+  const pendingWorkstation = substrate.createWorkstation({
+    name: "workstation",
+    programs,
+    addresses: platform.addresses,
+  });
+
+  // After an error, let the other machines finish booting before the teardown.
+  await Promise.allSettled([...pendingNodes, pendingWorkstation]);
+  const nodes = await Promise.all(pendingNodes);
+  return { nodes, machines: nodes, workstation: await pendingWorkstation };
+}
+
+/** Prepares one machine at a time. In parallel, RKE's image builds stalled the harness for up to 0.6 s. */
+function queuedInstall(platform: Platform): Install {
   let queue: Promise<unknown> = Promise.resolve();
-  const install = async (machine: Node): Promise<void> => {
-    const installing = queue.then(async () => platform.install?.(hostOf(machine, run)));
+
+  return async (machine) => {
+    const installing = queue.then(async () => platform.install?.(machine));
     queue = installing.catch(() => {});
     await installing;
   };
-  const createNode = async (group: NodeGroup, name: string) => {
-    const {
-      member: { disk, runsAs },
-      recorder,
-    } = group;
-    const diskOption = disk && { disk: { path: disk.path, sizeBytes: disk.bytes } };
-    const bare = await substrate.createNode({
-      name,
-      programs,
-      addresses: platform.addresses,
-      recorder,
-      hasDocker: "container" in runsAs,
-      ...diskOption,
-    });
-    const watched =
-      "container" in runsAs ? cleanup.use(withMemberContainers(bare, { ...runsAs, recorder, run })) : bare;
-    const machine = {
-      ...watched,
-      installMachine: async () => watched.installMachine().then(async () => install(bare)),
-    };
-    await install(bare);
-    const process = "container" in runsAs ? runsAs.container : "service" in runsAs ? runsAs.service : "";
-    const tag = "service" in runsAs && { processTag: serviceCgroupSuffix(run.runId, name, process) };
-    const node = clusterNode(request, group, machine, { process, ...tag });
-    await bare.export(ownVariablesOf(node));
-    return node;
+}
+
+async function createNode(
+  name: string,
+  group: NodeGroup,
+  request: NodeRequest,
+  install: Install,
+): Promise<ClusterNode> {
+  const { cleanup, platform, programs, run, substrate } = request;
+  const { member, recorder } = group;
+  const runsAs = member.runsAs as RunsAsContainer | RunsAsService;
+  const hasDocker = "container" in runsAs;
+
+  const disk = member.disk && { path: member.disk.path, sizeBytes: member.disk.bytes };
+  const bare = await substrate.createNode({ name, programs, addresses: platform.addresses, recorder, hasDocker, disk });
+  const watched = hasDocker ? cleanup.use(withMemberContainers(bare, { ...runsAs, recorder, run })) : bare;
+
+  const prepare = async (): Promise<void> => install(machineOf(bare, run, node.peerUrl));
+  const driver: NodeDriver = {
+    ...watched,
+    installMachine: async () => {
+      await watched.installMachine();
+      await prepare();
+    },
   };
-  const creations = groups.flatMap((group) =>
-    [...group.members, ...group.spares].map(async (name) => createNode(group, name)),
-  );
-  const workstation = substrate.createWorkstation({ name: "workstation", programs, addresses: platform.addresses });
-  // After an error, let the other machines finish booting before the teardown.
-  await Promise.allSettled([...creations, workstation]);
-  const nodes = await Promise.all(creations);
-  return { nodes, machines: nodes.map(({ machine }) => machine), workstation: await workstation };
+
+  const processFields = hasDocker
+    ? { process: runsAs.container }
+    : { process: runsAs.service, processTag: serviceCgroupSuffix(run.runId, name, runsAs.service) };
+  const node = clusterNode(request, group, driver, processFields);
+
+  await prepare();
+  await node.export(ownVariablesOf(node));
+  return node;
 }

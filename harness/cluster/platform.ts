@@ -1,5 +1,5 @@
 /** The interface of a platform. The built-in platforms use nothing else. See docs/how-to/add-a-platform.md. */
-import type { Duration } from "../core/index.ts";
+import type { Machine } from "../machine/index.ts";
 import type { Credentials, StoreName, ClusterSettings } from "../store/index.ts";
 import type { OwnProgram } from "../tools/index.ts";
 
@@ -40,7 +40,7 @@ export interface Platform {
    */
   readonly data?: StartData | undefined;
   /** Prepares an empty machine, as your base image would. Runs before `setup`, and on each replacement machine. */
-  readonly install?: ((node: Host) => Promise<unknown>) | undefined;
+  readonly install?: ((node: Machine) => Promise<unknown>) | undefined;
   /** Configures and starts the members. Drillbook then waits until they are healthy. If it throws, the run is broken. */
   readonly setup: (site: Site) => Promise<Access>;
   /**
@@ -105,7 +105,7 @@ export interface Member {
    * Switches a stopped member to the program `etcd-next`, for the check `can-be-upgraded`.
    * @returns false if the runbook has moved it to another version already.
    */
-  readonly upgrade?: ((node: Host) => Promise<boolean>) | undefined;
+  readonly upgrade?: ((node: Machine) => Promise<boolean>) | undefined;
 }
 
 /** A systemd service, on a machine of its own. `setup` must enable it, because a drill ends with a reboot. */
@@ -147,11 +147,11 @@ export interface Site {
   /** Unique, so it serves as a cluster token. */
   readonly runId: string;
   /** All machines but the workstation, the members first. For a StatefulSet: kind's node. */
-  readonly nodes: readonly Host[];
+  readonly nodes: readonly Machine[];
   /** Finds one of `nodes`. @throws if there is none of that name. */
-  node(name: string): Host;
+  node(name: string): Machine;
   /** The operator's machine. */
-  readonly workstation: Host;
+  readonly workstation: Machine;
   /** Where each program lies on this computer. */
   readonly programs: Readonly<Record<string, string>>;
   /** The snapshot on this computer that the members must start from. Its hash was compared, but it may have none. */
@@ -167,26 +167,6 @@ export interface Site {
    * @returns its IP address. @throws unless the members are static pods.
    */
   startContainer(image: string, files: Readonly<Record<string, string>>): Promise<string>;
-}
-
-/** A machine of the drill. Paths are absolute. */
-export interface Host {
-  readonly name: string;
-  /** Its IP address. */
-  readonly address: string;
-  /**
-   * Runs a script in a new bash, as root, up to its first failing command.
-   * @returns stdout and stderr. @throws if it fails or takes longer than `timeout` (default: `2m`).
-   */
-  run(script: string, options?: { readonly timeout?: Duration }): Promise<string>;
-  /** Reads a text file. @throws if it is missing. */
-  read(path: string): Promise<string>;
-  /** Writes a file outside /usr and /run, and creates its folder. Default mode: 0o644. */
-  write(path: string, content: string, mode?: number): Promise<void>;
-  /** Copies a file or folder from this computer to `path`. */
-  copy(source: string | URL, path: string): Promise<void>;
-  /** Sets variables in all later shells, also the runbook's. */
-  export(variables: Readonly<Record<string, string>>): Promise<void>;
 }
 
 /** How Drillbook's own clients connect. It is plain data, so a platform cannot change what counts as acknowledged. */

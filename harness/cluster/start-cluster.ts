@@ -5,15 +5,8 @@ import { initialMembersOf, recordNode, storeOf, STORES } from "../store/index.ts
 import type { Cluster } from "./cluster.ts";
 import { connect } from "./connect.ts";
 import { clusterSettingsOf } from "./features.ts";
-import {
-  hostOf,
-  nodesOfGroup,
-  servicesOf,
-  type NodeGroup,
-  type NodeRequest,
-  type Nodes,
-  type StartOptions,
-} from "./nodes.ts";
+import { machineOf } from "./machine-of.ts";
+import { nodesOfGroup, servicesOf, type NodeGroup, type NodeRequest, type Nodes, type StartOptions } from "./nodes.ts";
 import { asStatefulSet, asStaticPods } from "./on-kind.ts";
 import { onMachines } from "./on-machines.ts";
 import type { Access, Platform, Site } from "./platform.ts";
@@ -82,16 +75,16 @@ function siteOf({ machines, workstation, ...nodes }: Nodes, { platform, programs
   const refuse = (message: string): never => {
     throw new DrillError("usage", "setup", message);
   };
-  const hosts = machines.map((machine) => hostOf(machine, run));
 
   return {
     runId: run.runId,
     programs,
     snapshot: platform.data?.snapshot,
     dataBytes: startDataBytes(platform.data),
-    nodes: hosts,
-    node: (name) => hosts.find((host) => host.name === name) ?? refuse(`site.node: there is no machine ${name}`),
-    workstation: hostOf(workstation, run),
+    nodes: machines,
+    node: (name) =>
+      machines.find((machine) => machine.name === name) ?? refuse(`site.node: there is no machine ${name}`),
+    workstation: machineOf(workstation, run),
     namespace: nodes.namespace ?? "default",
     kubectl: nodes.kubectl ?? (async () => refuse("site.kubectl is for members in pods. Run kubectl on a node")),
     startContainer: nodes.startContainer ?? (async () => refuse("site.startContainer is for members in static pods")),

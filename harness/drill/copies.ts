@@ -2,7 +2,7 @@
  * With `--interrupt`: searches the machines' files for the values that the clients wrote. A runbook that stops half way
  * leaves no cluster to ask, and its data may be anywhere: in a snapshot, a moved folder or an archive.
  */
-import { runOn, type Machine } from "../machine/index.ts";
+import { runOn, type MachineDriver } from "../machine/index.ts";
 import { valuePatternOf } from "../workload/index.ts";
 import { withWorkers, type Context } from "./stage.ts";
 
@@ -43,11 +43,11 @@ LC_ALL=C find / /usr/local \( -path /proc -o -path /sys -o -path /usr \) -prune 
 export function watchCopies({ cluster, ledger, run }: Pick<Context, "cluster" | "ledger" | "run">): CopyWatcher {
   const machines = [cluster.workstation, ...withWorkers(cluster).nodes.map(({ machine }) => machine)];
   const sinceUnixMs = Date.now();
-  const lastByMachine = new Map<Machine, { readonly files: Files; readonly unixMs: number }>();
+  const lastByMachine = new Map<MachineDriver, { readonly files: Files; readonly unixMs: number }>();
   const searches: { readonly fromMs: number; readonly untilMs: number; readonly unread: readonly string[] }[] = [];
   const lastSearchByOperation = new Map<number, number>();
 
-  const searchMachine = async (machine: Machine): Promise<Files> => {
+  const searchMachine = async (machine: MachineDriver): Promise<Files> => {
     const [last, unixMs] = [lastByMachine.get(machine), Date.now()];
     await runOn(machine, ":", { ...run, timeoutMs: ANSWER_TIMEOUT_MS });
     const command = script(valuePatternOf(run.runId), sinceUnixMs, last?.unixMs ?? sinceUnixMs);

@@ -13,7 +13,8 @@ import type {
 import type { Capability } from "../machine/index.ts";
 import type { CodeCall } from "../runbook/index.ts";
 import type { RoleBinder, ClusterSettings } from "../store/index.ts";
-import type { Host, Platform } from "../cluster/index.ts";
+import type { Platform } from "../cluster/index.ts";
+import type { Machine } from "../machine/index.ts";
 
 /** One disaster and its recovery, end to end. */
 export interface Drill {
@@ -184,9 +185,9 @@ export function drillWithRunbook(drill: Drill, runbookKind: RunbookKind): Drill 
 
 /** The machines that a check of your own can use. */
 export interface UserCheckContext {
-  readonly workstation: Host;
+  readonly workstation: Machine;
   /** The machines that hold a member now. Empty if the members are a StatefulSet's pods. */
-  readonly members: readonly Host[];
+  readonly members: readonly Machine[];
 }
 
 /** Something that must hold before the fault, and again after the recovery. It must not repair anything. */

@@ -1,6 +1,6 @@
 /** Runs the user's own checks, and lists the platform's inventory, before the fault and after the recovery. */
 import { inspect } from "node:util";
-import { hasFeature, hostOf } from "../cluster/index.ts";
+import { hasFeature, machineOf } from "../cluster/index.ts";
 import {
   DrillError,
   finishesWithin,
@@ -57,9 +57,7 @@ async function tryCheck(
   timeoutMs: number,
 ): Promise<Attempt> {
   const { cluster, drill, run } = ctx;
-  const members = hasFeature(drill.platform, "machines")
-    ? (await currentMembers(ctx)).map(({ machine }) => machine)
-    : [];
+  const members = hasFeature(drill.platform, "machines") ? await currentMembers(ctx) : [];
   const timedOut = { holds: false, detail: `no result within ${formatMs(timeoutMs)}` };
   const shorten = (text: string): string =>
     redact(text)
@@ -68,8 +66,8 @@ async function tryCheck(
       .slice(-MAX_DETAIL_CHARS);
   if (typeof check !== "string") {
     const context = {
-      workstation: hostOf(cluster.workstation, run),
-      members: members.map((machine) => hostOf(machine, run)),
+      workstation: machineOf(cluster.workstation, run),
+      members: members.map(({ machine, peerUrl }) => machineOf(machine, run, peerUrl)),
     };
     const result = Promise.try(check, context).then(
       (value): Attempt =>
@@ -82,7 +80,7 @@ async function tryCheck(
   }
   const machines =
     on === "each member"
-      ? members
+      ? members.map(({ machine }) => machine)
       : [cluster.workstation, ...withWorkers(cluster).nodes.map(({ machine }) => machine)].filter(
           ({ name }) => name === on,
         );

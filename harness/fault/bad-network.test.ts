@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import type { Impairment, Node } from "../machine/index.ts";
+import type { Impairment, NodeDriver } from "../machine/index.ts";
 import { armFault, type ArmedFault } from "./arm-fault.ts";
 import { badNetwork, measureBandwidth, measurePacketLoss } from "./bad-network.ts";
 
@@ -16,7 +16,7 @@ const HERE = "127.0.0.1";
 /** What a block of a shell prints, after what it does. */
 type Shell = (block: string) => Promise<string>;
 
-function machineWith(shell: Shell): Pick<Node, "address" | "name" | "openSession"> {
+function machineWith(shell: Shell): Pick<NodeDriver, "address" | "name" | "openSession"> {
   return {
     name: "n2",
     address: HERE,
@@ -96,7 +96,7 @@ interface Setting {
 async function arm(how: Impairment, shell = counting()): Promise<Setting> {
   const log: string[] = [];
   const entries: LedgerEntry[] = [];
-  const machine: Partial<Node> = {
+  const machine: Partial<NodeDriver> = {
     ...machineWith(shell),
     network: {
       harnessAddress: HERE,

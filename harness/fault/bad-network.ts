@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
-import { runOn, type Impairment, type Node } from "../machine/index.ts";
+import { runOn, type Impairment, type NodeDriver } from "../machine/index.ts";
 import type { ClusterNode } from "../store/index.ts";
 import { defineFault } from "./define-fault.ts";
 import { degradationDefaults } from "./drill-defaults.ts";
@@ -80,7 +80,7 @@ async function probeNetwork(node: Target & Pick<ClusterNode, "machine">, impairm
 
 /** The machine to measure. Probes send it real traffic instead of reading the fault's tc or iptables rules. */
 interface Target {
-  readonly machine: Pick<Node, "address" | "name" | "openSession">;
+  readonly machine: Pick<NodeDriver, "address" | "name" | "openSession">;
   readonly signal: AbortSignal;
 }
 
@@ -94,7 +94,7 @@ const PAUSE_BETWEEN_BURSTS_MS = 2;
 const LAST_DATAGRAM_WAIT_MS = 200;
 const COMMAND_TIMEOUT_MS = 15_000;
 
-interface TransferOptions extends Pick<Node["network"], "harnessAddress" | "openHarnessPort"> {
+interface TransferOptions extends Pick<NodeDriver["network"], "harnessAddress" | "openHarnessPort"> {
   readonly bytes: number;
   /** The time limit, counted from when the connection opens. Bytes that arrive later are ignored. */
   readonly withinMs: number;

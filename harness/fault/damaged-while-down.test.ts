@@ -6,7 +6,7 @@ import { ACKNOWLEDGED, fakeCluster, healthyStatus } from "../../fixtures/in-memo
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder } from "../ledger/index.ts";
 import { folderDisk } from "../machine/disk/open-disk.ts";
-import type { Node } from "../machine/index.ts";
+import type { NodeDriver } from "../machine/index.ts";
 import type { Attempt } from "../store/index.ts";
 import { armFault, type ArmedFault } from "./arm-fault.ts";
 import { damagedWhileDown, type DamagedWhileDownOptions } from "./damaged-while-down.ts";
@@ -47,7 +47,7 @@ async function arm({ onPut, onSignal, ...options }: Options, leader = "1"): Prom
     },
     flush: () => undefined,
   };
-  const machine = (node: string): Partial<Node> => ({
+  const machine = (node: string): Partial<NodeDriver> => ({
     disk: folderDisk(join(dir, node)),
     signal: async (_process, signal, actor) => {
       await onSignal?.();

@@ -2,12 +2,12 @@ import { expect, test } from "vitest";
 import { ACKNOWLEDGED, fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import type { Machine } from "../machine/index.ts";
+import type { MachineDriver } from "../machine/index.ts";
 import { armFault } from "./arm-fault.ts";
 import { fragment } from "./fragment.ts";
 
 /** A machine whose shell answers each command with what is given, and notes it. */
-function scriptedMachine(said: Readonly<Record<string, string>>, commands: string[]): Machine {
+function scriptedMachine(said: Readonly<Record<string, string>>, commands: string[]): MachineDriver {
   const session = {
     run: async (block: string, { output }: { output: (chunk: Uint8Array) => void }) => {
       commands.push(block);
@@ -17,7 +17,7 @@ function scriptedMachine(said: Readonly<Record<string, string>>, commands: strin
     },
     [Symbol.asyncDispose]: async () => undefined,
   };
-  return { openSession: async () => Promise.resolve(session) } as unknown as Machine;
+  return { openSession: async () => Promise.resolve(session) } as unknown as MachineDriver;
 }
 
 const status = (dbSize: number, dbSizeInUse: number): string =>

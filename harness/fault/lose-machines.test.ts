@@ -8,7 +8,7 @@ import { loggingDisk } from "../../fixtures/in-memory/logging-disk.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder, WitnessEntry } from "../ledger/index.ts";
 import { folderDisk } from "../machine/disk/open-disk.ts";
-import type { Node } from "../machine/index.ts";
+import type { NodeDriver } from "../machine/index.ts";
 import { armFault, type ArmOptions } from "./arm-fault.ts";
 import { loseDisks, loseMachines } from "./lose-machines.ts";
 
@@ -27,7 +27,7 @@ interface Armed {
 }
 
 /** Machines that write down what is done to them; the members of `NODES` answer, `n4` is a spare. */
-function setting(more: Partial<Node> = {}, log: string[] = []): Armed {
+function setting(more: Partial<NodeDriver> = {}, log: string[] = []): Armed {
   const entries: LedgerEntry[] = [];
   const recorder: Recorder = {
     record: (entry) => {
@@ -44,7 +44,7 @@ function setting(more: Partial<Node> = {}, log: string[] = []): Armed {
     workDir: "",
     evidenceDir: "",
   };
-  const machine: Partial<Node> = {
+  const machine: Partial<NodeDriver> = {
     disk: folderDisk(dir),
     signal: async (process, signal, actor) => void log.push(`${signal} ${process} ${actor}`),
     exited: async () => void log.push("exited"),
@@ -85,7 +85,7 @@ describe("the witness", () => {
   const seenOf = async (
     fault: ReturnType<typeof loseDisks>,
     symptom: string,
-    machine: Partial<Node> = {},
+    machine: Partial<NodeDriver> = {},
   ): Promise<boolean | null | undefined> => {
     const { entries, options } = setting(machine);
     await using armed = await armFault(fault, options);

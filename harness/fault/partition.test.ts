@@ -4,7 +4,7 @@ import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluste
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import { seededRandom, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, MemberStatus } from "../ledger/index.ts";
-import type { Node } from "../machine/index.ts";
+import type { NodeDriver } from "../machine/index.ts";
 import type { ClusterNode } from "../store/index.ts";
 import { armFault, type ArmedFault } from "./arm-fault.ts";
 import { partition, type PartitionKind, type PartitionOptions } from "./partition.ts";
@@ -34,7 +34,7 @@ async function arm(
     status: async (node): Promise<MemberStatus> => ({ ...healthyStatus(node), leaderId }),
   });
   const nodes = bare.nodes.map((node): ClusterNode => {
-    const machine: Node = {
+    const machine: NodeDriver = {
       ...node.machine,
       address: IPS[node.name] ?? "",
       network: {

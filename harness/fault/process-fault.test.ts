@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder } from "../ledger/index.ts";
-import type { Node } from "../machine/index.ts";
+import type { NodeDriver } from "../machine/index.ts";
 import { armFault, type ArmedFault } from "./arm-fault.ts";
 import type { Fault } from "./fault.ts";
 import { kill, pause } from "./process-fault.ts";
@@ -27,7 +27,7 @@ async function arm(fault: Fault, { leader = "1", runs = false } = {}): Promise<A
     },
     flush: () => void log.push("flush"),
   };
-  const machine: Partial<Node> = {
+  const machine: Partial<NodeDriver> = {
     signal: async (_process, signal, actor) => void log.push(`${signal} ${actor}`),
     exited: async () => void log.push("exited"),
     start: async (_process, actor) => void log.push(`start ${actor}`),

@@ -15,7 +15,7 @@ import type { Cluster } from "../cluster/index.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, MemberStatus, Recorder } from "../ledger/index.ts";
 import { folderDisk } from "../machine/disk/open-disk.ts";
-import type { Node } from "../machine/index.ts";
+import type { NodeDriver } from "../machine/index.ts";
 import type { Attempt } from "../store/index.ts";
 import { armFault } from "./arm-fault.ts";
 import { loseMajority, survivorLagSteps } from "./lose-majority.ts";
@@ -55,7 +55,7 @@ function setting(clock = systemClock()): Setting {
 }
 
 /** Machines that write down what is done to them. */
-const writingDown = (log: string[]): Partial<Node> => ({
+const writingDown = (log: string[]): Partial<NodeDriver> => ({
   signal: async (process, signal, actor) => void log.push(`${signal} ${process} ${actor}`),
   exited: async () => void log.push("exited"),
   disk: loggingDisk(log),

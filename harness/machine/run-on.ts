@@ -1,5 +1,5 @@
 import { DrillError } from "../core/index.ts";
-import type { Machine } from "./substrate.ts";
+import type { MachineDriver } from "./substrate.ts";
 
 /**
  * Runs a command in a new shell.
@@ -7,7 +7,7 @@ import type { Machine } from "./substrate.ts";
  * @throws DrillError `environment` when it does not exit with 0 in time.
  */
 export async function runOn(
-  machine: Pick<Machine, "name" | "openSession">,
+  machine: Pick<MachineDriver, "name" | "openSession">,
   command: string,
   { signal, timeoutMs }: { readonly signal: AbortSignal; readonly timeoutMs: number },
 ): Promise<string> {

@@ -15,9 +15,9 @@ export interface Substrate extends AsyncDisposable {
   readonly network?: DockerNetwork | undefined;
   readonly absentCapabilities: readonly AbsentCapability[];
   /** Creates and boots a machine that can run a cluster member. No member runs on it yet. */
-  createNode(options: NodeOptions): Promise<Node>;
+  createNode(options: NodeOptions): Promise<NodeDriver>;
   /** Creates the machine of the person who follows the runbook. It has client tools but no cluster member. */
-  createWorkstation(options: MachineOptions): Promise<Machine>;
+  createWorkstation(options: MachineOptions): Promise<MachineDriver>;
   /** Lists processes that were started from a shell and are still running, as `NODE: PID COMMAND`. */
   leftRunning(): readonly string[];
 }
@@ -32,7 +32,7 @@ export interface MachineOptions {
 
 export interface NodeOptions extends MachineOptions {
   /** Mounts a small separate disk (capability `own-disks`). The machine then cannot be deleted. Default: none. */
-  readonly disk?: NodeDisk;
+  readonly disk?: NodeDisk | undefined;
   /** Whether the machine runs its own Docker engine (capability `own-engines`). Default: false. */
   readonly hasDocker?: boolean;
   /** Records this node's process events. Default: the run's ledger. */
@@ -46,8 +46,11 @@ export interface NodeDisk {
   readonly sizeBytes: number;
 }
 
-/** A machine with its own disk, users, processes, address, systemd and sshd. Root can `ssh` to any machine by name. */
-export interface Machine {
+/**
+ * Controls a machine from outside. Only the harness has it; the user's code gets a `Machine`.
+ * The machine has its own disk, users, processes, address, systemd and sshd. Root can `ssh` to any other by name.
+ */
+export interface MachineDriver {
   readonly name: string;
   /** The machine's IP address. A replacement machine gets the same address. */
   readonly address: string;
@@ -68,8 +71,8 @@ export interface Machine {
   openSession(environment: Readonly<Record<string, string>>): Promise<ShellSession>;
 }
 
-/** A machine that can run a cluster member. */
-export interface Node extends Machine {
+/** The driver of a machine that can run a member. It also controls its power, network and services. */
+export interface NodeDriver extends MachineDriver {
   readonly network: NodeNetwork;
   /** Returns how the host reaches the machine's Docker engine. Null if there is no engine or the machine is deleted. */
   engine(): EngineAddress | null;

@@ -2,12 +2,12 @@
 import type { Cluster } from "../cluster/index.ts";
 import type { RunContext } from "../core/index.ts";
 import type { MemberStatus, Recorder, RunbookPart, StepEntry, Variant } from "../ledger/index.ts";
-import type { Machine } from "../machine/index.ts";
+import type { MachineDriver } from "../machine/index.ts";
 import type { RoleBinding } from "../store/index.ts";
 
 export interface NamedMachine {
   readonly name: string;
-  readonly machine: Machine;
+  readonly machine: MachineDriver;
 }
 
 /** A step that is running. */

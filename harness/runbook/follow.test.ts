@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
 import { manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, StepEntry } from "../ledger/index.ts";
-import type { RunBlockOptions, BlockResult, Node, ShellSession } from "../machine/index.ts";
+import type { RunBlockOptions, BlockResult, NodeDriver, ShellSession } from "../machine/index.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { RoleBinding } from "../store/index.ts";
 import { followRunbook, type FollowOptions, type Target } from "./index.ts";
@@ -32,7 +32,7 @@ beforeEach(async () => {
 afterEach(async () => rm(evidenceDir, { recursive: true }));
 
 /** A machine that throws if it is used for anything but a shell. */
-function fakeMachine(name: string, script: Script): Node {
+function fakeMachine(name: string, script: Script): NodeDriver {
   const shells = {
     name,
     environment: {},
@@ -52,7 +52,7 @@ function fakeMachine(name: string, script: Script): Node {
       if (key in own) return own[key as keyof typeof own];
       throw new Error(`the follower must not touch ${String(key)} of ${name}`);
     },
-  }) as unknown as Node;
+  }) as unknown as NodeDriver;
 }
 
 const BINDINGS: readonly RoleBinding[] = [

@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import { DrillError, formatMs, waitUntil, type RunContext } from "../core/index.ts";
 import type { MemberStatus, Recorder } from "../ledger/index.ts";
-import type { Node } from "../machine/index.ts";
+import type { NodeDriver } from "../machine/index.ts";
 import type { ClusterNode, Contents, StoreConnection, ScanResult, RoleBinder, RoleBinding } from "./store.ts";
 
 export function nodeNamed(nodes: readonly ClusterNode[], name: string): ClusterNode {
@@ -98,7 +98,11 @@ export function recordNode(
 }
 
 /** Reads a process's log from `fromByte` to the end. The log includes the output from before any restarts. */
-export async function readProcessLog(machine: Pick<Node, "readLog">, process: string, fromByte = 0): Promise<Buffer> {
+export async function readProcessLog(
+  machine: Pick<NodeDriver, "readLog">,
+  process: string,
+  fromByte = 0,
+): Promise<Buffer> {
   const parts: Uint8Array[] = [];
   let offset = fromByte;
   for (;;) {

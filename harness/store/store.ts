@@ -9,7 +9,7 @@ import type {
   StateHash,
   UnsupportedFeatures,
 } from "../ledger/index.ts";
-import type { Node } from "../machine/index.ts";
+import type { Disk, Machine, NodeDriver } from "../machine/index.ts";
 import type { Credentials } from "./authority.ts";
 import type { Watches } from "./watches.ts";
 
@@ -175,11 +175,10 @@ export interface TlsAccess {
   readonly privateKey: string;
 }
 
-/** One node of the cluster. */
-export interface ClusterNode {
-  readonly name: string;
+/** A `Machine` as the target of a fault, with what is known about its member. A StatefulSet's pod runs no commands. */
+export interface ClusterNode extends Machine {
+  /** The URL at which clients reach its member. */
   readonly clientUrl: string;
-  readonly peerUrl: string;
   /** A spare has the programs installed but runs no member at first. */
   readonly initialRole: "member" | "spare";
   /** The data directory, as an absolute path on the machine. */
@@ -192,9 +191,10 @@ export interface ClusterNode {
   readonly process: string;
   /** A command-line argument or cgroup path that identifies the member's process in /proc. */
   readonly processTag: string;
-  readonly machine: Node;
-  /** Runs a script in a new bash, as root. @returns stdout and stderr. @throws if it fails or takes over two minutes. */
-  run(script: string): Promise<string>;
+  /** Its disk from outside, to damage single bytes, or to look at files without a shell. */
+  readonly disk: Disk;
+  /** @internal */
+  readonly machine: NodeDriver;
 }
 
 export interface StatusOptions {

@@ -11,7 +11,7 @@ import {
   type NodeContext,
   type TrackedProcess,
 } from "../process/process-log.ts";
-import type { Node } from "../substrate.ts";
+import type { NodeDriver } from "../substrate.ts";
 import { engineEnvironment, runDocker, type EngineAddress } from "./engine.ts";
 
 /** Starts and tracks the members' containers. Disposing it leaves them running. */
@@ -45,7 +45,10 @@ interface WatchOptions extends NodeContext {
 }
 
 /** Controls a machine's member through Docker. Dispose of the result before the machine is removed. */
-export function withMemberContainers(machine: Node, options: Omit<WatchOptions, "node">): Node & AsyncDisposable {
+export function withMemberContainers(
+  machine: NodeDriver,
+  options: Omit<WatchOptions, "node">,
+): NodeDriver & AsyncDisposable {
   const watch = (): MemberContainers => {
     const engine = machine.engine();
     if (engine === null) throw new DrillError("harness", "provision", `${machine.name} has no Docker engine`);

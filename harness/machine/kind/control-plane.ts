@@ -10,7 +10,7 @@ import { createSwitchPort } from "../namespaces/network.ts";
 import { processIds, readProc, readProcList } from "../process/labelled-processes.ts";
 import { bashrcOf } from "../shell-driver.ts";
 import { shellSession } from "../shell-session.ts";
-import type { Machine, Node } from "../substrate.ts";
+import type { MachineDriver, NodeDriver } from "../substrate.ts";
 import type { KindNode } from "./kind.ts";
 import { kubeletNode, watchPodProcesses } from "./pod-node.ts";
 
@@ -27,7 +27,7 @@ export interface ControlPlaneOptions {
 }
 
 /** A control plane node of a kind cluster. Disposing it stops recording the starts and exits of its etcd. */
-export interface ControlPlane extends Node, Disposable {
+export interface ControlPlane extends NodeDriver, Disposable {
   /** Lists processes that were started from a shell and are still running, as `NODE: PID COMMAND`. */
   leftRunning(): readonly string[];
 }
@@ -43,7 +43,7 @@ const SHELL_ENVIRONMENT = {
 };
 
 /** Gives access to the shell and the files of a kind node. `getNode` is asked anew each time, since the node may restart. */
-export function kindMachine(getNode: () => KindNode, { workDir }: RunContext): Machine {
+export function kindMachine(getNode: () => KindNode, { workDir }: RunContext): MachineDriver {
   const environment: Record<string, string> = { ...SHELL_ENVIRONMENT };
   const { address, name } = getNode();
   const disk = openDisk(processRoot(() => getNode().pid));

@@ -13,7 +13,7 @@ import {
   trackProcess,
   type TrackedProcess,
 } from "../process/process-log.ts";
-import type { Node } from "../substrate.ts";
+import type { NodeDriver } from "../substrate.ts";
 import type { KindCluster } from "./kind.ts";
 
 export interface PodNodeOptions {
@@ -28,7 +28,7 @@ export interface PodNodeOptions {
 const VOLUMES_DIR = "/var/local-path-provisioner";
 
 /** Wraps a pod as a drill node whose disk is the pod's volume. The disk's path changes when the PVC is recreated. */
-export function podNode({ cluster, name, processes, volumeDirSuffix }: PodNodeOptions): Node {
+export function podNode({ cluster, name, processes, volumeDirSuffix }: PodNodeOptions): NodeDriver {
   const nodeRoot = processRoot(() => cluster.pid);
   const changedAtMs = (folder: string): number => {
     using volume = tryOr(() => resolve(nodeRoot, join(VOLUMES_DIR, folder)), undefined);
@@ -46,14 +46,14 @@ export function podNode({ cluster, name, processes, volumeDirSuffix }: PodNodeOp
   return kubeletNode({ name, address: cluster.address, processes, root });
 }
 
-interface KubeletNodeOptions extends Pick<Node, "address" | "name"> {
+interface KubeletNodeOptions extends Pick<NodeDriver, "address" | "name"> {
   readonly processes: PodProcesses;
   /** Default: the host cannot reach its files. */
   readonly root?: Root;
 }
 
 /** Creates a drill node whose etcd the kubelet starts. It has files and a process, but no shell or network faults. */
-export function kubeletNode({ address, name, processes, root }: KubeletNodeOptions): Node {
+export function kubeletNode({ address, name, processes, root }: KubeletNodeOptions): NodeDriver {
   const noRoot: Root = () => {
     throw pathError("ENOENT", `the host cannot reach the files of ${name}`, "/");
   };

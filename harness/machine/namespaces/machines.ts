@@ -20,7 +20,7 @@ import { SYSTEM_PATH } from "../process/paths.ts";
 import { redactLogs, readLogFrom, serviceLogPath } from "../process/process-log.ts";
 import { bashrcOf, SHELL_DRIVER } from "../shell-driver.ts";
 import { shellSession, type ShellConnection } from "../shell-session.ts";
-import type { Machine, MachineOptions, Node, NodeDisk, NodeOptions, Substrate } from "../substrate.ts";
+import type { MachineDriver, MachineOptions, NodeDriver, NodeDisk, NodeOptions, Substrate } from "../substrate.ts";
 import type { BootedMachine, BootOptions } from "./boot.ts";
 import { emptyTmp, populateDisk, SESSIONS_CGROUP, type SshKey } from "./disk.ts";
 import { sessionPrefix, startRootShell, enterMachinePrefix } from "./enter.ts";
@@ -54,8 +54,8 @@ export interface OpenMachinesOptions {
 
 /** A run's machines. Disposing powers them all off and removes their disks. */
 export interface Machines extends AsyncDisposable {
-  createNode(options: NodeOptions): Promise<Node>;
-  createWorkstation(options: MachineOptions): Promise<Machine>;
+  createNode(options: NodeOptions): Promise<NodeDriver>;
+  createWorkstation(options: MachineOptions): Promise<MachineDriver>;
   leftRunning(): readonly string[];
 }
 
@@ -122,7 +122,7 @@ export async function openMachines({ group, recorder, run, host }: OpenMachinesO
 }
 
 interface ManagedMachine extends AsyncDisposable {
-  readonly node: Node;
+  readonly node: NodeDriver;
   install(): Promise<void>;
   leftRunning(): readonly string[];
 }
@@ -236,7 +236,7 @@ function openMachine({
   };
   /** The services that ran when the machine was switched off. */
   let stoppedServices: readonly string[] = [];
-  const setPower: Node["setPower"] = async (state, actor) => {
+  const setPower: NodeDriver["setPower"] = async (state, actor) => {
     if (state === "off") {
       stoppedServices = liveMachine?.services.names() ?? stoppedServices;
       for (const service of stoppedServices) liveMachine?.services.signal(service, "SIGKILL", actor);
@@ -253,7 +253,7 @@ function openMachine({
     await using _attribution = requireRunning().services.attributeShellsTo(actor);
     await waitUntil(run, SERVICE_START_TIMEOUT_MS, () => stoppedServices.every(node.isRunning));
   };
-  const reboot: Node["reboot"] = async (services) => {
+  const reboot: NodeDriver["reboot"] = async (services) => {
     // This lasts until the machine is off.
     requireRunning().services.attributeShellsTo("harness");
     for (const service of services) await requireRunning().services.stop(service);
@@ -274,7 +274,7 @@ function openMachine({
     [RUN_LABEL_VARIABLE]: run.runId,
   };
   const shellTarget = () => ({ initPid: requireRunning().initPid, group: join(cgroup, SESSIONS_CGROUP), fifoDir });
-  const node: Node = {
+  const node: NodeDriver = {
     name,
     disk,
     address: slot.address,

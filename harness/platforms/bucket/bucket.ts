@@ -1,6 +1,6 @@
 /** An S3 bucket for backups, on the workstation. */
 import { z } from "zod";
-import { definePlatform, parseOptions, type Host, type Platform } from "../../api.ts";
+import { definePlatform, parseOptions, type Machine, type Platform } from "../../api.ts";
 
 /** The options of `withBucket()`. */
 export interface BucketOptions {
@@ -36,7 +36,7 @@ export function withBucket(platform: Platform, options: BucketOptions = {}): Pla
     ".aws/config": `[default]\nregion = us-east-1\nendpoint_url = ${ENDPOINT}\ns3 =\n  addressing_style = path\n`,
     ".aws/credentials": `[default]\naws_access_key_id = ${KEY_ID}\naws_secret_access_key = ${KEY}\n`,
   };
-  const configure = async (host: Host): Promise<void> => {
+  const configure = async (host: Machine): Promise<void> => {
     for (const [path, content] of Object.entries(files)) await host.write(`/root/${path}`, content, 0o600);
   };
   return definePlatform({

@@ -1,6 +1,6 @@
 /** etcd under systemd. */
 import { z } from "zod";
-import { definePlatform, parseOptions, type Host, type Platform } from "../../api.ts";
+import { definePlatform, parseOptions, type Machine, type Platform } from "../../api.ts";
 import { DISK_BYTES_SCHEMA, fileOfCaller, MEMBER_COUNT_SCHEMA, numberedNames, SPARE_COUNT_SCHEMA } from "../shared.ts";
 import { ETCD_SERVICE, LAYOUT } from "./layout.ts";
 import { setUpEtcd } from "./setup.ts";
@@ -164,7 +164,7 @@ export function etcd(input: EtcdOptions = {}): Platform {
 /** Matches settings that etcd 3.6 or 3.7 removed (https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/). */
 const REMOVED_SETTING_LINES = /^(?:experimental-|enable-v2|proxy).*\n/gm;
 
-async function switchToNextVersion(node: Host, configFile: string): Promise<boolean> {
+async function switchToNextVersion(node: Machine, configFile: string): Promise<boolean> {
   const unit = await node.read(LAYOUT.unit);
   const upgradedUnit = unit.replace(/^(ExecStart=.*\/etcd)(?= |$)/m, "$1-next");
   if (upgradedUnit === unit) return false;

@@ -1,7 +1,7 @@
 /** What lies on the machines of a new cluster. They are of paper: nothing runs on them. */
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import type { Host, Site } from "../../api.ts";
+import type { Machine, Site } from "../../api.ts";
 import { etcd, type EtcdOptions } from "./etcd.ts";
 import { etcdConfiguration, etcdUnit, LAYOUT, multiClusterEnv } from "./layout.ts";
 
@@ -44,7 +44,7 @@ interface Paper {
 async function onPaper(options: EtcdOptions): Promise<Paper> {
   const files: Record<string, Record<string, string>> = {};
   const [variables, secrets, started] = [new Set<string>(), new Set<string>(), new Array<string>()];
-  const host = (name: string): Host => {
+  const host = (name: string): Omit<Machine, "$" | "peerUrl"> => {
     const own: Record<string, string> = (files[name] = {});
     return {
       name,

@@ -1,6 +1,6 @@
 /** A member's files: its systemd unit, configuration and certificates. */
 import parseMs from "ms";
-import type { Credentials, Host } from "../../api.ts";
+import type { Credentials, Machine } from "../../api.ts";
 
 /** The name of etcd's systemd service. */
 export const ETCD_SERVICE = "etcd";
@@ -127,13 +127,13 @@ export function multiClusterEnv(
 }
 
 /** Writes the CA certificate and the client's certificate and key to the paths where etcdctl expects them. */
-export async function writeCredentials(host: Host, { authority, certificate, key }: Credentials): Promise<void> {
+export async function writeCredentials(host: Machine, { authority, certificate, key }: Credentials): Promise<void> {
   await host.write(LAYOUT.authority, authority);
   await host.write(LAYOUT.clientCertificate, certificate);
   await host.write(LAYOUT.clientKey, key, 0o600);
 }
 
 /** The member of a machine, with etcd's usual ports. */
-export function memberAt({ address, name }: Pick<Host, "address" | "name">): MemberAddress {
+export function memberAt({ address, name }: Pick<Machine, "address" | "name">): MemberAddress {
   return { name, clientUrl: `https://${address}:2379`, peerUrl: `https://${address}:2380` };
 }

@@ -1,6 +1,6 @@
 /** Sets up one or two etcd clusters: certificates, configuration and first start. */
 import { readFile } from "node:fs/promises";
-import { makeAuthority, type Access, type Authority, type Credentials, type Host, type Site } from "../../api.ts";
+import { makeAuthority, type Access, type Authority, type Credentials, type Machine, type Site } from "../../api.ts";
 import type { EtcdOptions } from "./etcd.ts";
 import {
   ETCDCTL_TLS_VARIABLES,
@@ -85,7 +85,7 @@ interface ClusterSetup extends Omit<EtcdSetup, "authority"> {
 async function startCluster(site: Site, setup: ClusterSetup): Promise<void> {
   const { cluster, data, dataDir, token, user = "etcd" } = setup;
   const members = cluster.members.map(site.node);
-  const prepare = async (node: Host): Promise<void> => {
+  const prepare = async (node: Machine): Promise<void> => {
     await configureNode(node, members, setup);
     await copyFiles(node, setup.files);
     // As a package does.
@@ -117,7 +117,7 @@ etcdctl auth enable`);
 }
 
 /** Installs etcd's unit, certificates and configuration. With `spareMachines: "bare"`, a spare gets only the unit. */
-async function configureNode(node: Host, members: readonly Host[], setup: ClusterSetup): Promise<void> {
+async function configureNode(node: Machine, members: readonly Machine[], setup: ClusterSetup): Promise<void> {
   const { authority, dataDir, environmentFile, token, user = "etcd" } = setup;
   const [member, isMember] = [memberAt(node), members.includes(node)];
   await node.export(etcdctlEnvironment([member.clientUrl]));
@@ -146,6 +146,6 @@ async function configureNode(node: Host, members: readonly Host[], setup: Cluste
   if (isMember && setup.authorityKey === "with-members") await node.write(LAYOUT.authorityKey, authority.key, 0o600);
 }
 
-async function copyFiles(host: Host, files: EtcdOptions["files"] = {}): Promise<void> {
+async function copyFiles(host: Machine, files: EtcdOptions["files"] = {}): Promise<void> {
   for (const [path, source] of Object.entries(files)) await host.copy(source, path);
 }

@@ -1,6 +1,6 @@
 /** dqlite at MicroK8s' paths. Members run `dqlite-demo`, built on go-dqlite like MicroK8s (docs/reference/platforms.md). */
 import { dirname, relative } from "node:path";
-import { definePlatform, parseOptions, type Host, type Member, type Platform } from "../../api.ts";
+import { definePlatform, parseOptions, type Machine, type Member, type Platform } from "../../api.ts";
 import { DISK_BYTES_SCHEMA, MEMBER_COUNT_SCHEMA, numberedNames, SPARE_COUNT_SCHEMA } from "../shared.ts";
 
 /** The options of `dqlite()`. */
@@ -57,7 +57,7 @@ export function dqlite(options: DqliteOptions = {}): Platform {
       }
       // Each member creates a table at startup, and exits if the database is locked. So wait for the first member's
       // port, which opens only after that.
-      const awaitPort = (node: Host): string =>
+      const awaitPort = (node: Machine): string =>
         `until (: </dev/tcp/${node.address}/8001) 2>/dev/null; do sleep 0.02; done`;
       for (const node of members)
         await node.run(`systemctl start ${DQLITE_SERVICE}; ${node === members[0] ? awaitPort(node) : ""}`, {
@@ -68,12 +68,12 @@ export function dqlite(options: DqliteOptions = {}): Platform {
   });
 }
 
-export function dbAddressOf({ address }: Host): string {
+export function dbAddressOf({ address }: Machine): string {
   return `${address}:9001`;
 }
 
 /** The first node starts the cluster, and the others join it. */
-export function joinFlagOf(node: Host, [first = node]: readonly Host[]): string {
+export function joinFlagOf(node: Machine, [first = node]: readonly Machine[]): string {
   return node === first ? "" : ` --join=${dbAddressOf(first)}`;
 }
 

@@ -5,7 +5,7 @@ import {
   makeAuthority,
   parseOptions,
   type Access,
-  type Host,
+  type Machine,
   type Platform,
   type Site,
 } from "../../api.ts";
@@ -107,7 +107,7 @@ async function setup({ nodes, runId }: Site): Promise<Access> {
   return { api: client };
 }
 
-function apiServerCommand({ address }: Host): string {
+function apiServerCommand({ address }: Machine): string {
   return [
     "kube-apiserver",
     `--advertise-address=${address}`,

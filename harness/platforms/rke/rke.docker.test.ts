@@ -6,7 +6,7 @@ import { scratchRun } from "../../../fixtures/machine/scratch-run.ts";
 import { runBlock } from "../../../fixtures/machine/contract/under-test.ts";
 import { startCluster } from "../../cluster/index.ts";
 import { messageOf } from "../../core/index.ts";
-import { SUBSTRATES, runDocker, type EngineAddress, type Node } from "../../machine/index.ts";
+import { SUBSTRATES, runDocker, type EngineAddress, type NodeDriver } from "../../machine/index.ts";
 import { KUBERNETES_PROGRAMS } from "./services.ts";
 import { rke } from "./rke.ts";
 
@@ -20,7 +20,7 @@ const SERVICES = [
   ...["kube-scheduler", "kube-controller-manager"],
 ];
 
-function engineOf(machine: Node): EngineAddress {
+function engineOf(machine: NodeDriver): EngineAddress {
   const engine = machine.engine();
   if (engine === null) throw new Error(`${machine.name} has no engine`);
   return engine;

@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { parseInput, type Duration, type OptionSchemas } from "../../core/index.ts";
 import type { CodeForm, MemberStatus } from "../../ledger/index.ts";
+import type { Machine } from "../../machine/index.ts";
 import { DURATION_SCHEMA } from "../plan-file.ts";
 
 /** In `args`, `env` and `vars`, a variable of the drill such as `$SURVIVOR_ADDRESS` stands for its value. */
@@ -70,47 +71,24 @@ export function playbook(file: string, options: PlaybookOptions = {}): CodeCall 
 export type RunbookFunction = (context: RunbookContext) => unknown;
 
 /** What a function gets. Using a role that the drill does not have ends the run as broken. */
-export interface RunbookContext extends Readonly<Record<"failed" | "healthy" | "survivor", RunbookMachine>> {
-  readonly workstation: RunbookMachine;
+export interface RunbookContext extends Readonly<Record<"failed" | "healthy" | "survivor", Machine>> {
+  readonly workstation: Machine;
   /** The machines that had a member before the fault. */
-  readonly members: readonly RunbookMachine[];
+  readonly members: readonly Machine[];
   /** Finds a machine by its name or role, e.g. `n2` or `replacement-1`. */
-  machine(name: string): RunbookMachine;
+  machine(name: string): Machine;
+  /** What its member, and for dqlite its data folder, showed at the alert. Undefined on the workstation and in a backup. */
+  statusOf(machine: Machine): MemberStatus | undefined;
+  /** Access to this node's API server, or what the workstation's kubectl has. */
+  kubeConfigOf(machine: Machine): Promise<KubeConfig>;
   /** Gives a name to the commands that `body` runs, and returns its result. Steps may nest and run side by side. */
   step<T>(name: string, body: () => T): Promise<Awaited<T>>;
   /** A step that tries `condition` until it succeeds and is not false. @throws after `timeout` (default: `1m`). */
   waitFor(name: string, condition: () => unknown, options?: { readonly timeout?: Duration }): Promise<void>;
 }
 
-/** A machine of the drill. */
-export interface RunbookMachine {
-  readonly name: string;
-  readonly address: string;
-  /** Its member's URL for peers. Empty on the workstation. */
-  readonly peerUrl: string;
-  /** What its member, and for dqlite its data folder, showed at the alert. Null on the workstation and in a backup. */
-  readonly status: MemberStatus | null;
-  /** zx's `$`. It runs bash on this machine, as root. */
-  readonly $: Shell;
-  /** A `KubeConfig` of @kubernetes/client-node, for this node's API server or as the workstation's kubectl has it. */
-  kubeConfig(): Promise<{ makeApiClient<T>(api: new (config: never) => T): T; exportConfig(): string }>;
-}
-
-/** The common part of zx's `$` (https://google.github.io/zx/api), so that you need not install zx for its types. */
-export interface Shell {
-  (pieces: TemplateStringsArray, ...values: unknown[]): ShellCommand;
-  (options: { cwd?: string; env?: Record<string, string>; input?: string; nothrow?: boolean }): Shell;
-}
-
-/** zx's `ProcessPromise`. It rejects unless the command exits with 0. */
-export interface ShellCommand extends Promise<{
-  ok: boolean;
-  exitCode: number | null;
-  stdout: string;
-  stderr: string;
-}> {
-  nothrow(): ShellCommand;
-  timeout(ms: number): ShellCommand;
-  pipe(next: ShellCommand): ShellCommand;
-  lines(): Promise<string[]>;
+/** The common part of `KubeConfig` of `@kubernetes/client-node`. */
+export interface KubeConfig {
+  makeApiClient<T>(api: new (config: never) => T): T;
+  exportConfig(): string;
 }

@@ -4,6 +4,8 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test, type TestContext } from "vitest";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
+import { useMachine } from "../../../fixtures/machine/use-machine.ts";
+import { machineOf } from "../../cluster/index.ts";
 import { DrillError, runSecrets, seededRandom, systemClock } from "../../core/index.ts";
 import { ENTRY_SCHEMAS, hasSucceeded, RunFilter, type LedgerEntry, type StepEntry } from "../../ledger/index.ts";
 import { openProcessSubstrate, runOn, SYSTEM_PROGRAMS, type Substrate } from "../../machine/index.ts";
@@ -263,6 +265,7 @@ describe("a playbook", () => {
 describe("a function", () => {
   test.for<Row>([
     ["fails at its command", "await step('a', async () => {\n  await $`exit 3`;\n});", ":3 3"],
+    ["fails at the line that calls run", "\nawait machine('n1').run('true; exit 3');", ":3 3"],
     ["fails before its cleanup", "try { await $`exit 3`; }\nfinally { await $`true`; }", ":2 3"],
     ["fails beside another command", "await Promise.all([$`sleep 100`,\n  $`exit 3`]);", ":3 3"],
     ["fails without await", "await $`true`;\n$`sleep 0.1; exit 3`;", ":3 3"],
@@ -289,6 +292,18 @@ describe("a function", () => {
   ])("%s", async ([, body, ending, options], context) => {
     const text = `export default async ({ survivor: { $ }, machine, step, waitFor }: any) => {\n${body}\n};\n`;
     expect((await follow(context, "a.ts", text, options)).ending).toContain(ending);
+  });
+
+  test("gets a Machine that behaves as a platform's does", async (context) => {
+    const contract = new URL("../../../fixtures/machine/use-machine.ts", import.meta.url);
+    const text = `import { useMachine } from "${contract.href}";
+      export default async ({ workstation }: any) => useMachine(workstation);`;
+
+    const { ending, output } = await follow(context, "a.ts", text);
+    expect({ ending, output }).toMatchObject({ ending: "passed" });
+
+    const { cluster } = await (started ??= startMachines(context));
+    await useMachine(machineOf(cluster.workstation, run));
   });
 
   test("its $ runs on the machine, with zx's quoting, pipes and options", async (context) => {

@@ -5,7 +5,7 @@
 import { readFile } from "node:fs/promises";
 import { basename, dirname, posix } from "node:path";
 import { DrillError, redact, type RunContext } from "../../core/index.ts";
-import { runOn, type Machine } from "../../machine/index.ts";
+import { runOn, type MachineDriver } from "../../machine/index.ts";
 import type { Runbook } from "../runbook.ts";
 import { shellQuote } from "../step-script.ts";
 import { isRole } from "./code.ts";
@@ -35,7 +35,7 @@ interface InventoryHost {
 }
 
 interface Invocation {
-  readonly machine: Machine;
+  readonly machine: MachineDriver;
   readonly tempFolder: string;
   /** The copy of the code's folder in which Ansible runs. */
   readonly folder: string;
@@ -50,13 +50,13 @@ export const openPlaybook: OpenRunner = async (code) => async (options) => runPl
  * Lets Ansible load each playbook without running a task. That finds missing roles, collections, files and groups.
  * @throws DrillError `environment` if it cannot.
  */
-export async function checkPlaybooks(runbook: Runbook, workstation: Machine, run: RunContext): Promise<void> {
+export async function checkPlaybooks(runbook: Runbook, workstation: MachineDriver, run: RunContext): Promise<void> {
   for (const code of runbook.code ?? []) {
     if (code.form === "playbook") await checkPlaybook(code, workstation, run);
   }
 }
 
-async function checkPlaybook(code: BoundCode, machine: Machine, run: RunContext): Promise<void> {
+async function checkPlaybook(code: BoundCode, machine: MachineDriver, run: RunContext): Promise<void> {
   const tempFolder = newTempFolder();
   const folder = `${tempFolder}/files`;
   const vars = JSON.stringify(code.vars ?? {});

@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { basename, dirname, join, posix, relative } from "node:path";
 import { redact, SECRET_MAX_CHARACTERS, type RunContext } from "../../core/index.ts";
-import { runOn, UNSET_LIST_VARIABLE, type BlockResult, type Machine } from "../../machine/index.ts";
+import { runOn, UNSET_LIST_VARIABLE, type BlockResult, type MachineDriver } from "../../machine/index.ts";
 import { shellQuote } from "../step-script.ts";
 import { ETCDCTL_VARIABLES } from "../steps.ts";
 import { NOT_COPIED, type Code } from "./code.ts";
@@ -31,19 +31,19 @@ export function newTempFolder(): string {
 }
 
 /** Copies the code's folder to the machine. A link stays a link, so it brings along no other file of the host. */
-export async function copyFolder({ root }: Code, machine: Machine, target: string, run: RunContext): Promise<void> {
+export async function copyFolder({ root }: Code, machine: MachineDriver, target: string, run: RunContext): Promise<void> {
   const filter = (path: string): boolean =>
     path === root || (!NOT_COPIED.test(basename(path)) && path !== dirname(run.evidenceDir));
   await machine.disk.copyIn(root, target, { keepLinks: true, filter });
 }
 
 /** Puts in the values of the drill's variables. */
-export function expand(text: string, { environment }: Machine, { variables }: RunOptions): string {
+export function expand(text: string, { environment }: MachineDriver, { variables }: RunOptions): string {
   return text.replaceAll(/\$(\w+)/g, (match, name: string) => variables[name] ?? environment[name] ?? match);
 }
 
 export interface Program {
-  readonly machine: Machine;
+  readonly machine: MachineDriver;
   readonly tempFolder: string;
   /** The command line, in the shell's syntax. */
   readonly command: string;
@@ -113,7 +113,7 @@ const MARK = "\u001d";
 /** Runs a command on each machine that is on. Nothing waits for one that the fault has frozen. */
 export async function onEachMachine(
   { cluster, run }: RunOptions,
-  commandFor: (machine: Machine) => string,
+  commandFor: (machine: MachineDriver) => string,
 ): Promise<void> {
   const machines = [cluster.workstation, ...cluster.nodes.map(({ machine }) => machine)];
   await Promise.allSettled(

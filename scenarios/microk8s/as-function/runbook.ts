@@ -1,17 +1,16 @@
 /** Recovers MicroK8s from the node with the longest intact log. */
-import type { RunbookContext, RunbookMachine } from "drillbook";
+import type { Machine, RunbookContext } from "drillbook";
 
 const STORE = "/var/snap/microk8s/current/var/kubernetes/backend";
 /** The log and its snapshots, without what is a node's own. */
 const LOG_FILES = ["-maxdepth", "1", "-type", "f", "!", "-name", "*.yaml", "!", "-name", "metadata*"];
 
-const term = ({ status }: RunbookMachine): number => Number(status?.stored?.lastTerm);
-const index = ({ status }: RunbookMachine): number => Number(status?.stored?.lastIndex);
-
-export default async function recover({ members, step, waitFor }: RunbookContext): Promise<void> {
+export default async function recover({ members, statusOf, step, waitFor }: RunbookContext): Promise<void> {
   await step("Stop all nodes", () => Promise.all(members.map(({ $ }) => $`microk8s stop`)));
 
-  const intact = members.filter(({ status }) => status?.stored?.flaws.length === 0);
+  const term = (member: Machine): number => Number(statusOf(member)?.stored?.lastTerm);
+  const index = (member: Machine): number => Number(statusOf(member)?.stored?.lastIndex);
+  const intact = members.filter((member) => statusOf(member)?.stored?.flaws.length === 0);
   const [good] = intact.toSorted((a, b) => term(b) - term(a) || index(b) - index(a));
   if (good === undefined) throw new Error("No node has an intact log.");
 
