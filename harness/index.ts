@@ -6,7 +6,7 @@ import type * as fromCode from "./runner/run-drill.ts";
 
 // Drills and runbooks
 export { defineCases, defineDrill, k6, type DrillDefinition, type ExpectedFailure } from "./drill/index.ts";
-export { playbook, script, type RunbookContext, type Machine } from "./runbook/index.ts";
+export { playbook, script, type RunbookContext } from "./runbook/index.ts";
 
 // Platforms
 export { withBucket } from "./platforms/bucket/bucket.ts";
@@ -83,7 +83,6 @@ export {
   injectionError,
   killAll,
   memberIdOf,
-  onWorkstation,
   readLog,
   removeMember,
   signalAll,

@@ -9,7 +9,7 @@ export interface Cluster extends StoreConnection {
   readonly secondCluster: Cluster | null;
   /** Kubernetes' worker nodes. Steps can run on them, but they get no role and no probe. */
   readonly workers?: readonly ClusterNode[];
-  /** The machine of the person who follows the runbook. It has the cluster's client tools and credentials. */
+  /** The machine of the person who follows the runbook. It has the cluster's client tools and credentials. @internal */
   readonly workstation: MachineDriver;
   /** Reboots the member's machine, or else restarts the member. Does not wait until it accepts requests again. */
   restart(node: string): Promise<void>;

@@ -1,4 +1,5 @@
 /** Runs a fault and records what it does. A fault may be the user's code, so it never gets the recorder. */
+import { machineOf } from "../cluster/index.ts";
 import { DrillError, messageOf } from "../core/index.ts";
 import type { FaultEntry, LedgerFeed, Recorder } from "../ledger/index.ts";
 import { countWorkloadWrites } from "./client-writes.ts";
@@ -15,7 +16,7 @@ import { toObservation } from "./probes.ts";
 import { assertRoleUnchanged, chooseTargets } from "./targets.ts";
 
 /** What a drill provides to run a fault. */
-export interface ArmOptions extends Omit<FaultContext, "countWrites"> {
+export interface ArmOptions extends Omit<FaultContext, "countWrites" | "workstation"> {
   readonly recorder: Recorder;
   /** The new ledger entries. Omitted if no workload is running. */
   readonly feed?: LedgerFeed;
@@ -87,7 +88,8 @@ export async function armDefinition<T extends ChosenTargets>(
   options: ArmOptions,
 ): Promise<ArmedFault> {
   const { feed, recorder, ...publicFields } = options;
-  const context: FaultContext = { ...publicFields, countWrites: () => countWorkloadWrites(feed) };
+  const workstation = machineOf(options.cluster.workstation, options.run);
+  const context: FaultContext = { ...publicFields, workstation, countWrites: () => countWorkloadWrites(feed) };
   recorderByContext.set(context, recorder);
 
   const selection = await select(fault, context);

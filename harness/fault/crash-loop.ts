@@ -8,7 +8,6 @@ import { faultType } from "./fault-type.ts";
 import type { ProbeContext, Targets, TargetSelector } from "./fault.ts";
 import { databaseFileOf } from "./member-files.ts";
 import { eventually, othersAcknowledgeNoWrite } from "./probes.ts";
-import { onWorkstation } from "./steps.ts";
 import { describeTargets, leavesMinority, TARGETS_SCHEMA } from "./targets.ts";
 
 const GARBAGE_BYTES = 2 ** 20;
@@ -89,5 +88,5 @@ async function podState({ machine, name }: ClusterNode, isStaticPod: boolean, co
   }
   const reasonJsonPath = "{.items[*].status.containerStatuses[*].state.waiting.reason}";
   const command = `kubectl get pods --all-namespaces --field-selector=metadata.name=${name} --output=jsonpath='${reasonJsonPath}'`;
-  return (await onWorkstation(context, command, COMMAND_TIMEOUT_MS)).trim();
+  return (await context.workstation.run(command, { timeout: `${COMMAND_TIMEOUT_MS}ms` })).trim();
 }

@@ -6,7 +6,6 @@ import { targetAllMembers } from "./client-writes.ts";
 import { defineFault } from "./define-fault.ts";
 import { FAULT_TYPES } from "./fault-type.ts";
 import type { Fault } from "./fault.ts";
-import { onWorkstation } from "./steps.ts";
 
 const TIMEOUT_MS = 120_000;
 
@@ -25,12 +24,13 @@ export function deleteNamespace(name: string): Fault {
     requires: ["kubeadm"],
     choose: targetAllMembers,
     blastRadius: () => [`deletes the namespace ${name}`],
-    inject: async (_, context) => onWorkstation(context, `kubectl delete namespace ${name}`, TIMEOUT_MS),
+    inject: async (_, context) =>
+      context.workstation.run(`kubectl delete namespace ${name}`, { timeout: `${TIMEOUT_MS}ms` }),
     isGradual: true,
     symptoms: {},
     damage: async (_, context) => {
       const command = `kubectl get namespace ${name} --ignore-not-found --output=name`;
-      const seen = (await onWorkstation(context, command, TIMEOUT_MS)) === "";
+      const seen = (await context.workstation.run(command, { timeout: `${TIMEOUT_MS}ms` })) === "";
       return { seen, detail: `the namespace ${name} ${seen ? "is missing" : "exists"}` };
     },
     drillDefaults: { roles: noRoles, detection: { kind: "none", reason: "a person notices it" } },

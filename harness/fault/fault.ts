@@ -2,7 +2,7 @@
 import type { Cluster, PlatformFeature } from "../cluster/index.ts";
 import type { RunContext } from "../core/index.ts";
 import type { MemberStatus, RecoveryPointPlan, WitnessEntry } from "../ledger/index.ts";
-import type { Capability } from "../machine/index.ts";
+import type { Capability, Machine } from "../machine/index.ts";
 import type { ClusterNode, RoleBinder } from "../store/index.ts";
 
 /** A way to break the cluster, with the symptoms that confirm that the fault took effect. */
@@ -59,6 +59,8 @@ export interface FaultPlatform {
 /** The cluster and run that a fault acts on. */
 export interface FaultContext {
   readonly cluster: Cluster;
+  /** The operator's machine, with the cluster's client tools and credentials. */
+  readonly workstation: Machine;
   /** The cluster's election timeout. Default: etcd's 1 s. */
   readonly electionTimeoutMs?: number;
   readonly run: RunContext;

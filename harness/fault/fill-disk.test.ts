@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
+import { fakeNode, fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import { folderDisk } from "../machine/disk/open-disk.ts";
@@ -42,6 +42,7 @@ test("a disk with room is seen to have some, and nothing is left on it", async (
       await probe(targets, {
         cluster,
         run,
+        workstation: fakeNode("workstation", {}),
         countWrites: () => countWorkloadWrites(undefined),
         statuses: [],
         when: "before",

@@ -2,7 +2,13 @@
 import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 import { expect, test } from "vitest";
-import { ACKNOWLEDGED, fakeCluster, healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
+import {
+  fakeNode,
+  ACKNOWLEDGED,
+  fakeCluster,
+  healthyStatus,
+  unreachableStatus,
+} from "../../fixtures/in-memory/fake-cluster.ts";
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
@@ -96,6 +102,7 @@ test("the witness sees who takes connections, whatever the processes and the sto
   const probing = {
     cluster,
     run: context(1, systemClock()),
+    workstation: fakeNode("workstation", {}),
     countWrites: () => countWorkloadWrites(undefined),
     statuses: [],
     when: "after",

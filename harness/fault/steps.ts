@@ -1,8 +1,8 @@
 /** Shared injection steps: stopping members and running commands. */
 import { DrillError, finishesWithin, formatMs, waitUntil, type RunContext } from "../core/index.ts";
-import { runOn } from "../machine/index.ts";
+import type { Machine } from "../machine/index.ts";
 import { readProcessLog, type ClusterNode } from "../store/index.ts";
-import type { ClusterRun, FaultContext, FaultPlatform } from "./fault.ts";
+import type { FaultContext, FaultPlatform } from "./fault.ts";
 
 /** Creates the error for a fault that could not be injected. Running the drill again may succeed. */
 export function injectionError(message: string): DrillError {
@@ -54,14 +54,13 @@ export async function startAll(nodes: readonly ClusterNode[]): Promise<void> {
 /** How long to wait for a corrupt or removed member to exit. That takes 1 to 2 s, but much longer on a busy host. */
 const EXIT_TIMEOUT_MS = 15_000;
 
-/** Waits up to 15 s for the member's process to exit. @returns false on timeout. */
-export async function waitForExit({ machine, process }: ClusterNode, run: RunContext): Promise<boolean> {
-  return waitUntil(run, EXIT_TIMEOUT_MS, () => !machine.isRunning(process));
-}
-
-/** Runs a command on the operator's machine. */
-export async function onWorkstation({ cluster, run }: ClusterRun, command: string, timeoutMs: number): Promise<string> {
-  return runOn(cluster.workstation, command, { signal: run.signal, timeoutMs });
+/** Waits for the member's process to exit, by default for 15 s. @returns false on timeout. */
+export async function waitForExit(
+  { machine, process }: ClusterNode,
+  run: RunContext,
+  timeoutMs: number = EXIT_TIMEOUT_MS,
+): Promise<boolean> {
+  return waitUntil(run, timeoutMs, () => !machine.isRunning(process));
 }
 
 /** Returns the node's member id. @throws DrillError `harness` if the node reports none. */
@@ -72,7 +71,7 @@ export function memberIdOf(node: string, { statuses }: Pick<FaultContext, "statu
 }
 
 /** How long to retry the removal. etcd rejects it until the remaining members have been connected for 5 s. */
-const REMOVE_WITHIN_MS = 15_000;
+const REMOVE_WITHIN = "15s";
 
 /**
  * Runs `etcdctl member remove` on the given machine. Retries while etcd reports the cluster as unhealthy, which it does
@@ -83,13 +82,13 @@ export async function removeMember(
   node: ClusterNode,
   memberId: string,
   context: FaultContext,
-  commandMachine = context.cluster.workstation,
+  commandMachine: Machine = context.workstation,
 ): Promise<void> {
   const endpoints = context.cluster.nodes.filter((peer) => peer !== node).map((peer) => peer.clientUrl);
   const removeCommand = `ETCDCTL_ENDPOINTS=${endpoints.join(",")} etcdctl member remove ${BigInt(memberId).toString(16)} 2>&1`;
   const failUnlessUnhealthyCluster = 'echo "$said" | grep -q "unhealthy cluster" || { echo "$said"; false; }';
   const script = `until said=$(${removeCommand}); do\n${failUnlessUnhealthyCluster}\nsleep 0.2\ndone`;
-  await runOn(commandMachine, script, { signal: context.run.signal, timeoutMs: REMOVE_WITHIN_MS });
+  await commandMachine.run(script, { timeout: REMOVE_WITHIN });
 }
 
 /**

@@ -11,6 +11,7 @@ const ROOT = join(import.meta.dirname, "../..");
 const SECTIONS = {
   Drills: /harness\/drill\//,
   "Runbooks as code": /harness\/runbook\//,
+  Machines: /harness\/machine\//,
   Platforms: /harness\/platforms\//,
   "Your own fault": /\/(?:define-fault|fault|probes|steps|targets|member-files)\./,
   Faults: /harness\/fault\//,
@@ -92,7 +93,8 @@ function reExportsOf(statement: Statement, { code, file }: Module, wants: NameFi
 
 /** Writes the declarations that the public API needs. @returns their folder `harness`. */
 export async function emitDeclarations(folder: string): Promise<string> {
-  const flags = "--ignoreConfig --declaration --emitDeclarationOnly --noCheck --strict --module nodenext --types node";
+  const flags =
+    "--ignoreConfig --declaration --stripInternal --emitDeclarationOnly --noCheck --strict --module nodenext --types node";
   const files = ["--rootDir", ".", "--outDir", folder, "harness/index.ts", "harness/vitest.ts"];
   await execa(join(ROOT, "node_modules/.bin/tsc"), [...flags.split(" "), ...files], { cwd: ROOT });
 

@@ -52,7 +52,7 @@ async function onPaper(options: EtcdOptions): Promise<Paper> {
       export: async (added) => Object.keys(added).forEach((variable) => variables.add(variable)),
       read: async (path) => own[path] ?? "",
       write: async (path, content, mode) => {
-        own[path] = content;
+        own[path] = String(content);
         if (mode === 0o600) secrets.add(path);
       },
       copy: async () => {},

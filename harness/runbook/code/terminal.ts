@@ -31,7 +31,12 @@ export function newTempFolder(): string {
 }
 
 /** Copies the code's folder to the machine. A link stays a link, so it brings along no other file of the host. */
-export async function copyFolder({ root }: Code, machine: MachineDriver, target: string, run: RunContext): Promise<void> {
+export async function copyFolder(
+  { root }: Code,
+  machine: MachineDriver,
+  target: string,
+  run: RunContext,
+): Promise<void> {
   const filter = (path: string): boolean =>
     path === root || (!NOT_COPIED.test(basename(path)) && path !== dirname(run.evidenceDir));
   await machine.disk.copyIn(root, target, { keepLinks: true, filter });

@@ -10,7 +10,7 @@ import {
   processesGone,
   removeMember,
   survivorAndReplacements,
-  waitUntil,
+  waitForExit,
   type Fault,
 } from "drillbook";
 
@@ -37,18 +37,16 @@ export function removeControlPlanes(): Fault {
     blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: removes its label and its static pods`),
     inject: async ({ leader, nodes }, context) => {
       for (const node of nodes) {
-        const { machine, name, process } = node;
-        await leader.run(
-          `kubectl --server=https://${leader.machine.address}:6443 label node ${name} ${CONTROL_PLANE_LABEL}-`,
-        );
+        const { name, process } = node;
+        await leader.run(`kubectl --server=https://${leader.address}:6443 label node ${name} ${CONTROL_PLANE_LABEL}-`);
         await node.run("rm /etc/kubernetes/manifests/*.yaml");
-        if (!(await waitUntil(context.run, TIMEOUT_MS, () => !machine.isRunning(process)))) {
+        if (!(await waitForExit(node, context.run, TIMEOUT_MS))) {
           throw injectionError(`the kubelet on ${name} did not stop ${process}`);
         }
         // Stop the API server directly: with open watches, it would use all of its 30 s grace period.
         await node.run("crictl ps --quiet --name kube-apiserver | xargs -r crictl stop");
         if (node !== nodes.at(-1)) {
-          await removeMember(node, memberIdOf(name, context), context, leader.machine);
+          await removeMember(node, memberIdOf(name, context), context, leader);
         }
       }
     },
@@ -57,7 +55,7 @@ export function removeControlPlanes(): Fault {
       "one-node-has-the-label": async ({ leader }) => {
         // With resourceVersion=0 the API server answers from its cache, even without a quorum.
         const path = `/api/v1/nodes?resourceVersion=0&labelSelector=${CONTROL_PLANE_LABEL}`;
-        const command = `kubectl --server=https://${leader.machine.address}:6443 get --raw '${path}' | jq '.items | length'`;
+        const command = `kubectl --server=https://${leader.address}:6443 get --raw '${path}' | jq '.items | length'`;
         const count = (await leader.run(command)).trim();
         return { seen: /^\d+$/.test(count) ? count === "1" : null, detail: `nodes with the label: ${count}` };
       },

@@ -5,6 +5,7 @@ import {
   memberIdOf,
   processesGone,
   removeMember,
+  signalAll,
   waitForExit,
   type Fault,
   type SingleTarget,
@@ -25,9 +26,9 @@ export function removePausedMember({ targets }: { readonly targets: SingleTarget
       `${name}: pauses ${process}, removes it from the member list, resumes it`,
     ],
     inject: async ({ memberId, node }, context) => {
-      await node.machine.signal(node.process, "SIGSTOP", "fault");
+      await signalAll([node], "SIGSTOP");
       await removeMember(node, memberId, context);
-      await node.machine.signal(node.process, "SIGCONT", "fault");
+      await signalAll([node], "SIGCONT");
       // Ignore a timeout here: if the member keeps running, a symptom probe reports that.
       await waitForExit(node, context.run);
     },

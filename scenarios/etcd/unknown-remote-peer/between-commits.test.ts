@@ -2,6 +2,7 @@ import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { machineOf } from "../../../harness/cluster/index.ts";
 import { fakeCommittingMembers, type CommittingMembers } from "../../../fixtures/in-memory/committing-members.ts";
 import { seededRandom } from "../../../harness/core/index.ts";
 import { runToCompletion, manualClock } from "../../../fixtures/in-memory/manual-clock.ts";
@@ -17,7 +18,8 @@ async function kill({ cluster, clients }: CommittingMembers): Promise<void> {
   const clock = manualClock();
   const signal = new AbortController().signal;
   const run = { runId: "r", clock, random: seededRandom(1), signal, workDir: "", evidenceDir: "" };
-  await runToCompletion(clock, killBetweenCommits(cluster.nodes, { cluster, run, clients }));
+  const workstation = machineOf(cluster.workstation, run);
+  await runToCompletion(clock, killBetweenCommits(cluster.nodes, { cluster, run, clients, workstation }));
 }
 
 const CALM = Array.from({ length: 5 }, () => ["put through n1", "put through n2"]).flat();

@@ -3,7 +3,6 @@ import {
   databaseFileOf,
   injectionError,
   killAll,
-  onWorkstation,
   signalAll,
   waitUntil,
   type ClusterNode,
@@ -36,7 +35,7 @@ const REQUEST_TIMEOUT_MS = 500;
 /** The key that this fault writes. The workload does not use it. */
 const SCRATCH_KEY = "drillbook/fault/between-commits";
 
-export interface KillContext extends Pick<FaultContext, "cluster" | "run"> {
+export interface KillContext extends Pick<FaultContext, "cluster" | "run" | "workstation"> {
   readonly clients: ReturnType<FaultContext["countWrites"]>;
 }
 
@@ -153,22 +152,23 @@ async function drainBacklog(members: readonly ClusterNode[], { cluster, run }: K
  * server/storage/backend/backend.go).
  */
 async function dbMtimeNs(node: ClusterNode): Promise<bigint> {
-  return node.machine.disk.stat(databaseFileOf(node)).modifiedAtUnixNs;
+  return node.disk.stat(databaseFileOf(node)).modifiedAtUnixNs;
 }
 
 /** The timeout for reading the database's revision, which takes about a second on a busy host. */
-const READ_TIMEOUT_MS = 30_000;
+const READ_TIMEOUT = "30s";
 
 /**
  * The database file's revision, read from a copy because the member locks the file. The member must not write meanwhile.
  * @throws DrillError `environment` if it cannot be read.
  */
-async function revisionOnDisk(node: ClusterNode, options: KillContext): Promise<bigint> {
-  const { workstation } = options.cluster;
+async function revisionOnDisk(node: ClusterNode, { workstation }: KillContext): Promise<bigint> {
   const copyPath = `/database-of-${node.name}`;
-  await workstation.disk.write(copyPath, await node.machine.disk.readBytes(databaseFileOf(node)));
-  const output = await onWorkstation(options, `etcdutl snapshot status ${copyPath} --write-out=json`, READ_TIMEOUT_MS);
-  await workstation.disk.remove(copyPath);
+  await workstation.write(copyPath, await node.disk.readBytes(databaseFileOf(node)));
+  const output = await workstation.run(`etcdutl snapshot status ${copyPath} --write-out=json`, {
+    timeout: READ_TIMEOUT,
+  });
+  await workstation.run(`rm ${copyPath}`);
   // Avoid JSON.parse, because a revision may exceed 2^53.
   const revision = /"revision":\s*(\d+)/.exec(output)?.[1];
   if (revision !== undefined) return BigInt(revision);

@@ -113,7 +113,7 @@ async function waitForNextSnapshots(nodes: readonly ClusterNode[], { run }: Faul
 
 /** Finds each member's newest snapshot. Names are term and index in hex (server/etcdserver/api/snap/snapshotter.go). */
 async function newestSnapshotNames(nodes: readonly ClusterNode[]): Promise<readonly (string | undefined)[]> {
-  const folderListings = nodes.map((node) => node.machine.disk.list(dirname(databaseFileOf(node))));
+  const folderListings = nodes.map((node) => node.disk.list(dirname(databaseFileOf(node))));
   return folderListings.map((names) => names.toSorted().findLast((name) => name.endsWith(".snap")));
 }
 
