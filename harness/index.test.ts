@@ -69,6 +69,7 @@ test.each<[string, (options: never) => unknown, object]>([
 ])("refused: %s", (message, make, options) => expect(() => make(options as never)).toThrow(message));
 
 test.each<[string, string, object]>([
+  ["Did you mean onEnd?", "etcd-quorum-loss", { reporters: [{ onEnded: () => {} }] }],
   ["Did you mean seed?", "etcd-quorum-loss", { sed: 1 }],
   ["Did you mean etcd-quorum-loss?", "etcd-quorum-los", {}],
 ])("runDrill refuses: %s", async (message, name, options) => expect(runDrill(name, options)).rejects.toThrow(message));

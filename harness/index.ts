@@ -2,7 +2,7 @@
  * The package's public API, which public-api.txt lists. Scenarios, ours and yours, import nothing else. Node does not
  * check types at run time, so drills, platforms and faults validate their options.
  */
-import type * as fromCode from "./runner/run-drill.ts";
+import type * as fromCode from "./runner/from-code.ts";
 
 // Drills and runbooks
 export { defineCases, defineDrill, k6, type DrillDefinition, type ExpectedFailure } from "./drill/index.ts";
@@ -94,7 +94,8 @@ export type { ClusterNode } from "./store/index.ts";
 
 // Running drills
 export { DrillError } from "./core/index.ts";
-export type { RunDrillOptions, RunDrillResult } from "./runner/run-drill.ts";
+export type { Reporter } from "./runner/reporter.ts";
+export type { RunDrillOptions, RunDrillResult } from "./runner/from-code.ts";
 
 /**
  * Runs a drill as `drillbook run` does, and writes its reports. A drill that fails, or that is aborted, is a result.
@@ -106,5 +107,6 @@ export async function runDrill(
   options: fromCode.RunDrillOptions = {},
 ): Promise<fromCode.RunDrillResult> {
   // Every drill.ts imports this module, so keep it quick to load.
-  return (await import("./runner/run-drill.ts")).runDrill(drill, options);
+  const { runFromCode } = await import("./runner/from-code.ts");
+  return runFromCode(drill, options);
 }

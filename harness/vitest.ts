@@ -3,12 +3,14 @@ import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
 import type * as catalogue from "./runner/catalogue.ts";
 import type * as scenarios from "./runner/read-scenarios.ts";
-import type { RunDrillOptions } from "./runner/run-drill.ts";
+import type { RunDrillOptions } from "./runner/from-code.ts";
 
 /** The options of `drills()`. Those of `runDrill` apply to every drill. */
 export interface DrillsOptions extends Pick<RunDrillOptions, "controls" | "out" | "rate" | "seed" | "with"> {
   /** Patterns of the drill.ts files, relative to Vitest's root. Default: all below `drills/`. */
   readonly include?: readonly string[];
+  /** Modules whose default export is a `Reporter`, relative to the working directory. `onEnd` follows each test. */
+  readonly reporters?: readonly string[];
 }
 
 /** A project for Vitest's `test.projects`. */
@@ -18,7 +20,7 @@ export interface DrillsProject {
 }
 
 /** These modules are loaded by their URL. Otherwise Vite would bundle them with its configuration, at every start. */
-const urlOf = (name: string): URL => new URL(`runner/${name}${extname(import.meta.url)}`, import.meta.url);
+const urlOf = (name: string): URL => new URL(`${name}${extname(import.meta.url)}`, import.meta.url);
 
 /**
  * Returns the Vitest project `drills`, with one test for each drill. A test fails with the verdict as its message, and
@@ -27,18 +29,9 @@ const urlOf = (name: string): URL => new URL(`runner/${name}${extname(import.met
  * @example export default defineConfig({ test: { projects: [drills()] } });
  */
 export function drills({ include = ["drills/**/drill.ts"], ...options }: DrillsOptions = {}): DrillsProject {
-  const load = async (file: string): Promise<string | undefined> => {
-    if (!file.endsWith("/drill.ts")) return undefined;
-    const { scenarioAtPath } = (await import(urlOf("catalogue").href)) as typeof catalogue;
-    const { readScenarios } = (await import(urlOf("read-scenarios").href)) as typeof scenarios;
-    // The names are literals, because IDEs and `vitest list` find tests statically.
-    const tests = (await readScenarios([scenarioAtPath(file, process.cwd())])).map(
-      ({ id }) =>
-        `test(${JSON.stringify(id)}, (context) => runAsTest(${JSON.stringify({ id, file })}, context, ${JSON.stringify(options)}));`,
-    );
-    const imports = `import { test } from "vitest";\nimport { runAsTest } from ${JSON.stringify(fileURLToPath(urlOf("vitest")))};`;
-    return [imports, ...tests].join("\n");
-  };
+  const load = async (file: string): Promise<string | undefined> =>
+    file.endsWith("/drill.ts") ? testModuleOf(file, options) : undefined;
+
   const test = {
     name: "drills",
     include: [...include],
@@ -48,7 +41,25 @@ export function drills({ include = ["drills/**/drill.ts"], ...options }: DrillsO
     // Each drill runs in a process of its own, and enforces its own timeouts.
     isolate: false,
     testTimeout: 0,
-    server: { deps: { external: [/\/harness\/runner\/vitest\.[jt]s$/] } },
+    server: { deps: { external: [/\/harness\/run-as-test\.[jt]s$/] } },
   };
   return { plugins: [{ name: "drillbook", load }], test };
+}
+
+/** Returns the source that Vitest runs in place of a drill.ts. */
+async function testModuleOf(file: string, options: DrillsOptions): Promise<string> {
+  const { scenarioAtPath } = (await import(urlOf("runner/catalogue").href)) as typeof catalogue;
+  const { readScenarios } = (await import(urlOf("runner/read-scenarios").href)) as typeof scenarios;
+  const cases = await readScenarios([scenarioAtPath(file, process.cwd())]);
+
+  const runAsTestPath = fileURLToPath(urlOf("run-as-test"));
+  const lines = ['import { test } from "vitest";', `import { runAsTest } from ${JSON.stringify(runAsTestPath)};`];
+
+  // The names are literals, because IDEs and `vitest list` find tests statically.
+  for (const { id } of cases) {
+    const call = `runAsTest(${JSON.stringify({ id, file })}, context, ${JSON.stringify(options)})`;
+    lines.push(`test(${JSON.stringify(id)}, (context) => ${call});`);
+  }
+
+  return lines.join("\n");
 }

@@ -18,7 +18,9 @@ const ENTRY_POINTS = [
   "harness/index.ts",
   "harness/vitest.ts",
   "harness/cli/main.ts",
-  ...["catalogue", "read-scenarios", "vitest"].map((name) => `harness/runner/${name}.ts`),
+  "harness/run-as-test.ts",
+  "harness/runner/catalogue.ts",
+  "harness/runner/read-scenarios.ts",
   "harness/machine/process/try-machine.ts",
   ...globSync(["harness/**/*worker.ts", "scenarios/*/*/drill.ts"], { cwd: root }),
 ];

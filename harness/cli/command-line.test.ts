@@ -65,8 +65,9 @@ test.each([[["--help"]], [["help", "run"]], [["--version"]]])("%j exits with 0",
 
 test("a drill that passes exits with 0, and shows phases, verdict and seed", async () => {
   expect(await drillbook("run", "passes", "--seed", "7")).toBe(0);
-  for (const said of ["Starting the cluster ...", "seed 7", "PASSED", "report.html"])
+  for (const said of ["Starting the cluster ...", "seed 7", "PASSED", "report.html"]) {
     expect(terminal().out()).toContain(said);
+  }
   expect(readdirSync(onlyRun())).toEqual(
     expect.arrayContaining(["ledger.ndjson.gz", "result.json", "report.html", "junit.xml", "summary.md"]),
   );

@@ -3,14 +3,14 @@ import { existsSync, readFileSync } from "node:fs";
 import { basename, join, parse, relative, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { fileURLToPath } from "node:url";
-import { badInput, PROGRAM, unknownName } from "../core/index.ts";
+import { badInput, PROGRAM, unknownName, printable, printableLines } from "../core/index.ts";
 import { detect, FAULTS, PLATFORMS } from "../runbook/draft/index.ts";
 import { formOf, loadCode, type Code } from "../runbook/index.ts";
 import { listScenariosIn, CONFIG_FILE, readProjectConfig } from "../runner/catalogue.ts";
 import { renderDrillModule, type DrillChoice } from "./init-drill.ts";
 import { Project } from "./project.ts";
 import { read, readRunbookText } from "./read.ts";
-import { printable, printableLines, type Terminal } from "./terminal.ts";
+import type { Terminal } from "../terminal/index.ts";
 import { withinLimits } from "../runner/within-limits.ts";
 
 const TEMPLATE_DIR = fileURLToPath(new URL("templates", import.meta.url));

@@ -1,10 +1,10 @@
 /** `inspect` for a backup file. It prints no name and no value of a key. */
 import { resolve } from "node:path";
-import { exitCodeOf, formatAge, formatBytes, plural, unique, worstOutcome } from "../core/index.ts";
+import { exitCodeOf, formatAge, formatBytes, plural, unique, worstOutcome, printable } from "../core/index.ts";
 import { ageFindingsOf, findingsOf } from "../backup/findings.ts";
 import { newestBackup } from "../backup/newest-backup.ts";
 import { openBackup, type Backup } from "../backup/open-backup.ts";
-import { printable, writeText, type Terminal } from "./terminal.ts";
+import { writeText, type Terminal } from "../terminal/index.ts";
 
 /** The flags of `inspect`. `maxAge` is in milliseconds. */
 export interface InspectFlags {

@@ -11,9 +11,9 @@ import {
 } from "../backup/index.ts";
 import { inspectFolders, type Inspection } from "../backup/inspect-folders.ts";
 import { inspectionToJson } from "../backup/inspection-json.ts";
-import { exitCodeOf } from "../core/index.ts";
+import { exitCodeOf, printable } from "../core/index.ts";
 import type { InspectFlags } from "./inspect-backup.ts";
-import { printable, writeText, type Terminal } from "./terminal.ts";
+import { writeText, type Terminal } from "../terminal/index.ts";
 
 /**
  * Compares the folders and prints the result.

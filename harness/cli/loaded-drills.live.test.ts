@@ -44,7 +44,7 @@ test("loads a drill.ts only in compare, init, list, read, rto and run", async ()
   using terminal = capturedTerminal();
   const loadingCommands: string[] = [];
 
-  for (const command of defineCommands(terminal, {}, () => {}).commands) {
+  for (const command of defineCommands({ terminal, overrides: {}, exitWith: () => {} }).commands) {
     const required = command.registeredArguments.filter((argument) => argument.required);
     const args = ARGUMENTS[command.name()] ?? required.map(() => "drills/own");
     const loaded = await drillsLoadedBy([command.name(), ...args]);

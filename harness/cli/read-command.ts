@@ -3,7 +3,8 @@ import type { Ask, Lint } from "../runbook/draft/index.ts";
 import type { CatalogueEntry } from "../runner/catalogue.ts";
 import { Project } from "./project.ts";
 import { toAnnotations, toSarif } from "./read-findings.ts";
-import { printableJson, printableLines, writeText, type Terminal } from "./terminal.ts";
+import { writeText, type Terminal } from "../terminal/index.ts";
+import { printableJson, printableLines } from "../core/index.ts";
 
 export interface ReadArguments {
   readonly file: string;

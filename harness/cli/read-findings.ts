@@ -7,7 +7,7 @@ import { readCommands, type Passage, type RunbookSource } from "../runbook/index
 import { withinLimits } from "../runner/within-limits.ts";
 import { storeOf, STORES } from "../store/index.ts";
 import { installedPrograms } from "../tools/index.ts";
-import { printable } from "./terminal.ts";
+import { printable } from "../core/index.ts";
 
 /** Applies the lint rules, and checks flags against `version` of etcd if that is installed. */
 export async function findMistakes(

@@ -4,7 +4,8 @@ import { dirname, resolve } from "node:path";
 import { badInput, readTextFile, tryOr } from "../core/index.ts";
 import { whyNotDrillable } from "../runbook/draft/index.ts";
 import { defaultPlanPath, formOf } from "../runbook/index.ts";
-import { availableDrills, SCENARIOS_DIR, selectDrills, type CatalogueEntry } from "../runner/catalogue.ts";
+import { availableDrills, SCENARIOS_DIR, type CatalogueEntry } from "../runner/catalogue.ts";
+import { selectDrills } from "../runner/select-drills.ts";
 import { drillUsesRunbook } from "../runner/load-scenario.ts";
 import { readScenarios } from "../runner/read-scenarios.ts";
 import { withinLimits } from "../runner/within-limits.ts";
@@ -12,7 +13,7 @@ import { Project } from "./project.ts";
 import { readCode } from "./read-code.ts";
 import type { ReadArguments } from "./read-command.ts";
 import { readMarkdown } from "./read-markdown.ts";
-import type { Terminal } from "./terminal.ts";
+import type { Terminal } from "../terminal/index.ts";
 
 /** Prints the runbook's plan, lint findings and open questions. @returns the exit code; see `read --help`. */
 export async function read(command: ReadArguments, terminal: Terminal): Promise<number> {

@@ -6,10 +6,12 @@ export * from "./exec.ts";
 export * from "./input.ts";
 export * from "./outcome.ts";
 export * from "./own-folder.ts";
+export * from "./printable.ts";
 export * from "./run-context.ts";
 export * from "./run-secrets.ts";
 export * from "./secrets.ts";
 export * from "./text-file.ts";
+export * from "./version.ts";
 
 /** Caches a pure function's result per argument object, in a WeakMap. Callers must not modify the argument. */
 export function memoize<K extends object, V>(compute: (key: K) => V): (key: K) => V {

@@ -1,4 +1,4 @@
-/** The controls on a cluster in memory, by the real runDrill and judged by the real judge. */
+/** The controls on a cluster in memory, by the real runPhases and judged by the real judge. */
 import { describe, expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";

@@ -1,4 +1,4 @@
-/** The last phase on a cluster in memory, by the real runDrill and judged by the real judge: dark machines come back. */
+/** The last phase on a cluster in memory, by the real runPhases and judged by the real judge: dark machines come back. */
 import { describe, expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";

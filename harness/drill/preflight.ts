@@ -11,7 +11,7 @@ import { makeAuthority, storeOf, type CliSyntax } from "../store/index.ts";
 import { runAndCaptureOutput, inspectK6Script } from "../tools/index.ts";
 import { prepareK6Environment, type LoadScript } from "../workload/index.ts";
 import type { Drill } from "./drill.ts";
-import type { RunDrillOptions } from "./run-drill.ts";
+import type { RunPhasesOptions } from "./run-drill.ts";
 
 /** Limits the rounds of `--help` calls. Validation needs one round per subcommand level and one for the flags. */
 const MAX_HELP_ROUNDS = 8;
@@ -23,7 +23,7 @@ const MAX_HELP_ROUNDS = 8;
  */
 export async function validateCommands(
   drill: Drill,
-  { control, ledger, programs, run, runbook }: RunDrillOptions,
+  { control, ledger, programs, run, runbook }: RunPhasesOptions,
 ): Promise<boolean> {
   if (runbook === null || (control.kind !== "none" && control.kind !== "recovery-only")) return true;
   const cliSyntax = checkableSyntaxOf(drill.platform);

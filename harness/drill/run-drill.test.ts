@@ -11,7 +11,7 @@ import { PHASES, type ControlPlan, type LedgerEntry } from "../ledger/index.ts";
 import { runbookOf } from "../../fixtures/in-memory/runbook.ts";
 import { leaderAndReplacements, survivorAndReplacements } from "../store/index.ts";
 import type { Drill } from "./drill.ts";
-import { runDrill } from "./run-drill.ts";
+import { runPhases } from "./run-drill.ts";
 import { settingsOf } from "./settings.ts";
 
 const RUNBOOK =
@@ -93,7 +93,7 @@ async function stage({
     membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },
     settings: FAST_SETTINGS,
   };
-  const done = runDrill(drill, {
+  const done = runPhases(drill, {
     run,
     ledger,
     openSubstrate: async () => Promise.resolve(world.substrate),
@@ -119,7 +119,7 @@ const ofKind = <K extends LedgerEntry["kind"]>(
 ): readonly Extract<LedgerEntry, { kind: K }>[] =>
   entries.filter((entry): entry is Extract<LedgerEntry, { kind: K }> => entry.kind === kind);
 
-describe("runDrill", () => {
+describe("runPhases", () => {
   it("goes through every phase in order, and disposes what it made", async () => {
     const { phases, entries, world } = await stage();
     expect(phases).toEqual(PHASES);

@@ -27,7 +27,7 @@ import { watchStartData } from "./start-data.ts";
 import { tryUpgrade } from "./upgrade.ts";
 import { runUserChecks, watchInventory } from "./verify.ts";
 
-export interface RunDrillOptions extends PlanOptions {
+export interface RunPhasesOptions extends PlanOptions {
   readonly run: RunContext;
   readonly ledger: Recorder & LedgerFeed;
   readonly openSubstrate: () => Promise<Substrate>;
@@ -44,10 +44,10 @@ export interface RunDrillOptions extends PlanOptions {
  * Runs one drill from provisioning to teardown and records it. Never throws for what happens to the cluster; a failure of
  * the harness or an interruption is recorded as `run-error`. Stops everything it started before returning.
  */
-export async function runDrill(drill: Drill, options: RunDrillOptions): Promise<void> {
+export async function runPhases(drill: Drill, options: RunPhasesOptions): Promise<void> {
   const { run, ledger } = options;
   try {
-    await runPhases(drill, options);
+    await runPhasesInOrder(drill, options);
   } catch (error) {
     for (const failure of flattenErrors(error)) {
       const isInterrupted = run.signal.aborted || (failure instanceof DrillError && failure.code === "interrupted");
@@ -67,7 +67,7 @@ function flattenErrors(error: unknown): readonly unknown[] {
     : [error];
 }
 
-async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> {
+async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promise<void> {
   const { run, ledger, programs, settings, control } = options;
   const plan = judgementPlan(drill, options);
 

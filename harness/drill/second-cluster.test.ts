@@ -1,4 +1,4 @@
-/** A drill with a second cluster beside the one that is broken, in memory, by the real runDrill and judged by the real judge. */
+/** A drill with a second cluster beside the one that is broken, in memory, by the real runPhases and judged by the real judge. */
 import { expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryDrillBuilder, type MemoryRun } from "../../fixtures/in-memory/drive.ts";

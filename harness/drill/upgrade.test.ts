@@ -1,4 +1,4 @@
-/** The next version on a cluster in memory, by the real runDrill and judged by the real judge. */
+/** The next version on a cluster in memory, by the real runPhases and judged by the real judge. */
 import { expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";

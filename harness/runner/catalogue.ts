@@ -1,10 +1,9 @@
-/** Finds scenarios (folders that define one or more drills), and selects drills by name, pattern or path. */
+/** Finds scenarios: folders that define one or more drills. */
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import picomatch from "picomatch";
 import { z } from "zod";
-import { badInput, didYouMean, DrillError, messageOf, parseInput, PROGRAM, tryOr } from "../core/index.ts";
+import { badInput, DrillError, messageOf, parseInput, tryOr } from "../core/index.ts";
 import { namesIn } from "./run-folder.ts";
 
 /** A drill's name and location. */
@@ -46,8 +45,10 @@ export function historyDir(cwd: string): string {
 /** Reads the project's config, or returns null if there is none. @throws DrillError `usage` if the file is invalid. */
 export function readProjectConfig(cwd: string): z.infer<typeof CONFIG_SCHEMA> | null {
   const file = join(cwd, CONFIG_FILE);
+  if (!existsSync(file)) return null;
+
   try {
-    return existsSync(file) ? parseInput(CONFIG_FILE, CONFIG_SCHEMA, JSON.parse(readFileSync(file, "utf8"))) : null;
+    return parseInput(CONFIG_FILE, CONFIG_SCHEMA, JSON.parse(readFileSync(file, "utf8")));
   } catch (error) {
     throw error instanceof DrillError ? error : badInput(`${CONFIG_FILE}: ${messageOf(error)}`);
   }
@@ -58,10 +59,9 @@ export function availableDrills(cwd: string, builtInDir?: string): readonly Cata
   const config = readProjectConfig(cwd);
   const projectScenarios = config === null ? [] : listScenariosIn(resolve(cwd, config.scenarios));
   const builtInScenarios = config?.builtIn === false ? [] : listScenariosIn(builtInDir);
-  return [
-    ...projectScenarios,
-    ...builtInScenarios.filter(({ id }) => projectScenarios.every((scenario) => scenario.id !== id)),
-  ];
+
+  const takenIds = new Set(projectScenarios.map(({ id }) => id));
+  return [...projectScenarios, ...builtInScenarios.filter(({ id }) => !takenIds.has(id))];
 }
 
 /** Lists the folders below `dir` that define drills. One in a group's folder, `etcd/power-cut`, is `etcd-power-cut`. */
@@ -84,11 +84,13 @@ export function scenarioAtPath(path: string, cwd: string): CatalogueEntry {
   const absolutePath = resolve(cwd, path);
   const stats = statSync(absolutePath, { throwIfNoEntry: false });
   const file = stats?.isDirectory() === true ? findDrillModule(absolutePath) : absolutePath;
-  if (stats === undefined || file === undefined)
+  if (stats === undefined || file === undefined) {
     throw badInput(`No drill at ${path}: expected a folder with a drill.ts, or the path of a drill.ts.`);
+  }
   const id = availableDrills(cwd).find((entry) => entry.file === file)?.id ?? basename(dirname(file));
-  if (!NAME.test(id))
+  if (!NAME.test(id)) {
     throw badInput(`${path}: a drill is named after its folder, and ${id} is not a name such as etcd-quorum-loss.`);
+  }
   return { id, file };
 }
 
@@ -118,73 +120,4 @@ export class MultipleCasesError extends Error {
     super(`This scenario has several drills: ${drillIds.join(", ")}`);
     this.drillIds = drillIds;
   }
-}
-
-/** Where `selectDrills` looks for drills, and how it loads them. */
-export interface SelectionContext {
-  /** The scenarios (folders that define drills) that can be selected by name or pattern. */
-  readonly known: readonly CatalogueEntry[];
-  readonly cwd: string;
-  /** Imports each folder's drill.ts and lists its drills, which is slow. A file that fails to load yields one entry. */
-  readonly loadDrills: (scenarios: readonly CatalogueEntry[]) => Promise<readonly CatalogueEntry[]>;
-  /** If false, a single folder given by name or path is returned without importing its drill.ts. */
-  readonly expandCases: boolean;
-}
-
-/**
- * Resolves names, patterns and paths to drills, in order and without duplicates. A folder yields all its drills.
- * @throws DrillError `usage` if there is no argument or one matches nothing; any error from `loadDrills`.
- */
-export async function selectDrills(
-  selectors: readonly string[],
-  selection: SelectionContext,
-): Promise<readonly CatalogueEntry[]> {
-  if (selectors.length === 0)
-    throw badInput(
-      `Which drill? Give a name, a pattern ('*' is all of them), or the path of a drill.ts.\n${drillsHint(selection)}`,
-    );
-  const [firstSelector, ...otherSelectors] = selectors;
-  if (!selection.expandCases && firstSelector !== undefined && otherSelectors.length === 0) {
-    const scenario = findScenarioByNameOrPath(firstSelector, selection);
-    if (scenario !== undefined) return [scenario];
-  }
-  const selectedDrills = new Map<string, CatalogueEntry>();
-  for (const arg of selectors) {
-    for (const entry of await drillsForSelector(arg, selection)) selectedDrills.set(`${entry.file} ${entry.id}`, entry);
-  }
-  return [...selectedDrills.values()];
-}
-
-function findScenarioByNameOrPath(arg: string, { known, cwd }: SelectionContext): CatalogueEntry | undefined {
-  return /[/\\]|\.[jt]s$/.test(arg) ? scenarioAtPath(arg, cwd) : known.find((entry) => entry.id === arg);
-}
-
-async function drillsForSelector(arg: string, selection: SelectionContext): Promise<readonly CatalogueEntry[]> {
-  const scenario = findScenarioByNameOrPath(arg, selection);
-  if (scenario !== undefined) return selection.loadDrills([scenario]);
-  if (picomatch.scan(arg).isGlob) return findByPattern(arg, selection);
-  const names = selection.known.map((entry) => entry.id);
-  const parentScenario = selection.known.find((entry) => entry.id === scenarioOf(arg));
-  if (parentScenario === undefined)
-    throw badInput(`There is no drill ${JSON.stringify(arg)}.${didYouMean(arg, names)}\n${drillsHint(selection)}`);
-  const drills = await selection.loadDrills([parentScenario]);
-  const drill = drills.find((entry) => entry.id === arg);
-  if (drill !== undefined) return [drill];
-  const cases = drills.map((entry) => entry.id);
-  throw badInput(`There is no drill ${JSON.stringify(arg)}.${didYouMean(arg, cases)}\nDrills: ${cases.join(", ")}.`);
-}
-
-async function findByPattern(pattern: string, selection: SelectionContext): Promise<readonly CatalogueEntry[]> {
-  const isMatch = picomatch(pattern);
-  const allDrills = await selection.loadDrills(selection.known);
-  const matchingDrills = allDrills.filter(({ id }) => isMatch(id) || isMatch(scenarioOf(id)));
-  if (matchingDrills.length === 0)
-    throw badInput(`No drill fits the pattern ${JSON.stringify(pattern)}.\n${drillsHint(selection)}`);
-  return matchingDrills;
-}
-
-function drillsHint({ known }: SelectionContext): string {
-  return known.length === 0
-    ? `There are no drills. To create one: ${PROGRAM} init`
-    : `To see the drills: ${PROGRAM} list`;
 }

@@ -1,11 +1,13 @@
-/** IPC messages between the CLI process (supervisor) and its child process that runs the drill (worker). */
+/** IPC messages between the supervisor and its child process that runs the drill (worker). */
 import type { StartDataRequest } from "../cluster/index.ts";
-import { PROGRAM, type DrillErrorCode } from "../core/index.ts";
-import type { LedgerEntry, RunbookKind } from "../ledger/index.ts";
-import type { PinnedUrl, StartedStep } from "../runbook/index.ts";
+import type { DrillErrorCode } from "../core/index.ts";
+import type { RunbookKind } from "../ledger/index.ts";
+import type { PinnedUrl } from "../runbook/index.ts";
 import type { HostSetup } from "../machine/index.ts";
 import type { OwnProgram, ResolvedProgram } from "../tools/index.ts";
 import type { LoadScript } from "../workload/index.ts";
+import type { ConnectionInfo } from "./connection-help.ts";
+import type { ProgressEntry } from "./progress-entry.ts";
 import type { CheckedData } from "./start-data.ts";
 
 /** What the child process that runs the drill receives with the `start` message. */
@@ -16,14 +18,14 @@ export interface StartPayload extends HostSetup {
   readonly data?: CheckedData | undefined;
 }
 
-/** A message from the CLI process to the worker, its child process that runs the drill. */
+/** A message from the supervisor to the worker. */
 export type MessageToWorker =
   /** Starts the drill. Carries the programs that the worker requested in its `ready` message. */
   | ({ readonly kind: "start" } & StartPayload)
   /** Asks the worker to shut down gracefully. */
   | { readonly kind: "interrupt" };
 
-/** A message to the CLI process from the worker, its child process that runs the drill. */
+/** A message to the supervisor from the worker. */
 export type MessageFromWorker =
   /** The drill's definition and its runbook are valid. Nothing has started yet. */
   | {
@@ -49,7 +51,7 @@ export type MessageFromWorker =
       readonly message: string;
       /** True if the drill was skipped but could run in Docker containers. */
       readonly needsContainers?: boolean;
-      /** A runbook that is not cached yet. The CLI process downloads it and starts the drill's process again. */
+      /** A runbook that is not cached yet. The supervisor downloads it and starts the drill's process again. */
       readonly download?: PinnedUrl;
     }
   /** The requested folder defines several drills, and the request names none of them. Nothing has started. */
@@ -66,58 +68,12 @@ export type MessageFromWorker =
   /** An error in the drill's process that may be missing from the ledger, e.g. because writing the ledger failed. */
   | { readonly kind: "failed"; readonly code: DrillErrorCode; readonly message: string };
 
+export type MessageOf<Kind extends MessageFromWorker["kind"]> = Extract<MessageFromWorker, { readonly kind: Kind }>;
+
 /** The location of a k6 script that is known to exist. */
 export interface LoadScriptFile {
   /** The script's absolute path. */
   readonly path: string;
   /** The path for display and for the ledger. */
   readonly displayPath: string;
-}
-
-const SENT_KINDS = [
-  "phase",
-  "fault",
-  "detection",
-  "role",
-  "runbook",
-  "step",
-  "restart",
-  "old-data",
-  "upgrade",
-  "run-error",
-  "end",
-] as const;
-
-/** What the worker sends for the progress display: ledger entries, and the start of each step. */
-export type ProgressEntry =
-  | Extract<LedgerEntry, { readonly kind: (typeof SENT_KINDS)[number] | "service-probe" }>
-  | ({ readonly kind: "step-started" } & StartedStep);
-
-/** Whether this kind of ledger entry always goes to the progress display. Service probes go only when they change. */
-export function isAlwaysForwarded(entry: LedgerEntry): entry is LedgerEntry & ProgressEntry {
-  return (SENT_KINDS as readonly string[]).includes(entry.kind);
-}
-
-/** How to connect to a cluster left running by `--keep`. */
-interface ConnectionInfo {
-  readonly nodes: readonly { readonly name: string; readonly clientUrl: string }[];
-  /** The prefix that runs a command on the operator's machine. It works only inside the drill's Linux namespaces. */
-  readonly workstation: readonly string[];
-}
-
-/** Explains how to reach a cluster left by `--keep`. `enterCommand` is null if its Linux namespaces are gone. */
-export function connectionHelpLines(
-  connection: ConnectionInfo,
-  enterCommand: readonly string[] | null,
-  runId: string,
-): readonly string[] {
-  if (enterCommand === null) return ["The cluster was to be kept, but its worker has ended."];
-  const shellCommand = [...enterCommand, ...connection.workstation, "bash", "--login"];
-  return [
-    "The cluster is still up:",
-    ...connection.nodes.map(({ name, clientUrl }) => `  ${name}  ${clientUrl}`),
-    "A shell on its workstation, from which `ssh` reaches the machines and `kubectl` the pods:",
-    `  ${shellCommand.join(" ")}`,
-    `${PROGRAM} clean ${runId} takes it down.`,
-  ];
 }

@@ -5,7 +5,7 @@ import { drillName } from "../drill/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 import { loadScenario, runbookFileOf } from "./load-scenario.ts";
 import type { DrillSummary } from "./read-scenarios.ts";
-import { needsOf } from "./skipped-run.ts";
+import { needsOf } from "./needs.ts";
 
 parentPort?.on("message", (scenario: CatalogueEntry) => void loadAndReply(scenario));
 

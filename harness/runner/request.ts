@@ -4,7 +4,10 @@ import type { ControlKind, ControlPlan, Shard } from "../ledger/index.ts";
 import type { HostSupport, SubstrateKind } from "../machine/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 
-/** The parsed flags. `run` makes the paths absolute. An omitted option leaves the drill's own setting in force. */
+/** The random generator takes a 32-bit seed, so a larger seed would repeat the run of a smaller one. */
+export const SEED_COUNT: number = 2 ** 32;
+
+/** The parsed flags. A session makes the paths absolute. An omitted option leaves the drill's own setting in force. */
 export interface RunOptions {
   /** The seed for the workload and the fault. Random by default. */
   readonly seed?: number;
@@ -29,7 +32,7 @@ export interface RunOptions {
   /** Where the nodes run. Defaults to `process`, or to `docker` if the drill needs containers. */
   readonly substrate?: SubstrateKind;
   /** Leaves the cluster running after the drill. */
-  readonly keep: boolean;
+  readonly keep?: boolean;
   /** True also runs the drill's control experiments, which omit the fault or the runbook. A kind runs only that one. */
   readonly controls?: boolean | ControlKind;
   /** After a pass, stops the runbook after each of its steps in turn, and follows it again from the top. */
@@ -42,7 +45,6 @@ export interface RunOptions {
   /** How many drills run in parallel. Defaults to 1, because competing for CPU can make timings inconclusive. */
   readonly jobs?: number;
   readonly shard?: Shard;
-  readonly json?: boolean;
   /** Only tests set `workerModule` and `scenariosDir`. */
   readonly workerModule?: { readonly file: string };
   readonly scenariosDir?: string;
@@ -50,6 +52,7 @@ export interface RunOptions {
 
 /** The options for a single run of one drill. */
 export interface RunRequest extends RunOptions {
+  readonly runId: string;
   readonly drill: CatalogueEntry;
   readonly seed: number;
   readonly substrate: SubstrateKind;
@@ -66,7 +69,6 @@ export interface RunRequest extends RunOptions {
 
 /** What the child process that runs the drill receives as JSON, in its only command-line argument. */
 export interface WorkerRequest extends RunRequest, Pick<HostSupport, "engine"> {
-  readonly runId: string;
   /** The absolute path of the run's folder. */
   readonly runDir: string;
 }

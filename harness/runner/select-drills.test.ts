@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { didYouMean, DrillError } from "../core/index.ts";
-import { selectDrills, type CatalogueEntry } from "./catalogue.ts";
+import type { CatalogueEntry } from "./catalogue.ts";
+import { selectDrills } from "./select-drills.ts";
 
 const known = ["dqlite-quorum-loss", "etcd-bad-snapshot", "etcd-quorum-loss"].map((id) => ({
   id,

@@ -6,7 +6,8 @@ import { noFault } from "../fault/index.ts";
 import { etcd } from "../index.ts";
 import type { AbsentCapability } from "../machine/index.ts";
 import { pastRuns } from "./past-runs.ts";
-import { NeedsContainersError, skipUnlessCapable, writeSkippedRun } from "./skipped-run.ts";
+import { NeedsContainersError, writeSkippedRun } from "./skipped-run.ts";
+import { skipUnlessCapable } from "./needs.ts";
 
 const ABSENT: readonly AbsentCapability[] = [
   { capability: "network-faults", reason: "there is no command ip" },

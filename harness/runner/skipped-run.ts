@@ -1,10 +1,7 @@
-/** Skips drills that need a capability the host lacks. A skipped drill gets a run folder, but never passes. */
+/** A drill that the host cannot run is skipped. It gets a run folder, but never passes. */
 import { join } from "node:path";
-import { requiredCapabilities } from "../cluster/index.ts";
-import { DrillError, unique } from "../core/index.ts";
-import type { Drill } from "../drill/index.ts";
+import { DrillError } from "../core/index.ts";
 import type { ControlPlan } from "../ledger/index.ts";
-import type { AbsentCapability, Capability } from "../machine/index.ts";
 import { makeRunFolder, newRunId, RECORD_FILE, writeAtomically } from "./run-folder.ts";
 
 /** A drill that was not run, and why. */
@@ -19,38 +16,15 @@ export interface SkippedRun {
 /** Signals that the drill cannot run without Docker. */
 export class NeedsContainersError extends DrillError {}
 
-type NeedyDrill = Pick<Drill, "allowOutside" | "fault" | "needs" | "platform">;
-
-/** Lists the capabilities that a drill, its fault and its cluster need. */
-export function needsOf({ allowOutside, fault, needs, platform }: NeedyDrill): readonly Capability[] {
-  const networkNeeds: readonly Capability[] = allowOutside ? ["outside-network"] : [];
-  return unique([...(fault.needs ?? []), ...(needs ?? []), ...requiredCapabilities(platform), ...networkNeeds]);
-}
-
-/**
- * Skips the drill if it needs a capability that is missing here (`unsupportedHere`).
- * @throws NeedsContainersError if Docker has the capability, i.e. it is not in `unsupportedInDocker`.
- * @throws DrillError `skipped` otherwise.
- */
-export function skipUnlessCapable(
-  drill: NeedyDrill,
-  unsupportedHere: readonly AbsentCapability[],
-  unsupportedInDocker: readonly AbsentCapability[] = unsupportedHere,
-): void {
-  const isNeeded = ({ capability }: AbsentCapability): boolean => needsOf(drill).includes(capability);
-  const unmetNeeds = unsupportedHere.filter(isNeeded);
-  if (unmetNeeds.length === 0) return;
-  const reasons = unmetNeeds.map(({ capability, reason }) => `${capability} (${reason})`).join(", ");
-  const SkipErrorClass = unsupportedInDocker.some(isNeeded) ? DrillError : NeedsContainersError;
-  throw new SkipErrorClass("skipped", "prepare", `missing prerequisites: ${reasons}`);
-}
-
 /**
  * Writes the record and the reports of a skipped run to a new run folder in `outDir`.
  * @throws DrillError `environment` if writing fails.
  */
-export async function writeSkippedRun(outDir: string, skippedRun: SkippedRun): Promise<void> {
-  const runId = newRunId(skippedRun.drillId);
+export async function writeSkippedRun(
+  outDir: string,
+  skippedRun: SkippedRun,
+  runId: string = newRunId(skippedRun.drillId),
+): Promise<void> {
   const { runDir } = makeRunFolder(outDir, runId);
   const { reason, ...run } = skippedRun;
   const { unstartedRun } = await import("../judge/index.ts");

@@ -31,14 +31,16 @@ export async function checkStartData(
   const problems = (backup ? findingsOf(backup, etcdVersion) : []).flatMap(({ outcome, text }) =>
     outcome === "failed" ? text : [],
   );
-  if (backup?.contents?.isAuthEnabled === true)
+  if (backup?.contents?.isAuthEnabled === true) {
     problems.push(
       "Its authentication is on, and knows none of the drill's clients. Restore it on a test machine, run `etcdctl auth disable`, and save it again. etcd({ auth: true }) switches it on for the drill.",
     );
+  }
   if (problems.length > 0) throw badInput(`${file}: ${problems.join(" ")} Nothing was started.`);
   const bytes = gigabytes * 1e9 + (backup?.sizeBytes ?? 0);
-  if (limit !== undefined && bytes > limit.bytes)
+  if (limit !== undefined && bytes > limit.bytes) {
     throw badInput(`${formatBytes(bytes)} of data do not fit. Raise ${limit.setting}. Nothing was started.`);
+  }
   requireRoomForData(bytes, COPIES_PER_MACHINE * machines);
   if (backup === null) return { gigabytes };
   const { ageMs, path, timeSource } = backup;

@@ -6,11 +6,13 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
 import { capturedTerminal, type CapturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
 import { systemClock } from "../core/index.ts";
-import { SUBSTRATES } from "../machine/index.ts";
-import type { ProgressEntry } from "./messages.ts";
-import { openProgress } from "../cli/progress.ts";
+import type { FinishedRun } from "./finish-run.ts";
+import type { Interrupts } from "./interrupts.ts";
+import type { Reporter } from "./reporter.ts";
 import type { RunRequest } from "./request.ts";
-import { runInWorker, type FinishedRun, type SupervisorDependencies } from "./supervisor.ts";
+import { newRunId } from "./run-folder.ts";
+import { Session } from "./session.ts";
+import { runInWorker } from "./supervisor.ts";
 
 const FAKE_WORKER = { file: fileURLToPath(new URL("../../fixtures/workers/fake-worker.ts", import.meta.url)) };
 
@@ -29,6 +31,7 @@ afterEach(() => {
 
 function requestOf(drillId: string): RunRequest {
   return {
+    runId: newRunId(drillId),
     drill: { id: drillId, file: `/${drillId}/drill.ts` },
     control: "none",
     runbookKind: "as-written",
@@ -41,13 +44,10 @@ function requestOf(drillId: string): RunRequest {
   };
 }
 
-function supervision(): SupervisorDependencies {
-  const never = new AbortController().signal;
-  return {
-    hostSupport: SUBSTRATES.process.find(),
-    progress: openProgress(terminal.stdout, { mode: "lines" }),
-    interrupts: { graceful: never, forced: never, [Symbol.dispose]: () => {} },
-  };
+function openSession(signals: Partial<Interrupts> = {}, reporters: readonly Reporter[] = []): Session {
+  const neverAborted = new AbortController().signal;
+  const interrupts = { graceful: neverAborted, forced: neverAborted, ...signals };
+  return new Session({ out: "reports" }, { cwd: terminal.cwd, reporters, interrupts });
 }
 
 beforeEach(skipWithoutMachines);
@@ -56,34 +56,21 @@ test.each([
   [{}, "skipped"],
   [{ runbook: "mine.drill.yaml" }, "environment"],
 ])("a runbook that cannot be downloaded skips the drill, unless the user named it: %o", async (options, code) => {
-  await expect(runInWorker({ ...requestOf("is-offline"), ...options }, supervision())).rejects.toMatchObject({
+  await expect(runInWorker({ ...requestOf("is-offline"), ...options }, openSession())).rejects.toMatchObject({
     code,
     message: expect.stringContaining("Without a network, copy it to"),
   });
 });
 
 /** Runs the fake drill that waits, and interrupts it as soon as its first phase is shown. */
-async function interrupted(how: "soft" | "soft, then hard"): Promise<FinishedRun> {
-  const soft = new AbortController();
-  const hard = new AbortController();
-  const plain = openProgress(terminal.stdout, { mode: "lines" });
-  const progress = {
-    ...plain,
-    entry: (entry: ProgressEntry) => {
-      plain.entry(entry);
-      if (how === "soft, then hard") hard.abort(new Error("twice"));
-      else soft.abort(new Error("once"));
-    },
-  };
-  return runInWorker(requestOf("waits"), {
-    ...supervision(),
-    progress,
-    interrupts: { graceful: soft.signal, forced: hard.signal, [Symbol.dispose]: () => {} },
-  });
+async function interrupted(how: keyof Interrupts): Promise<FinishedRun> {
+  const stop = new AbortController();
+  const reporter = { onProgress: () => stop.abort() };
+  return runInWorker(requestOf("waits"), openSession({ [how]: stop.signal }, [reporter]));
 }
 
 test("the first interrupt is passed on: the worker ends the drill in order, and it is judged", async () => {
-  const { result, ledger, runDir } = await interrupted("soft");
+  const { result, ledger, runDir } = await interrupted("graceful");
   expect(result.outcome).toBe("interrupted");
   expect(ledger.entries.map((entry) => entry.kind)).toEqual(["phase", "run-error", "end", "residue"]);
   // The audit is recorded before the run is judged.
@@ -94,23 +81,20 @@ test("the first interrupt is passed on: the worker ends the drill in order, and 
 });
 
 test("the second interrupt kills the worker; no run is left on record", async () => {
-  await expect(interrupted("soft, then hard")).rejects.toThrow("no ledger");
+  await expect(interrupted("forced")).rejects.toThrow("no ledger");
   expect(readdirSync(join(stateDir, "drillbook", "runs"))).toEqual([]);
 });
 
 test("an interrupt before the start leaves nothing at all", async () => {
-  const soft = AbortSignal.abort(new Error("at once"));
-  const run = runInWorker(requestOf("passes"), {
-    ...supervision(),
-    interrupts: { graceful: soft, forced: new AbortController().signal, [Symbol.dispose]: () => {} },
-  });
+  const graceful = AbortSignal.abort(new Error("at once"));
+  const run = runInWorker(requestOf("passes"), openSession({ graceful }));
   await expect(run).rejects.toThrow("at once");
   expectNothingLeft();
 });
 
 test("a scenario that is never loaded is given up and named, and leaves nothing", async () => {
   const clock = { ...systemClock(), sleep: async () => {} };
-  const run = runInWorker(requestOf("hangs"), { ...supervision(), clock });
+  const run = runInWorker(requestOf("hangs"), openSession(), clock);
   await expect(run).rejects.toThrow("/hangs/drill.ts was not loaded within 60 s");
   expectNothingLeft();
 });

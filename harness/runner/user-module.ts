@@ -14,7 +14,7 @@ let registeredHooks: ModuleHooks | undefined;
 export async function importUserModule(file: string): Promise<{ readonly default?: unknown }> {
   // Node strips no types below node_modules, where the package has the functions of the built-in drills.
   const isPackaged = /\/node_modules\/.*\.ts$/.test(file);
-  if (isPackaged || !file.startsWith(SCENARIOS_DIR))
+  if (isPackaged || !file.startsWith(SCENARIOS_DIR)) {
     registeredHooks ??= registerHooks({
       resolve: (specifier, context, nextResolve) => {
         const resolution = nextResolve(specifier === "drillbook" ? PUBLIC_API_URL : specifier, context);
@@ -25,5 +25,6 @@ export async function importUserModule(file: string): Promise<{ readonly default
           ? { format: "module", source: stripTypeScriptTypes(readFileSync(file, "utf8")), shortCircuit: true }
           : nextLoad(url, context),
     });
+  }
   return (await import(pathToFileURL(file).href)) as { readonly default?: unknown };
 }

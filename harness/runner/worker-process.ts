@@ -1,10 +1,12 @@
 /** Spawns the child process that runs a drill (the worker), in its own session, out of reach of Ctrl-C. */
+// Not execa: with `--keep` the worker outlives this process, which must let go of its pipes and its IPC channel.
 import { spawn, type ChildProcess } from "node:child_process";
 import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { DrillError, OutputTail, RUN_LABEL_VARIABLE, runSecrets } from "../core/index.ts";
 import { isolationCommand, type WorkerIsolation } from "../machine/index.ts";
-import type { MessageFromWorker, ProgressEntry, MessageToWorker } from "./messages.ts";
+import type { MessageFromWorker, MessageToWorker } from "./messages.ts";
+import type { ProgressEntry } from "./progress-entry.ts";
 import type { WorkerRequest } from "./request.ts";
 
 /** The module of the child process that runs a drill. It has this file's extension: .ts in a clone, .js if packaged. */
@@ -33,6 +35,7 @@ export class WorkerProcess implements Disposable {
     const child = spawn(program, args, { detached: true, stdio: ["ignore", "pipe", "pipe", "ipc"], env });
     this.child = child;
     for (const stream of [child.stdout, child.stderr]) stream?.on("data", this.output.write);
+
     this.finished = new Promise((resolve) => {
       child.on("message", (message: MessageFromWorker) => {
         Object.assign(this.received, { [message.kind]: message });
@@ -66,19 +69,23 @@ export class WorkerProcess implements Disposable {
     return began === undefined ? 0 : Number(process.hrtime.bigint() - BigInt(began.baseInstantNs)) / 1e6;
   };
 
-  /** Sends a message to the child process that runs the drill. Does nothing if it has exited. */
+  /** Sends a message to the worker. Does nothing if it has exited. */
   send(message: MessageToWorker): void {
     if (this.child.connected) this.child.send(message, () => {});
   }
 
-  /** Kills the child process that runs the drill. If it runs in namespaces, all its descendants die too. */
+  /** Kills the worker. If it runs in namespaces, all its descendants die too. */
   kill(reason: string): void {
     this.killReason ??= reason;
     this.child.kill("SIGKILL");
   }
 
   [Symbol.dispose](): void {
-    if (this.received.kept === undefined) return void this.child.kill("SIGKILL");
+    if (this.received.kept === undefined) {
+      this.child.kill("SIGKILL");
+      return;
+    }
+
     if (this.child.connected) this.child.disconnect();
     this.child.stdout?.destroy();
     this.child.stderr?.destroy();

@@ -25,7 +25,23 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   // drill/ needs measure/ to decide as the verdict does when a cluster is healthy, and judge/ to select the checks.
   drill: ["core", "ledger", "tools", "machine", "store", "cluster", "workload", "fault", "runbook", "measure", "judge"],
   backup: ["core", "tools", "machine"],
-  runner: "everything",
+  // No terminal/: the runner only emits events.
+  runner: [
+    "core",
+    "ledger",
+    "tools",
+    "machine",
+    "store",
+    "cluster",
+    "workload",
+    "runbook",
+    "drill",
+    "judge",
+    "report",
+    "history",
+    "backup",
+  ],
+  terminal: ["core", "ledger", "runner"],
   cli: "everything",
 };
 
@@ -33,7 +49,15 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
 const PURE_FOLDERS: ReadonlySet<string> = new Set(["measure", "judge", "history"]);
 
 /** Folders whose files are imported one by one, so that a command loads only what it needs and starts quickly. */
-const OPEN_FOLDERS: ReadonlySet<string> = new Set(["backup", "runner", "cli"]);
+const OPEN_FOLDERS: ReadonlySet<string> = new Set(["backup", "runner"]);
+
+const TERMINAL_PACKAGES: ReadonlySet<string> = new Set([
+  "commander",
+  "node:console",
+  "node:readline",
+  "node:readline/promises",
+  "node:tty",
+]);
 
 /** The Node modules that pure code may import. */
 const PURE_NODE_MODULES: ReadonlySet<string> = new Set(["node:crypto", "node:buffer", "node:util"]);
@@ -48,6 +72,10 @@ const PURE_NODE_MODULES: ReadonlySet<string> = new Set(["node:crypto", "node:buf
 export function importProblem(rootDir: string, fromFile: string, specifier: string): string | undefined {
   const fromSegments = relative(rootDir, fromFile).split(sep);
   if (fromFile.endsWith(".test.ts")) return undefined;
+  if (importsCommandLine(relative(rootDir, fromFile), specifier)) {
+    return "Nothing imports harness/cli: call harness/runner, or start the command.";
+  }
+
   const fromFolder = restrictedFolderOf(fromSegments);
   if (fromFolder === undefined) return undefined;
   if (!specifier.startsWith(".")) return packageImportProblem(fromFolder, specifier);
@@ -87,7 +115,17 @@ export function computedImportProblem(rootDir: string, fromFile: string): string
   return "Only harness/runner may compute what it imports: a computed import cannot be checked against the table.";
 }
 
+/** Fixtures are part of the tests, which call the command line in their own process. */
+function importsCommandLine(fromFile: string, specifier: string): boolean {
+  const isExempt = fromFile.startsWith("harness/cli/") || fromFile.startsWith("fixtures/");
+  return !isExempt && specifier.startsWith(".") && join(dirname(fromFile), specifier).startsWith("harness/cli/");
+}
+
 function packageImportProblem(fromFolder: string, specifier: string): string | undefined {
+  if (fromFolder === "runner" && TERMINAL_PACKAGES.has(specifier)) {
+    return `harness/runner knows no terminal and must not import ${specifier}: emit an event to the reporters.`;
+  }
+
   if (!PURE_FOLDERS.has(fromFolder)) return undefined;
   if (!specifier.startsWith("node:") || PURE_NODE_MODULES.has(specifier)) return undefined;
   return `harness/${fromFolder} is pure and must not import ${specifier}: what it says depends on what it is given alone.`;

@@ -27,10 +27,12 @@ const LIVE = [
 ];
 const PURE = [["core"], ["ledger"], ["measure"], ["judge"], ["report"], ["history"]];
 const APART = ["backup", "platforms"];
-const FOLDERS = [...new Set([...LIVE, ...PURE, APART, ["runner", "cli"]].flat())];
+const FOLDERS = [...new Set([...LIVE, ...PURE, APART, ["runner", "terminal", "cli"]].flat())];
 
 function isAllowed(from: string, to: string): boolean {
-  if (from === "cli" || from === "runner") return true;
+  if (from === "cli") return true;
+  if (from === "runner") return !["cli", "terminal", "platforms", "fault", "measure"].includes(to);
+  if (from === "terminal") return ["core", "ledger", "runner"].includes(to);
   if (from === "backup") return ["core", "tools", "machine"].includes(to);
   if (from === "history" && to === "measure") return false;
   if ((from === "drill" && ["measure", "judge"].includes(to)) || (from === "store" && to === "backup")) return true;
@@ -74,6 +76,10 @@ const forms: readonly Planted[] = [
   { file: "scenarios/one/inside.ts", source: `export * from "../../harness/drill/inject.ts";\n` },
   { file: "scenarios/one/folder.ts", source: `export * from "../../harness/drill/index.ts";\n` },
   { file: "harness/drill/api.ts", source: `export * from "../api.ts";\n` },
+  { file: "harness/index.ts", source: `export * from "./cli/command.ts";\n` },
+  { file: "harness/vitest.ts", source: `export * from "./cli/commands/run.ts";\n` },
+  { file: "scripts/record/help.ts", source: `export * from "../../harness/cli/command-line.ts";\n` },
+  { file: "harness/runner/tty.ts", source: `export * from "node:tty";\n` },
   { file: "harness/measure/disk.ts", source: `export * from "node:fs";\n` },
   { file: "harness/judge/network.ts", source: `export * from "node:net";\n` },
 ].map((planted) => ({ ...planted, refused: true }));
@@ -84,6 +90,7 @@ const fine: readonly Planted[] = [
   { file: "harness/store/etcd/own.ts", source: `export * from "../cluster.ts";\n` },
   { file: "harness/judge/digest.ts", source: `export * from "node:crypto";\n` },
   { file: "harness/runbook/anything.test.ts", source: `export * from "../fault/partition.ts";\n` },
+  { file: "fixtures/command.ts", source: `export * from "../harness/cli/command-line.ts";\n` },
   { file: "scripts/bench.ts", source: `export * from "../harness/fault/partition.ts";\n` },
   { file: "scenarios/one/drill.ts", source: `export * from "drillbook";\n` },
   { file: "harness/platforms/one/one.ts", source: `export * from "../../api.ts";\n` },
@@ -101,10 +108,17 @@ const storeNameUses: readonly Planted[] = [
   { file: "harness/store/name.ts", source: `export const name = "etcd";`, refused: false },
 ];
 
+/** `forms` plants two of these files, too, so they import the same. */
 const starExports: readonly Planted[] = [
-  { file: "harness/index.ts", source: `export * from "./api.ts";`, refused: true },
+  { file: "harness/index.ts", source: `export * from "./cli/command.ts";`, refused: true },
   { file: "harness/api.ts", source: `export * as core from "./core/index.ts";`, refused: true },
-  { file: "harness/vitest.ts", source: `export type * from "./api.ts";`, refused: true },
+  { file: "harness/vitest.ts", source: `export type * from "./cli/commands/run.ts";`, refused: true },
+];
+
+const processUses: readonly Planted[] = [
+  { file: "harness/runner/prints.ts", source: `process.stdout.write("a");`, refused: true },
+  { file: "harness/runner/listens.ts", source: `process.on("SIGINT", () => {});`, refused: true },
+  { file: "harness/runner/worker.ts", source: `process.on("SIGINT", () => {});`, refused: false },
 ];
 
 const planted = [...pairs, ...forms, ...fine];
@@ -112,6 +126,7 @@ let project: string;
 let refused: ReadonlySet<string>;
 let namingStores: ReadonlySet<string>;
 let exportingAll: ReadonlySet<string>;
+let usingProcess: ReadonlySet<string>;
 let wallClock: ReadonlySet<string>;
 
 /** Files that look at the wall clock; the last one is a name of a run, for people. */
@@ -124,7 +139,7 @@ const CLOCKS = [
 
 beforeAll(async () => {
   project = mkdtempSync(join(tmpdir(), "drillbook-boundaries-"));
-  for (const { file, source } of [...planted, ...storeNameUses, ...starExports]) {
+  for (const { file, source } of [...planted, ...storeNameUses, ...starExports, ...processUses]) {
     mkdirSync(dirname(join(project, file)), { recursive: true });
     writeFileSync(join(project, file), source);
   }
@@ -136,6 +151,7 @@ beforeAll(async () => {
   refused = complaints("boundaries(imports)");
   namingStores = complaints("boundaries(store-names)");
   exportingAll = complaints("boundaries(named-exports)");
+  usingProcess = complaints("eslint(no-restricted-properties)");
   wallClock = complaints("eslint(no-restricted-globals)");
 });
 afterAll(() => rmSync(project, { recursive: true, force: true }));
@@ -177,6 +193,11 @@ test("oxlint refuses the wall clock wherever a time could be measured with it", 
 test("refuses a store's name in the folders that must ask the store", () => {
   const expected = storeNameUses.filter((use) => use.refused).map(({ file }) => file);
   expect([...namingStores].toSorted()).toEqual(expected.toSorted());
+});
+
+test("refuses the process's streams and signals in the runner, except in a worker", () => {
+  const expected = processUses.filter((use) => use.refused).map(({ file }) => file);
+  expect([...usingProcess].toSorted()).toEqual(expected.toSorted());
 });
 
 test("knows the name of every store", () => {

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { listScenariosIn, selectDrills } from "../../harness/runner/catalogue.ts";
+import { listScenariosIn } from "../../harness/runner/catalogue.ts";
+import { selectDrills } from "../../harness/runner/select-drills.ts";
 import { readScenarios } from "../../harness/runner/read-scenarios.ts";
 import { isInShard } from "../../harness/ledger/index.ts";
 import { singleCasesOf, slicesOf, type Job } from "./slices.ts";

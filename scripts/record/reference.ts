@@ -1,28 +1,37 @@
 /** Renders the reference of commands, plans, checks and built-in drills. */
+import { execaNode } from "execa";
 import { listScenariosIn } from "../../harness/runner/catalogue.ts";
-import { defineCommands } from "../../harness/cli/command-line.ts";
 import { loadScenario } from "../../harness/runner/load-scenario.ts";
-import type { Terminal } from "../../harness/cli/terminal.ts";
 import { drillName } from "../../harness/drill/index.ts";
 import { CHECKS } from "../../harness/judge/index.ts";
 import { planJsonSchema } from "../../harness/runbook/plan-file.ts";
 import { anchorOf } from "./links.ts";
+
+const DRILLBOOK = new URL("../../harness/cli/drillbook.js", import.meta.url);
 
 export function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]): string => `| ${cells.map((c) => c.replaceAll("|", "\\|")).join(" | ")} |`;
   return [line(header), `|${"---|".repeat(header.length)}`, ...rows.map(line)].join("\n");
 }
 
-export function commandsPage(): string[] {
-  const program = defineCommands({} as Terminal, {}, () => {});
-  const sections = [program, ...program.commands].map((command) => {
-    let help = "";
-    const writeOut = (text: string): void => {
-      help += text;
-    };
-    command.configureOutput({ writeOut, getOutHelpWidth: () => 110, getOutHasColors: () => false }).outputHelp();
-    return `## ${command.name()}\n\n\`\`\`text\n${help}\`\`\``;
+async function helpOf(...command: readonly string[]): Promise<string> {
+  const { stdout } = await execaNode(DRILLBOOK, [...command, "--help"], {
+    nodeOptions: [],
+    env: { COLUMNS: "110", NO_COLOR: "1" },
   });
+  return stdout;
+}
+
+export async function commandsPage(): Promise<string[]> {
+  const overview = await helpOf();
+  const commandList = overview.split("\n\n").find((paragraph) => paragraph.startsWith("Commands:"));
+  const names = commandList?.match(/(?<=^ {2})[a-z]+/gm) ?? [];
+
+  const section = (name: string, help: string): string => `## ${name}\n\n\`\`\`text\n${help}\n\`\`\``;
+  const sections = [section("drillbook", overview)];
+  for (const name of names) {
+    if (name !== "help") sections.push(section(name, await helpOf(name)));
+  }
 
   return ["# Commands", "In your project, start each command with `npx --no-install`.", ...sections];
 }

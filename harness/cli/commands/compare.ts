@@ -1,0 +1,45 @@
+import { Option, type Command } from "commander";
+import type { CompareOptions } from "../../runner/compare.ts";
+import { TerminalReporter } from "../../terminal/index.ts";
+import type { CommandContext } from "../command.ts";
+import { watchInterrupts } from "../interrupts.ts";
+import { addRunOptions, integerParser, MAX_REPEATS } from "../options.ts";
+
+interface CompareFlags extends CompareOptions {
+  readonly failOn?: "worse";
+}
+
+const EXIT_CODE_BY_VERDICT = { worse: 1, inconclusive: 4, better: 0, "no difference": 0 } as const;
+
+export function addCompareCommand(program: Command, { exitWith, overrides, terminal }: CommandContext): void {
+  addRunOptions(program.command("compare"))
+    .summary("compare two versions of a runbook")
+    .description(
+      "Runs both versions once with the same fault and seed, to see whether the runbook still works. Prints a Markdown comment for the pull request to stdout.",
+    )
+    .argument("[drill]", "the drill to run (default: the one that uses the runbook)")
+    .option("--runbook <file>", "the runbook in any form, or its NAME.plan.yaml (default: the drill's)")
+    .requiredOption("--base <ref>", "git ref of the old version")
+    .option("--head <ref>", "git ref of the new version (default: the working tree)")
+    .option(
+      "--pairs <n>",
+      "also judge time and loss, with this many runs per version: at least 6; 9 tolerate one outlier",
+      integerParser("a number of pairs", 6, MAX_REPEATS),
+    )
+    .addOption(
+      new Option(
+        "--fail-on <verdict>",
+        "exit with 1 if worse, and with 4 if inconclusive or both versions fail",
+      ).choices(["worse"]),
+    )
+    .action(async (drill: string | undefined, { failOn, ...flags }: CompareFlags) => {
+      const { compareRunbooks } = await import("../../runner/compare.ts");
+      using interrupts = watchInterrupts();
+      const reporters = [new TerminalReporter(terminal, { output: terminal.stderr })];
+      const caller = { cwd: terminal.cwd, reporters, interrupts };
+
+      const { comment, verdict } = await compareRunbooks(drill, { ...flags, ...overrides }, caller);
+      terminal.stdout.write(comment);
+      if (failOn !== undefined) exitWith(EXIT_CODE_BY_VERDICT[verdict]);
+    });
+}

@@ -1,0 +1,64 @@
+import type { Command } from "commander";
+import { exitCodeOf, printable, printableLines, PROGRAM } from "../../core/index.ts";
+import type { ListedDrill, Listing } from "../../runner/list-drills.ts";
+import { truncate, writeText } from "../../terminal/index.ts";
+import type { CommandContext } from "../command.ts";
+
+/** The width of the list where the output is no terminal. */
+const DEFAULT_COLUMNS = 120;
+
+const HINT_BY_OMISSION = { cases: "With all cases", "built-in": "With the built-in drills" } as const;
+
+export function addListCommand(program: Command, { exitWith, overrides, terminal }: CommandContext): void {
+  program
+    .command("list")
+    .summary("list your drills")
+    .description("Lists your drills with their last outcome and title. If you have none, lists the built-in ones.")
+    .argument("[drill...]", "names or patterns; '*' is your drills and the built-in ones, with all cases")
+    .option("--out <dir>", "folder of earlier runs", "reports")
+    .option("--json", "print one JSON array with all details; without names, of all drills", false)
+    .action(async (selectors: string[], { json, out }: { out: string; json: boolean }) => {
+      const { listDrills } = await import("../../runner/list-drills.ts");
+      const { cwd, stdout } = terminal;
+      const listing = await listDrills(selectors, { ...overrides, cwd, out, all: json });
+
+      const text = json
+        ? JSON.stringify(listing.drills, null, 2)
+        : formatListing(listing, stdout.columns || DEFAULT_COLUMNS);
+      await writeText(stdout, `${text}\n`);
+      if (listing.drills.some(({ loadError }) => loadError !== null)) exitWith(exitCodeOf("broken"));
+    });
+}
+
+function formatListing({ drills, omitted }: Listing, columns: number): string {
+  const table = formatTable(drills).map((line) => truncate(line, columns));
+  const loadErrors = drills.flatMap(({ loadError }) => loadError ?? []);
+
+  const paragraphs = [table.join("\n"), ...loadErrors.map(printableLines)];
+  if (omitted !== undefined) paragraphs.push(`${HINT_BY_OMISSION[omitted]}: ${PROGRAM} list '*'`);
+  return paragraphs.join("\n\n");
+}
+
+function formatTable(drills: readonly ListedDrill[]): readonly string[] {
+  const rows = drills.map((drill) => ({
+    name: printable(drill.drillId),
+    lastRun: printable(lastOutcomeText(drill)),
+    title: printable(drill.title ?? "BROKEN: see below"),
+  }));
+  rows.unshift({ name: "DRILL", lastRun: "LAST RUN", title: "TITLE" });
+
+  const hasRuns = drills.some(({ lastOutcome }) => lastOutcome !== null);
+  const nameWidth = Math.max(...rows.map(({ name }) => name.length));
+  const lastRunWidth = Math.max(...rows.map(({ lastRun }) => lastRun.length));
+
+  return rows.map(({ lastRun, name, title }) => {
+    const lastRunCell = hasRuns ? `${lastRun.padEnd(lastRunWidth)}  ` : "";
+    return `${name.padEnd(nameWidth)}  ${lastRunCell}${title}`.trimEnd();
+  });
+}
+
+function lastOutcomeText({ lastOutcome, lastCorrectedOutcome }: ListedDrill): string {
+  if (lastOutcome === null) return "";
+  if (lastCorrectedOutcome === null || lastCorrectedOutcome === "passed") return lastOutcome;
+  return `corrected runbook ${lastCorrectedOutcome}`;
+}

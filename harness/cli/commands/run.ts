@@ -1,0 +1,129 @@
+import { InvalidArgumentError, Option, type Command } from "commander";
+import { EXIT_USAGE, exitCodeOf } from "../../core/index.ts";
+import { CONTROLS, type Shard } from "../../ledger/index.ts";
+import type { RunOptions } from "../../runner/request.ts";
+import type { SuiteRun } from "../../runner/run-suite.ts";
+import { TerminalReporter, writeText, type Terminal } from "../../terminal/index.ts";
+import { EXIT_CODES_HELP, type CommandContext } from "../command.ts";
+import { watchInterrupts } from "../interrupts.ts";
+import { addRunOptions, integerParser, MAX_REPEATS, parseVersion } from "../options.ts";
+
+/** The highest `--jobs`. It only catches typos: a computer runs out of memory long before this many drills. */
+const MAX_JOBS = 64;
+
+interface RunFlags extends RunOptions {
+  readonly json: boolean;
+  readonly reporter?: readonly string[];
+}
+
+export function addRunCommand(program: Command, { exitWith, overrides, terminal }: CommandContext): void {
+  addRunOptions(program.command("run"))
+    .summary("run drills")
+    .description(
+      "Each drill starts its own cluster, breaks it, follows the runbook, measures the recovery and cleans up. " +
+        "Ctrl-C stops gracefully and keeps the evidence; a second Ctrl-C kills the run.",
+    )
+    .argument("[drill...]", "names, patterns such as 'etcd-*', or the path of a drill.ts")
+    .option("--runbook <file>", "follow your own runbook, or its NAME.plan.yaml, instead of the drill's")
+    .option(
+      "--load <file>",
+      "run this k6 script during the drill; a threshold missed after the recovery fails the drill",
+    )
+    .addOption(
+      new Option(
+        "--controls [kind]",
+        "also run the control experiments, which omit the fault or the runbook; with a kind, run only that experiment",
+      ).choices(CONTROLS),
+    )
+    .addOption(
+      new Option(
+        "--interrupt",
+        "after a pass, run one drill for each step, at most 20: stop the runbook there, and start it again from the top",
+      ).conflicts(["controls", "keep", "matrix", "repeat"]),
+    )
+    .addOption(
+      new Option(
+        "--repeat <n>",
+        "run each drill n times with consecutive seeds, starting at --seed; 59 runs or more give an upper bound for the p95 recovery time",
+      )
+        .argParser(integerParser("a number of runs", 2, MAX_REPEATS))
+        .conflicts("keep"),
+    )
+    .option(
+      "--upgrade",
+      "install the next etcd version for the upgrade check; by default the check runs only if that version is already installed",
+      false,
+    )
+    .addOption(
+      new Option("--matrix <program=versions>", "run each drill against each version, e.g. etcd=3.5.21,3.6.14,3.7.3")
+        .argParser(parseVersionMatrix)
+        .conflicts("keep"),
+    )
+    .option(
+      "--jobs <n>",
+      "run n drills in parallel; too few CPUs make timings inconclusive (default: 1)",
+      integerParser("a number of drills", 1, MAX_JOBS),
+    )
+    .option("--shard <i/n>", "run shard i of n; `merge` combines the results", parseShard)
+    .option(
+      "--reporter <module>",
+      "also send the events to this module's default export, a Reporter (repeatable)",
+      (path: string, earlierPaths: string[] = []) => [...earlierPaths, path],
+    )
+    .option("--keep", "leave the cluster running and print how to connect", false)
+    .option(
+      "--json",
+      "print result.json (suite.json for several runs, nothing if none started) to stdout, the rest to stderr",
+      false,
+    )
+    .addHelpText("after", EXIT_CODES_HELP)
+    .action(async (selectors: string[], flags: RunFlags) => {
+      const suiteRun = await run(selectors, { ...flags, ...overrides }, terminal);
+      if (flags.json) await writeText(terminal.stdout, await jsonOf(suiteRun));
+
+      const { suite, summary } = suiteRun;
+      exitWith(summary.outcome === "refused" ? EXIT_USAGE : exitCodeOf(suite.outcome));
+    });
+}
+
+async function run(selectors: readonly string[], flags: RunFlags, terminal: Terminal): Promise<SuiteRun> {
+  const { drillsToRun } = await import("../../runner/drills-to-run.ts");
+  const { loadReporters } = await import("../../runner/load-reporters.ts");
+  const { runSuite } = await import("../../runner/run-suite.ts");
+
+  const { json, reporter: reporterPaths = [], ...options } = flags;
+  const { cwd, stderr, stdout } = terminal;
+  const drills = await drillsToRun(selectors, options, cwd);
+
+  const isParallel = (options.jobs ?? 1) > 1;
+  const terminalReporter = new TerminalReporter(terminal, { output: json ? stderr : stdout, isParallel });
+  const reporters = [terminalReporter, ...(await loadReporters(reporterPaths, cwd))];
+
+  using interrupts = watchInterrupts();
+  return await runSuite(drills, options, { cwd, reporters, interrupts });
+}
+
+async function jsonOf({ suite, summary }: SuiteRun): Promise<string> {
+  const { serializeResult, serializeSuite } = await import("../../judge/index.ts");
+  if (summary.suite !== undefined) return serializeSuite(suite);
+
+  const [onlyRun] = summary.runs;
+  return onlyRun === undefined ? "" : serializeResult(onlyRun.result);
+}
+
+/** Parses a `--shard` value such as `2/3`, which means the second of three shards. */
+function parseShard(text: string): Shard {
+  const [, index, total] = /^([1-9]\d{0,3})\/([1-9]\d{0,3})$/.exec(text) ?? [];
+  if (index === undefined || Number(index) > Number(total)) {
+    throw new InvalidArgumentError("Expected a part and the number of parts, e.g. 1/3.");
+  }
+  return { index: Number(index), of: Number(total) };
+}
+
+/** Parses a `--matrix` value such as `etcd=3.5.21,3.6.14`. */
+function parseVersionMatrix(text: string): RunOptions["matrix"] {
+  const [program = "", versionList = ""] = text.split("=");
+  const versions = versionList.split(",").flatMap((version) => Object.values(parseVersion(`${program}=${version}`)));
+  if (new Set(versions).size !== versions.length) throw new InvalidArgumentError("A version is given twice.");
+  return { program, versions };
+}

@@ -1,0 +1,32 @@
+/** Runs a drill as a Vitest test. vitest.ts generates the calls. */
+import type { TestContext } from "vitest";
+import type { CatalogueEntry } from "./runner/catalogue.ts";
+import { loadReporters } from "./runner/load-reporters.ts";
+import { runSuite } from "./runner/run-suite.ts";
+import { currentTerminal, TerminalReporter } from "./terminal/index.ts";
+import type { DrillsOptions } from "./vitest.ts";
+
+/** Passes only if `drillbook run` would exit with 0. Skips the test if the host cannot run the drill. */
+export async function runAsTest(
+  drill: CatalogueEntry,
+  { onTestFinished, signal, skip }: TestContext,
+  { out = "reports", reporters: reporterPaths = [], ...options }: DrillsOptions,
+): Promise<void> {
+  const terminal = currentTerminal();
+  const { cwd } = terminal;
+  // Vitest's own reporters use stdout.
+  const terminalReporter = new TerminalReporter(terminal, { output: terminal.stderr });
+  const reporters = [terminalReporter, ...(await loadReporters(reporterPaths, cwd))];
+
+  const interrupts = { graceful: signal, forced: new AbortController().signal };
+  const running = runSuite([drill], { ...options, out }, { cwd, reporters, interrupts });
+  // When a test is cancelled, Vitest exits without waiting for it. This hook makes Vitest wait for the teardown.
+  onTestFinished(async () => {
+    await Promise.allSettled([running]);
+  }, 0);
+
+  const { outcome, verdict } = (await running).summary;
+  if (outcome === "skipped") skip(verdict);
+  // Drop the stack trace, which would point to this function and not to the cause of the failure.
+  if (outcome !== "passed") throw Object.assign(new Error(verdict), { name: "Verdict", stack: "" });
+}

@@ -1,0 +1,34 @@
+/** Fetches programs and images ahead of a run. */
+import { DrillError } from "../core/index.ts";
+import { findEngine, makeImages, resolvePrograms } from "../tools/index.ts";
+
+interface InstallOptions {
+  readonly progress: (line: string) => void;
+  readonly status: (line: string) => void;
+  readonly signal: AbortSignal;
+}
+
+/** What `install` takes besides programs. `kind-images` includes `images`. */
+const IMAGE_SETS = new Set(["images", "kind-images"]);
+
+/**
+ * Installs the programs into the cache and reports their versions. Then builds the images that are missing.
+ * @throws the errors of `resolvePrograms`; for images, DrillError `skipped` without Docker, `environment` if a build fails.
+ */
+export async function install(names: readonly string[], options: InstallOptions): Promise<void> {
+  const programNames = names.filter((name) => !IMAGE_SETS.has(name));
+  for (const { name, path, version } of await resolvePrograms(programNames, options)) {
+    options.progress(`${name} ${version}: ${path}`);
+  }
+
+  if (names.some((name) => IMAGE_SETS.has(name))) {
+    const engine = await findEngine();
+    if (!("version" in engine)) {
+      const message = `No Docker engine answers: ${engine.reason}. To have one: ${engine.remedy}.`;
+      throw new DrillError("skipped", "images", message);
+    }
+
+    await makeImages(engine, { ...options, kind: names.includes("kind-images") });
+    options.progress("The images are there.");
+  }
+}

@@ -1,0 +1,26 @@
+/** The part of a ledger that reporters get while the drill runs. */
+import type { LedgerEntry, StepEntry } from "../ledger/index.ts";
+
+const SENT_KINDS = [
+  "phase",
+  "fault",
+  "detection",
+  "role",
+  "runbook",
+  "step",
+  "restart",
+  "old-data",
+  "upgrade",
+  "run-error",
+  "end",
+] as const;
+
+/** A ledger entry that shows progress, or the start of a step. Steps come without their output. */
+export type ProgressEntry =
+  | Extract<LedgerEntry, { readonly kind: (typeof SENT_KINDS)[number] | "service-probe" }>
+  | ({ readonly kind: "step-started" } & Required<Pick<StepEntry, "file" | "id" | "line" | "node">>);
+
+/** Whether this kind of ledger entry always goes to reporters. Service probes go only when they change. */
+export function isAlwaysForwarded(entry: LedgerEntry): entry is LedgerEntry & ProgressEntry {
+  return (SENT_KINDS as readonly string[]).includes(entry.kind);
+}

@@ -1,0 +1,93 @@
+/** The events of the runner. */
+import type { Outcome } from "../core/index.ts";
+import type { DrillResult } from "../judge/index.ts";
+import type { ProgressEntry } from "./progress-entry.ts";
+
+/**
+ * Receives the events of drills, e.g. to post to a chat. Their texts have passed the same filter as the reports.
+ *
+ * A hook may return a promise: the reporter's next hook and the next run wait for it, but a running drill does not. A
+ * hook that throws is reported, and changes no verdict. If one takes over a minute, its reporter gets no more events.
+ */
+export interface Reporter {
+  /** A drill and its runbook are valid, and the run begins. `onRunEnd` or `onRunError` follows. */
+  onRunBegin?(run: RunBegin): unknown;
+  /** A run has entered a phase, injected its fault, started or ended a step, and so on. */
+  onProgress?(progress: RunProgress): unknown;
+  /** A run has been cleaned up and judged. */
+  onRunEnd?(run: RunEnd): unknown;
+  /** A run has no verdict: it was skipped, could not start, or left no ledger. */
+  onRunError?(run: RunError): unknown;
+  /** A message for people, such as about a download. */
+  onNote?(note: Note): unknown;
+  /** All runs have ended. */
+  onEnd?(summary: Summary): unknown;
+}
+
+interface RunIdentity {
+  readonly runId: string;
+  readonly drillId: string;
+}
+
+/** The event of `onRunBegin`. */
+export interface RunBegin extends RunIdentity {
+  readonly seed: number;
+  /** The control experiment, or `none` for the drill itself. */
+  readonly control: DrillResult["control"];
+  readonly runbookKind: DrillResult["runbookKind"];
+  /** The pinned versions of programs. */
+  readonly versions: Readonly<Record<string, string>>;
+  /** With `--interrupt`: the step after which the runbook is stopped. */
+  readonly interruptAfter: number | undefined;
+  /** How long earlier runs of this drill took. */
+  readonly usualDurationMs: number | undefined;
+}
+
+/** The event of `onProgress`. */
+export interface RunProgress extends RunIdentity {
+  readonly entry: ProgressEntry;
+}
+
+/** The event of `onRunEnd`. */
+export interface RunEnd extends RunIdentity {
+  /** What the run counts as. Unlike `result.outcome`, it is `passed` for an expected failure, and heeds `problems`. */
+  readonly outcome: Outcome;
+  /** The content of result.json. */
+  readonly result: DrillResult;
+  /** The verdict as plain text. */
+  readonly verdict: string;
+  /** The same with ANSI colours. */
+  readonly coloredVerdict: string;
+  /** The absolute path of the run's folder. */
+  readonly reportDir: string;
+  /** Failures outside the ledger, such as a full disk. */
+  readonly problems: readonly string[];
+  /** With `--keep`: lines that say how to reach the cluster. */
+  readonly connectionHelp: readonly string[];
+}
+
+/** The event of `onRunError`. */
+export interface RunError extends RunIdentity {
+  /** `refused` is bad input, and `skipped` a drill that this computer cannot run. */
+  readonly outcome: "skipped" | "refused" | "broken" | "interrupted";
+  readonly message: string;
+}
+
+/** The event of `onNote`. */
+export interface Note {
+  /** A `status` replaces the one before it, and may come many times a second. */
+  readonly level: "status" | "info" | "warning";
+  readonly text: string;
+}
+
+/** The event of `onEnd`. */
+export interface Summary {
+  /** `passed` exactly if `drillbook run` exits with 0. `skipped` or `refused` if every drill was. */
+  readonly outcome: Outcome | "skipped" | "refused";
+  /** All verdicts as plain text. */
+  readonly verdict: string;
+  /** The runs that have a verdict, in the order in which they ended. */
+  readonly runs: readonly RunEnd[];
+  /** The combined verdict of several runs, and its folder if that could be written. Undefined for a single run. */
+  readonly suite: { readonly verdict: string; readonly reportDir: string | undefined } | undefined;
+}

@@ -1,0 +1,133 @@
+/** Expands drills into single runs: for each version and seed, plus those of corrected runbooks and `--controls`. */
+import type { DrillResult, RunRecord, SuiteResult } from "../judge/index.ts";
+import { CONTROLS, isInShard } from "../ledger/index.ts";
+import { MultipleCasesError, type CatalogueEntry } from "./catalogue.ts";
+import { longestRecovery } from "./past-runs.ts";
+import type { RunOptions, RunRequest } from "./request.ts";
+import { newSuiteId } from "./run-folder.ts";
+import { runOnce } from "./run-once.ts";
+import type { Session } from "./session.ts";
+
+/** One value of `--matrix`. */
+interface MatrixValue {
+  /** Such as `etcd 3.5.21`. Null without `--matrix`. */
+  readonly label: string | null;
+  readonly versions: Readonly<Record<string, string>>;
+}
+
+/** Runs the drills (or one shard of them), `--jobs` at a time, and combines their results into one verdict. */
+export async function runEach(
+  session: Session,
+  drills: readonly CatalogueEntry[],
+  seeds: readonly number[],
+): Promise<SuiteResult> {
+  const { controls, shard = null } = session.options;
+  const startedAt = new Date().toISOString();
+  const drillsInShard = drills.filter((_, index) => shard === null || isInShard(index, shard));
+
+  let records: RunRecord[][];
+  try {
+    records = await session.runJobs(drillsInShard, (drill) => runVersionsAndSeeds(session, drill, seeds));
+  } catch (error) {
+    const [scenario] = drills;
+    if (!(error instanceof MultipleCasesError) || scenario === undefined) throw error;
+
+    const cases = error.drillIds.map((id) => ({ id, file: scenario.file }));
+    return runEach(session, cases, seeds);
+  }
+
+  const request = {
+    drills: drills.map(({ id }) => id),
+    shard,
+    versions: matrixOf(session.options).flatMap(({ label }) => label ?? []),
+    seeds: seeds.length,
+    controls: controls === true,
+  };
+  const { judgeSuite } = await import("../judge/index.ts");
+  return judgeSuite({ suiteId: newSuiteId(), startedAt, interrupted: session.isInterrupted, request }, records.flat());
+}
+
+function matrixOf({ matrix, with: pins = {} }: RunOptions): readonly MatrixValue[] {
+  if (matrix === undefined) return [{ label: null, versions: pins }];
+
+  return matrix.versions.map((version) => ({
+    label: `${matrix.program} ${version}`,
+    versions: { ...pins, [matrix.program]: version },
+  }));
+}
+
+async function runVersionsAndSeeds(
+  session: Session,
+  drill: CatalogueEntry,
+  seeds: readonly number[],
+): Promise<RunRecord[]> {
+  const records: RunRecord[] = [];
+
+  for (const matrixValue of matrixOf(session.options)) {
+    for (const seed of seeds) {
+      if (session.isInterrupted) return records;
+
+      const recordsOfSeed = await runWithSeed(session, drill, seed, matrixValue);
+      records.push(...recordsOfSeed);
+
+      // A drill that cannot start with one seed will not start with the other seeds either.
+      if (recordsOfSeed[0]?.runId === null) break;
+    }
+  }
+
+  return records;
+}
+
+/**
+ * Runs the drill, then its corrected runbook (if the drill is expected to fail), then its control runs, which omit the
+ * fault or the runbook. All use the same seed, so that they get the same fault and timing.
+ */
+async function runWithSeed(
+  session: Session,
+  drill: CatalogueEntry,
+  seed: number,
+  { label: version, versions }: MatrixValue,
+): Promise<RunRecord[]> {
+  const { controls, keep, out, runbook } = session.options;
+  let previousResult: DrillResult | null = null;
+
+  async function run(control: RunRequest["control"], runbookKind: RunRequest["runbookKind"]): Promise<RunRecord> {
+    const pastRecovery = control === "none" ? null : longestRecovery(out, drill.id);
+    const spec = { drill, seed, control, runbookKind, pastRecovery, with: versions };
+
+    const attempt = await runOnce(session, spec, { version, before: previousResult });
+    previousResult = attempt.run?.result ?? previousResult;
+    return attempt.record;
+  }
+
+  if (typeof controls === "string") return [await run(controls, "that-must-pass")];
+
+  const asWritten = await run("none", "as-written");
+  const records = [asWritten];
+  if (keep) return records;
+
+  if (asWritten.expectsFailure && !session.isInterrupted) {
+    records.push(await run("none", "that-must-pass"));
+  }
+
+  // Control runs show that a pass means something, so they only follow a pass.
+  if (controls !== true || records.some(({ outcome }) => outcome !== "passed")) return records;
+
+  const { unstartedRun } = await import("../judge/index.ts");
+  const { findControlSkipReason } = await import("./load-scenario.ts");
+  for (const control of CONTROLS) {
+    if (session.isInterrupted) break;
+
+    const skipReason = await findControlSkipReason(drill, control, runbook !== undefined);
+    if (skipReason === null) {
+      records.push(await run(control, "that-must-pass"));
+    } else {
+      const startedAt = new Date().toISOString();
+      records.push(
+        unstartedRun({ drillId: drill.id, version, seed, startedAt, control, outcome: "skipped" }, skipReason),
+      );
+    }
+  }
+
+  return records;
+}

@@ -1,0 +1,108 @@
+/** What all runs of one command share. */
+import { resolve } from "node:path";
+import { setImmediate } from "node:timers/promises";
+import pMap, { pMapSkip } from "p-map";
+import { messageOf, plural, PROGRAM, runSecrets } from "../core/index.ts";
+import type { HostSupport, SubstrateKind } from "../machine/index.ts";
+import { Events } from "./events.ts";
+import { rejectOnAbort, type Interrupts } from "./interrupts.ts";
+import type { Reporter, RunEnd } from "./reporter.ts";
+import type { RunOptions } from "./request.ts";
+
+/** All that the runner knows of whoever calls it. */
+export interface Caller {
+  /** Relative paths start here. */
+  readonly cwd: string;
+  readonly reporters: readonly Reporter[];
+  readonly interrupts: Interrupts;
+}
+
+/** Disposing a session waits for its reporters. */
+export class Session implements AsyncDisposable {
+  /** With absolute paths. */
+  readonly options: RunOptions;
+  readonly cwd: string;
+  readonly events: Events;
+  readonly interrupts: Interrupts;
+  /** In the order in which they ended. The ledgers are left out, since they are large. */
+  readonly endedRuns: RunEnd[] = [];
+  readonly #hostSupport: Partial<Record<SubstrateKind, Promise<HostSupport>>> = {};
+  readonly #forcedStop: Promise<void>;
+
+  constructor(options: RunOptions, { cwd, interrupts, reporters }: Caller) {
+    const absolute = (path: string | undefined): string | undefined => path && resolve(cwd, path);
+    this.options = {
+      ...options,
+      out: resolve(cwd, options.out),
+      runbook: absolute(options.runbook),
+      load: absolute(options.load),
+      data: absolute(options.data),
+    };
+
+    this.cwd = cwd;
+    this.events = new Events(reporters);
+    this.interrupts = interrupts;
+    this.#forcedStop = rejectOnAbort(interrupts.forced).catch(() => {});
+
+    // The caller or a reporter may have loaded more variables.
+    runSecrets.addVariables(process.env);
+    // This takes a while, so it starts now. Each run reports its error.
+    this.hostSupport(options.substrate).catch(() => {});
+  }
+
+  get isInterrupted(): boolean {
+    return this.interrupts.graceful.aborted;
+  }
+
+  hostSupport(kind: SubstrateKind = "process"): Promise<HostSupport> {
+    this.#hostSupport[kind] ??= import("../machine/index.ts").then(({ SUBSTRATES }) => SUBSTRATES[kind].find());
+    return this.#hostSupport[kind];
+  }
+
+  /**
+   * Runs `--jobs` jobs at a time, and returns their results in order. Starts none after an interrupt or an error.
+   * @throws the first error, but only after the running jobs have removed their clusters.
+   */
+  async runJobs<Item, Result>(items: readonly Item[], job: (item: Item) => Promise<Result>): Promise<Result[]> {
+    const errors: unknown[] = [];
+    const runUnlessStopped = async (item: Item): Promise<Result | typeof pMapSkip> => {
+      if (this.isInterrupted || errors.length > 0) return pMapSkip;
+
+      try {
+        return await job(item);
+      } catch (error) {
+        errors.push(error);
+        return pMapSkip;
+      }
+    };
+
+    const results = await pMap(items, runUnlessStopped, { concurrency: this.options.jobs ?? 1 });
+    if (errors.length > 0) throw errors[0];
+    return results;
+  }
+
+  /** Never rejects. */
+  async noteLeftovers(): Promise<void> {
+    try {
+      const { leftovers } = await import("../machine/index.ts");
+      const crashedRuns = (await leftovers()).filter(({ state }) => state === "crashed");
+
+      if (crashedRuns.length > 0) {
+        this.events.info(
+          `${plural(crashedRuns.length, "crashed run")} left things behind; ${PROGRAM} clean removes them.`,
+        );
+      }
+    } catch (error) {
+      this.events.info(`Leftovers of earlier runs could not be listed: ${messageOf(error)}`);
+    }
+  }
+
+  /** After a forced stop, reporters get one turn of the event loop, which is enough to print. */
+  async waitForReporters(): Promise<void> {
+    await Promise.race([this.events.flush(), this.#forcedStop.then(() => setImmediate())]);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.waitForReporters();
+  }
+}

@@ -1,0 +1,182 @@
+import { PassThrough } from "node:stream";
+import { expect, onTestFinished, test, vi } from "vitest";
+import type { StepEntry } from "../ledger/index.ts";
+import type { ProgressEntry } from "../runner/progress-entry.ts";
+import { Progress } from "./progress.ts";
+import type { OutputStream } from "./terminal.ts";
+
+const HOSTILE = "x\u001b[2J\u001b]0;title\u0007\r\u202Ey";
+
+const step = (id: string, line: number, change: Partial<StepEntry> = {}): StepEntry => ({
+  kind: "step",
+  part: "recovery",
+  atMs: 900,
+  id,
+  line,
+  role: "survivor",
+  node: "n1",
+  mutates: true,
+  onlyIf: null,
+  status: "ran",
+  exitCode: 0,
+  startMs: 500,
+  endMs: 900,
+  outputTail: "",
+  outputBytes: 0,
+  redactions: 0,
+  outputFile: null,
+  ...change,
+});
+
+function stream(live: boolean): { readonly stream: OutputStream; readonly text: () => string } {
+  const through = new PassThrough();
+  let text = "";
+  through.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
+  return { stream: Object.assign(through, { isTTY: live, columns: 120, rows: 40 }), text: () => text };
+}
+
+const DRILL: readonly ProgressEntry[] = [
+  { kind: "phase", atMs: 0, phase: "provision" },
+  { kind: "phase", atMs: 250, phase: "fault" },
+  {
+    kind: "fault",
+    atMs: 260,
+    event: "armed",
+    fault: "majority-lost",
+    targets: ["n2", "n3"],
+    rationale: "one",
+    blastRadius: ["the folder of n2"],
+  },
+  { kind: "phase", atMs: 500, phase: "runbook" },
+  {
+    kind: "runbook",
+    part: "recovery",
+    atMs: 500,
+    event: "started",
+    preparationSteps: 0,
+    steps: 2,
+  },
+  step("stop", 12),
+  step("start", 20, { exitCode: 3, startMs: 900, endMs: 2400, atMs: 2400 }),
+  {
+    kind: "runbook",
+    part: "recovery",
+    atMs: 2400,
+    event: "ended",
+    preparationSteps: 0,
+    steps: 2,
+  },
+  { kind: "phase", atMs: 2500, phase: "teardown" },
+  { kind: "end", atMs: 2600 },
+];
+
+async function shown(entries: readonly ProgressEntry[], live: boolean): Promise<string> {
+  const output = stream(live);
+  {
+    using progress = new Progress(output.stream, { mode: live ? "live" : "lines" });
+    for (const entry of entries) progress.entry(entry);
+  }
+  return output.text();
+}
+
+/** What a terminal shows in the end: each line without what was drawn over. */
+const screen = (text: string): string => text.replaceAll(/[^\n]*\r.\[K/g, "");
+
+test("a log has one line for each phase and step, with the time of day", async () => {
+  expect((await shown(DRILL, false)).replaceAll(/^\d\d:\d\d:\d\d /gm, "T ").split("\n")).toEqual([
+    "T Starting the cluster ...",
+    "T Injecting the fault ...",
+    "T   the folder of n2",
+    "T Following the runbook ...",
+    "T   ✓ stop (line 12) on n1  400 ms",
+    "T   ✗ start (line 20) on n1  1.50 s, exit 3",
+    "T Removing the cluster ...",
+    "",
+  ]);
+});
+
+test("a terminal lists phases, and joins the successful commands under one heading", async () => {
+  const entries = DRILL.toSpliced(6, 0, step("stop", 13, { node: "n2", startMs: 900, endMs: 1000 }));
+  expect(screen(await shown(entries, true)).split("\n")).toEqual([
+    "• Starting the cluster  250 ms",
+    "• Injecting the fault",
+    "  the folder of n2",
+    "• Following the runbook",
+    "  ✓ stop (line 12)  500 ms",
+    "  ✗ start (line 20) on n1  1.50 s, exit 3",
+    "• Removing the cluster  100 ms",
+    "",
+  ]);
+});
+
+test.for([false, true])("skipped phases and steps print nothing (terminal: %s)", async (live) => {
+  const text = await shown(
+    [
+      step("later", 30, { status: "skipped", node: null, exitCode: null, startMs: null, endMs: null }),
+      { kind: "phase", atMs: 0, phase: "rejoin" },
+      { kind: "old-data", atMs: 1, event: "none" } as ProgressEntry,
+      { kind: "phase", atMs: 2, phase: "upgrade" },
+      { kind: "upgrade", atMs: 3, skipReason: "not installed", members: [] },
+      { kind: "end", atMs: 4 },
+    ],
+    live,
+  );
+  expect(screen(text)).toBe("");
+});
+
+test.for([
+  ["lines", false, 70_000, "0 of 1 members up · about 40 s left"],
+  ["notes", true, 25_000, "1 of 1 members up · 5 s longer than usual"],
+  ["live", false, undefined, "0 of 1 members up · 30 s so far"],
+] as const)(
+  "%s: the status names the step, the members and the time left",
+  async ([mode, ok, usualDurationMs, status]) => {
+    vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const output = stream(mode === "live");
+    using progress = new Progress(output.stream, { mode, usualDurationMs });
+    for (const entry of DRILL.slice(0, 6)) progress.entry(entry);
+    progress.entry({ kind: "step-started", id: "start", file: "docs/restore.md", line: 20, node: "n1" });
+    progress.entry({ kind: "service-probe", atMs: 1, sentAtMs: 0, node: "n1", ok, reason: null });
+    await vi.advanceTimersByTimeAsync(30_000);
+    expect(output.text()).toContain(`start (restore.md:20) on n1 · ${status}`);
+  },
+);
+
+const HOSTILE_DRILL: readonly ProgressEntry[] = [
+  { kind: "phase", atMs: 0, phase: "runbook" },
+  { kind: "role", part: "recovery", atMs: 1, role: HOSTILE, node: HOSTILE, reason: HOSTILE },
+  { kind: "detection", atMs: 1, rule: HOSTILE },
+  {
+    kind: "fault",
+    atMs: 1,
+    event: "armed",
+    fault: HOSTILE,
+    targets: [HOSTILE],
+    rationale: HOSTILE,
+    blastRadius: [HOSTILE],
+  },
+  { kind: "restart", atMs: 1, event: "failed", node: HOSTILE, detail: HOSTILE },
+  { kind: "run-error", atMs: 1, outcome: "broken", phase: HOSTILE, message: HOSTILE },
+  step(HOSTILE, 1, { node: HOSTILE }),
+];
+
+test("plain progress writes no control character but line feeds, whatever comes from outside", async () => {
+  const text = await shown(HOSTILE_DRILL, false);
+  expect(text).toContain("\\u{1b}[2J");
+  expect(text.replaceAll("\n", "")).not.toMatch(/[\p{Cc}\p{Cf}]/u);
+});
+
+test("a terminal gets no sequence from outside", async () => {
+  const text = await shown(HOSTILE_DRILL, true);
+  expect(text).not.toContain("\u001b[2J\u001b]0;title");
+  expect(text).not.toContain("\u202e");
+});
+
+test("notes are made printable and keep their lines", async () => {
+  const output = stream(false);
+  using progress = new Progress(output.stream, { mode: "lines" });
+  progress.note(`one\n${HOSTILE}`);
+  expect(output.text().split("\n")[0]).toBe("one");
+  expect(output.text().replaceAll("\n", "")).not.toMatch(/[\p{Cc}\p{Cf}]/u);
+});

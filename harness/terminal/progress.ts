@@ -1,0 +1,263 @@
+/** Shows a run's phases and steps: as a live list in a terminal, and as one line each in a log. */
+import { basename } from "node:path";
+import { formatMs, printable, printableLines } from "../core/index.ts";
+import { hasSucceeded, type Phase, type StepEntry } from "../ledger/index.ts";
+import type { ProgressEntry } from "../runner/progress-entry.ts";
+import { truncate, type OutputStream, type Terminal } from "./terminal.ts";
+
+/** `live` redraws the last line, `lines` is for a log, and `notes` (for parallel drills) omits phases and steps. */
+export type ProgressMode = "live" | "lines" | "notes";
+
+const REDRAW_EVERY_MS = 100;
+/** A log gets the status after this much silence, since CI systems end jobs that print nothing. */
+const MAX_SILENCE_MS = 30_000;
+const CLEAR_LINE = "\r\u001b[K";
+const SPINNER = "⠋⠙⠹⠸⠼⠴⠦⠧⠇⠏";
+
+/** A phase without a label is shown as part of the one before. */
+const LABEL_BY_PHASE: Readonly<Record<Phase, string | null>> = {
+  preflight: "Checking the runbook",
+  provision: "Starting the cluster",
+  "steady-state": null,
+  workload: "Starting the workload",
+  preparation: "Running the steps before the fault",
+  fault: "Injecting the fault",
+  detection: "Waiting for the alert",
+  runbook: "Following the runbook",
+  convergence: "Waiting for a healthy cluster",
+  "read-back": "Reading every member's data",
+  watches: null,
+  "rolling-restart": "Restarting each member",
+  rejoin: "Starting lost members on their old data",
+  upgrade: "Upgrading to the next version",
+  teardown: "Removing the cluster",
+};
+
+interface ProgressOptions {
+  readonly mode: ProgressMode;
+  readonly drillId?: string;
+  /** How long earlier runs of this drill took. */
+  readonly usualDurationMs?: number | undefined;
+}
+
+interface CurrentPhase {
+  readonly label: string;
+  readonly startMs: number;
+  isPrinted: boolean;
+}
+
+export function progressModeOf(stream: OutputStream, environment: Terminal["environment"]): ProgressMode {
+  // Redrawing needs a known terminal size.
+  const canRedraw = stream.isTTY === true && stream.columns !== 0 && environment["TERM"] !== "dumb";
+  return canRedraw ? "live" : "lines";
+}
+
+/** The progress display of one run. Disposing it stops the status line and leaves the printed lines in place. */
+export class Progress implements Disposable {
+  readonly #stream: OutputStream;
+  readonly #options: ProgressOptions;
+  readonly #isLive: boolean;
+  readonly #isUpByNode = new Map<string, boolean>();
+  #phase: CurrentPhase | undefined;
+  #runningStep: string | undefined;
+  /** In a terminal, successful commands under one heading share a line. It is printed when the next line is. */
+  #group: StepEntry | undefined;
+  #statusTimer: NodeJS.Timeout | undefined;
+  #spinnerFrame = 0;
+
+  constructor(stream: OutputStream, options: ProgressOptions) {
+    this.#stream = stream;
+    this.#options = options;
+    this.#isLive = options.mode === "live";
+  }
+
+  /** Prints a message without a timestamp. */
+  readonly note = (text: string): void => {
+    this.#stream.write(`${this.#isLive ? CLEAR_LINE : ""}${printableLines(text)}\n`);
+  };
+
+  /** Redraws the last line. Prints nothing in a log. */
+  readonly status = (text: string): void => {
+    if (!this.#isLive) return;
+
+    const width = (this.#stream.columns ?? 80) - 1;
+    this.#stream.write(CLEAR_LINE + truncate(printable(text), width));
+  };
+
+  entry(entry: ProgressEntry): void {
+    switch (entry.kind) {
+      case "phase":
+        this.#statusTimer ??= this.#startStatus(entry.atMs);
+        this.#enterPhase(entry.phase, entry.atMs);
+        break;
+      case "end":
+        this.#endPhase(entry.atMs);
+        break;
+      case "step-started":
+        this.#runningStep = stepLabel(entry);
+        this.#printPhase();
+        if (this.#group?.id !== entry.id) this.#printGroup();
+        break;
+      case "step":
+        this.#endStep(entry);
+        break;
+      case "runbook":
+        this.#runningStep = undefined;
+        break;
+      case "service-probe":
+        if (entry.ok !== null) this.#isUpByNode.set(entry.node, entry.ok);
+        break;
+      default:
+        if (skipsPhase(entry)) this.#phase = undefined;
+        for (const line of detailsOf(entry)) {
+          this.#printGroup();
+          this.#printDetail(line);
+        }
+    }
+  }
+
+  [Symbol.dispose](): void {
+    clearInterval(this.#statusTimer);
+    this.#printGroup();
+    this.status("");
+  }
+
+  #enterPhase(name: Phase, atMs: number): void {
+    const label = LABEL_BY_PHASE[name];
+    if (label === null) return;
+
+    this.#endPhase(atMs);
+    this.#phase = { label, startMs: atMs, isPrinted: false };
+
+    const mayBeSkipped = name === "rejoin" || name === "upgrade";
+    // The members are not probed in these phases.
+    if (mayBeSkipped || name === "teardown") this.#isUpByNode.clear();
+    if (!this.#isLive && !mayBeSkipped) this.#printPhase();
+  }
+
+  #endPhase(atMs: number): void {
+    this.#printGroup();
+    this.#printPhase(atMs);
+    this.#phase = undefined;
+    this.#runningStep = undefined;
+  }
+
+  #endStep(step: StepEntry): void {
+    if (step.startMs === null) return;
+
+    const group = this.#group;
+    const canShareLine = this.#isLive && step.exitCode === 0 && hasSucceeded(step);
+    if (canShareLine && group?.id === step.id) {
+      this.#group = { ...group, endMs: step.endMs, node: group.node === step.node ? step.node : null };
+      return;
+    }
+
+    this.#printGroup();
+    if (canShareLine) {
+      this.#group = step;
+    } else {
+      this.#printDetail(stepLine(step));
+    }
+  }
+
+  #startStatus(elapsedMs: number): NodeJS.Timeout {
+    const runStartMs = performance.now() - elapsedMs;
+    const intervalMs = this.#isLive ? REDRAW_EVERY_MS : MAX_SILENCE_MS;
+    return setInterval(() => this.#showStatus(performance.now() - runStartMs), intervalMs).unref();
+  }
+
+  #showStatus(elapsedMs: number): void {
+    if (this.#phase === undefined) return;
+
+    const { drillId, mode, usualDurationMs } = this.#options;
+    const upCount = [...this.#isUpByNode.values()].filter(Boolean).length;
+    const parts = [this.#runningStep ?? this.#phase.label];
+    if (this.#isUpByNode.size > 0) parts.push(`${upCount} of ${this.#isUpByNode.size} members up`);
+    parts.push(describeTime(elapsedMs, usualDurationMs));
+    const text = parts.join(" · ");
+
+    if (this.#isLive) {
+      const indent = this.#runningStep === undefined ? "" : "  ";
+      this.status(`${indent}${SPINNER[this.#spinnerFrame]} ${text}`);
+      this.#spinnerFrame = (this.#spinnerFrame + 1) % SPINNER.length;
+    } else {
+      this.#print(mode === "notes" ? `${drillId}: ${text}` : `  still running: ${text}`);
+    }
+  }
+
+  /** A bullet and no tick, because a phase also ends when it has waited in vain. */
+  #printPhase(endMs?: number): void {
+    const phase = this.#phase;
+    if (phase === undefined || phase.isPrinted || this.#options.mode === "notes") return;
+
+    phase.isPrinted = true;
+    const duration = endMs === undefined ? "" : `  ${formatMs(endMs - phase.startMs)}`;
+    this.#print(this.#isLive ? `• ${phase.label}${duration}` : `${phase.label}${duration || " ..."}`);
+  }
+
+  #printGroup(): void {
+    if (this.#group !== undefined) this.#printDetail(stepLine(this.#group));
+    this.#group = undefined;
+  }
+
+  #printDetail(line: string): void {
+    if (this.#options.mode === "notes") return;
+
+    this.#printPhase();
+    this.#print(`  ${line}`);
+  }
+
+  #print(line: string): void {
+    if (this.#isLive) {
+      this.#stream.write(`${CLEAR_LINE}${printable(line)}\n`);
+      return;
+    }
+
+    // In UTC, like run ids and members' logs.
+    const timeOfDay = new Date().toISOString().slice(11, 19);
+    this.#stream.write(`${timeOfDay} ${printable(line)}\n`);
+    this.#statusTimer?.refresh();
+  }
+}
+
+function describeTime(elapsedMs: number, usualMs: number | undefined): string {
+  if (usualMs === undefined) return `${Math.round(elapsedMs / 1000)} s so far`;
+  if (elapsedMs < usualMs) return `about ${Math.ceil((usualMs - elapsedMs) / 1000)} s left`;
+  return `${Math.ceil((elapsedMs - usualMs) / 1000)} s longer than usual`;
+}
+
+function skipsPhase(entry: ProgressEntry): boolean {
+  if (entry.kind === "old-data") return entry.event === "none";
+  return entry.kind === "upgrade" && entry.skipReason !== null;
+}
+
+function detailsOf(entry: ProgressEntry): readonly string[] {
+  if (entry.kind === "fault" && entry.event === "armed") {
+    return entry.blastRadius.length > 0 ? entry.blastRadius : [`${entry.fault} on ${entry.targets.join(", ")}`];
+  }
+  if (entry.kind === "fault" && entry.event === "lifted") return ["the fault has ended"];
+  if (entry.kind === "detection") return [entry.rule];
+  if (entry.kind === "role") return [`${entry.role} is ${entry.node ?? "nobody"}: ${entry.reason}`];
+  if (entry.kind === "restart" && (entry.event === "failed" || entry.event === "not-steady")) {
+    return [`✗ ${entry.node ?? "the cluster"}: ${entry.detail}`];
+  }
+  return entry.kind === "run-error" && entry.outcome === "broken" ? [`✗ ${entry.message}`] : [];
+}
+
+function stepLabel({ file, id, line, node }: Pick<StepEntry, "file" | "id" | "line" | "node">): string {
+  const place = file === undefined ? `line ${line}` : `${basename(file)}:${line}`;
+  return node === null ? `${id} (${place})` : `${id} (${place}) on ${node}`;
+}
+
+function stepLine(step: StepEntry): string {
+  const durationMs = (step.endMs ?? 0) - (step.startMs ?? 0);
+  const text = `${stepLabel(step)}  ${formatMs(durationMs)}`;
+
+  if (!hasSucceeded(step)) return `✗ ${text}, ${describeEnding(step)}`;
+  return step.exitCode === 0 ? `✓ ${text}` : `✓ ${text}, ${describeEnding(step)} (tolerated)`;
+}
+
+function describeEnding({ exitCode, status }: StepEntry): string {
+  if (status === "timed-out") return "timed out";
+  return status === "ran" ? `exit ${exitCode}` : "its shell ended";
+}
