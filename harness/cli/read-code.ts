@@ -5,7 +5,7 @@ import { loadDrillCode, runEnvOf } from "../drill/index.ts";
 import { loadCode, partsOf, passageOf, type Code } from "../runbook/index.ts";
 import { loadDrill } from "../runner/load-scenario.ts";
 import { withinLimits } from "../runner/within-limits.ts";
-import { Project } from "./project.ts";
+import type { Project } from "./project.ts";
 import { deletedSince, diffItems, textsAt, type Numbered } from "./read-changes.ts";
 import { EXIT_LINT_FINDINGS, EXIT_OPEN_QUESTIONS, print, type ReadContext } from "./read-command.ts";
 import { findMistakes, formatFinding, hasFindings, pinnedStoreVersion } from "./read-findings.ts";

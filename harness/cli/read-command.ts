@@ -1,7 +1,7 @@
 /** The arguments, output formats and exit codes of `read`. */
 import type { Ask, Lint } from "../runbook/draft/index.ts";
 import type { CatalogueEntry } from "../runner/catalogue.ts";
-import { Project } from "./project.ts";
+import type { Project } from "./project.ts";
 import { toAnnotations, toSarif } from "./read-findings.ts";
 import { writeText, type Terminal } from "../terminal/index.ts";
 import { printableJson, printableLines } from "../core/index.ts";

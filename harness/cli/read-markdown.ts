@@ -22,7 +22,7 @@ import {
 import type { CatalogueEntry } from "../runner/catalogue.ts";
 import { drillUsesRunbook, loadDrill } from "../runner/load-scenario.ts";
 import { withinLimits } from "../runner/within-limits.ts";
-import { Project } from "./project.ts";
+import type { Project } from "./project.ts";
 import { diffItems, textsAt } from "./read-changes.ts";
 import {
   EXIT_LINT_FINDINGS,

@@ -83,7 +83,7 @@ export function importProblem(rootDir: string, fromFile: string, specifier: stri
   const toSegments = relative(rootDir, join(dirname(fromFile), specifier)).split(sep);
   const toFolder = restrictedFolderOf(toSegments);
   if (toSegments.join("/").startsWith("harness/runbook/draft/"))
-    return /^harness\/(?:runbook\/draft\/.*|cli\/(?:init|read|read-findings)\.ts)$/.test(fromSegments.join("/"))
+    return /^harness\/(?:runbook\/draft\/.*|cli\/(?:init|read)[.-].*)$/.test(fromSegments.join("/"))
       ? undefined
       : "Only `init` and `read` may import the drafter: what `run` follows is never guessed.";
   if (fromFolder === toFolder) return undefined;
