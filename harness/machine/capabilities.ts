@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { release } from "node:os";
 import { gunzipSync } from "node:zlib";
 import { tryOr } from "../core/index.ts";
+import { namesOtherUser } from "./other-users.ts";
 import { isOnSystemPath, SYSTEM_PATH } from "./process/paths.ts";
 import { whyOneUser } from "./process/user-ids.ts";
 
@@ -37,19 +38,15 @@ export interface AbsentCapability {
   readonly reason: string;
 }
 
-/** Converts a map of reasons to a list of missing capabilities. `false` means that the capability is available. */
-function toAbsentCapabilities(reasons: Partial<Record<Capability, string | false>>): readonly AbsentCapability[] {
-  const entries = Object.entries(reasons) as [Capability, string | false][];
-  return entries.flatMap(([capability, reason]) => (reason === false ? [] : [{ capability, reason }]));
+/** Converts a map of reasons to a list of missing capabilities. One without a reason is available. */
+function toAbsentCapabilities(reasons: Partial<Record<Capability, string | undefined>>): readonly AbsentCapability[] {
+  const entries = Object.entries(reasons) as [Capability, string | undefined][];
+  return entries.flatMap(([capability, reason]) => (reason === undefined ? [] : [{ capability, reason }]));
 }
-
-/** Matches a command that gives a file or a process to a user other than root or etcd, which every machine has. */
-const OTHER_USER_COMMAND =
-  /\b(?:ch(?:own|grp)(?: -\S+)*|(?:sudo|runuser|systemd-run)(?: -\S+)* (?:-\w*u|--user|--uid)|install .*(?:-o|--owner)|su(?: -\w*)?)[ =](?!root\b|etcd\b|0\b|-)[\w$:"']/;
 
 /** Lists what a runbook's commands need, so that a host without it skips the drill and does not fail the runbook. */
 export function capabilitiesOfCommands(commands: readonly string[]): readonly Capability[] {
-  return commands.some((command) => OTHER_USER_COMMAND.test(command)) ? ["several-users"] : [];
+  return commands.some(namesOtherUser) ? ["several-users"] : [];
 }
 
 const NEEDS_IMAGE = "it needs the tools of a container image: use `--substrate docker`";
@@ -66,7 +63,7 @@ export const DOCKER_ONLY: Readonly<Partial<Record<Capability, string>>> = {
 export function capabilitiesNotInNamespaces(): readonly AbsentCapability[] {
   return toAbsentCapabilities({
     ...DOCKER_ONLY,
-    openssl: !isOnSystemPath("openssl") && `there is no command openssl in ${SYSTEM_PATH}`,
+    openssl: isOnSystemPath("openssl") ? undefined : `there is no command openssl in ${SYSTEM_PATH}`,
     "several-users": whyOneUser(),
   });
 }
@@ -74,28 +71,31 @@ export function capabilitiesNotInNamespaces(): readonly AbsentCapability[] {
 interface HostFacts {
   readonly command: (name: string) => boolean;
   readonly kernel: string | null;
-  readonly oneUser?: string | false;
+  readonly oneUser?: string | undefined;
 }
 
 /** Lists the capabilities that are missing when the machines run in Docker. Tests pass a fake `host`. */
 export function capabilitiesNotInDocker(
   host: HostFacts = { command: isOnSystemPath, kernel: kernelConfiguration(), oneUser: whyOneUser() },
 ): readonly AbsentCapability[] {
-  const missingCommandsReason = (packages: string, ...commands: readonly string[]): string | false => {
+  const missingCommandsReason = (packages: string, ...commands: readonly string[]): string | undefined => {
     const missingCommands = commands.filter((command) => !host.command(command));
-    return missingCommands.length > 0 && `${missingCommands.join(" and ")} not found; install ${packages}`;
+    if (missingCommands.length === 0) return undefined;
+    return `${missingCommands.join(" and ")} not found; install ${packages}`;
   };
-  const missingKernelOptionReason = (option: string): string | false => {
+
+  const missingKernelOptionReason = (option: string): string | undefined => {
     if (host.kernel === null) return `cannot check whether the kernel has ${option}`;
-    return !hasKernelOption(option, host.kernel) && `the kernel was built without ${option}`;
+    return hasKernelOption(option, host.kernel) ? undefined : `the kernel was built without ${option}`;
   };
+
   return toAbsentCapabilities({
     "network-faults": missingCommandsReason("iproute2 and util-linux", "ip", "nsenter"),
     // The image provides the commands, so only the kernel's support needs checking.
     "packet-loss": missingKernelOptionReason("NETFILTER_XT_MATCH_STATISTIC"),
     bandwidth: missingKernelOptionReason("NET_SCH_TBF"),
     "own-disks": missingCommandsReason("perl and util-linux", "perl", "nsenter"),
-    "several-users": host.oneUser ?? false,
+    "several-users": host.oneUser,
     "own-addresses": "Docker chooses the addresses. Map yours with script(FILE, { hosts })",
   });
 }

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { endMarkerFinder } from "./shell-session.ts";
+import { endMarkerFinder } from "./end-marker.ts";
 import { MARKER_DELIMITER } from "./shell-driver.ts";
 
 const TOKEN = "0123456789abcdef0123456789abcdef";

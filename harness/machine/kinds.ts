@@ -55,29 +55,13 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
     open: openProcessSubstrate,
   },
   docker: {
-    find: async () => {
-      if (process.platform !== "linux" || process.getuid?.() !== 0) throw skippedError(NEEDS_ROOT_MESSAGE);
-      const { ensureImage, ensureImageBuilt, findEngine } = await import("../tools/index.ts");
-      const engine = await findEngine();
-      if (!("version" in engine))
-        throw skippedError(`no Docker engine answers: ${engine.reason}. To have one: ${engine.remedy}`);
-      return {
-        // The process that runs the drill keeps the host's network, because it must reach the containers.
-        isolation: { kind: "mounts" },
-        engine: { client: engine.client, host: engine.host },
-        prepare: async ({ images = [], nestedDocker, ...options }) => {
-          for (const image of images) await ensureImage(engine, image, options);
-          // The Dockerfiles of both images are in harness/tools/images/.
-          const { id, reference } = await ensureImageBuilt(engine, nestedDocker ? "vm" : "node", options);
-          const [name = "", version = ""] = reference.split(":");
-          return { image: { name, version, source: "docker", sha256: id.replace("sha256:", "") } };
-        },
-      };
-    },
+    find: findDocker,
     describeHost: () => ({ isolation: "containers", absentCapabilities: capabilitiesNotInDocker() }),
     open: async ({ engine, image, ...options }) => {
-      if (engine === null || image === null)
+      if (engine === null || image === null) {
         throw new DrillError("harness", "docker", "containers need an engine and an image, and none was named");
+      }
+
       const { openDockerSubstrate } = await import("./containers/containers.ts");
       return openDockerSubstrate({ ...options, engine, image: `${image.name}:${image.version}` });
     },
@@ -85,6 +69,30 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
 };
 
 const NEEDS_ROOT_MESSAGE = "the docker substrate needs root on the engine's Linux host, to reach files and processes";
+
+async function findDocker(): Promise<HostSupport> {
+  if (process.platform !== "linux" || process.getuid?.() !== 0) throw skippedError(NEEDS_ROOT_MESSAGE);
+
+  const { ensureImage, ensureImageBuilt, findEngine } = await import("../tools/index.ts");
+  const engine = await findEngine();
+  if (!("version" in engine)) {
+    throw skippedError(`no Docker engine answers: ${engine.reason}. To have one: ${engine.remedy}`);
+  }
+
+  return {
+    // The process that runs the drill keeps the host's network, because it must reach the containers.
+    isolation: { kind: "mounts" },
+    engine: { client: engine.client, host: engine.host },
+    prepare: async ({ images = [], nestedDocker, ...options }) => {
+      for (const image of images) await ensureImage(engine, image, options);
+
+      // The Dockerfiles of both images are in harness/tools/images/.
+      const { id, reference } = await ensureImageBuilt(engine, nestedDocker ? "vm" : "node", options);
+      const [name = "", version = ""] = reference.split(":");
+      return { image: { name, version, source: "docker", sha256: id.replace("sha256:", "") } };
+    },
+  };
+}
 
 /** Sets up Linux namespaces to run a drill's machines. The code is imported lazily, so that the CLI starts fast. */
 export async function openProcessSubstrate(options: SubstrateOptions): Promise<Substrate> {

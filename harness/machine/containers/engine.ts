@@ -1,11 +1,10 @@
 import type { ExecaError } from "execa";
-import { randomInt } from "node:crypto";
 import { glob, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { exec, DrillError, messageOf } from "../../core/index.ts";
-import { BLOCKED_NAME_SERVER, type Bridge } from "../outside/firewall.ts";
+import type { Bridge } from "../outside/firewall.ts";
 
 /** How to reach a Docker engine. Must be serializable, because it is sent to the child process that runs the drill. */
 export interface EngineAddress {
@@ -43,6 +42,9 @@ export async function runDocker(
 }
 
 // The code below manages a run's Docker containers and networks. It touches only those with the run's label.
+//
+// It calls `docker`, not Testcontainers. That serves one engine for each process, and falls back to another if this one
+// does not answer. `clean` must ask the very engine of each crashed run, and must know when it could not.
 
 export const RUN_LABEL = "drillbook.run";
 
@@ -68,19 +70,25 @@ export async function listRunResources(engine: EngineAddress, runId: string): Pr
 export async function removeRunResources(engine: EngineAddress, runId: string): Promise<readonly string[]> {
   const removedItems = new Set<string>();
   const deadlineMs = performance.now() + REMOVE_TIMEOUT_MS;
+
   for (;;) {
     const { containers, networks } = await listRunResources(engine, runId);
     const names = [...containers, ...networks];
     if (names.length === 0) return [...removedItems];
-    if (performance.now() > deadlineMs)
+    if (performance.now() > deadlineMs) {
       throw new DrillError("environment", "docker", `the engine did not remove ${names.join(", ")} of run ${runId}`);
+    }
+
+    const containerRemovals = await Promise.allSettled(containers.map(async (name) => removeContainer(engine, name)));
     // Networks last: Docker refuses to remove one that is in use.
-    const removals = await Promise.allSettled<unknown>(containers.map(async (name) => removeContainer(engine, name)));
-    for (const name of networks)
-      removals.push(...(await Promise.allSettled([runDocker(engine, ["network", "rm", name])])));
+    const networkRemovals = await Promise.allSettled(
+      networks.map(async (name) => runDocker(engine, ["network", "rm", name])),
+    );
     for (const name of containers) removedItems.add(`container ${name}`);
     for (const name of networks) removedItems.add(`network ${name}`);
-    if (removals.some(({ status }) => status === "rejected")) await delay(POLL_INTERVAL_MS);
+
+    const hasFailed = [...containerRemovals, ...networkRemovals].some(({ status }) => status === "rejected");
+    if (hasFailed) await delay(POLL_INTERVAL_MS);
   }
 }
 
@@ -93,9 +101,11 @@ export async function removeContainer(engine: EngineAddress, name: string): Prom
 async function thawContainer(engine: EngineAddress, name: string): Promise<void> {
   const id = await runDocker(engine, ["inspect", "--format", "{{.Id}}", name]).catch(() => null);
   if (id === null) return;
+
   // Search all cgroups for the container, because its parent cgroup depends on the engine's settings.
-  for await (const stateFile of glob(`/sys/fs/cgroup/freezer/**/${id}/freezer.state`))
+  for await (const stateFile of glob(`/sys/fs/cgroup/freezer/**/${id}/freezer.state`)) {
     await writeFile(stateFile, "THAWED").catch(() => {});
+  }
 }
 
 export interface DockerNetwork extends Bridge {
@@ -104,41 +114,4 @@ export interface DockerNetwork extends Bridge {
   readonly containerFlags: readonly string[];
   /** The address of the nth machine, starting at 1. */
   address(number: number): string;
-}
-
-/** Subnets come from 198.18.0.0/16, part of the range that RFC 2544 reserves for benchmarks. */
-const SUBNET_PREFIX = "198.18";
-/** How many random subnets to try, since other runs may already use some. */
-const MAX_SUBNET_ATTEMPTS = 20;
-
-/** Without a server of its own, Docker's DNS may pass a query on from the host's side, where no filter sees it. */
-const CLOSED_DNS_FLAGS = [`--dns=${BLOCKED_NAME_SERVER}`, "--dns-search=."];
-
-/** Creates a Docker network on a free subnet. Without `allowOutside`, the caller must also close its gateway. */
-export async function makeRunNetwork(
-  engine: EngineAddress,
-  runId: string,
-  { allowOutside, name }: { readonly name: string; readonly allowOutside: boolean },
-): Promise<DockerNetwork> {
-  // An `--internal` network would not do: it reaches the host, and lacks the gateway that kind needs.
-  const masquerade = `--opt=com.docker.network.bridge.enable_ip_masquerade=${allowOutside}`;
-  const createArgs = ["network", "create", masquerade, "--label", `${RUN_LABEL}=${runId}`];
-  for (let attempt = 1; ; attempt++) {
-    // Ignore the run's seed here, so that concurrent runs with the same seed pick different subnets.
-    const firstOctets = `${SUBNET_PREFIX}.${randomInt(256)}`;
-    try {
-      const harnessAddress = `${firstOctets}.254`;
-      const addressFlags = ["--subnet", `${firstOctets}.0/24`, "--gateway", harnessAddress];
-      const id = await runDocker(engine, [...createArgs, ...addressFlags, name]);
-      return {
-        name,
-        harnessAddress,
-        device: `br-${id.slice(0, 12)}`,
-        containerFlags: allowOutside ? [] : CLOSED_DNS_FLAGS,
-        address: (number) => `${firstOctets}.${number}`,
-      };
-    } catch (error) {
-      if (attempt === MAX_SUBNET_ATTEMPTS || !/overlap/i.test(messageOf(error))) throw error;
-    }
-  }
 }

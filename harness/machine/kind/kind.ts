@@ -1,17 +1,19 @@
 /** A Kubernetes cluster whose nodes are containers, made by the unmodified `kind` (https://kind.sigs.k8s.io). */
 import { createHash } from "node:crypto";
-import { mkdir, readFile, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
 import { exec, DrillError, RUN_LABEL_VARIABLE, type RunContext } from "../../core/index.ts";
 import {
   engineEnvironment,
-  makeRunNetwork,
   RUN_LABEL,
   runDocker,
   type DockerNetwork,
   type EngineAddress,
 } from "../containers/engine.ts";
 import { builtImageReference, kindNodeImage } from "../../tools/index.ts";
+import { makeRunNetwork } from "../containers/run-network.ts";
+import { programText } from "../program-text.ts";
+import { awaitDockerCalls, installDockerWrapper, recordedArguments, type KindContainer } from "./docker-wrapper.ts";
 import { loadImages } from "./load-images.ts";
 
 /** The timeout for creating one control plane node, which takes one to two minutes on two cores. */
@@ -70,59 +72,111 @@ export interface KindCluster extends KindNode {
   readonly server: string;
 }
 
+/** What the steps of creating a cluster share. */
+interface Setup extends KindOptions {
+  readonly engine: EngineAddress;
+  readonly network: DockerNetwork;
+  readonly clusterName: string;
+  /** Holds the wrapper of `docker`. */
+  readonly folder: string;
+  readonly kubeconfig: string;
+}
+
+const ROLES = {
+  "control-plane": { namePrefix: "master", firstAddress: 11 },
+  worker: { namePrefix: "worker", firstAddress: 21 },
+};
+const LOAD_BALANCER_ADDRESS = 100;
+
+interface PlannedNode extends KindContainer {
+  readonly role: keyof typeof ROLES;
+}
+
 /** Creates a kind cluster and waits until its nodes are ready. @throws DrillError `environment` if kind fails. */
 export async function createKindCluster(options: KindOptions): Promise<KindCluster> {
-  const { config, engine, files = {}, nodeCount = 1, podImages = [], programs, run, version, workers = 0 } = options;
-  if (engine === null)
-    throw new DrillError("environment", "provision", "kind needs a Docker engine: --substrate docker");
-  const folder = join(run.workDir, "kind");
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  // Use a hash of the run id, because host names have at most 63 characters.
-  const clusterName = `drill-${createHash("sha256").update(run.runId).digest("hex").slice(0, 8)}`;
-  const network =
-    options.network ??
-    (await makeRunNetwork(engine, run.runId, { name: `drillbook-${run.runId}`, allowOutside: true }));
-  const hostsOf = (role: string, prefix: string, count: number, firstAddress: number) =>
-    Array.from({ length: count }, (_, index) => ({
-      role,
-      name: `${prefix}-${index}`,
-      container: `${clusterName}-${role}${index === 0 ? "" : index + 1}`,
-      address: network.address(firstAddress + index),
-    }));
-  const hosts = [...hostsOf("control-plane", "master", nodeCount, 11), ...hostsOf("worker", "worker", workers, 21)];
-  await mkdir(join(folder, "files"));
-  for (const [path, content] of Object.entries(files)) {
-    await mkdir(dirname(join(folder, "files", path)), { recursive: true });
-    await writeFile(join(folder, "files", path), content, { mode: 0o600 });
-  }
-  // Docker adds a container's own name. With a second line for it, `hostname -i` would print the address twice.
-  const hostFlagsOf = (own: string): string =>
-    [...hosts, ...(options.hosts ?? [])]
-      .flatMap(({ address, name }) => (name === own ? [] : `--add-host=${name}:${address}`))
-      .join(" ");
+  const { files = {}, hosts = [], nodeCount = 1, podImages = [], run, workers = 0 } = options;
+  const setup = await prepareSetup(options);
+  const { clusterName, engine, folder, kubeconfig, network } = setup;
+
+  const plannedNodes = [...planNodes(setup, "control-plane", nodeCount), ...planNodes(setup, "worker", workers)];
   const loadBalancer = {
     name: "api",
     container: `${clusterName}-external-load-balancer`,
-    address: network.address(100),
+    address: network.address(LOAD_BALANCER_ADDRESS),
   };
-  // kind has no option for labels, addresses or host names, so a `docker` wrapper on PATH sets them.
-  const dockerWrapperScript = `#!/bin/bash
-docker=$(PATH=\${PATH#*:} command -v '${engine.client}')
-[ "$1" = run ] || exec "$docker" "$@"
-args=(run --label '${RUN_LABEL}=${run.runId}' ${network.containerFlags.join(" ")})
-while shift && [ $# -gt 0 ]; do
-  case "$1 $2" in
-${[...hosts, loadBalancer].map(({ address, container, name }) => `  "--hostname ${container}") args+=(--hostname ${name} --ip ${address} ${hostFlagsOf(name)}); container=$2; shift ;;`).join("\n")}
-  *) args+=("$1") ;;
-  esac
-done
-printf '%s\\0' "\${args[@]}" >"$0.$container"
-flock --shared "$0" "$docker" "\${args[@]}" || exit
-[[ $container != *-control-plane* ]] || "$docker" cp "\${0%/*}/files/." "$container:/"
-`;
-  await writeFile(join(folder, "docker"), dockerWrapperScript, { mode: 0o755 });
-  const kubeconfig = join(folder, "kubeconfig");
-  const environment = {
+  await installDockerWrapper(folder, {
+    client: engine.client,
+    flags: ["--label", `${RUN_LABEL}=${run.runId}`, ...network.containerFlags],
+    containers: [...plannedNodes, loadBalancer],
+    hosts: [...plannedNodes, ...hosts],
+    files,
+  });
+
+  await createNodes(setup, plannedNodes);
+  for (const { container } of plannedNodes) {
+    await loadImages(engine, container, podImages, run.signal);
+  }
+
+  const nodes = await Promise.all(plannedNodes.map(async (planned) => openNode(setup, planned)));
+  const [firstNode] = nodes;
+  if (firstNode === undefined) throw new RangeError("a cluster needs a control plane");
+
+  const apiHost = nodeCount === 1 ? firstNode : loadBalancer;
+  return {
+    ...firstNode,
+    nodes,
+    engine,
+    network,
+    kubeconfig,
+    kubectl: async (args, input = "") => runTool(setup, "kubectl", args, { input, timeout: KUBECTL_TIMEOUT_MS }),
+    server: `https://${apiHost.address}:6443`,
+  };
+}
+
+async function prepareSetup(options: KindOptions): Promise<Setup> {
+  const { engine, run } = options;
+  if (engine === null) {
+    throw new DrillError("environment", "provision", "kind needs a Docker engine: --substrate docker");
+  }
+
+  const folder = join(run.workDir, "kind");
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+
+  // Use a hash of the run id, because host names have at most 63 characters.
+  const clusterName = `drill-${createHash("sha256").update(run.runId).digest("hex").slice(0, 8)}`;
+  const openNetwork = { name: `drillbook-${run.runId}`, allowOutside: true };
+  const network = options.network ?? (await makeRunNetwork(engine, run.runId, openNetwork));
+  return { ...options, engine, network, clusterName, folder, kubeconfig: join(folder, "kubeconfig") };
+}
+
+function planNodes({ clusterName, network }: Setup, role: PlannedNode["role"], count: number): PlannedNode[] {
+  const { firstAddress, namePrefix } = ROLES[role];
+
+  return Array.from({ length: count }, (_, index) => ({
+    role,
+    name: `${namePrefix}-${index}`,
+    container: `${clusterName}-${role}${index === 0 ? "" : index + 1}`,
+    address: network.address(firstAddress + index),
+  }));
+}
+
+/** kind starts and awaits these containers itself, so Testcontainers has no part in them. */
+async function createNodes(setup: Setup, plannedNodes: readonly PlannedNode[]): Promise<void> {
+  const image = builtImageReference(kindNodeImage(setup.version));
+  const args = ["create", "cluster", "--name", setup.clusterName, "--image", image, "--wait", "3m", "--config", "-"];
+  const nodes = plannedNodes.map(({ role }) => ({ role }));
+  const config = { kind: "Cluster", apiVersion: "kind.x-k8s.io/v1alpha4", nodes, ...setup.config };
+
+  await runTool(setup, "kind", args, { input: JSON.stringify(config), timeout: nodes.length * CREATE_TIMEOUT_MS });
+}
+
+async function runTool(
+  { engine, folder, kubeconfig, network, programs, run }: Setup,
+  program: "kind" | "kubectl",
+  args: readonly string[],
+  options: { readonly input: string; readonly timeout: number },
+): Promise<string> {
+  const env = {
     ...process.env,
     ...engineEnvironment(engine),
     [RUN_LABEL_VARIABLE]: run.runId,
@@ -130,63 +184,37 @@ flock --shared "$0" "$docker" "\${args[@]}" || exit
     KUBECONFIG: kubeconfig,
     PATH: `${folder}:${process.env["PATH"] ?? ""}`,
   };
-  const runTool = async (program: string, args: readonly string[], timeoutMs: number, input = ""): Promise<string> => {
-    const execOptions = { env: environment, input, timeout: timeoutMs, cancelSignal: run.signal };
-    try {
-      return await exec(programs[program] ?? program, args, execOptions);
-    } catch (cause) {
-      // Wait for kind's `docker` calls, which hold this lock. One could otherwise create a container after cleanup.
-      await exec("flock", ["--wait=60", join(folder, "docker"), "true"]).catch(() => {});
-      run.signal.throwIfAborted();
-      const stderrTail = ((cause as { stderr?: string }).stderr ?? "").trim().split("\n").slice(-6).join("\n");
-      throw new DrillError("environment", "provision", `${program} ${args.slice(0, 2).join(" ")}: ${stderrTail}`, {
-        cause,
-      });
-    }
-  };
-  const nodeConfigs = hosts.map(({ role }) => ({ role }));
-  const image = builtImageReference(kindNodeImage(version));
-  await runTool(
-    "kind",
-    ["create", "cluster", "--name", clusterName, "--image", image, "--wait", "3m", "--config", "-"],
-    hosts.length * CREATE_TIMEOUT_MS,
-    JSON.stringify({ kind: "Cluster", apiVersion: "kind.x-k8s.io/v1alpha4", nodes: nodeConfigs, ...config }),
-  );
 
-  for (const { container } of hosts) {
-    await loadImages(engine, container, podImages, run.signal);
+  try {
+    return await exec(programs[program] ?? program, args, { ...options, env, cancelSignal: run.signal });
+  } catch (cause) {
+    await awaitDockerCalls(folder);
+    run.signal.throwIfAborted();
+
+    const { stderr = "" } = cause as { stderr?: string };
+    const lastLines = stderr.trim().split("\n").slice(-6).join("\n");
+    const message = `${program} ${args.slice(0, 2).join(" ")}: ${lastLines}`;
+    throw new DrillError("environment", "provision", message, { cause });
   }
+}
 
-  const inspectNode = async ({ address, container, name }: typeof loadBalancer): Promise<KindNode> => {
-    const inspect = async (): Promise<Pick<KindNode, "containerId" | "pid">> => {
-      const format = "--format={{.Id}} {{.State.Pid}}";
-      const [containerId = "", pid = ""] = (await runDocker(engine, ["inspect", format, container])).split(" ");
-      return { containerId, pid: Number(pid) };
-    };
-    const node = {
-      name,
-      address,
-      ...(await inspect()),
-      recreate: async (): Promise<void> => {
-        await runDocker(engine, (await readFile(join(folder, `docker.${container}`), "utf8")).split("\0").slice(0, -1));
-        const awaitBoot = "until systemctl is-active --quiet containerd; do sleep 0.2; done 2>/dev/null";
-        await runDocker(engine, ["exec", container, "sh", "-c", awaitBoot]);
-        await loadImages(engine, container, podImages, run.signal);
-        Object.assign(node, await inspect());
-      },
-    };
-    return node;
+async function openNode(setup: Setup, { address, container, name }: KindContainer): Promise<KindNode> {
+  const { engine, folder, podImages = [], run } = setup;
+
+  const inspect = async (): Promise<Pick<KindNode, "containerId" | "pid">> => {
+    const output = await runDocker(engine, ["inspect", "--format={{.Id}} {{.State.Pid}}", container]);
+    const [containerId = "", pid = ""] = output.split(" ");
+    return { containerId, pid: Number(pid) };
   };
-  const nodes = await Promise.all(hosts.map(inspectNode));
-  const [firstNode] = nodes;
-  if (firstNode === undefined) throw new RangeError("a cluster needs a control plane");
-  return {
-    ...firstNode,
-    nodes,
-    engine,
-    network,
-    kubeconfig,
-    kubectl: async (args, input) => runTool("kubectl", args, KUBECTL_TIMEOUT_MS, input),
-    server: `https://${(nodeCount === 1 ? firstNode : loadBalancer).address}:6443`,
+
+  const recreate = async (): Promise<void> => {
+    const awaitContainerd = programText(new URL("await-containerd.sh", import.meta.url));
+    await runDocker(engine, await recordedArguments(folder, container));
+    await runDocker(engine, ["exec", container, "sh", "-c", awaitContainerd]);
+    await loadImages(engine, container, podImages, run.signal);
+    Object.assign(node, await inspect());
   };
+
+  const node = { name, address, recreate, ...(await inspect()) };
+  return node;
 }

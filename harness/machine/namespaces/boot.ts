@@ -136,7 +136,7 @@ export interface BootedMachine extends AsyncDisposable {
   /** Resolves when the machine's init process exits. */
   readonly ended: Promise<void>;
   /** The machine's Docker engine, if any. */
-  readonly engine?: EngineAddress;
+  readonly engine?: EngineAddress | undefined;
 }
 
 const SYSTEM_MOUNT_POINTS = ["/usr", "/dev", "/run", "/proc", "/sys"];

@@ -30,6 +30,7 @@ export async function createSubstrate(
   const runCgroup = await openRunCgroup(run.runId, run.workDir, cleanup);
   const host = cleanup.use(await createHost());
   const machines = cleanup.use(await openMachines({ run, recorder, host, group: runCgroup }));
+
   const resources = cleanup.move();
   let disposal: Promise<void> | undefined;
   return {
@@ -43,11 +44,14 @@ export async function createSubstrate(
 /** Creates the run's temporary folder with a token file. The returned function removes it if the token is intact. */
 async function claimWorkFolder({ runId, workDir }: RunContext): Promise<() => Promise<void>> {
   await mkdir(workDir, { recursive: true, mode: 0o700 });
-  if ((await readdir(workDir)).length > 0)
+  if ((await readdir(workDir)).length > 0) {
     throw new DrillError("harness", "provision", `the work folder ${workDir} is not empty, and would be removed`);
+  }
+
   const markerFile = join(workDir, ".drillbook-run");
   const nonce = `${runId}:${randomBytes(16).toString("hex")}`;
   await writeFile(markerFile, nonce, { mode: 0o600 });
+
   return async () => {
     if ((await readFile(markerFile, "utf8").catch(() => null)) === nonce) await removeTree(workDir);
   };

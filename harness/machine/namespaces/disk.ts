@@ -1,7 +1,6 @@
-/** Creates a new machine's disk: a folder laid out like a fresh server. boot.ts mounts /usr and parts of /etc. */
+/** Creates a new machine's disk: a folder laid out like a fresh server. boot.sh mounts /usr and parts of /etc. */
 import { lstatSync, readlinkSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { join } from "node:path";
 import type { Disk } from "../disk/disk.ts";
 import { RUN_LABEL_VARIABLE } from "../../core/index.ts";
 import { BLOCKED_NAME_SERVER } from "../outside/firewall.ts";
@@ -15,9 +14,30 @@ export interface SshKey {
 }
 
 const FOLDERS_TO_CREATE = [
-  "etc/pam.d etc/ssh etc/ssl/certs etc/systemd/journald.conf.d etc/systemd/system.conf.d etc/systemd/system/multi-user.target.wants",
-  "etc/systemd/system/sysinit.target.wants var/backups var/cache var/lib var/log/journal var/spool",
-  "usr run proc sys dev home srv opt mnt media root var/tmp",
+  "/etc/pam.d",
+  "/etc/ssh",
+  "/etc/ssl/certs",
+  "/etc/systemd/journald.conf.d",
+  "/etc/systemd/system.conf.d",
+  "/etc/systemd/system/multi-user.target.wants",
+  "/etc/systemd/system/sysinit.target.wants",
+  "/var/backups",
+  "/var/cache",
+  "/var/lib",
+  "/var/log/journal",
+  "/var/spool",
+  "/usr",
+  "/run",
+  "/proc",
+  "/sys",
+  "/dev",
+  "/home",
+  "/srv",
+  "/opt",
+  "/mnt",
+  "/media",
+  "/root",
+  "/var/tmp",
 ];
 
 /** Symlinks for a merged /usr, standard on Debian and Ubuntu since 2022. */
@@ -90,41 +110,65 @@ const PAM_RULES = ["auth", "account", "password", "session"].map((kind) => `${ki
 
 /** Creates a root file system in an empty folder. */
 export async function populateDisk(disk: Disk, name: string, runId: string, key: SshKey): Promise<void> {
-  const writeAccounts = async (file: string, entries: string): Promise<void> => {
-    const systemEntries = (await readFile(join("/etc", file), "utf8"))
-      .split("\n")
-      .filter((line) => Number(line.split(":")[2]) < 1000 && !/^(root|sshd|etcd):/.test(line));
-    await disk.write(`/etc/${file}`, `${entries}${systemEntries.join("\n")}\n`);
-  };
-  for (const folder of FOLDERS_TO_CREATE.flatMap((folderList) => folderList.split(" "))) {
-    await disk.makeFolder(`/${folder}`);
+  await createFolders(disk);
+  await createLinks(disk);
+  await writeConfiguration(disk, name, runId, key);
+}
+
+async function createFolders(disk: Disk): Promise<void> {
+  for (const folder of FOLDERS_TO_CREATE) {
+    await disk.makeFolder(folder);
   }
   await disk.makeFolder("/var/tmp", { mode: 0o1777 });
   await disk.makeFolder("/root/.ssh", { mode: 0o700 });
+}
+
+async function createLinks(disk: Disk): Promise<void> {
   for (const link of LINKS_TO_USR) {
-    if (lstatSync(`/${link}`, { throwIfNoEntry: false })?.isSymbolicLink() === true)
+    if (lstatSync(`/${link}`, { throwIfNoEntry: false })?.isSymbolicLink() === true) {
       await disk.symlink(readlinkSync(`/${link}`), `/${link}`);
+    }
   }
   await disk.symlink("/run", "/var/run");
-  for (const [target, units] of Object.entries(BOOT_UNITS_BY_TARGET))
-    for (const unit of units)
+
+  for (const [target, units] of Object.entries(BOOT_UNITS_BY_TARGET)) {
+    for (const unit of units) {
       await disk.symlink(`/lib/systemd/system/${unit}`, `/etc/systemd/system/${target}.wants/${unit}`);
+    }
+  }
+}
+
+/** Writes /etc/passwd or /etc/group: the given entries, and the host's other system accounts. */
+async function writeAccounts(disk: Disk, file: string, entries: string): Promise<void> {
+  const hostEntries = await readFile(file, "utf8");
+  const systemEntries = hostEntries.split("\n").filter((entry) => {
+    const [name = "", , id] = entry.split(":");
+    return Number(id) < 1000 && !["root", "sshd", "etcd"].includes(name);
+  });
+
+  await disk.write(file, `${entries}${systemEntries.join("\n")}\n`);
+}
+
+async function writeConfiguration(disk: Disk, name: string, runId: string, key: SshKey): Promise<void> {
   await Promise.all([
-    writeAccounts("passwd", PASSWD_ENTRIES),
-    writeAccounts("group", "root:x:0:\netcd:x:991:\n"),
+    writeAccounts(disk, "/etc/passwd", PASSWD_ENTRIES),
+    writeAccounts(disk, "/etc/group", "root:x:0:\netcd:x:991:\n"),
     disk.write("/etc/shadow", "root:*:19000:0:99999:7:::\n", 0o600),
     disk.write("/etc/sudoers", SUDOERS, 0o400),
+
     disk.write("/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n"),
     disk.write("/etc/resolv.conf", `nameserver ${BLOCKED_NAME_SERVER}\nsearch .\n`),
     disk.write("/etc/hostname", `${name}\n`),
     disk.write("/etc/fstab", ""),
     disk.write("/etc/machine-id", `${crypto.randomUUID().replaceAll("-", "")}\n`),
     disk.write("/etc/pam.d/other", PAM_RULES.join("")),
+
     disk.write("/etc/systemd/system/ssh.service", SSH_UNIT),
     disk.write("/etc/systemd/system/sessions.service", SESSIONS_UNIT),
     // Turn off the journal's rate limit, which would drop log lines.
     disk.write("/etc/systemd/journald.conf.d/all.conf", "[Journal]\nStorage=persistent\nRateLimitIntervalSec=0\n"),
     disk.write("/etc/systemd/system.conf.d/run.conf", `[Manager]\nDefaultEnvironment=${RUN_LABEL_VARIABLE}=${runId}\n`),
+
     disk.write("/etc/ssh/sshd_config", `${SSHD_CONFIG}SetEnv PATH=${SYSTEM_PATH}\n`),
     disk.write("/etc/ssh/ssh_config", SSH_CONFIG),
     disk.write("/etc/ssh/ssh_host_ed25519_key", key.secret, 0o600),

@@ -1,4 +1,5 @@
 /** Runs commands and shells in a machine's namespaces. */
+// Not execa: a shell writes to a raw descriptor, and has ended when it exits, even if its jobs keep its pipes open.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, constants, openSync, readlinkSync } from "node:fs";
@@ -8,12 +9,13 @@ import { join } from "node:path";
 import { exec } from "../../core/index.ts";
 import { sendSignal } from "../process/labelled-processes.ts";
 import { atNormalPriority, inNewSession, waitForSetsid } from "../process/own-session.ts";
-import { SHELL_DRIVER } from "../shell-driver.ts";
+import { shellDriver } from "../shell-driver.ts";
 import type { ShellConnection } from "../shell-session.ts";
+import { joinCgroupArguments } from "./group.ts";
 
 /** The nsenter prefix that runs a command as root in the machine's namespaces. */
 export function enterMachinePrefix(initPid: number): readonly [string, ...string[]] {
-  return [...nsenterPrefix(initPid), ..."-m -u -i -n -p -w".split(" "), "--"];
+  return [...nsenterPrefix(initPid), "-m", "-u", "-i", "-n", "-p", "-w", "--"];
 }
 
 /** The nsenter prefix that runs a host program in the machine's network namespace. */
@@ -22,9 +24,10 @@ export function enterNetnsPrefix(initPid: number): readonly [string, ...string[]
 }
 
 function nsenterPrefix(initPid: number): readonly [string, ...string[]] {
-  const [ownUserNamespace, targetNs] = ["self", initPid].map((pid) => readlinkSync(`/proc/${pid}/ns/user`));
   // nsenter fails if asked to enter the user namespace that it is already in, as happens with Docker.
-  return ["nsenter", "--preserve-credentials", `--target=${initPid}`, ...(ownUserNamespace === targetNs ? [] : ["-U"])];
+  const isSameUserNamespace = readlinkSync("/proc/self/ns/user") === readlinkSync(`/proc/${initPid}/ns/user`);
+  const userFlags = isSameUserNamespace ? [] : ["-U"];
+  return ["nsenter", "--preserve-credentials", `--target=${initPid}`, ...userFlags];
 }
 
 interface ShellTarget {
@@ -36,8 +39,8 @@ interface ShellTarget {
 }
 
 /** The arguments with which bash runs a program among the machine's sessions. */
-function sessionArguments({ group = "", initPid }: Omit<ShellTarget, "fifoDir">): readonly string[] {
-  return ["--norc", "-c", '[ -z "$0" ] || echo 0 >"$0/cgroup.procs"; exec "$@"', group, ...enterMachinePrefix(initPid)];
+function sessionArguments({ group, initPid }: Omit<ShellTarget, "fifoDir">): readonly string[] {
+  return [...joinCgroupArguments(group), ...enterMachinePrefix(initPid)];
 }
 
 /** The prefix that runs a program as a shell of the machine would, with only the given environment. */
@@ -45,13 +48,8 @@ export function sessionPrefix(
   target: Omit<ShellTarget, "fifoDir">,
   environment: Readonly<Record<string, string>>,
 ): readonly string[] {
-  return [
-    "bash",
-    ...sessionArguments(target),
-    "env",
-    "-i",
-    ...Object.entries(environment).map((pair) => pair.join("=")),
-  ];
+  const assignments = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
+  return ["bash", ...sessionArguments(target), "env", "-i", ...assignments];
 }
 
 let nextShellId = 0;
@@ -64,18 +62,22 @@ export async function startRootShell(
   // Use a FIFO: Node's own stdio pipes are sockets, on which opening /dev/stdout fails.
   const fifo = join(target.fifoDir, `shell.${process.pid}.${nextShellId++}`);
   await exec("mkfifo", ["-m", "600", fifo]);
+
   // Use a raw descriptor: a FileHandle would close it on garbage collection, while the socket still needs it.
   const readFd = openSync(fifo, constants.O_RDONLY | constants.O_NONBLOCK);
   const output = new Socket({ fd: readFd, readable: true, writable: false });
   const writeFd = openSync(fifo, constants.O_WRONLY);
   await rm(fifo);
-  const bashCommand = ["env", "--chdir=/root", "bash", "--noprofile", "--norc", "-c", SHELL_DRIVER, "bash"];
+
+  const bashCommand = ["env", "--chdir=/root", "bash", "--noprofile", "--norc", "-c", shellDriver(), "bash"];
   const command = inNewSession("bash", [...sessionArguments(target), ...bashCommand]);
   const child = atNormalPriority(() => spawn(...command, { env: environment, stdio: ["pipe", writeFd, writeFd] }));
   closeSync(writeFd);
+
   const ended = once(child, "exit").then(() => {});
   if (child.stdin === null || child.pid === undefined) throw new Error("bash could not be started");
   const negatedPgid = -child.pid;
+
   // Wait until the shell has its own process group, or a later `kill` would miss it.
   await waitForSetsid(child.pid);
   return { requests: child.stdin, output, ended, kill: () => sendSignal(negatedPgid, "SIGKILL") };

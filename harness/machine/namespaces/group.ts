@@ -4,7 +4,8 @@ import { existsSync, globSync, mkdirSync, rmdirSync } from "node:fs";
 import { readdir, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { DrillError, messageOf } from "../../core/index.ts";
+import { fileURLToPath } from "node:url";
+import { codeOf, DrillError, messageOf } from "../../core/index.ts";
 import { readProc } from "../process/labelled-processes.ts";
 import { runOnHost } from "../process/paths.ts";
 
@@ -21,6 +22,7 @@ export async function openRunCgroup(runId: string, workDir: string, cleanup: Asy
     await runOnHost("cannot mount cgroup v2", ["mount", "-t", "cgroup2", "none", root]);
     cleanup.adopt(root, async (mount) => runOnHost("cannot unmount cgroup v2", ["umount", "--lazy", mount]));
   }
+
   try {
     return cleanup.adopt(createRunCgroup(root, runId), removeCgroup);
   } catch (error) {
@@ -34,6 +36,11 @@ function createRunCgroup(root: string, runId: string): string {
   const folder = join(root, ownCgroup, cgroupName(runId));
   mkdirSync(folder);
   return folder;
+}
+
+/** The arguments with which bash runs the command that follows them in a cgroup. Default: the harness's own. */
+export function joinCgroupArguments(group = ""): readonly string[] {
+  return ["--norc", fileURLToPath(new URL("join-cgroup.sh", import.meta.url)), group];
 }
 
 /** The cgroup v2 mount point, in unified or hybrid mode. */
@@ -51,29 +58,43 @@ const SCOPE_TIMEOUT_MS = 10_000;
 export async function obtainCgroup(): Promise<string | null> {
   const problem = whyNoCgroup();
   if (problem === null) return null;
+
   const uid = process.getuid?.();
   const needText = "machines need a cgroup that they can write to";
   if (uid === 0) return `${needText} (${problem}); start this container with --privileged`;
   if (!existsSync("/run/systemd/system")) return `${needText}, and systemd is not running; run Drillbook as root`;
-  const busctl = [
-    ...["busctl", "--user", "call", "org.freedesktop.systemd1", "/org/freedesktop/systemd1"],
-    ...["org.freedesktop.systemd1.Manager", "StartTransientUnit", "ssa(sv)a(sa(sv))"],
-    ...[`drillbook-${process.pid}-${randomUUID().slice(0, 8)}.scope`, "fail", "3", "PIDs", "au", "1", `${process.pid}`],
-    ...["Delegate", "b", "true", "CollectMode", "s", "inactive-or-failed", "0"],
-  ];
+
   try {
-    // Name the user's own bus, because su, sudo and cron leave the variables unset or set for another user.
-    await runOnHost("busctl", ["env", `DBUS_SESSION_BUS_ADDRESS=unix:path=/run/user/${uid}/bus`, ...busctl]);
+    await requestDelegatedScope();
   } catch {
     const remedy = existsSync("/usr/lib/systemd/user/dbus.socket")
       ? "run `sudo loginctl enable-linger $USER`"
       : "run `sudo apt-get install dbus-user-session` and log in again";
     return `${needText}, and this user's systemd does not answer; ${remedy}, or run Drillbook as root`;
   }
+
   // systemd moves the process after it has answered.
   const deadlineMs = performance.now() + SCOPE_TIMEOUT_MS;
   while (whyNoCgroup() !== null && performance.now() < deadlineMs) await delay(RETRY_INTERVAL_MS);
   return whyNoCgroup() === null ? null : `${needText}, and systemd gave none (${problem}); run Drillbook as root`;
+}
+
+/** Asks the user's systemd for a scope that holds this process (org.freedesktop.systemd1(5)). */
+async function requestDelegatedScope(): Promise<void> {
+  // Name the user's own bus, because su, sudo and cron leave the variables unset or set for another user.
+  const bus = `DBUS_SESSION_BUS_ADDRESS=unix:path=/run/user/${process.getuid?.()}/bus`;
+  const manager = ["org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager"];
+  const method = ["StartTransientUnit", "ssa(sv)a(sa(sv))"];
+
+  const scope = `drillbook-${process.pid}-${randomUUID().slice(0, 8)}.scope`;
+  const properties = [
+    ["PIDs", "au", "1", String(process.pid)],
+    ["Delegate", "b", "true"],
+    ["CollectMode", "s", "inactive-or-failed"],
+  ];
+  const args = [scope, "fail", String(properties.length), ...properties.flat(), "0"];
+
+  await runOnHost("busctl", ["env", bus, "busctl", "--user", "call", ...manager, ...method, ...args]);
 }
 
 /** Why this process cannot create cgroups, or null if it can. */
@@ -81,6 +102,7 @@ function whyNoCgroup(): string | null {
   const root = cgroupMountPoint();
   // Mounting the hierarchy requires root.
   if (root === undefined) return process.getuid?.() === 0 ? null : "cgroup v2 is not mounted";
+
   try {
     rmdirSync(createRunCgroup(root, randomUUID()));
     return null;
@@ -111,12 +133,16 @@ const RETRY_INTERVAL_MS = 10;
 /** Removes a cgroup and its children. Throws if their processes do not exit. */
 export async function removeCgroup(folder: string): Promise<void> {
   const entries = await readdir(folder, { withFileTypes: true });
-  for (const entry of entries) if (entry.isDirectory()) await removeCgroup(join(folder, entry.name));
-  for (const deadlineMs = performance.now() + REMOVE_TIMEOUT_MS; ;) {
+  for (const child of entries.filter((entry) => entry.isDirectory())) {
+    await removeCgroup(join(folder, child.name));
+  }
+
+  const deadlineMs = performance.now() + REMOVE_TIMEOUT_MS;
+  for (;;) {
     try {
       return await rmdir(folder);
     } catch (error) {
-      if (performance.now() > deadlineMs || (error as NodeJS.ErrnoException).code !== "EBUSY") throw error;
+      if (performance.now() > deadlineMs || codeOf(error) !== "EBUSY") throw error;
       await delay(RETRY_INTERVAL_MS);
     }
   }

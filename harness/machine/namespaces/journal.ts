@@ -1,4 +1,5 @@
 /** Reads a machine's journal from the host. */
+// Not execa: the follower writes straight to the descriptor of an open log file.
 import { spawn, type ChildProcess } from "node:child_process";
 import { constants } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
@@ -39,31 +40,38 @@ const JOURNAL_POLL_MS = 20;
  * @param invocation the process's `INVOCATION_ID`.
  */
 export async function awaitServiceExit(root: Root, invocation: string): Promise<ServiceExit | null> {
-  for (
-    const deadlineMs = performance.now() + JOURNAL_TIMEOUT_MS;
-    performance.now() < deadlineMs;
-    await delay(JOURNAL_POLL_MS)
-  ) {
+  const deadlineMs = performance.now() + JOURNAL_TIMEOUT_MS;
+
+  while (performance.now() < deadlineMs) {
     const exit = await readServiceExit(root, invocation);
     if (exit !== null) return exit;
+    await delay(JOURNAL_POLL_MS);
   }
+
   return null;
 }
 
 export async function readServiceExit(root: Root, invocation: string): Promise<ServiceExit | null> {
   const fields = "--output-fields=MESSAGE_ID,EXIT_CODE,EXIT_STATUS";
   const stdout = await readJournal(root, "--output=json", fields, `INVOCATION_ID=${invocation}`).catch(() => "");
-  const messages = stdout.split("\n").flatMap((line) => (line === "" ? [] : [JSON.parse(line) as JournalMessage]));
+  const lines = stdout.split("\n").filter((line) => line !== "");
+  const messages = lines.map((line) => JSON.parse(line) as JournalMessage);
+
   const hasMessage = (id: string): boolean => messages.some(({ MESSAGE_ID }) => MESSAGE_ID === id);
   if (!hasMessage(PROCESS_EXITED_ID) && !hasMessage(UNIT_SUCCEEDED_ID)) return null;
+
   const { EXIT_CODE, EXIT_STATUS = "" } = messages.find(({ MESSAGE_ID }) => MESSAGE_ID === PROCESS_EXITED_ID) ?? {};
-  const [signal = null] = Object.entries(constants.signals).find(([, number]) => number === Number(EXIT_STATUS)) ?? [];
   return {
     wasStopped: hasMessage(UNIT_STOPPING_ID),
     willRestart: hasMessage(RESTART_SCHEDULED_ID),
     exitCode: EXIT_CODE === "exited" ? Number(EXIT_STATUS) : null,
-    signal: EXIT_CODE === "killed" || EXIT_CODE === "dumped" ? signal : null,
+    signal: EXIT_CODE === "killed" || EXIT_CODE === "dumped" ? signalName(Number(EXIT_STATUS)) : null,
   };
+}
+
+function signalName(signalNumber: number): string | null {
+  const [name] = Object.entries(constants.signals).find(([, number]) => number === signalNumber) ?? [];
+  return name ?? null;
 }
 
 /** Distinguishes reboot from poweroff by the last target that systemd reached. */
@@ -86,7 +94,6 @@ export function followJournal(root: Root, args: readonly string[], output: numbe
   using folder = tryOr(() => resolve(root, JOURNAL_FOLDER), undefined);
   if (folder?.stats.isDirectory() !== true) return undefined;
 
-  // The caller cannot wait for execa to load.
   return spawn("journalctl", [DIRECTORY_FLAG, "--follow", ...args], {
     cwd: folder.handle,
     stdio: ["ignore", output, "ignore"],

@@ -18,7 +18,7 @@ import { folderRoot, processRoot, resolve, type Root } from "../disk/resolve.ts"
 import { sendSignal, waitUntilSuspended } from "../process/labelled-processes.ts";
 import { SYSTEM_PATH } from "../process/paths.ts";
 import { redactLogs, readLogFrom, serviceLogPath } from "../process/process-log.ts";
-import { bashrcOf, SHELL_DRIVER } from "../shell-driver.ts";
+import { bashrcOf, shellDriver } from "../shell-driver.ts";
 import { shellSession, type ShellConnection } from "../shell-session.ts";
 import type { MachineDriver, MachineOptions, NodeDriver, NodeDisk, NodeOptions, Substrate } from "../substrate.ts";
 import type { BootedMachine, BootOptions } from "./boot.ts";
@@ -345,7 +345,7 @@ function listNonSshdProcesses(group: string): readonly string[] {
     const command = readFileSync(`/proc/${pid}/cmdline`, "latin1")
       .replaceAll("\0", " ")
       .trim()
-      .replace(SHELL_DRIVER, "...");
+      .replace(shellDriver(), "...");
     return /(^|\/)sshd[ :]/.test(command) ? [] : [`${pid} ${command}`];
   });
 }

@@ -21,22 +21,25 @@ const BRIDGE_NAME = "drillbook";
 const SUBNET_PREFIX = "198.18.50";
 const HARNESS_ADDRESS = `${SUBNET_PREFIX}.254`;
 
-/** ip(8) commands that create the machines' bridge. It lives in the drill's network namespace, hidden from the host. */
-export const BRIDGE_COMMANDS: string = `link add ${BRIDGE_NAME} type bridge
-addr add ${HARNESS_ADDRESS}/24 dev ${BRIDGE_NAME}
-link set ${BRIDGE_NAME} up
-`;
-
 let vethCount = 0;
 
+interface Switch extends AsyncDisposable {
+  /** Adds a port, by default with the next free address. `givenAddresses` are all that the platform has chosen. */
+  newPort(address?: string, givenAddresses?: readonly string[]): SwitchPort;
+}
+
 /** Creates the bridge that connects the machines. @throws DrillError `environment` if that fails. */
-export async function openBridge(
-  run: RunContext,
-  recorder: Recorder,
-): Promise<AsyncDisposable & { newPort(address?: string, givenAddresses?: readonly string[]): SwitchPort }> {
+export async function openBridge(run: RunContext, recorder: Recorder): Promise<Switch> {
   await using cleanup = new AsyncDisposableStack();
-  await ip([], BRIDGE_COMMANDS);
+  // The bridge lives in the drill's network namespace, hidden from the host.
+  await ip(
+    [],
+    `link add ${BRIDGE_NAME} type bridge`,
+    `addr add ${HARNESS_ADDRESS}/24 dev ${BRIDGE_NAME}`,
+    `link set ${BRIDGE_NAME} up`,
+  );
   cleanup.defer(async () => ip([], `link del ${BRIDGE_NAME}`));
+
   // This bridge needs no firewall, because the drill's network namespace has no other link.
   cleanup.use(
     await refuseRequests({
@@ -53,13 +56,16 @@ export async function openBridge(
     const port = createSwitchPort(address ?? `${SUBNET_PREFIX}.${machineCount}`, HARNESS_ADDRESS, { canImpair: false });
     // A replacement machine keeps the MAC address, because the other machines cache it for 30 s.
     const mac = `02:00:00:00:00:${machineCount.toString(16).padStart(2, "0")}`;
+
     const attach = async (initPid: number): Promise<void> => {
       // Use a new interface name each time, because the previous machine's interface lingers briefly.
-      const hostVeth = `${BRIDGE_NAME}${++vethCount}`;
+      vethCount++;
+      const hostVeth = `${BRIDGE_NAME}${vethCount}`;
       const addVethCommand = `link add ${hostVeth} type veth peer name eth0 address ${mac} netns ${initPid}`;
       await ip([], addVethCommand, `link set ${hostVeth} master ${BRIDGE_NAME} up`);
       await port.attach(initPid);
       if (givenAddresses.length === 0) return;
+
       // All machines are on one link, whatever their subnets. The metric lets a partition's route come first.
       const routes = [`${SUBNET_PREFIX}.0/24`, ...givenAddresses].map((to) => `route add ${to} dev eth0 metric 9`);
       await ip(enterNetnsPrefix(initPid), ...routes);
@@ -87,26 +93,37 @@ export function createSwitchPort(
   const partitions = new Map<string, PartitionMode>();
   let impairment: Impairment | null = null;
   let initPid = attachedPid;
+
   const applyImpairment = async (change: Impairment | null, action: "start" | "end"): Promise<void> => {
     if (change === null) return;
     if (!canImpair) throw new DrillError("environment", "network", "packet-loss and bandwidth are absent here");
+
     const nsenterArgs = ["nsenter", `--net=/proc/${initPid}/ns/net`, `--mount=/proc/${initPid}/ns/mnt`];
     await runOnHost("cannot change a node's network", [...nsenterArgs, ...impairmentCommand(change, action)]);
   };
+
   const setPartition = async (peer: string, mode?: PartitionMode): Promise<void> => {
     const previousMode = partitions.get(peer);
     if (previousMode === mode) return;
+
     const healCommands = previousMode === undefined ? [] : [linkCommands(peer, previousMode).heal];
-    await ip(enterNetnsPrefix(initPid), ...healCommands, ...(mode === undefined ? [] : [linkCommands(peer, mode).cut]));
-    if (mode === undefined) partitions.delete(peer);
-    else partitions.set(peer, mode);
+    const cutCommands = mode === undefined ? [] : [linkCommands(peer, mode).cut];
+    await ip(enterNetnsPrefix(initPid), ...healCommands, ...cutCommands);
+
+    if (mode === undefined) {
+      partitions.delete(peer);
+    } else {
+      partitions.set(peer, mode);
+    }
   };
+
   const impair = async (newImpairment: Impairment | null): Promise<void> => {
     await applyImpairment(impairment, "end");
     impairment = null;
     await applyImpairment(newImpairment, "start");
     impairment = newImpairment;
   };
+
   return {
     address,
     network: { harnessAddress, impair, cut: setPartition, heal: async (peer) => setPartition(peer) },
@@ -150,6 +167,7 @@ export function impairmentCommand(impairment: Impairment, action: "start" | "end
     const rootQdisc = ["dev", "eth0", "root"];
     return action === "start" ? ["tc", "qdisc", "add", ...rootQdisc, ...tbfArgs] : ["tc", "qdisc", "del", ...rootQdisc];
   }
+
   const lossRuleArgs = ["-m", "statistic", "--mode", "random", "--probability", String(impairment.share)];
   return ["iptables", "--wait", action === "start" ? "-A" : "-D", "INPUT", "-i", "eth0", ...lossRuleArgs, "-j", "DROP"];
 }

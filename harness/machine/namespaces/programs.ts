@@ -19,24 +19,47 @@ export async function linkPrograms(
 ): Promise<readonly string[]> {
   const libraryFolders = new Set<string>();
   await mkdir(join(folder, "bin"), { recursive: true });
+
   for (const [name, path] of Object.entries(programs)) {
-    if (!SAFE_NAME_PATTERN.test(name))
-      throw new DrillError("harness", "provision", `"${name}" cannot be the name of a command`);
-    await access(path, constants.X_OK).catch(() => {
-      throw new DrillError(
-        "environment",
-        "provision",
-        `the program ${name} cannot be run: ${path} is not there or not executable`,
-      );
-    });
-    const [file, linkPath] = [realpathSync(path), join(folder, "bin", name)];
+    await requireProgram(name, path);
+
+    const file = realpathSync(path);
     const hasLibraries = existsSync(join(dirname(file), "libraries"));
     if (hasLibraries) libraryFolders.add(dirname(file));
-    if (hasLibraries || SYSTEM_PATH.split(":").includes(dirname(file))) await symlink(file, linkPath);
-    // A link would keep a mode that shuts out the service's user, and cannot cross file systems.
-    else if ((statSync(file).mode & 0o005) !== 0o005)
-      await copyFile(file, linkPath).then(async () => chmod(linkPath, 0o755));
-    else await link(file, linkPath).catch(async () => copyFile(file, linkPath));
+
+    const destination = join(folder, "bin", name);
+    const isVisibleOnMachine = hasLibraries || SYSTEM_PATH.split(":").includes(dirname(file));
+    if (isVisibleOnMachine) {
+      await symlink(file, destination);
+    } else {
+      await linkOrCopy(file, destination);
+    }
   }
+
   return [...libraryFolders];
+}
+
+async function requireProgram(name: string, path: string): Promise<void> {
+  if (!SAFE_NAME_PATTERN.test(name)) {
+    throw new DrillError("harness", "provision", `"${name}" cannot be the name of a command`);
+  }
+
+  try {
+    await access(path, constants.X_OK);
+  } catch {
+    const message = `the program ${name} cannot be run: ${path} is not there or not executable`;
+    throw new DrillError("environment", "provision", message);
+  }
+}
+
+/** A hard link would keep a mode that shuts out the service's user, and cannot cross file systems. */
+async function linkOrCopy(file: string, destination: string): Promise<void> {
+  const canEveryoneRun = (statSync(file).mode & 0o005) === 0o005;
+  if (canEveryoneRun) {
+    await link(file, destination).catch(async () => copyFile(file, destination));
+    return;
+  }
+
+  await copyFile(file, destination);
+  await chmod(destination, 0o755);
 }

@@ -1,9 +1,9 @@
 /** Isolates the child process that runs a drill (the worker) from the host and from other runs. */
 import { existsSync, readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { exec, DrillError, messageOf, tryOr, unique } from "../../core/index.ts";
 import { obtainCgroup } from "../namespaces/group.ts";
-import { BRIDGE_COMMANDS } from "../namespaces/network.ts";
-import { isOnSystemPath, STATE_FOLDER_VARIABLE, stateFolder, SYSTEM_PATH } from "./paths.ts";
+import { isOnSystemPath, stateFolder, SYSTEM_PATH } from "./paths.ts";
 import { rootMappingFlags } from "./user-ids.ts";
 
 export type WorkerIsolation =
@@ -12,13 +12,7 @@ export type WorkerIsolation =
   /** Only a mount namespace, for drills that need the host's network to reach Docker containers. */
   | { readonly kind: "mounts" };
 
-/** The script that runs as PID 1 of a drill's namespace. It reaps orphans, and its exit kills all processes there. */
-const INIT = `PATH=$PATH:${SYSTEM_PATH}
-ip link set lo up
-export ${STATE_FOLDER_VARIABLE}=$1
-shift
-"$@" &
-wait $!`;
+const INIT_PROGRAM = fileURLToPath(new URL("namespace-init.sh", import.meta.url));
 
 /** Only meant to catch a hang: the test takes 50 ms, and seconds on a busy host. */
 const ISOLATION_TEST_TIMEOUT_MS = 60_000;
@@ -44,32 +38,47 @@ const APPARMOR_SETTING = "kernel.apparmor_restrict_unprivileged_userns";
  */
 export async function detectIsolation(): Promise<WorkerIsolation> {
   if (process.platform !== "linux") throw skippedError(`machines need Linux, not ${process.platform}; ${IMAGE_REMEDY}`);
+  await requireHostPrograms();
+
+  const isolation = await findPermittedIsolation();
+
+  const cgroupProblem = await obtainCgroup();
+  if (cgroupProblem !== null) throw skippedError(cgroupProblem);
+  return isolation;
+}
+
+async function requireHostPrograms(): Promise<void> {
   const missing = Object.entries(PACKAGE_BY_REQUIRED_COMMAND).filter(([command]) => !isOnSystemPath(command));
   if (!existsSync("/lib/systemd/systemd")) missing.push(["systemd", "systemd"]);
-  if (missing.length > 0) {
-    const { installCommand } = await import("../../tools/index.ts");
-    const install = installCommand({ searchPath: SYSTEM_PATH.split(":") }, unique(missing.map(([, name]) => name)));
-    throw skippedError(
-      `machines need ${missing.map(([command]) => command).join(", ")}; ${install}, or ${IMAGE_REMEDY}`,
-    );
-  }
+  if (missing.length === 0) return;
+
+  const commands = missing.map(([command]) => command);
+  const packages = unique(missing.map(([, name]) => name));
+  const { installCommand } = await import("../../tools/index.ts");
+  const install = installCommand({ searchPath: SYSTEM_PATH.split(":") }, packages);
+  throw skippedError(`machines need ${commands.join(", ")}; ${install}, or ${IMAGE_REMEDY}`);
+}
+
+/** Tries to create the namespaces and a bridge in them. Root tries without a user namespace first. */
+async function findPermittedIsolation(): Promise<WorkerIsolation> {
   const isRoot = process.getuid?.() === 0;
-  let refusal = "";
-  for (const userFlags of [...(isRoot ? [[]] : []), rootMappingFlags()]) {
+  const candidates = isRoot ? [[], rootMappingFlags()] : [rootMappingFlags()];
+  let firstRefusal: string | undefined;
+
+  for (const userFlags of candidates) {
     const isolation = { kind: "namespaces", userFlags } as const;
-    const [program, ...args] = isolationCommand(isolation, ["sh", "-c", `ip -batch - <<'.'\n${BRIDGE_COMMANDS}.`]);
+    const [program, ...args] = isolationCommand(isolation, ["ip", "link", "add", "drillbook", "up", "type", "bridge"]);
     try {
       await exec(program, args, { timeout: ISOLATION_TEST_TIMEOUT_MS, killSignal: "SIGKILL" });
+      return isolation;
     } catch (error) {
-      refusal ||= (error as { stderr?: string }).stderr?.trim().replaceAll("\n", " ") || messageOf(error);
-      continue;
+      const { stderr = "" } = error as { stderr?: string };
+      firstRefusal ??= stderr.trim().replaceAll("\n", " ") || messageOf(error);
     }
-    const cgroupProblem = await obtainCgroup();
-    if (cgroupProblem !== null) throw skippedError(cgroupProblem);
-    return isolation;
   }
+
   const setting = tryOr(() => readFileSync(`/proc/sys/${APPARMOR_SETTING.replace(".", "/")}`, "utf8"), "");
-  throw skippedError(describeRefusal(refusal, { isRoot, hasAppArmorLimit: setting.trim() === "1" }));
+  throw skippedError(describeRefusal(firstRefusal ?? "", { isRoot, hasAppArmorLimit: setting.trim() === "1" }));
 }
 
 /** Explains why `unshare` failed, and what to run. */
@@ -78,8 +87,9 @@ export function describeRefusal(
   { hasAppArmorLimit, isRoot }: { readonly hasAppArmorLimit: boolean; readonly isRoot: boolean },
 ): string {
   if (isRoot) return `the kernel refuses namespaces (${refusal}); start this container with --privileged`;
-  if (hasAppArmorLimit)
+  if (hasAppArmorLimit) {
     return `AppArmor forbids user namespaces; run Drillbook as root, or allow them for all users until the next boot with \`sudo sysctl -w ${APPARMOR_SETTING}=0\``;
+  }
   return `the kernel refuses user namespaces (${refusal}); run Drillbook as root, and in a container add --privileged`;
 }
 
@@ -93,19 +103,10 @@ export function isolationCommand(
   command: readonly [string, ...string[]],
 ): readonly [string, ...string[]] {
   if (isolation.kind === "mounts") return ["unshare", "--mount", "--", ...command];
-  const nsFlags = ["--pid", "--net", "--mount", "--fork", "--kill-child", "--mount-proc"];
-  return [
-    "unshare",
-    ...isolation.userFlags,
-    ...nsFlags,
-    "--",
-    "sh",
-    "-c",
-    INIT,
-    "drillbook-init",
-    stateFolder(),
-    ...command,
-  ];
+
+  const namespaceFlags = ["--pid", "--net", "--mount", "--fork", "--kill-child", "--mount-proc"];
+  const init = ["sh", INIT_PROGRAM, SYSTEM_PATH, stateFolder()];
+  return ["unshare", ...isolation.userFlags, ...namespaceFlags, "--", ...init, ...command];
 }
 
 export function skippedError(reason: string): DrillError {

@@ -4,6 +4,10 @@ import { hostname } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import { redact, RUN_LABEL_VARIABLE, tryOr } from "../../core/index.ts";
 
+/** See proc_pid_stat(5). */
+const DEAD_STATES = ["Z", "X"];
+const SUSPENDED_OR_DEAD_STATES = new Set(["T", "t", ...DEAD_STATES]);
+
 /** Identifies a process by pid and start time, because pids are reused. */
 export interface ProcessIdentity {
   readonly pid: number;
@@ -19,7 +23,10 @@ export interface LabelledProcess extends ProcessIdentity {
 export function labelledProcesses(runId: string): readonly LabelledProcess[] {
   return processIds().flatMap((pid) => {
     const identity = hasRunLabel(pid, runId) ? identityOf(pid) : null;
-    return identity === null ? [] : [{ ...identity, command: readProc(pid, "cmdline").replaceAll("\0", " ").trim() }];
+    if (identity === null) return [];
+
+    const command = readProc(pid, "cmdline").replaceAll("\0", " ").trim();
+    return { ...identity, command };
   });
 }
 
@@ -29,8 +36,9 @@ function hasRunLabel(pid: number, runId: string): boolean {
 
 /** Returns a process's pid and start time, or null if it is dead or a zombie. */
 export function identityOf(pid: number): ProcessIdentity | null {
-  const { 0: state, 19: startTime } = statFields(pid);
-  return startTime === undefined || state === "Z" || state === "X" ? null : { pid, startTime };
+  const status = statusOf(pid);
+  if (status === undefined || DEAD_STATES.includes(status.state)) return null;
+  return { pid, startTime: status.startTime };
 }
 
 /** Identifies this host and pid namespace. A stored pid is meaningless anywhere else. */
@@ -46,11 +54,15 @@ export function isAlive(identity: ProcessIdentity): boolean {
 export async function killProcessesOfRun(runId: string, timeoutMs: number): Promise<readonly LabelledProcess[]> {
   const ancestorPids = new Set(selfAndAncestorPids());
   const deadlineMs = performance.now() + timeoutMs;
+
   for (;;) {
     const stillAlive = labelledProcesses(runId).filter(({ pid }) => !ancestorPids.has(pid));
     if (stillAlive.length === 0 || performance.now() > deadlineMs) return stillAlive;
-    // Check again, because the pid may have been reused.
-    for (const proc of stillAlive) if (isAlive(proc) && hasRunLabel(proc.pid, runId)) sendSignal(proc.pid, "SIGKILL");
+
+    for (const survivor of stillAlive) {
+      // Check again, because the pid may have been reused.
+      if (isAlive(survivor) && hasRunLabel(survivor.pid, runId)) sendSignal(survivor.pid, "SIGKILL");
+    }
     await delay(5);
   }
 }
@@ -60,18 +72,17 @@ export function formatProcess({ pid, command }: LabelledProcess): string {
 }
 
 export function childrenOf(pid: number): readonly number[] {
-  return processIds().filter((child) => statFields(child)[1] === String(pid) && identityOf(child) !== null);
+  return processIds().filter((child) => statusOf(child)?.parentPid === pid && identityOf(child) !== null);
 }
 
 export function processGroupOf(pid: number): number | null {
-  const group = statFields(pid)[2];
-  return group === undefined ? null : Number(group);
+  return statusOf(pid)?.processGroup ?? null;
 }
 
 export function threadStatesOf(pgid: number): readonly string[] {
   const groupPids = processIds().filter((pid) => processGroupOf(pid) === pgid);
   return groupPids.flatMap((pid) =>
-    processIds(`/proc/${pid}/task`).flatMap((id) => statFields(`${pid}/task/${id}`)[0] ?? []),
+    processIds(`/proc/${pid}/task`).flatMap((id) => statusOf(`${pid}/task/${id}`)?.state ?? []),
   );
 }
 
@@ -81,21 +92,42 @@ const STOP_TIMEOUT_MS = 2000;
 /** Waits until SIGSTOP has suspended a whole process group. Until then, a member can still answer requests. */
 export async function waitUntilSuspended(pgid: number): Promise<void> {
   const deadlineMs = performance.now() + STOP_TIMEOUT_MS;
-  // Wait until each thread is stopped (T, t) or dead (Z, X); see proc_pid_stat(5).
-  while (threadStatesOf(pgid).some((state) => !["T", "t", "Z", "X"].includes(state)) && performance.now() < deadlineMs)
+  const isSuspended = (): boolean => threadStatesOf(pgid).every((state) => SUSPENDED_OR_DEAD_STATES.has(state));
+
+  while (!isSuspended() && performance.now() < deadlineMs) {
     await delay(1);
+  }
 }
 
 function selfAndAncestorPids(): number[] {
   const pids: number[] = [];
-  for (let pid = process.pid; pid > 0 && !pids.includes(pid); pid = Number(statFields(pid)[1] ?? 0)) pids.push(pid);
+  let { pid } = process;
+
+  while (pid > 0 && !pids.includes(pid)) {
+    pids.push(pid);
+    pid = statusOf(pid)?.parentPid ?? 0;
+  }
+
   return pids;
 }
 
-/** Returns the fields of /proc/PID/stat after the program name, which may itself contain spaces and brackets. */
-function statFields(pid: number | string): readonly string[] {
+interface ProcessStatus {
+  readonly state: string;
+  readonly parentPid: number;
+  readonly processGroup: number;
+  readonly startTime: string;
+}
+
+/** Parses /proc/PID/stat. Undefined if the process is gone. */
+function statusOf(pid: number | string): ProcessStatus | undefined {
   const stat = readProc(pid, "stat");
-  return stat === "" ? [] : stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  // The program's name may itself contain spaces and brackets.
+  const fieldsAfterName = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  const [state = "", parentPid, processGroup] = fieldsAfterName;
+  const startTime = fieldsAfterName[19];
+  if (startTime === undefined) return undefined;
+
+  return { state, parentPid: Number(parentPid), processGroup: Number(processGroup), startTime };
 }
 
 export function processIds(folder = "/proc"): readonly number[] {

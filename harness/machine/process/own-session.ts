@@ -35,6 +35,7 @@ export function raiseHarnessPriority(): void {
 export function atNormalPriority<T>(start: () => T): T {
   const originalPriority = getPriority();
   if (originalPriority >= NORMAL_NICENESS) return start();
+
   trySetPriority(NORMAL_NICENESS);
   try {
     return start();

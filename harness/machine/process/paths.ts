@@ -2,7 +2,7 @@
 import { accessSync, constants } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { exec, DrillError, messageOf, ownFolder, tryOr } from "../../core/index.ts";
+import { codeOf, exec, DrillError, messageOf, ownFolder } from "../../core/index.ts";
 
 /** Passes the state folder's path to the drill's child process, which cannot check its owner from a user namespace. */
 export const STATE_FOLDER_VARIABLE = "DRILLBOOK_STATE_DIR";
@@ -33,8 +33,7 @@ export function privateEvidenceDirOf(runId: string): string {
   return join(runStateFolder(runId), "evidence");
 }
 
-// The PATH on a drill's machines. It does not depend on the harness's own PATH.
-
+/** The PATH on a drill's machines. It does not depend on the harness's own PATH. */
 export const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 export function isOnSystemPath(command: string): boolean {
@@ -43,26 +42,36 @@ export function isOnSystemPath(command: string): boolean {
 
 export function findOnSystemPath(command: string): string | null {
   const files = SYSTEM_PATH.split(":").map((folder) => join(folder, command));
-  return files.find((file) => tryOr(() => accessSync(file, constants.X_OK), "denied") !== "denied") ?? null;
+  return files.find(isExecutable) ?? null;
+}
+
+function isExecutable(file: string): boolean {
+  try {
+    accessSync(file, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Runs a command on the host. If it fails, throws an `environment` error that starts with `errorPrefix`. */
 export async function runOnHost(
   errorPrefix: string,
   [program = "", ...args]: readonly string[],
-  input?: string,
+  input = "",
 ): Promise<void> {
   // Add the system folders, because an ordinary user's PATH often lacks sbin.
   const env = { PATH: `${process.env["PATH"] ?? ""}:${SYSTEM_PATH}` };
-  await exec(program, args, { env, input: input ?? "" }).catch((cause: unknown) => {
-    throw new DrillError("environment", "machine", `${errorPrefix}: ${messageOf(cause)}${input ?? ""}`, { cause });
+  await exec(program, args, { env, input }).catch((cause: unknown) => {
+    throw new DrillError("environment", "machine", `${errorPrefix}: ${messageOf(cause)}${input}`, { cause });
   });
 }
 
 /** Removes a file or folder. Retries, because a dying process may still write to it and cause ENOTEMPTY. */
 export async function removeTree(path: string): Promise<void> {
   await rm(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 20 }).catch(async (error: unknown) => {
-    if (!["EACCES", "EPERM"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+    if (!["EACCES", "EPERM"].includes(codeOf(error))) throw error;
+
     // After a crash, files of a machine's other users belong to subordinate ids. Only their root may remove them.
     const command = ["unshare", "--map-root-user", "--map-auto", "rm", "-rf", "--one-file-system", "--", path];
     await runOnHost("rm", command).catch(() => Promise.reject(error as Error));

@@ -20,11 +20,13 @@ export function trackProcess({ node, recorder, run }: NodeContext, name: string,
   const exit = Promise.withResolvers<void>();
   const defaults = { node, process: name, pid, command: null, variables: null, exitCode: null, signal: null };
   let killedBy: Actor | null = null;
+
   const record: TrackedProcess["record"] = (event, details) => {
     if (event === "signalled" && details.signal !== "SIGSTOP" && details.signal !== "SIGCONT") killedBy = details.actor;
     recorder.record({ kind: "process", atMs: run.clock.nowMs(), event, ...defaults, ...details });
     if (event === "exited") exit.resolve();
   };
+
   return { name, pid, exited: exit.promise, killedBy: () => killedBy, record };
 }
 
@@ -48,7 +50,9 @@ export function openLogWithStartLine(
   const file = serviceLogPath(run, node, service);
   mkdirSync(dirname(file), { recursive: true });
   const fd = openSync(file, "a", 0o600);
-  writeSync(fd, `=== started at ${run.clock.nowMs().toFixed(3)} ms${command ? `: ${JSON.stringify(command)}` : ""}\n`);
+
+  const commandText = command === undefined ? "" : `: ${JSON.stringify(command)}`;
+  writeSync(fd, `=== started at ${run.clock.nowMs().toFixed(3)} ms${commandText}\n`);
   return { fd, [Symbol.dispose]: () => closeSync(fd) };
 }
 
@@ -76,18 +80,26 @@ export async function redactLogs(dir: string, secretFinder: SecretFinder): Promi
     if (codeOf(error) === "ENOENT") return [];
     throw error;
   });
-  for (const entry of entries) if (entry.isFile()) await redactFile(join(entry.parentPath, entry.name), secretFinder);
+
+  for (const file of entries.filter((entry) => entry.isFile())) {
+    await redactFile(join(file.parentPath, file.name), secretFinder);
+  }
 }
 
 async function redactFile(file: string, secretFinder: SecretFinder): Promise<void> {
   // Scan before copying, because most logs have no secret and a full disk has no room for a copy.
   let secretCount = 0;
-  await streamRedacted(file, secretFinder, async (_bytes, redactionCount) => void (secretCount = redactionCount));
+  await streamRedacted(file, secretFinder, async (_bytes, redactionCount) => {
+    secretCount = redactionCount;
+  });
   if (secretCount === 0) return;
+
   const tempFile = `${file}.${process.pid}.part`;
   try {
     await using output = await open(tempFile, "wx", 0o600);
-    await streamRedacted(file, secretFinder, async (bytes) => void (await output.write(bytes)));
+    await streamRedacted(file, secretFinder, async (bytes) => {
+      await output.write(bytes);
+    });
     await rename(tempFile, file);
   } catch (error) {
     await rm(tempFile, { force: true });
@@ -102,7 +114,8 @@ async function streamRedacted(
   onChunk: (bytes: Buffer, redactionCount: number) => Promise<void>,
 ): Promise<void> {
   const stream = streamRedactor(secretFinder);
-  for await (const chunk of createReadStream(file))
+  for await (const chunk of createReadStream(file)) {
     await onChunk(stream.write(chunk as Buffer), stream.redactionCount());
+  }
   await onChunk(stream.end(), stream.redactionCount());
 }

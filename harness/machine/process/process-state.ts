@@ -6,16 +6,27 @@ import { readdir, readFile } from "node:fs/promises";
  * @throws if /proc lists no processes.
  */
 export async function processState(processTag: string): Promise<string | null> {
-  for (const pid of (await readdir("/proc")).filter((name) => /^\d+$/.test(name))) {
-    // The process may exit during the scan.
-    const [command, cgroup] = await Promise.all(
-      ["cmdline", "cgroup"].map(async (file) => readFile(`/proc/${pid}/${file}`, "utf8").catch(() => "")),
-    );
-    if (command?.split("\0").includes(processTag) !== true && cgroup?.trimEnd().endsWith(processTag) !== true) continue;
-    const stat = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => null);
+  const names = await readdir("/proc");
+  const pids = names.filter((name) => /^\d+$/.test(name));
+
+  for (const pid of pids) {
+    if (!(await hasTag(pid, processTag))) continue;
+
+    const stat = await readOrEmpty(pid, "stat");
     // The state follows the last `)`, since the program name in parentheses may contain any character.
-    const state = stat?.slice(stat.lastIndexOf(")") + 2, stat.lastIndexOf(")") + 3) ?? null;
-    if (state !== null && state !== "Z") return state;
+    const state = stat.at(stat.lastIndexOf(")") + 2);
+    if (state !== undefined && state !== "Z") return state;
   }
+
   return null;
+}
+
+async function hasTag(pid: string, processTag: string): Promise<boolean> {
+  const [command, cgroup] = await Promise.all([readOrEmpty(pid, "cmdline"), readOrEmpty(pid, "cgroup")]);
+  return command.split("\0").includes(processTag) || cgroup.trimEnd().endsWith(processTag);
+}
+
+/** The process may exit during the scan. */
+async function readOrEmpty(pid: string, file: string): Promise<string> {
+  return readFile(`/proc/${pid}/${file}`, "utf8").catch(() => "");
 }

@@ -59,11 +59,13 @@ export async function registerRun(run: {
   const { runId, workerPid } = run;
   const owner = identityOf(process.pid);
   if (owner === null) throw new DrillError("environment", "registry", "this process cannot find itself in /proc");
+
   const folder = runStateFolder(runId);
   await mkdir(runsFolder(), { recursive: true, mode: 0o700 });
   await mkdir(folder, { mode: 0o700 }).catch((cause: unknown) => {
     throw new DrillError("harness", "registry", `cannot register run ${runId}: ${messageOf(cause)}`, { cause });
   });
+
   const engine = run.engine && { host: run.engine.host };
   const worker = identityOf(workerPid);
   await saveRunEntry({ runId, machine: hostIdentity(), owner, worker, kept: false, engine });
@@ -71,9 +73,12 @@ export async function registerRun(run: {
 
 export async function unregisterRun(runId: string): Promise<void> {
   const folder = runStateFolder(runId);
+  const names = existsSync(folder) ? await readdir(folder) : [];
+
   // Remove run.json last, so that `clean` can retry after a failure.
-  for (const name of existsSync(folder) ? await readdir(folder) : [])
+  for (const name of names) {
     if (name !== RUN_ENTRY_FILE) await removeTree(join(folder, name));
+  }
   await removeTree(folder);
 }
 
@@ -95,9 +100,11 @@ export async function readEntry(runId: string): Promise<RegistryEntry | null> {
 export async function leftovers(): Promise<readonly Leftover[]> {
   const runs: Leftover[] = [];
   const names = existsSync(runsFolder()) ? await readdir(runsFolder()) : [];
+
   for (const runId of names.filter(isRunId).toSorted()) {
     const state = runStateOf(await readEntry(runId));
-    if (state === "going on") continue;
+    if (state === "running") continue;
+
     const folder = runStateFolder(runId);
     const processes = labelledProcesses(runId).map(formatProcess);
     runs.push({
@@ -109,13 +116,14 @@ export async function leftovers(): Promise<readonly Leftover[]> {
       dockerLeftovers: await dockerLeftovers(runId),
     });
   }
+
   return runs;
 }
 
-function runStateOf(entry: RegistryEntry | null): Leftover["state"] | "going on" {
+function runStateOf(entry: RegistryEntry | null): Leftover["state"] | "running" {
   if (entry === null) return "damaged";
   if (entry.machine !== hostIdentity()) return "elsewhere";
-  if (isAlive(entry.owner)) return "going on";
+  if (isAlive(entry.owner)) return "running";
   return entry.kept && entry.worker !== null && isAlive(entry.worker) ? "kept" : "crashed";
 }
 
@@ -123,25 +131,38 @@ function runStateOf(entry: RegistryEntry | null): Leftover["state"] | "going on"
 export async function cleanRun(runId: string): Promise<readonly string[]> {
   const folder = runStateFolder(runId);
   if (!existsSync(folder)) throw new DrillError("usage", "clean", `there is no run ${runId} on record`);
+
   const entry = await readEntry(runId);
-  if (entry !== null && entry.owner.pid !== process.pid && runStateOf(entry) === "going on") {
+  if (entry !== null && entry.owner.pid !== process.pid && runStateOf(entry) === "running") {
     throw new DrillError("usage", "clean", `run ${runId} is still going on; end its process ${entry.owner.pid}`);
   }
-  const processes = labelledProcesses(runId);
-  const stillRunning = (await killProcessesOfRun(runId, KILL_TIMEOUT_MS)).map(formatProcess).join(", ");
-  if (stillRunning !== "")
-    throw new DrillError("environment", "clean", `cannot kill processes of run ${runId}: ${stillRunning}`);
-  const removedItems = processes.map((process) => `process ${formatProcess(process)}`);
+
+  const removedItems = await killRun(runId);
   for (const group of cgroupsOfRun(runId)) {
     await removeCgroup(group);
     removedItems.push(`control group ${group}`);
   }
+
   const engine = await engineOf(runId);
   if (engine !== null) removedItems.push(...(await removeRunResources(engine, runId)));
+
   await unregisterRun(runId).catch((cause: unknown) => {
     throw new DrillError("environment", "clean", `${folder} cannot be removed: ${messageOf(cause)}`, { cause });
   });
   return [...removedItems, `folder ${folder}`];
+}
+
+/** Kills the run's processes, and returns a description of each. */
+async function killRun(runId: string): Promise<string[]> {
+  const processes = labelledProcesses(runId);
+
+  const survivors = await killProcessesOfRun(runId, KILL_TIMEOUT_MS);
+  if (survivors.length > 0) {
+    const list = survivors.map(formatProcess).join(", ");
+    throw new DrillError("environment", "clean", `cannot kill processes of run ${runId}: ${list}`);
+  }
+
+  return processes.map((killed) => `process ${formatProcess(killed)}`);
 }
 
 /** The nsenter command that enters a run kept by `--keep`. Empty if none is needed; null if the run is gone. */
@@ -150,8 +171,10 @@ export async function commandToEnterRun(runId: string): Promise<readonly string[
   const worker = entry?.worker ?? null;
   if (worker === null || !isAlive(worker)) return null;
   if (readProcList(worker.pid, "cmdline")[0] !== "unshare") return [];
+
   const [initPid] = childrenOf(worker.pid);
   if (initPid === undefined) return null;
+
   const userNamespaceFlags = process.getuid?.() === 0 ? [] : ["--user", "--preserve-credentials"];
   return ["nsenter", "--target", String(initPid), ...userNamespaceFlags, "--pid", "--net", "--mount"];
 }
@@ -159,6 +182,7 @@ export async function commandToEnterRun(runId: string): Promise<readonly string[
 async function dockerLeftovers(runId: string): Promise<readonly string[]> {
   const engine = await engineOf(runId);
   if (engine === null) return [];
+
   try {
     const { containers, networks } = await listRunResources(engine, runId);
     return [...containers.map((name) => `container ${name}`), ...networks.map((name) => `network ${name}`)];
@@ -171,8 +195,10 @@ async function dockerLeftovers(runId: string): Promise<readonly string[]> {
 async function engineOf(runId: string): Promise<EngineAddress | null> {
   const entry = await readEntry(runId);
   if (entry?.engine === null || !existsSync(runStateFolder(runId))) return null;
+
   const { dockerClient, findEngine } = await import("../../tools/index.ts");
   if (entry !== null) return { client: dockerClient() ?? "docker", host: entry.engine.host };
+
   const engine = await findEngine();
   return "version" in engine ? { client: engine.client, host: engine.host } : null;
 }

@@ -19,6 +19,7 @@ async function boot(): Promise<void> {
   const { processSubstrate } = await import("../namespaces/create-substrate.ts");
   const runId = `doctor-${crypto.randomUUID()}`;
   process.env[RUN_LABEL_VARIABLE] = runId;
+
   const folder = await mkdtemp(join(tmpdir(), "drillbook-doctor-"));
   const run = {
     runId,
@@ -28,6 +29,7 @@ async function boot(): Promise<void> {
     workDir: join(folder, "work"),
     evidenceDir: join(folder, "evidence"),
   };
+
   try {
     await using substrate = await processSubstrate({ run, recorder: { record: () => {}, flush: () => {} } });
     const startMs = performance.now();

@@ -12,27 +12,36 @@ export function rootMappingFlags(): readonly string[] {
   return hasSubordinateIds() ? ["--map-root-user", "--map-auto"] : ["--map-root-user"];
 }
 
-/** Why machines have no user but root, with the fix. False if they have several. */
-export function whyOneUser(): string | false {
-  // A drill's own process is root in its user namespace, if it has one.
-  const isOneUser =
-    process.getuid?.() === 0 ? /^\s*0\s+\d+\s+1\s*$/.test(readOrEmpty("/proc/self/uid_map")) : !hasSubordinateIds();
-  if (!isOneUser) return false;
+/** Why machines have no user but root, with the fix. Undefined if they have several. */
+export function whyOneUser(): string | undefined {
+  if (hasSeveralUsers()) return undefined;
+
   const remedy = isOnSystemPath("newuidmap")
     ? "sudo usermod --add-subuids 1000000-1065535 --add-subgids 1000000-1065535 $USER"
     : "sudo apt-get install uidmap";
   return `machines have no user but root; run \`${remedy}\``;
 }
 
+function hasSeveralUsers(): boolean {
+  if (process.getuid?.() !== 0) return hasSubordinateIds();
+
+  // A drill's own process is root in its user namespace, if it has one.
+  const mapsOnlyRoot = /^\s*0\s+\d+\s+1\s*$/.test(readOrEmpty("/proc/self/uid_map"));
+  return !mapsOnlyRoot;
+}
+
 function hasSubordinateIds(): boolean {
   const names = tryOr(() => [userInfo().username, String(userInfo().uid)], [] as string[]);
+
   // unshare takes the user's first range.
   const hasRange = (file: string): boolean => {
     const ranges = readOrEmpty(file)
       .split("\n")
       .map((line) => line.split(":"));
-    return Number(ranges.find(([name = ""]) => names.includes(name))?.[2]) >= NEEDED_ID_COUNT;
+    const [, , idCount] = ranges.find(([name = ""]) => names.includes(name)) ?? [];
+    return Number(idCount) >= NEEDED_ID_COUNT;
   };
+
   return ["/etc/subuid", "/etc/subgid"].every(hasRange) && ["newuidmap", "newgidmap"].every(isOnSystemPath);
 }
 
