@@ -1,0 +1,113 @@
+#!/bin/bash
+# Mounts a machine's file systems, and then hands over to start-systemd.pl. It runs as PID 1 of new PID and mount
+# namespaces, with the harness's rights. So the machine's root user cannot undo these mounts.
+#
+# Usage: boot.sh DISK PROGRAMS LOCAL PRIVILEGED [LIBRARY_FOLDER MOUNT_POINT]... -- COMMAND...
+set -eu
+
+disk=$1
+programs=$2
+local_folder=$3
+is_privileged=$4
+shift 4
+
+# Makes all mounts in a folder of the machine read-only.
+make_read_only() {
+  local mount_point
+  while read -r _ _ _ _ mount_point _; do
+    if [[ $mount_point/ == "$disk$1/"* ]]; then
+      mount -o remount,bind,ro "$mount_point"
+    fi
+  done <<<"$(</proc/self/mountinfo)"
+}
+
+# Copies the parts of /etc that belong to /usr. Not every system has all of them.
+copy_etc() (
+  cd /etc
+  cp --archive --parents alternatives bash.bashrc ld.so.* localtime login.defs os-release profile protocols services \
+    ssl/certs/ca-certificates.crt ssl/openssl.cnf "$disk/etc" 2>/dev/null || true
+)
+
+mount_usr() {
+  mount --rbind /usr usr
+
+  # The units that the host starts are not the machine's.
+  for wants in usr/lib/systemd/system/*.target.wants; do
+    mount --bind "$local_folder/empty" "$wants"
+  done
+  make_read_only /usr
+}
+
+mount_usr_local() {
+  local options="userxattr,lowerdir=$programs,upperdir=$local_folder/upper,workdir=$local_folder/work"
+  if mount -t overlay -o "$options" local usr/local 2>/dev/null; then
+    return
+  fi
+
+  if [[ $is_first_boot == true ]]; then
+    cp -a "$programs/." "$local_folder/upper/"
+  fi
+  mount --bind "$local_folder/upper" usr/local
+}
+
+mount_dev() {
+  mount -t tmpfs -o mode=755,size=64k dev dev
+  for device in null zero full random urandom tty; do
+    : >"dev/$device"
+    mount --bind "/dev/$device" "dev/$device"
+    # The device still takes writes. This protects its mode, which is the host's.
+    mount -o remount,bind,ro "dev/$device"
+  done
+
+  ln -s /proc/self/fd dev/fd
+  ln -s fd/0 dev/stdin
+  ln -s fd/1 dev/stdout
+  ln -s fd/2 dev/stderr
+  ln -s pts/ptmx dev/ptmx
+
+  mkdir dev/pts dev/shm
+  mount -t devpts -o newinstance,ptmxmode=666,mode=620 devpts dev/pts
+  mount -t tmpfs -o mode=1777 shm dev/shm
+}
+
+mount_proc() {
+  mount -t proc -o nosuid,nodev,noexec proc proc
+  if [[ $is_privileged == true ]]; then
+    return
+  fi
+
+  for path in proc/{sys,sysrq-trigger,irq,bus,fs}; do
+    if [[ -e $path ]]; then
+      mount --bind "$path" "$path"
+      mount -o remount,bind,ro,nosuid,nodev,noexec "$path"
+    fi
+  done
+}
+
+# Here, a link on the disk would lead to the host. So copy only before the machine has ever run.
+is_first_boot=false
+if mkdir "$local_folder/empty" 2>/dev/null; then
+  is_first_boot=true
+  copy_etc
+fi
+
+mount --rbind "$disk" "$disk"
+cd "$disk"
+mount_usr
+mount_usr_local
+
+while [[ $1 != -- ]]; do
+  mount --rbind "$1" ".$2"
+  make_read_only "$2"
+  shift 2
+done
+shift
+
+mount_dev
+mount -t tmpfs -o mode=755 run run
+mkdir run/lock
+mount_proc
+mount -t sysfs -o ro,nosuid,nodev,noexec sysfs sys
+mount -t cgroup2 -o nosuid,nodev,noexec cgroup2 sys/fs/cgroup
+
+exec "$@"
