@@ -23,11 +23,13 @@ steps: [{ block: snapshot restore, on: n1 }]
 promises: { rpo: 1h }`,
 };
 
-test("a restore without a revision bump fails, and names the flag", async (context) => {
+test("fails a restore without a revision bump, and names the flag", async (context) => {
   const cluster = `etcd({ members: 1, user: "root", files: { "/opt/stop.sh": "stop.sh" } })`;
   const fault = `kill({ targets: "all", temporary: null })`;
   const verdict = await verdictOf(context, `cluster: ${cluster}, fault: ${fault}`, PLAIN_RESTORE);
+
   expect(verdict).toMatch(/^FAILED .*\n.*5 of 5 steps ran as written\./m);
-  expect(verdict).toMatch(/Watches missed \d+ acknowledged writes, because the revision went back/);
+  expect(verdict).toMatch(/Watches missed \d+ acknowledged writes, because/);
+  expect(verdict).toContain("writes, because the revision went back");
   expect(verdict).toContain("--bump-revision");
 });

@@ -3,16 +3,10 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { verdictOf } from "../fixtures/live/own-drill.ts";
 
-test.concurrent("it runs untouched, and the verdict states the harm that the user allows", async (context) => {
-  const own = `authority: { certificate: "ca.crt", key: "ca.key" }, files: { "/opt/restore.sh": "restore.sh" }, data: { gigabytes: 0.002 }`;
-  const flags = `flags: ["--pre-vote", "--warning-apply-duration=1s", "--auto-compaction-retention=1h"]`;
-  const verdict = await verdictOf(
-    context,
-    `cluster: etcd({ ${own}, ${flags} }), fault: loseMajority({ survivor: "leader" })`,
-    {
-      "runbook.md": readFileSync(new URL("../fixtures/runbooks/company.md", import.meta.url), "utf8"),
-      "restore.sh": `etcdutl snapshot restore /var/backups/etcd.db --data-dir /var/lib/etcd --name $(hostname) --initial-cluster $1 --initial-advertise-peer-urls $PEER_URL; chown -R etcd: /var/lib/etcd`,
-      "runbook.plan.yaml": `runbook: runbook.md
+const COMPANY_FILES = {
+  "runbook.md": readFileSync(new URL("../fixtures/runbooks/company.md", import.meta.url), "utf8"),
+  "restore.sh": `etcdutl snapshot restore /var/backups/etcd.db --data-dir /var/lib/etcd --name $(hostname) --initial-cluster $1 --initial-advertise-peer-urls $PEER_URL; chown -R etcd: /var/lib/etcd`,
+  "runbook.plan.yaml": `runbook: runbook.md
 variables: [ETCDCTL_CERT, ETCDCTL_KEY]
 before: [{ block: snapshot save, on: db-1, backup: true }]
 steps:
@@ -25,33 +19,51 @@ steps:
 machines: { db-1: survivor, db-2: replacement-1, db-3: replacement-2, every server: each member }
 values: { /etc/ssl/ca.pem: /etc/etcd/pki/ca.crt }
 promises: { rpo: 1h, revisions: may-go-back }`,
-    },
+};
+
+test.concurrent("passes a company's runbook, and states the harm that its plan allows", async (context) => {
+  const options = `authority: { certificate: "ca.crt", key: "ca.key" }, files: { "/opt/restore.sh": "restore.sh" }, data: { gigabytes: 0.002 }`;
+  const flags = `flags: ["--pre-vote", "--warning-apply-duration=1s", "--auto-compaction-retention=1h"]`;
+  const verdict = await verdictOf(
+    context,
+    `cluster: etcd({ ${options}, ${flags} }), fault: loseMajority({ survivor: "leader" })`,
+    COMPANY_FILES,
   );
-  expect(verdict).toMatch(
-    /^PASSED .*\nRecovered in .* made after the backup\. The revision went back, as the drill allows\. Watches missed \d+ acknowledged writes after that\. 29 of 33 steps ran as written \(3 from the plan, 1 skipped, 4 failed and tolerated, 24 in parallel\)\./m,
+
+  const [, summary] = /^PASSED .*\n(.*)/m.exec(verdict) ?? [];
+  expect(summary, verdict).toBeDefined();
+  expect(summary).toMatch(/^Recovered in .* made after the backup\./);
+  expect(summary).toContain("The revision went back, as the drill allows.");
+  expect(summary).toMatch(/Watches missed \d+ acknowledged writes after that\./);
+  expect(summary).toContain(
+    "29 of 33 steps ran as written (3 from the plan, 1 skipped, 4 failed and tolerated, 24 in parallel).",
   );
 });
 
-test.concurrent("a step that fails in an entered shell is named, with the member's last log line", async (context) => {
+test.concurrent("names the step and the member's last log line when a step fails over ssh", async (context) => {
   const drill = `cluster: etcd({ environmentFile: "/etc/default/etcd", dataDir: "/data/etcd" }), fault: kill({ targets: "a-follower", temporary: null }), settings: { convergeWithinMs: 8000 }`;
   const verdict = await verdictOf(context, drill, {
     "runbook.md": "```sh\nssh $HEALTHY_NAME\nsystemctl stop etcd\nrm -r /data/etcd/member\nsystemctl start etcd\n```",
     "runbook.plan.yaml":
       "runbook: runbook.md\nvariables: [HEALTHY_NAME]\nsteps: [{ block: ssh, on: workstation, name: Wipe }]",
   });
+
   expect(verdict).toContain('Step "Wipe" failed on workstation: exit 1 (runbook.md:5).');
   expect(verdict).toMatch(/etcd on n\d exited: .*has already been bootstrapped/);
-  expect(verdict).toMatch(/The cluster took writes until step .*"Wipe" \(runbook.md:3\)|^INCONCLUSIVE/m);
+  expect(verdict).toMatch(/The cluster took writes until step |^INCONCLUSIVE/m);
+  expect(verdict).toMatch(/until step .*"Wipe" \(runbook.md:3\)|^INCONCLUSIVE/m);
 });
 
-test.concurrent.for(["kill", "pause"])("a cluster heals after %s of a whole machine", async (name, context) => {
+test.concurrent.for(["kill", "pause"])("passes after a temporary %s of a machine", async (name, context) => {
   const fault = `${name}({ targets: "leader", machine: true, temporary: { forMs: 5000 } })`;
   expect(await verdictOf(context, `cluster: etcd(), fault: ${fault}, runbook: null`, {})).toMatch(/^PASSED /m);
 });
 
-test.concurrent("a check that does not hold before the fault blames no runbook", async (context) => {
+test.concurrent("reports a broken drill when a verify check fails before the fault", async (context) => {
   const fault = `kill({ targets: "one", temporary: { forMs: 1000 } })`;
   const verify = `[{ name: "never", run: "echo no shop; false", within: "1s" }]`;
   const verdict = await verdictOf(context, `cluster: etcd(), fault: ${fault}, runbook: null, verify: ${verify}`, {});
-  expect(verdict).toMatch(/^BROKEN [^]*"never" does not hold before the fault.*exit 1 on workstation: no shop/m);
+
+  expect(verdict).toMatch(/^BROKEN [^]*"never" does not hold before the fault/m);
+  expect(verdict).toMatch(/before the fault.*exit 1 on workstation: no shop/);
 });

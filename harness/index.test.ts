@@ -22,7 +22,7 @@ const FAULT = { id: "f", effect: "e", targets: "one", inject: async () => {}, sy
 const withMember = (fields: object): object => ({ ...etcd(), member: { ...etcd().member, ...fields } });
 const withProgram = (tool: unknown): object => ({ ...etcd(), programs: { tool } });
 
-test("a drill takes its defaults from its fault and its cluster", () => {
+test("takes a drill's defaults from its fault and its cluster", () => {
   expect(defineDrill({ ...SOUND, cluster: etcd({ members: 5 }), objectives: { rto: "1m" } })).toMatchObject({
     detection: { kind: "no-member-serves" },
     objectives: { rto: "1m", rpo: "0s" },
@@ -66,10 +66,14 @@ test.each<[string, (options: never) => unknown, object]>([
   ["member.runsAs.service: leave out .service", definePlatform, withMember({ runsAs: { service: "a.service" } })],
   ["programs.tool.sha256: is required", definePlatform, withProgram({ url: "https://example.com/tool" })],
   ["programs.tool.file: there is no such", definePlatform, withProgram({ file: "/nowhere" })],
-])("refused: %s", (message, make, options) => expect(() => make(options as never)).toThrow(message));
+])("rejects invalid options with: %s", (message, define, options) => {
+  expect(() => define(options as never)).toThrow(message);
+});
 
 test.each<[string, string, object]>([
   ["Did you mean onEnd?", "etcd-quorum-loss", { reporters: [{ onEnded: () => {} }] }],
   ["Did you mean seed?", "etcd-quorum-loss", { sed: 1 }],
   ["Did you mean etcd-quorum-loss?", "etcd-quorum-los", {}],
-])("runDrill refuses: %s", async (message, name, options) => expect(runDrill(name, options)).rejects.toThrow(message));
+])("rejects a call of runDrill with: %s", async (message, name, options) => {
+  await expect(runDrill(name, options)).rejects.toThrow(message);
+});
