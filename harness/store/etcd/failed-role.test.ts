@@ -14,7 +14,7 @@ describe("the failed member", () => {
   test.each<[string, readonly MemberStatus[], readonly (string | null)[]]>([
     ["the only silent one", [healthyStatus("n1"), unreachableStatus("n2"), healthyStatus("n3")], ["n2", "n1"]],
     [
-      "one of two silent ones is nobody",
+      "nobody where two are silent",
       [healthyStatus("n1"), unreachableStatus("n2"), unreachableStatus("n3")],
       [null, null],
     ],
@@ -24,14 +24,14 @@ describe("the failed member", () => {
     ["nobody of two that differ", [holding("n1", "a"), holding("n2", "b")], [null, null]],
     ["nobody where a hash is missing", [holding("n1", "a"), holding("n2", "b"), holding("n3", null)], [null, null]],
     [
-      "one that says nothing of itself",
+      "the one without a member id",
       [{ ...healthyStatus("n1"), memberId: null }, healthyStatus("n2")],
       ["n1", "n2"],
     ],
-  ])("%s", (_, statuses, expected) => expect(bound(statuses)).toEqual(expected));
+  ])("is %s", (_, statuses, expected) => expect(bound(statuses)).toEqual(expected));
 });
 
-test("who takes a healthy member for a failed one takes the leader", () => {
+test("picks the leader as failed in a healthy cluster", () => {
   const statuses = ["n1", "n2", "n3"].map((node) => ({ ...healthyStatus(node), leaderId: "2" }));
   expect(leaderAsFailed(statuses).map(({ node }) => node)).toEqual(["n2", "n1"]);
 });

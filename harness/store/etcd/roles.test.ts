@@ -24,7 +24,7 @@ const bound = (statuses: readonly MemberStatus[]): Record<string, string | null>
   Object.fromEntries(survivorAndReplacements(statuses).map(({ role, node }) => [role, node]));
 
 describe("survivor and replacements", () => {
-  test("the only member that answers survives; the others are replaced in the order of their names", () => {
+  test("picks the only answering member as survivor, and numbers the others by name", () => {
     expect(bound([silent("n3"), answering("n2"), silent("n1")])).toEqual({
       survivor: "n2",
       "replacement-1": "n1",
@@ -32,13 +32,13 @@ describe("survivor and replacements", () => {
     });
   });
 
-  test("two members that answer are a finding, not a choice", () => {
+  test("binds no role when two members answer", () => {
     const bindings = survivorAndReplacements([answering("n1"), answering("n2"), silent("n3")]);
     expect(bindings.map(({ node }) => node)).toEqual([null, null, null]);
     expect(bindings[0]?.reason).toBe("more than one member answers: n1, n2");
   });
 
-  test("nobody answers: nobody survives", () => {
+  test("binds no role when no member answers", () => {
     expect(bound([silent("n1"), silent("n2"), silent("n3")])).toEqual({
       survivor: null,
       "replacement-1": null,
@@ -47,7 +47,7 @@ describe("survivor and replacements", () => {
     expect(bound([])).toEqual({ survivor: null });
   });
 
-  test("a member that does not say who it is does not answer for itself", () => {
+  test("treats a member without an id as not answering", () => {
     expect(bound([answering("n1"), { ...answering("n2"), memberId: null }])).toEqual({
       survivor: "n1",
       "replacement-1": "n2",
@@ -55,7 +55,7 @@ describe("survivor and replacements", () => {
   });
 });
 
-test("a role that is not bound has no variables", () => {
+test("sets no variables for an unbound role", () => {
   const nodes = ["n1", "n2"].map((name) => ({ name, clientUrl: `https://${name}:1`, peerUrl: `https://${name}:2` }));
   const bindings = [
     { role: "survivor", node: null, reason: "" },
@@ -74,7 +74,7 @@ describe("roles of a runbook that prepares", () => {
   const byRole = (bindings: ReturnType<typeof backedUpAndNewRoles>): Readonly<Record<string, string | null>> =>
     Object.fromEntries(bindings.map(({ role, node }) => [role, node]));
 
-  test("the first member by name is backed up, and who has no member is new", () => {
+  test("backs up the first member by name, and numbers the spares", () => {
     const statuses = [silent("n5"), answering("n2"), silent("n4"), answering("n1")];
     expect(byRole(backedUpAndNewRoles(statuses))).toEqual({ "backed-up": "n1", "new-1": "n4", "new-2": "n5" });
 
@@ -87,7 +87,7 @@ describe("roles of a runbook that prepares", () => {
     expect(byRole(backedUpAndNewRoles([silent("n1")]))).toEqual({ "backed-up": null, "new-1": "n1" });
   });
 
-  test("every member has its number by name, and who has no member is new", () => {
+  test("numbers the members and the spares by name", () => {
     const statuses = [silent("n5"), answering("n2"), silent("n4"), answering("n1")];
     expect(byRole(memberAndSpareRoles(statuses))).toEqual({
       "member-1": "n1",
