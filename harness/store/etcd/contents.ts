@@ -106,15 +106,16 @@ async function* listKeys(channel: Channel, ttlByLease: ReadonlyMap<string, numbe
 
 async function* listRange(
   channel: Channel,
-  wholeRange: Message,
+  range: Message,
   ttlByLease: ReadonlyMap<string, number>,
 ): AsyncGenerator<Item> {
-  let range = wholeRange;
+  let startKey = range["key"];
   let limit = 1;
   let hasMore = true;
 
   while (hasMore) {
-    const { kvs, more } = await call(channel, RPC.range, { ...range, limit, serializable: true }, RANGE_RESPONSE);
+    const request = { ...range, key: startKey, limit, serializable: true };
+    const { kvs, more } = await call(channel, RPC.range, request, RANGE_RESPONSE);
     for (const { key, lease, value } of kvs) {
       // A lease that is not listed was granted a moment ago, for an unknown time.
       const ttl = lease === null ? {} : { ttlMs: ttlByLease.get(lease) ?? 0 };
@@ -123,7 +124,7 @@ async function* listRange(
 
     const bytes = kvs.reduce((sum, { value }) => sum + value.length, 0);
     limit = Math.min(MAX_PAGE_KEYS, bytes < PAGE_BYTES ? 2 * limit : Math.ceil(limit / 2));
-    range = { ...range, key: Buffer.concat([kvs.at(-1)?.key ?? Buffer.of(), Buffer.of(0)]) };
+    startKey = Buffer.concat([kvs.at(-1)?.key ?? Buffer.of(), Buffer.of(0)]);
     hasMore = more && kvs.length > 0;
   }
 }

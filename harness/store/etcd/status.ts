@@ -108,9 +108,10 @@ export async function* scanKeys(
   if (markerValueHash !== hashValue(marker.value)) return incompleteScan(MARKER_MISSING, markerValueHash);
 
   const revision = markerKv.mod_revision;
-  let range = prefixRange(prefix);
+  const range = prefixRange(prefix);
+  let startKey = range["key"];
   for (;;) {
-    const page = await readLocalRange({ ...range, limit: PAGE_SIZE, revision });
+    const page = await readLocalRange({ ...range, key: startKey, limit: PAGE_SIZE, revision });
     if ("error" in page) return incompleteScan(page.error, markerValueHash);
 
     const lastKv = page.kvs.at(-1);
@@ -119,7 +120,7 @@ export async function* scanKeys(
     if (lastKv === undefined) return incompleteScan("a page was empty but had `more` set", markerValueHash);
 
     // Continue at the next possible key: the last key plus a zero byte.
-    range = { ...range, key: Buffer.concat([lastKv.key, Buffer.of(0)]) };
+    startKey = Buffer.concat([lastKv.key, Buffer.of(0)]);
   }
 
   const stateHash = mayHash ? stateHashOf(await channel.call(RPC.hashKv, { revision }, timeoutMs), revision) : null;
