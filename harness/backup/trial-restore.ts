@@ -1,5 +1,5 @@
 /** `inspect --restore`: restores a backup where there is no network, and says what etcd and an API server make of it. */
-// Not execa: the worker inherits the private folder's pipe by its descriptor, and ends with its IPC channel.
+// Not execa: the worker must inherit the private folder's pipe as a plain socket, not through a piped stream.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
