@@ -23,11 +23,7 @@ describe("the failed member", () => {
     ["nobody where each differs", [holding("n1", "a"), holding("n2", "b"), holding("n3", "c")], [null, null]],
     ["nobody of two that differ", [holding("n1", "a"), holding("n2", "b")], [null, null]],
     ["nobody where a hash is missing", [holding("n1", "a"), holding("n2", "b"), holding("n3", null)], [null, null]],
-    [
-      "the one without a member id",
-      [{ ...healthyStatus("n1"), memberId: null }, healthyStatus("n2")],
-      ["n1", "n2"],
-    ],
+    ["the one without a member id", [{ ...healthyStatus("n1"), memberId: null }, healthyStatus("n2")], ["n1", "n2"]],
   ])("is %s", (_, statuses, expected) => expect(bound(statuses)).toEqual(expected));
 });
 
