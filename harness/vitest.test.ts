@@ -18,7 +18,7 @@ const REPORTER =
 
 beforeEach(skipWithoutMachines);
 
-test("in Vitest only a drill that passes, or fails as expected, is green", async () => {
+test("passes a Vitest test only if its drill passes or fails as expected", async () => {
   using project = capturedTerminal();
   project.scenarios(["passes", "fails-as-expected", "fails", "is-inconclusive", "refuses", "is-skipped"]);
   writeFileSync(join(project.cwd, "reporter.mjs"), REPORTER);

@@ -31,14 +31,14 @@ async function onMac(script: string, ...args: readonly string[]): Promise<readon
 const drillbook = async (...args: readonly string[]) => onMac("harness/cli/drillbook.js", ...args);
 const says = (exitCode: number, text: string): unknown => [exitCode, expect.stringContaining(text)];
 
-test("init and read work, and miss no program of Linux", async () => {
+test("runs init and read without Linux programs", async () => {
   expect(await drillbook("init")).toEqual(says(0, "Run it:"));
   expect(await drillbook("read", "drills/quorum-loss/runbook.md", "--drill", "quorum-loss")).toEqual(
     says(0, "systemctl"),
   );
 });
 
-test("report and history work", async () => {
+test("runs report and history without Linux", async () => {
   const ledger = readFileSync(join(ROOT, "fixtures/ledgers/recorded/etcd-quorum-loss.passed.ndjson.gz"));
   const { runId } = JSON.parse(gunzipSync(ledger).toString().split("\n", 1)[0] ?? "");
   mkdirSync(join(cwd, "reports", runId), { recursive: true });
@@ -47,7 +47,7 @@ test("report and history work", async () => {
   expect(await drillbook("history")).toEqual(says(0, "Added 1 of 1 runs"));
 });
 
-test("inspect works", async () => {
+test("runs inspect without Linux", async () => {
   const wal = [[...walEntries(1, 1, 3), { kind: "state", term: 1, committed: 3 } as const]];
   for (const [name, bytes] of Object.entries(etcdFolder({ wal, applied: 3 }))) {
     mkdirSync(dirname(join(cwd, "data", name)), { recursive: true });
@@ -56,13 +56,13 @@ test("inspect works", async () => {
   expect(await drillbook("inspect", "data")).toEqual(says(0, "data"));
 });
 
-test("a drill is skipped, and names the image", async () => {
+test("skips a drill without Linux, and suggests the container image", async () => {
   expect(await drillbook("run", "etcd-quorum-loss")).toEqual(
     says(4, "machines need Linux, not darwin; use Drillbook's container image"),
   );
 });
 
-test("npm start offers the image if Docker answers, says that it is privileged, and builds nothing unasked", async () => {
+test("offers the privileged image in npm start if Docker answers, without building it", async () => {
   expect(await onMac("scripts/start.ts")).toEqual(says(4, "no engine answers"));
   mkdirSync(join(cwd, "bin"));
   writeFileSync(join(cwd, "bin/docker"), '#!/bin/sh\necho "$1" >>calls; echo 28.0.0 28.0.0', { mode: 0o755 });

@@ -21,7 +21,7 @@ afterEach(() => {
   rmSync(state, { recursive: true, force: true });
 });
 
-/** A run whose front has died. */
+/** A run whose supervisor has died. */
 async function crash(runId: string): Promise<void> {
   await registerRun({ runId, workerPid: process.pid, engine: null });
   const record = join(state, "runs", runId, "run.json");
@@ -30,7 +30,7 @@ async function crash(runId: string): Promise<void> {
   mkdirSync(join(state, "runs", runId, "work", "nodes"), { recursive: true });
 }
 
-test("it cleans the others, exits with 3, and a second try removes the rest", async (context) => {
+test("exits with 3 if a run cannot be removed, cleans the others, and finishes on a second try", async (context) => {
   await skipWithoutMachines(context);
   for (const runId of runs) await crash(runId);
   const nodes = join(state, "runs", "run-a", "work", "nodes");

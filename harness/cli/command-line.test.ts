@@ -32,7 +32,7 @@ function allureTests(runDir: string): readonly TestResult[] {
 
 beforeEach(skipWithoutMachines);
 
-describe("a wrong command line exits with 2, says what is near, and starts nothing", () => {
+describe("a wrong command line", () => {
   test.each([
     [["run", "pases"], "Did you mean passes?"],
     [["run"], "Which drill?"],
@@ -50,23 +50,23 @@ describe("a wrong command line exits with 2, says what is near, and starts nothi
     [["report", "reports/nothing"], "reports/nothing"],
     [["clean", "20261121T160501Z-passes-a1b2"], "20261121T160501Z-passes-a1b2"],
     [["list", "pases"], "Did you mean passes?"],
-  ])("%j", async (argv, said) => {
+  ])("exits with 2 and starts nothing for %j", async (argv, expectedText) => {
     expect(await drillbook(...argv)).toBe(2);
-    expect(terminal().err()).toContain(said);
+    expect(terminal().err()).toContain(expectedText);
     expect(terminal().out()).toBe("");
     expect(reports()).toEqual([]);
   });
 });
 
-test.each([[["--help"]], [["help", "run"]], [["--version"]]])("%j exits with 0", async (argv) => {
+test.each([[["--help"]], [["help", "run"]], [["--version"]]])("exits with 0 for %j", async (argv) => {
   expect(await drillbook(...argv)).toBe(0);
   expect(terminal().out()).not.toBe("");
 });
 
-test("a drill that passes exits with 0, and shows phases, verdict and seed", async () => {
+test("prints phases, verdict and seed, and exits with 0, when a drill passes", async () => {
   expect(await drillbook("run", "passes", "--seed", "7")).toBe(0);
-  for (const said of ["Starting the cluster ...", "seed 7", "PASSED", "report.html"]) {
-    expect(terminal().out()).toContain(said);
+  for (const expectedText of ["Starting the cluster ...", "seed 7", "PASSED", "report.html"]) {
+    expect(terminal().out()).toContain(expectedText);
   }
   expect(readdirSync(onlyRun())).toEqual(
     expect.arrayContaining(["ledger.ndjson.gz", "result.json", "report.html", "junit.xml", "summary.md"]),
@@ -74,7 +74,7 @@ test("a drill that passes exits with 0, and shows phases, verdict and seed", asy
 });
 
 test.each([[[]], [["--controls"]], [["--repeat", "2"]]])(
-  "a drill that needs what is absent is skipped for all to see, and never counts as passed: %j",
+  "reports a skip and exits with 4 when a prerequisite is missing: %j",
   async (flags) => {
     expect(await drillbook("run", "is-skipped", ...flags)).toBe(4);
     expect(terminal().out()).toContain("SKIPPED  is-skipped: missing prerequisites: network-faults (no bridge)");
@@ -83,11 +83,11 @@ test.each([[[]], [["--controls"]], [["--repeat", "2"]]])(
   },
 );
 
-test("a drill that is skipped takes nothing from those that ran", async () => {
+test("exits with 0 when one drill passes and another is skipped", async () => {
   expect(await drillbook("run", "passes", "is-skipped")).toBe(0);
 });
 
-test("with several seeds a drill is run with each, and has a verdict over all", async () => {
+test("runs each seed of --repeat, and writes one suite", async () => {
   expect(await drillbook("run", "passes", "--seed", "4", "--repeat", "2")).toBe(0);
   const [suite = "", ...others] = reports().filter((name) => name.startsWith("suite-"));
   expect(others).toEqual([]);
@@ -108,17 +108,17 @@ test("with several seeds a drill is run with each, and has a verdict over all", 
 test.each([
   ["refuses", 2],
   ["is-skipped", 4],
-])("%s does so with each of several seeds", async (drill, exitCode) => {
+])("keeps the exit code of the drill %s under --repeat", async (drill, exitCode) => {
   expect(await drillbook("run", drill, "--seed", "4", "--repeat", "2")).toBe(exitCode);
 });
 
-test("with --json stdout is result.json, byte for byte, and nothing else", async () => {
+test("prints only result.json to stdout with --json", async () => {
   expect(await drillbook("run", "passes", "--json")).toBe(0);
   expect(terminal().out()).toBe(readFileSync(join(onlyRun(), "result.json"), "utf8"));
   expect(terminal().err()).toContain("Starting the cluster ...");
 });
 
-test("with --json several drills are one document, and what did not start is in it", async () => {
+test("prints suite.json for several drills with --json, including refused ones", async () => {
   expect(await drillbook("run", "passes", "refuses", "--json")).toBe(3);
   expect(terminal().out()).toBe(readFileSync(join(reportDir("suite-"), "suite.json"), "utf8"));
   const { drills } = parseSuite(terminal().out());
@@ -126,7 +126,7 @@ test("with --json several drills are one document, and what did not start is in 
   expect(drills[1]?.runs).toMatchObject([{ runId: null, outcome: "refused" }]);
 });
 
-test("the Allure results of several drills are in one place, none is greener than its verdict, and each attachment is there", async () => {
+test("collects the Allure results and attachments of several drills in the suite's folder", async () => {
   expect(await drillbook("run", "passes", "is-skipped", "refuses", "heals-by-itself")).toBe(3);
   const folders = reports().filter((name) => !name.includes("is-skipped"));
   expect(folders.filter((name) => existsSync(join(reportDir(name), "allure-results")))).toEqual([folders.at(-1)]);
@@ -138,12 +138,12 @@ test("the Allure results of several drills are in one place, none is greener tha
     "passes passed",
     "refuses broken",
   ]);
-  const sources = tests.flatMap((one) => [one, ...one.steps]).flatMap(({ attachments }) => attachments);
+  const sources = tests.flatMap((result) => [result, ...result.steps]).flatMap(({ attachments }) => attachments);
   expect(sources.length).toBeGreaterThan(2);
   for (const { source } of sources) expect(existsSync(join(suite, "allure-results", source)), source).toBe(true);
 });
 
-test("a scenario of several drills, asked for by its name, runs them all", async () => {
+test("runs all cases of a scenario that is selected by name", async () => {
   expect(await drillbook("run", "has-cases")).toBe(0);
   const names = ["has-cases.passes", "has-cases.too"];
   const drillOf = (name: string): string => name.split("-").slice(1, -1).join("-");
@@ -162,11 +162,12 @@ test("a scenario of several drills, asked for by its name, runs them all", async
   expect(Date.parse(startedAt)).toBeLessThan(firstWritten);
 });
 
-test("shards that ran apart become one, and one that is missing leaves it open", async () => {
+test("merges shards, and is inconclusive if one is missing", async () => {
   const all = ["passes", "heals-by-itself"];
   expect(await drillbook("run", ...all, "--shard", "1/2", "--out", "first")).toBe(0);
   expect(await drillbook("merge", "first", "--out", "half")).toBe(4);
-  expect(terminal().out()).toMatch(/heals-by-itself +inconclusive .*\n +Shard 2\/2 died or never started/);
+  const [, reason] = /heals-by-itself +inconclusive .*\n +(.*)/.exec(terminal().out()) ?? [];
+  expect(reason).toMatch(/^Shard 2\/2 died or never started/);
   expect(await drillbook("merge", "first", "first", "--out", "twice")).toBe(2);
   expect(await drillbook("run", ...all, "--shard", "2/2", "--jobs", "2", "--out", "second")).toBe(0);
   expect(await drillbook("merge", "first", "second", "--out", "whole")).toBe(0);
@@ -180,7 +181,7 @@ test("shards that ran apart become one, and one that is missing leaves it open",
   expect(terminal().err()).toContain("1 drills were asked for");
 });
 
-test("a scenario that cannot be loaded is in the list with its flaw, and the others run", async () => {
+test("lists a scenario's load error, and runs the other drills", async () => {
   const dir = terminal().scenarios(["passes", "torn"]);
   writeFileSync(join(dir, "torn", "drill.ts"), "export default {");
   const others = { workerModule: FAKE_WORKER, scenariosDir: dir };
@@ -191,39 +192,39 @@ test("a scenario that cannot be loaded is in the list with its flaw, and the oth
   expect(terminal().err()).toMatch(/torn: .*torn\/drill\.ts:1/);
 });
 
-test("a runbook with problems is told by line, exits with 2 and leaves no folder", async () => {
+test("exits with 2, names the line and leaves no folder when a runbook is refused", async () => {
   expect(await drillbook("run", "refuses", "--json")).toBe(2);
   expect(terminal().err()).toContain("runbook.md:12:");
   expect(terminal().out()).toBe("");
   expect(existsSync(join(terminal().cwd, "reports"))).toBe(false);
 });
 
-test("a worker that cannot be loaded is broken, with its own words", async () => {
+test("exits with 3 and prints the worker's error when it crashes while loading", async () => {
   expect(await drillbook("run", "crashes-early")).toBe(3);
   expect(terminal().err()).toContain("cannot find module");
   expect(existsSync(join(terminal().cwd, "reports"))).toBe(false);
 });
 
-test("a worker that is killed leaves a run that is interrupted, judged and no longer on record", async () => {
+test("judges a run as interrupted and unregisters it when its worker is killed", async () => {
   expect(await drillbook("run", "is-killed")).toBe(130);
   expect(terminal().out()).toContain("ended unexpectedly");
   expect(JSON.parse(readFileSync(join(onlyRun(), "result.json"), "utf8"))).toMatchObject({ outcome: "interrupted" });
   expect(readdirSync(join(stateDir(), "drillbook", "runs"))).toEqual([]);
 });
 
-test("a full disk breaks the run and says so", async () => {
+test("exits with 3 when the disk is full", async () => {
   expect(await drillbook("run", "disk-full")).toBe(3);
   expect(terminal().err()).toContain("no space left on device");
 });
 
-test("an --out that cannot be written is the environment's fault, and nothing is started", async () => {
+test("exits with 3 before starting when --out is not writable", async () => {
   writeFileSync(join(terminal().cwd, "file"), "");
   expect(await drillbook("run", "passes", "--out", "file/reports")).toBe(3);
   expect(terminal().err()).toContain("--out");
   expect(terminal().out()).not.toContain("Starting");
 });
 
-test("judging a stored run again gives the same bytes, also from another place and uncompressed", async () => {
+test("writes the same result.json for a ledger that was moved and decompressed", async () => {
   await drillbook("run", "passes");
   const first = readFileSync(join(onlyRun(), "result.json"), "utf8");
   const moved = join(terminal().cwd, "moved");
@@ -239,7 +240,7 @@ test("judging a stored run again gives the same bytes, also from another place a
   expect(terminal().err()).toContain(`Did you mean ${reports()[0]}?`);
 });
 
-test("a run whose ledger was changed afterwards is not judged, reported or merged again", async () => {
+test("refuses to report or merge a run whose ledger was changed", async () => {
   await drillbook("run", "passes", "heals-by-itself");
   const ledger = join(reportDir("passes"), "ledger.ndjson.gz");
   const written = gunzipSync(readFileSync(ledger)).toString();
@@ -256,7 +257,7 @@ test("a run whose ledger was changed afterwards is not judged, reported or merge
 });
 
 describe("controls", () => {
-  test("a control runs instead of the drill, and says what its pass means", async () => {
+  test("runs only the named control, and explains its pass", async () => {
     expect(await drillbook("run", "passes", "--controls", "no-fault")).toBe(0);
     expect(terminal().out()).toContain("control no-fault of passes");
     expect(terminal().out()).toContain("the cluster stays steady when nothing is broken");
@@ -270,7 +271,7 @@ describe("controls", () => {
     expect(reports()).toEqual([]);
   });
 
-  test("a drill whose controls show what they must passes, and each is in the suite", async () => {
+  test("passes when all controls pass, and lists them in the suite", async () => {
     expect(await drillbook("run", "passes", "--controls")).toBe(0);
     const { drills } = parseSuite(readFileSync(join(reportDir("suite-"), "suite.json"), "utf8"));
     expect(drills.flatMap(({ runs }) => runs.map(({ control, outcome }) => `${control} ${outcome}`))).toEqual(
@@ -278,7 +279,7 @@ describe("controls", () => {
     );
   });
 
-  test("a drill that heals by itself is void, and exits with 1 although it passed", async () => {
+  test("exits with 1 when the cluster heals without the runbook", async () => {
     expect(await drillbook("run", "heals-by-itself", "--controls")).toBe(1);
     expect(terminal().out()).toContain("Void: the control no-recovery did not give its expected result");
   });

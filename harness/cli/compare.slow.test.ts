@@ -49,8 +49,9 @@ test.concurrent.for(Object.entries(FORMS))(
     using project = mkdtempDisposableSync(join(tmpdir(), "drillbook-compare-test-"));
     const cwd = project.path;
     const write = (command: string): void => {
-      for (const [name, text] of Object.entries(files))
+      for (const [name, text] of Object.entries(files)) {
         writeFileSync(join(cwd, "stopped", name), text.replace("COMMAND", command));
+      }
     };
     const commit = "git add stopped && git -c user.name=test -c user.email=test@localhost commit -qm runbook";
     mkdirSync(join(cwd, "stopped"));

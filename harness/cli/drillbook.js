@@ -44,6 +44,8 @@ async function runWithBundledNode() {
     process.exitCode = 3;
     return;
   }
+
+  // Not execa, which does not load under an old Node.
   const { spawn } = await import("node:child_process");
   const child = spawn(node, process.argv.slice(1), {
     stdio: "inherit",
@@ -51,6 +53,7 @@ async function runWithBundledNode() {
     // Use a separate process group, or the child would get Ctrl-C twice and skip its graceful shutdown.
     detached: true,
   });
+
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill(signal));
   child.on("error", (error) => {
     process.stderr.write(`drillbook could not start ${node}: ${error.message}\n`);

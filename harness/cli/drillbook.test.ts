@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 const LAUNCHER = fileURLToPath(new URL("drillbook.js", import.meta.url));
-/** Makes Node say that it is 20; what runs under it is told the truth again, since options are not handed on. */
+/** Makes Node report version 20. A relaunched Node reports its real one, since options are not inherited. */
 const PRETEND_OLD =
   "data:text/javascript,Object.defineProperty(process,'versions',{value:{...process.versions,node:'20.20.2'}})";
 
@@ -57,26 +57,26 @@ function run(args: readonly string[]): Promise<Ended> {
 // Types in the source show that it is the TypeScript that runs.
 const MAIN_TS = `const args: readonly string[] = process.argv.slice(2);\nconsole.log("clone", ...args);\nprocess.exitCode = 4;\n`;
 
-test("in a clone it runs the TypeScript, with the arguments and the exit code handed through", async () => {
+test("runs main.ts in a clone, passing on arguments and exit code", async () => {
   const launcher = launcherAt("harness/cli/drillbook.js");
   write("harness/cli/main.ts", MAIN_TS);
   expect(await run([launcher, "run", "--seed", "3"])).toMatchObject({ code: 4, stdout: "clone run --seed 3\n" });
 });
 
-test("below node_modules it runs the compiled JavaScript", async () => {
+test("runs main.js below node_modules", async () => {
   const launcher = launcherAt("node_modules/drillbook/harness/cli/drillbook.js");
   write("node_modules/drillbook/harness/cli/main.js", `console.log("packed", ...process.argv.slice(2));`);
   expect(await run([launcher, "list"])).toMatchObject({ code: 0, stdout: "packed list\n" });
 });
 
-test("under an old Node it goes on under the one that was installed beside it", async () => {
+test("relaunches with the bundled Node if Node is too old", async () => {
   addOwnNode();
   const launcher = launcherAt("harness/cli/drillbook.js");
   write("harness/cli/main.ts", MAIN_TS);
   expect(await run(["--import", PRETEND_OLD, launcher, "run"])).toMatchObject({ code: 4, stdout: "clone run\n" });
 });
 
-test("under an old Node without that package it says what to do, and that nothing was done", async () => {
+test("prints the remedy if Node is too old and none is bundled", async () => {
   const launcher = launcherAt("harness/cli/drillbook.js");
   write("harness/cli/main.ts", MAIN_TS);
   const { code, stdout, stderr } = await run(["--import", PRETEND_OLD, launcher, "run"]);
@@ -85,7 +85,7 @@ test("under an old Node without that package it says what to do, and that nothin
   expect(stderr).toContain("npm ci");
 });
 
-test("a signal reaches the program once, however it was launched, and its exit code comes back", async () => {
+test("delivers a signal exactly once, and returns the program's exit code", async () => {
   addOwnNode();
   const launcher = launcherAt("harness/cli/drillbook.js");
   write(
@@ -99,7 +99,7 @@ test("a signal reaches the program once, however it was launched, and its exit c
   const ended = new Promise<number | null>((resolve) => child.once("exit", resolve));
   let output = "";
   child.stdout.setEncoding("utf8").on("data", (text: string) => {
-    // As from a terminal: to the whole group, in which the program must not be a second time.
+    // A terminal signals the whole process group, so a relaunched program must be outside it.
     if (!output.includes("ready") && (output + text).includes("ready")) process.kill(-(child.pid ?? 0), "SIGINT");
     output += text;
   });

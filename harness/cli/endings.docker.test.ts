@@ -1,4 +1,4 @@
-/** How a run on containers ends when it does not end by itself: the engine has nothing of it afterwards, and no disk of it is mounted. */
+/** Interrupted and killed runs in Docker: no container, network or mount remains. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -54,7 +54,7 @@ async function leftOf(runId: string): Promise<readonly string[]> {
 describe.skipIf(engine === null)(
   `a run on containers${typeof hostSupport === "string" ? ` (${hostSupport})` : ""}`,
   () => {
-    test("that is interrupted leaves nothing", async () => {
+    test("leaves nothing after an interrupt", async () => {
       const { run, runId } = await drilling();
       await using _run = run;
       run.kill("SIGINT");
@@ -62,7 +62,7 @@ describe.skipIf(engine === null)(
       expect(await leftOf(runId)).toEqual([]);
     });
 
-    test("whose supervisor and worker are killed leaves its containers, and `clean` nothing", async () => {
+    test("leaves its containers for `clean` when supervisor and worker are killed", async () => {
       const { run, runId } = await drilling();
       await using _run = run;
       const workers = labelledProcesses(runId).filter(({ command }) => command.includes("worker.ts"));

@@ -1,4 +1,4 @@
-/** How a run ends when it does not end by itself: nothing outlives it, the evidence stays, and only what it left is ever removed. */
+/** Interrupted and killed runs: nothing outlives them, their evidence stays, and only their leftovers are removed. */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -52,7 +52,7 @@ function killUnlessGone(pid: number): void {
   }
 }
 
-/** The test's own limit ends it when they stay. */
+/** The test times out if the processes stay. */
 async function noProcessOf(runId: string): Promise<void> {
   while (labelledProcesses(runId).length > 0) await delay(20);
 }
@@ -62,7 +62,7 @@ function expectNothingLeft(runId: string): void {
   expect(onRecord()).not.toContain(runId);
 }
 
-test("Ctrl-C once: the drill ends in order, evidence and verdict are there, nothing is left", async () => {
+test("stops gracefully on SIGINT, keeping evidence and verdict", async () => {
   const { run, runId } = await drilling();
   await using _run = run;
   run.kill("SIGINT");
@@ -76,7 +76,7 @@ test("Ctrl-C once: the drill ends in order, evidence and verdict are there, noth
   expectNothingLeft(runId);
 });
 
-test("the worker is killed: the supervisor removes what it left and the run is interrupted", async () => {
+test("cleans up and reports an interruption when the worker is killed", async () => {
   const { run, runId } = await drilling();
   await using _run = run;
   kill(runId, (command) => command.includes("worker.ts"));
@@ -88,7 +88,7 @@ test("the worker is killed: the supervisor removes what it left and the run is i
   expectNothingLeft(runId);
 });
 
-test("the supervisor is killed: the worker ends the drill in order by itself", async () => {
+test("stops the worker gracefully when the supervisor is killed", async () => {
   const { run, runId } = await drilling();
   await using _run = run;
   run.kill("SIGKILL");
@@ -101,7 +101,7 @@ test("the supervisor is killed: the worker ends the drill in order by itself", a
   expect(report.out()).toContain("INTERRUPTED");
 });
 
-test("both are killed: report says interrupted, the next run mentions it, clean removes it and nothing else", async () => {
+test("leaves a run for `report` and `clean` when supervisor and worker are killed", async () => {
   const { run, runId } = await drilling();
   await using _run = run;
   run.kill("SIGKILL");
@@ -125,18 +125,18 @@ test("both are killed: report says interrupted, the next run mentions it, clean 
   expect(endedByItself(await ledgerOf(next.runId))).toEqual([]);
 });
 
-test("two at once: the end of one takes nothing from the other", async () => {
-  const one = await drilling();
-  await using _one = one.run;
+test("leaves a concurrent run alone when one is interrupted", async () => {
+  const first = await drilling();
+  await using _first = first.run;
   const other = await drilling();
   await using _other = other.run;
-  one.run.kill("SIGINT");
-  expect((await one.run.ended).exitCode).toBe(130);
-  expectNothingLeft(one.runId);
+  first.run.kill("SIGINT");
+  expect((await first.run.ended).exitCode).toBe(130);
+  expectNothingLeft(first.runId);
   other.run.kill("SIGINT");
   expect((await other.run.ended).exitCode).toBe(130);
   expectNothingLeft(other.runId);
-  const clusterIds = await Promise.all([one, other].map(async ({ runId }) => clusterIdsOf(await ledgerOf(runId))));
+  const clusterIds = await Promise.all([first, other].map(async ({ runId }) => clusterIdsOf(await ledgerOf(runId))));
   expect(clusterIds.map((ids) => ids.size)).toEqual([1, 1]);
   expect(endedByItself(await ledgerOf(other.runId))).toEqual([]);
 });
@@ -146,7 +146,7 @@ function endedByItself({ entries }: Ledger): readonly LedgerEntry[] {
   return entries.filter((entry) => entry.kind === "process" && entry.event === "exited" && entry.actor === null);
 }
 
-/** Every cluster id that a member of the run ever told. */
+/** Every cluster id that a member of the run reported. */
 function clusterIdsOf({ entries }: Ledger): ReadonlySet<string> {
   const statuses = entries.flatMap((entry) => (entry.kind === "cluster-probe" ? entry.statuses : []));
   return new Set(statuses.flatMap(({ clusterId }) => clusterId ?? []));

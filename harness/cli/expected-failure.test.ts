@@ -17,7 +17,7 @@ const verdict = (): SuiteDrill => {
 
 beforeEach(skipWithoutMachines);
 
-test("a runbook that fails as expected is green only with its corrected runbook, in every output", async () => {
+test("passes an expected failure in every output if its corrected runbook passes", async () => {
   expect(await drillbook("run", "fails-as-expected", "--seed", "7")).toBe(0);
   expect(terminal().out()).toContain("seed 7: failed as expected: Exactly what is expected failed: every-step-ran.");
   expect(verdict()).toMatchObject({
@@ -55,29 +55,29 @@ test.each([
   ["corrected-runbook-fails", 1, "corrected runbook: failed"],
   ["corrected-runbook-is-killed", 130, "ended unexpectedly"],
   ["corrected-runbook-is-refused", 3, "this step names no machine"],
-])("%s exits with %i", async (drill, exitCode, said) => {
+])("ends the drill %s with exit code %i", async (drill, exitCode, said) => {
   expect(await drillbook("run", drill)).toBe(exitCode);
   expect(verdict().outcome).not.toBe("passed");
   expect(terminal().out()).toContain(said);
 });
 
-test("another runbook than the drill's own is not expected to fail, and has no corrected one", async () => {
+test("expects no failure of a runbook given with --runbook", async () => {
   writeFileSync(join(terminal().cwd, "runbook.md"), "");
   expect(await drillbook("run", "fails-as-expected", "--runbook", "runbook.md")).toBe(1);
   expect(reports()).toHaveLength(1);
 });
 
-test("its controls are those of the corrected runbook: there is no pass of the runbook as written to be doubted", async () => {
+test("runs the controls with the corrected runbook", async () => {
   expect(await drillbook("run", "fails-as-expected", "--controls")).toBe(0);
   expect(verdict().runs).toHaveLength(6);
 });
 
-test("the controls are left out where the corrected runbook fails", async () => {
+test("skips the controls if the corrected runbook fails", async () => {
   expect(await drillbook("run", "corrected-runbook-fails", "--controls")).toBe(1);
   expect(verdict().runs).toHaveLength(2);
 });
 
-test("repeated, both runbooks are followed each time, and only the corrected one has a recovery to be timed", async () => {
+test("repeats both runbooks, and times only the corrected one", async () => {
   expect(await drillbook("run", "fails-as-expected", "--repeat", "2")).toBe(0);
   expect(verdict()).toMatchObject({ recovery: { runs: 2 }, runs: [{}, {}, {}, {}] });
 });

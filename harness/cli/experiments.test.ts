@@ -53,7 +53,7 @@ test.for([
   ["compare --base=HEAD", "Name a drill"],
   ["rto passes --objective=5m --runs=58", "It takes 59"],
   ["rto * --objective=5m", "Name one of these drills: fails, passes"],
-] as const)("%s is refused", async ([command, message]) => {
+] as const)("rejects %s", async ([command, message]) => {
   expect([await drillbook(...command.split(" ")), reports()]).toEqual([2, []]);
   expect(terminal().err()).toContain(message);
 });

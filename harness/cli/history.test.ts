@@ -25,7 +25,8 @@ test("history adds a run that was killed, once its ledger is too old for it to b
 
 test("history fails for a killed run whose ledger it cannot read, but not for one that has just started", async () => {
   const { entries, header } = await readLedger(RECORDED);
-  const [good, bad] = [header.runId, header.runId.replace(/^\d{4}/, "2001")];
+  const good = header.runId;
+  const bad = header.runId.replace(/^\d{4}/, "2001");
   const lines = [{ ...header, startedAt: "2001-01-01T00:00:00.000Z" }, ...entries].map((line) => JSON.stringify(line));
   for (const [runId, text] of Object.entries({ [good]: `${lines.join("\n")}\n`, [bad]: "" })) {
     mkdirSync(at(`reports/${runId}`), { recursive: true, mode: 0o700 });

@@ -2,7 +2,7 @@ import { EventEmitter } from "node:events";
 import { expect, test } from "vitest";
 import { watchInterrupts } from "./interrupts.ts";
 
-test("the first interrupt ends in order, the second at once", () => {
+test("stops gracefully on the first signal, and forcibly on the second", () => {
   const source = new EventEmitter();
   let nowMs = 0;
   using interrupts = watchInterrupts(source, () => nowMs);
@@ -13,7 +13,7 @@ test("the first interrupt ends in order, the second at once", () => {
   expect(interrupts.forced.aborted).toBe(true);
 });
 
-test("one key press that arrives twice, from the terminal and from npm, counts once", () => {
+test("counts two signals within the debounce time as one", () => {
   const source = new EventEmitter();
   let nowMs = 0;
   using interrupts = watchInterrupts(source, () => nowMs);
@@ -23,7 +23,7 @@ test("one key press that arrives twice, from the terminal and from npm, counts o
   expect([interrupts.graceful.aborted, interrupts.forced.aborted]).toEqual([true, false]);
 });
 
-test("disposing gives the signals back", () => {
+test("removes its signal handlers when disposed", () => {
   const source = new EventEmitter();
   watchInterrupts(source)[Symbol.dispose]();
   expect(source.eventNames()).toEqual([]);

@@ -16,15 +16,18 @@ export function watchInterrupts(
   const gracefulStop = new AbortController();
   const forcedStop = new AbortController();
   let lastSignalMs = -Infinity;
+
   const onSignal = (signal: NodeJS.Signals): void => {
     const atMs = nowMs();
     const isDuplicate = atMs - lastSignalMs < DEBOUNCE_MS;
     lastSignalMs = atMs;
     if (isDuplicate) return;
+
     const reason = new DrillError("interrupted", "run", `the run was interrupted (${signal})`);
     const stop = gracefulStop.signal.aborted ? forcedStop : gracefulStop;
     stop.abort(reason);
   };
+
   for (const signal of INTERRUPT_SIGNALS) signalEmitter.on(signal, onSignal);
   return {
     graceful: gracefulStop.signal,

@@ -14,7 +14,7 @@ test.for([
   ["before its drill ended", "heals-by-itself", "*", 4],
   ["after its drill passed", "heals-by-itself", "suite-*", 4],
   ["after its drill failed", "fails", "suite-*", 1],
-] as const)("a shard that dies %s makes the night red, and is named", async ([, drill, lost, exitCode]) => {
+] as const)("does not pass, and names the shard, when one dies %s", async ([, drill, lost, exitCode]) => {
   for (const shard of ["1", "2"]) await drillbook("run", "passes", drill, "--shard", `${shard}/2`, "--out", shard);
   for (const path of globSync(at(`2/${lost}`))) rmSync(path, { recursive: true });
   expect(await drillbook("merge", "1", "2", "--out", "night")).toBe(exitCode);
@@ -58,7 +58,7 @@ test("merge refuses a missing folder, and folders in which no shard has finished
   for (const folder of ["dead", "typo"]) expect(await drillbook("merge", folder, "--out", "night")).toBe(2);
 });
 
-test("the Kubernetes Job has one pod for each drill, and one for the merge", async () => {
+test("gives the Kubernetes Job one pod for each drill, and one for the merge", async () => {
   expect(await drillbook("init", "--ci=kubernetes")).toBe(0);
   const { spec } = parseAllDocuments(readFileSync(at("drills.cronjob.yml"), "utf8"))[1]?.toJS().spec.jobTemplate ?? {};
   expect(spec).toMatchObject({ completionMode: "Indexed", completions: 2, parallelism: 1, backoffLimitPerIndex: 0 });

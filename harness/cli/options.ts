@@ -63,7 +63,9 @@ export function parseVersion(
   text: string,
   versions: Readonly<Record<string, string>> = {},
 ): Readonly<Record<string, string>> {
-  const [, name = "", version = ""] = /^([a-z][a-z0-9-]*)=v?(\d+\.\d+\.\d+(?:-[0-9A-Za-z.]+)?)$/.exec(text) ?? [];
+  const match = /^([a-z][a-z0-9-]*)=v?(\d+\.\d+\.\d+(?:-[0-9A-Za-z.]+)?)$/.exec(text);
+  const [, name = "", version = ""] = match ?? [];
+
   if (version === "") throw new InvalidArgumentError("Expected a program and its whole version, such as etcd=3.5.21.");
   if (Object.hasOwn(versions, name)) throw new InvalidArgumentError(`Two versions of ${name}: --matrix runs several.`);
   return { ...versions, [name]: version };

@@ -42,7 +42,7 @@ function forgetReads(): void {
   for (const path of paths) utimesSync(path, new Date(0), new Date(1000));
 }
 
-test("nothing of another user's below the temporary folder is run or read", () => {
+test("runs and reads no file that another user planted in the temporary folder", () => {
   const ran = join(scratch, "ran");
   const program = plant("program", `#!/bin/sh\ntouch '${ran}'\n`, 0o755);
   const uid = process.getuid?.() ?? 0;
@@ -69,8 +69,9 @@ test("nothing of another user's below the temporary folder is run or read", () =
   const before = touched();
   const environment = { PATH: process.env["PATH"], TMPDIR: shared, HOME: join(scratch, "home") };
   mkdirSync(environment.HOME);
-  for (const args of [["doctor"], ["list"], ["clean"], ["clean", "planted"]])
+  for (const args of [["doctor"], ["list"], ["clean"], ["clean", "planted"]]) {
     spawnSync(process.execPath, [LAUNCHER, ...args], { env: environment, cwd: scratch });
+  }
   expect(existsSync(ran)).toBe(false);
   expect(touched()).toEqual(before);
 });

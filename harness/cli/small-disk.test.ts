@@ -17,7 +17,7 @@ interface SmallDisk {
   /** Options of its mount. */
   readonly mount: string;
   readonly holds: "reports" | "state";
-  /** What something else leaves of it once the drill has begun; null: all. */
+  /** The space that is left free once the drill has begun. Null leaves all of it. */
   readonly leftKib: number | null;
 }
 
@@ -49,7 +49,7 @@ test.each([
   ["state", "ro", "read-only file system", "XDG_STATE_HOME"],
   ["state", "noexec", "permission denied", "XDG_STATE_HOME"],
 ] as const)(
-  "with the %s on a disk mounted with %s nothing is started; the folder and the remedy are named",
+  "refuses to start with the %s on a disk mounted with %s, naming folder and remedy",
   async (holds, mount, flaw, remedy) => {
     const run = await runOn({ mount, holds, leftKib: null });
     expect(run).toMatchObject({ exitCode: 3, out: "", files: {} });
@@ -65,7 +65,7 @@ const ENDS: Readonly<Record<string, RegExp>> = {
   "report.html": /<\/html>\n*$/,
 };
 
-test("full at any time, the run is broken and says where and what to do; no file is half there", async () => {
+test("reports a broken run and leaves no partial file, whenever the disk fills up", async () => {
   const disk = { mount: "size=32m", holds: "reports" } as const;
   const enough = await runOn({ ...disk, leftKib: null });
   expect(enough).toMatchObject({ exitCode: 0, err: "" });
@@ -88,6 +88,7 @@ test("full at any time, the run is broken and says where and what to do; no file
     expect(run.err).toContain(folder);
     if (missing.includes("report.html")) expect(run.out).not.toContain("report.html");
   }
+
   // Full while the ledger was written, and while the reports were.
   expect(seen).toContain("result.json,junit.xml,summary.md,report.html");
   expect(seen).toContain("report.html");

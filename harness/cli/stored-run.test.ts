@@ -11,7 +11,7 @@ const readSuite = (): SuiteResult => parseSuite(readFileSync(join(suiteDir(), "s
 
 beforeEach(skipWithoutMachines);
 
-test("a drill that is repeated has consecutive seeds and a folder for each run", async () => {
+test("gives repeated runs consecutive seeds and a folder each", async () => {
   expect(await drillbook("run", "passes", "--repeat", "3", "--seed", "4294967294", "--json")).toBe(0);
   expect(reports()).toHaveLength(4);
   expect(terminal().out()).toBe(readFileSync(join(suiteDir(), "suite.json"), "utf8"));
@@ -21,7 +21,7 @@ test("a drill that is repeated has consecutive seeds and a folder for each run",
   for (const { runId } of runs) expect(html).toContain(`href="../${runId}/report.html"`);
 });
 
-test("no statistic hides a run", async () => {
+test("counts interrupted runs, and gives no median or bound for them", async () => {
   expect(await drillbook("run", "is-killed", "--repeat", "2")).toBe(130);
   expect(readSuite().drills).toMatchObject([{ recovery: { runs: 2, medianMs: null, bound: null } }]);
 });
@@ -33,11 +33,13 @@ test("writes the same reports again for a suite that was moved", async () => {
   const there = join(moved, reports().find((name) => name.startsWith("suite-")) ?? "none");
   expect(await drillbook("report", there, "--json")).toBe(0);
   expect(terminal().out()).toContain(readFileSync(join(suiteDir(), "suite.json"), "utf8"));
-  for (const name of ["report.html", "junit.xml", "summary.md", "allure-results"])
+  for (const name of ["report.html", "junit.xml", "summary.md", "allure-results"]) {
     rmSync(join(there, name), { recursive: true });
+  }
   expect(await drillbook("report", there)).toBe(0);
-  for (const name of ["suite.json", "report.html", "junit.xml", "summary.md"])
+  for (const name of ["suite.json", "report.html", "junit.xml", "summary.md"]) {
     expect(readFileSync(join(there, name)), name).toEqual(readFileSync(join(suiteDir(), name)));
+  }
 });
 
 test("prints the verdict and exits with 3 if a report cannot be written", async () => {
@@ -50,7 +52,7 @@ test("prints the verdict and exits with 3 if a report cannot be written", async 
   expect(terminal().err()).toMatch(/PASSED[^]*not all reports were written/);
 });
 
-test("a suite whose runs are gone, or are not its own, is not judged", async () => {
+test("refuses to judge a suite whose runs are missing or swapped", async () => {
   await drillbook("run", "passes", "--repeat", "2");
   const [first = "none", second = "none"] = readSuite().drills.flatMap(({ runs }) =>
     runs.map(({ runId }) => reportDir(runId ?? "none")),
@@ -62,7 +64,7 @@ test("a suite whose runs are gone, or are not its own, is not judged", async () 
   expect(await drillbook("report", suiteDir())).toBe(3);
 });
 
-test("a drill that is refused leaves nothing, however often it was to be run", async () => {
+test("leaves no folder when a repeated drill is refused", async () => {
   expect(await drillbook("run", "refuses", "--repeat", "2")).toBe(2);
   expect(reports()).toEqual([]);
 });
@@ -71,7 +73,7 @@ test.each([
   [["--repeat", "1"], "a number of runs"],
   [["--repeat", "2", "--keep"], "cannot be used with"],
   [["--matrix", "etcd=3.5.21,3.6.14", "--with", "etcd=3.5.21"], "both give versions"],
-])("%j is a wrong command line", async (flags, said) => {
+])("rejects %j", async (flags, said) => {
   expect(await drillbook("run", "passes", ...flags)).toBe(2);
   expect(terminal().err()).toContain(said);
   expect(reports()).toEqual([]);

@@ -1,4 +1,4 @@
-/** Where nodes live, as the command line takes it, where no engine answers. */
+/** `--substrate` on a computer without a Docker engine. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
@@ -9,7 +9,7 @@ const { drillbook, reports, reportDir, terminal } = setUpCommandLine(["passes"])
 
 beforeEach(skipWithoutMachines);
 
-test("without an engine that answers, every drill in containers is skipped for all to see, and nothing passes", async () => {
+test("skips drills in containers when no Docker engine answers", async () => {
   vi.stubEnv("DOCKER_HOST", `unix://${join(terminal().cwd, "no-engine.sock")}`);
   expect(await drillbook("run", "passes", "--substrate", "docker")).toBe(4);
   expect(terminal().out()).toMatch(/^SKIPPED {2}passes: .*(no Docker engine answers|as root)/m);
@@ -18,7 +18,7 @@ test("without an engine that answers, every drill in containers is skipped for a
   expect(readFileSync(join(reportDir(""), "junit.xml"), "utf8")).toContain("<skipped");
 });
 
-test("a substrate is one of two, and plain processes need no engine", async () => {
+test("rejects an unknown substrate, and runs processes without Docker", async () => {
   expect(await drillbook("run", "passes", "--substrate", "podman")).toBe(2);
   vi.stubEnv("DOCKER_HOST", `unix://${join(terminal().cwd, "no-engine.sock")}`);
   expect(await drillbook("run", "passes")).toBe(0);

@@ -10,11 +10,11 @@ test.each([
   ["a turn of direction", "abc\u202Edef", "abc\\u{202e}def"],
   ["a line separator", "a\u2028b", "a\\u{2028}b"],
   ["letters of other scripts", "Überprüfung 検査 🙂", "Überprüfung 検査 🙂"],
-])("%s is made visible, or left alone when it is harmless", (_name, given, shown) => {
+])("escapes %s unless it is harmless", (_name, given, shown) => {
   expect(printable(given)).toBe(shown);
 });
 
-test("nothing that a terminal acts on gets through, whatever the text", () => {
+test("leaves no control character in any text", () => {
   fc.assert(
     fc.property(fc.string({ unit: "binary" }), (text) => {
       expect(printable(text)).not.toMatch(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u);

@@ -14,6 +14,7 @@ export async function buildAllureSite(folder: string, cwd: string): Promise<stri
   const earlierSites = globSync(join(dirname(folder), "*/allure-report"))
     .filter((path) => path !== siteDir)
     .toSorted((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs);
+
   // With --single-file, the site opens without a web server.
   const args = [
     "generate",
@@ -27,6 +28,7 @@ export async function buildAllureSite(folder: string, cwd: string): Promise<stri
   const options = { cwd, preferLocal: true, all: true, reject: false, env: { ALLURE_NO_ANALYTICS: "true" } } as const;
   const { all, code, failed } = await execa("allure", args, options);
   if (!failed) return join(siteDir, "index.html");
+
   const problem =
     code === "ENOENT"
       ? "--allure needs Allure: npm install --save-dev allure-commandline"

@@ -27,7 +27,7 @@ function scenario(id: string, text: string): string {
   return file;
 }
 
-test("every folder with a drill is in the catalogue, by name", () => {
+test("lists every folder with a drill, sorted by name", () => {
   scenario("b-drill", SOUND);
   scenario("a-drill", SOUND);
   mkdirSync(join(dir, "regressions"));
@@ -36,18 +36,18 @@ test("every folder with a drill is in the catalogue, by name", () => {
   expect(listScenariosIn(join(dir, "nothing"))).toEqual([]);
 });
 
-test("a drill is also found by the path of its folder or module", () => {
+test("finds a drill by the path of its folder or module", () => {
   const file = scenario("sound", SOUND);
   expect(scenarioAtPath("sound", dir)).toEqual({ id: "sound", file });
   expect(scenarioAtPath(file, "/")).toEqual({ id: "sound", file });
 });
 
-test("a sound scenario is loaded", async () => {
+test("loads a valid scenario", async () => {
   const file = scenario("sound", SOUND);
   expect((await loadDrill({ id: "sound", file })).proves).toBe("p");
 });
 
-test("a drill without a runbook says why it heals, and that nothing is lost", async () => {
+test("requires a self-healing reason and no data loss of a drill without a runbook", async () => {
   const pageless = SOUND.replace(`"runbook.md"`, "null");
   const healing = pageless.replace("controls: {}", `controls: { selfHealing: "it is restarted" }`);
   const whole = healing.replace("recoveryPoint: {}", `recoveryPoint: { kind: "everything" }`);
@@ -59,7 +59,7 @@ test("a drill without a runbook says why it heals, and that nothing is lost", as
   }
 });
 
-test("a scenario may have cases, each a drill of its own", async () => {
+test("loads each case of a scenario as a drill", async () => {
   const file = scenario("sound", cases(`"torn"`, `"empty"`));
   expect((await loadScenario({ id: "sound", file })).map(drillName)).toEqual(["sound.torn", "sound.empty"]);
   expect((await loadDrill({ id: "sound.empty", file })).case).toBe("empty");
@@ -71,7 +71,7 @@ test("a scenario may have cases, each a drill of its own", async () => {
   await expect(unknown).rejects.toMatchObject({ code: "usage" });
 });
 
-test("one scenario that cannot be loaded keeps no other from being read, and has its flaw", async () => {
+test("records a scenario's load error, and reads the others", async () => {
   const hangs = `import { writeFileSync } from "node:fs"; writeFileSync(${JSON.stringify(join(dir, "hangs"))}, "");`;
   scenario("a-loop", `${hangs} for (;;);`);
   scenario("b-rejection", `Promise.reject(new Error("nobody listens")); ${SOUND.replace("sound", "b-rejection")}`);
@@ -146,7 +146,7 @@ test.each([
   ["no case at all", "export default [];", "empty list"],
   ["a case in another folder", cases(`"torn"`).replace(`"sound"`, `"other"`), "in a folder named sound"],
   ["an error of its own", `throw new Error("boom");`, "boom"],
-])("a scenario with %s is refused by name", async (_what, text, said) => {
+])("rejects a scenario with %s, naming its file", async (_what, text, said) => {
   const file = scenario("sound", text);
   await expect(loadDrill({ id: "sound", file })).rejects.toThrow(said);
   await expect(loadDrill({ id: "sound", file })).rejects.toMatchObject({ code: "usage" });
@@ -157,11 +157,11 @@ test.each([
   [{ load: "checkout.ts" }, "load: expected a call such as k6("],
   [{ roles: "survivor" }, "roles: expected roles"],
   [{ preparation: true }, "preparation: expected roles"],
-])("a scenario with the fields %j is refused", (fields, message) => {
+])("rejects a scenario with the fields %j", (fields, message) => {
   expect(() => defineDrill(fields as never)).toThrow(message);
 });
 
-test("the package's own scenarios are sound", async () => {
+test("loads all built-in scenarios", async () => {
   for (const entry of listScenariosIn()) {
     for (const drill of await loadScenario(entry)) expect(drill.id).toBe(entry.id);
   }

@@ -87,10 +87,12 @@ export function scenarioAtPath(path: string, cwd: string): CatalogueEntry {
   if (stats === undefined || file === undefined) {
     throw badInput(`No drill at ${path}: expected a folder with a drill.ts, or the path of a drill.ts.`);
   }
+
   const id = availableDrills(cwd).find((entry) => entry.file === file)?.id ?? basename(dirname(file));
   if (!NAME.test(id)) {
     throw badInput(`${path}: a drill is named after its folder, and ${id} is not a name such as etcd-quorum-loss.`);
   }
+
   return { id, file };
 }
 

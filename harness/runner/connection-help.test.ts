@@ -6,12 +6,12 @@ const connectionInfo = {
   workstation: ["nsenter", "--target=7"],
 };
 
-test("the way into the namespaces comes first, and how to take it down last", () => {
+test("prints how to enter a kept cluster and how to remove it", () => {
   const lines = connectionHelpLines(connectionInfo, ["nsenter", "--target", "42", "--net"], "run-1");
   expect(lines.join("\n")).toContain("nsenter --target 42 --net nsenter --target=7 bash");
   expect(lines.at(-1)).toContain("clean run-1");
 });
 
-test("a worker that has ended is not said to be up", () => {
+test("does not report a kept cluster as up if its worker has ended", () => {
   expect(connectionHelpLines(connectionInfo, null, "run-1").join("\n")).not.toContain("still up");
 });

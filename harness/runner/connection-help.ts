@@ -14,6 +14,7 @@ export function connectionHelpLines(
   runId: string,
 ): readonly string[] {
   if (enterCommand === null) return ["The cluster was to be kept, but its worker has ended."];
+
   const shellCommand = [...enterCommand, ...connection.workstation, "bash", "--login"];
   return [
     "The cluster is still up:",

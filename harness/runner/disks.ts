@@ -38,8 +38,10 @@ function requireSpace(folder: string, neededMb: number, remedy: string): void {
   const freeMb = Math.floor((bavail * bsize) / 1e6);
   // A file system without a size limit reports zero blocks.
   if (blocks === 0 || freeMb >= neededMb) return;
+
+  const problem = neededMb > 1000 ? "too small" : "full";
   throw diskError(
-    `The disk of ${folder} is ${neededMb > 1000 ? "too small" : "full"}: ${freeMb} MB are free, and a run needs ${neededMb}. ${remedy}.`,
+    `The disk of ${folder} is ${problem}: ${freeMb} MB are free, and a run needs ${neededMb}. ${remedy}.`,
   );
 }
 
@@ -63,12 +65,11 @@ function requireProgramsCanRunIn(folder: string): void {
 /** Measures the milliseconds to copy a file of this size on the machines' disk, until the copy is durable. */
 export async function timeOneCopy(bytes: number): Promise<number> {
   using folder = privateFolder(stateFolder());
-  const [source, chunk] = [join(folder.path, "source"), randomBytes(1e6)];
-  await writeFile(
-    source,
-    Array.from({ length: Math.ceil(bytes / chunk.length) }, () => chunk),
-    { flush: true },
-  );
+  const source = join(folder.path, "source");
+  const chunk = randomBytes(1e6);
+  const chunks = Array.from({ length: Math.ceil(bytes / chunk.length) }, () => chunk);
+  await writeFile(source, chunks, { flush: true });
+
   const startMs = performance.now();
   // Unlike `copyFile`, a stream cannot share blocks with its source.
   await writeFile(join(folder.path, "copy"), createReadStream(source, { highWaterMark: 2 ** 22 }), { flush: true });

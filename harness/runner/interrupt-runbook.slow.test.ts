@@ -48,5 +48,6 @@ test("finds the rm -rf that deletes the survivor's saved folder", { timeout: 400
     ["loses data", "failed"],
     ["recovers", "passed"],
   ]);
-  expect(run.err()).toMatch(/^ +1 +line 4 +loses data +Line 3 destroys the last copy of .* stops at line 4\.$/m);
+  const [, cause] = /^ +1 +line 4 +loses data +(.*)$/m.exec(run.err()) ?? [];
+  expect(cause).toMatch(/^Line 3 destroys the last copy of .* stops at line 4\.$/);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { interruptionsOf } from "./interrupt-runbook.ts";
 
-test.each([1, 7, 20, 21, 39, 500])("of %i units, at most 20 are interrupted, and always the last", (count) => {
+test.each([1, 7, 20, 21, 39, 500])("interrupts at most 20 of %i units, including the last", (count) => {
   const steps = Array.from({ length: count }, (_, index) => ({
     part: "recovery" as const,
     startMs: 0,

@@ -54,6 +54,7 @@ function findRunOrSuite(path: string, cwd: string): { readonly folder: string; r
   const folder = [LEDGER_FILE, SUITE_FILE].includes(basename(fullPath, ".gz")) ? dirname(fullPath) : fullPath;
   const isSuite = isFile(join(folder, SUITE_FILE));
   if (isSuite || isFile(resolveLedgerFile(join(folder, LEDGER_FILE)))) return { folder, isSuite };
+
   const reason = existsSync(folder) ? `it has no file ${LEDGER_FILE}` : "there is no such folder";
   const runIds = pastRuns(dirname(folder)).map(({ runId }) => runId);
   throw badInput(`${path} is not the folder of a run: ${reason}.${didYouMean(basename(folder), runIds)}`);

@@ -26,6 +26,7 @@ export function skipUnlessCapable(
   const isNeeded = ({ capability }: AbsentCapability): boolean => needsOf(drill).includes(capability);
   const unmetNeeds = unsupportedHere.filter(isNeeded);
   if (unmetNeeds.length === 0) return;
+
   const reasons = unmetNeeds.map(({ capability, reason }) => `${capability} (${reason})`).join(", ");
   const SkipErrorClass = unsupportedInDocker.some(isNeeded) ? DrillError : NeedsContainersError;
   throw new SkipErrorClass("skipped", "prepare", `missing prerequisites: ${reasons}`);

@@ -25,7 +25,7 @@ test("lists runs oldest first, and ignores unreadable ones", () => {
   expect(pastRuns(join(dir, "nothing"))).toEqual([]);
 });
 
-test("a control must outwait the longest recovery of the drill itself that passed", () => {
+test("takes the longest recovery only from the drill's own passing runs", () => {
   const passed = (high: number, fields = {}): object => ({ ...result("passed"), recoveryTimeMs: { high }, ...fields });
   expect(longestRecovery(dir, "d")).toBeNull();
   stored("20261121T160501Z-d-0001", passed(17_000));
@@ -36,7 +36,7 @@ test("a control must outwait the longest recovery of the drill itself that passe
   expect(longestRecovery(dir, "other")).toBeNull();
 });
 
-test("old runs and suites may go; the last run and the last pass of a drill, and what is not ours or not over, stay", () => {
+test("lists old folders, except the latest run, the latest pass, and foreign or unfinished ones", () => {
   const verdictOf = (name: string, file: string): void => {
     mkdirSync(join(dir, name));
     writeFileSync(join(dir, name, file), "{}");

@@ -27,22 +27,25 @@ export function usualDurationMs(drillId: string, outDir: string, historyDir: str
     ...latestRunsIn(outDir).flatMap((runId) => readRecord(outDir, runId, RECORD_FILE)),
     ...latestRunsIn(join(historyDir, drillId)).flatMap((file) => readRecord(historyDir, drillId, file)),
   ];
-  const durations = runs.flatMap((run) =>
-    run.drillId === drillId && run.outcome === "passed" ? (run.durationMs ?? []) : [],
-  );
-  return durations.sort((a, b) => a - b)[Math.floor(durations.length / 2)];
+
+  const passes = runs.filter((run) => run.drillId === drillId && run.outcome === "passed");
+  const durationsMs = passes.flatMap((run) => run.durationMs ?? []).sort((a, b) => a - b);
+  return durationsMs[Math.floor(durationsMs.length / 2)];
 }
 
 /** The longest recovery time among a drill's passing runs in `outDir`, or null. */
 export function longestRecovery(outDir: string, drillId: string): ObservedRecovery | null {
-  const recoveries = pastRuns(outDir)
-    .filter(
-      (run) => run.drillId === drillId && run.control === "none" && run.outcome === "passed" && !run.expectsFailure,
-    )
-    .flatMap(({ runId, recoveryTimeMs: time }) =>
-      typeof time?.high === "number" ? [{ runId, highMs: time.high }] : [],
-    );
-  return recoveries.toSorted((a, b) => b.highMs - a.highMs)[0] ?? null;
+  let longest: ObservedRecovery | null = null;
+
+  for (const run of pastRuns(outDir)) {
+    const hasRecovered = run.control === "none" && run.outcome === "passed" && !run.expectsFailure;
+    const highMs = run.recoveryTimeMs?.high;
+    if (run.drillId !== drillId || !hasRecovered || typeof highMs !== "number") continue;
+
+    if (longest === null || highMs > longest.highMs) longest = { runId: run.runId, highMs };
+  }
+
+  return longest;
 }
 
 /**
@@ -53,6 +56,7 @@ export function listOldRunFolders(outDir: string, cutoffTime: string): readonly 
   const runs = pastRuns(outDir);
   const latestRunIdPerDrill = (candidateRuns: readonly PastRun[]): Iterable<string> =>
     new Map(candidateRuns.map(({ drillId, runId }) => [drillId, runId])).values();
+
   const nonControlRuns = runs.filter(
     ({ control, interruption, outcome }) => control === "none" && !interruption && outcome !== "skipped",
   );
@@ -60,6 +64,7 @@ export function listOldRunFolders(outDir: string, cutoffTime: string): readonly 
     ...latestRunIdPerDrill(nonControlRuns),
     ...latestRunIdPerDrill(nonControlRuns.filter(({ outcome }) => outcome === "passed")),
   ]);
+
   const oldRunIds = runs.map(({ runId }) => runId).filter((runId) => runId < cutoffTime && !runIdsToKeep.has(runId));
   const oldSuiteIds = namesIn(outDir).filter((name) => (suiteTimestamp(name) ?? cutoffTime) < cutoffTime);
   return [...oldRunIds, ...oldSuiteIds.filter((name) => existsSync(join(outDir, name, SUITE_FILE)))];

@@ -42,10 +42,8 @@ export async function readScenarios(
     thread ??= new Worker(WORKER_MODULE_URL, { name: "scenarios" });
     thread.postMessage(scenario);
     try {
-      const [scenarioDrills] = (await withLoadTimeout(scenario.file, once(thread, "message"), clock)) as [
-        readonly DrillSummary[],
-      ];
-      drills.push(...scenarioDrills);
+      const [reply] = await withLoadTimeout(scenario.file, once(thread, "message"), clock);
+      drills.push(...(reply as readonly DrillSummary[]));
     } catch (error) {
       const isBadInput = (error as Partial<DrillError> | null)?.code === "usage";
       drills.push({ ...scenario, isBadInput, loadError: messageOf(error) });
@@ -53,6 +51,7 @@ export async function readScenarios(
       thread = null;
     }
   }
+
   await thread?.terminate();
   return drills;
 }
@@ -63,6 +62,7 @@ export async function readScenarios(
  */
 export async function withLoadTimeout<T>(file: string, promise: Promise<T>, clock: Clock = LAGGING_CLOCK): Promise<T> {
   if (await finishesWithin(clock, promise, IMPORT_TIMEOUT_MS)) return promise;
+
   const hint = "look for an endless loop, an `await` that never resolves, or an overloaded host";
   throw new DrillError(
     "harness",

@@ -9,7 +9,7 @@ import { privateEvidenceDirOf, SUBSTRATES, workDirOf } from "../machine/index.ts
 import type { StartedStep } from "../runbook/index.ts";
 import { requireUsableDisks } from "./disks.ts";
 import { environmentRecord } from "./environment-record.ts";
-import type { PreparedRun } from "./load-scenario.ts";
+import type { PreparedRun } from "./prepare-run.ts";
 import type { MessageFromWorker, StartPayload } from "./messages.ts";
 import { isAlwaysForwarded } from "./progress-entry.ts";
 import type { WorkerRequest } from "./request.ts";
@@ -136,6 +136,7 @@ function openFilteredLedger(filter: RunFilter, path: string, header: LedgerHeade
     isClosed = true;
     ledger.close();
   };
+
   return {
     ...ledger,
     record: (entry: LedgerEntry) => {

@@ -30,19 +30,19 @@ async function usageOf(act: () => Promise<unknown>): Promise<string> {
   throw new Error("expected a usage error");
 }
 
-test("names select in the order given, each once", async () => {
+test("selects names in the given order, without duplicates", async () => {
   expect(await select("etcd-quorum-loss", "dqlite-quorum-loss", "etcd-quorum-loss")).toEqual([
     "etcd-quorum-loss",
     "dqlite-quorum-loss",
   ]);
 });
 
-test("patterns select all that fit", async () => {
+test("selects all drills that match a pattern", async () => {
   expect(await select("etcd-*")).toEqual(["etcd-bad-snapshot.empty", "etcd-bad-snapshot.torn", "etcd-quorum-loss"]);
   expect(await select("*-{quorum-loss,other}")).toEqual(["dqlite-quorum-loss", "etcd-quorum-loss"]);
 });
 
-test("a scenario's name means all its cases, a full name one, and a pattern fits full names", async () => {
+test("selects cases by scenario name, full name or pattern", async () => {
   expect(await select("etcd-bad-snapshot")).toEqual(["etcd-bad-snapshot.empty", "etcd-bad-snapshot.torn"]);
   expect(await select("etcd-bad-snapshot.torn", "etcd-bad-snapshot")).toEqual([
     "etcd-bad-snapshot.torn",
@@ -53,30 +53,30 @@ test("a scenario's name means all its cases, a full name one, and a pattern fits
   expect(await usageOf(async () => select("etcd-quorum-loss.leader"))).toContain("Drills: etcd-quorum-loss.");
 });
 
-test("one scenario alone is not loaded here where that can wait", async () => {
+test("does not load a single scenario without expandCases", async () => {
   loaded.length = 0;
   expect(await selecting(["etcd-bad-snapshot"], false)).toEqual(["etcd-bad-snapshot"]);
   expect(loaded).toEqual([]);
   expect(await selecting(["etcd-bad-snapshot", "etcd-quorum-loss"], false)).toHaveLength(3);
 });
 
-test("an unknown name is refused with the nearest one", async () => {
+test("rejects an unknown name, suggesting the nearest", async () => {
   const message = await usageOf(async () => select("etcd-qourum-loss"));
   expect(message).toContain("Did you mean etcd-quorum-loss?");
   expect(message).toContain("drillbook list");
 });
 
-test("one unknown name among known ones refuses them all", async () => {
+test("rejects the whole selection if one name is unknown", async () => {
   expect(await usageOf(async () => select("etcd-quorum-loss", "nothing"))).toContain('"nothing"');
 });
 
-test("a pattern that fits nothing, no name at all, and a path to nothing are refused", async () => {
+test("rejects an unmatched pattern, an empty selection and a missing path", async () => {
   expect(await usageOf(async () => select("rke-*"))).toContain("rke-*");
   expect(await usageOf(async () => select())).toContain("Which drill?");
   expect(await usageOf(async () => select("./nothing/drill.ts"))).toContain("./nothing/drill.ts");
 });
 
-test("a name that resembles none gets no suggestion", () => {
+test("suggests nothing if no name is similar", () => {
   expect(
     didYouMean(
       "zzzzzzzzzzz",

@@ -27,17 +27,20 @@ export async function selectDrills(
       `Which drill? Give a name, a pattern ('*' is all of them), or the path of a drill.ts.\n${drillsHint(selection)}`,
     );
   }
+
   const [firstSelector, ...otherSelectors] = selectors;
   if (!selection.expandCases && firstSelector !== undefined && otherSelectors.length === 0) {
     const scenario = findScenarioByNameOrPath(firstSelector, selection);
     if (scenario !== undefined) return [scenario];
   }
+
   const selectedDrills = new Map<string, CatalogueEntry>();
   for (const selector of selectors) {
     for (const entry of await drillsForSelector(selector, selection)) {
       selectedDrills.set(`${entry.file} ${entry.id}`, entry);
     }
   }
+
   return [...selectedDrills.values()];
 }
 
@@ -49,6 +52,7 @@ async function drillsForSelector(selector: string, selection: SelectionContext):
   const scenario = findScenarioByNameOrPath(selector, selection);
   if (scenario !== undefined) return selection.loadDrills([scenario]);
   if (picomatch.scan(selector).isGlob) return findByPattern(selector, selection);
+
   const names = selection.known.map((entry) => entry.id);
   const parentScenario = selection.known.find((entry) => entry.id === scenarioOf(selector));
   if (parentScenario === undefined) {
@@ -56,9 +60,11 @@ async function drillsForSelector(selector: string, selection: SelectionContext):
       `There is no drill ${JSON.stringify(selector)}.${didYouMean(selector, names)}\n${drillsHint(selection)}`,
     );
   }
+
   const drills = await selection.loadDrills([parentScenario]);
   const drill = drills.find((entry) => entry.id === selector);
   if (drill !== undefined) return [drill];
+
   const cases = drills.map((entry) => entry.id);
   throw badInput(
     `There is no drill ${JSON.stringify(selector)}.${didYouMean(selector, cases)}\nDrills: ${cases.join(", ")}.`,
@@ -72,6 +78,7 @@ async function findByPattern(pattern: string, selection: SelectionContext): Prom
   if (matchingDrills.length === 0) {
     throw badInput(`No drill fits the pattern ${JSON.stringify(pattern)}.\n${drillsHint(selection)}`);
   }
+
   return matchingDrills;
 }
 

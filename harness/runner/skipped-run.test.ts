@@ -16,7 +16,7 @@ const ABSENT: readonly AbsentCapability[] = [
 
 const ANY = etcd();
 
-test("a drill is skipped with the reason of each thing that it needs and is absent, and for nothing else", () => {
+test("skips a drill only for missing capabilities that it needs, giving each reason", () => {
   const needing = (...needs: AbsentCapability["capability"][]): (() => void) => {
     const drill = { platform: ANY, fault: { ...noFault, needs } };
     return () => skipUnlessCapable(drill, ABSENT);
@@ -33,13 +33,13 @@ test("a drill is skipped with the reason of each thing that it needs and is abse
   expect(() => skipUnlessCapable({ platform, fault: noFault }, absent)).toThrow("own-addresses (Docker)");
 });
 
-test("what containers could do is told apart from what nothing here can", () => {
+test("throws NeedsContainersError only if Docker has the missing capability", () => {
   const drill = { platform: ANY, needs: ["bandwidth"] as const, fault: noFault };
   expect(() => skipUnlessCapable(drill, ABSENT, [])).toThrow(NeedsContainersError);
   expect(() => skipUnlessCapable(drill, ABSENT, ABSENT)).not.toThrow(NeedsContainersError);
 });
 
-test("a skipped drill is among the past runs as what it is", async () => {
+test("lists a skipped run among the past runs", async () => {
   const dir = mkdtempSync(join(tmpdir(), "drillbook-skipped-"));
   try {
     await writeSkippedRun(dir, { drillId: "a-drill.a-case", control: "none", seed: 3, reason: "no bridge" });

@@ -26,6 +26,7 @@ export async function writeSkippedRun(
   runId: string = newRunId(skippedRun.drillId),
 ): Promise<void> {
   const { runDir } = makeRunFolder(outDir, runId);
+
   const { reason, ...run } = skippedRun;
   const { unstartedRun } = await import("../judge/index.ts");
   const record = unstartedRun(
@@ -33,6 +34,7 @@ export async function writeSkippedRun(
     reason,
   );
   writeAtomically(join(runDir, RECORD_FILE), `${JSON.stringify({ ...record, runId }, null, 2)}\n`);
+
   const { writeSkippedReports } = await import("../report/index.ts");
   await writeSkippedReports(runDir, { runId, ...skippedRun });
 }

@@ -65,7 +65,7 @@ test.for([
   ["run own/drill.ts --data gone.db", 2, "There is no backup file"],
   ["run dqlite-leader-lost --data plain.db", 2, "takes no start data"],
   ["rto own/drill.ts --objective 1m --sizes 0.1,1", 2, "Raise --quota-backend-bytes"],
-] as const)("%s is refused", async ([command, exitCode, message], context) => {
+] as const)("rejects %s", async ([command, exitCode, message], context) => {
   await using run = await start(context, command);
   expect([(await run.ended).exitCode, run.err()]).toEqual([exitCode, expect.stringContaining(message)]);
 });
@@ -73,16 +73,17 @@ test.for([
 test.for([
   ["hides the backup's keys and values", "", /1 key gone\./],
   ["shows them with --show-data", " --show-data", /1 key gone \(.*hidden-name-1/],
-] as const)("a drill that loses a key of the backup fails, and %s", async ([, flag, verdict], context) => {
+] as const)("fails a drill that loses a key of the backup, and %s", async ([, flag, verdict], context) => {
   await using run = await start(context, `run own/drill.ts --rate 20 --data night.db.gz${flag}`);
   await run.ended;
   const output = run.out() + run.err();
   expect(output).toMatch(verdict);
-  expect(output).toMatch(/^FAILED [^]*data +[\d.]+ kB from night\.db\.gz \(.* old, by the file's/m);
+  const [, source] = /^FAILED [^]*data +[\d.]+ kB from (.*)/m.exec(output) ?? [];
+  expect(source).toMatch(/^night\.db\.gz \(.* old, by the file's/);
   expect([output.includes("hidden-"), filesWithData().length > 0]).toEqual([flag !== "", flag !== ""]);
 });
 
-test("with much data, no member is asked for its hash, which would block its writes", async (context) => {
+test("requests no member's hash with much data, since that would block writes", async (context) => {
   await using run = await start(context, "rto etcd-quorum-loss --objective 5m --sizes 0.03 --runs 1 --rate 20");
   await run.ended;
   const [ledger = ""] = globSync(at("reports/sizes-*/*/ledger.ndjson.gz"));
@@ -90,7 +91,7 @@ test("with much data, no member is asked for its hash, which would block its wri
   expect(run.out()).toContain("held in every run up to 0.03 GB");
 });
 
-test("no copy is left when the command and its worker are killed", async (context) => {
+test("leaves no copy when the command and its worker are killed", async (context) => {
   await using run = await start(context, "run own/drill.ts --rate 20 --data night.db.gz");
   await vi.waitUntil(() => globSync(at("state/drillbook/runs/*/evidence/nodes/n3/*")).length > 0, 60_000);
   const [folder = ""] = globSync(at("state/drillbook/runs/*"));

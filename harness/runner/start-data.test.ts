@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { checkStartData } from "./start-data.ts";
 
-test("a disk that is too small for the data is refused", async () => {
+test("rejects data that do not fit on the disk", async () => {
   await expect(checkStartData({ gigabytes: 1e6, machines: 3 }, undefined, new DisposableStack())).rejects.toMatchObject(
     {
       code: "environment",

@@ -5,7 +5,7 @@ import { badInput, formatBytes } from "../core/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";
 import { requireRoomForData } from "./disks.ts";
 import { findingsOf } from "../backup/findings.ts";
-import { openBackup } from "../backup/open-backup.ts";
+import { openBackup, type Backup } from "../backup/open-backup.ts";
 
 /** The data for the drill's process: a snapshot is unpacked, and `backup` describes it for the ledger. */
 export interface CheckedData extends StartData, Pick<LedgerHeader, "backup"> {}
@@ -28,21 +28,28 @@ export async function checkStartData(
 ): Promise<CheckedData> {
   const file = basename(snapshot ?? "");
   const backup = snapshot === undefined ? null : cleanup.use(await openBackup(snapshot, snapshot));
-  const problems = (backup ? findingsOf(backup, etcdVersion) : []).flatMap(({ outcome, text }) =>
-    outcome === "failed" ? text : [],
-  );
-  if (backup?.contents?.isAuthEnabled === true) {
-    problems.push(
-      "Its authentication is on, and knows none of the drill's clients. Restore it on a test machine, run `etcdctl auth disable`, and save it again. etcd({ auth: true }) switches it on for the drill.",
-    );
-  }
+  const problems = backup === null ? [] : problemsOf(backup, etcdVersion);
   if (problems.length > 0) throw badInput(`${file}: ${problems.join(" ")} Nothing was started.`);
+
   const bytes = gigabytes * 1e9 + (backup?.sizeBytes ?? 0);
   if (limit !== undefined && bytes > limit.bytes) {
     throw badInput(`${formatBytes(bytes)} of data do not fit. Raise ${limit.setting}. Nothing was started.`);
   }
   requireRoomForData(bytes, COPIES_PER_MACHINE * machines);
   if (backup === null) return { gigabytes };
+
   const { ageMs, path, timeSource } = backup;
   return { gigabytes, snapshot: path, backup: { file, ageMs, timeSource } };
+}
+
+function problemsOf(backup: Backup, etcdVersion: string | undefined): readonly string[] {
+  const failures = findingsOf(backup, etcdVersion).filter(({ outcome }) => outcome === "failed");
+  const problems = failures.map(({ text }) => text);
+  if (backup.contents?.isAuthEnabled === true) {
+    problems.push(
+      "Its authentication is on, and knows none of the drill's clients. Restore it on a test machine, run `etcdctl auth disable`, and save it again. etcd({ auth: true }) switches it on for the drill.",
+    );
+  }
+
+  return problems;
 }

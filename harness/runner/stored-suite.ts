@@ -66,16 +66,19 @@ export async function judgeStoredSuite(
       runs.push(run);
       continue;
     }
+
     const runDir = join(dirname(suiteDir), run.runId);
     const judgedRun = await judgeStoredRun(runDir);
     const { result } = judgedRun;
     if (result.runId !== run.runId) {
       throw new DrillError("environment", "judge", `${runDir} holds the ledger of another run, ${result.runId}.`);
     }
+
     await onRunJudged(runDir, judgedRun);
     runs.push(runRecord(result, { ...run, header: judgedRun.ledger.header, before: previousResult }));
     previousResult = result;
   }
+
   return judgeSuite(storedSuite, runs);
 }
 

@@ -55,7 +55,7 @@ beforeEach(skipWithoutMachines);
 test.each([
   [{}, "skipped"],
   [{ runbook: "mine.drill.yaml" }, "environment"],
-])("a runbook that cannot be downloaded skips the drill, unless the user named it: %o", async (options, code) => {
+])("skips a drill whose runbook cannot be downloaded, unless --runbook names it: %o", async (options, code) => {
   await expect(runInWorker({ ...requestOf("is-offline"), ...options }, openSession())).rejects.toMatchObject({
     code,
     message: expect.stringContaining("Without a network, copy it to"),
@@ -69,7 +69,7 @@ async function interrupted(how: keyof Interrupts): Promise<FinishedRun> {
   return runInWorker(requestOf("waits"), openSession({ [how]: stop.signal }, [reporter]));
 }
 
-test("the first interrupt is passed on: the worker ends the drill in order, and it is judged", async () => {
+test("stops the worker gracefully and judges the run on the first interrupt", async () => {
   const { result, ledger, runDir } = await interrupted("graceful");
   expect(result.outcome).toBe("interrupted");
   expect(ledger.entries.map((entry) => entry.kind)).toEqual(["phase", "run-error", "end", "residue"]);
@@ -80,19 +80,19 @@ test("the first interrupt is passed on: the worker ends the drill in order, and 
   expect(readdirSync(join(stateDir, "drillbook", "runs"))).toEqual([]);
 });
 
-test("the second interrupt kills the worker; no run is left on record", async () => {
+test("kills the worker and unregisters the run on the second interrupt", async () => {
   await expect(interrupted("forced")).rejects.toThrow("no ledger");
   expect(readdirSync(join(stateDir, "drillbook", "runs"))).toEqual([]);
 });
 
-test("an interrupt before the start leaves nothing at all", async () => {
+test("leaves nothing when interrupted before the start", async () => {
   const graceful = AbortSignal.abort(new Error("at once"));
   const run = runInWorker(requestOf("passes"), openSession({ graceful }));
   await expect(run).rejects.toThrow("at once");
   expectNothingLeft();
 });
 
-test("a scenario that is never loaded is given up and named, and leaves nothing", async () => {
+test("times out on a scenario that never loads, and leaves nothing", async () => {
   const clock = { ...systemClock(), sleep: async () => {} };
   const run = runInWorker(requestOf("hangs"), openSession(), clock);
   await expect(run).rejects.toThrow("/hangs/drill.ts was not loaded within 60 s");

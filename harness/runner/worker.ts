@@ -20,7 +20,7 @@ import {
 import { addSecretsOf, NotCachedError, sourcesOf, stepsOf } from "../runbook/index.ts";
 import { MultipleCasesError } from "./catalogue.ts";
 import { rejectOnAbort } from "./interrupts.ts";
-import { prepareRun, type PreparedRun } from "./load-scenario.ts";
+import { prepareRun, type PreparedRun } from "./prepare-run.ts";
 import type { MessageFromWorker, MessageOf, MessageToWorker, StartPayload } from "./messages.ts";
 import { skipUnlessCapable } from "./needs.ts";
 import { recordRun } from "./record-run.ts";
@@ -58,6 +58,7 @@ function listenToSupervisor(): Promise<StartPayload> {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
     process.on(signal, () => interrupt(`the run's worker received ${signal}`));
   }
+
   // Ignore write errors, because the pipes close if the supervisor exits.
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
 
@@ -108,7 +109,6 @@ function readyMessageOf({ drill, load, runbook, runbookKind }: PreparedRun): Mes
   const programs = [...systemPrograms, ...requiredPrograms(platform)];
   if (load !== null) programs.push("k6");
   if (runbook?.code?.some(({ form }) => form === "playbook")) programs.push("ansible-playbook");
-
   return {
     kind: "ready",
     programs,
@@ -179,11 +179,13 @@ function errorPayload(error: unknown): Omit<MessageOf<"refused">, "kind"> {
   // If cleanup threw a second error, report the original one.
   if (error instanceof SuppressedError) return errorPayload(error.suppressed);
   if (!(error instanceof DrillError)) return { code: "harness", message: redact(stackOf(error)) };
+
   const payload = {
     code: error.code,
     message: redact(error.message),
     needsContainers: error instanceof NeedsContainersError,
   };
+
   return error instanceof NotCachedError ? { ...payload, download: error.address } : payload;
 }
 

@@ -82,7 +82,7 @@ async function shown(entries: readonly ProgressEntry[], live: boolean): Promise<
 /** What a terminal shows in the end: each line without what was drawn over. */
 const screen = (text: string): string => text.replaceAll(/[^\n]*\r.\[K/g, "");
 
-test("a log has one line for each phase and step, with the time of day", async () => {
+test("logs one timestamped line for each phase and step", async () => {
   expect((await shown(DRILL, false)).replaceAll(/^\d\d:\d\d:\d\d /gm, "T ").split("\n")).toEqual([
     "T Starting the cluster ...",
     "T Injecting the fault ...",
@@ -95,7 +95,7 @@ test("a log has one line for each phase and step, with the time of day", async (
   ]);
 });
 
-test("a terminal lists phases, and joins the successful commands under one heading", async () => {
+test("joins successful commands under one heading in a terminal", async () => {
   const entries = DRILL.toSpliced(6, 0, step("stop", 13, { node: "n2", startMs: 900, endMs: 1000 }));
   expect(screen(await shown(entries, true)).split("\n")).toEqual([
     "• Starting the cluster  250 ms",
@@ -109,7 +109,7 @@ test("a terminal lists phases, and joins the successful commands under one headi
   ]);
 });
 
-test.for([false, true])("skipped phases and steps print nothing (terminal: %s)", async (live) => {
+test.for([false, true])("prints nothing for skipped phases and steps (terminal: %s)", async (live) => {
   const text = await shown(
     [
       step("later", 30, { status: "skipped", node: null, exitCode: null, startMs: null, endMs: null }),
@@ -129,7 +129,7 @@ test.for([
   ["notes", true, 25_000, "1 of 1 members up · 5 s longer than usual"],
   ["live", false, undefined, "0 of 1 members up · 30 s so far"],
 ] as const)(
-  "%s: the status names the step, the members and the time left",
+  "shows the step, the members and the time in the status (%s)",
   async ([mode, ok, usualDurationMs, status]) => {
     vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
     onTestFinished(() => void vi.useRealTimers());
@@ -161,19 +161,19 @@ const HOSTILE_DRILL: readonly ProgressEntry[] = [
   step(HOSTILE, 1, { node: HOSTILE }),
 ];
 
-test("plain progress writes no control character but line feeds, whatever comes from outside", async () => {
+test("escapes control characters in a log", async () => {
   const text = await shown(HOSTILE_DRILL, false);
   expect(text).toContain("\\u{1b}[2J");
   expect(text.replaceAll("\n", "")).not.toMatch(/[\p{Cc}\p{Cf}]/u);
 });
 
-test("a terminal gets no sequence from outside", async () => {
+test("escapes foreign control sequences in a terminal", async () => {
   const text = await shown(HOSTILE_DRILL, true);
   expect(text).not.toContain("\u001b[2J\u001b]0;title");
   expect(text).not.toContain("\u202e");
 });
 
-test("notes are made printable and keep their lines", async () => {
+test("escapes notes, but keeps their line breaks", async () => {
   const output = stream(false);
   using progress = new Progress(output.stream, { mode: "lines" });
   progress.note(`one\n${HOSTILE}`);

@@ -1,8 +1,9 @@
 /** The load of a drill, before anything is started. */
+import { relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import type { WorkerRequest } from "./request.ts";
-import { prepareRun } from "./load-scenario.ts";
+import { prepareRun } from "./prepare-run.ts";
 
 const REQUEST: WorkerRequest = {
   runId: "run",
@@ -21,14 +22,14 @@ const REQUEST: WorkerRequest = {
   keep: false,
 };
 
-test("a k6 script that is not there is refused with its name", async () => {
+test("rejects a missing k6 script, naming it", async () => {
   await expect(prepareRun({ ...REQUEST, load: "/nowhere/checkout.ts" })).rejects.toMatchObject({
     code: "usage",
-    message: expect.stringMatching(/^There is no k6 script .*nowhere\/checkout\.ts; nothing was started\.$/),
+    message: `There is no k6 script ${relative(".", "/nowhere/checkout.ts")}; nothing was started.`,
   });
 });
 
-test("the drill has the load, its controls have none", async () => {
+test("gives the k6 script to the drill, but not to its controls", async () => {
   const load = fileURLToPath(new URL("../../scenarios/etcd/power-cut/orders.js", import.meta.url));
   expect((await prepareRun({ ...REQUEST, load })).load).toEqual({
     path: load,

@@ -1,0 +1,103 @@
+/** In the worker: loads and validates all inputs of a run, before anything starts. */
+import { statSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { definePlatform } from "../cluster/index.ts";
+import { badInput, PROGRAM, type DrillError } from "../core/index.ts";
+import {
+  bindCode,
+  bindRunbook,
+  controlPlan,
+  drillName,
+  drillPlan,
+  drillWithRunbook,
+  loadDrillCode,
+  runbookKindOf,
+  runEnvOf,
+  type Drill,
+} from "../drill/index.ts";
+import type { RunbookKind } from "../ledger/index.ts";
+import { formatQuestion, readSource, type Runbook } from "../runbook/index.ts";
+import { shortenPath } from "./catalogue.ts";
+import { loadDrill, runbookFileOf } from "./load-scenario.ts";
+import type { LoadScriptFile } from "./messages.ts";
+import type { WorkerRequest } from "./request.ts";
+import { withinLimits } from "./within-limits.ts";
+
+/** The validated inputs of a run. */
+export interface PreparedRun {
+  /** The drill, adjusted to the runbook that this run follows. */
+  readonly drill: Drill;
+  readonly runbookKind: RunbookKind;
+  /** The parsed runbook, or null if the cluster must recover by itself. */
+  readonly runbook: Runbook | null;
+  readonly load: LoadScriptFile | null;
+}
+
+/**
+ * Loads the requested drill and maps its runbook to the drill's machines.
+ * @throws MultipleCasesError if the request names a folder with several drills.
+ * @throws DrillError `usage` if the drill fails to load, and for a control that does not apply, a missing k6
+ * script or an unusable runbook.
+ */
+export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
+  const declaredDrill = withRequestedData(await loadDrill(request.drill), request);
+  const runbookKind = runbookKindOf(declaredDrill, request.runbookKind, request.runbook !== undefined);
+  const drill = drillWithRunbook(declaredDrill, runbookKind);
+
+  // This throws if the control does not apply.
+  controlPlan(drill, request.control, request.pastRecovery);
+  const load = findLoadScript(drill, request);
+
+  if (drill.runbook !== null) return { ...loadRunbook(drill, request), runbookKind, load };
+  if (request.runbook === undefined) return { drill, runbookKind, runbook: null, load };
+  throw badInput(`${drillName(drill)} heals by itself: it has no runbook for --runbook to replace.`);
+}
+
+function loadRunbook(drill: Drill, request: WorkerRequest): Pick<PreparedRun, "drill" | "runbook"> {
+  const file = request.runbook ?? runbookFileOf(request.drill, drill);
+  const formatPath = (path: string): string => shortenPath(path, process.cwd());
+  const runEnv = runEnvOf(drill, request.substrate === "process");
+
+  const places = { drillFile: request.drill.file, formatPath };
+  const { code, questions } = withinLimits(formatPath(file), () => loadDrillCode(drill, file, runEnv, places));
+  if (questions.length > 0) throw unusableRunbook(questions);
+
+  const isRecoveryCode = code.at(-1)?.part === "recovery";
+  if (isRecoveryCode) return bindCode({ drill }, code, runEnv);
+
+  const source = readSource(file, formatPath);
+  const plan = withinLimits(source.file, () => drillPlan(drill, source, runEnv));
+  if (plan.questions.length === 0) return bindCode(bindRunbook(drill, source, plan, runEnv), code, runEnv);
+
+  const command = `${PROGRAM} read ${relative(".", file)} --drill ${drillName(drill)}`;
+  if (source.planText === null) {
+    throw unusableRunbook([`  ${source.file} has no plan. To draft ${source.planFile}: ${command} --write`]);
+  }
+
+  const openQuestions = plan.questions.map((question) => formatQuestion(question, source));
+  throw unusableRunbook([...openQuestions, `To see the plan: ${command}`]);
+}
+
+function unusableRunbook(lines: readonly string[]): DrillError {
+  return badInput(`The runbook cannot be followed as it stands; nothing was started.\n${lines.join("\n")}`);
+}
+
+function withRequestedData(drill: Drill, { data: snapshot, gigabytes }: WorkerRequest): Drill {
+  if (snapshot === undefined && gigabytes === undefined) return drill;
+  if (drill.platform.data !== undefined) {
+    return { ...drill, platform: definePlatform({ ...drill.platform, data: { snapshot, gigabytes } }) };
+  }
+  throw badInput(
+    `The platform ${drill.platform.name} takes no start data. --data and --sizes are for drills on etcd().`,
+  );
+}
+
+/** Finds the run's k6 script, if any. A control run gets none, so that k6 cannot affect its outcome. */
+function findLoadScript({ load }: Drill, { control, drill, load: loadFile }: WorkerRequest): LoadScriptFile | null {
+  const path = loadFile ?? (load === undefined ? null : join(dirname(drill.file), load.k6));
+  if (path === null || control !== "none") return null;
+
+  const shownPath = shortenPath(path, process.cwd());
+  if (statSync(path, { throwIfNoEntry: false })?.isFile() === true) return { path, displayPath: shownPath };
+  throw badInput(`There is no k6 script ${shownPath}; nothing was started.`);
+}
