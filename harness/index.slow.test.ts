@@ -30,13 +30,8 @@ test.concurrent("passes a company's runbook, and states the harm that its plan a
     COMPANY_FILES,
   );
 
-  const [, summary] = /^PASSED .*\n(.*)/m.exec(verdict) ?? [];
-  expect(summary, verdict).toBeDefined();
-  expect(summary).toMatch(/^Recovered in .* made after the backup\./);
-  expect(summary).toContain("The revision went back, as the drill allows.");
-  expect(summary).toMatch(/Watches missed \d+ acknowledged writes after that\./);
-  expect(summary).toContain(
-    "29 of 33 steps ran as written (3 from the plan, 1 skipped, 4 failed and tolerated, 24 in parallel).",
+  expect(verdict).toMatch(
+    /^PASSED .*\nRecovered in .* made after the backup\. The revision went back, as the drill allows\. Watches missed \d+ acknowledged writes after that\. 29 of 33 steps ran as written \(3 from the plan, 1 skipped, 4 failed and tolerated, 24 in parallel\)\./m,
   );
 });
 
@@ -50,8 +45,7 @@ test.concurrent("names the step and the member's last log line when a step fails
 
   expect(verdict).toContain('Step "Wipe" failed on workstation: exit 1 (runbook.md:5).');
   expect(verdict).toMatch(/etcd on n\d exited: .*has already been bootstrapped/);
-  expect(verdict).toMatch(/The cluster took writes until step |^INCONCLUSIVE/m);
-  expect(verdict).toMatch(/until step .*"Wipe" \(runbook.md:3\)|^INCONCLUSIVE/m);
+  expect(verdict).toMatch(/The cluster took writes until step .*"Wipe" \(runbook.md:3\)|^INCONCLUSIVE/m);
 });
 
 test.concurrent.for(["kill", "pause"])("passes after a temporary %s of a machine", async (name, context) => {
@@ -64,6 +58,5 @@ test.concurrent("reports a broken drill when a verify check fails before the fau
   const verify = `[{ name: "never", run: "echo no shop; false", within: "1s" }]`;
   const verdict = await verdictOf(context, `cluster: etcd(), fault: ${fault}, runbook: null, verify: ${verify}`, {});
 
-  expect(verdict).toMatch(/^BROKEN [^]*"never" does not hold before the fault/m);
-  expect(verdict).toMatch(/before the fault.*exit 1 on workstation: no shop/);
+  expect(verdict).toMatch(/^BROKEN [^]*"never" does not hold before the fault.*exit 1 on workstation: no shop/m);
 });
