@@ -82,16 +82,18 @@ export function importProblem(rootDir: string, fromFile: string, specifier: stri
 
   const toSegments = relative(rootDir, join(dirname(fromFile), specifier)).split(sep);
   const toFolder = restrictedFolderOf(toSegments);
-  if (toSegments.join("/").startsWith("harness/runbook/draft/"))
+  if (toSegments.join("/").startsWith("harness/runbook/draft/")) {
     return /^harness\/(?:runbook\/draft\/.*|cli\/(?:init|read)[.-].*)$/.test(fromSegments.join("/"))
       ? undefined
       : "Only `init` and `read` may import the drafter: what `run` follows is never guessed.";
+  }
   if (fromFolder === toFolder) return undefined;
   if (fromFolder === "scenarios") return 'A scenario imports only "drillbook", as a user does.';
-  if (fromFolder === "platforms")
+  if (fromFolder === "platforms") {
     return toSegments.join("/") === "harness/api.ts"
       ? undefined
       : "A platform imports only harness/api.ts, the public API.";
+  }
   if (toSegments[0] !== "harness") {
     return `harness/${fromFolder} must not import ${toSegments[0]}/: the harness knows no scenario, fixture or script.`;
   }
@@ -110,8 +112,9 @@ export function importProblem(rootDir: string, fromFile: string, specifier: stri
 /** Returns the lint error for an import with a computed path, or undefined if this file may use such imports. */
 export function computedImportProblem(rootDir: string, fromFile: string): string | undefined {
   const fromSegments = relative(rootDir, fromFile).split(sep);
-  if (fromFile.endsWith(".test.ts") || [undefined, "runner"].includes(restrictedFolderOf(fromSegments)))
+  if (fromFile.endsWith(".test.ts") || [undefined, "runner"].includes(restrictedFolderOf(fromSegments))) {
     return undefined;
+  }
   return "Only harness/runner may compute what it imports: a computed import cannot be checked against the table.";
 }
 

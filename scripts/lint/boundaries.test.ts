@@ -122,6 +122,15 @@ const processUses: readonly Planted[] = [
 ];
 
 const planted = [...pairs, ...forms, ...fine];
+
+const styleBreaches = [
+  { rule: "boundaries(no-packed-assignment)", file: "scripts/packed.ts", source: "const [a, b] = [1, 2] as const;" },
+  { rule: "boundaries(no-lazy-cycle)", file: "scripts/lazy.ts", source: 'await import("./first.ts");' },
+  { rule: "import(no-cycle)", file: "scripts/first.ts", source: 'import type { B } from "./second.ts";' },
+  { rule: "import(no-cycle)", file: "scripts/second.ts", source: 'import "./first.ts";\nimport "./lazy.ts";' },
+];
+
+let complaints: (rule: string) => ReadonlySet<string>;
 let project: string;
 let refused: ReadonlySet<string>;
 let namingStores: ReadonlySet<string>;
@@ -139,7 +148,7 @@ const CLOCKS = [
 
 beforeAll(async () => {
   project = mkdtempSync(join(tmpdir(), "drillbook-boundaries-"));
-  for (const { file, source } of [...planted, ...storeNameUses, ...starExports, ...processUses]) {
+  for (const { file, source } of [...planted, ...storeNameUses, ...starExports, ...processUses, ...styleBreaches]) {
     mkdirSync(dirname(join(project, file)), { recursive: true });
     writeFileSync(join(project, file), source);
   }
@@ -147,7 +156,7 @@ beforeAll(async () => {
     mkdirSync(dirname(join(project, file)), { recursive: true });
     writeFileSync(join(project, file), "export const atMs: number = Date.now();\n");
   }
-  const complaints = await complaintsOfOxlint(project);
+  complaints = await complaintsOfOxlint(project);
   refused = complaints("boundaries(imports)");
   namingStores = complaints("boundaries(store-names)");
   exportingAll = complaints("boundaries(named-exports)");
@@ -172,21 +181,21 @@ async function complaintsOfOxlint(cwd: string): Promise<(rule: string) => Readon
   return (rule) => new Set(report.diagnostics.filter(({ code }) => code === rule).map(({ filename }) => filename));
 }
 
-test("the table knows every folder", () => {
+test("lists every folder in the table of imports", () => {
   expect(Object.keys(ALLOWED_IMPORTS).toSorted()).toEqual(FOLDERS.toSorted());
 });
 
-test("some imports are forbidden and some are not, else the next test shows nothing", () => {
-  expect(planted.filter((one) => one.refused).length).toBeGreaterThan(80);
-  expect(planted.filter((one) => !one.refused).length).toBeGreaterThan(50);
+test("plants both forbidden and allowed imports", () => {
+  expect(planted.filter((file) => file.refused).length).toBeGreaterThan(80);
+  expect(planted.filter((file) => !file.refused).length).toBeGreaterThan(50);
 });
 
-test("oxlint refuses exactly the forbidden imports", () => {
-  const expected = planted.filter((one) => one.refused).map(({ file }) => file);
+test("refuses exactly the forbidden imports", () => {
+  const expected = planted.filter((file) => file.refused).map(({ file }) => file);
   expect([...refused].toSorted()).toEqual(expected.toSorted());
 });
 
-test("oxlint refuses the wall clock wherever a time could be measured with it", () => {
+test("refuses the wall clock wherever a time could be measured with it", () => {
   expect([...wallClock].toSorted()).toEqual(CLOCKS.slice(0, 3).toSorted());
 });
 
@@ -206,4 +215,8 @@ test("knows the name of every store", () => {
 
 test("refuses `export *` in the public API, and only there", () => {
   expect(exportingAll).toEqual(new Set(starExports.map(({ file }) => file)));
+});
+
+test.for(styleBreaches)("refuses $file by $rule", ({ file, rule }) => {
+  expect(complaints(rule)).toContain(file);
 });

@@ -3,7 +3,9 @@
  * not publish types for rules, so this file declares the few that it needs.
  */
 import { computedImportProblem, importProblem } from "./allowed-imports.ts";
+import { noLazyCycle } from "./lazy-cycle.ts";
 import { namedExports } from "./named-exports.ts";
+import { noPackedAssignment } from "./packed-assignment.ts";
 import { storeNames } from "./store-names.ts";
 
 interface RuleContext {
@@ -38,13 +40,20 @@ function create(context: RuleContext): Readonly<Record<string, Visitor>> {
 
 export default {
   meta: { name: "boundaries" },
-  rules: { imports: { create }, "named-exports": namedExports, "store-names": storeNames },
+  rules: {
+    imports: { create },
+    "named-exports": namedExports,
+    "no-lazy-cycle": noLazyCycle,
+    "no-packed-assignment": noPackedAssignment,
+    "store-names": storeNames,
+  },
 };
 
 /** The import's specifier, or undefined if it is computed. */
 function specifierOf(source: ImportSourceNode): string | undefined {
   if (source.type === "Literal" && typeof source.value === "string") return source.value;
-  if (source.type === "TemplateLiteral" && source.quasis?.length === 1)
+  if (source.type === "TemplateLiteral" && source.quasis?.length === 1) {
     return source.quasis[0]?.value.cooked ?? undefined;
+  }
   return undefined;
 }
