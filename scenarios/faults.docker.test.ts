@@ -1,4 +1,4 @@
-/** The faults that take a substrate of its own kind, on containers: confirmed as they are, and a mismatch each time that their injector does nothing. */
+/** As faults.slow.test.ts, for the faults that need containers. */
 import { describe, expect, test } from "vitest";
 import { injectInIsolatedWorker, EXPECTED_OBSERVATIONS } from "../fixtures/live/isolated-fault.ts";
 import { platformProgramsOrSkip } from "../fixtures/live/programs.ts";
@@ -11,24 +11,27 @@ import { SUBSTRATES } from "../harness/machine/index.ts";
 const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
 const none = typeof hostSupport === "string" ? hostSupport : null;
 
-/** One drill for each fault that not every substrate can have: a bad network, and a disk that is full. Those of RKE take a whole
- * control plane each time, which its drills have. */
+/** One drill for a bad network and one for a full disk. RKE takes too long to start, and its drills cover its faults. */
 const DRILLS = ["etcd-bad-network.packets-lost", "etcd-bad-network.slow-line", "dqlite-disk-full.follower"];
 
 describe.skipIf(none !== null)(`faults on containers${none === null ? "" : ` (${none})`}`, () => {
-  test.for(DRILLS)("the fault of %s", async (id, context) => {
+  test.for(DRILLS)("confirms the fault of %s only if it is injected", async (id, context) => {
     if (typeof hostSupport === "string") throw new Error(hostSupport);
-    const entry = listScenariosIn().find((one) => one.id === scenarioOf(id));
+
+    const entry = listScenariosIn().find((scenario) => scenario.id === scenarioOf(id));
     if (entry === undefined) throw new Error(`there is no scenario of ${id}`);
+
     const drill = { ...entry, id };
     const { platform } = await loadDrill(drill);
     const programs = await platformProgramsOrSkip(context, platform);
     const nestedDocker = requiredCapabilities(platform).includes("own-engines");
+
     const { image } = await hostSupport.prepare({
       progress: () => {},
       signal: new AbortController().signal,
       nestedDocker,
     });
+
     const host = { substrate: "docker", engine: hostSupport.engine, image } as const;
     const assignment = { drill, programs, host };
     expect(await injectInIsolatedWorker(assignment, hostSupport.isolation)).toEqual(EXPECTED_OBSERVATIONS);

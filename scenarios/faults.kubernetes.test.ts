@@ -17,7 +17,7 @@ const drillsOnKind = allDrills.flat().filter(({ platform }) => requiredPrograms(
 /** Drills of the same size share a cluster, because one takes minutes to start. */
 const groups = Map.groupBy(drillsOnKind, ({ platform }) => `${platform.name} with ${platform.members.length}`);
 
-test.for([...groups])("the faults of %s", async ([, drills], context) => {
+test.for([...groups])("confirms the faults of %s only if they are injected", async ([, drills], context) => {
   const faults = [...new Map(drills.map((drill) => [drill.fault.effect, drill])).values()];
   const { entry, platform } = faults[0] ?? expect.unreachable();
   const options = { progress: console.error, signal: new AbortController().signal };
@@ -26,5 +26,6 @@ test.for([...groups])("the faults of %s", async ([, drills], context) => {
   const { image } = await prepare({ ...options, nestedDocker: false, images: requiredImages(platform) });
   const idleDrills = faults.map((drill) => drill.entry);
   const assignment = { drill: entry, programs, host: { substrate: "docker", engine, image }, idleDrills } as const;
+
   expect(await injectInIsolatedWorker(assignment, isolation)).toEqual([...faults.map(() => "mismatch"), "confirmed"]);
 });

@@ -1,7 +1,4 @@
-/**
- * Every fault, by construction: as it is it is confirmed; with its injector stubbed to nothing it is a
- * mismatch, every time. A new scenario is in this table without anybody having to think of it.
- */
+/** Tries the fault of every scenario twice: with an injection that does nothing, and with the real one. */
 import { expect, test, type TestContext } from "vitest";
 import { drillProgramsOrSkip, injectInIsolatedWorker, EXPECTED_OBSERVATIONS } from "../fixtures/live/isolated-fault.ts";
 import { listScenariosIn, type CatalogueEntry } from "../harness/runner/catalogue.ts";
@@ -11,45 +8,52 @@ import { FAULT_TYPES } from "../harness/fault/fault-type.ts";
 
 const survivesCopy = ({ fault }: Drill): boolean => fault.effect.includes("a copy of another member's");
 
-/** One drill for each fault of each system. */
-const drills = [
-  ...new Map(
-    (
-      await Promise.all(
-        listScenariosIn().map(async (entry) =>
-          (await loadScenario(entry)).toReversed().map((drill) => ({ entry, drill })),
-        ),
-      )
-    )
-      .flat()
-      // The last drill of a fault wins. Avoid those whose damage must survive a copy: by chance, it sometimes cannot.
-      .toSorted((a, b) => Number(survivesCopy(b.drill)) - Number(survivesCopy(a.drill)))
-      .map(({ entry, drill }) => {
-        const system = drill.platform.name;
-        return [`${system} ${drill.fault.id}`, { ...entry, id: drillName(drill), system, faultName: drill.fault.name }];
-      }),
-  ).values(),
-];
+/** Returns one drill for each fault of each platform. */
+async function representativeDrills() {
+  const scenarios = await Promise.all(
+    listScenariosIn().map(async (entry) => {
+      const cases = await loadScenario(entry);
+      return cases.toReversed().map((drill) => ({ entry, drill }));
+    }),
+  );
+
+  // The last drill of a fault wins. Avoid those whose damage must survive a copy: by chance, it sometimes cannot.
+  const candidates = scenarios.flat().toSorted((a, b) => Number(survivesCopy(b.drill)) - Number(survivesCopy(a.drill)));
+  const byFault = new Map(candidates.map((candidate) => [faultKeyOf(candidate.drill), candidate]));
+
+  return [...byFault.values()].map(({ entry, drill }) => ({
+    ...entry,
+    id: drillName(drill),
+    platform: drill.platform.name,
+    faultName: drill.fault.name,
+  }));
+}
+
+function faultKeyOf({ fault, platform }: Drill): string {
+  return `${platform.name} ${fault.id}`;
+}
+
+const drills = await representativeDrills();
 
 const host = { substrate: "process", engine: null, image: null } as const;
 
-async function provesItself(context: TestContext, drill: CatalogueEntry): Promise<void> {
+async function expectConfirmedOnlyIfInjected(context: TestContext, drill: CatalogueEntry): Promise<void> {
   const programs = await drillProgramsOrSkip(context, drill);
   expect(await injectInIsolatedWorker({ drill, programs, host })).toEqual(EXPECTED_OBSERVATIONS);
 }
 
-const TITLE = "the fault of $id is a mismatch each time that its injector does nothing, and confirmed when it acts";
+const TITLE = "confirms the fault of $id only if it is injected";
 
 // dqlite's clients wait for its one write lock, and two such clusters side by side took seconds for a write.
-test.for(drills.filter(({ system }) => system !== "etcd"))(TITLE, async (drill, context) =>
-  provesItself(context, drill),
+test.for(drills.filter(({ platform }) => platform !== "etcd"))(TITLE, async (drill, context) =>
+  expectConfirmedOnlyIfInjected(context, drill),
 );
-test.concurrent.for(drills.filter(({ system }) => system === "etcd"))(TITLE, async (drill, context) =>
-  provesItself(context, drill),
+test.concurrent.for(drills.filter(({ platform }) => platform === "etcd"))(TITLE, async (drill, context) =>
+  expectConfirmedOnlyIfInjected(context, drill),
 );
 
-const drillsWithoutDocker = drills.filter(({ system }) =>
-  ["etcd", "dqlite", "microk8s", "microk8s-dqlite"].includes(system),
+const drillsWithoutDocker = drills.filter(({ platform }) =>
+  ["etcd", "dqlite", "microk8s", "microk8s-dqlite"].includes(platform),
 );
 
 test.for(drillsWithoutDocker)(

@@ -14,11 +14,14 @@ test("Ctrl-C while kind starts its nodes leaves no container, network, volume or
   await using scratch = scratchRun();
   const cwd = dirname(scratch.run.workDir);
   await using run = startDrillbook(["run", "deckhouse-defragment"], { cwd, stateDir: join(cwd, "state") });
+
   await run.waitForOutput("Starting the cluster ...");
   const [, runId = ""] = /, run (\S+)/.exec(run.out()) ?? [];
   onTestFinished(async () => void (await removeRunResources(engine, runId)));
+
   const commands = (): string => labelledProcesses(runId).reduce((all, { command }) => `${all}${command}\n`, "");
   await expect.poll(commands, { timeout: 120_000, interval: 10 }).toMatch(/docker run .*--hostname master-/);
+
   run.kill("SIGINT");
   expect((await run.ended).exitCode, run.out() + run.err()).toBe(130);
   expect(commands()).toBe("");

@@ -1,5 +1,5 @@
-/** Every runbook of the catalogue is there and can be read, its commands are bash, what it says of its steps is so, and its failure has a story. */
-import { execFileSync } from "node:child_process";
+/** Static checks of the built-in runbooks against their drills, their plans and the docs. */
+import { execaSync } from "execa";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -12,18 +12,19 @@ import { formOf, NotCachedError, readSource, stepsOf, type RunbookSource, topicO
 
 /** The runbooks that each scenario's drills are about, and the corrected ones, by the scenario's folder. */
 const declared = new Map<string, ReadonlySet<string>>();
-/** What drills are expected to fail, each with its name. */
-const stories: (readonly [drill: string, story: string])[] = [];
+/** The drills that are expected to fail, each with its heading in findings.md. */
+const expectedFailures: (readonly [drill: string, story: string])[] = [];
 /** The drills that restore a backup, each with its runbook. */
 const backups: (readonly [name: string, drill: Drill, file: string])[] = [];
 /** The steps at which runbooks are expected to stop, each with its drill and the drill's runbook. */
 const stops: (readonly [name: string, step: string, file: string, drill: Drill])[] = [];
-const fitted: (readonly [name: string, drill: Drill, file: string])[] = [];
+const drillsWithPlans: (readonly [name: string, drill: Drill, file: string])[] = [];
 for (const entry of listScenariosIn()) {
   const own = new Set<string>();
   for (const drill of await loadScenario(entry)) {
     const { expected, recoveryPoint, runbook } = drill;
     const file = join(dirname(entry.file), runbook ?? "");
+
     const add = (path: string | null): void => {
       if (path === null || isCode(path)) return;
 
@@ -31,20 +32,25 @@ for (const entry of listScenariosIn()) {
       const folder = dirname(entry.file);
       if (dirname(join(folder, path)) === folder) own.add(basename(path));
     };
+
     const isCode = (path: string): boolean => formOf(join(dirname(entry.file), path)) !== null;
     add(runbook);
+
     for (const kind of ["as-written", "corrected"] as const) {
       const followed = drillWithRunbook(drill, kind);
       if (followed.runbook !== null && !isCode(followed.runbook) && (kind === "as-written" || followed !== drill)) {
-        fitted.push([`${drillName(drill)}, ${kind}`, followed, join(dirname(entry.file), followed.runbook)]);
+        drillsWithPlans.push([`${drillName(drill)}, ${kind}`, followed, join(dirname(entry.file), followed.runbook)]);
       }
     }
+
     if (recoveryPoint.kind === "backup" && drill.backup === undefined) backups.push([drillName(drill), drill, file]);
     if (expected.kind === "passed") continue;
+
     add(expected.corrected.runbook);
-    stories.push([drillName(drill), expected.docsHeading]);
+    expectedFailures.push([drillName(drill), expected.docsHeading]);
     for (const step of expected.stopsAt ?? []) stops.push([drillName(drill), step, file, drill]);
   }
+
   declared.set(dirname(entry.file), own);
 }
 const runbooks = [...declared]
@@ -59,54 +65,58 @@ function cachedSource(file: string): RunbookSource | null {
     return readSource(file, basename);
   } catch (error) {
     if (error instanceof NotCachedError) return null;
+
     throw error;
   }
 }
 
 /** Commands that change a member, its files, or the cluster. */
-const ACTING =
-  /(systemctl|snap|microk8s) (re)?(start|stop|kill)|member (add|remove|update|promote)|move-leader|sed -i|>\/etc\/|\b(rm|mv|cp|put|del)\b/;
+const MUTATING_COMMANDS = [
+  /(systemctl|snap|microk8s) (re)?(start|stop|kill)/,
+  /member (add|remove|update|promote)|move-leader/,
+  /sed -i|>\/etc\//,
+  /\b(rm|mv|cp|put|del)\b/,
+];
+const isMutating = (text: string): boolean => MUTATING_COMMANDS.some((pattern) => pattern.test(text));
 
-test.each([...declared])("the runbooks in %s are those that its drills declare", (folder, own) => {
-  const there = readdirSync(folder).filter((name) => name.endsWith(".md"));
+test.each([...declared])("declares every runbook in %s", (folder, own) => {
+  const markdownFiles = readdirSync(folder).filter((name) => name.endsWith(".md"));
   const files = [...own].flatMap((name) => cachedSource(join(folder, name))?.file ?? []);
-  expect(there.toSorted()).toEqual([...new Set(files.filter((file) => !URL.canParse(file)))].toSorted());
+  expect(markdownFiles.toSorted()).toEqual([...new Set(files.filter((file) => !URL.canParse(file)))].toSorted());
 });
 
-test.for(fitted)("%s: its runbook leaves nothing open", ([, drill, file], { skip }) => {
+test.for(drillsWithPlans)("has no open question for %s", ([, drill, file], { skip }) => {
   const source = cachedSource(file) ?? skip(NOT_DOWNLOADED);
   const { questions, unreviewed } = drillPlan(drill, source, runEnvOf(drill, false));
   expect([...questions, ...unreviewed]).toEqual([]);
 });
 
-test.each(stories)("the expected failure of %s has its story: %s", (_drill, docsHeading) => {
+test.each(expectedFailures)("documents the expected failure of %s under %s", (_drill, docsHeading) => {
   const findings = readFileSync(new URL("../docs/explanation/findings.md", import.meta.url), "utf8");
   expect(findings.split("\n")).toContain(`### ${docsHeading}`);
 });
 
-test.for(stops)(
-  "%s is expected to stop at %s, a step of its runbook in its reading",
-  ([, id, file, drill], { skip }) => {
-    const [source, site, variant] = [
-      cachedSource(file) ?? skip(NOT_DOWNLOADED),
-      runEnvOf(drill, false),
-      drill.variant ?? {},
-    ];
-    const steps = stepsOf(bindRunbook(drill, source, drillPlan(drill, source, site), site).runbook, "recovery");
-    const step = steps.find((one) => one.id === id);
-    expect(step).toBeDefined();
-    const { onlyIf } = step ?? { onlyIf: null };
-    expect(onlyIf === null || onlyIf.values.includes(variant[onlyIf.choice] ?? "")).toBe(true);
-  },
-);
+test.for(stops)("finds the step at which %s is expected to stop: %s", ([, id, file, drill], { skip }) => {
+  const source = cachedSource(file) ?? skip(NOT_DOWNLOADED);
+  const env = runEnvOf(drill, false);
+  const variant = drill.variant ?? {};
 
-test.for(backups)("the backup of %s is a step of its runbook's preparation", ([, drill, file], { skip }) => {
-  const [source, env] = [cachedSource(file) ?? skip(NOT_DOWNLOADED), runEnvOf(drill, false)];
+  const steps = stepsOf(bindRunbook(drill, source, drillPlan(drill, source, env), env).runbook, "recovery");
+  const step = steps.find((candidate) => candidate.id === id);
+  expect(step).toBeDefined();
+
+  const { onlyIf } = step ?? { onlyIf: null };
+  expect(onlyIf === null || onlyIf.values.includes(variant[onlyIf.choice] ?? "")).toBe(true);
+});
+
+test.for(backups)("takes the backup of %s in a preparation step", ([, drill, file], { skip }) => {
+  const source = cachedSource(file) ?? skip(NOT_DOWNLOADED);
+  const env = runEnvOf(drill, false);
   const bound = bindRunbook(drill, source, drillPlan(drill, source, env), env);
   expect(stepsOf(bound.runbook, "preparation")).toContainEqual(expect.objectContaining({ backup: true }));
 });
 
-test.for(backups)("%s asks for a backup if the runbook takes none", ([, drill]) => {
+test.for(backups)("asks for a backup if the runbook of %s takes none", ([, drill]) => {
   const source = readSource(fileURLToPath(new URL("etcd/quorum-loss/runbook.md", import.meta.url)), basename);
   const { questions } = drillPlan(drill, source, runEnvOf(drill, false));
   expect(questions.map(topicOf)).toContain("backup");
@@ -115,18 +125,18 @@ test.for(backups)("%s asks for a backup if the runbook takes none", ([, drill]) 
 describe.each(runbooks)("%s", (file) => {
   const { steps } = runbookAt(file);
 
-  test("a step that says it only looks does not act", () => {
-    expect(steps.filter((step) => !step.mutates && ACTING.test(step.text)).map((step) => step.id)).toEqual([]);
+  test("changes nothing in a read-only step", () => {
+    expect(steps.filter((step) => !step.mutates && isMutating(step.text)).map((step) => step.id)).toEqual([]);
   });
 
-  test("no command on a node gives etcdctl its endpoints twice, which it refuses", () => {
+  test("never passes etcdctl its endpoints twice", () => {
     expect(
       steps.filter(({ text }) => text.includes("--endpoints") && !/\bexec |_in_pod /.test(text)).map((step) => step.id),
     ).toEqual([]);
   });
 
-  test("its steps are bash", () => {
+  test("has valid bash in every step", () => {
     const text = steps.map((step) => step.text).join("\n");
-    expect(() => execFileSync("bash", ["-n"], { input: text, stdio: ["pipe", "ignore", "pipe"] })).not.toThrow();
+    expect(() => execaSync("bash", ["-n"], { input: text })).not.toThrow();
   });
 });

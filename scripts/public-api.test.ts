@@ -21,6 +21,7 @@ async function reachableTypes(input: string[]): Promise<string> {
   const { output } = await build({
     input,
     write: false,
+    logLevel: "silent",
     external: (id) => !id.startsWith(".") && !isAbsolute(id),
     treeshake: { moduleSideEffects: false },
     plugins: [dts({ dtsOnly: true, generator: "oxc" })],

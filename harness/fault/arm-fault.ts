@@ -55,6 +55,7 @@ const recorderByContext = new WeakMap<FaultContext, Recorder>();
 export function createHandle(arm: Arm): object {
   const handle = {};
   armByHandle.set(handle, arm);
+
   return handle;
 }
 
@@ -90,6 +91,7 @@ export async function armDefinition<T extends ChosenTargets>(
   const { feed, recorder, ...publicFields } = options;
   const workstation = machineOf(options.cluster.workstation, options.run);
   const context: FaultContext = { ...publicFields, workstation, countWrites: () => countWorkloadWrites(feed) };
+
   recorderByContext.set(context, recorder);
 
   const selection = await select(fault, context);
@@ -128,6 +130,7 @@ export async function armDefinition<T extends ChosenTargets>(
   };
 
   recordEvent("armed");
+
   return {
     targets,
     blastRadius,

@@ -12,6 +12,7 @@ export function countWorkloadWrites(feed: LedgerFeed | undefined): WorkloadWrite
   const subscription = feed?.subscribe((entry) => {
     if (entry.kind === "operation" && entry.op === "put" && entry.outcome === "acknowledged") puts.push(entry);
   });
+
   return {
     hasWorkload: feed !== undefined,
     putsSentSince: (atMs) => puts.filter(({ sentAtMs }) => sentAtMs >= atMs).length,
@@ -31,11 +32,9 @@ const WRITES_TIMEOUT_MS = 60_000;
  */
 export async function waitForPuts(putCount: number, clients: WorkloadWriteCounter, run: RunContext): Promise<void> {
   const sinceMs = run.clock.nowMs();
-  if (
-    await waitUntil(run, WRITES_TIMEOUT_MS, () => !clients.hasWorkload || clients.putsSentSince(sinceMs) >= putCount)
-  ) {
-    return;
-  }
+  const hasEnough = (): boolean => !clients.hasWorkload || clients.putsSentSince(sinceMs) >= putCount;
+  if (await waitUntil(run, WRITES_TIMEOUT_MS, hasEnough)) return;
+
   throw writeTimeoutError(`${clients.putsSentSince(sinceMs)} of ${putCount} writes of the clients`);
 }
 
@@ -62,11 +61,16 @@ export async function writeFillerData(
   const deadlineMs = run.clock.nowMs() + WRITES_TIMEOUT_MS;
   await using stack = new AsyncDisposableStack();
   const clients = members.map(({ name }) => stack.use(cluster.openClient(name, { timeoutMs: PUT_TIMEOUT_MS })));
+
   let clientIndex = 0;
-  for (let acked = 0; acked < writeCount;) {
+  let acked = 0;
+
+  while (acked < writeCount) {
     run.signal.throwIfAborted();
     if (run.clock.nowMs() > deadlineMs) throw writeTimeoutError(`${acked} of ${writeCount} writes of the fault`);
-    const attempt = await clients[clientIndex % clients.length]?.put(`${FILLER_PREFIX}/${acked % KEY_COUNT}`, value);
+
+    const client = clients[clientIndex % clients.length];
+    const attempt = await client?.put(`${FILLER_PREFIX}/${acked % KEY_COUNT}`, value);
     if (attempt?.outcome === "acknowledged") {
       acked++;
     } else {
@@ -104,7 +108,7 @@ export async function putLargeValue(client: StoreClient, keyIndex: number): Prom
 
 /** Returns the key for a large value. It lies outside the workload's key range. */
 export function largeValueKey(keyIndex: number): string {
-  return `drillbook/fill/${keyIndex}`;
+  return `${FILLER_PREFIX}/${keyIndex}`;
 }
 
 /** Targets all members. For faults that work by writing data, which is replicated to every member. */

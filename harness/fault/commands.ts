@@ -1,10 +1,11 @@
 /** A fault that is defined by shell commands, for example to simulate a human mistake. */
 import { z } from "zod";
 import { millisecondsOf, parseDurationMs, type Duration } from "../core/index.ts";
+import type { ClusterNode } from "../store/index.ts";
 import { defineFault } from "./define-fault.ts";
 import { degradationDefaults } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
-import type { ChosenTargets, Observation, Probe, ProbeContext, Targets } from "./fault.ts";
+import type { Probe, ProbeContext, Targets } from "./fault.ts";
 import { eventually } from "./probes.ts";
 import { effectOf, TARGETS_SCHEMA } from "./targets.ts";
 
@@ -40,34 +41,8 @@ export const commands = faultType(
     },
   },
   ({ effect, repaired, run, symptom, targets, within = "5s" }: CommandsFaultOptions, platform) => {
-    /** Before the fault, the command must fail on every node. Afterwards, it must succeed on every node. */
-    const probeCommand = async (
-      command: string,
-      { nodes }: ChosenTargets,
-      context: ProbeContext,
-    ): Promise<Observation> =>
-      eventually(context, millisecondsOf(within), async () => {
-        const options = { signal: context.run.signal, timeoutMs: COMMAND_TIMEOUT_MS, output: () => {} };
-        const exitCodes = await Promise.all(
-          nodes.map(async ({ machine }) => {
-            await using shell = await machine.openSession({});
-            return (await shell.run(command, options)).exitCode;
-          }),
-        );
-        const detail = `\`${command}\`: ${nodes.map(({ name }, i) => `exit ${exitCodes[i]} on ${name}`).join(", ")}`;
-        // An exit code of 126 or above means that the program could not run or was killed.
-        if (exitCodes.some((code) => code === null || code >= 126)) return { seen: null, detail };
-        return {
-          seen: context.when === "before" ? exitCodes.includes(0) : exitCodes.every((code) => code === 0),
-          detail,
-        };
-      });
-    const damage: Probe<ChosenTargets> = async (chosen, context) => {
-      // Right after the fault the command must fail, so do not wait for it to succeed.
-      const when = context.when === "after" ? "before" : context.when;
-      const { detail, seen } = await probeCommand(repaired ?? "", chosen, { ...context, when });
-      return { seen: seen === null ? null : !seen, detail };
-    };
+    const withinMs = millisecondsOf(within);
+
     return defineFault({
       id: "commands",
       effect: effectOf(targets, effect),
@@ -75,9 +50,50 @@ export const commands = faultType(
       drillDefaults: degradationDefaults(targets, platform),
       blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: ${effect}`),
       inject: async ({ nodes }) => Promise.all(nodes.map(async (node) => node.run(run))),
-      symptoms: { "symptom-command-succeeds": async (chosen, context) => probeCommand(symptom, chosen, context) },
-      damage: repaired === undefined ? undefined : damage,
+      symptoms: { "symptom-command-succeeds": commandSucceeds(symptom, withinMs) },
+      damage: repaired === undefined ? undefined : commandFails(repaired, withinMs),
       hasSlowSymptoms: true,
     });
   },
 );
+
+/** From this exit code on, the program could not run or was killed. */
+const FIRST_ABNORMAL_EXIT_CODE = 126;
+
+/** Before the fault, a success on any node shows the symptom. Afterwards, the command must succeed on every node. */
+function commandSucceeds(command: string, withinMs: number): Probe {
+  return async ({ nodes }, context) =>
+    eventually(context, withinMs, async () => {
+      const exitCodes = await Promise.all(nodes.map(async (node) => exitCodeOf(command, node, context)));
+      const results = nodes.map(({ name }, index) => `exit ${exitCodes[index]} on ${name}`);
+      const detail = `\`${command}\`: ${results.join(", ")}`;
+
+      if (exitCodes.some((code) => code === null || code >= FIRST_ABNORMAL_EXIT_CODE)) return { seen: null, detail };
+      if (context.when === "before") return { seen: exitCodes.includes(0), detail };
+
+      return { seen: exitCodes.every((code) => code === 0), detail };
+    });
+}
+
+function commandFails(command: string, withinMs: number): Probe {
+  const succeeds = commandSucceeds(command, withinMs);
+
+  return async (targets, context) => {
+    // Right after the fault the command must fail, so do not wait for it to succeed.
+    const when = context.when === "after" ? "before" : context.when;
+    const { detail, seen } = await succeeds(targets, { ...context, when });
+
+    return { seen: seen === null ? null : !seen, detail };
+  };
+}
+
+async function exitCodeOf(command: string, { machine }: ClusterNode, { run }: ProbeContext): Promise<number | null> {
+  await using shell = await machine.openSession({});
+  const { exitCode } = await shell.run(command, {
+    signal: run.signal,
+    timeoutMs: COMMAND_TIMEOUT_MS,
+    output: () => {},
+  });
+
+  return exitCode;
+}

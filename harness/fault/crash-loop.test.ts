@@ -11,12 +11,14 @@ test("replaces the database behind a link, and not the host's", async () => {
   await using scratch = scratchRun();
   using canary = openCanary();
   await folderDisk(canary.folder).write("/etcd/member/snap/db", "of the host");
+
   const before = canary.state();
 
   const disk = folderDisk(join(scratch.run.workDir, ".."));
   const database = `${canary.folder}/etcd/member/snap/db`;
   await disk.write(database, "own");
   await disk.symlink(canary.folder, "/var/lib");
+
   const cluster = fakeCluster({ nodes: ["n1"], machine: { disk, signal: async () => {} } });
 
   await using armed = await armFault(crashLoop({ targets: "all" }), {
@@ -24,6 +26,7 @@ test("replaces the database behind a link, and not the host's", async () => {
     cluster,
     statuses: [healthyStatus("n1")],
   });
+
   await armed.inject();
 
   expect(disk.stat(database).sizeBytes).toBe(2 ** 20);

@@ -5,7 +5,7 @@ import type { ClusterNode } from "../store/index.ts";
 import { defineFault } from "./define-fault.ts";
 import { outageDefaults } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
-import type { ProbeContext, Targets, TargetSelector } from "./fault.ts";
+import type { Probe, ProbeContext, Targets, TargetSelector } from "./fault.ts";
 import { databaseFileOf } from "./member-files.ts";
 import { eventually, othersAcknowledgeNoWrite } from "./probes.ts";
 import { describeTargets, leavesMinority, TARGETS_SCHEMA } from "./targets.ts";
@@ -43,6 +43,12 @@ export const crashLoop = faultType(
     const staticPods = platform.features.includes("machines");
     const targetLabel = typeof targets === "string" ? TARGET_LABELS[targets] : describeTargets(targets);
 
+    const symptoms: Record<string, Probe> = { "targets-crash-loop": podsCrashLoop(staticPods) };
+    if (leavesMinority(targets, platform)) {
+      symptoms["survivor-acknowledges-no-write"] = async (chosen, context) =>
+        eventually(context, CRASH_LOOP_TIMEOUT_MS, async () => othersAcknowledgeNoWrite(chosen, context));
+    }
+
     return defineFault({
       id: "crash-loop",
       effect: `the database of ${targetLabel} is replaced by random bytes, so that its pod crashes at every start`,
@@ -52,32 +58,32 @@ export const crashLoop = faultType(
       drillDefaults: outageDefaults(targets, platform),
       blastRadius: ({ nodes }) =>
         nodes.map((node) => `${node.name}: kills ${node.process}, replaces its database by garbage`),
-      inject: async ({ nodes }) =>
-        Promise.all(
-          nodes.map(async (node) => {
-            // Rename a new file into place, so that the running member cannot overwrite the garbage.
-            const { disk } = node.machine;
-            const databasePath = disk.realPath(databaseFileOf(node));
-            await disk.write(`${databasePath}.garbage`, randomFillSync(Buffer.alloc(GARBAGE_BYTES)));
-            await disk.rename(`${databasePath}.garbage`, databasePath);
-            await node.machine.signal(node.process, "SIGKILL", "fault");
-          }),
-        ),
-      symptoms: {
-        "targets-crash-loop": async ({ nodes }, context) =>
-          eventually(context, staticPods ? STATIC_POD_TIMEOUT_MS : CRASH_LOOP_TIMEOUT_MS, async () => {
-            const waitReasons = await Promise.all(nodes.map(async (node) => podState(node, staticPods, context)));
-            const detail = nodes.map(({ name }, index) => `${name}: ${waitReasons[index] || "not waiting"}`).join(", ");
-            return { seen: waitReasons.every((waitingReason) => waitingReason.includes("CrashLoopBackOff")), detail };
-          }),
-        ...(leavesMinority(targets, platform) && {
-          "survivor-acknowledges-no-write": async (chosen, context) =>
-            eventually(context, CRASH_LOOP_TIMEOUT_MS, async () => othersAcknowledgeNoWrite(chosen, context)),
-        }),
-      },
+      inject: async ({ nodes }) => Promise.all(nodes.map(corruptAndKill)),
+      symptoms,
     });
   },
 );
+
+async function corruptAndKill(node: ClusterNode): Promise<void> {
+  // Rename a new file into place, so that the running member cannot overwrite the garbage.
+  const { disk } = node.machine;
+  const databasePath = disk.realPath(databaseFileOf(node));
+  await disk.write(`${databasePath}.garbage`, randomFillSync(Buffer.alloc(GARBAGE_BYTES)));
+  await disk.rename(`${databasePath}.garbage`, databasePath);
+  await node.machine.signal(node.process, "SIGKILL", "fault");
+}
+
+function podsCrashLoop(staticPods: boolean): Probe {
+  const timeoutMs = staticPods ? STATIC_POD_TIMEOUT_MS : CRASH_LOOP_TIMEOUT_MS;
+
+  return async ({ nodes }, context) =>
+    eventually(context, timeoutMs, async () => {
+      const waitReasons = await Promise.all(nodes.map(async (node) => podState(node, staticPods, context)));
+      const detail = nodes.map(({ name }, index) => `${name}: ${waitReasons[index] || "not waiting"}`).join(", ");
+
+      return { seen: waitReasons.every((reason) => reason.includes("CrashLoopBackOff")), detail };
+    });
+}
 
 /** Returns why the member's pod is waiting, e.g. `CrashLoopBackOff`, or an empty string if it is not waiting. */
 async function podState({ machine, name }: ClusterNode, isStaticPod: boolean, context: ProbeContext): Promise<string> {
@@ -86,7 +92,9 @@ async function podState({ machine, name }: ClusterNode, isStaticPod: boolean, co
     const command = `journalctl --unit=kubelet --since=-1min --output=cat | grep 'pod=etcd-${name}_' | grep -om1 CrashLoopBackOff || true`;
     return (await runOn(machine, command, { signal: context.run.signal, timeoutMs: COMMAND_TIMEOUT_MS })).trim();
   }
+
   const reasonJsonPath = "{.items[*].status.containerStatuses[*].state.waiting.reason}";
   const command = `kubectl get pods --all-namespaces --field-selector=metadata.name=${name} --output=jsonpath='${reasonJsonPath}'`;
+
   return (await context.workstation.run(command, { timeout: `${COMMAND_TIMEOUT_MS}ms` })).trim();
 }

@@ -13,29 +13,33 @@ import { databaseFileOf } from "./member-files.ts";
 
 const NODES = ["n1", "n2", "n3"];
 
-let home: string;
+let tempDir: string;
 beforeEach(async () => {
-  home = await mkdtemp(join(tmpdir(), "drillbook-test-"));
+  tempDir = await mkdtemp(join(tmpdir(), "drillbook-test-"));
 });
-afterEach(async () => rm(home, { recursive: true }));
+afterEach(async () => rm(tempDir, { recursive: true }));
 
 test.each([
-  { ends: true, what: "has ended, however late" },
-  { ends: false, what: "goes on for ever, which the witness tells" },
-])("is injected when the damaged member $what", async ({ ends }) => {
+  { ends: true, what: "exits late" },
+  { ends: false, what: "never exits" },
+])("finishes the injection if the damaged member $what", async ({ ends }) => {
   const clock = manualClock();
-  let runs = true;
-  const members = await fakeCommittingMembers(home, { names: NODES, machine: { isRunning: () => runs } });
+  let isRunning = true;
+  const members = await fakeCommittingMembers(tempDir, { names: NODES, machine: { isRunning: () => isRunning } });
   const { cluster, log } = members;
+
   for (const node of cluster.nodes) {
     const wal = join(dirname(dirname(databaseFileOf(node))), "wal");
     await node.machine.disk.write(join(wal, "0000000000000000-0000000000000000.wal"), "");
   }
+
   const signal = new AbortController().signal;
   const run = { runId: "r", clock, random: seededRandom(1), signal, workDir: "", evidenceDir: "" };
+
   const record = (entry: LedgerEntry): void => {
     if (entry.kind === "fault") log.push(entry.event);
   };
+
   const statuses = NODES.map((node) => healthyStatus(node));
   const armed = await armFault(damageData({ targets: "leader", how: "missing-wal" }), {
     cluster,
@@ -43,11 +47,14 @@ test.each([
     recorder: { record, flush: () => undefined },
     statuses,
   });
+
   const injected = armed.inject();
   await expect.poll(() => log).toContain("fault starts n1");
+
   await clock.advance(8000);
   expect(log).toEqual(["armed", "injecting", "SIGKILL n1", "n1 exited", "fault starts n1"]);
-  if (ends) runs = false;
+
+  if (ends) isRunning = false;
   await runToCompletion(clock, injected);
   expect(log.at(-1)).toBe("injected");
   expect(clock.nowMs() >= 15_000).toBe(!ends);

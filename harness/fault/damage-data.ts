@@ -1,12 +1,13 @@
 /** Kills one etcd member, corrupts its files and restarts it. */
 import { hash } from "node:crypto";
 import { z } from "zod";
-import { DrillError, waitUntil } from "../core/index.ts";
+import { DrillError } from "../core/index.ts";
 import type { ClusterNode } from "../store/index.ts";
+import { probeHashDiffers, probeValueDiffers, writeCanary, type CanaryValue } from "./canary-value.ts";
 import { defineFault } from "./define-fault.ts";
 import { degradationDefaults } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
-import type { ClusterRun, Observation, Probe, ProbeContext, SingleTarget } from "./fault.ts";
+import type { Observation, Probe, ProbeContext, SingleTarget } from "./fault.ts";
 import {
   databaseFileOf,
   flipBitAt,
@@ -16,9 +17,9 @@ import {
   walRecordsOf,
   type WalRecord,
 } from "./member-files.ts";
-import { eventually, processesGone, REPLY_TIMEOUT_MS } from "./probes.ts";
-import { injectionError, killAll, waitForExit } from "./steps.ts";
-import { chooseTarget, describeTargets, SINGLE_TARGET_SCHEMA, statusesOf, type ChosenTarget } from "./targets.ts";
+import { eventually, processesGone } from "./probes.ts";
+import { killAll, waitForExit } from "./steps.ts";
+import { chooseTarget, describeTargets, SINGLE_TARGET_SCHEMA, type ChosenTarget } from "./targets.ts";
 
 /**
  * - `changed-value`: one byte of a value in the database, which the member goes on serving.
@@ -40,12 +41,14 @@ export const damageData = faultType(
   { requires: ["etcd", "services", "keys"], options: { targets: SINGLE_TARGET_SCHEMA, how: z.enum(DAMAGE_KINDS) } },
   ({ how, targets }: DamageOptions, platform) => {
     const { effect, symptoms } = DAMAGE_BY_KIND[how];
+
     return defineFault<DamageTarget>({
       id: `damage-data-${how}`,
       effect: `${describeTargets(targets)} of the members is killed (SIGKILL), ${effect}, and it is started again`,
       choose: async (context) => {
         const selection = chooseTarget(targets, context);
         const canary = how === "changed-value" ? await writeCanary(selection.node, context) : null;
+
         return { ...selection, canary, baseline: await readFileBaseline(selection.node) };
       },
       drillDefaults: degradationDefaults(targets, platform),
@@ -56,6 +59,7 @@ export const damageData = faultType(
         await killAll(nodes);
         await damage(how, node, canary?.value ?? "");
         await node.machine.start(node.process, "fault");
+
         // Any damage but `changed-value` should crash the member, so wait for that. If it does not, a probe says so.
         if (canary === null) await waitForExit(node, context.run);
       },
@@ -99,10 +103,9 @@ const DAMAGE_BY_KIND: Readonly<Record<DamageKind, DamageDefinition>> = {
         const label = `the first ${walPrefix.bytes} bytes of the write-ahead log`;
         const digest = await hashFilePrefix(node, walPrefix.path, walPrefix.bytes);
         if (digest === null) return { seen: null, detail: `${label} are not there` };
-        return {
-          seen: digest !== walPrefix.hash,
-          detail: `${label} are ${digest === walPrefix.hash ? "unchanged" : "changed"}`,
-        };
+
+        const seen = digest !== walPrefix.hash;
+        return { seen, detail: `${label} are ${seen ? "changed" : "unchanged"}` };
       },
       ...CRASH_SYMPTOMS,
     },
@@ -125,6 +128,7 @@ const DAMAGE_BY_KIND: Readonly<Record<DamageKind, DamageDefinition>> = {
       "log-segments-are-gone": async ({ node, baseline: { walPaths } }) => {
         const currentSegments = logSegmentsOf(node);
         const remaining = walPaths.filter((segment) => currentSegments.includes(segment));
+
         return { seen: remaining.length === 0, detail: `of ${walPaths.length} segments ${remaining.length} are there` };
       },
       ...CRASH_SYMPTOMS,
@@ -147,6 +151,7 @@ async function corruptValueInFile(node: ClusterNode, file: string, value: Buffer
   if (!content.includes(value)) {
     throw new DrillError("harness", "fault", `${file} does not hold the value that was to be changed`);
   }
+
   for (let pos = content.indexOf(value); pos >= 0; pos = content.indexOf(value, pos + 1)) {
     await flipBitAt(node, file, content, pos);
   }
@@ -159,16 +164,19 @@ const MIN_RECORD_BYTES = 64;
 async function corruptWalRecord(node: ClusterNode): Promise<void> {
   const file = logSegmentsOf(node).at(-1);
   if (file === undefined) throw new DrillError("harness", "fault", `${node.name} has no write-ahead log`);
+
   const content = await readMemberFile(node, file);
   const records = walRecordsOf(content);
   const endOffset = (entry: WalRecord | undefined): number => (entry === undefined ? 0 : entry.offset + entry.bytes);
   const firstQuarterEnd = endOffset(records.at(-1)) / 4;
+
   const record = records.findLast(
     (candidate) => candidate.bytes >= MIN_RECORD_BYTES && endOffset(candidate) <= firstQuarterEnd,
   );
   if (record === undefined) {
     throw new DrillError("harness", "fault", `${file} has no closed record that could be damaged`);
   }
+
   await flipBitAt(node, file, content, record.offset + Math.floor(record.bytes / 2));
 }
 
@@ -182,9 +190,14 @@ interface FilesBeforeDamage {
 async function readFileBaseline(node: ClusterNode): Promise<FilesBeforeDamage> {
   const walPaths = logSegmentsOf(node);
   const path = walPaths.at(-1) ?? "";
-  const bytes = Math.floor(usedLength(path === "" ? Buffer.alloc(0) : await readMemberFile(node, path)) / 2);
-  const size = node.machine.disk.stat(databaseFileOf(node)).sizeBytes;
-  return { databaseBytes: size, walPaths, walPrefix: { path, bytes, hash: await hashFilePrefix(node, path, bytes) } };
+  const lastSegment = path === "" ? Buffer.alloc(0) : await readMemberFile(node, path);
+  const bytes = Math.floor(usedLength(lastSegment) / 2);
+
+  return {
+    databaseBytes: node.machine.disk.stat(databaseFileOf(node)).sizeBytes,
+    walPaths,
+    walPrefix: { path, bytes, hash: await hashFilePrefix(node, path, bytes) },
+  };
 }
 
 /** Hashes a prefix of the file. Null if the file is shorter. */
@@ -199,71 +212,7 @@ const READY_TIMEOUT_MS = 4000;
 function canaryProbe(probe: (canary: CanaryValue, context: ProbeContext) => Promise<Observation>): Probe<DamageTarget> {
   return async ({ canary }, context) => {
     if (canary === null) return { seen: null, detail: "no value was planted" };
+
     return eventually(context, READY_TIMEOUT_MS, async () => probe(canary, context));
   };
-}
-
-/** Checks with a local read whether the member serves a corrupted value. Nothing else writes this key. */
-async function probeValueDiffers({ key, node, value }: CanaryValue, { cluster }: ProbeContext): Promise<Observation> {
-  await using client = cluster.openClient(node, { timeoutMs: REPLY_TIMEOUT_MS });
-  const read = await client.getLocal(key);
-  if (read.value === null) return { seen: null, detail: `${node} returns no value for ${key}` };
-  const seen = read.value !== value;
-  return { seen, detail: `${node} serves ${seen ? "another value" : "the value"} of ${key}` };
-}
-
-/** Checks that the damaged member's data hash differs from all the others', at the corrupted value's revision. */
-async function probeHashDiffers({ node: target, revision }: CanaryValue, context: ProbeContext): Promise<Observation> {
-  const statuses = await statusesOf(context.cluster.nodes, context, { hashAtRevision: revision });
-  const hashes = statuses.flatMap(({ node, stateHash }) =>
-    stateHash?.revision === revision ? [{ node, text: `${stateHash.hash}/${stateHash.compactRevision}` }] : [],
-  );
-  const detail = `at revision ${revision}`;
-  const hashList = hashes.map(({ node, text }) => `${node}: ${text}`).join(", ");
-  const targetHash = hashes.find(({ node }) => node === target);
-  const [peerHash, ...otherHashes] = new Set(hashes.filter((entry) => entry !== targetHash).map(({ text }) => text));
-  if (targetHash === undefined || peerHash === undefined || otherHashes.length > 0) {
-    return { seen: null, detail: `hashes ${detail} cannot be compared: ${hashList}` };
-  }
-  return { seen: targetHash.text !== peerHash, detail: `hashes ${detail}: ${hashList}` };
-}
-
-/** A value that was written and acknowledged before anything was damaged. */
-interface CanaryValue {
-  readonly node: string;
-  readonly key: string;
-  readonly value: string;
-  readonly revision: string;
-}
-
-/** The timeout for a write to reach the database file. etcd commits every 100 ms (server/storage/backend). */
-const COMMIT_TIMEOUT_MS = 5000;
-const WRITE_TIMEOUT_MS = 1000;
-
-/**
- * Writes the value that will be corrupted, and waits until it is committed to the database file. Finding the value in
- * the file does not prove that, because bbolt writes the meta page last (tx.go, Commit). So this also writes a second
- * key and waits until that appears in the file.
- * @throws DrillError `environment` if a write fails or does not reach the file in time.
- */
-export async function writeCanary(node: ClusterNode, { cluster, run }: ClusterRun): Promise<CanaryValue> {
-  const key = "drillbook/damage/value";
-  // Make the value unique, so that stale copies of an earlier value in the file do not match.
-  const uniqueTag = `${run.runId}, planted at ${run.clock.nowMs()}`;
-  const value = `value of ${uniqueTag}, that is to be changed`;
-  const writeAndAwaitCommit = async (targetKey: string, text: string): Promise<string> => {
-    await using client = cluster.openClient(node.name, { timeoutMs: WRITE_TIMEOUT_MS });
-    const { outcome, revision, reason } = await client.put(targetKey, text);
-    if (outcome !== "acknowledged" || revision === null) {
-      throw injectionError(`the value that was to be damaged could not be written: ${reason ?? outcome}`);
-    }
-    const file = databaseFileOf(node);
-    if (await waitUntil(run, COMMIT_TIMEOUT_MS, async () => (await readMemberFile(node, file)).includes(text))) {
-      return revision;
-    }
-    throw injectionError(`${file} did not hold the value that was written to ${node.name}`);
-  };
-  const revision = await writeAndAwaitCommit(key, value);
-  await writeAndAwaitCommit("drillbook/damage/after", `written after that of ${uniqueTag}`);
-  return { node: node.name, key, value, revision };
 }

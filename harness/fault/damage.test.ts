@@ -1,4 +1,4 @@
-/** Damage on real files in a folder that looks like a member's, and what its witness says of it. */
+/** Damages real files in a fake member's data folder. */
 import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -20,6 +20,7 @@ beforeEach(async () => {
   dir = await mkdtemp(join(tmpdir(), "drillbook-damage-"));
   const [fake] = fakeCluster({ nodes: ["n1"], machine: { disk: folderDisk(dir) } }).nodes;
   if (fake === undefined) throw new Error("no node");
+
   node = fake;
   const member = join(dir, node.dataDir, "member");
   await mkdir(join(member, "snap"), { recursive: true });
@@ -33,25 +34,29 @@ afterEach(async () => rm(dir, { recursive: true, force: true }));
 function record(): Buffer {
   const frame = Buffer.alloc(8);
   frame.writeBigUInt64LE(96n);
+
   return Buffer.concat([frame, Buffer.alloc(96, "r")]);
 }
 
-/** What the witness says before and after something, by symptom. */
-async function witnessed(how: DamageKind, act: () => Promise<void>): Promise<Readonly<Record<string, unknown>>> {
+/** Probes each symptom before and after an action. */
+async function observeAround(how: DamageKind, act: () => Promise<void>): Promise<Readonly<Record<string, unknown>>> {
   const entries: WitnessEntry[] = [];
   const { signal } = new AbortController();
   const run = { runId: "r", clock: systemClock(), random: seededRandom(1), signal, workDir: "", evidenceDir: "" };
   const recorder = { record: (entry: unknown) => void entries.push(entry as WitnessEntry), flush: () => undefined };
   const cluster = fakeCluster({ nodes: ["n1"], machine: { disk: folderDisk(dir) } });
+
   const armed = await armFault(damageData({ targets: "one", how }), {
     cluster,
     run,
     recorder,
     statuses: [healthyStatus("n1")],
   });
+
   await armed.observe("before");
   await act();
   await armed.observe("after");
+
   return Object.fromEntries(
     entries
       .filter(({ kind, symptom }) => kind === "witness" && symptom !== "target-process-is-gone")
@@ -59,44 +64,48 @@ async function witnessed(how: DamageKind, act: () => Promise<void>): Promise<Rea
   );
 }
 
-const OF_FILES = ["damaged-wal", "truncated-database", "missing-wal"] as const;
+const FILE_DAMAGES = ["damaged-wal", "truncated-database", "missing-wal"] as const;
 
-test.each(OF_FILES)("%s is seen, and was not there before", async (how) => {
+test.each(FILE_DAMAGES)("observes %s only after the damage", async (how) => {
   const [symptom] = damageData({ targets: "one", how }).symptoms;
-  expect(await witnessed(how, async () => damage(how, node, VALUE))).toEqual({
+  expect(await observeAround(how, async () => damage(how, node, VALUE))).toEqual({
     [`before ${symptom}`]: false,
     [`after ${symptom}`]: true,
   });
 });
 
-test.each(OF_FILES)("%s is not seen where nothing was done, nor where something else was", async (how) => {
+test.each(FILE_DAMAGES)("does not observe %s on intact files, or after other damage", async (how) => {
   const [symptom] = damageData({ targets: "one", how }).symptoms;
-  expect(await witnessed(how, async () => Promise.resolve())).toMatchObject({ [`after ${symptom}`]: false });
-  expect(await witnessed(how, async () => damage("changed-value", node, VALUE))).toMatchObject({
+  expect(await observeAround(how, async () => Promise.resolve())).toMatchObject({ [`after ${symptom}`]: false });
+  expect(await observeAround(how, async () => damage("changed-value", node, VALUE))).toMatchObject({
     [`after ${symptom}`]: false,
   });
 });
 
-test("a changed value differs in one byte of each copy", async () => {
+test("changes one byte in each copy of the value", async () => {
   const file = join(dir, node.dataDir, "member", "snap", "db");
   const before = await readFile(file);
   await damage("changed-value", node, VALUE);
+
   const after = await readFile(file);
   expect(after.includes(VALUE)).toBe(false);
   expect([...after].filter((byte, index) => byte !== before[index])).toHaveLength(2);
 });
 
-test("what has nothing to damage says so", async () => {
+test("throws if there is nothing to damage", async () => {
   await expect(damage("changed-value", node, "nobody wrote this")).rejects.toThrow("does not hold the value");
+
   await damage("missing-wal", node, VALUE);
   await expect(damage("damaged-wal", node, VALUE)).rejects.toThrow("no write-ahead log");
 });
 
-test("of a truncated database two pages are left, and of a damaged log every byte but one", async () => {
+test("changes one byte of the WAL, and truncates the database to two pages", async () => {
   const file = join(dir, node.dataDir, "member", "wal", SEGMENT);
   const before = await readFile(file);
   await damage("damaged-wal", node, VALUE);
+
   expect([...(await readFile(file))].filter((byte, index) => byte !== before[index])).toHaveLength(1);
+
   await damage("truncated-database", node, VALUE);
   expect((await stat(join(dir, node.dataDir, "member", "snap", "db"))).size).toBe(8192);
 });

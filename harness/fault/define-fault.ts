@@ -71,6 +71,7 @@ function createFault<T extends ChosenTargets>(fault: FaultDefinition<T>): Fault 
   };
 
   if (typeof targets === "object") return { ...created, nodes: targets.nodes };
+
   return refersToLeader(targets) ? { dependsOnLeader: true, ...created } : created;
 }
 

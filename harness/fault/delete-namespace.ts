@@ -18,6 +18,7 @@ FAULT_TYPES.set("deleteNamespace", ["kubeadm"]);
 export function deleteNamespace(name: string): Fault {
   const schema = z.string().regex(/^(?!default$|kube-)[a-z\d][a-z\d-]*$/, 'expected a namespace such as "shop".');
   parseInput("deleteNamespace", schema, name);
+
   const fault = defineFault({
     id: "namespace-deletion",
     effect: `the namespace ${name} is deleted`,
@@ -31,9 +32,11 @@ export function deleteNamespace(name: string): Fault {
     damage: async (_, context) => {
       const command = `kubectl get namespace ${name} --ignore-not-found --output=name`;
       const seen = (await context.workstation.run(command, { timeout: `${TIMEOUT_MS}ms` })) === "";
+
       return { seen, detail: `the namespace ${name} ${seen ? "is missing" : "exists"}` };
     },
     drillDefaults: { roles: noRoles, detection: { kind: "none", reason: "a person notices it" } },
   });
+
   return { ...fault, name: "deleteNamespace" };
 }

@@ -25,40 +25,45 @@ const PUT: OperationEntry = {
   reason: null,
 };
 
-interface World {
+interface Fixture {
   readonly armed: ArmedFault;
   readonly log: string[];
   readonly entries: LedgerEntry[];
 }
 
-/** Members whose folders end at `ends`; one client writes through n2 with every look of the fault. */
+/** Arms the fault on members with these last log indexes. A client writes at each of the fault's polls. */
 async function arm(
   change: Partial<FallBehindOptions> = {},
-  ends: Readonly<Record<string, number | null>> = {},
-): Promise<World> {
+  lastIndexes: Readonly<Record<string, number | null>> = {},
+): Promise<Fixture> {
   const log: string[] = [];
   const entries: LedgerEntry[] = [];
   let nowMs = 0;
   const listeners = new Set<(entry: LedgerEntry) => void>();
+
   const feed: LedgerFeed = {
     subscribe: (listener) => {
       listeners.add(listener);
       for (let index = 0; index < 50; index++) listener({ ...PUT, sentAtMs: -1 });
+
       return { [Symbol.dispose]: () => void listeners.delete(listener) };
     },
   };
+
   const write = (): void => {
     log.push("client writes");
-    for (let index = 0; index < 15; index++) for (const tell of listeners) tell({ ...PUT, sentAtMs: nowMs });
+    for (let index = 0; index < 15; index++) for (const notify of listeners) notify({ ...PUT, sentAtMs: nowMs });
   };
+
   const run: RunContext = {
     runId: "r",
     clock: {
       baseInstantNs: null,
       nowMs: () => nowMs,
       sleep: async (ms) => {
-        // Nobody gives up here.
+        // Timeouts never fire.
         if (ms >= 1000) return new Promise(() => undefined);
+
         nowMs += ms;
         write();
       },
@@ -68,19 +73,23 @@ async function arm(
     workDir: "",
     evidenceDir: "",
   };
+
   const status = async (node: string): Promise<MemberStatus> => {
-    const end = ends[node];
+    const end = lastIndexes[node];
     const stored =
       end === undefined || end === null
         ? null
         : { lastTerm: "1", lastIndex: String(end), fileNameIndex: null, writtenAtUnixMs: null, flaws: [] };
+
     return Promise.resolve({ ...healthyStatus(node), stored });
   };
+
   const cluster = fakeCluster({
     nodes: NODES,
     status,
     put: async (node) => {
       log.push(`${node}: put`);
+
       return Promise.resolve(
         node === "n2" ? { ...ACKNOWLEDGED, outcome: "unknown", reason: "deadline" } : ACKNOWLEDGED,
       );
@@ -90,6 +99,7 @@ async function arm(
       exited: async () => void log.push("exited"),
     },
   });
+
   const armed = await armFault(fallBehind({ ...OPTIONS, ...change }), {
     cluster,
     run,
@@ -97,23 +107,24 @@ async function arm(
     feed,
     statuses: NODES.map((node) => healthyStatus(node)),
   });
+
   return { armed, log, entries };
 }
 
-describe("one member falls behind, and all end", () => {
-  test("the one ends, the clients go on, then the others end one after the other", async () => {
+describe("fallBehind", () => {
+  test("stops the target, waits for writes, then stops the others in turn", async () => {
     const { armed, log } = await arm();
     await armed.inject();
     expect(armed.targets).toEqual(["n1", "n2", "n3"]);
     expect(log).toEqual([
       ...["SIGKILL fault", "exited"],
-      // What was acknowledged before that is no write that it missed.
+      // Writes from before the kill do not count as missed.
       ...["client writes", "client writes", "client writes"],
       ...["SIGTERM fault", "exited", "SIGTERM fault", "exited"],
     ]);
   });
 
-  test("the others may be killed at once", async () => {
+  test("kills the others at once if othersStopMode is killed", async () => {
     const { armed, log } = await arm({ stopMode: "stopped", othersStopMode: "killed" });
     await armed.inject();
     expect(log.filter((line) => !line.includes("client"))).toEqual([
@@ -122,21 +133,22 @@ describe("one member falls behind, and all end", () => {
     ]);
   });
 
-  test("more is written through those that are left, until so many writes are acknowledged", async () => {
+  test("writes 1200 acknowledged values through the others if missed is many", async () => {
     const { armed, log } = await arm({ missed: "many" });
     await armed.inject();
     expect(log.filter((line) => line.includes(": put"))).toEqual(["n2: put", ...Array(1200).fill("n3: put")]);
   });
 
-  test.each<[what: string, ends: Readonly<Record<string, number | null>>, seen: boolean | null]>([
-    ["it ends far before both others", { n1: 60, n2: 100, n3: 101 }, true],
-    ["one other is no further", { n1: 60, n2: 100, n3: 61 }, false],
-    ["all end alike", { n1: 100, n2: 100, n3: 99 }, false],
-    ["one folder does not tell", { n1: 60, n2: 100, n3: null }, null],
-  ])("the witness reads the folders: %s", async (_what, ends, seen) => {
-    const { armed, entries } = await arm({}, ends);
+  test.each<[what: string, lastIndexes: Readonly<Record<string, number | null>>, seen: boolean | null]>([
+    ["the target is far behind both peers", { n1: 60, n2: 100, n3: 101 }, true],
+    ["a peer is behind too", { n1: 60, n2: 100, n3: 61 }, false],
+    ["all are level", { n1: 100, n2: 100, n3: 99 }, false],
+    ["an index is unknown", { n1: 60, n2: 100, n3: null }, null],
+  ])("compares the stored logs when %s", async (_what, lastIndexes, seen) => {
+    const { armed, entries } = await arm({}, lastIndexes);
     await armed.observe("after");
-    const symptoms = entries.flatMap((one) => (one.kind === "witness" ? [[one.symptom, one.seen]] : []));
+    const symptoms = entries.flatMap((entry) => (entry.kind === "witness" ? [[entry.symptom, entry.seen]] : []));
+
     expect(symptoms).toContainEqual(["one-folder-is-behind", seen]);
   });
 });

@@ -5,7 +5,7 @@ import { FILLER_PREFIX, FILLER_SIZE, waitForPuts, writeFillerData } from "./clie
 import { defineFault } from "./define-fault.ts";
 import { CLUSTER_DOWN } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
-import type { FaultContext, SingleTarget } from "./fault.ts";
+import type { FaultContext, Observation, SingleTarget } from "./fault.ts";
 import { processesGone } from "./probes.ts";
 import { endMember, type StopMode } from "./steps.ts";
 import { chooseTarget, claimsLeadership, describeTargets, SINGLE_TARGET_SCHEMA, statusesOf } from "./targets.ts";
@@ -42,12 +42,14 @@ export const fallBehind = faultType(
   ({ targets, stopMode, missed, othersStopMode }: FallBehindOptions) => {
     const needsBulkWrites = missed === "many";
     const bulkWritesText = needsBulkWrites ? ` and ${FILLER_SIZE.writes} more of ${FILLER_SIZE.valueBytes} bytes` : "";
+
     return defineFault({
       id: "fall-behind",
       effect: `${describeTargets(targets)} of the members ${stopMode}; when it has missed at least ${MIN_MISSED_WRITES} writes of the clients${bulkWritesText}, the others ${othersStopMode}`,
       choose: (context) => {
         const selection = chooseTarget(targets, context);
         const others = initialMembersOf(context.cluster).filter((node) => node !== selection.node);
+
         return { ...selection, nodes: [selection.node, ...others], others };
       },
       drillDefaults: CLUSTER_DOWN,
@@ -69,16 +71,7 @@ export const fallBehind = faultType(
       },
       symptoms: {
         "target-processes-are-gone": processesGone,
-        "one-folder-is-behind": async ({ nodes }, context) => {
-          const statuses = await statusesOf(nodes, context, { includeStoredLog: true });
-          const lastIndexes = statuses.map(({ stored }) => stored?.lastIndex ?? null);
-          const [staleIndex, ...peerIndexes] = lastIndexes.flatMap((index) => (index === null ? [] : [BigInt(index)]));
-          const areAllIndexesKnown = !lastIndexes.includes(null) && staleIndex !== undefined;
-          return {
-            seen: areAllIndexesKnown ? peerIndexes.every((index) => index - staleIndex >= MIN_ENTRIES_BEHIND) : null,
-            detail: statuses.map(({ node }, i) => `${node} ends at ${lastIndexes[i] ?? "an unknown index"}`).join(", "),
-          };
-        },
+        "one-folder-is-behind": async ({ nodes }, context) => probeFirstIsBehind(nodes, context),
       },
     });
   },
@@ -88,5 +81,20 @@ export const fallBehind = faultType(
 async function leaderLast(nodes: readonly ClusterNode[], context: FaultContext): Promise<readonly ClusterNode[]> {
   const statuses = await statusesOf(nodes, context, { timeoutMs: STATUS_TIMEOUT_MS });
   const leaderNames = new Set(statuses.filter(claimsLeadership).map(({ node }) => node));
+
   return nodes.toSorted((a, b) => Number(leaderNames.has(a.name)) - Number(leaderNames.has(b.name)));
+}
+
+/** Checks that the log on the first node's disk ends well before those of the others. */
+async function probeFirstIsBehind(nodes: readonly ClusterNode[], context: FaultContext): Promise<Observation> {
+  const statuses = await statusesOf(nodes, context, { includeStoredLog: true });
+  const detail = statuses
+    .map(({ node, stored }) => `${node} ends at ${stored?.lastIndex ?? "an unknown index"}`)
+    .join(", ");
+
+  const knownIndexes = statuses.flatMap(({ stored }) => stored?.lastIndex ?? []).map(BigInt);
+  const [staleIndex, ...peerIndexes] = knownIndexes;
+  if (staleIndex === undefined || knownIndexes.length < statuses.length) return { seen: null, detail };
+
+  return { seen: peerIndexes.every((index) => index - staleIndex >= MIN_ENTRIES_BEHIND), detail };
 }

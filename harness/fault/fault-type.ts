@@ -18,15 +18,19 @@ export const TEMPORARY_SCHEMA = z.strictObject({ forMs: z.number().positive() })
 /** The platform that a fault assumes until a drill gives it one. */
 const THREE_SERVICES: FaultPlatform = { features: ["services", "machines"], memberNames: ["n1", "n2", "n3"] };
 
+interface FaultTypeSpec<Options> {
+  readonly requires: readonly PlatformFeature[];
+  readonly options: OptionSchemas<Options>;
+}
+
+/** Registers a built-in fault. `create` runs again once a drill gives the fault its platform. */
 export function faultType<Options extends object | void = void>(
   name: string,
-  {
-    requires,
-    options: shape,
-  }: { readonly requires: readonly PlatformFeature[]; readonly options: OptionSchemas<Options> },
+  { requires, options: shape }: FaultTypeSpec<Options>,
   create: (options: Options, platform: FaultPlatform) => Fault,
 ): (options: Options) => Fault {
   FAULT_TYPES.set(name, requires);
+
   return (options) => {
     const parsed: Record<string, unknown> = parseInput(name, z.strictObject(shape), options ?? {});
     const targets = (parsed["targets"] ?? parsed["survivor"]) as Targets | undefined;
@@ -40,6 +44,7 @@ export function faultType<Options extends object | void = void>(
       ...create(options, platform),
       on,
     });
+
     return on(THREE_SERVICES);
   };
 }
@@ -52,7 +57,11 @@ export function fitFault(fault: Fault, platform: Platform): Fault {
   const missing = lacks(fault.requires ?? []).map((feature) => PLATFORM_FEATURES[feature]);
   if (missing.length === 0) return fault.on?.({ features, memberNames: platform.members }) ?? fault;
 
-  const fitting = [...FAULT_TYPES].flatMap(([name, requires]) => (lacks(requires).length === 0 ? name : [])).sort();
+  const fitting = [...FAULT_TYPES]
+    .filter(([, requires]) => lacks(requires).length === 0)
+    .map(([name]) => name)
+    .sort();
+
   const problem = `${fault.name ?? fault.id} needs ${missing.join(" and ")}, which this ${platform.name} platform lacks`;
   throw badInput(`defineDrill: fault: ${problem}. These faults fit: ${fitting.join(", ")}.`);
 }

@@ -1,4 +1,4 @@
-/** What can be told without a disk of its own: that none but a small one is ever filled. The rest is seen live. */
+/** The tests that need no mounted disk. See also fill-disk.slow.test.ts. */
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,11 +11,11 @@ import { armFault } from "./arm-fault.ts";
 import { countWorkloadWrites } from "./client-writes.ts";
 import { DISK_SYMPTOMS, fillDisk } from "./fill-disk.ts";
 
-const home = mkdtempSync(join(tmpdir(), "drillbook-fill-disk-"));
-afterAll(() => rmSync(home, { recursive: true }));
-mkdirSync(join(home, "var/lib/etcd"), { recursive: true });
+const tempDir = mkdtempSync(join(tmpdir(), "drillbook-fill-disk-"));
+afterAll(() => rmSync(tempDir, { recursive: true }));
+mkdirSync(join(tempDir, "var/lib/etcd"), { recursive: true });
 
-const cluster = fakeCluster({ nodes: ["n1", "n2", "n3"], machine: { disk: folderDisk(home) } });
+const cluster = fakeCluster({ nodes: ["n1", "n2", "n3"], machine: { disk: folderDisk(tempDir) } });
 const entries: LedgerEntry[] = [];
 const recorder = { record: (entry: LedgerEntry): void => void entries.push(entry), flush: (): void => undefined };
 const run: RunContext = {
@@ -27,15 +27,15 @@ const run: RunContext = {
   evidenceDir: "",
 };
 
-test("the disk of this computer is not filled", async () => {
+test("refuses to fill the host's disk", async () => {
   const statuses = ["n1", "n2", "n3"].map((node) => healthyStatus(node));
   const arming = armFault(fillDisk({ targets: "leader", writes: 1 }), { cluster, run, recorder, statuses });
   await expect(arming).rejects.toThrow("is not on a small dedicated disk");
   expect(entries).toEqual([]);
-  expect(existsSync(join(home, "var/lib/etcd/ballast"))).toBe(false);
+  expect(existsSync(join(tempDir, "var/lib/etcd/ballast"))).toBe(false);
 });
 
-test("a disk with room is seen to have some, and nothing is left on it", async () => {
+test("sees no symptom on a disk with free space, and removes its test file", async () => {
   const targets = { nodes: cluster.nodes.slice(0, 1), rationale: "" };
   for (const probe of Object.values(DISK_SYMPTOMS)) {
     expect(
@@ -51,5 +51,6 @@ test("a disk with room is seen to have some, and nothing is left on it", async (
       seen: false,
     });
   }
-  expect(existsSync(join(home, "var/lib/etcd/witness"))).toBe(false);
+
+  expect(existsSync(join(tempDir, "var/lib/etcd/witness"))).toBe(false);
 });

@@ -7,7 +7,7 @@ import { openMemberClient, putLargeValue } from "./client-writes.ts";
 import { defineFault } from "./define-fault.ts";
 import { degradationDefaults } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
-import type { Observation, Probe, Targets } from "./fault.ts";
+import type { FaultContext, Observation, Probe, Targets } from "./fault.ts";
 import { onEveryNode } from "./probes.ts";
 import { injectionError } from "./steps.ts";
 import { chooseTargets, effectOf, TARGETS_SCHEMA } from "./targets.ts";
@@ -39,6 +39,7 @@ export const fillDisk = faultType(
           // A link may have taken the data off that disk.
           assertSmallDisk(node, node.dataDir);
         }
+
         return selection;
       },
       drillDefaults: degradationDefaults(targets, platform),
@@ -46,22 +47,31 @@ export const fillDisk = faultType(
         ...nodes.map((node) => `${node.name}: fills the disk with a file`),
         "writes keys below drillbook/fill/",
       ],
-      inject: async ({ nodes }, { cluster, run }) => {
-        const memberToWriteThrough = initialMembersOf(cluster).find((node) => !nodes.includes(node)) ?? nodes[0];
-        for (const node of nodes) await fillWithBallast(node);
-        await using client = openMemberClient(cluster, memberToWriteThrough?.name ?? "", OPERATION_TIMEOUT_MS);
-        for (let putIndex = 0; putIndex < writes; putIndex++) {
-          run.signal.throwIfAborted();
-          const { outcome, reason } = await putLargeValue(client, putIndex % KEY_COUNT);
-          // Stop at the first failed write. A lock conflict with another write does not mean that the disk is full.
-          if (outcome !== "acknowledged" && reason !== "locked") break;
-        }
-        await Promise.all(nodes.map(async (node) => keepFull(node, run)));
-      },
+      inject: async ({ nodes }, context) => fillAndWrite(nodes, writes, context),
       // This fault has no `lift`: the runbook must delete the file that fills the disk.
       symptoms: DISK_SYMPTOMS,
     }),
 );
+
+async function fillAndWrite(
+  nodes: readonly ClusterNode[],
+  writes: number,
+  { cluster, run }: FaultContext,
+): Promise<void> {
+  const memberToWriteThrough = initialMembersOf(cluster).find((node) => !nodes.includes(node)) ?? nodes[0];
+  for (const node of nodes) await fillWithBallast(node);
+  await using client = openMemberClient(cluster, memberToWriteThrough?.name ?? "", OPERATION_TIMEOUT_MS);
+
+  for (let putIndex = 0; putIndex < writes; putIndex++) {
+    run.signal.throwIfAborted();
+    const { outcome, reason } = await putLargeValue(client, putIndex % KEY_COUNT);
+
+    // Stop at the first failed write. A lock conflict with another write does not mean that the disk is full.
+    if (outcome !== "acknowledged" && reason !== "locked") break;
+  }
+
+  await Promise.all(nodes.map(async (node) => keepFull(node, run)));
+}
 
 export const DISK_SYMPTOMS: Readonly<Record<string, Probe>> = {
   "disk-full": onEveryNode(probeDiskFull),
@@ -105,6 +115,7 @@ async function keepFull(node: ClusterNode, run: RunContext): Promise<void> {
   const hasFreeSpace = (): boolean => node.machine.disk.space(dataDiskPath(node)).freeBytes > 0;
   for (let round = 0; await waitUntil(run, STAYS_FULL_MS, hasFreeSpace); round++) {
     if (round === MAX_FILL_ATTEMPTS) throw injectionError(`the disk of ${node.name} could not be filled`);
+
     await fillWithBallast(node);
   }
 }
@@ -115,6 +126,7 @@ async function tryAppendChunk({ machine }: ClusterNode, path: string, chunk: Buf
     return true;
   } catch (error) {
     if (codeOf(error) === "ENOSPC") return false;
+
     throw error;
   }
 }
@@ -134,6 +146,7 @@ async function probeNoRoomForFile(node: ClusterNode): Promise<Observation> {
     return { seen: false, detail: `wrote ${MIN_FREE_BYTES} bytes` };
   } catch (error) {
     if (codeOf(error) !== "ENOSPC") throw error;
+
     return { seen: true, detail: `no room for a file of ${MIN_FREE_BYTES} bytes (ENOSPC)` };
   } finally {
     await node.machine.disk.remove(file);

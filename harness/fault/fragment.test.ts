@@ -6,32 +6,44 @@ import type { MachineDriver } from "../machine/index.ts";
 import { armFault } from "./arm-fault.ts";
 import { fragment } from "./fragment.ts";
 
-/** A machine whose shell answers each command with what is given, and notes it. */
-function scriptedMachine(said: Readonly<Record<string, string>>, commands: string[]): MachineDriver {
+/** A machine that logs each command, and prints the reply whose key the command contains. */
+function scriptedMachine(replies: Readonly<Record<string, string>>, commands: string[]): MachineDriver {
   const session = {
     run: async (block: string, { output }: { output: (chunk: Uint8Array) => void }) => {
       commands.push(block);
-      const found = Object.entries(said).find(([part]) => block.includes(part))?.[1];
+      const found = Object.entries(replies).find(([part]) => block.includes(part))?.[1];
       output(Buffer.from(found ?? "not known"));
+
       return { status: "ran" as const, exitCode: found === undefined ? 1 : 0 };
     },
     [Symbol.asyncDispose]: async () => undefined,
   };
+
   return { openSession: async () => Promise.resolve(session) } as unknown as MachineDriver;
 }
 
 const status = (dbSize: number, dbSizeInUse: number): string =>
   JSON.stringify([{ Endpoint: "n1", Status: { dbSize, dbSizeInUse } }]);
 
-async function staged(said: Readonly<Record<string, string>>, nodes: readonly string[] = ["n1"]) {
+async function setUp(replies: Readonly<Record<string, string>>, nodes: readonly string[] = ["n1"]) {
   const entries: LedgerEntry[] = [];
-  const [puts, deletes, commands]: [string[], string[], string[]] = [[], [], []];
+  const puts: string[] = [];
+  const deletes: string[] = [];
+  const commands: string[] = [];
+
   const cluster = fakeCluster({
     nodes,
-    put: async (_, key) => (puts.push(key), ACKNOWLEDGED),
-    delete: async (_, key) => (deletes.push(key), { ...ACKNOWLEDGED, revision: "77" }),
-    machine: () => scriptedMachine(said, commands),
+    put: async (_, key) => {
+      puts.push(key);
+      return ACKNOWLEDGED;
+    },
+    delete: async (_, key) => {
+      deletes.push(key);
+      return { ...ACKNOWLEDGED, revision: "77" };
+    },
+    machine: () => scriptedMachine(replies, commands),
   });
+
   const run: RunContext = {
     runId: "run",
     clock: systemClock(),
@@ -40,34 +52,38 @@ async function staged(said: Readonly<Record<string, string>>, nodes: readonly st
     workDir: "",
     evidenceDir: "",
   };
+
   const recorder = { record: (entry: LedgerEntry) => void entries.push(entry), flush: () => undefined };
   const armed = await armFault(fragment({ freeBytes: 2 * 1024 * 1024 }), { cluster, run, recorder, statuses: [] });
-  const look = async (when: "before" | "after" | "recovered") => {
+
+  const observe = async (when: "before" | "after" | "recovered") => {
     await armed.observe(when);
-    return entries.flatMap((one) =>
-      one.kind === "witness" && one.when === when && (one.symptom === "damage") === (when === "recovered")
-        ? [one.seen]
+
+    return entries.flatMap((entry) =>
+      entry.kind === "witness" && entry.when === when && (entry.symptom === "damage") === (when === "recovered")
+        ? [entry.seen]
         : [],
     );
   };
-  return { armed, commands, deletes, look, puts };
+
+  return { armed, commands, deletes, observe, puts };
 }
 
-test("values are written, deleted and compacted away, and each member is awaited", async () => {
-  const stage = await staged({ compaction: "compacted" }, ["n1", "n2", "n3"]);
-  await stage.armed.inject();
-  expect(stage.puts).toHaveLength(4);
-  expect(stage.deletes).toEqual(stage.puts);
-  const asked = stage.commands.map((one) =>
-    /^ETCDCTL_ENDPOINTS=(\S+) etcdctl compaction --physical .* (\d+)$/.exec(one),
-  );
-  expect(asked.map((one) => one?.[2])).toEqual(["75", "76", "77"]);
-  expect(new Set(asked.map((one) => one?.[1])).size).toBe(3);
+test("writes and deletes values, then compacts through each member", async () => {
+  const fixture = await setUp({ compaction: "compacted" }, ["n1", "n2", "n3"]);
+  await fixture.armed.inject();
+  expect(fixture.puts).toHaveLength(4);
+  expect(fixture.deletes).toEqual(fixture.puts);
+
+  const revisions = fixture.commands.map((command) => / etcdctl compaction --physical .* (\d+)$/.exec(command)?.[1]);
+  const endpoints = fixture.commands.flatMap((command) => /^ETCDCTL_ENDPOINTS=(\S+) etcdctl /.exec(command)?.[1] ?? []);
+  expect(revisions).toEqual(["75", "76", "77"]);
+  expect(new Set(endpoints).size).toBe(3);
 });
 
-test("a compaction that fails ends the injection with what it said", async () => {
-  const stage = await staged({});
-  await expect(stage.armed.inject()).rejects.toThrow("exited with 1: not known");
+test("throws with etcdctl's output if a compaction fails", async () => {
+  const fixture = await setUp({});
+  await expect(fixture.armed.inject()).rejects.toThrow("exited with 1: not known");
 });
 
 test.each([
@@ -76,21 +92,21 @@ test.each([
   ['[{"Status":{"dbSize":"40000000","dbSizeInUse":"1000000"}}]', true],
   ['[{"Status":{"dbSize":40000000}}]', null],
   ["[]", null],
-])("the witness believes what etcdctl tells of every member: %s", async (said, seen) => {
-  const { look } = await staged({ "endpoint status": said });
-  expect(await look("after")).toEqual([seen]);
+])("reads the free pages from etcdctl's status: %s", async (replies, seen) => {
+  const { observe } = await setUp({ "endpoint status": replies });
+  expect(await observe("after")).toEqual([seen]);
 });
 
-test("a witness that cannot ask knows nothing", async () => {
-  const { look } = await staged({});
-  expect(await look("before")).toEqual([null]);
+test("reports an unknown symptom if etcdctl fails", async () => {
+  const { observe } = await setUp({});
+  expect(await observe("before")).toEqual([null]);
 });
 
 test.each([
   [status(40_000_000, 1_000_000), true],
   [status(1_000_000, 400_000), false],
   ["[]", null],
-])("after the recovery, the fault's free pages count as damage, and the workload's do not: %s", async (said, seen) => {
-  const { look } = await staged({ "endpoint status": said });
-  expect(await look("recovered")).toEqual([seen]);
+])("counts the fault's free pages as damage, but not the workload's: %s", async (replies, seen) => {
+  const { observe } = await setUp({ "endpoint status": replies });
+  expect(await observe("recovered")).toEqual([seen]);
 });

@@ -12,7 +12,7 @@ import {
 } from "./client-writes.ts";
 import { defineFault } from "./define-fault.ts";
 import { faultType } from "./fault-type.ts";
-import type { ProbeContext } from "./fault.ts";
+import type { FaultContext, ProbeContext } from "./fault.ts";
 import { onEveryNode } from "./probes.ts";
 import { injectionError } from "./steps.ts";
 
@@ -36,28 +36,9 @@ export const fragment = faultType(
       },
       blastRadius: ({ nodes }) =>
         nodes.map(({ name }) => `${name}: writes and deletes keys below drillbook/fill/, compacts all old revisions`),
-      inject: async ({ nodes }, { cluster, run }) => {
-        await using client = openMemberClient(cluster, nodes[0]?.name ?? "", LARGE_WRITE_TIMEOUT_MS);
-        let lastRevision = 0n;
-        const put = async (keyIndex: number): Promise<Attempt> => putLargeValue(client, keyIndex);
-        const remove = async (keyIndex: number): Promise<Attempt> => client.delete(largeValueKey(keyIndex));
-        for (const operation of [put, remove]) {
-          for (let keyIndex = 0; keyIndex < Math.ceil(freeBytes / LARGE_VALUE_BYTES); keyIndex++) {
-            run.signal.throwIfAborted();
-            const { outcome, reason, revision } = await operation(keyIndex);
-            if (outcome !== "acknowledged" || revision === null) {
-              throw injectionError(`the database could not be filled: a write ended with ${reason}`);
-            }
-            lastRevision = BigInt(revision);
-          }
-        }
-        // Compact through each member in turn, because `--physical` only waits for the member that was called. Each call
-        // needs its own revision, because etcd refuses to compact the same revision twice.
-        for (const [index, { clientUrl, machine }] of nodes.entries()) {
-          const revision = lastRevision - BigInt(nodes.length - 1 - index);
-          const compactCommand = `ETCDCTL_ENDPOINTS=${clientUrl} etcdctl compaction --physical --command-timeout=60s ${revision}`;
-          await runOn(machine, compactCommand, { signal: run.signal, timeoutMs: COMPACT_TIMEOUT_MS });
-        }
+      inject: async ({ nodes }, context) => {
+        const lastRevision = await writeAndDelete(freeBytes, nodes, context);
+        await compactEach(nodes, lastRevision, context);
       },
       symptoms: {
         "databases-are-mostly-free": onEveryNode(async (node, context) => {
@@ -69,18 +50,58 @@ export const fragment = faultType(
       damage: async ({ nodes }, context) => {
         const sizes = await Promise.all(nodes.map(async (node) => databaseSize(node, context)));
         const details = sizes.map(({ detail }, index) => `${nodes[index]?.name}: ${detail}`);
+
         return { seen: sizes.some(({ free }) => free > freeBytes / 2), detail: details.join(", ") };
       },
     }),
 );
 
+/** @returns the revision of the last deletion. */
+async function writeAndDelete(
+  freeBytes: number,
+  nodes: readonly ClusterNode[],
+  { cluster, run }: FaultContext,
+): Promise<bigint> {
+  await using client = openMemberClient(cluster, nodes[0]?.name ?? "", LARGE_WRITE_TIMEOUT_MS);
+  let lastRevision = 0n;
+  const put = async (keyIndex: number): Promise<Attempt> => putLargeValue(client, keyIndex);
+  const remove = async (keyIndex: number): Promise<Attempt> => client.delete(largeValueKey(keyIndex));
+
+  for (const operation of [put, remove]) {
+    for (let keyIndex = 0; keyIndex < Math.ceil(freeBytes / LARGE_VALUE_BYTES); keyIndex++) {
+      run.signal.throwIfAborted();
+      const { outcome, reason, revision } = await operation(keyIndex);
+      if (outcome !== "acknowledged" || revision === null) {
+        throw injectionError(`the database could not be filled: a write ended with ${reason}`);
+      }
+
+      lastRevision = BigInt(revision);
+    }
+  }
+
+  return lastRevision;
+}
+
+async function compactEach(nodes: readonly ClusterNode[], lastRevision: bigint, { run }: FaultContext): Promise<void> {
+  // Compact through each member in turn, because `--physical` only waits for the member that was called. Each call
+  // needs its own revision, because etcd refuses to compact the same revision twice.
+  for (const [index, { clientUrl, machine }] of nodes.entries()) {
+    const revision = lastRevision - BigInt(nodes.length - 1 - index);
+    const compactCommand = `ETCDCTL_ENDPOINTS=${clientUrl} etcdctl compaction --physical --command-timeout=60s ${revision}`;
+    await runOn(machine, compactCommand, { signal: run.signal, timeoutMs: COMPACT_TIMEOUT_MS });
+  }
+}
+
 /** Returns the size of a member's database file and of its free pages, in bytes. @throws if etcd reports none. */
 async function databaseSize({ machine }: ClusterNode, { run }: ProbeContext) {
   const options = { signal: run.signal, timeoutMs: STATUS_TIMEOUT_MS };
   const json = await runOn(machine, "etcdctl endpoint status --write-out=json", options);
+
   // etcdctl 3.7 may quote 64-bit numbers.
   const readNumber = (field: string): number => Number(new RegExp(`"${field}":\\s*"?(\\d+)`).exec(json)?.[1]);
-  const [size, free] = [readNumber("dbSize"), readNumber("dbSize") - readNumber("dbSizeInUse")];
+  const size = readNumber("dbSize");
+  const free = size - readNumber("dbSizeInUse");
   if (Number.isNaN(free)) throw new Error(`${machine.name} reports no database size`);
+
   return { size, free, detail: `${(free / 1e6).toFixed(1)} of ${(size / 1e6).toFixed(1)} MB are free pages` };
 }

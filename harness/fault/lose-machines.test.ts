@@ -26,8 +26,8 @@ interface Armed {
   readonly options: ArmOptions;
 }
 
-/** Machines that write down what is done to them; the members of `NODES` answer, `n4` is a spare. */
-function setting(more: Partial<NodeDriver> = {}, log: string[] = []): Armed {
+/** Machines that log each call; the members of `NODES` answer, `n4` is a spare. */
+function setUp(more: Partial<NodeDriver> = {}, log: string[] = []): Armed {
   const entries: LedgerEntry[] = [];
   const recorder: Recorder = {
     record: (entry) => {
@@ -36,6 +36,7 @@ function setting(more: Partial<NodeDriver> = {}, log: string[] = []): Armed {
     },
     flush: () => undefined,
   };
+
   const run: RunContext = {
     runId: "r",
     clock: systemClock(),
@@ -44,6 +45,7 @@ function setting(more: Partial<NodeDriver> = {}, log: string[] = []): Armed {
     workDir: "",
     evidenceDir: "",
   };
+
   const machine: Partial<NodeDriver> = {
     disk: folderDisk(dir),
     signal: async (process, signal, actor) => void log.push(`${signal} ${process} ${actor}`),
@@ -52,17 +54,21 @@ function setting(more: Partial<NodeDriver> = {}, log: string[] = []): Armed {
     installMachine: async () => void log.push("install"),
     ...more,
   };
+
   const cluster = fakeCluster({ nodes: [...NODES, "n4"], machine });
   const statuses = [...NODES.map((node) => healthyStatus(node)), unreachableStatus("n4")];
+
   return { log, entries, options: { cluster, run, recorder, statuses } };
 }
 
-describe("what is lost", () => {
-  test("disks: all processes are killed before the first folder goes", async () => {
+describe("injection", () => {
+  test("kills all targets before it removes a data folder", async () => {
     const log: string[] = [];
-    const { options } = setting({ disk: loggingDisk(log) }, log);
+    const { options } = setUp({ disk: loggingDisk(log) }, log);
     await using armed = await armFault(loseDisks({ targets: "all" }), options);
+
     expect(armed.targets).toEqual(NODES);
+
     await armed.inject();
     expect(log.slice(0, 2)).toEqual(["armed", "injecting"]);
     expect(log.slice(2, 5)).toEqual(Array.from(NODES, () => "SIGKILL etcd fault"));
@@ -70,51 +76,58 @@ describe("what is lost", () => {
     expect(log.at(-1)).toBe("injected");
   });
 
-  test("machines: each is deleted and a new one stands in its place; a spare is never hit", async () => {
-    const { log, options } = setting();
+  test("replaces each target machine, and never a spare", async () => {
+    const { log, options } = setUp();
     await using armed = await armFault(loseMachines({ targets: "majority" }), options);
     expect(armed.targets).toHaveLength(2);
     expect(NODES).toEqual(expect.arrayContaining([...armed.targets]));
+
     await armed.inject();
     expect(log.filter((line) => line === "delete fault")).toHaveLength(2);
     expect(log.filter((line) => line === "install")).toHaveLength(2);
   });
 });
 
-describe("the witness", () => {
+describe("symptoms", () => {
   const seenOf = async (
     fault: ReturnType<typeof loseDisks>,
     symptom: string,
     machine: Partial<NodeDriver> = {},
   ): Promise<boolean | null | undefined> => {
-    const { entries, options } = setting(machine);
+    const { entries, options } = setUp(machine);
     await using armed = await armFault(fault, options);
     await armed.observe("after");
-    return entries.find((one): one is WitnessEntry => one.kind === "witness" && one.symptom === symptom)?.seen;
+
+    return entries.find((entry): entry is WitnessEntry => entry.kind === "witness" && entry.symptom === symptom)?.seen;
   };
+
   const disks = loseDisks({ targets: "all" });
   const machines = loseMachines({ targets: "all" });
 
-  test("of a deleted machine nothing can be started; one without its disk has its start file", () => {
+  test("rules out a restart after a lost machine, but not after a lost disk", () => {
     expect(machines.noRestartReason).toContain("machines that are gone");
     expect(disks.noRestartReason).toBeUndefined();
   });
 
-  test("looks for the folders itself", async () => {
+  test("sees the data as gone if its folder is missing or empty", async () => {
     expect(await seenOf(disks, "target-data-folders-are-gone")).toBe(true);
+
     await mkdir(join(dir, "var/lib/etcd"), { recursive: true });
     expect(await seenOf(disks, "target-data-folders-are-gone")).toBe(true);
+
     await mkdir(join(dir, "var/lib/etcd/member"));
     expect(await seenOf(disks, "target-data-folders-are-gone")).toBe(false);
   });
 
-  test("takes a machine for new only when nothing of the cluster is on its disk, and nobody has worked there", async () => {
+  test("sees a machine as new only without data, settings and files in /root", async () => {
     await mkdir(join(dir, "root"));
     await writeFile(join(dir, "root/.bashrc"), "");
     expect(await seenOf(machines, "target-machines-hold-programs-only")).toBe(true);
+
     for (const path of ["var/lib/etcd", "etc/etcd/etcd.conf.yml", "root/backup"]) {
       await mkdir(join(dir, path), { recursive: true });
       expect([path, await seenOf(machines, "target-machines-hold-programs-only")]).toEqual([path, false]);
+
       await rm(join(dir, path), { recursive: true });
     }
   });
@@ -122,30 +135,32 @@ describe("the witness", () => {
   test.each<[string, string | null, boolean | null]>([
     ["lists no container", "[]", true],
     ["lists one", `[{"Id": "c1"}]`, false],
-    ["cannot say", null, null],
-  ])("of a machine whose engine %s it says so", async (_what, answer, seen) => {
+    ["fails", null, null],
+  ])("asks the Docker engine, which %s", async (_what, answer, seen) => {
     await mkdir(join(dir, "root"));
-    const asked: string[] = [];
+    const requestedUrls: string[] = [];
+
     const server = createServer(({ url = "" }, response) => {
-      asked.push(url);
+      requestedUrls.push(url);
       response.writeHead(answer === null ? 500 : 200).end(answer ?? "out of order");
     });
+
     await new Promise<void>((resolve) => void server.listen(join(dir, ".socket"), resolve));
     try {
       const engine = { client: "false", host: `unix://${dir}/.socket` };
       expect(await seenOf(machines, "target-machines-hold-programs-only", { engine: () => engine })).toBe(seen);
-      expect(asked).toContain("/containers/json?all=true");
+      expect(requestedUrls).toContain("/containers/json?all=true");
     } finally {
       server.close();
     }
   });
 
-  test("cannot look at a disk that is not there", async () => {
+  test("reports an unknown symptom if the disk is missing", async () => {
     await rm(dir, { recursive: true });
     expect(await seenOf(machines, "target-machines-hold-programs-only")).toBeNull();
   });
 
-  test("finds no process, and nobody who listens", async () => {
+  test("confirms that the processes are gone and the ports closed", async () => {
     expect(await seenOf(disks, "target-processes-are-gone")).toBe(true);
     expect(await seenOf(disks, "ports-closed")).toBe(true);
   });

@@ -3,17 +3,17 @@ import { noRoles, type ClusterNode } from "../store/index.ts";
 import { defineFault } from "./define-fault.ts";
 import { CLUSTER_DOWN, outageDefaults } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
-import type { DrillDefaults, FaultPlatform, Observation, Targets } from "./fault.ts";
+import type { DrillDefaults, FaultPlatform, Observation, Probe, Targets } from "./fault.ts";
 import {
   dataFoldersGone,
+  minoritySymptoms,
   onEveryNode,
-  othersAcknowledgeNoWrite,
   probeDockerEmpty,
   processesGone,
   refusesConnections,
 } from "./probes.ts";
 import { destroyData, killAll } from "./steps.ts";
-import { countSpared, effectOf, leavesMinority, leavesQuorum, TARGETS_SCHEMA } from "./targets.ts";
+import { countSpared, effectOf, leavesQuorum, TARGETS_SCHEMA } from "./targets.ts";
 
 interface LossOptions {
   readonly targets: Targets;
@@ -25,6 +25,7 @@ const KUBELET_RESTARTS = "the kubelet starts the containers again by itself";
 /** Kills the members in `targets` (SIGKILL) and deletes their data folders; certificates and settings stay. */
 export const loseDisks = faultType("loseDisks", { requires: [], options }, ({ targets }: LossOptions, platform) => {
   const isPod = platform.features.includes("pods");
+
   return defineFault({
     id: "disk-loss",
     effect: effectOf(targets, "processes killed, their data destroyed"),
@@ -37,14 +38,16 @@ export const loseDisks = faultType("loseDisks", { requires: [], options }, ({ ta
       await killAll(nodes);
       await Promise.all(nodes.map(async (node) => destroyData(node, platform)));
     },
-    symptoms: {
-      // The harness cannot reach a pod's own ports, so a failed write stands in for them.
-      ...(isPod ? { "target-processes-are-gone": processesGone } : MEMBER_DOWN_SYMPTOMS),
-      ...(isPod && leavesMinority(targets, platform) && { "others-acknowledge-no-write": othersAcknowledgeNoWrite }),
-      "target-data-folders-are-gone": dataFoldersGone,
-    },
+    symptoms: { ...memberDownSymptoms(targets, platform), "target-data-folders-are-gone": dataFoldersGone },
   });
 });
+
+function memberDownSymptoms(targets: Targets, platform: FaultPlatform): Readonly<Record<string, Probe>> {
+  if (!platform.features.includes("pods")) return MEMBER_DOWN_SYMPTOMS;
+
+  // The harness cannot reach a pod's own ports, so a failed write stands in for them.
+  return { "target-processes-are-gone": processesGone, ...minoritySymptoms(targets, platform) };
+}
 
 function diskLossDefaults(targets: Targets, platform: FaultPlatform): DrillDefaults {
   if (!platform.features.includes("pods") || leavesQuorum(targets, platform)) return outageDefaults(targets, platform);
@@ -64,6 +67,7 @@ export const loseMachines = faultType(
   { requires: ["machines"], options },
   ({ targets }: LossOptions, platform) => {
     const isPod = platform.features.includes("pods");
+
     return defineFault({
       id: "machine-loss",
       effect: effectOf(targets, "processes killed, their machines deleted; empty ones stand at their addresses"),
@@ -98,10 +102,12 @@ const MEMBER_DOWN_SYMPTOMS = {
 async function probeEmptyMachine(node: ClusterNode): Promise<Observation> {
   const { configuration, dataDir, machine } = node;
   const homeFiles = machine.disk.list("/root").filter((name) => !name.startsWith("."));
+
   const leftovers = [
     ...homeFiles,
     ...[dataDir, configuration].filter((path) => path !== "" && machine.disk.exists(path)),
   ];
   if (leftovers.length > 0) return { seen: false, detail: `still has ${leftovers.join(", ")}` };
+
   return machine.engine() === null ? { seen: true, detail: "empty" } : probeDockerEmpty(node, "containers");
 }

@@ -1,19 +1,11 @@
 /** Sudden, permanent loss of a majority: either its data is gone or its machines stay off. */
 import { z } from "zod";
-import { DrillError, waitUntil } from "../core/index.ts";
+import { DrillError } from "../core/index.ts";
 import { initialMembersOf, leaderAndReplacements, type ClusterNode } from "../store/index.ts";
 import { defineFault } from "./define-fault.ts";
 import { ONE_SURVIVOR } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
-import type {
-  ChosenTargets,
-  ClusterRun,
-  FaultContext,
-  Observation,
-  Probe,
-  ProbeContext,
-  SingleTarget,
-} from "./fault.ts";
+import type { ChosenTargets, FaultContext, Observation, Probe, ProbeContext, SingleTarget } from "./fault.ts";
 import {
   dataFoldersGone,
   eventually,
@@ -21,10 +13,10 @@ import {
   PROBE_KEY,
   processesGone,
   rejectsWrites,
-  REPLY_TIMEOUT_MS,
   replyTimeoutOf,
 } from "./probes.ts";
 import { destroyData, killAll } from "./steps.ts";
+import { survivorLagSteps, type SurvivorLagSteps } from "./survivor-lag.ts";
 import { chooseTarget, describeTargets, maxElectionMs, ONE_NODE_SCHEMA, SINGLE_TARGET_SCHEMA } from "./targets.ts";
 
 export interface LoseMajorityOptions {
@@ -47,8 +39,8 @@ export const loseMajority = faultType(
     const isStalest = selector === "stalest";
     const spared = isStalest ? "a-follower" : selector;
     const lagNote = isStalest ? ", which hung before and lacks what was acknowledged meanwhile" : "";
-    const quorumSymptoms = quorumLossSymptoms(isStalest ? PAUSED_STEP_DOWN_MARGIN_MS : STEP_DOWN_MARGIN_MS);
     const recoveryPoint = { kind: "survivor-commit", description: "what the survivor had committed" } as const;
+
     return defineFault<MajorityTargetsWithConfig>({
       id: "quorum-loss",
       effect: `a majority of the members is killed and its data destroyed; ${describeSurvivor(spared)} survives${lagNote}`,
@@ -56,17 +48,10 @@ export const loseMajority = faultType(
         const targets = chooseMajority(spared, context);
         const { first, survivor } = targets;
         const configuration = first.machine.disk.readText(first.configuration);
+
         return { ...targets, configuration, lagControl: isStalest ? survivorLagSteps(survivor, first, context) : null };
       },
-      blastRadius: ({ lagControl, first, nodes, survivor }) => [
-        ...nodes.map((node) => {
-          const copyNote = node === first ? " (a copy is kept, to check that old data cannot rejoin)" : "";
-          return `${node.name}: kills ${node.process}, deletes ${node.dataDir}${copyNote}`;
-        }),
-        ...(lagControl === null
-          ? []
-          : [`${survivor.name}: stops ${survivor.process} (SIGSTOP) until the others are gone`]),
-      ],
+      blastRadius: blastRadiusOfLoss,
       // One lost member's data is moved aside, not deleted, so that the drill can later test that it cannot rejoin.
       oldData: ({ configuration, first: { name } }) => ({
         kind: "set-aside",
@@ -78,26 +63,44 @@ export const loseMajority = faultType(
         await lagControl?.pause();
         await killAll(nodes);
         await lagControl?.resume();
+
         await Promise.all(
           nodes.map(async (node) => destroyData(node, platform, node === first ? LOST_DATA_FOLDER : undefined)),
         );
       },
-      symptoms: {
-        ...quorumSymptoms,
-        "data-folders-are-gone": dataFoldersGone,
-        ...(isStalest && {
-          "survivor-lags": async (targets, context) => {
-            // Wait until the survivor has no leader, because it can still receive entries before that.
-            await quorumSymptoms["survivor-has-no-leader"]?.(targets, context);
-            return targets.lagControl?.observe(context.when) ?? { seen: null, detail: "" };
-          },
-        }),
-      },
+      symptoms: symptomsOfLoss(isStalest),
       drillDefaults: { ...ONE_SURVIVOR, recoveryPoint },
       ...(selector === "leader" && { predictedRoles: leaderAndReplacements }),
     });
   },
 );
+
+function blastRadiusOfLoss({ first, lagControl, nodes, survivor }: MajorityTargetsWithConfig): readonly string[] {
+  const lines = nodes.map((node) => {
+    const copyNote = node === first ? " (a copy is kept, to check that old data cannot rejoin)" : "";
+    return `${node.name}: kills ${node.process}, deletes ${node.dataDir}${copyNote}`;
+  });
+  if (lagControl !== null) {
+    lines.push(`${survivor.name}: stops ${survivor.process} (SIGSTOP) until the others are gone`);
+  }
+
+  return lines;
+}
+
+function symptomsOfLoss(isStalest: boolean): Readonly<Record<string, Probe<MajorityTargetsWithConfig>>> {
+  const quorumSymptoms = quorumLossSymptoms(isStalest ? PAUSED_STEP_DOWN_MARGIN_MS : STEP_DOWN_MARGIN_MS);
+  const symptoms = { ...quorumSymptoms, "data-folders-are-gone": dataFoldersGone };
+  if (!isStalest) return symptoms;
+
+  return {
+    ...symptoms,
+    "survivor-lags": async (targets, context) => {
+      // Wait until the survivor has no leader, because it can still receive entries before that.
+      await quorumSymptoms["survivor-has-no-leader"]?.(targets, context);
+      return targets.lagControl?.observe(context.when) ?? { seen: null, detail: "" };
+    },
+  };
+}
 
 /**
  * Kills a majority and keeps its disks. Unlike a power loss, SIGKILL preserves the page cache. The members stay off
@@ -152,8 +155,9 @@ function chooseMajority(selector: SingleTarget, context: FaultContext): Majority
   }
 
   const targets = { ...selection, nodes, first, survivor };
-  if (selection.role === undefined)
+  if (selection.role === undefined) {
     return { ...targets, rationale: `${survivor.name} is left (${selection.rationale})` };
+  }
 
   const role = selector === "leader" ? "leader" : "follower";
   return { ...targets, rationale: `the ${role} ${survivor.name} is left` };
@@ -186,68 +190,8 @@ async function probeNoLeader({ name }: ClusterNode, { cluster }: ProbeContext): 
   if (!answered || memberId === null) {
     return { seen: null, detail: `${name} does not answer (${reason ?? "in part only"})` };
   }
+
   if (leaderId === null) return { seen: true, detail: `${name} answers and has no leader` };
+
   return { seen: false, detail: `${name} names ${leaderId} as its leader` };
-}
-
-/**
- * How many entries the paused survivor must fall behind. This is more than the 512 messages that can wait in its
- * sockets (`maxInflightMsgs` in server/etcdserver/raft.go), but not so many that it stalls for seconds.
- */
-const MIN_LAG_ENTRIES = 700n;
-
-/** How long the survivor may be paused. It falls far enough behind in 3 s with the workload, or 7 s without it. */
-const MAX_PAUSE_MS = 30_000;
-
-/** The key that shows whether the survivor is behind. The workload does not use it. */
-const LAG_PROBE_KEY = "drillbook/witness/left-behind";
-
-interface SurvivorLagSteps {
-  /** Pauses the survivor until it lags far enough. */
-  pause(): Promise<void>;
-  resume(): Promise<void>;
-  /** Whether the survivor lacks a test write. Before the fault, writes one now; after it, uses that from `pause`. */
-  observe(when: ProbeContext["when"]): Promise<Observation>;
-}
-
-/** Returns the steps that make the survivor lag behind `runningPeer`. Nothing happens until they are called. */
-export function survivorLagSteps(
-  { machine, name, process }: ClusterNode,
-  runningPeer: ClusterNode,
-  { cluster, run }: ClusterRun,
-): SurvivorLagSteps {
-  let ackedRevision: string | null = null;
-  const writeThroughPeer = async (value: string): Promise<void> => {
-    await using client = cluster.openClient(runningPeer.name, { timeoutMs: REPLY_TIMEOUT_MS });
-    const { outcome, revision } = await client.put(LAG_PROBE_KEY, `${run.runId}/${value}`);
-    if (outcome === "acknowledged") ackedRevision = revision;
-  };
-  return {
-    pause: async () => {
-      await machine.signal(process, "SIGSTOP", "fault");
-      let appliedIndexAtPause: bigint | undefined;
-      await waitUntil(run, MAX_PAUSE_MS, async () => {
-        const { appliedIndex } = await cluster.status(runningPeer.name, { timeoutMs: REPLY_TIMEOUT_MS });
-        // The status query failed; try again at the next poll.
-        if (appliedIndex === null) return false;
-        appliedIndexAtPause ??= BigInt(appliedIndex);
-        return BigInt(appliedIndex) - appliedIndexAtPause >= MIN_LAG_ENTRIES;
-      });
-      await writeThroughPeer("while it hangs");
-    },
-    resume: async () => machine.signal(process, "SIGCONT", "fault"),
-    observe: async (when) => {
-      if (when === "before") await writeThroughPeer(when);
-      if (ackedRevision === null) return { seen: null, detail: `nothing was acknowledged through ${runningPeer.name}` };
-      const targetRevision = BigInt(ackedRevision);
-      let revision = null as string | null;
-      // Before the fault, wait for the write to replicate. After the fault there is no leader, so waiting is pointless.
-      const hasCaughtUp = await waitUntil(run, when === "before" ? REPLY_TIMEOUT_MS : 0, async () => {
-        ({ revision } = await cluster.status(name, { timeoutMs: REPLY_TIMEOUT_MS }));
-        return revision !== null && BigInt(revision) >= targetRevision;
-      });
-      const detail = `${runningPeer.name} acknowledged revision ${targetRevision}; ${name} is at ${revision ?? "an unknown one"}`;
-      return { seen: revision === null ? null : !hasCaughtUp, detail };
-    },
-  };
 }

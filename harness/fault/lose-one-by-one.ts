@@ -9,7 +9,7 @@ import { recorderOf } from "./arm-fault.ts";
 import { defineFault } from "./define-fault.ts";
 import { CLUSTER_DOWN } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
-import type { FaultContext } from "./fault.ts";
+import type { ChosenTargets, FaultContext } from "./fault.ts";
 import { CLOSED_PORT_SYMPTOMS } from "./probes.ts";
 import { killAll, startAll } from "./steps.ts";
 import { maxElectionMs, statusesOf } from "./targets.ts";
@@ -35,45 +35,50 @@ export const loseOneByOne = faultType("loseOneByOne", { requires: ["services"], 
       const random = run.random.fork(FAULT_ID);
       const randomlyRankedNodes = cluster.nodes.map((node) => ({ node, rank: random.next() }));
       const nodes = randomlyRankedNodes.toSorted((a, b) => a.rank - b.rank).map(({ node }) => node);
+
       return { nodes, rationale: `all, in the order of the seed: ${nodes.map(({ name }) => name).join(", ")}` };
     },
     drillDefaults: CLUSTER_DOWN,
     blastRadius: ({ nodes }) =>
       nodes.map(({ name, process }) => `${name}: kills ${process}, starts it again at the end`),
-    inject: async ({ nodes }, context) => {
-      const { cluster, run } = context;
-      const recorder = recorderOf(context);
-      await using _backgroundReads = startReadProbes({ cluster, recorder, run });
-
-      for (const [index, node] of nodes.entries()) {
-        await killAll([node]);
-        const lostNodes = nodes.slice(0, index + 1).map(({ name }) => name);
-        await waitForElection(nodes.slice(index + 1), context);
-        recorder.record({ kind: "measurement-window", atMs: run.clock.nowMs(), event: "begins", lost: lostNodes });
-        await run.clock.sleep(MEASURE_FOR_MS, run.signal);
-        recorder.record({ kind: "measurement-window", atMs: run.clock.nowMs(), event: "ends", lost: lostNodes });
-      }
-    },
+    inject: killAndMeasure,
     temporary: { forMs: ALL_MEMBERS_DOWN_MS },
     lift: async ({ nodes }) => startAll(nodes),
     symptoms: CLOSED_PORT_SYMPTOMS,
   }),
 );
 
+async function killAndMeasure({ nodes }: ChosenTargets, context: FaultContext): Promise<void> {
+  const { cluster, run } = context;
+  const recorder = recorderOf(context);
+  await using _backgroundReads = startReadProbes({ cluster, recorder, run });
+
+  for (const [index, node] of nodes.entries()) {
+    await killAll([node]);
+    const lostNodes = nodes.slice(0, index + 1).map(({ name }) => name);
+    await waitForElection(nodes.slice(index + 1), context);
+    recorder.record({ kind: "measurement-window", atMs: run.clock.nowMs(), event: "begins", lost: lostNodes });
+    await run.clock.sleep(MEASURE_FOR_MS, run.signal);
+    recorder.record({ kind: "measurement-window", atMs: run.clock.nowMs(), event: "ends", lost: lostNodes });
+  }
+}
+
 /** Waits until the survivors agree on a leader, or all report none if they lack a quorum. A timeout is not an error. */
 async function waitForElection(survivors: readonly ClusterNode[], context: FaultContext): Promise<void> {
   const { cluster, run } = context;
   const hasQuorum = survivors.length > cluster.nodes.length / 2;
+
   await waitUntil(run, maxElectionMs(context, ELECTION_MARGIN_MS), async () => {
     const statuses = await statusesOf(survivors, context, { timeoutMs: STATUS_TIMEOUT_MS });
-    return (
-      statuses.every((status) => status.answered && status.memberId !== null) && isLeaderAsExpected(statuses, hasQuorum)
-    );
+    const allAnswer = statuses.every((status) => status.answered && status.memberId !== null);
+
+    return allAnswer && isLeaderAsExpected(statuses, hasQuorum);
   });
 }
 
 function isLeaderAsExpected(statuses: readonly MemberStatus[], hasQuorum: boolean): boolean {
   if (!hasQuorum) return statuses.every(({ leaderId }) => leaderId === null);
+
   const reportedLeaderIds = new Set(statuses.map(({ leaderId }) => leaderId));
   return reportedLeaderIds.size === 1 && statuses.some(({ leaderId, memberId }) => memberId === leaderId);
 }

@@ -14,6 +14,7 @@ export function databaseFileOf({ dataDir }: ClusterNode): string {
 export function logSegmentsOf({ dataDir, machine }: ClusterNode): readonly string[] {
   const folder = join(dataDir, "member", "wal");
   const names = machine.disk.list(folder).filter((name) => name.endsWith(".wal"));
+
   return names.toSorted().map((name) => join(folder, name));
 }
 
@@ -34,15 +35,18 @@ const FRAME_LENGTH_BITS = 56n;
 export function walRecordsOf(segment: Buffer): readonly WalRecord[] {
   const records: WalRecord[] = [];
   let offset = 0;
+
   while (offset + FRAME_HEADER_BYTES <= segment.length) {
     const frameHeader = segment.readBigUInt64LE(offset);
     const bytes = Number(BigInt.asUintN(Number(FRAME_LENGTH_BITS), frameHeader));
     const topByte = Number(frameHeader >> FRAME_LENGTH_BITS);
     const padding = topByte >= 0x80 ? topByte & 0x7 : 0;
     if (bytes === 0 || offset + FRAME_HEADER_BYTES + bytes + padding > segment.length) break;
+
     records.push({ offset: offset + FRAME_HEADER_BYTES, bytes });
     offset += FRAME_HEADER_BYTES + bytes + padding;
   }
+
   return records;
 }
 
@@ -50,6 +54,7 @@ export function walRecordsOf(segment: Buffer): readonly WalRecord[] {
 export function usedLength(content: Buffer): number {
   let end = content.length;
   while (end > 0 && content[end - 1] === 0) end--;
+
   return end;
 }
 

@@ -1,4 +1,4 @@
-/** Which packets are kept back, and what the witness makes of what the nodes saw. */
+/** The links that the fault cuts, and how its probes read the nodes' output. */
 import { describe, expect, test } from "vitest";
 import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
@@ -12,10 +12,10 @@ import { partition, type PartitionKind, type PartitionOptions } from "./partitio
 const NODES = ["n1", "n2", "n3"];
 const IPS: Readonly<Record<string, string>> = { n1: "198.18.50.1", n2: "198.18.50.2", n3: "198.18.50.3" };
 
-/** What a shell on each node prints; to be broken as a test needs it. */
+/** The output of the connectivity test on a node. */
 type Prints = (node: string) => string;
 
-interface Setting {
+interface Fixture {
   readonly armed: ArmedFault;
   readonly log: string[];
   readonly symptoms: () => Readonly<Record<string, boolean | null>>;
@@ -25,14 +25,16 @@ interface Setting {
 async function arm(
   options: Pick<PartitionOptions, "targets" | "mode">,
   { prints = () => "", leaderId = "1" }: { prints?: Prints; leaderId?: string | null } = {},
-): Promise<Setting> {
+): Promise<Fixture> {
   const clock = manualClock();
   const log: string[] = [];
   const entries: LedgerEntry[] = [];
+
   const bare = fakeCluster({
     nodes: NODES,
     status: async (node): Promise<MemberStatus> => ({ ...healthyStatus(node), leaderId }),
   });
+
   const nodes = bare.nodes.map((node): ClusterNode => {
     const machine: NodeDriver = {
       ...node.machine,
@@ -51,8 +53,10 @@ async function arm(
         [Symbol.asyncDispose]: async () => Promise.resolve(),
       }),
     };
+
     return { ...node, machine };
   });
+
   const run: RunContext = {
     runId: "r",
     clock,
@@ -61,15 +65,18 @@ async function arm(
     workDir: "",
     evidenceDir: "",
   };
+
   const recorder = { record: (entry: LedgerEntry) => void entries.push(entry), flush: () => {} };
   const cluster = Object.defineProperty(bare, "nodes", { value: nodes });
   const statuses = NODES.map((node) => healthyStatus(node));
+
   const armed = await armFault(partition({ ...options, temporary: { forMs: 1000 } }), {
     cluster,
     run,
     recorder,
     statuses,
   });
+
   return {
     armed,
     log,
@@ -83,38 +90,41 @@ async function arm(
   };
 }
 
-describe("what is kept back", () => {
+describe("injection", () => {
   test.each<[PartitionKind, readonly string[]]>([
     ["drop", ["n1 drop 2", "n2 drop 1", "n2 drop 3", "n3 drop 2"]],
     ["refuse", ["n1 refuse 2", "n2 refuse 1", "n2 refuse 3", "n3 refuse 2"]],
     ["drop-sent", ["n2 drop 1", "n2 drop 3"]],
     ["drop-received", ["n1 drop 2", "n3 drop 2"]],
-  ])("%s, and all of it is healed when the fault ends", async (mode, cuts) => {
+  ])("cuts the links for %s, and heals them when lifted", async (mode, cuts) => {
     const { armed, log } = await arm({ targets: { nodes: ["n2"] }, mode });
     expect(log).toEqual([]);
+
     await armed.inject();
     expect(log).toEqual(cuts);
+
     await armed.temporary?.lift();
     expect(log.slice(cuts.length)).toEqual(cuts.map((cut) => cut.replace(/drop|refuse/, "heal")));
   });
 
-  test("of a majority each member is on its own", async () => {
+  test("cuts all links if it isolates two of three members", async () => {
     const { armed, log } = await arm({ targets: "majority", mode: "drop" });
     await armed.inject();
     expect(log).toHaveLength(6);
   });
 });
 
-describe("the witness", () => {
-  const everybody: Prints = (node) =>
-    NODES.filter((one) => one !== node)
-      .map((one) => `reached ${IPS[one]}\n`)
+describe("symptoms", () => {
+  const reachesAllPeers: Prints = (node) =>
+    NODES.filter((peer) => peer !== node)
+      .map((peer) => `reached ${IPS[peer]}\n`)
       .join("");
+
   const HEAD = "tcp   sl  local_address rem_address   st tx_queue rx_queue\n";
   const row = (rest: string): string => `${HEAD}tcp    0: 013212C6:094C ${rest} 00000000:00000000\n`;
 
-  test("sees no symptom while everybody is reached and somebody leads", async () => {
-    const { observe, symptoms } = await arm({ targets: "majority", mode: "drop-sent" }, { prints: everybody });
+  test("sees no symptom while all nodes connect and a member leads", async () => {
+    const { observe, symptoms } = await arm({ targets: "majority", mode: "drop-sent" }, { prints: reachesAllPeers });
     await observe("before");
     expect(new Set(Object.values(symptoms()))).toEqual(new Set([false]));
     expect(Object.keys(symptoms()).toSorted()).toEqual(
@@ -122,24 +132,29 @@ describe("the witness", () => {
     );
   });
 
-  test("sees all of them when nobody is reached, requests stay half open and nobody leads", async () => {
+  test("sees all symptoms with no connection, half-open requests and no leader", async () => {
     const prints: Prints = () => row("033212C6:D6F0 03");
     const { observe, symptoms } = await arm({ targets: "majority", mode: "drop-sent" }, { prints, leaderId: null });
     await observe("after");
+
     expect(new Set(Object.values(symptoms()))).toEqual(new Set([true]));
   });
 
-  test.each(["033212C6:D6F0 01", "not a row at all", ""])("takes %j for no half open connection", async (rest) => {
-    const { observe, symptoms } = await arm({ targets: "one", mode: "drop-sent" }, { prints: () => row(rest) });
-    await observe("after");
-    expect(symptoms()["requests-of-the-others-arrive"]).toBe(false);
-    expect(symptoms()).not.toHaveProperty("no-leader");
-  });
+  test.each(["033212C6:D6F0 01", "not a row at all", ""])(
+    "does not parse %j as a half-open connection",
+    async (rest) => {
+      const { observe, symptoms } = await arm({ targets: "one", mode: "drop-sent" }, { prints: () => row(rest) });
+      await observe("after");
+      expect(symptoms()["requests-of-the-others-arrive"]).toBe(false);
+      expect(symptoms()).not.toHaveProperty("no-leader");
+    },
+  );
 
-  test("does not know what nobody could look at", async () => {
+  test("reports unknown symptoms if the shell fails", async () => {
     const prints: Prints = () => {
       throw new Error("planted");
     };
+
     const { observe, symptoms } = await arm({ targets: "majority", mode: "drop" }, { prints });
     await observe("after");
     expect(symptoms()).toMatchObject({

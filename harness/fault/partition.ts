@@ -3,12 +3,12 @@
  * read the routes or neighbour tables that the fault changed.
  */
 import { z } from "zod";
-import { runOn } from "../machine/index.ts";
 import type { ClusterNode } from "../store/index.ts";
+import { halfOpenProbe, noConnectionProbe, type Link } from "./connectivity.ts";
 import { defineFault } from "./define-fault.ts";
 import { degradationDefaults } from "./drill-defaults.ts";
 import { faultType, TEMPORARY_SCHEMA, type Temporary } from "./fault-type.ts";
-import type { ChosenTargets, Observation, Probe, ProbeContext, Targets } from "./fault.ts";
+import type { ChosenTargets, Probe, Targets } from "./fault.ts";
 import { eventually } from "./probes.ts";
 import { chooseTargets, effectOf, maxElectionMs, statusesOf, TARGETS_SCHEMA } from "./targets.ts";
 
@@ -45,34 +45,14 @@ export const partition = faultType(
   },
   ({ temporary = null, mode, targets }: PartitionOptions, platform) => {
     const cutMode = mode === "refuse" ? "refuse" : "drop";
-    // Symptom probes that run together share one connectivity test.
-    const connectivityByContext = new WeakMap<ProbeContext, Promise<readonly NodeConnectivity[]>>();
-    const measureConnectivityOnce = async (context: ProbeContext): Promise<readonly NodeConnectivity[]> => {
-      const measurement = connectivityByContext.get(context) ?? probeConnectivity(context);
-      connectivityByContext.set(context, measurement);
-      return measurement;
-    };
-    const noConnectionProbe =
-      (side: keyof Link): Probe =>
-      async ({ nodes }, context) => {
-        const workingLinks = (await measureConnectivityOnce(context))
-          .flatMap(({ outboundLinks }) => outboundLinks)
-          .filter((link) => nodes.includes(link[side]));
-        const linkLabels = workingLinks.map(({ from, to }) => `${from.name} to ${to.name}`);
-        return { seen: workingLinks.length === 0, detail: `connections were made: ${linkLabels.join(", ") || "none"}` };
-      };
+
     return defineFault<ChosenTargets & { readonly cutLinks: readonly Link[] }>({
       id: "partition",
       effect: effectOf(targets, EFFECT_BY_MODE[mode], temporary),
       needs: ["network-faults"],
       choose: (context) => {
         const selection = chooseTargets(targets, context);
-        const { nodes } = context.cluster;
-        const isCut = ({ from, to }: Link): boolean =>
-          (selection.nodes.includes(from) && mode !== "drop-received") ||
-          (selection.nodes.includes(to) && mode !== "drop-sent");
-        const links = nodes.flatMap((from) => nodes.filter((to) => to !== from).map((to) => ({ from, to })));
-        return { ...selection, cutLinks: links.filter(isCut) };
+        return { ...selection, cutLinks: linksToCut(selection.nodes, context.cluster.nodes, mode) };
       },
       drillDefaults: degradationDefaults(targets, platform),
       blastRadius: ({ cutLinks }) =>
@@ -83,81 +63,35 @@ export const partition = faultType(
       lift: async ({ cutLinks }) =>
         Promise.all(cutLinks.map(async ({ from, to }) => from.machine.network.heal(to.machine.address))),
       liftOnDispose: true,
-      symptoms: {
-        "targets-reach-no-other-node": noConnectionProbe("from"),
-        "no-other-node-reaches-the-targets": noConnectionProbe("to"),
-        // In a one-way partition, a connection stays half open: the SYN arrives but the reply is lost.
-        ...(mode === "drop-sent" && {
-          "requests-of-the-others-arrive": async ({ nodes }, context) =>
-            observeHalfOpen((await measureConnectivityOnce(context)).filter(({ node }) => nodes.includes(node))),
-        }),
-        ...(mode === "drop-received" && {
-          "requests-of-the-targets-arrive": async ({ nodes }, context) =>
-            observeHalfOpen((await measureConnectivityOnce(context)).filter(({ node }) => !nodes.includes(node))),
-        }),
-        // Isolating a majority of the members, or all, leaves no group with a quorum.
-        ...((targets === "majority" || targets === "all") && { "no-leader": probeNoLeader }),
-      },
+      symptoms: partitionSymptoms(targets, mode),
     });
   },
 );
 
-/** One direction between two nodes. */
-interface Link {
-  readonly from: ClusterNode;
-  readonly to: ClusterNode;
-}
+function linksToCut(targets: readonly ClusterNode[], nodes: readonly ClusterNode[], mode: PartitionKind): Link[] {
+  const links = nodes.flatMap((from) => nodes.filter((to) => to !== from).map((to) => ({ from, to })));
+  const cutsOutbound = mode !== "drop-received";
+  const cutsInbound = mode !== "drop-sent";
 
-/** A node's successful outbound connections and half-open inbound ones. */
-interface NodeConnectivity {
-  readonly node: ClusterNode;
-  readonly outboundLinks: readonly Link[];
-  readonly halfOpenFrom: readonly string[];
-}
-
-/** The connect timeout. Connecting takes about 1 ms, and this stays below the 1 s SYN retransmission timeout (tcp(7)). */
-const CONNECT_TIMEOUT_S = 0.8;
-const TCP_TABLE_READ_AT_S = 0.3;
-const COMMAND_TIMEOUT_MS = 5000;
-
-/** On each node, connects to all peers in parallel and reads the TCP table meanwhile. */
-async function probeConnectivity({ cluster: { nodes }, run }: ProbeContext): Promise<readonly NodeConnectivity[]> {
-  const options = { signal: run.signal, timeoutMs: COMMAND_TIMEOUT_MS };
-  return Promise.all(
-    nodes.map(async (node) => {
-      const attempts = nodes
-        .filter((other) => other !== node)
-        .map(({ machine: { address }, peerUrl }) => {
-          const connectCommand = `bash -c '</dev/tcp/${address}/${new URL(peerUrl).port}'`;
-          return `{ timeout ${CONNECT_TIMEOUT_S} ${connectCommand} 2>/dev/null && echo "reached ${address}"; } &`;
-        });
-      const script = [...attempts, `sleep ${TCP_TABLE_READ_AT_S}`, "sed 's/^/tcp /' /proc/net/tcp", "wait"].join("\n");
-      const lines = (await runOn(node.machine, script, options)).split("\n");
-      const outboundLinks = nodes
-        .filter(({ machine }) => lines.includes(`reached ${machine.address}`))
-        .map((to) => ({ from: node, to }));
-      return { node, outboundLinks, halfOpenFrom: [...new Set(lines.flatMap(parseHalfOpenPeer))] };
-    }),
+  return links.filter(
+    ({ from, to }) => (cutsOutbound && targets.includes(from)) || (cutsInbound && targets.includes(to)),
   );
 }
 
-/** The TCP state of a half-open connection (include/net/tcp_states.h). */
-const SYN_RECV = "03";
+function partitionSymptoms(targets: Targets, mode: PartitionKind): Readonly<Record<string, Probe>> {
+  const symptoms: Record<string, Probe> = {
+    "targets-reach-no-other-node": noConnectionProbe("from"),
+    "no-other-node-reaches-the-targets": noConnectionProbe("to"),
+  };
 
-/** Parses the remote address (little-endian hex) from a SYN_RECV line of /proc/net/tcp. */
-function parseHalfOpenPeer(line: string): readonly string[] {
-  const [, , , remote = "", state] = line.trim().split(/\s+/);
-  const bytes = /^([0-9A-F]{8}):/.exec(remote)?.[1]?.match(/../g);
-  if (state !== SYN_RECV || bytes === undefined || bytes === null) return [];
-  const octets = bytes.toReversed().map((byte) => Number.parseInt(byte, 16));
-  return [octets.join(".")];
-}
+  // In a one-way partition, a connection stays half open: the SYN arrives but the reply is lost.
+  if (mode === "drop-sent") symptoms["requests-of-the-others-arrive"] = halfOpenProbe("targets");
+  if (mode === "drop-received") symptoms["requests-of-the-targets-arrive"] = halfOpenProbe("others");
 
-/** Checks that every node whose replies are dropped has a half-open connection. */
-function observeHalfOpen(mutedNodes: readonly NodeConnectivity[]): Observation {
-  const peers = mutedNodes.map(({ halfOpenFrom, node }) => `${node.name} from ${halfOpenFrom.join(", ") || "nobody"}`);
-  const seen = mutedNodes.length > 0 && mutedNodes.every(({ halfOpenFrom }) => halfOpenFrom.length > 0);
-  return { seen, detail: `half-open connections: ${peers.join("; ")}` };
+  // Isolating a majority of the members, or all, leaves no group with a quorum.
+  if (targets === "majority" || targets === "all") symptoms["no-leader"] = probeNoLeader;
+
+  return symptoms;
 }
 
 const STEP_DOWN_MARGIN_MS = 1500;
@@ -169,7 +103,9 @@ const probeNoLeader: Probe = async (_targets, context) =>
     const leaderReports = statuses.map(({ leaderId, memberId, node }) =>
       memberId === null ? `${node} does not answer` : `${node} names ${leaderId ?? "nobody"}`,
     );
+
     const hasSilentMember = statuses.some(({ memberId }) => memberId === null);
     const seen = hasSilentMember ? null : statuses.every(({ leaderId }) => leaderId === null);
+
     return { seen, detail: leaderReports.join(", ") };
   });

@@ -5,7 +5,7 @@ import { onEveryNode } from "./probes.ts";
 test.each([
   ["after", false],
   ["recovered", true],
-] as const)("what only one of two nodes shows counts as seen %s: %s", async (when, seen) => {
+] as const)("combines two nodes of which one shows the symptom (%s: %s)", async (when, seen) => {
   const probe = onEveryNode(async ({ name }) => Promise.resolve(name === "n2"));
   const targets = { nodes: [{ name: "n1" }, { name: "n2" }] } as unknown as Parameters<typeof probe>[0];
   expect(await probe(targets, { when } as ProbeContext)).toMatchObject({ seen });

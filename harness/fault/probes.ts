@@ -25,11 +25,13 @@ export async function eventually(
   probe: () => Promise<Observation | boolean>,
 ): Promise<Observation> {
   let lastResult: Observation = { seen: null, detail: "" };
-  await waitUntil(
-    run,
-    when === "before" ? 0 : withinMs,
-    async () => (lastResult = toObservation(await probe())).seen === true,
-  );
+  const timeoutMs = when === "before" ? 0 : withinMs;
+
+  await waitUntil(run, timeoutMs, async () => {
+    lastResult = toObservation(await probe());
+    return lastResult.seen === true;
+  });
+
   return lastResult;
 }
 
@@ -43,11 +45,13 @@ export function onEveryNode(
   return async ({ nodes }, context) => {
     const observations = await Promise.all(nodes.map(async (node) => toObservation(await probe(node, context))));
     const results = new Set(observations.map(({ seen }) => seen));
+    const detail = observations.map((observation, index) => `${nodes[index]?.name}: ${observation.detail}`).join(", ");
+
+    // One node with this result decides for all.
     const decisive = context.when === "recovered";
-    return {
-      seen: results.has(decisive) ? decisive : results.has(null) ? null : !decisive,
-      detail: observations.map(({ detail }, index) => `${nodes[index]?.name}: ${detail}`).join(", "),
-    };
+    if (results.has(decisive)) return { seen: decisive, detail };
+
+    return { seen: results.has(null) ? null : !decisive, detail };
   };
 }
 
@@ -68,7 +72,7 @@ export async function rejectsWrites({ name }: ClusterNode, { cluster, run, when 
   return observeNotAcknowledged(await client.put(PROBE_KEY, `${run.runId}/${when}`), `a write through ${name}`);
 }
 
-/** Runs `rejectsWrites` on the first member that the fault does not hit. */
+/** Checks that the first member that the fault does not hit is reachable, but acknowledges no write. */
 export const othersAcknowledgeNoWrite: Probe = async ({ nodes }, context) => {
   const unharmed = initialMembersOf(context.cluster).find((node) => !nodes.includes(node));
   return unharmed === undefined ? { seen: null, detail: "there is no other member" } : rejectsWrites(unharmed, context);
@@ -80,6 +84,7 @@ export function observeNotAcknowledged({ outcome, reason }: Attempt, requestLabe
   if (outcome === "refused") {
     return { seen: null, detail: `${requestLabel} did not reach the member (${reason ?? ""})` };
   }
+
   const limitText = formatMs(REPLY_TIMEOUT_MS);
   return { seen: true, detail: `${requestLabel} was not acknowledged within ${limitText} (${reason ?? ""})` };
 }
@@ -100,9 +105,10 @@ export const processesPaused = processStateProbe("T");
 /** Checks that the data folder of every member that the fault hits is gone or empty. */
 export const dataFoldersGone = onEveryNode(async (node) => {
   const { disk } = node.machine;
-  const files = disk.exists(node.dataDir) ? disk.list(node.dataDir) : null;
-  const state = files === null ? "is gone" : files.length === 0 ? "is empty" : "exists";
-  return { seen: state !== "exists", detail: `${node.dataDir} ${state}` };
+  if (!disk.exists(node.dataDir)) return { seen: true, detail: `${node.dataDir} is gone` };
+  if (disk.list(node.dataDir).length === 0) return { seen: true, detail: `${node.dataDir} is empty` };
+
+  return { seen: false, detail: `${node.dataDir} exists` };
 });
 
 /** The connect timeout. A new container on a loaded host can need more than 500 ms. */
@@ -113,9 +119,11 @@ async function acceptsConnection(url: string): Promise<boolean | null> {
   const { hostname, port } = new URL(url);
   const { promise, resolve } = Promise.withResolvers<boolean | null>();
   const socket = connect({ host: hostname, port: Number(port), timeout: CONNECT_TIMEOUT_MS });
+
   socket.once("connect", () => resolve(true));
   socket.once("timeout", () => resolve(null));
   socket.once("error", (error: NodeJS.ErrnoException) => resolve(error.code === "ECONNREFUSED" ? false : null));
+
   return promise.finally(() => socket.destroy());
 }
 
@@ -124,9 +132,9 @@ export function refusesConnections(...urlFields: readonly ("clientUrl" | "peerUr
   return onEveryNode(async (node) => {
     const acceptedPerUrl = await Promise.all(urlFields.map(async (url) => acceptsConnection(node[url])));
     if (acceptedPerUrl.includes(true)) return { seen: false, detail: "connection accepted" };
-    return acceptedPerUrl.includes(null)
-      ? { seen: null, detail: "no answer" }
-      : { seen: true, detail: "connection refused" };
+    if (acceptedPerUrl.includes(null)) return { seen: null, detail: "no answer" };
+
+    return { seen: true, detail: "connection refused" };
   });
 }
 
@@ -147,17 +155,24 @@ const DOCKER_API_TIMEOUT_MS = 5000;
  * of the CLI that the fault uses. The result is unknown if the node has no engine.
  * @throws on a timeout or an API error.
  */
-export async function probeDockerEmpty({ machine, name }: ClusterNode, kind: keyof typeof PATHS): Promise<Observation> {
+export async function probeDockerEmpty(
+  { machine, name }: ClusterNode,
+  kind: "containers" | "images",
+): Promise<Observation> {
   const [, socketPath] = /^unix:\/\/(.+)$/.exec(machine.engine()?.host ?? "") ?? [];
   if (socketPath === undefined) return { seen: null, detail: `${name} has no Docker socket` };
+
   const request = get({ socketPath, path: PATHS[kind], signal: AbortSignal.timeout(DOCKER_API_TIMEOUT_MS) });
   const response = await new Promise<IncomingMessage>((resolve, reject) =>
     request.on("response", resolve).on("error", reject),
   );
+
   const body = await text(response);
   if (response.statusCode !== 200) throw new Error(`the engine answered ${response.statusCode}: ${body}`);
+
   const items: unknown = JSON.parse(body);
   if (!Array.isArray(items)) return { seen: null, detail: `the engine of ${name} does not answer with a list` };
+
   return { seen: items.length === 0, detail: `the engine of ${name} lists ${items.length} ${kind}` };
 }
 
@@ -168,6 +183,11 @@ export function outageSymptoms(targets: Targets, platform: FaultPlatform): Reado
       const { answered, reason } = await cluster.status(name, replyTimeoutOf(when));
       return { seen: !answered, detail: answered ? "answers" : `does not answer (${reason ?? ""})` };
     }),
-    ...(leavesMinority(targets, platform) && { "others-acknowledge-no-write": othersAcknowledgeNoWrite }),
+    ...minoritySymptoms(targets, platform),
   };
+}
+
+/** Checks that the remaining members acknowledge no write, if they are too few for a quorum. */
+export function minoritySymptoms(targets: Targets, platform: FaultPlatform): Readonly<Record<string, Probe>> {
+  return leavesMinority(targets, platform) ? { "others-acknowledge-no-write": othersAcknowledgeNoWrite } : {};
 }

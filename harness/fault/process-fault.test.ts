@@ -8,7 +8,7 @@ import type { Fault } from "./fault.ts";
 import { kill, pause } from "./process-fault.ts";
 
 const NODES = ["n1", "n2", "n3"];
-const LASTS = { forMs: 5000 };
+const TEMPORARY = { forMs: 5000 };
 
 interface Armed {
   readonly armed: ArmedFault;
@@ -16,10 +16,11 @@ interface Armed {
   readonly entries: readonly LedgerEntry[];
 }
 
-/** Arms it on machines that write down what is done to them. */
+/** Arms it on machines that log each call. */
 async function arm(fault: Fault, { leader = "1", runs = false } = {}): Promise<Armed> {
   const log: string[] = [];
   const entries: LedgerEntry[] = [];
+
   const recorder: Recorder = {
     record: (entry) => {
       entries.push(entry);
@@ -27,12 +28,14 @@ async function arm(fault: Fault, { leader = "1", runs = false } = {}): Promise<A
     },
     flush: () => void log.push("flush"),
   };
+
   const machine: Partial<NodeDriver> = {
     signal: async (_process, signal, actor) => void log.push(`${signal} ${actor}`),
     exited: async () => void log.push("exited"),
     start: async (_process, actor) => void log.push(`start ${actor}`),
     isRunning: () => runs,
   };
+
   const status = async (node: string): Promise<ReturnType<typeof healthyStatus>> =>
     Promise.resolve({ ...healthyStatus(node), leaderId: leader });
   const run: RunContext = {
@@ -43,6 +46,7 @@ async function arm(fault: Fault, { leader = "1", runs = false } = {}): Promise<A
     workDir: "",
     evidenceDir: "",
   };
+
   const statuses = NODES.map((node) => healthyStatus(node));
   const armed = await armFault(fault, {
     cluster: fakeCluster({ nodes: NODES, machine, status }),
@@ -50,21 +54,23 @@ async function arm(fault: Fault, { leader = "1", runs = false } = {}): Promise<A
     recorder,
     statuses,
   });
+
   return { armed, log, entries };
 }
 
-describe("a fault of processes", () => {
-  test("arming touches nothing, and says what is hit and why", async () => {
-    const { armed, log, entries } = await arm(pause({ targets: "majority", temporary: LASTS }));
+describe("pause and kill", () => {
+  test("records the targets and their rationale when armed, and changes nothing", async () => {
+    const { armed, log, entries } = await arm(pause({ targets: "majority", temporary: TEMPORARY }));
     expect(log).toEqual(["armed"]);
     expect(armed.targets).toHaveLength(2);
     expect(entries[0]).toMatchObject({ targets: armed.targets, rationale: expect.stringContaining("the seed chose") });
   });
 
-  test("pause stops each target where it stands, and lets it go on when it ends", async () => {
-    const { armed, log } = await arm(pause({ targets: "leader", temporary: LASTS }));
+  test("pauses the target, and resumes it when lifted", async () => {
+    const { armed, log } = await arm(pause({ targets: "leader", temporary: TEMPORARY }));
     await armed.inject();
     await armed.temporary?.lift();
+
     expect(log).toEqual([
       "armed",
       "injecting",
@@ -76,30 +82,32 @@ describe("a fault of processes", () => {
       "SIGCONT fault",
       "lifted",
     ]);
-    expect(armed.temporary?.forMs).toBe(LASTS.forMs);
+    expect(armed.temporary?.forMs).toBe(TEMPORARY.forMs);
   });
 
-  test("kill waits until each target has ended, and starts it when it ends, unless somebody did", async () => {
-    const { armed, log } = await arm(kill({ targets: { nodes: ["n2"] }, temporary: LASTS }));
+  test("kills the target, and restarts it when lifted unless it runs", async () => {
+    const { armed, log } = await arm(kill({ targets: { nodes: ["n2"] }, temporary: TEMPORARY }));
     await armed.inject();
     await armed.temporary?.lift();
+
     expect(log.slice(3)).toEqual(["SIGKILL fault", "exited", "injected", "lifting", "flush", "start fault", "lifted"]);
-    const running = await arm(kill({ targets: "one", temporary: LASTS }), { runs: true });
+
+    const running = await arm(kill({ targets: "one", temporary: TEMPORARY }), { runs: true });
     await running.armed.temporary?.lift();
     expect(running.log).not.toContain("start fault");
   });
 
-  test("one that is for good has no end", async () => {
+  test("cannot be lifted if it is permanent", async () => {
     expect((await arm(kill({ targets: "all", temporary: null }))).armed.temporary).toBeNull();
   });
 
-  test("nothing is touched when the leader is that no more", async () => {
-    const { armed, log } = await arm(pause({ targets: "leader", temporary: LASTS }), { leader: "2" });
+  test("changes nothing if the target is no longer the leader", async () => {
+    const { armed, log } = await arm(pause({ targets: "leader", temporary: TEMPORARY }), { leader: "2" });
     await expect(armed.inject()).rejects.toThrow("nothing was touched");
     expect(log).toEqual(["armed"]);
   });
 
-  test("that a majority is hit has a symptom of its own", () => {
+  test("probes for rejected writes only if it hits a majority", () => {
     expect(pause({ targets: "majority", temporary: null }).symptoms).toContain("others-acknowledge-no-write");
     expect(pause({ targets: "one", temporary: null }).symptoms).not.toContain("others-acknowledge-no-write");
     expect(kill({ targets: "one", temporary: null }).symptoms).toContain("target-processes-are-gone");

@@ -23,7 +23,8 @@ export const pause = faultType(
   { requires: [], options: OPTIONS },
   (options: ProcessFaultOptions, platform) => {
     const { machine, targets, temporary = null } = options;
-    if (machine === true) return powerFault("paused", options, platform);
+    if (machine === true) return freezeMachines(options, platform);
+
     return defineFault({
       id: "pause",
       effect: effectOf(targets, "processes paused (SIGSTOP)", temporary),
@@ -44,7 +45,8 @@ export const kill = faultType(
   { requires: ["services"], options: OPTIONS },
   (options: ProcessFaultOptions, platform) => {
     const { machine, targets, temporary = null } = options;
-    if (machine === true) return powerFault("off", options, platform);
+    if (machine === true) return switchOffMachines(options, platform);
+
     return defineFault({
       id: "kill",
       effect: effectOf(targets, "processes killed (SIGKILL)", temporary),
@@ -62,25 +64,37 @@ export const kill = faultType(
 // The kubelet restarts a killed member at once, so on kind only the machine can be killed.
 FAULT_TYPES.set("kill({ machine: true })", ["power"]);
 
-function powerFault(
-  state: "off" | "paused",
-  { targets, temporary = null }: ProcessFaultOptions,
-  platform: FaultPlatform,
-): Fault {
-  const isOff = state === "off";
-  const setPower = async (nodes: readonly ClusterNode[], newState: typeof state | "on"): Promise<unknown> =>
-    Promise.all(nodes.map(async ({ machine }) => machine.setPower?.(newState, "fault")));
+function switchOffMachines({ targets, temporary = null }: ProcessFaultOptions, platform: FaultPlatform): Fault {
   return defineFault({
-    id: isOff ? "machine-kill" : "machine-pause",
-    effect: effectOf(targets, isOff ? "machines switched off" : "machines frozen", temporary),
+    id: "machine-kill",
+    effect: effectOf(targets, "machines switched off", temporary),
     requires: ["power"],
-    ...(isOff && { noRestartReason: "the machines are off" }),
+    noRestartReason: "the machines are off",
     targets,
     drillDefaults: outageDefaults(targets, platform),
-    blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: ${isOff ? "kills" : "freezes"} all its processes`),
-    inject: async ({ nodes }) => setPower(nodes, state),
+    blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: kills all its processes`),
+    inject: async ({ nodes }) => setPower(nodes, "off"),
     temporary,
     lift: async ({ nodes }) => setPower(nodes, "on"),
-    symptoms: { ...(isOff && { "target-processes-are-gone": processesGone }), ...outageSymptoms(targets, platform) },
+    symptoms: { "target-processes-are-gone": processesGone, ...outageSymptoms(targets, platform) },
   });
+}
+
+function freezeMachines({ targets, temporary = null }: ProcessFaultOptions, platform: FaultPlatform): Fault {
+  return defineFault({
+    id: "machine-pause",
+    effect: effectOf(targets, "machines frozen", temporary),
+    requires: ["power"],
+    targets,
+    drillDefaults: outageDefaults(targets, platform),
+    blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: freezes all its processes`),
+    inject: async ({ nodes }) => setPower(nodes, "paused"),
+    temporary,
+    lift: async ({ nodes }) => setPower(nodes, "on"),
+    symptoms: outageSymptoms(targets, platform),
+  });
+}
+
+async function setPower(nodes: readonly ClusterNode[], state: "on" | "off" | "paused"): Promise<void> {
+  await Promise.all(nodes.map(async ({ machine }) => machine.setPower?.(state, "fault")));
 }

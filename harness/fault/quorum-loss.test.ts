@@ -18,7 +18,8 @@ import { folderDisk } from "../machine/disk/open-disk.ts";
 import type { NodeDriver } from "../machine/index.ts";
 import type { Attempt } from "../store/index.ts";
 import { armFault } from "./arm-fault.ts";
-import { loseMajority, survivorLagSteps } from "./lose-majority.ts";
+import { loseMajority } from "./lose-majority.ts";
+import { survivorLagSteps } from "./survivor-lag.ts";
 
 const NODES = ["n1", "n2", "n3"];
 const HEALTHY = NODES.map((node) => healthyStatus(node));
@@ -26,16 +27,17 @@ const fault = loseMajority({ survivor: "leader" });
 const UNKNOWN: Attempt = { outcome: "unknown", revision: null, value: null, reason: "deadline" };
 const REFUSED: Attempt = { outcome: "refused", revision: null, value: null, reason: "connection-refused" };
 
-interface Setting {
+interface Fixture {
   readonly run: RunContext;
   readonly entries: LedgerEntry[];
   readonly log: string[];
   readonly recorder: Recorder;
 }
 
-function setting(clock = systemClock()): Setting {
+function setUp(clock = systemClock()): Fixture {
   const entries: LedgerEntry[] = [];
   const log: string[] = [];
+
   const recorder: Recorder = {
     record: (entry) => {
       entries.push(entry);
@@ -43,6 +45,7 @@ function setting(clock = systemClock()): Setting {
     },
     flush: () => void log.push("flush"),
   };
+
   const run = {
     runId: "r",
     clock,
@@ -51,11 +54,12 @@ function setting(clock = systemClock()): Setting {
     workDir: "",
     evidenceDir: "",
   };
+
   return { run, entries, log, recorder };
 }
 
-/** Machines that write down what is done to them. */
-const writingDown = (log: string[]): Partial<NodeDriver> => ({
+/** Machines that log each call. */
+const loggingMachine = (log: string[]): Partial<NodeDriver> => ({
   signal: async (process, signal, actor) => void log.push(`${signal} ${process} ${actor}`),
   exited: async () => void log.push("exited"),
   disk: loggingDisk(log),
@@ -75,25 +79,27 @@ describe("arming", () => {
     ],
     ["the leader does not answer", [unreachableStatus("n1"), ...HEALTHY.slice(1)]],
     ["nobody answers", NODES.map(unreachableStatus)],
-  ])("is refused when %s", async (_, statuses) => {
-    const { run, recorder, entries } = setting();
+  ])("throws if %s", async (_, statuses) => {
+    const { run, recorder, entries } = setUp();
     await expect(armFault(fault, { cluster: fakeCluster({ nodes: NODES }), run, recorder, statuses })).rejects.toThrow(
       "do not agree",
     );
     expect(entries).toEqual([]);
   });
 
-  test("is refused when there is nobody else to lose", async () => {
-    const { run, recorder } = setting();
+  test("throws for a single member", async () => {
+    const { run, recorder } = setUp();
     const cluster = fakeCluster({ nodes: ["n1"] });
     const statuses = HEALTHY.slice(0, 1).map((status) => ({ ...status, leaderId: status.memberId }));
+
     await expect(armFault(fault, { cluster, run, recorder, statuses })).rejects.toThrow("two or more");
   });
 
-  test("touches nothing and says what would be touched; the leader is not among it", async () => {
-    const { run, recorder, entries } = setting();
+  test("records a blast radius without the leader, and changes nothing", async () => {
+    const { run, recorder, entries } = setUp();
     const statuses = HEALTHY.map((status) => ({ ...status, leaderId: "2" }));
     const armed = await armFault(fault, { cluster: fakeCluster({ nodes: NODES }), run, recorder, statuses });
+
     expect(armed.targets).toEqual(["n1", "n3"]);
     expect(armed.blastRadius).toHaveLength(2);
     expect(armed.blastRadius[0]).toContain("n1: kills etcd, deletes /var/lib/etcd");
@@ -110,31 +116,34 @@ describe("arming", () => {
       ["n1", "n2", "n3", "n4", "n5"],
       ["n2", "n3", "n4"],
     ],
-  ])("of %j takes so many that the others are no majority", async (nodes, targets) => {
-    const { run, recorder } = setting();
+  ])("targets just enough of %j to break the quorum", async (nodes, targets) => {
+    const { run, recorder } = setUp();
     const armed = await armFault(fault, {
       cluster: fakeCluster({ nodes }),
       run,
       recorder,
       statuses: nodes.map((node) => healthyStatus(node)),
     });
+
     expect(armed.targets).toEqual(targets);
   });
 });
 
 describe("injecting", () => {
-  test("announces itself on record, kills, waits for the end, destroys, and only then says so", async () => {
-    const { run, recorder, log } = setting();
+  test("records its start, kills, awaits the exits, destroys the data, then records its end", async () => {
+    const { run, recorder, log } = setUp();
     const cluster = fakeCluster({
       nodes: NODES,
       status: async (node) => healthyStatus(node),
-      machine: writingDown(log),
+      machine: loggingMachine(log),
     });
+
     const armed = await armFault(fault, { cluster, run, recorder, statuses: HEALTHY });
     await armed.inject();
     const kill = "SIGKILL etcd fault";
     const away = "set aside /var/lib/etcd as lost-data";
     const destroy = "remove /var/lib/etcd";
+
     expect(log).toEqual(["armed", "injecting", "flush", kill, kill, "exited", "exited", away, destroy, "injected"]);
     expect(armed.oldData).toMatchObject({
       node: "n2",
@@ -147,40 +156,45 @@ describe("injecting", () => {
     unreachableStatus("n1"),
     { ...healthyStatus("n1"), leaderId: "2" },
     { ...healthyStatus("n1"), leaderId: null },
-  ])("touches nothing when the survivor is not the leader any more: leader $leaderId", async (status) => {
-    const { run, recorder, log } = setting();
-    const cluster = fakeCluster({ nodes: NODES, status: async () => status, machine: writingDown(log) });
+  ])("changes nothing if the survivor is no longer the leader: leader $leaderId", async (status) => {
+    const { run, recorder, log } = setUp();
+    const cluster = fakeCluster({ nodes: NODES, status: async () => status, machine: loggingMachine(log) });
     const armed = await armFault(fault, { cluster, run, recorder, statuses: HEALTHY });
+
     await expect(armed.inject()).rejects.toThrow("nothing was touched");
     expect(log).toEqual(["armed"]);
   });
 });
 
-describe("a survivor that is left behind", () => {
+describe("a stale survivor", () => {
   const stalest = loseMajority({ survivor: "stalest" });
-  /** The others go on between any two looks. */
-  const goesOn = () => {
-    let looks = 0;
-    return () => String(1000 * ++looks);
+  /** An applied index that grows with each poll. */
+  const risingIndex = () => {
+    let polls = 0;
+    return () => String(1000 * ++polls);
   };
 
-  test("hangs while the others go on, and goes on when they are gone", async () => {
+  test("stays paused until the others are killed", async () => {
     const clock = manualClock();
-    const { run, recorder, log } = setting(clock);
-    const applied = goesOn();
+    const { run, recorder, log } = setUp(clock);
+    const applied = risingIndex();
+
     const cluster = fakeCluster({
       nodes: NODES,
       status: async (node) => ({ ...healthyStatus(node), leaderId: "1", appliedIndex: applied() }),
       put: async () => ({ ...ACKNOWLEDGED, revision: "9" }),
-      machine: writingDown(log),
+      machine: loggingMachine(log),
     });
+
     const armed = await armFault(stalest, { cluster, run, recorder, statuses: HEALTHY });
     expect(armed.targets).toContain("n1");
     expect(armed.targets).toHaveLength(2);
     expect(armed.blastRadius.at(-1)).toContain("SIGSTOP");
+
     const injected = armed.inject();
     await clock.advance(3000);
     await injected;
+
     const kill = "SIGKILL etcd fault";
     expect(log.slice(0, 9)).toEqual([
       "armed",
@@ -197,38 +211,44 @@ describe("a survivor that is left behind", () => {
   });
 
   test.each([
-    ["it is where it was", "8", true],
-    ["it has what was acknowledged meanwhile", "9", false],
-    ["it does not tell", null, null],
-  ])("is proven by its own word: %s", async (_, revision, seen) => {
+    ["it lacks the last write", "8", true],
+    ["it has the last write", "9", false],
+    ["it reports none", null, null],
+  ])("compares the survivor's revision when %s", async (_, revision, seen) => {
     const clock = manualClock();
-    const { run } = setting(clock);
-    const applied = goesOn();
+    const { run } = setUp(clock);
+    const applied = risingIndex();
+
     const cluster = fakeCluster({
       nodes: NODES,
       status: async (node) => ({ ...healthyStatus(node), revision, appliedIndex: applied() }),
       put: async () => ({ ...ACKNOWLEDGED, revision: "9" }),
-      machine: writingDown([]),
+      machine: loggingMachine([]),
     });
+
     const [other, survivor] = cluster.nodes;
     if (other === undefined || survivor === undefined) throw new Error("no nodes");
+
     const behind = survivorLagSteps(survivor, other, { cluster, run });
     expect(await behind.observe("after")).toMatchObject({ seen: null });
+
     const hung = behind.pause();
     await clock.advance(3000);
     await hung;
+
     expect(await behind.observe("after")).toMatchObject({ seen });
   });
 });
 
-describe("the witness", () => {
-  let home: string;
+describe("symptoms", () => {
+  let tempDir: string;
   beforeEach(async () => {
-    home = await mkdtemp(join(tmpdir(), "drillbook-test-"));
-    await mkdir(join(home, "var/lib/etcd/member"), { recursive: true });
-    await folderDisk(home).write("/etc/etcd/etcd.conf.yml", "");
+    tempDir = await mkdtemp(join(tmpdir(), "drillbook-test-"));
+    await mkdir(join(tempDir, "var/lib/etcd/member"), { recursive: true });
+    await folderDisk(tempDir).write("/etc/etcd/etcd.conf.yml", "");
   });
-  afterEach(async () => rm(home, { recursive: true }));
+
+  afterEach(async () => rm(tempDir, { recursive: true }));
 
   type Members = Pick<FakeClusterOptions, "put" | "get" | "status">;
   const healthy: Members = {
@@ -236,11 +256,13 @@ describe("the witness", () => {
     get: async () => ACKNOWLEDGED,
     status: async (node) => healthyStatus(node),
   };
+
   const leaderless: Members = {
     put: async () => UNKNOWN,
     get: async () => UNKNOWN,
     status: async (node) => ({ ...healthyStatus(node), leaderId: null }),
   };
+
   const dead: Members = {
     put: async () => REFUSED,
     get: async () => REFUSED,
@@ -249,14 +271,17 @@ describe("the witness", () => {
 
   async function symptoms(members: Members, when: "before" | "after"): Promise<readonly (boolean | null)[]> {
     const clock = manualClock();
-    const { run, recorder, entries } = setting(clock);
-    const cluster: Cluster = fakeCluster({ nodes: NODES, ...members, machine: { disk: folderDisk(home) } });
+    const { run, recorder, entries } = setUp(clock);
+    const cluster: Cluster = fakeCluster({ nodes: NODES, ...members, machine: { disk: folderDisk(tempDir) } });
     const armed = await armFault(fault, { cluster, run, recorder, statuses: HEALTHY });
     const observed = armed.observe(when);
+
     await clock.advance(2700);
     await observed;
     const seen = entries.filter((entry) => entry.kind === "witness");
+
     expect(seen.map((entry) => entry.when)).toEqual(fault.symptoms.map(() => when));
+
     return fault.symptoms.map((symptom) => seen.find((entry) => entry.symptom === symptom)?.seen ?? null);
   }
 
@@ -265,15 +290,16 @@ describe("the witness", () => {
     expect(await symptoms(healthy, "after")).toEqual([false, false, false, false]);
   });
 
-  test("gives a leader as long to step down as its election time-out takes", async () => {
-    await rm(join(home, "var/lib/etcd"), { recursive: true });
+  test("scales the wait for the step-down with the election timeout", async () => {
+    await rm(join(tempDir, "var/lib/etcd"), { recursive: true });
     const clock = manualClock();
-    const { run, recorder, entries } = setting(clock);
+    const { run, recorder, entries } = setUp(clock);
     const status = async (node: string): Promise<MemberStatus> =>
       clock.nowMs() < 5000 ? healthyStatus(node) : { ...healthyStatus(node), leaderId: null };
-    const cluster = fakeCluster({ nodes: NODES, ...leaderless, status, machine: { disk: folderDisk(home) } });
+    const cluster = fakeCluster({ nodes: NODES, ...leaderless, status, machine: { disk: folderDisk(tempDir) } });
     const armed = await armFault(fault, { cluster, electionTimeoutMs: 2500, run, recorder, statuses: HEALTHY });
     const observed = armed.observe("after");
+
     await clock.advance(5500);
     await observed;
     expect(entries.flatMap((entry) => (entry.kind === "witness" ? [entry.seen] : []))).toEqual([
@@ -285,29 +311,31 @@ describe("the witness", () => {
   });
 
   test("sees every symptom when the majority and its folders are gone", async () => {
-    await rm(join(home, "var/lib/etcd"), { recursive: true });
+    await rm(join(tempDir, "var/lib/etcd"), { recursive: true });
     expect(await symptoms(leaderless, "after")).toEqual([true, true, true, true]);
   });
 
-  test("waits for the survivor to step down, which takes an election time-out or two", async () => {
-    let looks = 0;
+  test("polls until the survivor steps down", async () => {
+    let polls = 0;
     const status = async (node: string): Promise<MemberStatus> => ({
       ...healthyStatus(node),
-      leaderId: ++looks < 30 ? "1" : null,
+      leaderId: ++polls < 30 ? "1" : null,
     });
+
     expect((await symptoms({ ...healthy, status }, "after"))[0]).toBe(true);
   });
 
-  test("does not take a survivor that is dead for one that has lost its quorum", async () => {
+  test("does not mistake a dead survivor for one without a quorum", async () => {
     expect(await symptoms(dead, "after")).toEqual([null, null, null, false]);
   });
 
-  test("could not look: neither yes nor no", async () => {
+  test("reports unknown symptoms if the probes throw", async () => {
     const failing = async (): Promise<never> => {
       throw new Error("planted");
     };
-    await rm(join(home, "var"), { recursive: true });
-    await writeFile(join(home, "var"), "a file where a folder should be");
+
+    await rm(join(tempDir, "var"), { recursive: true });
+    await writeFile(join(tempDir, "var"), "a file where a folder should be");
     expect(await symptoms({ put: failing, get: failing, status: failing }, "after")).toEqual([null, null, null, null]);
   });
 });

@@ -3,6 +3,7 @@ import { DrillError, finishesWithin, formatMs, waitUntil, type RunContext } from
 import type { Machine } from "../machine/index.ts";
 import { readProcessLog, type ClusterNode } from "../store/index.ts";
 import type { FaultContext, FaultPlatform } from "./fault.ts";
+import { shellProgram } from "./shell-program.ts";
 
 /** Creates the error for a fault that could not be injected. Running the drill again may succeed. */
 export function injectionError(message: string): DrillError {
@@ -27,6 +28,7 @@ export async function endMember(
   const signal = stopMode === "killed" ? "SIGKILL" : "SIGTERM";
   await machine.signal(process, signal, "fault");
   if (await finishesWithin(run.clock, machine.exited(process), STOP_TIMEOUT_MS)) return;
+
   throw injectionError(`${name}: ${process} still runs ${formatMs(STOP_TIMEOUT_MS)} after ${signal}`);
 }
 
@@ -47,7 +49,9 @@ export async function killAll(nodes: readonly ClusterNode[]): Promise<void> {
 /** Starts the members that are not running. */
 export async function startAll(nodes: readonly ClusterNode[]): Promise<void> {
   await Promise.all(
-    nodes.map(async ({ machine, process }) => machine.isRunning(process) || machine.start(process, "fault")),
+    nodes.map(async ({ machine, process }) => {
+      if (!machine.isRunning(process)) await machine.start(process, "fault");
+    }),
   );
 }
 
@@ -67,6 +71,7 @@ export async function waitForExit(
 export function memberIdOf(node: string, { statuses }: Pick<FaultContext, "statuses">): string {
   const memberId = statuses.find((status) => status.node === node)?.memberId ?? null;
   if (memberId !== null) return memberId;
+
   throw new DrillError("harness", "fault", `${node} has no member to remove; arm the fault in steady state`);
 }
 
@@ -85,9 +90,8 @@ export async function removeMember(
   commandMachine: Machine = context.workstation,
 ): Promise<void> {
   const endpoints = context.cluster.nodes.filter((peer) => peer !== node).map((peer) => peer.clientUrl);
-  const removeCommand = `ETCDCTL_ENDPOINTS=${endpoints.join(",")} etcdctl member remove ${BigInt(memberId).toString(16)} 2>&1`;
-  const failUnlessUnhealthyCluster = 'echo "$said" | grep -q "unhealthy cluster" || { echo "$said"; false; }';
-  const script = `until said=$(${removeCommand}); do\n${failUnlessUnhealthyCluster}\nsleep 0.2\ndone`;
+  const script = shellProgram("remove-member.sh", [endpoints.join(","), BigInt(memberId).toString(16)]);
+
   await commandMachine.run(script, { timeout: REMOVE_WITHIN });
 }
 
@@ -105,10 +109,14 @@ export async function destroyData(
 
   const folder = disk.realPath(dataDir);
   const { gid, uid } = disk.stat(folder);
-  await (setAsideAs === undefined ? disk.remove(folder) : machine.setAside(folder, setAsideAs));
+  if (setAsideAs === undefined) {
+    await disk.remove(folder);
+  } else {
+    await machine.setAside(folder, setAsideAs);
+  }
 
-  if (!features.includes("etcd") || !features.includes("services") || features.includes("containers")) return;
-  await disk.makeFolder(folder, { mode: 0o700, uid, gid });
+  const isEtcdService = features.includes("etcd") && features.includes("services") && !features.includes("containers");
+  if (isEtcdService) await disk.makeFolder(folder, { mode: 0o700, uid, gid });
 }
 
 /** Reads the member's whole log, including what it wrote before a restart. */

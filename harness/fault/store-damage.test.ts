@@ -1,18 +1,12 @@
-/** Damage on real files in a folder that looks like a dqlite member's, and what its witness says of it. */
+/** Damages real files in a fake dqlite member's data folder. */
 import { appendFile, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { folderDisk } from "../machine/disk/open-disk.ts";
 import type { ClusterNode } from "../store/index.ts";
-import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
-import {
-  fileDamageDetector,
-  damageStore,
-  describeDamage,
-  parseDamage,
-  type StoreDamage,
-} from "./damaged-while-down.ts";
+import { damageStore, describeDamage, fileDamageDetector, parseDamage, type StoreDamage } from "./dqlite-damage.ts";
 
 let dir: string;
 let store: string;
@@ -21,6 +15,7 @@ beforeEach(async () => {
   dir = await mkdtemp(join(tmpdir(), "drillbook-store-damage-"));
   const [fake] = fakeCluster({ nodes: ["n1"], machine: { disk: folderDisk(dir) } }).nodes;
   if (fake === undefined) throw new Error("no node");
+
   node = fake;
   store = join(dir, node.dataDir);
   await mkdir(store, { recursive: true });
@@ -31,7 +26,7 @@ afterEach(async () => rm(dir, { recursive: true, force: true }));
 const closed = (from: number, to: number): string =>
   [from, to].map((index) => String(index).padStart(16, "0")).join("-");
 
-/** Counters and times of several lengths, so that names in the order of letters are in another order. */
+/** The numbers differ in length, so that alphabetical order is not numeric order. */
 const FILES: Readonly<Record<string, string>> = {
   [closed(1, 100)]: "a".repeat(1000),
   [closed(101, 200)]: "b".repeat(1000),
@@ -48,10 +43,11 @@ const FILES: Readonly<Record<string, string>> = {
   "cluster.yaml": "members",
 };
 
-/** What the damage makes of the folder: of each file that is another, how. */
+/** Describes each file that has changed. */
 async function difference(): Promise<Readonly<Record<string, string>>> {
   const names = await readdir(store);
   const found: Record<string, string> = {};
+
   for (const [name, text] of Object.entries(FILES)) {
     if (!names.includes(name)) {
       found[name] = "missing";
@@ -61,6 +57,7 @@ async function difference(): Promise<Readonly<Record<string, string>>> {
       else if (now !== text) found[name] = `byte ${now.split("").findIndex((byte, at) => byte !== text[at])}`;
     }
   }
+
   return found;
 }
 
@@ -80,54 +77,61 @@ const EFFECTS: readonly (readonly [StoreDamage, Readonly<Record<string, string>>
   ["metadata-missing", { metadata1: "missing", metadata2: "missing" }],
 ];
 
-test.each(EFFECTS)("%s does that and no more", async (damage, effect) => {
+test.each(EFFECTS)("changes only the intended files for %s", async (damage, effect) => {
   await damageStore(damage, node);
   expect(await difference()).toEqual(effect);
   expect(describeDamage(damage)).not.toContain("undefined");
 });
 
-/** What is seen of the files before and after something. */
-async function witnessed(damage: StoreDamage, act: () => Promise<void>): Promise<readonly unknown[]> {
+/** Probes the files before and after an action. */
+async function observeAround(damage: StoreDamage, act: () => Promise<void>): Promise<readonly unknown[]> {
   const files = fileDamageDetector(damage, node);
   const before = await files.observe();
   await files.takeBaseline();
   await act();
+
   const after = await files.observe();
+
   return [
     ["before", before.seen],
     ["after", after.seen],
   ];
 }
 
-test.each(EFFECTS)("%s is seen, and was not there before", async (damage) => {
-  expect(await witnessed(damage, async () => damageStore(damage, node))).toEqual([
+test.each(EFFECTS)("observes %s only after the damage", async (damage) => {
+  expect(await observeAround(damage, async () => damageStore(damage, node))).toEqual([
     ["before", false],
     ["after", true],
   ]);
 });
 
-test.each(EFFECTS)("%s is not seen where nothing was done, nor where something else was", async (damage) => {
-  expect(await witnessed(damage, async () => Promise.resolve())).toContainEqual(["after", false]);
+test.each(EFFECTS)("does not observe %s on intact files, or after other damage", async (damage) => {
+  expect(await observeAround(damage, async () => Promise.resolve())).toContainEqual(["after", false]);
+
   const { how, file } = parseDamage(damage);
   const [other] =
-    EFFECTS.find(([one]) => parseDamage(one).how !== how && parseDamage(one).file === file) ?? EFFECTS[0] ?? [];
+    EFFECTS.find(([candidate]) => parseDamage(candidate).how !== how && parseDamage(candidate).file === file) ??
+    EFFECTS[0] ??
+    [];
   if (other === undefined) throw new Error("no other damage");
-  expect(await witnessed(damage, async () => damageStore(other, node))).toContainEqual(["after", false]);
+
+  expect(await observeAround(damage, async () => damageStore(other, node))).toContainEqual(["after", false]);
 });
 
-test("what is written behind the rest of an open segment is no damage", async () => {
+test("ignores data appended to an open segment", async () => {
   expect(
-    await witnessed("open-segment-byte", async () => {
+    await observeAround("open-segment-byte", async () => {
       await writeFile(join(store, "open-10"), `${"e".repeat(500)}more${"\0".repeat(496)}`);
       await appendFile(join(store, "open-11"), "");
     }),
   ).toContainEqual(["after", false]);
 });
 
-test("what has no such file says so", async () => {
+test("throws if the member has no such file", async () => {
   await rename(join(store, closed(1, 100)), join(store, "x"));
   await rename(join(store, closed(101, 200)), join(store, "y"));
   await expect(damageStore("closed-segment-byte", node)).rejects.toThrow("n1 lacks a closed segment");
+
   await damageStore("metadata-missing", node);
   await expect(damageStore("metadata-missing", node)).rejects.toThrow("its folder has 0 such");
 });

@@ -7,16 +7,17 @@ import type { TargetSelector } from "./fault.ts";
 import { chooseTargets } from "./targets.ts";
 import "../../fixtures/property-seed.ts";
 
-const named = (count: number): readonly string[] => Array.from({ length: count }, (_, index) => `n${index + 1}`);
+const nodeNames = (count: number): readonly string[] => Array.from({ length: count }, (_, index) => `n${index + 1}`);
 
-function chosenBy(word: TargetSelector, statuses: readonly MemberStatus[], seed = 1): readonly string[] {
+function chosenBy(selector: TargetSelector, statuses: readonly MemberStatus[], seed = 1): readonly string[] {
   const { nodes } = fakeCluster({ nodes: statuses.map((status) => status.node) });
-  return chooseTargets(word, { cluster: { nodes }, statuses, run: { random: seededRandom(seed) } }).nodes.map(
+
+  return chooseTargets(selector, { cluster: { nodes }, statuses, run: { random: seededRandom(seed) } }).nodes.map(
     (node) => node.name,
   );
 }
 
-describe("a word", () => {
+describe("a selector", () => {
   test.each([
     [1, 1, 0],
     [2, 2, 0],
@@ -24,18 +25,20 @@ describe("a word", () => {
     [4, 3, 1],
     [5, 3, 2],
     [9, 5, 4],
-  ])("of %i members: a majority is %i, and a minority %i", (members, majority, minority) => {
-    const statuses = named(members).map((node) => healthyStatus(node));
+  ])("picks from %i members a majority of %i and a minority of %i", (members, majority, minority) => {
+    const statuses = nodeNames(members).map((node) => healthyStatus(node));
     expect(chosenBy("majority", statuses)).toHaveLength(majority);
     expect(chosenBy("all", statuses)).toHaveLength(members);
+
     if (minority === 0) expect(() => chosenBy("minority", statuses)).toThrow("matches no member");
     else expect(chosenBy("minority", statuses)).toHaveLength(minority);
   });
 
-  test("leader is whom the members name, and a-follower is anybody else", () => {
-    const statuses = named(3).map((node) => ({ ...healthyStatus(node), leaderId: "2" }));
+  test("picks the leader and the followers by what the members report", () => {
+    const statuses = nodeNames(3).map((node) => ({ ...healthyStatus(node), leaderId: "2" }));
     expect(chosenBy("leader", statuses)).toEqual(["n2"]);
     expect(chosenBy("followers", statuses, 1)).toEqual(["n1", "n3"]);
+
     const followers = new Set(Array.from({ length: 30 }, (_, seed) => chosenBy("a-follower", statuses, seed)[0]));
     expect(followers).toEqual(new Set(["n1", "n3"]));
     expect(() => chosenBy("leader", [...statuses.slice(1), { ...healthyStatus("n1"), leaderId: "1" }])).toThrow(
@@ -43,36 +46,38 @@ describe("a word", () => {
     );
   });
 
-  test("fits no node without a member", () => {
-    const statuses = [...named(2).map((node) => healthyStatus(node)), unreachableStatus("n3")];
+  test("matches no node without a member", () => {
+    const statuses = [...nodeNames(2).map((node) => healthyStatus(node)), unreachableStatus("n3")];
     expect(chosenBy("all", statuses)).toEqual(["n1", "n2"]);
     expect(() => chosenBy("one", [unreachableStatus("n1")])).toThrow("matches no member");
   });
 });
 
-test("the same seed chooses the same nodes, each of them once, and says that it chose", () => {
-  const word = fc.constantFrom<TargetSelector>("one", "a-follower", "minority", "majority", "all");
+test("chooses the same distinct nodes for the same seed, and says so", () => {
+  const selector = fc.constantFrom<TargetSelector>("one", "a-follower", "minority", "majority", "all");
   fc.assert(
-    fc.property(word, fc.integer({ min: 3, max: 9 }), fc.integer(), (targets, members, seed) => {
-      const statuses = named(members).map((node) => healthyStatus(node));
+    fc.property(selector, fc.integer({ min: 3, max: 9 }), fc.integer(), (targets, members, seed) => {
+      const statuses = nodeNames(members).map((node) => healthyStatus(node));
       const names = chosenBy(targets, statuses, seed);
       expect(names).toEqual(chosenBy(targets, statuses.toReversed(), seed));
       expect(new Set(names).size).toBe(names.length);
-      const { nodes } = fakeCluster({ nodes: named(members) });
+
+      const { nodes } = fakeCluster({ nodes: nodeNames(members) });
       const { rationale: chosen } = chooseTargets(targets, {
         cluster: { nodes },
         statuses,
         run: { random: seededRandom(seed) },
       });
+
       expect(chosen.startsWith(`${targets}: `)).toBe(true);
       expect(chosen.includes("the seed chose")).toBe(targets !== "all");
     }),
   );
 });
 
-test("nodes by name are those, also without a member; a name that is not there is refused", () => {
-  const { nodes } = fakeCluster({ nodes: named(3) });
-  const choosing = { cluster: { nodes }, statuses: [], run: { random: seededRandom(1) } };
-  expect(chooseTargets({ nodes: ["n3"] }, choosing).nodes.map((node) => node.name)).toEqual(["n3"]);
-  expect(() => chooseTargets({ nodes: ["n4"] }, choosing)).toThrow("no node n4");
+test("resolves names even without a member, and rejects an unknown name", () => {
+  const { nodes } = fakeCluster({ nodes: nodeNames(3) });
+  const context = { cluster: { nodes }, statuses: [], run: { random: seededRandom(1) } };
+  expect(chooseTargets({ nodes: ["n3"] }, context).nodes.map((node) => node.name)).toEqual(["n3"]);
+  expect(() => chooseTargets({ nodes: ["n4"] }, context)).toThrow("no node n4");
 });

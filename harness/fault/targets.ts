@@ -44,6 +44,7 @@ export function leavesMinority(targets: Targets, platform: FaultPlatform): boole
 function countOf(selector: TargetSelector, members: number): number {
   const majority = Math.floor(members / 2) + 1;
   const counts = { one: 1, leader: 1, "a-follower": 1, followers: members - 1, minority: members - majority, majority };
+
   return selector === "all" ? members : counts[selector];
 }
 
@@ -64,7 +65,8 @@ export function effectOf(
   effect: string,
   temporary: { readonly forMs: number } | null = null,
 ): string {
-  return `${describeTargets(targets)} of the members: ${effect}${temporary === null ? "" : `, for ${formatMs(temporary.forMs)}`}`;
+  const duration = temporary === null ? "" : `, for ${formatMs(temporary.forMs)}`;
+  return `${describeTargets(targets)} of the members: ${effect}${duration}`;
 }
 
 /** Formats the members that a fault hits for messages: a selector such as `leader`, or their names. */
@@ -84,20 +86,25 @@ export function chooseTargets(targets: Targets, { cluster: { nodes }, run, statu
       isByName: true,
     };
   }
+
   const members = statuses
     .filter((status) => status.answered && status.memberId !== null)
     .toSorted((a, b) => (a.node < b.node ? -1 : 1));
+
   const { count, candidates, reason } = candidatesOf(targets, members);
   if (count < 1 || candidates.length < count) {
     throw new DrillError("harness", "fault", `${targets} matches no member: ${members.length} members answer`);
   }
+
   const pickedStatuses = new Set(shuffle(candidates, run.random.fork("targets")).slice(0, count));
   const names = candidates.filter((status) => pickedStatuses.has(status)).map(({ node }) => node);
   const seedNote = candidates.length > count ? `; the seed chose ${names.join(", ")}` : "";
   const rationale = `${targets}: ${reason}${seedNote}`;
+
   const selection = { nodes: names.map((name) => nodeNamed(nodes, name)), rationale };
   const [node] = selection.nodes;
   const isChosenByRole = node !== undefined && (targets === "leader" || targets === "a-follower");
+
   return isChosenByRole ? { ...selection, role: { node, selector: targets } } : selection;
 }
 
@@ -106,6 +113,7 @@ export function chooseTarget(target: SingleTarget, context: TargetContext): Chos
   const selection = chooseTargets(target, context);
   const [node] = selection.nodes;
   if (node !== undefined && selection.nodes.length === 1) return { ...selection, node };
+
   const message = `expected one target, got ${selection.nodes.length} (${describeTargets(target)})`;
   throw new DrillError("harness", "fault", message);
 }
@@ -124,9 +132,11 @@ export async function statusesOf(
 /** Checks that the node to hit is still the leader, or still a follower. @throws DrillError `environment` if not. */
 export async function assertRoleUnchanged({ role }: ChosenTargets, { cluster }: FaultContext): Promise<void> {
   if (role === undefined) return;
+
   const { node, selector } = role;
   const status = await cluster.status(node.name, { timeoutMs: STATUS_TIMEOUT_MS });
   if (status.answered && claimsLeadership(status) === (selector === "leader")) return;
+
   const message = `${node.name} was chosen as ${selector} but its role changed before the injection; nothing was touched. Run the drill again.`;
   throw new DrillError("environment", "fault", message);
 }
@@ -148,9 +158,11 @@ export function maxElectionMs({ electionTimeoutMs = 1000 }: FaultContext, margin
 function candidatesOf(selector: TargetSelector, members: readonly MemberStatus[]) {
   if (selector === "leader" || selector === "a-follower" || selector === "followers") {
     const leader = agreedLeader(members);
-    const candidates = members.filter((status) => (status === leader) === (selector === "leader"));
+    const candidates = selector === "leader" ? [leader] : members.filter((status) => status !== leader);
+
     return { count: countOf(selector, members.length), candidates, reason: `${leader.node} leads` };
   }
+
   const reason = `of ${members.map(({ node }) => node).join(", ")}`;
   return { count: countOf(selector, members.length), candidates: members, reason };
 }
@@ -159,6 +171,7 @@ function candidatesOf(selector: TargetSelector, members: readonly MemberStatus[]
 function agreedLeader(members: readonly MemberStatus[]): MemberStatus {
   const leader = members.find(claimsLeadership);
   if (leader !== undefined && members.every(({ leaderId }) => leaderId === leader.leaderId)) return leader;
+
   const reportedLeaders = members.map(({ leaderId, node }) => `${node}: ${leaderId ?? "no leader"}`).join(", ");
   const message = `the members do not agree on one leader (${reportedLeaders}); arm the fault in steady state`;
   throw new DrillError("harness", "fault", message);
@@ -169,7 +182,10 @@ function shuffle<T>(items: readonly T[], random: Random): readonly T[] {
   const result = [...items];
   for (let index = result.length - 1; index > 0; index--) {
     const swapIndex = random.integer(index + 1);
-    [result[index], result[swapIndex]] = [result[swapIndex] as T, result[index] as T];
+    const swapped = result[swapIndex] as T;
+    result[swapIndex] = result[index] as T;
+    result[index] = swapped;
   }
+
   return result;
 }

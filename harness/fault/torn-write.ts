@@ -41,6 +41,7 @@ async function readLastWalRecord(node: ClusterNode): Promise<{ path: string; dat
   const path = logSegmentsOf(node).at(-1) ?? "";
   const segment = await readMemberFile(node, path);
   const { offset = 0, bytes = 0 } = walRecordsOf(segment).at(-1) ?? {};
+
   return { path, data: segment.subarray(offset, offset + bytes), endByte: offset + bytes };
 }
 
@@ -54,8 +55,9 @@ async function appendHalfRecord(node: ClusterNode): Promise<void> {
 
 const probeLastRecordIsTorn = onEveryNode(async (node) => {
   const { data, path } = await readLastWalRecord(node);
+  const endsInZeros = data.subarray(-SECTOR_BYTES).equals(Buffer.alloc(SECTOR_BYTES));
+
   // After a short fault, etcd may already have repaired the segment and kept a copy.
-  const seen =
-    data.subarray(-SECTOR_BYTES).equals(Buffer.alloc(SECTOR_BYTES)) || node.machine.disk.exists(`${path}.broken`);
+  const seen = endsInZeros || node.machine.disk.exists(`${path}.broken`);
   return { seen, detail: `the last WAL record is ${seen ? "torn" : "complete"}` };
 });

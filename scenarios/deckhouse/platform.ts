@@ -4,5 +4,6 @@ import { definePlatform, kind, type KindOptions, type Platform } from "drillbook
 export function deckhouse(options: KindOptions): Platform {
   const base = kind({ workers: 0, ...options });
   const d8 = { file: new URL("commands/d8", import.meta.url) };
+
   return definePlatform({ ...base, name: "deckhouse", programs: { ...base.programs, d8 } });
 }

@@ -3,7 +3,7 @@ import type { MemberStatus, StoredLog } from "../../harness/ledger/index.ts";
 import { unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { goodAndBehindRoles, type CopySourceStrategy } from "./roles.ts";
 
-/** A node that is down, with a store that ends there; `named` is the highest number in its names. */
+/** A stopped node with this end of its log. `named` is the highest number in its file names. */
 function down(
   node: string,
   term: number,
@@ -19,24 +19,25 @@ function down(
     writtenAtUnixMs,
     flaws,
   };
+
   return { ...unreachableStatus(node), stored };
 }
 
 const roles = (by: CopySourceStrategy, statuses: readonly MemberStatus[]): Readonly<Record<string, string | null>> =>
   Object.fromEntries(goodAndBehindRoles(by)(statuses).map(({ role, node }) => [role, node]));
 
-test("by the log the longest of the highest term is good, whatever the names say", () => {
+test("picks the highest term and index with the strategy log", () => {
   const statuses = [down("n1", 2, 90, 1), down("n2", 3, 80, null), down("n3", 2, 100, 100)];
   expect(roles("log", statuses)).toEqual({ good: "n2", other: "n3", behind: "n1" });
 });
 
-test("by names it is the highest number, though more lies in open segments", () => {
+test("picks the highest number in a file name with the strategy names", () => {
   const statuses = [down("n1", 1, 90, 1), down("n2", 1, 90, null), down("n3", 1, 40, 40)];
   expect(roles("names", statuses)).toEqual({ good: "n3", other: "n1", behind: "n2" });
   expect(roles("log", statuses)).toEqual({ good: "n1", other: "n2", behind: "n3" });
 });
 
-test("numbers are compared as numbers, and the first by name comes first among equals", () => {
+test("compares indexes as numbers, and breaks ties by node name", () => {
   expect(roles("names", [down("n3", 1, 1, 9), down("n2", 1, 1, 10), down("n1", 1, 1, 10)])).toEqual({
     good: "n1",
     other: "n2",
@@ -44,27 +45,28 @@ test("numbers are compared as numbers, and the first by name comes first among e
   });
 });
 
-test("of two with the same number the one that was written last is good, by a fraction of a millisecond too", () => {
+test("breaks a tie of file names by the write time in microseconds", () => {
   const statuses = [down("n1", 1, 40, 9, [], 1000.5), down("n2", 1, 90, 9, [], 1000.6), down("n3", 1, 90, 8, [], 2000)];
   expect(roles("names", statuses)).toEqual({ good: "n2", other: "n1", behind: "n3" });
 });
 
-test("a damaged store is good only by its names", () => {
+test("picks a damaged store only with the strategy names", () => {
   const statuses = [
     down("n1", 1, 90, 80, ["a batch does not match its checksum"]),
     down("n2", 1, 80, 70),
     down("n3", 1, 60, 60),
   ];
+
   expect(roles("log", statuses)).toEqual({ good: "n2", other: "n3", behind: "n1" });
   expect(roles("names", statuses)["good"]).toBe("n1");
 });
 
-test("by mistake it is the one that ends first", () => {
+test("picks the shortest log with the strategy mistaken", () => {
   const statuses = [down("n1", 1, 90, 90), down("n2", 1, 90, 90), down("n3", 1, 40, 40)];
   expect(roles("mistaken", statuses)).toEqual({ good: "n3", other: "n1", behind: "n2" });
 });
 
-test("a new machine has no store, and is never good", () => {
+test("never picks a node without a store", () => {
   const fresh = (node: string): MemberStatus => unreachableStatus(node);
   for (const by of ["names", "log", "mistaken"] as const) {
     expect(roles(by, [fresh("n1"), down("n2", 1, 5, null), fresh("n3")])).toEqual({

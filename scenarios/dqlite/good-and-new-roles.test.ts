@@ -10,7 +10,7 @@ const withStore = (status: MemberStatus): MemberStatus => ({
 const roles = (statuses: readonly MemberStatus[]): Readonly<Record<string, string | null>> =>
   Object.fromEntries(goodAndNewRoles(statuses).map(({ role, node }) => [role, node]));
 
-test("the one with a store is good, whether it answers or not, and the others are new", () => {
+test("binds good to the only node with a store, even if it is down", () => {
   for (const left of [healthyStatus("n2"), unreachableStatus("n2")]) {
     expect(roles([unreachableStatus("n3"), withStore(left), unreachableStatus("n1")])).toEqual({
       good: "n2",
@@ -20,7 +20,7 @@ test("the one with a store is good, whether it answers or not, and the others ar
   }
 });
 
-test("nobody is good where no node has a store, and where two have", () => {
+test("leaves good unbound if no node or several have a store", () => {
   expect(roles([unreachableStatus("n1"), unreachableStatus("n2")])["good"]).toBeNull();
   expect(
     roles([withStore(unreachableStatus("n1")), withStore(unreachableStatus("n2")), unreachableStatus("n3")]),

@@ -19,12 +19,14 @@ export function goodAndBehindRoles(strategy: CopySourceStrategy): RoleBinder {
     const ranking = statuses
       .map((status): RankedNode => ({ status, ...rankOf(status, strategy) }))
       .toSorted((a, b) => compareRanks(b.rank, a.rank) || (a.status.node < b.status.node ? -1 : 1));
+
     const nodesWithData = ranking.filter(({ status }) => status.stored !== null);
     const goodNode = strategy === "mistaken" ? nodesWithData.at(-1) : nodesWithData[0];
     const otherNodes = ranking.filter((entry) => entry !== goodNode);
     const nodeSummary = ranking.map(({ summary, status }) => `${status.node} ${summary}`).join(", ");
     const middleNodes = otherNodes.slice(0, -1);
-    return [
+
+    const bindings = [
       {
         role: "good",
         node: goodNode?.status.node ?? null,
@@ -36,7 +38,9 @@ export function goodAndBehindRoles(strategy: CopySourceStrategy): RoleBinder {
         node: status.node,
         reason: "the remaining node",
       })),
-    ].map((binding) => ({ ...binding, reason: `${binding.reason}: ${nodeSummary}` }));
+    ];
+
+    return bindings.map((binding) => ({ ...binding, reason: `${binding.reason}: ${nodeSummary}` }));
   };
 }
 
@@ -48,17 +52,21 @@ const REASON_BY_STRATEGY: Readonly<Record<CopySourceStrategy, string>> = {
 
 function rankOf({ stored }: MemberStatus, strategy: CopySourceStrategy): Omit<RankedNode, "status"> {
   if (stored === null) return { rank: [-1n], summary: "has no store" };
+
   const { flaws, lastIndex, lastTerm, fileNameIndex, writtenAtUnixMs } = stored;
   if (strategy === "names") {
     const writeTime = writtenAtUnixMs === null ? "never" : `at ${(writtenAtUnixMs / 1000).toFixed(6)} s (Unix time)`;
+
     return {
       // Compare in microseconds, because two members can stop within the same millisecond.
       rank: [BigInt(fileNameIndex ?? 0), BigInt(Math.round((writtenAtUnixMs ?? 0) * 1000))],
       summary: `has ${fileNameIndex ?? "no number"} in its names and was written ${writeTime}`,
     };
   }
+
   const logEndText = `ends at term ${lastTerm ?? "unknown"}, index ${lastIndex ?? "unknown"}`;
   const isIntact = flaws.length === 0 && lastTerm !== null && lastIndex !== null;
+
   return {
     rank: isIntact ? [1n, BigInt(lastTerm), BigInt(lastIndex)] : [0n],
     summary: flaws.length === 0 ? logEndText : `${logEndText}, and is damaged`,
@@ -70,6 +78,7 @@ function compareRanks(a: readonly bigint[], b: readonly bigint[]): number {
     const otherValue = b[index] ?? -1n;
     if (value !== otherValue) return value > otherValue ? 1 : -1;
   }
+
   return a.length - b.length;
 }
 
@@ -77,9 +86,9 @@ function compareRanks(a: readonly bigint[], b: readonly bigint[]): number {
 export const goodAndNewRoles: RoleBinder = (statuses) => {
   const sortedStatuses = statuses.toSorted((a, b) => (a.node < b.node ? -1 : 1));
   const nodesWithData = sortedStatuses.filter(({ stored }) => stored !== null).map(({ node }) => node);
-  const [firstNode, ...extraNodes] = nodesWithData;
-  const goodNode = extraNodes.length === 0 ? (firstNode ?? null) : null;
+  const goodNode = nodesWithData.length === 1 ? (nodesWithData[0] ?? null) : null;
   const nodeSummary = nodesWithData.length === 0 ? "no node has a store" : `with a store: ${nodesWithData.join(", ")}`;
+
   return [
     { role: "good", node: goodNode, reason: nodeSummary },
     ...sortedStatuses

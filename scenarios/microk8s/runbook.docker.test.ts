@@ -23,10 +23,12 @@ const EXCLUDED = /\.yaml$|^metadata/;
 async function storeOf({ dataDir, machine }: ClusterNode): Promise<Readonly<Record<string, string>>> {
   const { disk } = machine;
   const names = disk.list(dataDir).filter((name) => !EXCLUDED.test(name) && disk.stat(join(dataDir, name)).isFile);
+
   const hashOf = async (name: string): Promise<string> =>
     createHash("sha256")
       .update(await disk.readBytes(join(dataDir, name)))
       .digest("hex");
+
   return Object.fromEntries(await Promise.all(names.map(async (name) => [name, await hashOf(name)] as const)));
 }
 
@@ -35,6 +37,7 @@ describe.skipIf(typeof hostSupport === "string")(
   () => {
     test("unpacks the store's archive at the same path on a replaced machine", async (context) => {
       if (typeof hostSupport === "string") throw new Error(hostSupport);
+
       const { programs: commands } = microk8s({ workloadKind: "keys" });
       const platform = { ...dqlite({ members: 1, spares: 1 }), programs: commands };
       const programs = await platformProgramsOrSkip(context, platform);
@@ -48,6 +51,7 @@ describe.skipIf(typeof hostSupport === "string")(
 
       const [good, other] = cluster.nodes;
       if (good === undefined || other === undefined) throw new Error("expected a member and a spare");
+
       await using client = cluster.openClient(good.name, { timeoutMs: 5000 });
       await vi.waitFor(
         async () => expect(await client.put("key", "value")).toMatchObject({ outcome: "acknowledged" }),
@@ -58,6 +62,7 @@ describe.skipIf(typeof hostSupport === "string")(
 
       await using onGood = await good.machine.openSession({});
       expect(await runBlock(onGood, STOP)).toMatchObject({ exitCode: 0 });
+
       const store = await storeOf(good);
       expect(Object.keys(store)).not.toEqual([]);
 
@@ -69,6 +74,7 @@ describe.skipIf(typeof hostSupport === "string")(
       await other.machine.installMachine();
       await using onOther = await other.machine.openSession({});
       const unpack = `scp ${good.name}:dqlite-data.tar.gz .; cd /; ${UNPACK} ~/dqlite-data.tar.gz`;
+
       expect(await runBlock(onOther, unpack)).toMatchObject({ exitCode: 0 });
       expect(await storeOf(other)).toEqual(store);
     });

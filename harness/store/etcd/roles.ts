@@ -14,12 +14,16 @@ const isLeader = (status: MemberStatus): boolean => reportsMemberId(status) && s
  */
 export const survivorAndReplacements: RoleBinder = (statuses) => {
   const [survivor, ...otherResponders] = statuses.filter(reportsMemberId);
-  if (survivor === undefined)
+  if (survivor === undefined) {
     return unassignedRoles(statuses, `no member answers: ${statuses.map(describeStatus).join(", ")}`);
-  if (otherResponders.length > 0)
+  }
+  if (otherResponders.length > 0) {
     return unassignedRoles(statuses, `more than one member answers: ${joinNodeNames([survivor, ...otherResponders])}`);
+  }
+
   const otherStatuses = sortedByNode(statuses).filter((status) => status !== survivor);
   const reason = `only ${survivor.node} answers; ${otherStatuses.map(describeStatus).join(", ")}`;
+
   return [{ role: "survivor", node: survivor.node, reason }, ...numberedRoles("replacement", otherStatuses)];
 };
 
@@ -27,8 +31,10 @@ export const survivorAndReplacements: RoleBinder = (statuses) => {
 export const leaderAndReplacements: RoleBinder = (statuses) => {
   const leader = statuses.find(isLeader);
   if (leader === undefined) return unassignedRoles(statuses, "no member leads");
+
   const reason = `${leader.node} leads`;
   const otherStatuses = sortedByNode(statuses).filter((status) => status !== leader);
+
   return [{ role: "survivor", node: leader.node, reason }, ...numberedRoles("replacement", otherStatuses, { reason })];
 };
 
@@ -53,6 +59,7 @@ export const noRoles: RoleBinder = () => [];
 export const backedUpAndNewRoles: RoleBinder = (statuses) => {
   const firstMember = sortedByNode(statuses).find(reportsMemberId);
   const reason = firstMember === undefined ? "no member answers" : describeStatus(firstMember);
+
   return [{ role: "backed-up", node: firstMember?.node ?? null, reason }, ...spareMachines(statuses)];
 };
 
@@ -76,6 +83,7 @@ function reportsMemberId(status: MemberStatus): boolean {
 
 function describeStatus(status: MemberStatus): string {
   if (reportsMemberId(status)) return `${status.node} answers`;
+
   return `${status.node} does not answer (${status.reason ?? "it reports no member id"})`;
 }
 
@@ -84,6 +92,7 @@ export const spareMachines: RoleBinder = (statuses) => {
   const otherStatuses = sortedByNode(statuses).filter((status) => !reportsMemberId(status));
   // A spare machine refuses connections. A node that fails in another way may be a slow member, so assign no roles.
   const maybeSlowNode = otherStatuses.find(({ reason }) => reason !== "connection-refused");
+
   return numberedRoles("new", otherStatuses, maybeSlowNode && { node: null, reason: describeStatus(maybeSlowNode) });
 };
 
@@ -92,23 +101,34 @@ export const spareMachines: RoleBinder = (statuses) => {
  * hash. Assigns `healthy` to the first other member. If the choice is ambiguous, the roles stay unassigned.
  */
 export const failedAndHealthy: RoleBinder = (statuses) => {
-  const [downStatus, ...otherDownStatuses] = statuses.filter((status) => !reportsMemberId(status));
-  if (otherDownStatuses.length > 0 && downStatus !== undefined)
-    return assignRoles(statuses, `more than one does not answer: ${joinNodeNames([downStatus, ...otherDownStatuses])}`);
+  const downStatuses = statuses.filter((status) => !reportsMemberId(status));
+  if (downStatuses.length > 1) {
+    return assignRoles(statuses, `more than one does not answer: ${joinNodeNames(downStatuses)}`);
+  }
+
+  const [downStatus] = downStatuses;
   if (downStatus !== undefined) return assignRoles(statuses, `only ${describeStatus(downStatus)}`, downStatus);
+
+  return assignRolesByHash(statuses);
+};
+
+function assignRolesByHash(statuses: Statuses): readonly RoleBinding[] {
   const hashes = statuses.map(
     ({ stateHash: hashInfo }) => hashInfo && `${hashInfo.revision}/${hashInfo.compactRevision}/${hashInfo.hash}`,
   );
   if (hashes.includes(null)) return assignRoles(statuses, "all members answer, but not all report a data hash");
+
   // Find the one member whose hash differs from all the others. This needs at least three members.
   const [outlier, ...moreOutliers] = statuses.filter(
     (_, index) => hashes.filter((hash) => hash === hashes[index]).length === 1,
   );
-  if (outlier === undefined || moreOutliers.length > 0 || new Set(hashes).size !== 2)
+  if (outlier === undefined || moreOutliers.length > 0 || new Set(hashes).size !== 2) {
     return assignRoles(statuses, "all members answer, and no single hash differs");
+  }
+
   const reason = `all answer, and ${outlier.node} alone has different data (the hash at revision ${outlier.stateHash?.revision})`;
   return assignRoles(statuses, reason, outlier);
-};
+}
 
 /** For a healthy cluster: makes the leader the node that the runbook calls `failed`. */
 export const leaderAsFailed: RoleBinder = (statuses) => {
@@ -118,7 +138,9 @@ export const leaderAsFailed: RoleBinder = (statuses) => {
 
 function assignRoles(statuses: Statuses, reason: string, failedStatus?: MemberStatus): readonly RoleBinding[] {
   if (failedStatus === undefined) return ["failed", "healthy"].map((role) => ({ role, node: null, reason }));
+
   const healthyStatus = sortedByNode(statuses).find((status) => status !== failedStatus && reportsMemberId(status));
+
   return [
     { role: "failed", node: failedStatus.node, reason },
     {

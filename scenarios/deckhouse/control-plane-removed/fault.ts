@@ -43,6 +43,7 @@ export function removeControlPlanes(): Fault {
         if (!(await waitForExit(node, context.run, TIMEOUT_MS))) {
           throw injectionError(`the kubelet on ${name} did not stop ${process}`);
         }
+
         // Stop the API server directly: with open watches, it would use all of its 30 s grace period.
         await node.run("crictl ps --quiet --name kube-apiserver | xargs -r crictl stop");
         if (node !== nodes.at(-1)) {
@@ -57,6 +58,7 @@ export function removeControlPlanes(): Fault {
         const path = `/api/v1/nodes?resourceVersion=0&labelSelector=${CONTROL_PLANE_LABEL}`;
         const command = `kubectl --server=https://${leader.address}:6443 get --raw '${path}' | jq '.items | length'`;
         const count = (await leader.run(command)).trim();
+
         return { seen: /^\d+$/.test(count) ? count === "1" : null, detail: `nodes with the label: ${count}` };
       },
       "two-members-are-listed": async ({ leader }, { cluster }) => {

@@ -17,7 +17,14 @@ export function withPrivateRegistry(base: Platform): Platform {
   return {
     ...base,
     kind: { config: { ...base.kind?.config, containerdConfigPatches: [HOSTS_PATCH] }, images: [IMAGE] },
-    setup: async (site) => startRegistry(site).then(async () => base.setup(site)),
+    programs: {
+      ...base.programs,
+      "use-private-registry": { file: new URL("use-private-registry.sh", import.meta.url) },
+    },
+    setup: async (site) => {
+      await startRegistry(site);
+      return base.setup(site);
+    },
   };
 }
 
@@ -29,26 +36,9 @@ async function startRegistry(site: Site): Promise<void> {
     storage: { filesystem: { rootdirectory: "/var/lib/registry" } },
     auth: { htpasswd: { realm: "drill", path: `${CONFIG_DIR}/htpasswd` } },
   };
+
   const files = { [`${CONFIG_DIR}/config.yml`]: JSON.stringify(config), [`${CONFIG_DIR}/htpasswd`]: HTPASSWD };
   const registry = `${await site.startContainer(IMAGE, files)}:5000`;
-  // The images keep their names. The `server` line in hosts.toml redirects all their pulls to this registry.
-  // containerd 1.7 ignores a hosts.toml that has no `[host]` table.
-  const script = `until curl --silent ${registry}; do sleep 0.2; done >/dev/null
-for image in $(crictl images --output=json | jq -r '.images[].repoTags[] | select(test("^(registry.k8s.io|docker.io)/"))'); do
-  ctr --namespace=k8s.io images push --plain-http --user=${LOGIN}:${LOGIN} "${registry}/\${image#*/}" "$image" >/dev/null
-done
-mkdir -p /etc/containerd/certs.d/{registry.k8s.io,docker.io}
-printf '%s\\n' 'server = "http://${registry}"' '[host]' | tee /etc/containerd/certs.d/{registry.k8s.io,docker.io}/hosts.toml
-kubectl create namespace d8-system
-login() {
-  kubectl create secret docker-registry "$1" --namespace="$2" --docker-server="$3" --docker-username=${LOGIN} --docker-password=${LOGIN}
-}
-login deckhouse-registry d8-system registry.k8s.io
-login k8s kube-system registry.k8s.io
-login docker kube-system docker.io
-for workload in $(kubectl get daemonsets,deployments --namespace=kube-system --output=name); do
-  kubectl patch "$workload" --namespace=kube-system --patch='{"spec":{"template":{"spec":{"imagePullSecrets":[{"name":"k8s"},{"name":"docker"}]}}}}'
-done
-kubectl rollout status daemonsets,deployments --namespace=kube-system`;
-  await site.node("master-0").run(script, { timeout: "5m" });
+
+  await site.node("master-0").run(`use-private-registry ${registry} ${LOGIN}`, { timeout: "5m" });
 }

@@ -1,5 +1,5 @@
 /** All etcd machines are deleted without a machine backup. Only a snapshot, the certificates and their keys remain. */
-import { defineCases, etcd, memberAndSpareRoles, spareMachines, type DrillDefinition } from "drillbook";
+import { defineCases, etcd, memberAndSpareRoles, type DrillDefinition } from "drillbook";
 import { ALL_MACHINES_LOST } from "../../shared.ts";
 
 const SHARED: Partial<DrillDefinition> = {

@@ -1,4 +1,4 @@
-/** Runbooks with a planted defect, followed by the command as a person would: each must come out as stated beside it, for that reason. */
+/** Runs the CLI on runbooks with a planted defect, and checks the outcome and the findings. */
 import { cpSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -24,36 +24,40 @@ const test = anyTest.extend<{ readonly dir: string }>({
   },
 }).concurrent;
 
-/** The command on this runbook, to its end. */
+/** Runs the drill with these arguments. */
 async function follow(
   dir: string,
   ...argv: readonly string[]
 ): Promise<{ readonly exitCode: number | null; readonly out: string; readonly err: string }> {
-  // Two at the full rate take two processors whole, and then neither cluster answers.
+  // Two drills at the full rate would overload two cores.
   await using run = startDrillbook(["run", "etcd-quorum-loss", "--seed", "5", "--rate", "50", ...argv], {
     cwd: dir,
     stateDir: join(dir, "state"),
   });
+
   const { exitCode } = await run.ended;
   return { exitCode, out: run.out(), err: run.err() };
 }
 
 describe.concurrent.each(PLANTED_RUNBOOKS)("$file, which $defect", (runbook) => {
-  test(`comes out ${runbook.outcome}`, async ({ dir }) => {
+  test(`ends as ${runbook.outcome}`, async ({ dir }) => {
     const { exitCode, out } = await follow(dir, "--json", "--runbook", join(RUNBOOKS, runbook.file));
     const result: DrillResult = parseResult(out);
     const outcomes = Object.fromEntries(result.findings.map((finding) => [finding.checkId, finding.outcome]));
+
     expect([result.outcome, exitCode]).toEqual([runbook.outcome, exitCodeOf(runbook.outcome)]);
     expect(outcomes).toMatchObject({
       ...Object.fromEntries(runbook.failed.map((id) => [id, "failed"])),
       ...Object.fromEntries(runbook.passed.map((id) => [id, "passed"])),
       "fault-confirmed": "passed",
     });
+
     const settings = result.findings.find(({ checkId }) => checkId === "configuration-kept")?.summary ?? "";
-    expect(/^`--force-new-cluster` is still in n\d's settings \(\S+\.md:\d+\)/.test(settings)).toBe(
-      runbook.failed.includes("configuration-kept"),
-    );
-    // The verdict is that of the record alone: from another folder, without scenarios/, it has the same bytes.
+    const namesFlag = settings.startsWith("`--force-new-cluster` is still in ");
+    const namesLine = /^\S+ is still in n\d's settings \(\S+\.md:\d+\)/.test(settings);
+
+    expect(namesFlag && namesLine).toBe(runbook.failed.includes("configuration-kept"));
+    // The verdict depends only on the ledger, so it is identical in another folder and without scenarios/.
     expect(await judgedElsewhere(dir)).toBe(out);
   });
 });
@@ -64,9 +68,11 @@ async function judgedElsewhere(dir: string): Promise<string> {
   const moved = join(dir, "elsewhere");
   renameSync(join(dir, "reports", runId), moved);
   rmSync(join(moved, "result.json"));
+
   const bare = join(dir, "bare");
   for (const part of ["harness", "package.json"]) cpSync(join(PROJECT, part), join(bare, part), { recursive: true });
   symlinkSync(join(PROJECT, "node_modules"), join(bare, "node_modules"));
   await execa(process.execPath, [join(bare, "harness/cli/drillbook.js"), "report", moved], { reject: false });
+
   return readFileSync(join(moved, "result.json"), "utf8");
 }

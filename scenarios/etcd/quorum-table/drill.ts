@@ -12,10 +12,12 @@ const FAILURE_TOLERANCE_BY_SIZE = { 1: 0, 3: 1, 4: 1, 5: 2 };
 
 export default Object.entries(FAILURE_TOLERANCE_BY_SIZE).map(([size, tolerance]) => {
   const members = Number(size);
+  const subject = members === 1 ? "a single member" : `${members} members`;
+
   return defineDrill({
     case: `members-${members}`,
     title: `an etcd cluster of ${members} loses its members one after another`,
-    proves: `that ${members === 1 ? "a single member" : `${members} members`} can tolerate the loss of ${tolerance}; after more losses only local reads work, and no acknowledged write is lost`,
+    proves: `that ${subject} can tolerate the loss of ${tolerance}; after more losses only local reads work, and no acknowledged write is lost`,
     cluster: etcd({ members }),
     fault: loseOneByOne(),
     runbook: null,

@@ -12,46 +12,52 @@ import { removePausedMember } from "./fault.ts";
 
 const NODES = ["n1", "n2", "n3"];
 
-let home: string;
+let tempDir: string;
 beforeEach(async () => {
-  home = await mkdtemp(join(tmpdir(), "drillbook-test-"));
+  tempDir = await mkdtemp(join(tmpdir(), "drillbook-test-"));
 });
-afterEach(async () => rm(home, { recursive: true }));
+afterEach(async () => rm(tempDir, { recursive: true }));
 
-/** An injection under way: of a leader, so that the seed has no say. `ends` ends the member that was removed. */
+/** Starts the injection. It targets the leader, so that the seed does not matter. */
 async function injecting() {
   const clock = manualClock();
-  let runs = true;
-  const members = await fakeCommittingMembers(home, { names: NODES, machine: { isRunning: () => runs } });
+  let isRunning = true;
+  const members = await fakeCommittingMembers(tempDir, { names: NODES, machine: { isRunning: () => isRunning } });
   const { cluster, log } = members;
   const signal = new AbortController().signal;
   const run = { runId: "r", clock, random: seededRandom(1), signal, workDir: "", evidenceDir: "" };
+
   const record = (entry: LedgerEntry): void => {
     if (entry.kind === "fault") log.push(entry.event);
   };
+
   const recorder = { record, flush: () => undefined };
   const statuses = NODES.map((node) => healthyStatus(node));
   const armed = await armFault(removePausedMember({ targets: "leader" }), { cluster, run, recorder, statuses });
   const injected = armed.inject();
-  // Real files are written before the manual clock is looked at.
+
+  // Wait for the real file operations before the manual clock advances.
   await expect.poll(() => log).toContain("SIGCONT n1");
-  return { clock, ends: () => (runs = false), injected, log };
+
+  return { clock, exitMember: () => (isRunning = false), injected, log };
 }
 
-const ACTS = ["armed", "injecting", "SIGSTOP n1", "etcdctl member remove 1", "SIGCONT n1"];
+const CALLS = ["armed", "injecting", "SIGSTOP n1", "etcdctl member remove 1", "SIGCONT n1"];
 
-test("is injected when the removed member has ended, however late it hears of its removal", async () => {
-  const { clock, ends, injected, log } = await injecting();
+test("waits for a removed member that exits late", async () => {
+  const { clock, exitMember, injected, log } = await injecting();
   await clock.advance(8000);
-  expect(log).toEqual(ACTS);
-  ends();
+  expect(log).toEqual(CALLS);
+
+  exitMember();
   await runToCompletion(clock, injected);
-  expect(log).toEqual([...ACTS, "injected"]);
+  expect(log).toEqual([...CALLS, "injected"]);
 });
 
-test("leaves it to the witness to say that a member goes on for ever", async () => {
+test("finishes the injection after a timeout if the member never exits", async () => {
   const { clock, injected, log } = await injecting();
   await clock.advance(20_000);
   await injected;
-  expect(log).toEqual([...ACTS, "injected"]);
+
+  expect(log).toEqual([...CALLS, "injected"]);
 });

@@ -29,6 +29,7 @@ export function removePausedMember({ targets }: { readonly targets: SingleTarget
       await signalAll([node], "SIGSTOP");
       await removeMember(node, memberId, context);
       await signalAll([node], "SIGCONT");
+
       // Ignore a timeout here: if the member keeps running, a symptom probe reports that.
       await waitForExit(node, context.run);
     },
@@ -38,10 +39,12 @@ export function removePausedMember({ targets }: { readonly targets: SingleTarget
         const statuses = await Promise.all(
           others.map(async ({ name }) => context.cluster.status(name, { timeoutMs: STATUS_TIMEOUT_MS })),
         );
+
         const memberLists = statuses.flatMap(({ members }) => (members === null ? [] : [members]));
         if (memberLists.length < others.length) {
           return { seen: null, detail: "not every other member returned its member list" };
         }
+
         const count = memberLists.filter((list) => list.some((member) => member.memberId === memberId)).length;
         return { seen: count === 0, detail: `${count} of ${memberLists.length} others list ${node.name}` };
       },

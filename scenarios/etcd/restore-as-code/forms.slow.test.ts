@@ -12,15 +12,18 @@ test.for([
   ["script", "runbook.sh", "etcdutl snapshot restore"],
   ["playbook", "runbook.yml", "name: Restore the snapshot"],
   ["function", "runbook.ts", "etcdutl snapshot restore"],
-] as const)("%s: a restore without a revision bump", async ([form, file, words], context) => {
+] as const)("fails a restore without a revision bump at its line: %s", async ([form, file, words], context) => {
   await programsOrSkip(context, "etcd", "etcdctl", "etcdutl");
   using dir = mkdtempDisposableSync(join(tmpdir(), "drillbook-forms-"));
   cpSync(import.meta.dirname, join(dir.path, "ops"), { recursive: true });
+
   const text = readFileSync(join(dir.path, "ops", file), "utf8");
   writeFileSync(join(dir.path, "ops", file), text.replace("1000000000 --mark-compacted", "0"));
   const args = ["run", `etcd-restore-as-code.${form}`, "--runbook", `ops/${file}`, "--rate", "50", "--json"];
   await using run = startDrillbook(args, { cwd: dir.path, stateDir: join(dir.path, "state") });
+
   expect(await run.ended).toMatchObject({ exitCode: 1 });
+
   const line = text.split("\n").findIndex((row) => row.includes(words)) + 1;
   expect(parseResult(run.out()).cause).toMatchObject({ mistake: "no-revision-bump", line });
   expect(run.err()).toContain(`ops/${file}:${line} restores without a revision bump.`);

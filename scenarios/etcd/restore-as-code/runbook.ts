@@ -9,8 +9,10 @@ export default async function restore({ members, step }: RunbookContext): Promis
       await $`etcdutl snapshot restore /var/backups/etcd.db --data-dir /var/lib/etcd \
         --name ${name} --initial-advertise-peer-urls ${peerUrl} --initial-cluster ${cluster} \
         --bump-revision 1000000000 --mark-compacted`;
+
       await $`chown -R etcd:etcd /var/lib/etcd`;
     });
   }
+
   await step("Start etcd", () => Promise.all(members.map(({ $ }) => $`systemctl start etcd`)));
 }

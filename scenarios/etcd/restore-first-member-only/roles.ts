@@ -29,6 +29,7 @@ function withOrdinalRoles(bindSurvivor: RoleBinder, order: StartOrder): RoleBind
       node: nodes[ORDINALS.indexOf(ordinal)] ?? null,
       reason: `the ${ordinal} by name`,
     });
+
     return [
       ...bindSurvivor(statuses).filter(({ role }) => role === "survivor"),
       ...ORDINALS.map((ordinal) => assignRoleByOrdinal(ordinal, ordinal)),

@@ -1,18 +1,19 @@
-/** What the control that follows the runbook on a healthy cluster is judged by, where the runbook would leave fewer members. */
+/** The voters that the control runs expect, for a runbook that shrinks the cluster. */
 import { expect, test } from "vitest";
 import type { ControlPlan, ExpectedHarm } from "../../../harness/ledger/index.ts";
 import twoToOne from "./drill.ts";
 import { judgementPlan } from "../../../harness/drill/plan.ts";
 import { settingsOf } from "../../../harness/drill/index.ts";
 
-/** Of a drill whose runbook makes one member of two. */
+/** Returns the number of voters that this control expects. */
 function votersIn(kind: "none" | "no-fault" | "recovery-only", harm: ExpectedHarm): number {
   const drill = { ...twoToOne, id: "etcd-two-to-one", controls: { selfHealing: null, recoveryOnly: harm } };
   const control: ControlPlan = { kind };
+
   return judgementPlan(drill, { settings: settingsOf(drill), control, runbookKind: "as-written" }).steadyState.voters;
 }
 
-test("steady is who must be a member: those of the start where the runbook does nothing to them, else as it promises", () => {
+test("expects the original voters only if the runbook leaves the members alone", () => {
   const stops = { kind: "harmless", stopsAt: "confirm-no-leader" } as const;
   const goesOn = { kind: "harmful", findings: ["membership-as-promised"], stopsAt: null, reason: "" } as const;
   expect(votersIn("none", stops)).toBe(1);

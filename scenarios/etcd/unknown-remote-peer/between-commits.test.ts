@@ -8,69 +8,71 @@ import { seededRandom } from "../../../harness/core/index.ts";
 import { runToCompletion, manualClock } from "../../../fixtures/in-memory/manual-clock.ts";
 import { killBetweenCommits } from "./between-commits.ts";
 
-let home: string;
+let tempDir: string;
 beforeEach(async () => {
-  home = await mkdtemp(join(tmpdir(), "drillbook-test-"));
+  tempDir = await mkdtemp(join(tmpdir(), "drillbook-test-"));
 });
-afterEach(async () => rm(home, { recursive: true }));
+afterEach(async () => rm(tempDir, { recursive: true }));
 
 async function kill({ cluster, clients }: CommittingMembers): Promise<void> {
   const clock = manualClock();
   const signal = new AbortController().signal;
   const run = { runId: "r", clock, random: seededRandom(1), signal, workDir: "", evidenceDir: "" };
   const workstation = machineOf(cluster.workstation, run);
+
   await runToCompletion(clock, killBetweenCommits(cluster.nodes, { cluster, run, clients, workstation }));
 }
 
-const CALM = Array.from({ length: 5 }, () => ["put through n1", "put through n2"]).flat();
+const DRAIN = Array.from({ length: 5 }, () => ["put through n1", "put through n2"]).flat();
 const ALONE = ["SIGSTOP n1", "SIGSTOP n2", "SIGCONT n1", "SIGSTOP n1", "SIGCONT n2", "SIGSTOP n2"];
-const GO_ON = ["SIGCONT n1", "SIGCONT n2"];
-const STAND = ["SIGSTOP n1", "SIGSTOP n2"];
-const ROUND = [...CALM, ...ALONE, ...GO_ON, ...STAND];
+const RESUME = ["SIGCONT n1", "SIGCONT n2"];
+const PAUSE = ["SIGSTOP n1", "SIGSTOP n2"];
+const ROUND = [...DRAIN, ...ALONE, ...RESUME, ...PAUSE];
 const END = ["SIGKILL n1", "SIGKILL n2", "n1 exited", "n2 exited"];
 const killed = ({ log }: CommittingMembers): boolean => log.some((line) => line.startsWith("SIGKILL"));
 
-test("each commits alone, then all run until enough is acknowledged, and are killed where they stand", async () => {
-  const members = await fakeCommittingMembers(home);
+test("lets each member commit alone, awaits enough puts, then kills them while paused", async () => {
+  const members = await fakeCommittingMembers(tempDir);
   await kill(members);
   expect(members.log).toEqual([...ROUND, ...END]);
-  expect(await readdir(join(home, "workstation"))).toEqual([]);
+  expect(await readdir(join(tempDir, "workstation"))).toEqual([]);
 });
 
-test("an instant after another commit is none: they go on, and there is another round", async () => {
-  const members = await fakeCommittingMembers(home, { commitsAfterResume: 3 });
+test("tries again if a member commits after it resumes", async () => {
+  const members = await fakeCommittingMembers(tempDir, { commitsAfterResume: 3 });
   await kill(members);
+
   // The second commit of the three falls after the first round, where it does no harm.
-  expect(members.log).toEqual([...ROUND, ...GO_ON, ...ROUND, ...GO_ON, ...ROUND, ...END]);
+  expect(members.log).toEqual([...ROUND, ...RESUME, ...ROUND, ...RESUME, ...ROUND, ...END]);
 });
 
-test("a file that does not hold what its member has applied is found out before anybody is killed", async () => {
-  const members = await fakeCommittingMembers(home, { missedCommits: 2 });
+test("tries again if a database file lacks an applied revision", async () => {
+  const members = await fakeCommittingMembers(tempDir, { missedCommits: 2 });
   await kill(members);
-  expect(members.log).toEqual([...ROUND, ...GO_ON, ...ROUND, ...END]);
+  expect(members.log).toEqual([...ROUND, ...RESUME, ...ROUND, ...END]);
 });
 
-test("a member that commits to the last was not quiet: the others are not tried", async () => {
-  const members = await fakeCommittingMembers(home, { commitsOnSigstop: 1 });
+test("restarts the round if a member commits while it is being paused", async () => {
+  const members = await fakeCommittingMembers(tempDir, { commitsOnSigstop: 1 });
   await kill(members);
-  expect(members.log).toEqual([...CALM, ...ALONE.slice(0, 4), ...GO_ON, ...ROUND, ...END]);
+  expect(members.log).toEqual([...DRAIN, ...ALONE.slice(0, 4), ...RESUME, ...ROUND, ...END]);
 });
 
-test("nobody is killed while fewer puts are at stake, however long that takes", async () => {
-  const members = await fakeCommittingMembers(home, { putsPerResume: 19 });
+test("kills no member while too few puts are unflushed", async () => {
+  const members = await fakeCommittingMembers(tempDir, { putsPerResume: 19 });
   await expect(kill(members)).rejects.toThrow("20 acknowledged puts");
   expect(killed(members)).toBe(false);
-  expect(members.log.slice(-GO_ON.length)).toEqual(GO_ON);
+  expect(members.log.slice(-RESUME.length)).toEqual(RESUME);
 });
 
-test("nobody is paused before writes are taken again", async () => {
-  const members = await fakeCommittingMembers(home, { failWrites: true });
+test("pauses no member while writes fail", async () => {
+  const members = await fakeCommittingMembers(tempDir, { failWrites: true });
   await expect(kill(members)).rejects.toThrow("n1 and n2 do not take 5 writes in a row within 30 s: deadline");
   expect(members.log.some((line) => line.startsWith("SIG"))).toBe(false);
 });
 
-test("where no client writes, a write of the injector's own is at stake", async () => {
-  const members = await fakeCommittingMembers(home, { putsPerResume: null });
+test("makes a write of its own if there is no workload", async () => {
+  const members = await fakeCommittingMembers(tempDir, { putsPerResume: null });
   await kill(members);
-  expect(members.log).toEqual([...CALM, ...ALONE, ...GO_ON, "put through n1", ...STAND, ...END]);
+  expect(members.log).toEqual([...DRAIN, ...ALONE, ...RESUME, "put through n1", ...PAUSE, ...END]);
 });

@@ -55,11 +55,15 @@ interface FlushedMember {
  */
 export async function killBetweenCommits(members: readonly ClusterNode[], options: KillContext): Promise<void> {
   const { run } = options;
-  for (const deadlineMs = run.clock.nowMs() + KILL_ATTEMPTS_TIMEOUT_MS; run.clock.nowMs() < deadlineMs;) {
+  const deadlineMs = run.clock.nowMs() + KILL_ATTEMPTS_TIMEOUT_MS;
+
+  while (run.clock.nowMs() < deadlineMs) {
     await drainBacklog(members, options);
     if (await pauseBetweenCommits(members, options)) return killAll(members);
+
     await signalAll(members, "SIGCONT");
   }
+
   throw injectionError(
     `within ${KILL_ATTEMPTS_TIMEOUT_MS / 1000} s there was no instant at which ${UNFLUSHED_PUTS} acknowledged puts were in no database file: the members commit too often, or the machine is too busy`,
   );
@@ -70,22 +74,27 @@ async function pauseBetweenCommits(members: readonly ClusterNode[], options: Kil
   const { clock, signal } = options.run;
   await signalAll(members, "SIGSTOP");
   const flushedMembers: FlushedMember[] = [];
+
   for (const member of members) {
     const result = await runUntilFlushed(member, options);
     if (result === null) return false;
+
     flushedMembers.push(result);
   }
+
   await clock.sleep(MIN_PAUSE_MS, signal);
   await signalAll(members, "SIGCONT");
   const hasUnflushedPuts = await awaitUnflushedPuts(flushedMembers, options);
+
   await signalAll(members, "SIGSTOP");
   await clock.sleep(SETTLE_AFTER_SIGSTOP_MS, signal);
   if (!hasUnflushedPuts) return false;
+
   for (const { member, revision, flushMtimeNs } of flushedMembers) {
-    if ((await dbMtimeNs(member)) !== flushMtimeNs || (await revisionOnDisk(member, options)) !== revision) {
-      return false;
-    }
+    if (dbMtimeNs(member) !== flushMtimeNs) return false;
+    if ((await revisionOnDisk(member, options)) !== revision) return false;
   }
+
   return true;
 }
 
@@ -93,12 +102,14 @@ async function pauseBetweenCommits(members: readonly ClusterNode[], options: Kil
 async function runUntilFlushed(member: ClusterNode, { cluster, run }: KillContext): Promise<FlushedMember | null> {
   await signalAll([member], "SIGCONT");
   await run.clock.sleep(RUN_ALONE_FOR_MS, run.signal);
-  const flushMtimeNs = await dbMtimeNs(member);
+  const flushMtimeNs = dbMtimeNs(member);
+
   await run.clock.sleep(IDLE_AFTER_MS, run.signal);
   const { revision } = await cluster.status(member.name, { timeoutMs: REQUEST_TIMEOUT_MS });
   await signalAll([member], "SIGSTOP");
   await run.clock.sleep(SETTLE_AFTER_SIGSTOP_MS, run.signal);
-  if (revision === null || (await dbMtimeNs(member)) !== flushMtimeNs) return null;
+  if (revision === null || dbMtimeNs(member) !== flushMtimeNs) return null;
+
   return { member, revision: BigInt(revision), flushMtimeNs };
 }
 
@@ -113,6 +124,7 @@ async function awaitUnflushedPuts(
     await using client = cluster.openClient(first.member.name, { timeoutMs: REQUEST_TIMEOUT_MS });
     return (await client.put(SCRATCH_KEY, run.runId)).outcome === "acknowledged";
   }
+
   const maxRevision = flushedMembers.reduce((max, { revision }) => (revision > max ? revision : max), first.revision);
   return waitUntil(run, PUTS_TIMEOUT_MS, () => clients.putsAfter(maxRevision) >= UNFLUSHED_PUTS, PUT_COUNT_POLL_MS);
 }
@@ -132,15 +144,21 @@ async function drainBacklog(members: readonly ClusterNode[], { cluster, run }: K
   const clients = members.map(({ name }) => connections.use(cluster.openClient(name, { timeoutMs: PUT_TIMEOUT_MS })));
   let fastWriteStreak = 0;
   let reason = `slower than ${FAST_WRITE_MS} ms`;
+
   const isDrained = await waitUntil(run, BACKLOG_WAIT_MS, async () => {
     const sentAtMs = run.clock.nowMs();
     const attempts = await Promise.all(clients.map(async (client) => client.put(SCRATCH_KEY, run.runId)));
     const failure = attempts.find(({ outcome }) => outcome !== "acknowledged");
+
     reason = failure?.reason ?? reason;
-    fastWriteStreak = failure === undefined && run.clock.nowMs() - sentAtMs <= FAST_WRITE_MS ? fastWriteStreak + 1 : 0;
+
+    const isFast = failure === undefined && run.clock.nowMs() - sentAtMs <= FAST_WRITE_MS;
+    fastWriteStreak = isFast ? fastWriteStreak + 1 : 0;
+
     return fastWriteStreak === REQUIRED_FAST_WRITE_STREAK;
   });
   if (isDrained) return;
+
   const names = members.map(({ name }) => name).join(" and ");
   throw injectionError(
     `${names} do not take ${REQUIRED_FAST_WRITE_STREAK} writes in a row within ${BACKLOG_WAIT_MS / 1000} s: ${reason}`,
@@ -151,7 +169,7 @@ async function drainBacklog(members: readonly ClusterNode[], { cluster, run }: K
  * Returns the database file's mtime, which changes with each backend commit (every 100 ms, see `batchInterval` in
  * server/storage/backend/backend.go).
  */
-async function dbMtimeNs(node: ClusterNode): Promise<bigint> {
+function dbMtimeNs(node: ClusterNode): bigint {
   return node.disk.stat(databaseFileOf(node)).modifiedAtUnixNs;
 }
 
@@ -165,12 +183,15 @@ const READ_TIMEOUT = "30s";
 async function revisionOnDisk(node: ClusterNode, { workstation }: KillContext): Promise<bigint> {
   const copyPath = `/database-of-${node.name}`;
   await workstation.write(copyPath, await node.disk.readBytes(databaseFileOf(node)));
+
   const output = await workstation.run(`etcdutl snapshot status ${copyPath} --write-out=json`, {
     timeout: READ_TIMEOUT,
   });
+
   await workstation.run(`rm ${copyPath}`);
   // Avoid JSON.parse, because a revision may exceed 2^53.
   const revision = /"revision":\s*(\d+)/.exec(output)?.[1];
   if (revision !== undefined) return BigInt(revision);
+
   throw injectionError(`the database file of ${node.name} has no readable revision: ${output}`);
 }

@@ -15,22 +15,27 @@ import { removedThenRestarted } from "./fault.ts";
 const NODES = ["n1", "n2", "n3"];
 const fault = removedThenRestarted({ targets: { nodes: ["n3"] }, othersPanic: true });
 
-let home: string;
+let tempDir: string;
 beforeEach(async () => {
-  home = await mkdtemp(join(tmpdir(), "drillbook-test-"));
+  tempDir = await mkdtemp(join(tmpdir(), "drillbook-test-"));
 });
-afterEach(async () => rm(home, { recursive: true }));
+afterEach(async () => rm(tempDir, { recursive: true }));
 
-/** A cluster in steady state, of which somebody keeps a record. */
-function arming({ cluster, log }: CommittingMembers, clock = manualClock()): ArmOptions & { entries: LedgerEntry[] } {
+/** A healthy cluster, with a recorder that collects the entries. */
+function armOptions(
+  { cluster, log }: CommittingMembers,
+  clock = manualClock(),
+): ArmOptions & { entries: LedgerEntry[] } {
   const entries: LedgerEntry[] = [];
   const record = (entry: LedgerEntry): void => {
     entries.push(entry);
     if (entry.kind === "fault") log.push(entry.event);
   };
+
   const signal = new AbortController().signal;
   const run = { runId: "r", clock, random: seededRandom(1), signal, workDir: "", evidenceDir: "" };
   const recorder = { record, flush: () => void log.push("flush") };
+
   return { cluster, run, recorder, entries, statuses: NODES.map((node) => healthyStatus(node)) };
 }
 
@@ -41,16 +46,16 @@ async function takeSnapshots({ cluster }: CommittingMembers, name: string): Prom
   }
 }
 
-test("is refused where the member to be removed is not there", async () => {
-  const members = await fakeCommittingMembers(home, { names: NODES });
+test("throws if the node has no member to remove", async () => {
+  const members = await fakeCommittingMembers(tempDir, { names: NODES });
   const statuses = [...NODES.slice(0, 2).map((node) => healthyStatus(node)), unreachableStatus("n3")];
-  await expect(armFault(fault, { ...arming(members), statuses })).rejects.toThrow("n3 has no member to remove");
+  await expect(armFault(fault, { ...armOptions(members), statuses })).rejects.toThrow("n3 has no member to remove");
   expect(members.log).toEqual([]);
 });
 
-test("touches nothing when it is armed, and says what it would touch", async () => {
-  const members = await fakeCommittingMembers(home, { names: NODES });
-  const armed = await armFault(fault, arming(members));
+test("lists its blast radius when armed, and changes nothing", async () => {
+  const members = await fakeCommittingMembers(tempDir, { names: NODES });
+  const armed = await armFault(fault, armOptions(members));
   expect(members.log).toEqual(["armed"]);
   expect(armed.targets).toEqual(NODES);
   expect(armed.blastRadius[0]).toContain("n3: removes its member 3");
@@ -62,18 +67,21 @@ describe("injecting", () => {
   async function inject(members: CommittingMembers, meanwhile: () => Promise<void> = async () => undefined) {
     const clock = manualClock();
     await takeSnapshots(members, "0000000000000002-0000000000000064");
-    const armed = await armFault(fault, arming(members, clock));
+    const armed = await armFault(fault, armOptions(members, clock));
     const injected = armed.inject();
+
     await clock.advance(500);
     await takeSnapshots(members, "0000000000000002-00000000000000c8");
     await meanwhile();
+
     return runToCompletion(clock, injected);
   }
 
-  test("waits for a snapshot, removes, waits for the end of the removed, kills the others and starts them", async () => {
-    const members = await fakeCommittingMembers(home, { names: NODES, putsPerResume: null, exitsOnRemoval: "n3" });
+  test("awaits a snapshot, removes the member, awaits its exit, then restarts the others", async () => {
+    const members = await fakeCommittingMembers(tempDir, { names: NODES, putsPerResume: null, exitsOnRemoval: "n3" });
     await inject(members);
     const acts = members.log.filter((line) => !/^SIG(STOP|CONT)|^put|^flush/.test(line));
+
     expect(acts).toEqual([
       ...["armed", "injecting", "etcdctl member remove 3"],
       ...["SIGKILL n1", "SIGKILL n2", "n1 exited", "n2 exited"],
@@ -89,38 +97,40 @@ describe("injecting", () => {
     expect(members.log.some((line) => line.endsWith(" n3"))).toBe(false);
   });
 
-  test("touches nothing while no snapshot of the raft log is taken", async () => {
-    const members = await fakeCommittingMembers(home, { names: NODES });
+  test("changes nothing if no raft snapshot is taken", async () => {
+    const members = await fakeCommittingMembers(tempDir, { names: NODES });
     const clock = manualClock();
-    const armed = await armFault(fault, arming(members, clock));
+    const armed = await armFault(fault, armOptions(members, clock));
+
     await expect(runToCompletion(clock, armed.inject())).rejects.toThrow("--snapshot-count");
     expect(members.log).toEqual(["armed"]);
   });
 
-  test("kills nobody while the removed member goes on", async () => {
-    const members = await fakeCommittingMembers(home, { names: NODES });
+  test("kills no member if the removed one does not exit", async () => {
+    const members = await fakeCommittingMembers(tempDir, { names: NODES });
     await expect(inject(members)).rejects.toThrow("has not ended in time");
     expect(members.log.some((line) => line.startsWith("SIG"))).toBe(false);
   });
 
-  test("is no such disaster after a later snapshot: that is said, and nobody is started", async () => {
-    const members = await fakeCommittingMembers(home, {
+  test("throws without a restart if a snapshot follows the removal", async () => {
+    const members = await fakeCommittingMembers(tempDir, {
       names: NODES,
       putsPerResume: null,
       exitsOnRemoval: "n3",
       machine: { exited: async () => takeSnapshots(members, "0000000000000002-000000000000012c") },
     });
+
     await expect(inject(members)).rejects.toThrow("n1, n2 took a snapshot of the raft log after the removal");
     expect(members.log.at(-1)).toMatch(/^SIGKILL/);
   });
 
-  test("leaves nothing on the operator's machine", async () => {
-    await inject(await fakeCommittingMembers(home, { names: NODES, putsPerResume: null, exitsOnRemoval: "n3" }));
-    expect(await readdir(join(home, "workstation"))).toEqual([]);
+  test("leaves no file on the workstation", async () => {
+    await inject(await fakeCommittingMembers(tempDir, { names: NODES, putsPerResume: null, exitsOnRemoval: "n3" }));
+    expect(await readdir(join(tempDir, "workstation"))).toEqual([]);
   });
 });
 
-describe("the witness", () => {
+describe("symptoms", () => {
   const START = '{"msg":"starting an etcd server"}\n';
   const REMOVED = '{"msg":"removed remote peer"}\n';
   const PANIC = '{"msg":"unexpected removal of unknown remote peer"}\n';
@@ -132,43 +142,49 @@ describe("the witness", () => {
     server = createServer((socket) => socket.destroy());
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   });
+
   afterEach(async () => new Promise<void>((resolve) => void server.close(() => resolve())));
 
   async function symptoms(log: string | null, when: "before" | "after", listens: boolean) {
     const clock = manualClock();
     const readLog = async (_process: string, fromByte: number): Promise<Uint8Array> => {
       if (log === null) throw new Error("planted");
+
       return Buffer.from(log).subarray(fromByte, fromByte + 40);
     };
-    const members = await fakeCommittingMembers(home, { names: NODES, machine: { readLog } });
+
+    const members = await fakeCommittingMembers(tempDir, { names: NODES, machine: { readLog } });
     const { port } = server.address() as AddressInfo;
     if (!listens) await new Promise<void>((resolve) => void server.close(() => resolve()));
+
     const nodes = members.cluster.nodes.map((node) => ({ ...node, clientUrl: `https://127.0.0.1:${port}` }));
-    const options = arming(members, clock);
+    const options = armOptions(members, clock);
     const armed = await armFault(fault, { ...options, cluster: { ...members.cluster, nodes } });
     let over = false;
     const observed = armed.observe(when).finally(() => (over = true));
     while (!over) await clock.advance(500);
     await observed;
+
     const seen = options.entries.flatMap((entry) => (entry.kind === "witness" ? [entry] : []));
     expect(seen.map((entry) => entry.when)).toEqual(SYMPTOMS.map(() => when));
+
     return SYMPTOMS.map((symptom) => seen.find((entry) => entry.symptom === symptom)?.seen);
   }
 
   test.each<[string, string | null, boolean, readonly (boolean | null)[]]>([
     ["nothing has happened", START, true, [false, false, false]],
-    ["the removal was all", START + REMOVED, true, [false, false, false]],
+    ["only the removal happened", START + REMOVED, true, [false, false, false]],
     ["the others were restarted before it was applied", START + REMOVED + START, false, [true, false, false]],
     ["they panic", START + REMOVED + START + PANIC, false, [true, true, true]],
     ["they panic at a later start", START + REMOVED + START + START + PANIC, false, [true, true, true]],
-    ["they have the peer back from the snapshot", START + REMOVED + START + REMOVED, false, [true, true, false]],
-    ["they do without the peer", START + REMOVED + START + SKIPPED, false, [true, true, false]],
+    ["they remove the peer again", START + REMOVED + START + REMOVED, false, [true, true, false]],
+    ["they skip the removal", START + REMOVED + START + SKIPPED, false, [true, true, false]],
     ["their logs cannot be read", null, false, [true, null, null]],
-  ])("after: %s", async (_, log, listens, expected) => {
+  ])("reads the logs after the fault if %s", async (_, log, listens, expected) => {
     expect(await symptoms(log, "after", listens)).toEqual(expected);
   });
 
-  test("before: looks once", async () => {
+  test("probes only once before the fault", async () => {
     expect(await symptoms(START, "before", true)).toEqual([false, false, false]);
   });
 });

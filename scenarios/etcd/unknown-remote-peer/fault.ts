@@ -53,34 +53,16 @@ export function removedThenRestarted({ othersPanic, targets }: RemovedThenRestar
       const { nodes } = context.cluster;
       const memberId = memberIdOf(nodeToRemove, context);
       const removed = nodes.find(({ name }) => name === nodeToRemove) as ClusterNode;
-      const rationaleText = `${nodeToRemove} is named by the scenario; the others are all that are left`;
-      return { nodes, rationale: rationaleText, removed, memberId, others: nodes.filter((node) => node !== removed) };
+      const rationale = `${nodeToRemove} is named by the scenario; the others are all that are left`;
+
+      return { nodes, rationale, removed, memberId, others: nodes.filter((node) => node !== removed) };
     },
     blastRadius: ({ memberId, others }) => [
       `${nodeToRemove}: removes its member ${memberId} from the cluster`,
       ...others.map(({ name, process }) => `${name}: pauses, kills and starts ${process}`),
     ],
     waitToInject: async ({ others }, context) => waitForNextSnapshots(others, context),
-    inject: async ({ memberId, others, removed }, context) => {
-      using clients = context.countWrites();
-      const oldSnapshots = await newestSnapshotNames(others);
-      await removeMember(removed, memberId, context);
-      // Wait for the removed member to exit first. It can only learn of its removal while the others are running.
-      if (!(await waitForExit(removed, context.run))) {
-        throw injectionError(`the member of ${nodeToRemove} was removed and has not ended in time`);
-      }
-      await killBetweenCommits(others, { ...context, clients });
-      const newSnapshots = await newestSnapshotNames(others);
-      const nodesWithNewSnapshot = others
-        .filter((_, index) => newSnapshots[index] !== oldSnapshots[index])
-        .map(({ name }) => name);
-      if (nodesWithNewSnapshot.length > 0) {
-        throw injectionError(
-          `${nodesWithNewSnapshot.join(", ")} took a snapshot of the raft log after the removal, so that it is not applied again: the injection took too long for the drill's --snapshot-count. Run it again.`,
-        );
-      }
-      await startAll(others);
-    },
+    inject: removeAndRestart,
     symptoms: {
       "removed-member-does-not-listen": async ({ removed }, context) =>
         eventually(context, SYMPTOM_TIMEOUT_MS, async () =>
@@ -90,6 +72,31 @@ export function removedThenRestarted({ othersPanic, targets }: RemovedThenRestar
       ...(othersPanic && { "others-panic": probeLoggedAfterRestart([PANIC_MESSAGE]) }),
     },
   });
+}
+
+async function removeAndRestart({ memberId, others, removed }: RemovalTargets, context: FaultContext): Promise<void> {
+  using clients = context.countWrites();
+  const oldSnapshots = newestSnapshotNames(others);
+  await removeMember(removed, memberId, context);
+
+  // Wait for the removed member to exit first. It can only learn of its removal while the others are running.
+  if (!(await waitForExit(removed, context.run))) {
+    throw injectionError(`the member of ${removed.name} was removed and has not ended in time`);
+  }
+
+  await killBetweenCommits(others, { ...context, clients });
+  const newSnapshots = newestSnapshotNames(others);
+
+  const nodesWithNewSnapshot = others
+    .filter((_, index) => newSnapshots[index] !== oldSnapshots[index])
+    .map(({ name }) => name);
+  if (nodesWithNewSnapshot.length > 0) {
+    throw injectionError(
+      `${nodesWithNewSnapshot.join(", ")} took a snapshot of the raft log after the removal, so that it is not applied again: the injection took too long for the drill's --snapshot-count. Run it again.`,
+    );
+  }
+
+  await startAll(others);
 }
 
 /**
@@ -104,15 +111,15 @@ const POLL_EVERY_MS = 200;
  * @throws on timeout, which means that `--snapshot-count` is too high.
  */
 async function waitForNextSnapshots(nodes: readonly ClusterNode[], { run }: FaultContext): Promise<void> {
-  const oldSnapshots = await newestSnapshotNames(nodes);
-  const allSnapshotted = async (): Promise<boolean> =>
-    (await newestSnapshotNames(nodes)).every((name, index) => name !== oldSnapshots[index]);
+  const oldSnapshots = newestSnapshotNames(nodes);
+  const allSnapshotted = (): boolean => newestSnapshotNames(nodes).every((name, index) => name !== oldSnapshots[index]);
   if (await waitUntil(run, SNAPSHOT_TIMEOUT_MS, allSnapshotted, POLL_EVERY_MS)) return;
+
   throw new Error("the members take no raft snapshots: lower --snapshot-count");
 }
 
 /** Finds each member's newest snapshot. Names are term and index in hex (server/etcdserver/api/snap/snapshotter.go). */
-async function newestSnapshotNames(nodes: readonly ClusterNode[]): Promise<readonly (string | undefined)[]> {
+function newestSnapshotNames(nodes: readonly ClusterNode[]): readonly (string | undefined)[] {
   const folderListings = nodes.map((node) => node.disk.list(dirname(databaseFileOf(node))));
   return folderListings.map((names) => names.toSorted().findLast((name) => name.endsWith(".snap")));
 }
@@ -135,8 +142,10 @@ function probeLoggedAfterRestart(messages: readonly string[]): Probe<RemovalTarg
   const logProbe = onEveryNode(async (node) => {
     const restarts = (await readLog(node)).split(STARTUP_MESSAGE).slice(2);
     const match = messages.find((message) => restarts.some((log) => log.includes(message)));
+
     return { seen: match !== undefined, detail: `${match ?? "no such message"} after ${restarts.length} restarts` };
   });
+
   return async ({ others }, context) =>
     eventually(context, SYMPTOM_TIMEOUT_MS, async () => logProbe({ nodes: others }, context));
 }

@@ -1,0 +1,48 @@
+import { expect, test } from "vitest";
+import { pathsToLedger } from "../../fixtures/find-ledger.ts";
+import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
+import { scratchRun } from "../../fixtures/machine/scratch-run.ts";
+import { defineDrill, defineFault, etcd, kill } from "../index.ts";
+import { armFault } from "./arm-fault.ts";
+
+test("passes neither the recorder nor the feed to a fault's functions", async () => {
+  await using scratch = scratchRun();
+  const cluster = fakeCluster({ nodes: ["n1"] });
+  const feed = { subscribe: () => new DisposableStack() };
+  const options = { cluster, feed, recorder: scratch.recorder, run: scratch.run, statuses: [] };
+
+  const calls: unknown[][] = [];
+  const spy = async (...args: unknown[]): Promise<boolean> => {
+    calls.push(args);
+    return true;
+  };
+
+  const fault = defineFault({
+    id: "spy",
+    effect: "none",
+    choose: async (context) => {
+      await spy(context, context.countWrites());
+      return { nodes: cluster.nodes, rationale: "all" };
+    },
+    waitToInject: spy,
+    inject: spy,
+    temporary: { forMs: 1 },
+    lift: spy,
+    symptoms: { spy },
+  });
+
+  const armed = await armFault(fault, options);
+  await armed.inject();
+  await armed.observe("after");
+  await armed.temporary?.lift();
+
+  expect(calls).toHaveLength(5);
+  expect(pathsToLedger(options)).toEqual([".feed", ".recorder"]);
+  expect(pathsToLedger({ calls, fault })).toEqual([]);
+});
+
+test("rejects a fault that brings an arming function of its own", () => {
+  const fault = { ...kill({ targets: "one" }), handle: async () => {} };
+
+  expect(() => defineDrill({ title: "t", cluster: etcd(), fault })).toThrow("fault: expected a call");
+});
