@@ -11,6 +11,7 @@ import {
   formOf,
   loadCode,
   type BoundCode,
+  type Code,
   type Runbook,
   type RunEnv,
 } from "../runbook/index.ts";
@@ -32,29 +33,35 @@ export function loadDrillCode(
   env: RunEnv,
   { drillFile, formatPath }: Places,
 ): { readonly code: readonly BoundCode[]; readonly questions: readonly string[] } {
-  const bind = (part: RunbookPart, path: string, call: Drill["code"]): BoundCode => {
-    const code = loadCode(path, formatPath(path), call);
-    const hasNames = Object.keys({ ...code.groups, ...code.hosts }).length > 0;
-    const groups = Object.entries(hasNames ? (code.groups ?? {}) : { all: "each member" });
-    const hostsByGroup = Object.fromEntries(groups.map(([name, on]) => [name, on ? expandMachineNames(on, env) : []]));
-    const timeoutMs = code.timeout
-      ? millisecondsOf(code.timeout)
-      : Math.max(60_000, millisecondsOf(drill.objectives.rto));
-    return { ...code, part, case: drill.case, hostsByGroup, timeoutMs };
-  };
   const { backup } = drill;
-  const code = [
-    ...(backup ? [bind("preparation", backup.run ? drillFile : resolve(dirname(drillFile), backup.file), backup)] : []),
-    ...(formOf(runbookFile) === null ? [] : [bind("recovery", runbookFile, drill.code)]),
-  ];
+  const load = (path: string, call: Drill["code"]): Code => loadCode(path, formatPath(path), call);
+
+  const code: BoundCode[] = [];
+  if (backup !== undefined) {
+    const backupFile = backup.run ? drillFile : resolve(dirname(drillFile), backup.file);
+    code.push(bindPart("preparation", load(backupFile, backup), drill, env));
+  }
+  if (formOf(runbookFile) !== null) code.push(bindPart("recovery", load(runbookFile, drill.code), drill, env));
+
   // An image has other programs than this computer.
-  const seen = requiredCapabilities(drill.platform).some((need) => need in DOCKER_ONLY)
-    ? { ...env, hasProgram: undefined }
-    : env;
-  const questions = code.flatMap((one) => codeQuestions(one, one.part, seen, backup !== undefined));
-  if (code[0]?.part === "recovery" && drill.recoveryPoint.kind === "backup")
+  const needsImage = requiredCapabilities(drill.platform).some((need) => need in DOCKER_ONLY);
+  const knownEnv = needsImage ? { ...env, hasProgram: undefined } : env;
+
+  const questions = code.flatMap((bound) => codeQuestions(bound, bound.part, knownEnv, backup !== undefined));
+  if (code[0]?.part === "recovery" && drill.recoveryPoint.kind === "backup") {
     questions.push(`  ${formatPath(drillFile)}: The drill needs a backup. Give it "backup".`);
+  }
   return { code, questions };
+}
+
+function bindPart(part: RunbookPart, code: Code, drill: Drill, env: RunEnv): BoundCode {
+  const hasNames = Object.keys({ ...code.groups, ...code.hosts }).length > 0;
+  const groups = Object.entries(hasNames ? (code.groups ?? {}) : { all: "each member" });
+  const hostsByGroup = Object.fromEntries(groups.map(([name, on]) => [name, on ? expandMachineNames(on, env) : []]));
+
+  const defaultTimeoutMs = Math.max(60_000, millisecondsOf(drill.objectives.rto));
+  const timeoutMs = code.timeout ? millisecondsOf(code.timeout) : defaultTimeoutMs;
+  return { ...code, part, case: drill.case, hostsByGroup, timeoutMs };
 }
 
 /** Adds the code to the Markdown runbook, or makes a runbook of it. */
@@ -63,14 +70,11 @@ export function bindCode(
   code: readonly BoundCode[],
   env: RunEnv,
 ): { readonly drill: Drill; readonly runbook: Runbook } {
-  const [backup, own] = [code.find(({ part }) => part === "preparation"), code.at(-1)];
+  const own = code.at(-1);
   const { file = "", form = "script", text = "" } = own ?? {};
   const runbook = markdown ?? { file, form, text, sha256: own ? digestOf(own) : "", steps: [], unset: [] };
-  const mentions = [
-    JSON.stringify(drill.backup),
-    drill.backup?.run ?? (backup?.form === "function" && backup.text),
-  ].join();
-  const needsRoles = env.roles.preparation.some((role) => mentions.toLowerCase().includes(role.replace(/-\d+$/, "")));
+  const needsRoles = backupMentionsRole(drill, code, env);
+
   return {
     runbook: { ...runbook, code, changes: [...(markdown?.changes ?? []), ...(drill.mayChange ?? [])] },
     drill: {
@@ -80,4 +84,13 @@ export function bindCode(
       roles: markdown ? drill.roles : (...args) => drill.roles(...args).filter(({ node }) => node !== null),
     },
   };
+}
+
+function backupMentionsRole({ backup: call }: Drill, code: readonly BoundCode[], env: RunEnv): boolean {
+  const backup = code.find(({ part }) => part === "preparation");
+  const moduleText = backup?.form === "function" ? backup.text : "";
+  const text = [JSON.stringify(call), call?.run?.toString() ?? moduleText].join().toLowerCase();
+
+  // `replacement` also stands for `replacement-2`.
+  return env.roles.preparation.some((role) => text.includes(role.replace(/-\d+$/, "")));
 }

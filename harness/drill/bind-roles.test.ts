@@ -6,7 +6,7 @@ import { bindRoles } from "./diagnosis.ts";
 
 const VIEWS = [unreachableStatus("n1"), healthyStatus("n2"), unreachableStatus("n3")];
 
-test("roles that follow from the views are passed on", () => {
+test("accepts roles that follow from member status", () => {
   expect(bindRoles(survivorAndReplacements, VIEWS).map(({ role, node }) => [role, node])).toEqual([
     ["survivor", "n2"],
     ["replacement-1", "n1"],
@@ -14,12 +14,12 @@ test("roles that follow from the views are passed on", () => {
   ]);
 });
 
-test("roles that nobody fits are passed on", () => {
+test("accepts a role without a node", () => {
   const nobody = [unreachableStatus("n1"), unreachableStatus("n2")];
   expect(bindRoles(survivorAndReplacements, nobody).map(({ node }) => node)).toEqual([null, null]);
 });
 
-test("what the preparation has bound may tell, under the same other names", () => {
+test("lets a binder use the preparation's roles", () => {
   const prepared = [{ role: "new-1", node: "n3", reason: "" }];
   expect(bindRoles(survivorAndLost, VIEWS, prepared).map(({ role, node }) => [role, node])).toEqual([
     ["survivor", "n2"],
@@ -27,7 +27,7 @@ test("what the preparation has bound may tell, under the same other names", () =
   ]);
 });
 
-describe("a binder that knows more is refused", () => {
+describe("bindRoles", () => {
   const bound = (node: string | undefined): ReturnType<RoleBinder> => [
     { role: "survivor", node: node ?? null, reason: "" },
   ];
@@ -42,7 +42,7 @@ describe("a binder that knows more is refused", () => {
       (statuses) => bound(statuses[1]?.node === "n2" ? statuses[1].node : statuses[0]?.node),
     ],
     ["the place alone", (statuses) => bound(statuses[0]?.node)],
-  ])("%s", (_, binder) => {
+  ])("rejects a binder that knows %s", (_, binder) => {
     expect(() => bindRoles(binder, VIEWS)).toThrow("must follow from member status alone");
   });
 });

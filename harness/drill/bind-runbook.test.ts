@@ -13,7 +13,8 @@ test.for<readonly [string, boolean, RunbookSource["plan"]["promises"], boolean]>
 ])("%s revisions to go back", ([, revisionMayGoBack, promises, expected]) => {
   const fields = { cluster: etcd({ members: 3 }), fault: loseMajority({ survivor: "leader" }) };
   const drill = { id: "own", ...defineDrill({ title: "own", ...fields, membership: { revisionMayGoBack } }) };
-  const [before, steps] = [[{ block: "save", on: "n1", backup: true }], [{ block: "start", on: "n1" }]];
+  const before = [{ block: "save", on: "n1", backup: true }];
+  const steps = [{ block: "start", on: "n1" }];
   const source = sourceOf(TEXT, { before, steps, promises });
   const env = runEnvOf(drill, false);
   const bound = bindRunbook(drill, source, drillPlan(drill, source, env), env).drill;

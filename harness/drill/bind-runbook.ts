@@ -19,8 +19,12 @@ import { SYSTEM_PROGRAMS } from "../machine/index.ts";
 import { EMPTY_STATUS, variablePrefix, type RoleBinder } from "../store/index.ts";
 import type { Drill } from "./drill.ts";
 
-const SHELL_BUILTIN =
-  /^(?:\W+|cd|export|set|unset|source|eval|read|wait|exit|logout|return|trap|type|alias|local|declare|readonly|shift|shopt|break|continue|pushd|popd|umask|ulimit|mapfile|readarray|disown|let|hash)$/;
+const SHELL_BUILTINS = new Set(
+  `alias break cd continue declare disown eval exit export hash let local logout mapfile popd pushd read readarray
+  readonly return set shift shopt source trap type ulimit umask unset wait`.split(/\s+/),
+);
+/** Such as `:`, `.` and `[`. */
+const PUNCTUATION_BUILTIN = /^\W+$/;
 
 /** Lists the machines and role names (e.g. `survivor`) that a runbook can use. `sharesHostUsr` is false in Docker. */
 export function runEnvOf(
@@ -35,16 +39,19 @@ export function runEnvOf(
   const statuses = nodes.map((node) => placeholderStatus(node, members.includes(node)));
   const preparedRoles = preparation?.(statuses) ?? [];
   const rolesKnownInAdvance = preparation === null ? (fault.predictedRoles?.(statuses) ?? []) : preparedRoles;
+
   const installedProgramNames = new Set([
     ...[...requiredPrograms(platform), ...SYSTEM_PROGRAMS].map((name) => name.replace("@", "-")),
     ...(files ?? []).map((file) => basename(file)),
   ]);
   const hasProgram = (name: string): boolean =>
     !sharesHostUsr ||
-    SHELL_BUILTIN.test(name) ||
+    SHELL_BUILTINS.has(name) ||
+    PUNCTUATION_BUILTIN.test(name) ||
     installedProgramNames.has(name) ||
     // This computer's kubectl has no cluster to talk to.
     (name !== "kubectl" && (existsSync(`/usr/bin/${name}`) || existsSync(`/usr/sbin/${name}`)));
+
   const recoveryRoleNames = [...preparedRoles, ...roles(statuses, preparedRoles)].map(({ role }) => role);
   return {
     nodes: [...nodes, ...workers],
@@ -95,6 +102,7 @@ export function bindRunbook(
   const { rpo = drill.objectives.rpo, rto = drill.objectives.rto, members = drill.membership.voters, quota } = promises;
   // Use the RTO as the step timeout, since a slower step fails the drill anyway.
   const runbook = runbookFromPlan(source, plan, env, Math.max(60_000, millisecondsOf(rto)));
+
   const backupSteps = stepsOf(runbook, "preparation");
   const usesRole = (steps: typeof backupSteps, role: string): boolean =>
     steps.some((step) => step.role === role || step.text.includes(`${variablePrefix(role)}_`));
@@ -104,6 +112,7 @@ export function bindRunbook(
   const predictedRoles = env.roles.preparation.some((role) => usesRole(backupSteps, role))
     ? drill.fault.predictedRoles
     : null;
+
   return {
     runbook,
     drill: {

@@ -33,21 +33,21 @@ const declaring =
     controls: { selfHealing: null, recoveryOnly: { ...harm, roles: leaderAndReplacements } },
   });
 
-describe("a control shows what it must", () => {
-  test("no-fault: nothing is injected, nobody acts, and the cluster stays steady", async () => {
+describe("a passing control", () => {
+  test("no-fault injects nothing and stays steady", async () => {
     const driven = await drive("no-fault");
     expect(driven.result).toMatchObject({ control: "no-fault", outcome: "passed", fault: { id: "none" } });
     expect(driven.ledger.entries.some((entry) => entry.kind === "runbook" || entry.kind === "detection")).toBe(false);
   });
 
-  test("no-recovery: the fault is confirmed, and nobody acts for as long as the recovery took", async () => {
+  test("no-recovery confirms the fault and waits as long as the recovery took", async () => {
     const driven = await drive("no-recovery");
     expect(findings(driven)).toMatchObject({ "fault-confirmed": "passed", "did-not-converge": "passed" });
     expect(driven.result.outcome).toBe("passed");
     expect(driven.result.objectives).toEqual([]);
   });
 
-  test("restart-only: what stopped is started by the control, and by nobody else", async () => {
+  test("restart-only starts the stopped members as the actor `control`", async () => {
     const driven = await drive("restart-only");
     const starts = driven.ledger.entries.filter((entry) => entry.kind === "process" && entry.actor === "control");
     expect(starts.length).toBeGreaterThan(0);
@@ -55,7 +55,7 @@ describe("a control shows what it must", () => {
     expect(driven.ledger.entries.some((entry) => entry.kind === "step")).toBe(false);
   });
 
-  test("recovery-only: the runbook is followed with nothing broken", async () => {
+  test("recovery-only follows the runbook without a fault", async () => {
     const driven = await drive("recovery-only");
     expect(driven.ledger.entries.some((entry) => entry.kind === "step" && entry.status === "ran")).toBe(true);
     expect(driven.result.fault).toMatchObject({ id: "none" });
@@ -63,8 +63,8 @@ describe("a control shows what it must", () => {
   });
 });
 
-describe("a control that is wrong says so", () => {
-  test("a fault that the scenario declares to heal by itself, and does not", async () => {
+describe("a failing control", () => {
+  test("fails when a self-healing fault does not heal", async () => {
     const driven = await drive("no-recovery", (drill) => ({
       ...drill,
       controls: { ...drill.controls, selfHealing: "a supervisor restarts it" },
@@ -72,19 +72,22 @@ describe("a control that is wrong says so", () => {
     expect(findings(driven)["did-not-converge"]).toBe("failed");
   });
 
-  test("expected harm that does not occur", async () => {
+  test("fails when the expected harm does not occur", async () => {
     const harm: ExpectedHarm = { kind: "harmful", findings: ["transactions-atomic"], reason: "a test", stopsAt: null };
     expect(findings(await drive("recovery-only", declaring(harm)))["harm-as-expected"]).toBe("failed");
   });
 });
 
-describe("how long a control waits", () => {
-  test.each(["no-recovery", "restart-only"] as const)("%s: as long as a recovery was seen to take", async (kind) => {
-    const { ledger } = await drive(kind);
-    expect(ledger.header.plan.control).toMatchObject({ kind, waitMs: 5000 });
-  });
+describe("controlPlan", () => {
+  test.each(["no-recovery", "restart-only"] as const)(
+    "makes %s wait as long as the observed recovery",
+    async (kind) => {
+      const { ledger } = await drive(kind);
+      expect(ledger.header.plan.control).toMatchObject({ kind, waitMs: 5000 });
+    },
+  );
 
-  test("as long as the objective allows one to take, where none was seen", async () => {
+  test("waits for the RTO when no recovery was observed", async () => {
     const { ledger } = await runInMemory((world, run) => {
       const sound = baselineDrill("survivor", world, run);
       return { ...sound, control: controlPlan(sound.drill, "no-recovery", null) };
@@ -92,12 +95,13 @@ describe("how long a control waits", () => {
     expect(ledger.header.plan.control).toMatchObject({ waitMs: 60_000 });
   });
 
-  test("a control that the scenario says is not applicable is refused, with the scenario's reason", async () => {
-    await expect(
-      runInMemory((world, run) => {
-        const sound = baselineDrill("survivor", world, run);
-        return { ...sound, control: controlPlan(sound.drill, "recovery-only", null) };
-      }),
-    ).rejects.toThrow(/not applicable.*the drill does not say what its runbook does to a healthy cluster/);
+  test("rejects a control that does not apply, with the drill's reason", async () => {
+    const driven = runInMemory((world, run) => {
+      const sound = baselineDrill("survivor", world, run);
+      return { ...sound, control: controlPlan(sound.drill, "recovery-only", null) };
+    });
+
+    await expect(driven).rejects.toThrow("not applicable");
+    await expect(driven).rejects.toThrow("the drill does not say what its runbook does to a healthy cluster");
   });
 });

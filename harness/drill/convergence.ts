@@ -10,33 +10,32 @@ export interface SteadyWaitResult {
   readonly problems: readonly string[];
 }
 
+interface SteadyWaitOptions {
+  readonly withinMs: number;
+  readonly holdForMs: number;
+  /** Overrides the expected number of voting members. */
+  readonly voters?: number;
+  /** The wait also lasts until this returns true. */
+  readonly isReady?: () => boolean;
+}
+
 /**
  * Waits until the cluster has been steady (healthy and stable) for `holdForMs`. Only probes sent from now on count.
- * @param options `voters` overrides the expected number of voting members. The wait also lasts until `isReady`.
  * @returns whether the cluster became steady within `withinMs`, and the problems if not.
  */
-export async function awaitSteady(
-  ctx: Context,
-  options: {
-    readonly withinMs: number;
-    readonly holdForMs: number;
-    readonly voters?: number;
-    readonly isReady?: () => boolean;
-  },
-): Promise<SteadyWaitResult> {
+export async function awaitSteady(ctx: Context, options: SteadyWaitOptions): Promise<SteadyWaitResult> {
   const { plan } = ctx;
   const steadyState = { ...plan.steadyState, voters: options.voters ?? plan.steadyState.voters };
   const tracker = steadyTracker({ ...plan, steadyState, holdForMs: options.holdForMs }, nodeInfosOf(ctx), {
     notBeforeMs: ctx.run.clock.nowMs(),
   });
+
   const steady = await awaitEntry(ctx, options.withinMs, (entry) => {
     tracker.observe(entry);
+
     // Re-evaluate only after a probe result. Other entries cannot change the answer, and evaluating is expensive.
-    return (
-      (entry.kind === "service-probe" || entry.kind === "cluster-probe") &&
-      options.isReady?.() !== false &&
-      tracker.status().isSteadyLongEnough
-    );
+    if (entry.kind !== "service-probe" && entry.kind !== "cluster-probe") return false;
+    return options.isReady?.() !== false && tracker.status().isSteadyLongEnough;
   });
   return { steady, problems: steady ? [] : tracker.status().problems };
 }
@@ -46,9 +45,10 @@ export async function awaitSteady(
  * @throws DrillError `environment` when the cluster does not become steady.
  */
 export async function assertSteadyBeforeFault(ctx: Context): Promise<void> {
-  const { steady, problems: steadyStateProblems } = await awaitSteadyBeforeFault(ctx, INITIAL_HEALTHY_FOR_MS);
+  const { steady, problems } = await awaitSteadyBeforeFault(ctx, INITIAL_HEALTHY_FOR_MS);
   if (steady) return;
-  const message = `the new cluster did not become steady within ${formatMs(ctx.settings.steadyWithinMs)}: ${steadyStateProblems.join("; ")}.`;
+
+  const message = `the new cluster did not become steady within ${formatMs(ctx.settings.steadyWithinMs)}: ${problems.join("; ")}.`;
   throw new DrillError(
     "environment",
     "steady-state",

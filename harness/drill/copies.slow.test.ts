@@ -13,7 +13,8 @@ import type { Context } from "./stage.ts";
 test("finds writes in moved, packed and overwritten files", async (context) => {
   const programs = await programsOrSkip(context, ...SYSTEM_PROGRAMS);
   using dir = mkdtempDisposableSync(join(tmpdir(), "drillbook-copies-"));
-  const [runId, { signal }] = [`copies-${process.pid}`, context];
+  const runId = `copies-${process.pid}`;
+  const { signal } = context;
   const run = {
     runId,
     signal,
@@ -24,6 +25,7 @@ test("finds writes in moved, packed and overwritten files", async (context) => {
   };
   await using substrate = await openProcessSubstrate({ run, recorder: { record: () => {}, flush: () => {} } });
   const workstation = await substrate.createWorkstation({ name: "workstation", programs });
+
   for (const [command, destroyed, unread] of [
     ["mv data moved", [], []],
     ["tar czf /tmp/data.tgz data; rm -r data", [], []],
@@ -35,10 +37,12 @@ test("finds writes in moved, packed and overwritten files", async (context) => {
     const ledger = { record: (entry: LedgerEntry) => void entries.push(entry) };
     const watcher = watchCopies({ run, ledger, cluster: { workstation, nodes: [] } } as unknown as Context);
     const shell = async (text: string): Promise<string> => runOn(workstation, text, { signal, timeoutMs: 10_000 });
+
     await shell(String.raw`rm -rf data moved /tmp/data.tgz; mkdir data; printf '\0\n\377${runId}/7/...\0' >data/db`);
     await watcher.look();
     await shell(command);
     await watcher.record();
+
     expect(entries, command).toMatchObject([
       { found: 1, destroyed: destroyed.map((id) => ({ operations: [id] })), unread },
     ]);

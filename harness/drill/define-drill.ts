@@ -148,8 +148,9 @@ export function defineDrill(definition: DrillDefinition): DeclaredDrill {
     );
   }
   const hasNoRunbook = runbook === null;
-  if (backup !== undefined && fields.recoveryPoint === undefined && (objectives?.rpo ?? "0s") === "0s")
+  if (backup !== undefined && fields.recoveryPoint === undefined && (objectives?.rpo ?? "0s") === "0s") {
     throw badInput('defineDrill: objectives.rpo: writes after the backup are lost. Allow that, e.g. with "1h".');
+  }
   return {
     case: null,
     proves: "that the cluster recovers within its objectives",
@@ -202,12 +203,15 @@ function userChecksOf(verify: NonNullable<DrillDefinition["verify"]>, platform: 
   }
 
   for (const [index, { name, on = "workstation", run }] of verify.entries()) {
-    if (typeof run === "function" && on !== "workstation")
+    if (typeof run === "function" && on !== "workstation") {
       throw badInput(`defineDrill: verify.${index}.on: is for a command. A function gets \`members\`.`);
-    if (!machines.includes(on))
+    }
+    if (!machines.includes(on)) {
       throw badInput(`defineDrill: verify.${index}.on: ${unknownName("machine", on, machines)}`);
-    if (verify.findIndex((check) => check.name === name) < index)
+    }
+    if (verify.findIndex((check) => check.name === name) < index) {
       throw badInput(`defineDrill: verify.${index}.name: another check has this name.`);
+    }
   }
   return verify;
 }

@@ -15,6 +15,7 @@ export async function diagnoseForPreparation(ctx: Context): Promise<Roles> {
   const { drill, ledger, run } = ctx;
   const statuses = await statusesOf(ctx, { includeStoredLog: true });
   ledger.record({ kind: "diagnosis", atMs: run.clock.nowMs(), part: "preparation", statuses });
+
   const bindings = drill.preparation === null ? [] : bindRoles(drill.preparation, statuses);
   for (const binding of bindings) {
     ledger.record({ kind: "role", atMs: run.clock.nowMs(), part: "preparation", ...binding });
@@ -30,12 +31,14 @@ export async function diagnoseForPreparation(ctx: Context): Promise<Roles> {
 export async function diagnose(ctx: Context, prepared: Roles, runbookSelectsCluster: boolean): Promise<Target> {
   const { cluster, drill, ledger, run } = ctx;
   const statuses = await recordStatuses(ctx);
+
   const name = drill.suspectedCluster ?? cluster.name;
   let target: Target | null;
   if (runbookSelectsCluster) target = { cluster, bindings: prepared };
   else if (name === cluster.name) target = recordRoles(ctx, prepared, statuses, "");
   else target = await selectCluster(ctx, prepared, name, "the operator believes it is the broken one");
   if (target === null) throw new DrillError("harness", "diagnosis", `suspectedCluster: there is no cluster ${name}`);
+
   const recoveryPoint = await findRecoveryPoint(ctx, statuses, target.bindings);
   ledger.record({ kind: "recovery-point", atMs: run.clock.nowMs(), revision: null, values: null, ...recoveryPoint });
   return target;
@@ -53,6 +56,7 @@ export async function selectCluster(ctx: Context, prepared: Roles, name: string,
 async function recordStatuses(ctx: Context): Promise<Statuses> {
   const { cluster, ledger, run, settings } = ctx;
   let statuses = await statusesOf(ctx, { includeStoredLog: true });
+
   const [minRev] = statuses.flatMap(({ revision }) => revision ?? []).sort((a, b) => Number(BigInt(a) - BigInt(b)));
   if (minRev !== undefined) {
     const options = { timeoutMs: settings.clusterProbeTimeoutMs, hashAtRevision: minRev };
@@ -60,6 +64,7 @@ async function recordStatuses(ctx: Context): Promise<Statuses> {
       statuses.map(async (status) => (status.answered ? cluster.status(status.node, options) : status)),
     );
   }
+
   ledger.record({ kind: "diagnosis", atMs: run.clock.nowMs(), part: "recovery", statuses });
   return statuses;
 }
@@ -79,8 +84,9 @@ function recordRoles(
     const message = `the backup took ${reassignedRole.node} for ${reassignedRole.role}, but the leader has changed since. Run the drill again`;
     throw new DrillError("environment", "diagnosis", message);
   }
+
   const newRoles = assignedRoles.filter(({ role }) => prepared.every((binding) => binding.role !== role));
-  for (const binding of newRoles)
+  for (const binding of newRoles) {
     ledger.record({
       kind: "role",
       atMs: run.clock.nowMs(),
@@ -88,6 +94,8 @@ function recordRoles(
       ...binding,
       reason: binding.reason + why,
     });
+  }
+
   const bindings = [...prepared, ...newRoles];
   return { cluster, bindings, statuses, variables: memberIdVariables(bindings, statuses) };
 }
@@ -96,12 +104,13 @@ function recordRoles(
 function memberIdVariables(roles: Roles, statuses: Statuses): Readonly<Record<string, string>> {
   const members = statuses.flatMap((status) => status.members ?? []);
   const names = [...statuses.map(({ node }) => ({ role: node, node })), ...roles];
-  return Object.fromEntries(
-    names.flatMap(({ node, role }) => {
-      const id = members.find(({ name }) => name === node)?.memberId ?? "";
-      return /^\d+$/.test(id) ? [[`${variablePrefix(role)}_MEMBER_ID`, BigInt(id).toString(16)]] : [];
-    }),
-  );
+
+  const variables: Record<string, string> = {};
+  for (const { node, role } of names) {
+    const id = members.find(({ name }) => name === node)?.memberId ?? "";
+    if (/^\d+$/.test(id)) variables[`${variablePrefix(role)}_MEMBER_ID`] = BigInt(id).toString(16);
+  }
+  return variables;
 }
 
 /**
@@ -111,20 +120,23 @@ function memberIdVariables(roles: Roles, statuses: Statuses): Readonly<Record<st
  */
 export function bindRoles(bind: RoleBinder, statuses: Statuses, prepared: Roles = []): Roles {
   const bindings = bind(statuses, prepared);
+
   const names = statuses.map(({ node }) => node).sort();
   // Use aliases that differ from the real node names but sort in the same order.
   const aliases = new Map(names.map((name, index) => [name, `alias-${String(index).padStart(6, "0")}`]));
   const applyAliases = <T extends MemberStatus | RoleBinding>(items: readonly T[]): T[] =>
     items.map((item) => ({ ...item, node: aliases.get(item.node ?? "") ?? item.node }));
+
   assertSameRoles("renamed", bind(applyAliases(statuses), applyAliases(prepared)), applyAliases(bindings));
   assertSameRoles("reordered", bind(statuses.toReversed(), prepared), bindings);
   return bindings;
 }
 
-function assertSameRoles(nodeChange: string, ...roleLists: [found: Roles, expected: Roles]): void {
-  const [actual, expected] = roleLists.map((roles) =>
-    roles.map(({ role, node }) => `${role}=${node ?? "none"}`).join(", "),
-  );
+function assertSameRoles(nodeChange: string, actualRoles: Roles, expectedRoles: Roles): void {
+  const format = (roles: Roles): string => roles.map(({ role, node }) => `${role}=${node ?? "none"}`).join(", ");
+  const actual = format(actualRoles);
+  const expected = format(expectedRoles);
+
   const message = `roles must follow from member status alone, but ${nodeChange} nodes give ${actual} instead of ${expected}`;
   if (actual !== expected) throw new DrillError("harness", "diagnosis", message);
 }
@@ -135,32 +147,36 @@ type RecoveryPoint = Pick<RecoveryPointEntry, "reason"> & Partial<Pick<RecoveryP
 const READ_SURVIVOR_TIMEOUT_MS = 5000;
 
 /** Determines which writes the recovery must preserve. If that cannot be determined, no write may be lost. */
-async function findRecoveryPoint(
-  { cluster, ledger, plan, run }: Context,
-  statuses: Statuses,
-  roles: Roles,
-): Promise<RecoveryPoint> {
+async function findRecoveryPoint(ctx: Context, statuses: Statuses, roles: Roles): Promise<RecoveryPoint> {
+  const { plan } = ctx;
   const { kind } = plan.recoveryPoint;
   if (kind === "everything") return { reason: "no acknowledged write may be lost" };
   if (kind === "nothing") return { revision: "0", reason: "the runbook promises to keep no data" };
   if (kind === "backup") return { reason: "a backup must hold all that was acknowledged before it began" };
+
   const node = roles.find(({ role }) => role === "survivor")?.node ?? null;
   if (node === null) return { reason: "no survivor was found" };
+
   if (plan.store.unsupported.revisions === undefined) {
     const revision = statuses.find((status) => status.node === node)?.revision ?? null;
     if (revision === null) return { reason: "the survivor reported no revision" };
     return { revision, reason: `${node} had committed and applied up to this revision when it was diagnosed` };
   }
-  // This store has no revisions, so record the survivor's keys and values. The recovery must preserve those.
+  return recordSurvivorKeys(ctx, node);
+}
+
+/** For a store without revisions: records the survivor's keys and values, which the recovery must preserve. */
+async function recordSurvivorKeys({ cluster, ledger, run }: Context, node: string): Promise<RecoveryPoint> {
   const pages = cluster.scan(node, { prefix: WORKLOAD_PREFIX, marker: null, timeoutMs: READ_SURVIVOR_TIMEOUT_MS });
   let keys = 0;
-  for (;;) {
-    const page = await pages.next();
-    if (page.done !== true) {
-      keys += page.value.length;
-      ledger.record({ kind: "recovery-point-keys", atMs: run.clock.nowMs(), node, items: page.value });
-    } else if (page.value.complete) {
-      return { values: { node, keys }, reason: `${node} had these values when it was diagnosed` };
-    } else return { reason: `what ${node} holds could not be read: ${page.value.reason}` };
+
+  let page = await pages.next();
+  while (page.done !== true) {
+    keys += page.value.length;
+    ledger.record({ kind: "recovery-point-keys", atMs: run.clock.nowMs(), node, items: page.value });
+    page = await pages.next();
   }
+
+  if (!page.value.complete) return { reason: `what ${node} holds could not be read: ${page.value.reason}` };
+  return { values: { node, keys }, reason: `${node} had these values when it was diagnosed` };
 }

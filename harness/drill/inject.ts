@@ -18,10 +18,12 @@ export interface InjectedFault extends AsyncDisposable, Pick<ArmedFault, "observ
 export async function chooseLeader(ctx: Context): Promise<void> {
   const { cluster, drill, run } = ctx;
   if (drill.fault.dependsOnLeader !== true || cluster.moveLeader === undefined) return;
+
   const members = (await statusesOf(ctx)).filter(({ memberId }) => memberId !== null);
   const leader = members.find(({ leaderId, memberId }) => leaderId === memberId);
   const chosen = members[run.random.fork("leader").integer(Math.max(1, members.length))];
   if (leader === undefined || chosen === leader) return;
+
   // If the leader refuses, the drill is as valid, and the ledger shows who led.
   await cluster.moveLeader(leader.node, chosen?.memberId ?? "");
   await awaitSteadyBeforeFault(ctx, 0);
@@ -35,16 +37,19 @@ export async function injectFault(ctx: Context): Promise<InjectedFault> {
   const { cluster, drill, ledger, plan, run } = ctx;
   const fault = faultToInject(drill, plan.control);
   await using cleanup = new AsyncDisposableStack();
+
   const statuses = await statusesOf(ctx, { includeStoredLog: true });
   const electionTimeoutMs = electionTimeoutMsOf(drill.platform);
   const armedFault = cleanup.use(
     await armFault(fault, { cluster, electionTimeoutMs, run, recorder: ledger, feed: ledger, statuses }),
   );
+
   await armedFault.observe("before");
   run.signal.throwIfAborted();
   await armedFault.inject();
   const probesDone = armedFault.observe("after");
   cleanup.defer(async () => probesDone);
+
   // Cancels the timer that lifts the fault, if the drill ends first.
   const liftTimerController = new AbortController();
   const { temporary } = armedFault;
@@ -55,8 +60,10 @@ export async function injectFault(ctx: Context): Promise<InjectedFault> {
   const liftSettled = faultLifted?.catch(() => undefined);
   cleanup.defer(async () => liftSettled);
   cleanup.defer(() => liftTimerController.abort());
+
   // Wait for the symptom probes if the runbook could otherwise start before they have confirmed the fault.
   if ((plan.detection.kind === "none" || fault.hasSlowSymptoms === true) && drill.runbook !== null) await probesDone;
+
   const { observe, oldData } = armedFault;
   return Object.assign(cleanup.move(), { observe, oldData, ended: async () => faultLifted });
 }

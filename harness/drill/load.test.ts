@@ -20,7 +20,7 @@ const inspected = async (bash: string): ReturnType<typeof inspectLoad> => {
 
 const options = (thresholds: unknown): string => `echo '${JSON.stringify({ thresholds })}'`;
 
-test("the thresholds of a script are read, however they are written", async () => {
+test("reads a script's thresholds in each notation", async () => {
   const written = {
     checks: ["rate>0.9"],
     "http_req_duration{name:pay}": [{ threshold: "p(95)<200", abortOnFail: true }],
@@ -36,6 +36,6 @@ test("the thresholds of a script are read, however they are written", async () =
 test.each([
   ["echo 'SyntaxError: line 3' >&2; exit 107", "k6 refuses checkout.ts; nothing was started.\nSyntaxError: line 3"],
   [options({ iterations: ["count>100"] }), "the threshold iterations count>100 cannot be judged"],
-])("a script is refused for %s", async (bash, message) => {
+])("rejects a script for %s", async (bash, message) => {
   await expect(inspected(bash)).rejects.toMatchObject({ code: "usage", message: expect.stringContaining(message) });
 });

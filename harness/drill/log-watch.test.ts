@@ -25,7 +25,7 @@ function watching(readLog: (fromByte: number) => Promise<Uint8Array>): Watched {
   return { clock, entries, watch: watchLogs({ cluster, ledger, run }) };
 }
 
-test("a line is found once, between two looks, also when it comes in parts, and the last one without its end", async () => {
+test("records each fatal line once, even if it is split or unterminated", async () => {
   let log = Buffer.from("=== started\nfatal: before anybody looked\nall is well\nfat");
   const { clock, entries, watch } = watching(async (from) => log.subarray(from, from + 7));
   await clock.advance(600);
@@ -42,14 +42,14 @@ test("a line is found once, between two looks, also when it comes in parts, and 
   ]);
 });
 
-test("what cannot be read is on record and ends nothing", async () => {
+test("records a read error without throwing", async () => {
   const { clock, entries, watch } = watching(async () => Promise.reject(new Error("EACCES")));
   await clock.advance(600);
   await watch[Symbol.asyncDispose]();
   expect(entries).toMatchObject([{ kind: "log-scan", bytes: 0, untilMs: 0, reason: "EACCES" }]);
 });
 
-test("that a member is in another cluster than its peers is on record once in a while", async () => {
+test("records a cluster id mismatch at most once per interval", async () => {
   let log = Buffer.from("unlike peers: 5d\nunlike peers: 5d\n");
   const { clock, entries, watch } = watching(async (from) => log.subarray(from));
   await clock.advance(MISMATCH_RECORD_INTERVAL_MS + 1);

@@ -45,19 +45,24 @@ function tailLog({ cluster, ledger, run }: Pick<Context, "cluster" | "ledger" | 
       partialLineNotBeforeMs = lastPollMs;
     }
   };
+
   const scanLine = (line: string, notBeforeMs: number): void => {
     const atMs = run.clock.nowMs();
+
     const clusterId = cluster.parseMismatchedClusterId?.(line) ?? null;
     if (clusterId !== null && atMs - lastIdMismatchAtMs >= MISMATCH_RECORD_INTERVAL_MS) {
       lastIdMismatchAtMs = atMs;
       ledger.record({ kind: "cluster-id-mismatch", atMs, node: node.name, clusterId });
     }
+
     if (!cluster.isFatalLogLine(line)) return;
     ledger.record({ kind: "log-line", atMs, notBeforeMs, ...logSource, line: redact(line).slice(0, MAX_LINE_LENGTH) });
   };
+
   return {
     poll: async () => {
       if (readError !== null) return;
+
       const nowMs = run.clock.nowMs();
       try {
         for (;;) {
@@ -66,8 +71,10 @@ function tailLog({ cluster, ledger, run }: Pick<Context, "cluster" | "ledger" | 
           bytesRead += chunk.length;
           scanChunk(chunk);
         }
+
         // Use the poll's start time, since lines written during this poll may only be read by the next one.
-        untilMs = lastPollMs = nowMs;
+        untilMs = nowMs;
+        lastPollMs = nowMs;
         if (partialLine.length === 0) partialLineNotBeforeMs = nowMs;
       } catch (error) {
         readError = messageOf(error);

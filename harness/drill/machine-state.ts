@@ -1,25 +1,14 @@
 /** Records what a machine must keep through a recovery: its units and timers, the member's user, and who can read its secrets. */
 import { isRebooted } from "../cluster/index.ts";
-import { DrillError } from "../core/index.ts";
+import { DrillError, unique } from "../core/index.ts";
+import type { EntryOf } from "../ledger/index.ts";
 import type { ClusterNode } from "../store/index.ts";
+import { shellScript } from "./shell-script.ts";
 import { currentMembers, type Context } from "./stage.ts";
 
-/** Prints one line for each fact. The folders are those in which people keep settings; a key file is small. */
-const script = (service: string): string => String.raw`
-units=$(find /etc/systemd/system -path '*.wants/*' -printf '%f\n' -o -path '*.requires/*' -printf '%f\n')
-for unit in $units; do [ "$(readlink "/etc/systemd/system/$unit")" = /dev/null ] || echo "unit $unit"; done
-pid=$(systemctl show --value -p MainPID ${service})
-[ "$pid" = 0 ] || stat -c 'user %U' "/proc/$pid" || true
-[ "$(systemctl show --value -p Restart ${service})" = no ] || echo restarted
-systemctl show -p RuntimeMaxUSec -p RestartPreventExitStatus ${service} | sed -E '/=(infinity)?$/d; s/^/limit /'
-find /etc /usr/local -xdev ! -type l -perm -o+w ! -perm -1000 -printf 'writable %p\n' 2>/dev/null || true
-find /etc/etcd /etc/kubernetes /etc/ssl/etcd -type f -name '*ca.*' -exec grep -Hc 'BEGIN CERTIFICATE' {} + 2>/dev/null | sed 's/^/ca /' || true
-find /etc/systemd/system /etc/cron* /var/spool/cron /etc/sudoers.d /root/.ssh/authorized_keys -type f -exec cksum {} + 2>/dev/null | sed 's/^/file /' || true
-systemctl list-units --type=timer --state=active --plain --no-legend | sed 's/ .*//; s/^/timer /'
-database=$(readlink /proc/$pid/fd/* | grep -m1 '/snap/db$' || true)
-[ -z "$database" ] || namei -m "$database" | tail -n +2 | grep -qvE '^ *(d.{8}[xt]|-.{6}r)' || echo public
-find /etc /opt /srv /root /home /var/lib /var/snap -type f -size -32k -print0 2>/dev/null |
-  xargs -0r grep -lZs -e '^-----BEGIN .*PRIVATE KEY-----' | xargs -0r stat -c 'key %a %n' || true`;
+const SCRIPT = new URL("machine-state.sh", import.meta.url);
+
+type MachineState = Omit<EntryOf<"machine-state">, "atMs" | "kind" | "node" | "when">;
 
 /**
  * Does nothing unless the drill ends with a reboot.
@@ -28,31 +17,47 @@ find /etc /opt /srv /root /home /var/lib /var/snap -type f -size -32k -print0 2>
 export async function recordMachineState(ctx: Context, when: "before" | "after"): Promise<void> {
   const { cluster, drill, ledger, run } = ctx;
   if (!isRebooted(drill.platform.member)) return;
-  const record = async ({ initialRole, name: node, process, ...machine }: ClusterNode): Promise<void> => {
-    const output = await machine.run(script(process));
-    const enabledUnits = [...new Set(output.match(/(?<=^unit ).+/gm))].sort();
-    const keys = [...output.matchAll(/^key (\d+) (.+)/gm)].map(([, mode = "", path = ""]) => [path, mode] as const);
-    const user = /^user (.+)/m.exec(output)?.[1] ?? null;
-    const activeTimers = output.match(/(?<=^timer ).+/gm);
-    const [limits, writableFiles] = [output.match(/(?<=^limit ).+/gm), output.match(/(?<=^writable ).+/gm)];
-    const cas = [...output.matchAll(/^ca (.+):(\d+)$/gm)].map(([, path = "", count]) => [path, Number(count)] as const);
-    const files = [...output.matchAll(/^file (\d+) \d+ (.+)/gm)].map(([, sum = "", path = ""]) => [path, sum] as const);
-    const state = {
-      ...(limits && { limits: [...limits] }),
-      ...(writableFiles && { writableFiles: [...writableFiles] }),
-      caCounts: Object.fromEntries(cas),
-      checksums: Object.fromEntries(files),
-      user,
-      enabledUnits,
-      keyModes: Object.fromEntries(keys),
-      ...(activeTimers && { activeTimers: [...activeTimers] }),
-      ...(/^restarted$/m.test(output) && { isRestarted: true as const }),
-      ...(/^public$/m.test(output) && { isDatabasePublic: true as const }),
-    };
-    ledger.record({ kind: "machine-state", atMs: run.clock.nowMs(), when, node, ...state });
-    if (when === "after" || initialRole === "spare" || enabledUnits.includes(`${process}.service`)) return;
-    const message = `${process} is not enabled on ${node}, and the drill ends with a reboot. Add \`systemctl enable ${process}\` to the platform's setup`;
-    throw new DrillError("usage", "setup", message);
+
+  const record = async (node: ClusterNode): Promise<void> => {
+    const { initialRole, name, process } = node;
+    const output = await node.run(shellScript(SCRIPT, { SERVICE: process }));
+    const state = parseMachineState(output);
+    ledger.record({ kind: "machine-state", atMs: run.clock.nowMs(), when, node: name, ...state });
+
+    if (when === "before" && initialRole === "member" && !state.enabledUnits.includes(`${process}.service`)) {
+      const problem = `${process} is not enabled on ${name}, and the drill ends with a reboot`;
+      throw new DrillError("usage", "setup", `${problem}. Add \`systemctl enable ${process}\` to the platform's setup`);
+    }
   };
-  await Promise.all((when === "before" ? cluster.nodes : await currentMembers(ctx)).map(record));
+
+  const nodes = when === "before" ? cluster.nodes : await currentMembers(ctx);
+  await Promise.all(nodes.map(record));
+}
+
+function parseMachineState(output: string): MachineState {
+  const lines = output.split("\n");
+  const factsOf = (kind: string): string[] =>
+    lines.filter((line) => line.startsWith(`${kind} `)).map((line) => line.slice(kind.length + 1));
+
+  const keyModes: Record<string, string> = {};
+  for (const [, mode = "", path = ""] of output.matchAll(/^key (\d+) (.+)/gm)) keyModes[path] = mode;
+
+  const caCounts: Record<string, number> = {};
+  for (const [, path = "", count] of output.matchAll(/^ca (.+):(\d+)$/gm)) caCounts[path] = Number(count);
+
+  const checksums: Record<string, string> = {};
+  for (const [, checksum = "", path = ""] of output.matchAll(/^file (\d+) \d+ (.+)/gm)) checksums[path] = checksum;
+
+  return {
+    user: factsOf("user")[0] ?? null,
+    enabledUnits: unique(factsOf("unit")).sort(),
+    activeTimers: factsOf("timer"),
+    limits: factsOf("limit"),
+    writableFiles: factsOf("writable"),
+    keyModes,
+    caCounts,
+    checksums,
+    ...(lines.includes("restarted") && { isRestarted: true }),
+    ...(lines.includes("public") && { isDatabasePublic: true }),
+  };
 }

@@ -58,22 +58,23 @@ async function drive(
 }
 
 const events = ({ ledger }: MemoryRun): readonly string[] =>
-  ledger.entries.flatMap((one) => (one.kind === "old-data" ? [`${one.node} ${one.event}`] : []));
+  ledger.entries.flatMap((entry) => (entry.kind === "old-data" ? [`${entry.node} ${entry.event}`] : []));
 const finding = ({ result }: MemoryRun): string => {
   const found = result.findings.find(({ checkId }) => checkId === "old-data-cannot-rejoin");
   return `${found?.outcome}: ${[found?.summary, ...(found?.details ?? [])].join(" ")}`;
 };
-const looks = ({ ledger }: MemoryRun): number => ledger.entries.filter(({ kind }) => kind === "old-data-probe").length;
+const probeCount = ({ ledger }: MemoryRun): number =>
+  ledger.entries.filter(({ kind }) => kind === "old-data-probe").length;
 
-describe("machines that were dark come back", () => {
-  test("both are started at once, after everything else, and end when the survivor refuses them", async () => {
+describe("lost members on their old data", () => {
+  test("start together after the other phases, and exit when the survivor rejects them", async () => {
     const driven = await drive(FORCED);
     expect(events(driven)).toEqual(["n2 starting", "n3 starting", "n2 ended", "n3 ended"]);
     expect(finding(driven)).toMatch(/^passed: The old data of n2 was refused/);
     expect(driven.result.outcome).toBe("passed");
-    const started = driven.ledger.entries.filter((one) => one.kind === "process" && one.event === "started");
+    const started = driven.ledger.entries.filter((entry) => entry.kind === "process" && entry.event === "started");
     const beganMs = (phase: Phase): number =>
-      driven.ledger.entries.find((one) => one.kind === "phase" && one.phase === phase)?.atMs ?? Infinity;
+      driven.ledger.entries.find((entry) => entry.kind === "phase" && entry.phase === phase)?.atMs ?? Infinity;
     const returned = started.filter(({ atMs }) => atMs >= beganMs("rejoin") && atMs < beganMs("upgrade"));
     expect(returned).toMatchObject([
       { node: "n2", actor: "harness" },
@@ -81,35 +82,37 @@ describe("machines that were dark come back", () => {
     ]);
   });
 
-  test("are asked themselves, where clients ask a server beside them", async () => {
+  test("are queried directly when clients use a proxy", async () => {
     const driven = await drive(FORCED, "none", (cluster) => besideMembers(cluster, true));
     expect(finding(driven)).toMatch(/^passed: The old data of n2 was refused/);
     const misled = await drive(FORCED, "none", (cluster) => besideMembers(cluster, false));
     expect(finding(misled)).toMatch(/^failed: .*a write through n2 was acknowledged/);
   });
 
-  test("where nobody refuses them they are a majority of the old cluster, and it is watched no longer than that takes", async () => {
+  test("fail the check at the first probe when they form a majority", async () => {
     const driven = await drive(runbook(...NEW_CLUSTER));
-    expect(finding(driven)).toMatch(/^failed: .*a write through n2 was acknowledged .*a write through n3/);
-    expect(looks(driven)).toBe(1);
+    expect(finding(driven)).toMatch(/^failed: .*a write through n2 was acknowledged/);
+    expect(finding(driven)).toMatch(/n2 was acknowledged .*a write through n3/);
+    expect(probeCount(driven)).toBe(1);
     expect(driven.ledger.entries.filter(({ kind }) => kind === "run-error")).toEqual([]);
   });
 
-  test("with their start commands taken away by the runbook nothing is started", async () => {
+  test("are not started when the runbook has removed their configuration", async () => {
     const driven = await drive(runbook(...FENCE, ...NEW_CLUSTER));
     expect(events(driven)).toEqual(["n2 nothing-to-start", "n3 nothing-to-start"]);
-    expect(finding(driven)).toMatch(/^passed: On n2 there was nothing to start: it is fenced. On n3/);
-    expect(looks(driven)).toBe(1);
+    expect(finding(driven)).toMatch(/^passed: On n2 there was nothing to start/);
+    expect(finding(driven)).toContain("nothing to start: it is fenced. On n3");
+    expect(probeCount(driven)).toBe(1);
   });
 
-  test("one that is fenced leaves the other without a majority; what it answers alone is held against it", async () => {
+  test("fail the check when one answers reads without a majority", async () => {
     const driven = await drive(runbook(FENCE[0], ...NEW_CLUSTER));
     expect(events(driven)).toEqual(["n2 nothing-to-start", "n3 starting", "n3 ended"]);
     expect(finding(driven)).toMatch(/^failed: .*a read through n3 was answered$/);
-    expect(looks(driven)).toBeGreaterThan(2);
+    expect(probeCount(driven)).toBeGreaterThan(2);
   });
 });
 
-test("the control restart-only has nothing to start on dark machines, and is not applicable", async () => {
+test("skips restart-only when the lost machines are powered off", async () => {
   await expect(drive(FORCED, "restart-only")).rejects.toThrow(/stopped members are on unreachable machines/);
 });

@@ -37,13 +37,16 @@ interface RevivedMember {
 export async function tryRejoinWithOldData(ctx: Context, oldData: OldData | null, keepCluster: boolean): Promise<void> {
   enterPhase(ctx, "rejoin");
   ctx.run.signal.throwIfAborted();
-  if (keepCluster)
-    return record(ctx, null, { event: "none", detail: "the cluster is kept as the runbook has left it" });
-  if (oldData === null)
-    return record(ctx, null, {
-      event: "none",
-      detail: "after this fault, the drill does not start lost members again",
-    });
+
+  if (keepCluster) {
+    record(ctx, null, { event: "none", detail: "the cluster is kept as the runbook has left it" });
+    return;
+  }
+  if (oldData === null) {
+    record(ctx, null, { event: "none", detail: "after this fault, the drill does not start lost members again" });
+    return;
+  }
+
   const lostNodeNames = oldData.kind === "set-aside" ? [oldData.node] : oldData.nodes;
   const nodes = ctx.cluster.nodes.filter(({ name }) => lostNodeNames.includes(name));
   const startAttempts = nodes.map(async (node) => {
@@ -57,10 +60,9 @@ export async function tryRejoinWithOldData(ctx: Context, oldData: OldData | null
     }
   });
   const revivedMembers = (await Promise.all(startAttempts)).filter((member) => member !== null);
-  await observeOldMembers(
-    ctx,
-    revivedMembers.map(({ node }) => node),
-  );
+  const revivedNodes = revivedMembers.map(({ node }) => node);
+
+  await observeOldMembers(ctx, revivedNodes);
   for (const member of revivedMembers) await stopRevivedMember(ctx, member);
 }
 
@@ -80,12 +82,13 @@ async function swapInOldData(ctx: Context, node: ClusterNode, oldData: SetAsideD
   const { configuration, dataDir, machine, process } = node;
   record(ctx, node, { event: "starting", detail: "its recovered member is stopped first" });
   await stopMember(node, ctx.run, STOP_WITHIN_MS);
+
   // The data folder and the configuration exist only if the runbook put a new member on this machine.
-  const setAsidePaths: string[] = [];
-  for (const path of [dataDir, configuration]) if (machine.disk.exists(path)) setAsidePaths.push(path);
+  const setAsidePaths = [dataDir, configuration].filter((path) => machine.disk.exists(path));
   for (const path of setAsidePaths) await machine.setAside(path, setAsideNameOf(path));
   await machine.moveBack(oldData.setAsideAs, dataDir);
   await machine.disk.write(configuration, oldData.configuration);
+
   const logStartOffset = (await readProcessLog(machine, process)).length;
   await machine.start(process, "harness");
   return { node, logStartOffset, setAsidePaths };
@@ -102,6 +105,7 @@ async function startLostMember(ctx: Context, node: ClusterNode): Promise<Revived
     record(ctx, node, { event: "nothing-to-start", detail: `${configuration} no longer exists` });
     return { node, logStartOffset: null, setAsidePaths: [] };
   }
+
   const logStartOffset = (await readProcessLog(machine, process)).length;
   record(ctx, node, { event: "starting", detail: "from its unit, with its old data" });
   await machine.start(process, "harness");
@@ -113,17 +117,21 @@ async function observeOldMembers(ctx: Context, nodes: readonly ClusterNode[]): P
   const { drill, ledger, run } = ctx;
   const { data } = drill.platform;
   const { electionTimeoutMs } = ctx.plan;
-  const deadlineMs =
-    run.clock.nowMs() + startDataBytes(data) * START_MS_PER_BYTE + 2 * electionTimeoutMs + OBSERVE_MARGIN_MS;
-  for (let keepWatching = nodes.length > 0; keepWatching && run.clock.nowMs() < deadlineMs;) {
+  const startWithinMs = startDataBytes(data) * START_MS_PER_BYTE;
+  const deadlineMs = run.clock.nowMs() + startWithinMs + 2 * electionTimeoutMs + OBSERVE_MARGIN_MS;
+
+  let keepWatching = nodes.length > 0;
+  while (keepWatching && run.clock.nowMs() < deadlineMs) {
     await run.clock.sleep(POLL_EVERY_MS, run.signal);
     const runningNodes = nodes.filter(({ machine, process }) => machine.isRunning(process));
+
     const sentAtMs = run.clock.nowMs();
     const [statuses, ...attempts] = await Promise.all([
       statusesOf(ctx),
       ...nodes.map((node) => tryWriteAndLocalRead(ctx, node)),
     ]);
     ledger.record({ kind: "old-data-probe", atMs: run.clock.nowMs(), sentAtMs, statuses, attempts });
+
     const servingNodes = new Set(attempts.filter(({ write }) => write === "acknowledged").map(({ node }) => node));
     keepWatching = runningNodes.some(({ name }) => !servingNodes.has(name));
   }
@@ -141,6 +149,7 @@ async function tryWriteAndLocalRead({ cluster, run }: Context, { name }: Cluster
 /** Kills a member that runs on pre-fault data. Records any rejection that it logged, and puts moved files back. */
 async function stopRevivedMember(ctx: Context, { logStartOffset, node, setAsidePaths }: RevivedMember): Promise<void> {
   if (logStartOffset === null) return;
+
   const { machine, process } = node;
   const isRunning = machine.isRunning(process);
   const log = await readProcessLog(machine, process, logStartOffset).then(String, () => "");
@@ -150,6 +159,7 @@ async function stopRevivedMember(ctx: Context, { logStartOffset, node, setAsideP
     .slice(0, MAX_REJECTION_LOG_LINES)
     .map((line) => redact(line).slice(0, MAX_LINE_LENGTH));
   record(ctx, node, { event: "ended", detail: isRunning ? "it still runs" : "it has exited", isRunning, refusals });
+
   await machine.signal(process, "SIGKILL", "harness");
   if (setAsidePaths.length > 0) await machine.exited(process);
   for (const path of setAsidePaths) {

@@ -31,11 +31,11 @@ async function lockedFrom(fromMs: number, untilMs: number): Promise<MemoryRun> {
 }
 
 const sinceWorkloadMs = ({ ledger, result }: MemoryRun): number => {
-  const workload = ledger.entries.find((one) => one.kind === "phase" && one.phase === "workload");
+  const workload = ledger.entries.find((entry) => entry.kind === "phase" && entry.phase === "workload");
   return (result.timeline.injectedAtMs ?? Number.NaN) - (workload?.atMs ?? Number.NaN);
 };
 
-test("a store that holds its clients up for a moment before the fault is given the time to go on", async () => {
+test("delays the fault until the write rate recovers from a stall", async () => {
   const undisturbed = await lockedFrom(0, 0);
   const heldUp = await lockedFrom(4000, 5200);
   expect(undisturbed.result.outcome).toBe("passed");
@@ -43,7 +43,7 @@ test("a store that holds its clients up for a moment before the fault is given t
   expect(sinceWorkloadMs(heldUp)).toBeGreaterThan(sinceWorkloadMs(undisturbed) + 1000);
 });
 
-test("clients that never keep their pace are not waited for any longer than for steady state, and the drill proves nothing", async () => {
+test("is inconclusive when the write rate is not reached within steadyWithinMs", async () => {
   const driven = await lockedFrom(2000, 60_000);
   const adequate = driven.result.findings.find(({ checkId }) => checkId === "workload-adequate");
   expect(adequate?.outcome).toBe("inconclusive");

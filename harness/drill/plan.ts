@@ -38,6 +38,7 @@ export function judgementPlan(
   const { detection } = drill;
   const { unavailableForMs } = settings;
   const { rpo, rto } = drill.objectives;
+
   return {
     control,
     runbookKind,
@@ -67,15 +68,13 @@ export function judgementPlan(
 
 /** Collects the facts about a drill that determine which checks apply to it. */
 function drillSpecOf(drill: Drill, control: ControlPlan, settings: DrillSettings, load: DrillSpec["load"]): DrillSpec {
-  const { recoveryOnly, selfHealing } = drill.controls;
-  const { roles: _roles, ...expectedHarm } = recoveryOnly.kind === "not-applicable" ? { roles: null } : recoveryOnly;
   return {
     control: control.kind,
     hasRunbook: drill.runbook !== null,
     symptoms: drill.fault.symptoms,
     hasDamageProbe: drill.fault.hasDamageProbe === true,
-    selfHealing,
-    harm: "kind" in expectedHarm ? expectedHarm : null,
+    selfHealing: drill.controls.selfHealing,
+    harm: expectedHarmOf(drill),
     membership: expectedMembership(drill, control),
     service: drill.service ?? null,
     userChecks: (drill.verify ?? []).map(({ name }) => name),
@@ -85,6 +84,13 @@ function drillSpecOf(drill: Drill, control: ControlPlan, settings: DrillSettings
     secondCluster: secondClusterCheckPlan(drill.platform),
     load,
   };
+}
+
+function expectedHarmOf({ controls: { recoveryOnly } }: Drill): DrillSpec["harm"] {
+  if (recoveryOnly.kind === "not-applicable") return null;
+
+  const { roles: _roles, ...harm } = recoveryOnly;
+  return harm;
 }
 
 /** Returns the expected outcome as the ledger stores it. A control run (see `--controls`) is expected to pass. */
@@ -153,9 +159,12 @@ export interface ObservedRecovery {
  */
 export function controlPlan(drill: Drill, kind: ControlPlan["kind"], observed: ObservedRecovery | null): ControlPlan {
   const skipReason = controlSkipReason(drill, kind);
-  const message = `The control ${kind} is not applicable to ${drillName(drill)}: ${skipReason}.`;
-  if (skipReason !== null) throw new DrillError("usage", "control", message);
+  if (skipReason !== null) {
+    const message = `The control ${kind} is not applicable to ${drillName(drill)}: ${skipReason}.`;
+    throw new DrillError("usage", "control", message);
+  }
   if (kind !== "no-recovery" && kind !== "restart-only") return { kind };
+
   const waitMs = observed?.highMs ?? millisecondsOf(drill.objectives.rto);
   const waitReason = observed
     ? `in ${observed.runId} the recovery took up to ${formatMs(waitMs, "up")}`
@@ -168,8 +177,9 @@ export function controlSkipReason(drill: Drill, kind: ControlPlan["kind"]): stri
   const { recoveryOnly, selfHealing } = drill.controls;
   if (drill.runbook === null && kind === "no-recovery") return "the drill has no runbook, so it equals this control";
   if (kind === "recovery-only" && recoveryOnly.kind === "not-applicable") return recoveryOnly.reason;
-  if (kind === "restart-only" && drill.fault.noRestartReason !== undefined)
+  if (kind === "restart-only" && drill.fault.noRestartReason !== undefined) {
     return `${drill.fault.noRestartReason}, so it equals the control no-recovery`;
+  }
   if (kind === "restart-only" && selfHealing !== null) return `the fault heals by itself: ${selfHealing}`;
   return null;
 }

@@ -4,17 +4,23 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { hasFeature, type Platform } from "../cluster/index.ts";
 import { badInput, fileHash } from "../core/index.ts";
-import type { LedgerEntry, RunbookCommandsEntry, ProgramHelpEntry } from "../ledger/index.ts";
+import type { ControlPlan, LedgerEntry, RunbookCommandsEntry, ProgramHelpEntry } from "../ledger/index.ts";
 import { checkCommands, parseThreshold } from "../measure/index.ts";
-import { readRunbookCommands, stepsOf } from "../runbook/index.ts";
+import { readRunbookCommands, stepsOf, type Runbook } from "../runbook/index.ts";
 import { makeAuthority, storeOf, type CliSyntax } from "../store/index.ts";
 import { runAndCaptureOutput, inspectK6Script } from "../tools/index.ts";
 import { prepareK6Environment, type LoadScript } from "../workload/index.ts";
 import type { Drill } from "./drill.ts";
-import type { RunPhasesOptions } from "./run-drill.ts";
+import type { Context } from "./stage.ts";
 
 /** Limits the rounds of `--help` calls. Validation needs one round per subcommand level and one for the flags. */
 const MAX_HELP_ROUNDS = 8;
+
+interface PreflightOptions extends Pick<Context, "ledger" | "run"> {
+  readonly control: ControlPlan;
+  readonly programs: Readonly<Record<string, string>>;
+  readonly runbook: Runbook | null;
+}
 
 /**
  * Checks the runbook's commands against each program's `--help` output, and records that output.
@@ -23,15 +29,17 @@ const MAX_HELP_ROUNDS = 8;
  */
 export async function validateCommands(
   drill: Drill,
-  { control, ledger, programs, run, runbook }: RunPhasesOptions,
+  { control, ledger, programs, run, runbook }: PreflightOptions,
 ): Promise<boolean> {
   if (runbook === null || (control.kind !== "none" && control.kind !== "recovery-only")) return true;
+
   const cliSyntax = checkableSyntaxOf(drill.platform);
   const runbookCommands = { steps: stepsOf(runbook).length, commands: readRunbookCommands(runbook, cliSyntax) };
   const entries = await fetchHelpTexts(runbookCommands, cliSyntax, programs, {
     nowMs: () => run.clock.nowMs(),
     signal: run.signal,
   });
+
   for (const entry of entries) ledger.record(entry);
   return checkCommands(entries).unknown.length === 0;
 }
@@ -58,6 +66,7 @@ export async function refuseUnknownFlags(
     { [server.name]: server.path },
     { nowMs: () => 0, signal },
   );
+
   const { unknown } = checkCommands(entries);
   if (unknown.length > 0) throw badInput(unknown.map(({ text }) => `flags: ${text}`).join("\n"));
 }
@@ -71,9 +80,11 @@ export async function fetchHelpTexts(
 ): Promise<readonly LedgerEntry[]> {
   const programs = Object.entries(cliSyntax.programs).map(([name, style]) => ({ name, style }));
   const entries: LedgerEntry[] = [{ kind: "runbook-commands", atMs: nowMs(), programs, ...runbookCommands }];
+
   for (let round = 0; round < MAX_HELP_ROUNDS; round++) {
     const { neededHelp: pendingHelpCalls } = checkCommands(entries);
     if (pendingHelpCalls.length === 0) break;
+
     const helpEntryPromises = pendingHelpCalls.map(async ({ program, args }): Promise<ProgramHelpEntry> => {
       const programOutput = await runAndCaptureOutput(programPaths[program], args, signal);
       return { kind: "program-help", atMs: nowMs(), program, args, ...programOutput };
@@ -98,8 +109,10 @@ export async function inspectLoad(
   const { certificate, key: privateKey } = await issue({ name: "client", usages: ["client"] });
   const dummyConnection = { clientUrl: "https://127.0.0.1:1", authority, certificate, privateKey };
   const environment = await prepareK6Environment(folder.path, [dummyConnection]);
+
   const inspection = await inspectK6Script(program, path, { environment, signal });
   if ("refusal" in inspection) throw badInput(`k6 refuses ${displayPath}; nothing was started.\n${inspection.refusal}`);
+
   const thresholds = Object.entries(inspection.options.thresholds ?? {}).flatMap(([metric, definitions]) =>
     definitions.map((definition) => ({
       metric,
@@ -107,10 +120,12 @@ export async function inspectLoad(
     })),
   );
   const badThreshold = thresholds.find(({ expression }) => parseThreshold(expression) === null);
-  if (badThreshold !== undefined)
+  if (badThreshold !== undefined) {
     throw badInput(
       `${displayPath}: the threshold ${badThreshold.metric} ${badThreshold.expression} cannot be judged on a part of the run: how much is counted depends on how long that lasts. Use \`rate\`, which is per second; nothing was started.`,
     );
+  }
+
   const sha256 = await fileHash(path);
   return { path, plan: { script: { file: displayPath, sha256 }, thresholds } };
 }

@@ -27,15 +27,15 @@ const asSaved = <T extends { readonly role: string }>(one: T): T => ({ ...one, r
 const outcomeOf = ({ result }: MemoryRun, id: string): string | undefined =>
   result.findings.find((finding) => finding.checkId === id)?.outcome;
 
-test("what is prepared comes before the fault, is accounted for, and is no part of the recovery", async () => {
+test("records the preparation before the fault, outside the recovery time", async () => {
   const driven = await prepared("true");
   const { entries } = driven.ledger;
   expect(driven.result.outcome).toBe("passed");
   expect(driven.result.runbook?.steps[0]).toMatchObject({ part: "preparation" });
   expect(driven.result.runbook?.steps[0]).toMatchObject({ id: "save", part: "preparation", status: "ran" });
   const at = (kind: string, part: string): number =>
-    entries.findIndex((one) => one.kind === kind && "part" in one && one.part === part);
-  const injecting = entries.findIndex((one) => one.kind === "fault" && one.event === "injecting");
+    entries.findIndex((entry) => entry.kind === kind && "part" in entry && entry.part === part);
+  const injecting = entries.findIndex((entry) => entry.kind === "fault" && entry.event === "injecting");
   expect(at("step", "preparation")).toBeLessThan(injecting);
   expect(at("step", "recovery")).toBeGreaterThan(injecting);
   const steps = driven.result.measurements.parts.flatMap((part) => part.steps.map((step) => step.id));
@@ -43,10 +43,10 @@ test("what is prepared comes before the fault, is accounted for, and is no part 
   expect(driven.result.timeline.runbookStartedAtMs).toBeGreaterThan(driven.result.timeline.injectedAtMs ?? Infinity);
 });
 
-test("a preparation that fails is the runbook's failure, and no fault is injected", async () => {
+test("fails without injecting the fault when a preparation step fails", async () => {
   const driven = await prepared("false");
-  expect(driven.ledger.entries.some((one) => one.kind === "fault")).toBe(false);
-  expect(driven.ledger.entries.some((one) => one.kind === "detection")).toBe(false);
+  expect(driven.ledger.entries.some((entry) => entry.kind === "fault")).toBe(false);
+  expect(driven.ledger.entries.some((entry) => entry.kind === "detection")).toBe(false);
   expect(outcomeOf(driven, "every-step-ran")).toBe("failed");
   expect(outcomeOf(driven, "converged")).toBe("inconclusive");
   expect(driven.result.outcome).toBe("failed");

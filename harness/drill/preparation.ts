@@ -21,40 +21,44 @@ export async function prepare(
   watches: readonly (Pick<StartDataWatcher, "afterPreparation"> | null)[],
 ): Promise<readonly RoleBinding[] | null> {
   const { cluster, ledger, run, settings } = ctx;
-  if (
-    runbook === null ||
-    (stepsOf(runbook, "preparation").length === 0 && runbook.runners?.preparation === undefined)
-  ) {
+  if (runbook === null || !hasPreparation(runbook)) {
     // Do not throw if the cluster never becomes steady: the verdict reports that.
     await warmUp(ctx);
     return [];
   }
+
   await run.clock.sleep(settings.beforePreparationMs + electionTimeoutMsOf(ctx.drill.platform), run.signal);
   enterPhase(ctx, "preparation");
+
   // Steps are assigned to nodes next. Wait until all members respond, or a slow one would look like a spare machine.
   await assertSteadyBeforeFault(ctx);
   const bindings = await diagnoseForPreparation(ctx);
+
   const { variant } = ctx.plan;
-  if (
-    !(await followRunbook({
-      runbook,
-      part: "preparation",
-      variant,
-      bindings,
-      cluster: withWorkers(cluster),
-      recorder: ledger,
-      run,
-    }))
-  )
-    return null;
+  const isPrepared = await followRunbook({
+    runbook,
+    part: "preparation",
+    variant,
+    bindings,
+    cluster: withWorkers(cluster),
+    recorder: ledger,
+    run,
+  });
+  if (!isPrepared) return null;
+
   for (const watch of watches) await watch?.afterPreparation();
   const steadyResult = await warmUp(ctx);
   if (steadyResult.steady) return bindings;
+
   throw new DrillError(
     "environment",
     "preparation",
     `the cluster was not steady again within ${formatMs(settings.steadyWithinMs)} of the runbook's preparation: ${steadyResult.problems.join("; ")}`,
   );
+}
+
+function hasPreparation(runbook: Runbook): boolean {
+  return stepsOf(runbook, "preparation").length > 0 || runbook.runners?.preparation !== undefined;
 }
 
 /** Waits for the warm-up time and a stable cluster, so that a slow start is not mistaken for the fault's effect. */
@@ -84,17 +88,20 @@ export function watchWriteRate(ctx: Pick<Context, "ledger" | "plan" | "run">): W
   // Aim halfway between the minimum and the full write rate, since the rate can drop again before the injection.
   const requiredShare = (1 + acknowledgedShare) / 2;
   const minWriteCount = (requiredShare * plan.workload.writesPerSecond * windowMs) / 1000;
+
   let scheduledAtMs: number[] = [];
   const isRateReached = (): boolean => {
     const nowMs = run.clock.nowMs();
     scheduledAtMs = scheduledAtMs.filter((atMs) => atMs >= nowMs - windowMs);
     return scheduledAtMs.length >= minWriteCount;
   };
+
   const subscription = ledger.subscribe((entry) => {
     if (entry.kind !== "operation" || entry.op === "get" || entry.outcome !== "acknowledged") return;
     if (!isFirstOfRequest(entry)) return;
     scheduledAtMs.push(entry.scheduledAtMs);
   });
+
   return {
     waitUntilReached: async (withinMs) => {
       // Check again only after an operation, because nothing else can raise the rate of acknowledged writes.

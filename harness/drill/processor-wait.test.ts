@@ -1,4 +1,4 @@
-import { spawn } from "node:child_process";
+import { execa } from "execa";
 import { once } from "node:events";
 import { beforeEach, expect, test } from "vitest";
 import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
@@ -9,8 +9,8 @@ import { increaseOf, monitorCpuWait } from "./processor-wait.ts";
 beforeEach(skipWithoutMachines);
 
 test.each([
-  ["the turns of a process are counted", "/bin/sh", true],
-  ["another program with the recorded id is none of the members", "/bin/etcd", false],
+  ["counts the timeslices of a member's process", "/bin/sh", true],
+  ["ignores another program that has the recorded pid", "/bin/etcd", false],
 ])("%s", async (_what, program, isCounted) => {
   const entries: LedgerEntry[] = [];
   const listeners: ((entry: LedgerEntry) => void)[] = [];
@@ -31,15 +31,26 @@ test.each([
     workDir: "",
     evidenceDir: "",
   };
+
   const watch = monitorCpuWait({ ledger, run });
-  const busy = spawn("/bin/sh", ["-c", "i=0; while [ $i -lt 100000 ]; do i=$((i + 1)); done; echo done; read -r _"]);
+  const busy = execa("/bin/sh", ["-c", "i=0; while [ $i -lt 100000 ]; do i=$((i + 1)); done; echo done; read -r _"]);
   await once(busy.stdout, "data");
-  const of = { node: "n1", process: "etcd", actor: "harness", variables: [], exitCode: null, signal: null } as const;
-  for (const listen of listeners)
-    listen({ kind: "process", event: "started", atMs: 0, pid: busy.pid ?? 0, command: [program], ...of });
+  const member = {
+    node: "n1",
+    process: "etcd",
+    actor: "harness",
+    variables: [],
+    exitCode: null,
+    signal: null,
+  } as const;
+  for (const listen of listeners) {
+    listen({ kind: "process", event: "started", atMs: 0, pid: busy.pid ?? 0, command: [program], ...member });
+  }
   await watch[Symbol.asyncDispose]();
   busy.stdin.end("\n");
-  const timeslices = entries.reduce((sum, one) => sum + (one.kind === "processor-wait" ? one.timeslices : 0), 0);
+  await busy;
+
+  const timeslices = entries.reduce((sum, entry) => sum + (entry.kind === "processor-wait" ? entry.timeslices : 0), 0);
   expect(timeslices > 0).toBe(isCounted);
 });
 
@@ -47,6 +58,6 @@ test.each([
   ["a thread that has run", { waitedMs: 8, timeslices: 9 }, { waitedMs: 3, timeslices: 2 }],
   ["a thread that exits while it is read", { waitedMs: 0, timeslices: 0 }, { waitedMs: 0, timeslices: 0 }],
   ["another thread with its id", { waitedMs: 6, timeslices: 1 }, { waitedMs: 0, timeslices: 0 }],
-])("the CPU wait of %s is never negative", (_what, stats, increase) => {
+])("reports no negative CPU wait for %s", (_what, stats, increase) => {
   expect(increaseOf(stats, { waitedMs: 5, timeslices: 7 })).toEqual(increase);
 });

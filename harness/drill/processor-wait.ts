@@ -13,36 +13,40 @@ export function monitorCpuWait({ ledger, run }: Pick<Context, "ledger" | "run">)
   const pidsByMember = new Map<string, readonly number[]>();
   const lastStatsByThread = new Map<string, SchedulerStats>();
   let sinceMs = run.clock.nowMs();
+
   const subscription = ledger.subscribe((entry) => {
     if (entry.kind !== "process") return;
     const member = `${entry.node}/${entry.process}`;
     if (entry.event === "started") pidsByMember.set(member, hostPids(entry.pid, basename(entry.command?.[0] ?? "")));
     if (entry.event === "exited") pidsByMember.delete(member);
   });
+
   const recordSample = (): void => {
     const atMs = run.clock.nowMs();
     let waitedMs = 0;
     let timeslices = 0;
-    for (const [thread, stats] of [...pidsByMember.values()].flat().flatMap(readThreadStats)) {
+
+    for (const { thread, stats } of [...pidsByMember.values()].flat().flatMap(readThreadStats)) {
       const increase = increaseOf(stats, lastStatsByThread.get(thread));
       lastStatsByThread.set(thread, stats);
       waitedMs += increase.waitedMs;
       timeslices += increase.timeslices;
     }
+
     ledger.record({ kind: "processor-wait", atMs, sinceMs, waitedMs: Math.round(waitedMs), timeslices });
     sinceMs = atMs;
   };
-  let callCount = 0;
-  // `repeatInBackground` runs its task immediately. Skip that call, because there is no interval to measure yet.
-  return repeatInBackground(
-    run,
-    POLL_EVERY_MS,
-    () => callCount++ > 0 && recordSample(),
-    () => {
-      subscription[Symbol.dispose]();
-      recordSample();
-    },
-  );
+
+  // `repeatInBackground` runs its task immediately, when there is no interval to measure yet.
+  let isFirstCall = true;
+  const sample = (): void => {
+    if (!isFirstCall) recordSample();
+    isFirstCall = false;
+  };
+  return repeatInBackground(run, POLL_EVERY_MS, sample, () => {
+    subscription[Symbol.dispose]();
+    recordSample();
+  });
 }
 
 interface SchedulerStats {
@@ -52,7 +56,8 @@ interface SchedulerStats {
 
 /** How much a thread's counters grew. Zero if they fell: the thread exited while it was read, or its id was reused. */
 export function increaseOf(stats: SchedulerStats, previous = { waitedMs: 0, timeslices: 0 }): SchedulerStats {
-  const [waitedMs, timeslices] = [stats.waitedMs - previous.waitedMs, stats.timeslices - previous.timeslices];
+  const waitedMs = stats.waitedMs - previous.waitedMs;
+  const timeslices = stats.timeslices - previous.timeslices;
   return waitedMs < 0 || timeslices < 0 ? { waitedMs: 0, timeslices: 0 } : { waitedMs, timeslices };
 }
 
@@ -61,6 +66,7 @@ function hostPids(pid: number, program: string): readonly number[] {
   // The kernel truncates /proc/PID/comm to 15 characters.
   const isProgram = (hostPid: number): boolean => readProc(hostPid, "comm").trim() === program.slice(0, 15);
   if (isProgram(pid)) return [pid];
+
   const matchesPidInNamespace = (hostPid: number): boolean =>
     (/^NSpid:(.*)$/m.exec(readProc(hostPid, "status"))?.[1] ?? "").split("\t").includes(String(pid));
   return readdirSync("/proc")
@@ -69,10 +75,10 @@ function hostPids(pid: number, program: string): readonly number[] {
 }
 
 /** Run queue delay and timeslice count per thread (`schedstat`, see the kernel's sched-stats.rst). */
-function readThreadStats(pid: number): readonly (readonly [string, SchedulerStats])[] {
+function readThreadStats(pid: number): readonly { thread: string; stats: SchedulerStats }[] {
   // A process that has exited has no threads.
   return tryOr(() => readdirSync(`/proc/${pid}/task`), []).map((thread) => {
     const [, waitedNs = 0, timeslices = 0] = readProc(pid, `task/${thread}/schedstat`).split(" ").map(Number);
-    return [thread, { waitedMs: waitedNs / 1e6, timeslices }] as const;
+    return { thread, stats: { waitedMs: waitedNs / 1e6, timeslices } };
   });
 }

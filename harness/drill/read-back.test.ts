@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory } from "../../fixtures/in-memory/drive.ts";
 
-test("each member is probed after the restart, even if the read-back is shorter than the probe period", async () => {
+test("probes each member after the restart, even if the read-back is shorter than the probe period", async () => {
   const { ledger } = await runInMemory((world, run) => {
     const sound = baselineDrill("survivor", world, run);
     const settings = { ...sound.drill.settings, serviceProbePeriodMs: 1500, clusterProbePeriodMs: 50 };

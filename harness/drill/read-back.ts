@@ -21,7 +21,9 @@ export async function readBack(ctx: Context, pass: ReadBackPass): Promise<void> 
 
 async function readBackMembers(ctx: Context, members: readonly ClusterNode[], pass: ReadBackPass): Promise<void> {
   const marker = await writeMarker(ctx, members, pass);
-  if (marker !== null) for (const node of members) await readBackMemberKeys(ctx, pass, node.name, marker);
+  if (marker === null) return;
+
+  for (const node of members) await readBackMemberKeys(ctx, pass, node.name, marker);
 }
 
 /** Writes a last key (the marker) that shows when a member has caught up. Tries each member once; null if all fail. */
@@ -29,10 +31,12 @@ async function writeMarker(ctx: Context, members: readonly ClusterNode[], pass: 
   const { cluster, ledger, plan, run, settings } = ctx;
   const reasons: string[] = [];
   const value = run.runId;
+
   for (const node of members) {
     await using client = cluster.openClient(node.name, { timeoutMs: settings.operationTimeoutMs });
     const key = `drillbook/marker/${pass}/${node.name}`;
     const { outcome, reason, revision } = await client.put(key, value);
+
     const isUsableAsMarker = revision !== null || plan.store.unsupported.revisions !== undefined;
     if (outcome === "acknowledged" && isUsableAsMarker) {
       const markerFields = { acknowledged: true, key, valueHash: hashValue(value), revision, reason: null };
@@ -41,6 +45,7 @@ async function writeMarker(ctx: Context, members: readonly ClusterNode[], pass: 
     }
     reasons.push(`${node.name}: ${reason ?? outcome}`);
   }
+
   const failureFields = { acknowledged: false, key: null, valueHash: null, revision: null, reason: reasons.join("; ") };
   ledger.record({ kind: "marker", atMs: run.clock.nowMs(), pass, ...failureFields });
   return null;
@@ -48,17 +53,19 @@ async function writeMarker(ctx: Context, members: readonly ClusterNode[], pass: 
 
 async function readBackMemberKeys(ctx: Context, pass: ReadBackPass, node: string, marker: Marker): Promise<void> {
   const { cluster, ledger, run } = ctx;
-  const endEntryFields = { kind: "read-back-end", pass, node } as const;
+
   if (marker.revision !== null) await waitForRevision(ctx, node, marker.revision);
+
   let keyCount = 0;
   const pages = cluster.scan(node, { prefix: WORKLOAD_PREFIX, marker, timeoutMs: READ_TIMEOUT_MS });
-  for (;;) {
-    const page = await pages.next();
-    if (page.done === true)
-      return ledger.record({ ...endEntryFields, atMs: run.clock.nowMs(), keys: keyCount, ...page.value });
+  let page = await pages.next();
+  while (page.done !== true) {
     keyCount += page.value.length;
     ledger.record({ kind: "read-back", atMs: run.clock.nowMs(), pass, node, items: page.value });
+    page = await pages.next();
   }
+
+  ledger.record({ kind: "read-back-end", atMs: run.clock.nowMs(), pass, node, keys: keyCount, ...page.value });
 }
 
 /** Waits up to 10 s for cluster probes to show the member at this revision. */
@@ -66,9 +73,11 @@ async function waitForRevision(ctx: Context, node: string, revision: string): Pr
   const targetRevision = BigInt(revision);
   return awaitEntry(ctx, CATCH_UP_TIMEOUT_MS, (entry) => {
     if (entry.kind !== "cluster-probe") return false;
+
     // Members of kine (etcd's API on SQL) report no revision. Don't wait here; the scan waits for the marker write.
     const answeredStatuses = entry.statuses.filter(({ answered }) => answered);
     if (answeredStatuses.length > 0 && answeredStatuses.every((status) => status.revision === null)) return true;
+
     const memberRevision = entry.statuses.find((status) => status.node === node)?.revision ?? null;
     return memberRevision !== null && BigInt(memberRevision) >= targetRevision;
   });
@@ -77,11 +86,13 @@ async function waitForRevision(ctx: Context, node: string, revision: string): Pr
 /** Waits until the members were probed once more. The verdict needs probes from this phase, which can be very short. */
 async function awaitNextProbeRound(ctx: Context, members: readonly ClusterNode[]): Promise<void> {
   const sinceMs = ctx.run.clock.nowMs();
-  const pendingProbes = new Set<string>(["the cluster", ...members.map(({ name }) => name)]);
+  const unprobedNodes = new Set(members.map(({ name }) => name));
+  let isClusterProbed = false;
+
   await awaitEntry(ctx, CATCH_UP_TIMEOUT_MS, (entry) => {
-    if (entry.kind !== "service-probe" && entry.kind !== "cluster-probe") return false;
-    if (entry.sentAtMs > sinceMs) pendingProbes.delete(entry.kind === "service-probe" ? entry.node : "the cluster");
-    return pendingProbes.size === 0;
+    if (entry.kind === "service-probe" && entry.sentAtMs > sinceMs) unprobedNodes.delete(entry.node);
+    if (entry.kind === "cluster-probe" && entry.sentAtMs > sinceMs) isClusterProbed = true;
+    return isClusterProbed && unprobedNodes.size === 0;
   });
 }
 
@@ -95,9 +106,8 @@ const DELIVERY_MARGIN_MS = 100;
 export async function endWatches(ctx: Context, watchers: Watchers, writesEndedAtMs: number): Promise<void> {
   const { run } = ctx;
   enterPhase(ctx, "watches");
-  await run.clock.sleep(
-    Math.max(0, writesEndedAtMs + WATCH_EVENT_TIMEOUT_MS + DELIVERY_MARGIN_MS - run.clock.nowMs()),
-    run.signal,
-  );
+
+  const closeAtMs = writesEndedAtMs + WATCH_EVENT_TIMEOUT_MS + DELIVERY_MARGIN_MS;
+  await run.clock.sleep(Math.max(0, closeAtMs - run.clock.nowMs()), run.signal);
   await watchers.stop();
 }

@@ -20,19 +20,23 @@ export async function runRecovery(
 ): Promise<AsyncDisposable | null> {
   enterPhase(ctx, "detection");
   if (!(await waitForAlert(ctx))) return null;
+
   const runbookSelectsCluster = stepsOf(runbook, "recovery").some((step) => step.namesCluster);
   const target = await diagnose(ctx, preparationRoles, runbookSelectsCluster);
+
   const { ledger, plan, run } = ctx;
   if (plan.control.kind === "no-fault" || plan.control.kind === "no-recovery") return null;
+
   enterPhase(ctx, "runbook");
   if (plan.control.kind === "restart-only") return keepRestartingMembers(ctx);
+
   const findCluster = async (name: string) => selectCluster(ctx, preparationRoles, name, "the runbook names it");
   await followRunbook({
     runbook,
     part: "recovery",
     variant: plan.variant,
     ...target,
-    ...(target.cluster === ctx.cluster && { cluster: withWorkers(ctx.cluster) }),
+    cluster: target.cluster === ctx.cluster ? withWorkers(ctx.cluster) : target.cluster,
     findCluster,
     recorder: ledger,
     run,
@@ -55,8 +59,9 @@ function keepRestartingMembers({ cluster, ledger, run }: Context): AsyncDisposab
       await machine.start(process, "control").catch((error: unknown) => (firstError ??= messageOf(error)));
     }
   };
+
   return repeatInBackground(run, RESTART_EVERY_MS, startStoppedMembers, () => {
-    if (firstError !== null)
+    if (firstError !== null) {
       ledger.record({
         kind: "run-error",
         atMs: run.clock.nowMs(),
@@ -64,6 +69,7 @@ function keepRestartingMembers({ cluster, ledger, run }: Context): AsyncDisposab
         phase: "runbook",
         message: firstError,
       });
+    }
   });
 }
 
@@ -72,12 +78,14 @@ async function waitForAlert(ctx: Context): Promise<boolean> {
   const { ledger, plan, run, settings } = ctx;
   // Planned maintenance, and a runbook run on a healthy cluster (`recovery-only`), have no outage to wait for.
   if (plan.control.kind === "recovery-only" || plan.detection.kind === "none") return true;
+
   // Count only probe replies that arrive from now on.
   const alert = alertRule(plan, nodeInfosOf(ctx), { notBeforeMs: run.clock.nowMs() });
   const hasAlertFired = await awaitEntry(ctx, settings.detectWithinMs, (entry) => {
     alert.observe(entry);
     return alert.firedAtMs() !== null;
   });
+
   if (hasAlertFired) ledger.record({ kind: "detection", atMs: run.clock.nowMs(), rule: alert.description });
   return hasAlertFired;
 }

@@ -61,6 +61,7 @@ async function stage({
     evidenceDir,
   };
   const world = memoryWorld(run, plant);
+
   const entries: LedgerEntry[] = [];
   const listeners = new Set<(entry: LedgerEntry) => void>();
   const ledger = {
@@ -75,6 +76,7 @@ async function stage({
       return { [Symbol.dispose]: () => void listeners.delete(listener) };
     },
   };
+
   const drill: Drill = {
     id: "in-memory",
     case: null,
@@ -155,7 +157,7 @@ describe("runPhases", () => {
     expect(entries.slice(stoppedAt).some((entry) => entry.kind === "operation")).toBe(false);
   });
 
-  it("looks before the injection and after it", async () => {
+  it("observes the symptoms before and after the injection", async () => {
     const { entries } = await stage();
     expect(ofKind(entries, "witness").map(({ when, seen }) => [when, seen])).toEqual([
       ["before", false],
@@ -163,7 +165,7 @@ describe("runPhases", () => {
     ]);
   });
 
-  it("does not follow the runbook when nothing was detected, because nothing was broken", async () => {
+  it("skips the runbook when no alert fires", async () => {
     const { entries } = await stage({ plant: { skipInjection: true } });
     expect(ofKind(entries, "detection")).toEqual([]);
     expect(ofKind(entries, "runbook").filter(({ part }) => part === "recovery")).toEqual([]);
@@ -179,7 +181,7 @@ describe("runPhases", () => {
     expect(entries.at(-1)?.kind).toBe("end");
   });
 
-  it("binds roles from what the members say, and leaves an ambiguous one unbound", async () => {
+  it("binds roles from member status, and leaves an ambiguous role unbound", async () => {
     const { entries } = await stage({
       onEntry: (entry, { world }) => {
         // A second member is back by the time of the diagnosis: nobody may guess which of the two is meant.
@@ -190,7 +192,7 @@ describe("runPhases", () => {
     expect(ofKind(entries, "step").map((step) => step.status)).toEqual(["ran", "skipped"]);
   });
 
-  it("is over at once when it is interrupted before anything was started", async () => {
+  it("ends at once when interrupted before provisioning", async () => {
     const { entries, phases } = await stage({
       onEntry: (entry, { abort }) => {
         if (entry.kind === "phase") abort(new DrillError("interrupted", "test", "told to end"));
@@ -201,11 +203,12 @@ describe("runPhases", () => {
     expect(entries.at(-1)?.kind).toBe("end");
   });
 
-  it.each(PHASES.slice(1, -1))("ends in order when it is interrupted in the phase %s", async (phase) => {
+  it.each(PHASES.slice(1, -1))("tears down when interrupted in the phase %s", async (phase) => {
     const { entries, phases, world } = await stage({
       onEntry: (entry, { abort }) => {
-        if (entry.kind === "phase" && entry.phase === phase)
+        if (entry.kind === "phase" && entry.phase === phase) {
           abort(new DrillError("interrupted", "test", "told to end"));
+        }
       },
     });
     expect(ofKind(entries, "run-error")).toMatchObject([{ outcome: "interrupted" }]);
@@ -214,7 +217,7 @@ describe("runPhases", () => {
     expect(world.disposed()).toBe(true);
   });
 
-  it("records every failure of the harness, the first one first, also those of the disposal", async () => {
+  it("records harness errors in order, including those of the teardown", async () => {
     let hangs = false;
     const { entries, world } = await stage({
       onEntry: (entry) => {

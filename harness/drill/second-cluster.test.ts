@@ -48,10 +48,12 @@ const drive = async (staging: Staging): Promise<MemoryRun> => runInMemory(buildi
 const outcomes = ({ result }: MemoryRun): Readonly<Record<string, string>> =>
   Object.fromEntries(result.findings.map(({ checkId, outcome }) => [checkId, outcome]));
 const beside = ({ ledger }: MemoryRun): readonly LedgerEntry[] =>
-  ledger.entries.flatMap((one) => (one.kind === "second-cluster" && one.cluster === "events" ? [one.entry] : []));
+  ledger.entries.flatMap((entry) =>
+    entry.kind === "second-cluster" && entry.cluster === "events" ? [entry.entry] : [],
+  );
 const nodesOf = ({ result }: MemoryRun): readonly (string | null)[] => result.roles.map(({ node }) => node);
 
-test("the runbook finds out which cluster is ill, though the operator was told another, and the one beside it is unharmed", async () => {
+test("passes when the runbook selects the broken cluster despite a wrong suspectedCluster", async () => {
   const driven = await drive({ runbook: FIND_OUT + BEGIN_AGAIN, suspectedCluster: "events" });
   expect(driven.result.outcome).toBe("passed");
   expect(outcomes(driven)).toMatchObject({ converged: "passed", "second-cluster-unharmed": "passed" });
@@ -59,7 +61,7 @@ test("the runbook finds out which cluster is ill, though the operator was told a
   expect(driven.result.roles[0]?.reason).toMatch(/of the cluster memory: the runbook names it$/);
 });
 
-test("the runbook on the wrong cluster: that is harmed, and the ill one stays down", async () => {
+test("reports harm to the second cluster when the runbook recovers the wrong one", async () => {
   const driven = await drive({ runbook: BEGIN_AGAIN, suspectedCluster: "events" });
   expect(driven.result.outcome).toBe("failed");
   expect(outcomes(driven)).toMatchObject({
@@ -70,16 +72,17 @@ test("the runbook on the wrong cluster: that is harmed, and the ill one stays do
   });
   expect(nodesOf(driven)).toEqual(["b1", "b2", "b3"]);
   const finding = driven.result.findings.find(({ checkId }) => checkId === "second-cluster-unharmed");
-  expect(finding?.summary).toMatch(/^events was harmed: \d+ of \d+ acknowledged writes are lost but should/);
+  expect(finding?.summary).toMatch(/^events was harmed: \d+ of \d+ acknowledged writes/);
+  expect(finding?.summary).toContain("acknowledged writes are lost but should");
   expect(finding?.details).toContain("the runbook started or stopped its processes 6 times");
 });
 
-test("an empty runbook recovers nothing, and harms nobody", async () => {
+test("neither recovers nor harms a cluster with an empty runbook", async () => {
   const driven = await drive({ runbook: "Nothing is done." });
   expect(outcomes(driven)).toMatchObject({ converged: "failed", "second-cluster-unharmed": "passed" });
 });
 
-test("of the one beside it every line names it, and none is taken for the drilled cluster's", async () => {
+test("wraps every entry of the second cluster with its name", async () => {
   const driven = await drive({ runbook: FIND_OUT + BEGIN_AGAIN });
   const kinds = new Set(beside(driven).map(({ kind }) => kind));
   expect([...kinds].sort()).toEqual(
@@ -88,20 +91,20 @@ test("of the one beside it every line names it, and none is taken for the drille
       ...["service-probe", "workload-stopped"],
     ].sort(),
   );
-  const nodes = driven.ledger.entries.flatMap((one) => ("node" in one && one.node !== null ? [one.node] : []));
+  const nodes = driven.ledger.entries.flatMap((entry) => ("node" in entry && entry.node !== null ? [entry.node] : []));
   expect([...new Set(nodes)].sort()).toEqual(["n1", "n2", "n3", "workstation"]);
 });
 
-test("nobody writes the same values to both, so that what comes from the other is foreign", async () => {
+test("writes different values to the two clusters", async () => {
   const driven = await drive({ runbook: FIND_OUT + BEGIN_AGAIN });
   const hashes = (entries: readonly LedgerEntry[]): readonly string[] =>
-    entries.flatMap((one) => (one.kind === "operation" && one.op === "put" ? [one.valueHash ?? ""] : []));
+    entries.flatMap((entry) => (entry.kind === "operation" && entry.op === "put" ? [entry.valueHash ?? ""] : []));
   const own = new Set(hashes(driven.ledger.entries));
   expect(hashes(beside(driven)).length).toBeGreaterThan(50);
   expect(hashes(beside(driven)).filter((hash) => own.has(hash))).toEqual([]);
 });
 
-test("controls: nothing happens to either, and a runbook that finds both well stops before it does anything", async () => {
+test("leaves both clusters unharmed in the control runs", async () => {
   const runbook = FIND_OUT + BEGIN_AGAIN;
   const calm = await drive({ runbook, control: { kind: "no-fault" } });
   expect(calm.result.outcome).toBe("passed");
@@ -115,7 +118,7 @@ test("controls: nothing happens to either, and a runbook that finds both well st
   );
 });
 
-test("an operator who takes a cluster for the ill one that there is not is a defect of the scenario", async () => {
+test("reports an unknown suspectedCluster as a defect of the drill", async () => {
   const { result } = await drive({ runbook: BEGIN_AGAIN, suspectedCluster: "elsewhere" });
   expect(result.outcome).toBe("broken");
   expect(result.notes.join()).toContain("there is no cluster elsewhere");

@@ -52,12 +52,15 @@ export function watchSecondCluster(ctx: Context): SecondClusterMonitor | null {
   const check = secondClusterCheckPlan(ctx.drill.platform);
   const { secondCluster: cluster } = ctx.cluster;
   if (check === null || cluster === null) return null;
+
   const { name } = cluster;
   const ledger = { ...recorderOfSecondCluster(ctx.ledger, name), ...feedOfSecondCluster(ctx.ledger, name) };
   const secondCtx: Context = { ...ctx, cluster, ledger, plan: secondClusterPlan(ctx.plan, check) };
+
   const cleanup = new AsyncDisposableStack();
   cleanup.use(startProbes({ ...secondCtx, recorder: ledger }));
   let workload: Workload | null = null;
+
   return {
     steady: async () => assertSteadyBeforeFault(secondCtx),
     begin: () => {

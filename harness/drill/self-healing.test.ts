@@ -27,7 +27,7 @@ const findings = ({ result }: MemoryRun): Readonly<Record<string, string>> =>
   Object.fromEntries(result.findings.map(({ checkId, outcome }) => [checkId, outcome]));
 
 describe("a fault that ends by itself", () => {
-  test("nobody acts, the cluster heals, and the parts say when the fault had ended", async () => {
+  test("recovers without a runbook, and reports when the fault ended", async () => {
     const driven = await drive();
     expect(driven.result.outcome).toBe("passed");
     expect(driven.result.runbook).toBeNull();
@@ -41,7 +41,7 @@ describe("a fault that ends by itself", () => {
     expect(measurements.recoveryTimeMs.low).toBeGreaterThanOrEqual(LASTS_MS);
   });
 
-  test("no phase of a runbook is entered, and no check of a runbook is made", async () => {
+  test("skips the runbook's phases and checks", async () => {
     const driven = await drive();
     const phases = driven.ledger.entries.flatMap((entry) => (entry.kind === "phase" ? [entry.phase] : []));
     expect(phases).not.toContain("runbook");
@@ -50,7 +50,7 @@ describe("a fault that ends by itself", () => {
     expect(findings(driven)).toMatchObject({ converged: "passed", "loss-within-objective": "passed" });
   });
 
-  test("a runbook that is followed meanwhile ends nothing before its time, and steady state counts from the fault's end", async () => {
+  test("lasts its full time during a runbook, and counts steady state from its end", async () => {
     const { ledger, result } = await drive({ runbook: "runbook.md", detection: { kind: "none", reason: "a test" } });
     const runbook = ledger.entries.find((entry) => entry.kind === "runbook" && entry.event === "started");
     expect(runbook?.atMs).toBeLessThan(result.timeline.faultEndedAtMs ?? 0);
@@ -59,7 +59,7 @@ describe("a fault that ends by itself", () => {
   });
 });
 
-test("the control no-fault of it passes; the others are not applicable, with the reason", async () => {
+test("passes no-fault and skips the other controls for a self-healing fault", async () => {
   expect(findings(await drive({}, "no-fault"))["stayed-steady"]).toBe("passed");
   await expect(drive({}, "no-recovery")).rejects.toThrow(/the drill has no runbook, so it equals this control/);
   await expect(drive({}, "restart-only")).rejects.toThrow(/heals by itself/);

@@ -7,7 +7,7 @@ function drill(settings: Partial<DrillSettings>, ofPlatform: Partial<DrillSettin
   return { settings, platform: { ...etcd(), settings: ofPlatform } } as unknown as Drill;
 }
 
-test("the command line goes before the scenario, the scenario before the platform, the platform before the defaults", () => {
+test("prefers the command line, then the drill, the platform and the defaults", () => {
   const settings = settingsOf(drill({ clients: 2, holdForMs: 2 }, { clients: 3, holdForMs: 3, convergeWithinMs: 3 }), {
     clients: 1,
   });
@@ -18,7 +18,7 @@ test.each([
   [[], 1],
   [["--heartbeat-interval=250", "--election-timeout=2500"], 2.5],
   [["--heartbeat-interval=20", "--election-timeout=200"], 1],
-])("what elections are a part of takes as long as its members' flags say: %j", (flags, times) => {
+])("scales timeouts with the election timeout in %j", (flags, times) => {
   const { unavailableForMs, detectWithinMs, holdForMs } = settingsOf({
     ...drill({}),
     platform: etcd({ members: 3, flags }),
@@ -30,7 +30,7 @@ test.each([
   });
 });
 
-test("fewer writes take fewer reads and probes, more writes change nothing else", () => {
+test("scales reads and probes down with the write rate, but not up", () => {
   expect(settingsOf(drill({}), { writesPerSecond: 50 })).toMatchObject({
     readsPerSecond: 12.5,
     serviceProbePeriodMs: 80,
@@ -47,6 +47,6 @@ test.each([
   [50, 200],
   [400, 50],
   [5, 250],
-])("of %d writes a second the last one before the fault is at most %d ms old", (writesPerSecond, lastWriteWithinMs) => {
+])("requires, at %d writes/s, a write within %d ms before the fault", (writesPerSecond, lastWriteWithinMs) => {
   expect(minimumWorkload(writesPerSecond)).toMatchObject({ lastWriteWithinMs });
 });

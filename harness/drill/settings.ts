@@ -55,6 +55,7 @@ export function settingsOf(drill: Drill, overrides: Partial<DrillSettings> = {})
   const scaledTimeouts = SETTINGS_SCALED_BY_ELECTION_TIMEOUT.map(
     (name) => [name, (DEFAULT_SETTINGS[name] * electionTimeoutMs) / 1000] as const,
   );
+
   const baseSettings = { ...DEFAULT_SETTINGS, ...Object.fromEntries(scaledTimeouts), ...settings, ...drill.settings };
   return { ...baseSettings, ...scaleSettingsToWriteRate(baseSettings, overrides.writesPerSecond), ...overrides };
 }
@@ -65,6 +66,7 @@ function scaleSettingsToWriteRate(
   requestedWriteRate: number = writesPerSecond,
 ): Partial<DrillSettings> {
   if (requestedWriteRate <= 0 || requestedWriteRate >= writesPerSecond) return {};
+
   const scale = requestedWriteRate / writesPerSecond;
   const maxPeriodMs = Math.max(100, serviceProbePeriodMs);
   return {

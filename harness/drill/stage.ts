@@ -32,15 +32,18 @@ export function repeatInBackground(
 ): AsyncDisposable {
   const stopController = new AbortController();
   const signal = AbortSignal.any([stopController.signal, run.signal]);
-  const loopPromise = (async (): Promise<void> => {
+
+  const loop = async (): Promise<void> => {
     while (!signal.aborted) {
       await task(signal);
       await run.clock.sleep(pauseMs, signal).catch(() => undefined);
     }
     await finish();
-  })();
+  };
+  const loopPromise = loop();
   // If the loop fails, disposal rethrows the error. This handler avoids an unhandled rejection until then.
   loopPromise.catch(() => undefined);
+
   return {
     [Symbol.asyncDispose]: async () => {
       stopController.abort();
@@ -62,6 +65,7 @@ export async function awaitEntry(
   const waitController = new AbortController();
   let hasMatched = false;
   let matcherError: unknown;
+
   using _subscription = ctx.ledger.subscribe((entry) => {
     if (hasMatched || matcherError !== undefined) return;
     try {
@@ -71,14 +75,17 @@ export async function awaitEntry(
     }
     if (hasMatched || matcherError !== undefined) waitController.abort();
   });
+
   try {
     await ctx.run.clock.sleep(withinMs, AbortSignal.any([waitController.signal, ctx.run.signal]));
   } catch (error) {
     if (!waitController.signal.aborted) throw error;
   }
+
   ctx.run.signal.throwIfAborted();
-  if (matcherError !== undefined)
+  if (matcherError !== undefined) {
     throw new DrillError("harness", "wait", "a waiting rule failed", { cause: matcherError });
+  }
   return hasMatched;
 }
 

@@ -40,6 +40,6 @@ test.each<[string, Item, (node: string) => readonly Item[], RegExp]>([
     /^failed: .*1 key changed/,
   ],
   ["not readable", KEY, unreadable, /^inconclusive/],
-])("a key from before the drill is %s", async (_what, before, after, says) =>
+])("judges a key of the start data that is %s", async (_what, before, after, says) =>
   expect(await finding(before, after)).toMatch(says),
 );

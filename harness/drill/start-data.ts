@@ -7,6 +7,10 @@ import { currentMembers, type Context } from "./stage.ts";
 type Difference = EntryOf<"start-data-compared">["differences"][number];
 type Items = Map<string, Item & { readonly expiresAtMs: number }>;
 
+interface ChangedItem extends Pick<Difference, "change" | "kind"> {
+  readonly name: string;
+}
+
 const MAX_NAMES = 3;
 /** etcd reports a lease's time in whole seconds. */
 const LEASE_MARGIN_MS = 2000;
@@ -26,11 +30,13 @@ export async function watchStartData(ctx: Context, hasLoad: boolean): Promise<St
   const { cluster, drill, ledger, plan, run } = ctx;
   const { contents } = cluster;
   if (contents === undefined || plan.recoveryPoint.kind === "nothing") return null;
+
   const first = drill.platform.members[0] ?? "";
   const refuse = (error: unknown): never => {
     run.signal.throwIfAborted();
     throw new DrillError("environment", "start data", messageOf(error));
   };
+
   const read = async (): Promise<Items> => {
     const items: Items = new Map();
     const sinceMs = run.clock.nowMs();
@@ -41,20 +47,27 @@ export async function watchStartData(ctx: Context, hasLoad: boolean): Promise<St
     }
     return items;
   };
+
   const record = (items: Items): Items => {
     ledger.record({ kind: "start-data", atMs: run.clock.nowMs(), itemCount: items.size });
     return items;
   };
+
   await contents.write(first).catch(refuse);
   let expected = record(await read().catch(refuse));
   const knownIds = new Set(expected.keys());
+
   return {
     afterPreparation: async () => {
       const items = await read().catch(refuse);
       for (const id of items.keys()) knownIds.add(id);
+
       // What has changed may have done so after the backup.
-      if (plan.recoveryPoint.kind === "backup")
-        for (const [id, { state }] of items) if (expected.get(id)?.state !== state) items.delete(id);
+      if (plan.recoveryPoint.kind === "backup") {
+        for (const [id, { state }] of items) {
+          if (expected.get(id)?.state !== state) items.delete(id);
+        }
+      }
       expected = record(items);
     },
     compare: async (pass) => {
@@ -81,26 +94,36 @@ async function differencesOf(
   knownIds: ReadonlySet<string>,
 ): Promise<Difference[]> {
   const changes = new Map<string, Difference["change"]>(expected.keys().map((id) => [id, "gone"]));
-  const added: (Item & { readonly change: "added" })[] = [];
+  const added: ChangedItem[] = [];
+
   for await (const item of items) {
     run.signal.throwIfAborted();
     if (item.kind === "user" && !knownIds.has(idOf(item))) added.push({ ...item, change: "added" });
+
     const before = expected.get(idOf(item));
     if (before?.state === item.state) changes.delete(idOf(item));
     else if (before !== undefined) changes.set(idOf(item), "changed");
   }
-  const differences = [...changes].flatMap(([id, change]) => {
-    const { expiresAtMs = 0, kind = "key", name = "" } = expected.get(id) ?? {};
+
+  const changed: ChangedItem[] = [];
+  for (const [id, change] of changes) {
+    const item = expected.get(id);
+    if (item === undefined || item.expiresAtMs <= run.clock.nowMs()) continue;
+
+    const { kind, name } = item;
     const isAllowed = kind === "key" && change === "gone" && drill.mayDelete?.some((prefix) => name.startsWith(prefix));
-    return expiresAtMs <= run.clock.nowMs() ? [] : [{ kind, name, change: isAllowed ? ("allowed" as const) : change }];
-  });
-  return [...Map.groupBy([...differences, ...added], ({ change, kind }) => `${kind} ${change}`).values()].flatMap(
-    (group) =>
-      group.slice(0, 1).map(({ change, kind }) => ({
-        kind,
-        change,
-        count: group.length,
-        names: group.slice(0, MAX_NAMES).map(({ name }) => name),
-      })),
-  );
+    changed.push({ kind, name, change: isAllowed ? "allowed" : change });
+  }
+  return countByKindAndChange([...changed, ...added]);
+}
+
+function countByKindAndChange(items: readonly ChangedItem[]): Difference[] {
+  const differences = new Map<string, Difference>();
+
+  for (const { change, kind, name } of items) {
+    const group = `${kind} ${change}`;
+    const { count, names } = differences.get(group) ?? { count: 0, names: [] };
+    differences.set(group, { kind, change, count: count + 1, names: [...names, name].slice(0, MAX_NAMES) });
+  }
+  return [...differences.values()];
 }

@@ -13,11 +13,13 @@ const finding = ({ result }: MemoryRun): string => {
   return `${found?.outcome}: ${[found?.summary, ...(found?.details ?? [])].join(" ")}`;
 };
 
-test("all members are stopped before the first is started by the next version", async () => {
+test("stops all members before starting the next version", async () => {
   const { ledger, result } = await drive((cluster) => cluster);
-  const beganMs = ledger.entries.find((one) => one.kind === "phase" && one.phase === "upgrade")?.atMs ?? Infinity;
-  const events = ledger.entries.flatMap((one) =>
-    one.kind === "process" && one.atMs >= beganMs && one.event !== "signalled" ? [`${one.node} ${one.event}`] : [],
+  const beganMs = ledger.entries.find((entry) => entry.kind === "phase" && entry.phase === "upgrade")?.atMs ?? Infinity;
+  const events = ledger.entries.flatMap((entry) =>
+    entry.kind === "process" && entry.atMs >= beganMs && entry.event !== "signalled"
+      ? [`${entry.node} ${entry.event}`]
+      : [],
   );
   expect(events.slice(0, 6)).toEqual([
     ...["n1 exited", "n2 exited", "n3 exited"],
@@ -26,7 +28,7 @@ test("all members are stopped before the first is started by the next version", 
   expect(result.outcome).toBe("passed");
 });
 
-test("a member that refuses its data is quoted", async () => {
+test("quotes the fatal line of a member that rejects its data", async () => {
   let log = "";
   const driven = await drive((cluster) => ({
     ...cluster,
@@ -44,15 +46,15 @@ test("a member that refuses its data is quoted", async () => {
       },
     })),
   }));
-  expect(finding(driven)).toMatch(
-    /^failed: .*memory 1\.1\.0 does not .* n2 \(fatal: too many learners\), .* n2: fatal: too many learners$/,
-  );
+  expect(finding(driven)).toMatch(/^failed: .*memory 1\.1\.0 does not .* n2 \(fatal/);
+  expect(finding(driven)).toContain("n2 (fatal: too many learners), ");
+  expect(finding(driven)).toMatch(/ n2: fatal: too many learners$/);
 });
 
 test.each<readonly [string, Cluster["startUpgraded"], RegExp]>([
   ["is not here: the command that gets it is told", undefined, /^skipped: Upgrade not checked: .* run \S+ --upgrade/],
   ["the runbook may have gone beyond", async () => Promise.resolve(false), /^skipped: .*another version/],
-])("a next version that %s", async (_what, startUpgraded, says) => {
+])("reports a next version that %s", async (_what, startUpgraded, says) => {
   const driven = await drive((cluster) => ({ ...cluster, startUpgraded }));
   expect(finding(driven)).toMatch(says);
   expect(driven.result.outcome).toBe("passed");

@@ -15,25 +15,33 @@ const MAX_LINE_LENGTH = 1000;
 export async function tryUpgrade(ctx: Context, keepCluster: boolean): Promise<void> {
   const { cluster, drill, ledger, plan, run } = ctx;
   if (!plan.checks.some(({ id }) => id === "can-be-upgraded")) return;
+
   enterPhase(ctx, "upgrade");
   const recordUpgrade = (skipReason: string | null, members: readonly UpgradedMember[] = []): void =>
     ledger.record({ kind: "upgrade", atMs: run.clock.nowMs(), skipReason, members });
   if (keepCluster) return recordUpgrade("the cluster is kept as the runbook has left it");
+
   const { startUpgraded } = cluster;
-  if (startUpgraded === undefined)
+  if (startUpgraded === undefined) {
     return recordUpgrade(
       `the next minor version is not here. \`${PROGRAM} run ${drillName(drill)} --upgrade\` gets it, once for all drills`,
     );
+  }
+
   const members = await currentMembers(ctx);
   // Kill the members, since a graceful stop spends 7 s on leadership transfer. Acknowledged writes are already on disk.
   await Promise.all(members.map(async ({ machine, process }) => machine.signal(process, "SIGKILL", "harness")));
   await Promise.all(members.map(async ({ machine, process }) => machine.exited(process)));
+
   const logs = await Promise.all(members.map(async ({ machine, process }) => readProcessLog(machine, process)));
-  for (const { name } of members)
+  for (const { name } of members) {
     if (!(await startUpgraded(name))) return recordUpgrade(`the runbook has moved ${name} to another version already`);
+  }
+
   const writeOutcomes = await Promise.all(members.map(async (member) => writeWithRetries(ctx, member)));
   const memberResults = members.map(async ({ machine, name, process }, index): Promise<UpgradedMember> => {
-    const newLogLines = (await readProcessLog(machine, process, logs[index]?.length ?? 0)).toString("utf8").split("\n");
+    const newLog = await readProcessLog(machine, process, logs[index]?.length ?? 0);
+    const newLogLines = newLog.toString("utf8").split("\n");
     const wholeLine = newLogLines.findLast((line) => cluster.isFatalLogLine(line));
     const fatalLine = wholeLine === undefined ? null : redact(wholeLine).slice(0, MAX_LINE_LENGTH);
     return { node: name, write: writeOutcomes[index] ?? "unknown", isRunning: machine.isRunning(process), fatalLine };
@@ -48,6 +56,7 @@ async function writeWithRetries(
 ): Promise<OperationOutcome> {
   const deadlineMs = run.clock.nowMs() + WRITE_WITHIN_MS;
   await using client = cluster.openClient(name, { timeoutMs: OPERATION_TIMEOUT_MS });
+
   for (;;) {
     const { outcome } = await client.put(`drillbook/upgrade/${name}`, run.runId);
     if (outcome === "acknowledged" || !machine.isRunning(process) || run.clock.nowMs() >= deadlineMs) return outcome;

@@ -5,12 +5,16 @@ import type { Phase } from "../ledger/index.ts";
 
 /** Runs a sound drill with a check that gets the current phase and the number of its earlier calls. */
 async function outcomeOf(check: (phase: Phase, calls: number) => unknown): Promise<string> {
-  let [phase, calls] = ["preflight" as Phase, 0];
+  let phase: Phase = "preflight";
+  let calls = 0;
+
   const { result } = await runInMemory((world, run) => {
     const sound = baselineDrill("survivor", world, run);
     const verify = [{ name: "mine", within: "1s", run: () => check(phase, calls++) } as const];
     const ledger: typeof sound.ledger = (live) => {
-      live.subscribe((entry) => void (entry.kind === "phase" && (phase = entry.phase)));
+      live.subscribe((entry) => {
+        if (entry.kind === "phase") phase = entry.phase;
+      });
       return live;
     };
     return { ...sound, ledger, drill: { ...sound.drill, verify } };
@@ -23,9 +27,9 @@ test.each([
   [null, "failed"],
   [[true, false], "failed"],
   [{ seen: false }, "failed"],
-])("if a check returns %j after the restart, the drill has %s", async (value, outcome) =>
+])("maps a check's result %j after the restart to the outcome %s", async (value, outcome) =>
   expect(await outcomeOf((phase) => (phase === "rolling-restart" ? value : true))).toBe(outcome),
 );
 
-test("a check that holds only once accuses nobody", async () =>
+test("does not blame the runbook for a check that holds only once", async () =>
   expect(await outcomeOf((_phase, calls) => calls === 0)).toBe("broken"));

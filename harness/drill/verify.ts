@@ -95,11 +95,12 @@ async function tryCheck(
       output: tail.write,
     });
     if (exitCode === null) return timedOut;
-    if (exitCode !== 0)
+    if (exitCode !== 0) {
       return {
         holds: false,
         detail: [`exit ${exitCode} on ${machine.name}`, shorten(tail.text())].filter(Boolean).join(": "),
       };
+    }
   }
   return machines.length === 0 ? { holds: null, detail: "no machine holds a member" } : { holds: true, detail: "" };
 }

@@ -1,6 +1,6 @@
 /** Checks whether a run that is expected to fail has failed in the expected way. */
 import { worstOutcome, type Outcome } from "../core/index.ts";
-import type { ExpectedPlan, StepEntry } from "../ledger/index.ts";
+import type { ExpectedFailurePlan, ExpectedPlan, StepEntry } from "../ledger/index.ts";
 import { CHECKS } from "./checks/index.ts";
 import type { Gap } from "./gaps.ts";
 import type { ExpectedResult, Finding } from "./result.ts";
@@ -24,11 +24,10 @@ export interface JudgedRun {
  * Compares a run's failed checks with those that the drill expects to fail. Returns null if it expects no failure.
  * The result's `asExpected` field is null if missing evidence could hide an unexpected failure.
  */
-export function asExpected(
-  expected: ExpectedPlan,
-  { findings, gapsOf, reasons, stop }: JudgedRun,
-): ExpectedResult | null {
+export function asExpected(expected: ExpectedPlan, run: JudgedRun): ExpectedResult | null {
   if (expected.kind === "passed") return null;
+
+  const { findings, gapsOf, reasons, stop } = run;
   const expectsFailure = ({ checkId }: Finding): boolean => expected.findings.includes(checkId);
   const mayFail = (finding: Finding): boolean =>
     expectsFailure(finding) || expected.mayAlsoFail.includes(finding.checkId);
@@ -40,6 +39,7 @@ export function asExpected(
   const surprisePasses = isRunValid
     ? findings.filter((finding) => expectsFailure(finding) && finding.outcome === "passed")
     : [];
+
   const undecidedChecks = findings.filter((finding) => !isPassedOrFailed(finding) && finding.outcome !== "skipped");
   const explainedChecks = undecidedChecks.filter(
     (finding) =>
@@ -66,36 +66,53 @@ export function asExpected(
       .filter((id) => !unexplainedChecks.some((finding) => finding.checkId === id))
       .map((id) => `${id} is expected to fail, and was not judged.`),
   ];
+
   const didStopEarly = failures.some(({ checkId }) => checkId === "every-step-ran");
-  // If the drill names the steps at which the runbook may stop, check that it stopped at one of them.
-  if (isRunValid && didStopEarly && expected.stopsAt !== null) {
-    const expectedStopClause = `and the scenario says that it stops at ${expected.stopsAt.join(" or ")}.`;
-    if (!stop.known) uncertainties.unshift(stop.reason);
-    else if (stop.at === null) mismatches.push(`The runbook is followed to its end, ${expectedStopClause}`);
-    else if (!expected.stopsAt.includes(stop.at.id))
-      mismatches.push(`The runbook stops at ${stop.at.id} (${describeExit(stop.at)}), ${expectedStopClause}`);
-    else if (couldNotRun(stop.at))
-      uncertainties.unshift(
-        `The runbook's step ${stop.at.id} could not be run (${describeExit(stop.at)}), so that it is not known where the runbook stops.`,
-      );
+  if (isRunValid && didStopEarly) {
+    const { mismatch, uncertainty } = compareStop(expected, stop);
+    if (mismatch !== undefined) mismatches.push(mismatch);
+    if (uncertainty !== undefined) uncertainties.unshift(uncertainty);
   }
-  const stopText = didStopEarly && stop.known && stop.at !== null ? ` The runbook stops at ${stop.at.id}.` : "";
-  const matchSummary = `Exactly what is expected failed: ${failures.map(({ checkId }) => checkId).join(", ")}.${stopText}`;
-  const undecidedOutcomes = [...reasons, ...unexplainedChecks].flatMap(({ outcome }) =>
-    outcome === "skipped" ? [] : [outcome],
-  );
-  const { findings: expectedToFail, reason, docsHeading } = expected;
-  const isAsExpected = mismatches.length > 0 ? false : uncertainties.length > 0 ? null : true;
-  return {
-    findings: expectedToFail,
-    reason,
-    docsHeading,
-    asExpected: isAsExpected,
-    countsAs:
-      isAsExpected === null ? worstOutcome(["inconclusive", ...undecidedOutcomes]) : isAsExpected ? "passed" : "failed",
+
+  const result = {
+    findings: expected.findings,
+    reason: expected.reason,
+    docsHeading: expected.docsHeading,
     undecidedChecks: explainedChecks.map(({ checkId }) => checkId),
-    details: isAsExpected === true ? [matchSummary] : [...mismatches, ...uncertainties],
+    details: [...mismatches, ...uncertainties],
   };
+  if (mismatches.length > 0) return { ...result, asExpected: false, countsAs: "failed" };
+  if (uncertainties.length > 0) {
+    const outcomes = [...reasons, ...unexplainedChecks].map(({ outcome }) => outcome);
+    const countsAs = worstOutcome(["inconclusive", ...outcomes.filter((outcome) => outcome !== "skipped")]);
+    return { ...result, asExpected: null, countsAs };
+  }
+
+  const stopText = didStopEarly && stop.known && stop.at !== null ? ` The runbook stops at ${stop.at.id}.` : "";
+  const summary = `Exactly what is expected failed: ${failures.map(({ checkId }) => checkId).join(", ")}.${stopText}`;
+  return { ...result, asExpected: true, countsAs: "passed", details: [summary] };
+}
+
+interface StopComparison {
+  readonly mismatch?: string;
+  readonly uncertainty?: string;
+}
+
+/** If the drill names the steps at which the runbook may stop, checks that it stopped at one of them. */
+function compareStop({ stopsAt }: ExpectedFailurePlan, stop: StoppingStep): StopComparison {
+  if (stopsAt === null) return {};
+  if (!stop.known) return { uncertainty: stop.reason };
+
+  const step = stop.at;
+  const expectation = `and the scenario says that it stops at ${stopsAt.join(" or ")}.`;
+  if (step === null) return { mismatch: `The runbook is followed to its end, ${expectation}` };
+  if (!stopsAt.includes(step.id)) {
+    return { mismatch: `The runbook stops at ${step.id} (${describeExit(step)}), ${expectation}` };
+  }
+  if (!couldNotRun(step)) return {};
+
+  const failure = `The runbook's step ${step.id} could not be run (${describeExit(step)})`;
+  return { uncertainty: `${failure}, so that it is not known where the runbook stops.` };
 }
 
 function isPassedOrFailed({ outcome }: Finding): boolean {

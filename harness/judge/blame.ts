@@ -86,15 +86,20 @@ export function spanAfterFault({ recovery, timeline }: Evidence): Span {
 /** Describes why the runbook cannot be blamed, e.g. the cluster was unhealthy before the fault. Null if it can be. */
 function describeFailedPrecondition(evidence: Evidence): string | null {
   if (ledgerProblems(evidence).length > 0) return "its ledger is inconsistent";
-  if (evidence.all("run-error").some(({ outcome }) => outcome === "broken"))
+  if (evidence.all("run-error").some(({ outcome }) => outcome === "broken")) {
     return "the harness or its host failed during the run";
+  }
   if (isStoppedByBlock(evidence)) return "a request to the outside was blocked";
-  const planLine = evidence.all("step").find(isFailedStep)?.planLine;
-  if (planLine !== undefined && evidence.all("step").find(isFailedStep)?.node !== null)
-    return `the plan's own command failed (${evidence.ledger.header.runbook?.plan?.file}:${planLine})`;
+
+  const stop = evidence.all("step").find(isFailedStep);
+  if (stop?.planLine !== undefined && stop.node !== null) {
+    return `the plan's own command failed (${evidence.ledger.header.runbook?.plan?.file}:${stop.planLine})`;
+  }
+
   const preFaultStatus = replayPreFaultProbes(evidence.ledger).status;
-  if (evidence.timeline.injectedAtMs !== null && !preFaultStatus.steady && preFaultStatus.sawFailedProbe)
+  if (evidence.timeline.injectedAtMs !== null && !preFaultStatus.steady && preFaultStatus.sawFailedProbe) {
     return "the cluster was not steady when the fault was injected";
+  }
   return faultProof(evidence) === "mismatch" ? "the fault's symptoms did not appear" : null;
 }
 
@@ -117,12 +122,14 @@ export function confirmFault({ all, timeline }: Evidence, symptoms: readonly str
   const { injectedAtMs, runbookStartedAtMs } = timeline;
   if (injectedAtMs === null) return { proof: "inconclusive", unproven: ["nothing was injected"] };
   if (symptoms.length === 0) return { proof: "inconclusive", unproven: ["the fault has no symptom"] };
+
   const stepStartsMs = all("step").flatMap(({ part, startMs }) => (part === "recovery" ? (startMs ?? []) : []));
   const observationEndMs = Math.min(
     ...(stepStartsMs.length > 0 ? stepStartsMs : [runbookStartedAtMs ?? Infinity]),
     all("process").find((entry) => entry.actor === "control")?.atMs ?? Infinity,
     all("fault").find((entry) => entry.event === "lifting")?.atMs ?? Infinity,
   );
+
   const contradictions: string[] = [];
   const missingObservations: string[] = [];
   for (const symptom of symptoms) {
@@ -134,12 +141,15 @@ export function confirmFault({ all, timeline }: Evidence, symptoms: readonly str
       (observation) =>
         observation.when === "after" && observation.sentAtMs >= injectedAtMs && observation.atMs <= observationEndMs,
     );
+
     if (preFaultObservation?.seen === true) contradictions.push(`${symptom}: seen before the injection`);
     if (observationAfterFault?.seen === false) contradictions.push(`${symptom}: not there after the injection`);
     if (preFaultObservation === undefined) missingObservations.push(`${symptom}: not observed before the injection`);
-    if (observationAfterFault === undefined)
+    if (observationAfterFault === undefined) {
       missingObservations.push(`${symptom}: not observed between the injection and the runbook or the fault's end`);
+    }
   }
+
   if (contradictions.length > 0) return { proof: "mismatch", unproven: [...contradictions, ...missingObservations] };
   return missingObservations.length > 0
     ? { proof: "inconclusive", unproven: missingObservations }
@@ -157,10 +167,12 @@ export function ledgerProblems({ all }: Evidence): readonly string[] {
     ...all("runbook").map(({ event, part }) => `that the ${part === "recovery" ? "runbook" : part} ${event}`),
   ];
   const repeatedEvents = [...Map.groupBy(oneTimeEvents, (event) => event)].filter(([, copies]) => copies.length > 1);
+
   const nodes = [...all("node"), ...all("second-cluster").flatMap(({ entry }) => (entry.kind === "node" ? entry : []))];
   const rolesOnUnknownNodes = all("role").filter(
     ({ node }) => node !== null && nodes.length > 0 && nodes.every((nodeEntry) => nodeEntry.node !== node),
   );
+
   return [
     ...repeatedEvents.map(([event, copies]) => `${event} is recorded ${copies.length} times`),
     ...rolesOnUnknownNodes.map(({ node, role }) => `the role ${role} is bound to ${node}, a node that is not recorded`),

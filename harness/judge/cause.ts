@@ -53,8 +53,8 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     const refusal = all("log-line").find(
       ({ atMs, line, node }) => line.includes("permission denied") && atMs >= (starts.get(node)?.atMs ?? Infinity),
     );
-    const [, call, folder] =
-      /(open|mkdir) (\/[\w./-]+?)(?:\/member\b[\w./-]*|\/\.touch)?: permission denied/.exec(refusal?.line ?? "") ?? [];
+    const [, call, path] = /(open|mkdir) (\/[\w./-]+): permission denied/.exec(refusal?.line ?? "") ?? [];
+    const folder = path?.replace(/(?<=..)\/(?:member\b.*|\.touch)$/, "");
     if (refusal === undefined || folder === undefined || !hasFailed("converged")) return false;
     const [verbs, summary, action] =
       call === "mkdir"
@@ -82,8 +82,9 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     for (const { folder, node, step } of facts.restores) {
       const start = facts.starts.get(node ?? "");
       const dataDir = configOf(start, node ?? "", facts).get("data-dir");
-      if (dataDir === undefined || facts.restores.some((other) => other.node === node && other.folder === dataDir))
+      if (dataDir === undefined || facts.restores.some((other) => other.node === node && other.folder === dataDir)) {
         continue;
+      }
       // A later command may have moved the data, rightly or not.
       const isMoved = facts.steps.some((later) => later.atMs > step.atMs && mayRun(later, /\b(?:mv|cp|rsync|ln|tar) /));
       if (!isMoved) return [summary, step, `restores into ${folder}, but etcd uses ${dataDir}.`];
@@ -95,10 +96,11 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     const summary = startedEmpty(facts);
     const [first] = [...facts.starts.values()].sort((a, b) => a.atMs - b.atMs);
     if (summary === false || first === undefined) return false;
+
     const dataDir = configOf(first, first.node, facts).get("data-dir");
     const restore = facts.restores.findLast(({ folder }) => folder === dataDir) ?? facts.restores[0];
     // A restore may hide its output.
-    if (restore === undefined)
+    if (restore === undefined) {
       return (
         !facts.steps.some(({ command }) => command?.includes("snapshot restore")) && [
           summary,
@@ -106,6 +108,8 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
           "starts etcd on an empty data folder.",
         ]
       );
+    }
+
     const isMoved = facts.steps.some(
       ({ atMs, command = "", node }) =>
         atMs > restore.step.atMs &&
@@ -125,8 +129,9 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     const status = inRecovery("cluster-probe")
       .at(-1)
       ?.statuses.find(({ members }) => members?.some(({ peerUrls }) => peerUrls.includes(url)));
-    if (!hasFailed("converged", "membership-as-promised") || restore === undefined || status === undefined)
+    if (!hasFailed("converged", "membership-as-promised") || restore === undefined || status === undefined) {
       return false;
+    }
     return [
       `${status.node} lists its member at ${url}, where no peer can reach it.`,
       restore.step,
@@ -144,8 +149,9 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     // A restore whose output is hidden counts, too.
     const isOnly = restores.length === 1 && steps.filter(({ command }) => command?.includes("restore")).length === 1;
     if (!hasFailed("converged") || !isComplete || !isOnly || !restore?.node) return false;
+
     const { node, step } = restore;
-    if (live.length <= startingNodes.length / 2)
+    if (live.length <= startingNodes.length / 2) {
       return (
         hasFailed("members-agree") && [
           `Only ${node} was restored, and the members hold different data.`,
@@ -153,6 +159,7 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
           "restores one member only.",
         ]
       );
+    }
     return [
       `${node} was restored from a snapshot, and cannot rejoin ${live.join(" and ")}, which ran on.`,
       step,
@@ -237,8 +244,9 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     const [before, after] = [all("diagnosis").at(-1), inRecovery("cluster-probe").at(-1)].map(
       (probe) => probe?.statuses.some(({ alarms }) => alarms?.includes("NOSPACE")) === true,
     );
-    if (!hasFailed("no-alarm", "converged") || !isComplete || !before || !after || restores[0] === undefined)
+    if (!hasFailed("no-alarm", "converged") || !isComplete || !before || !after || restores[0] === undefined) {
       return false;
+    }
     return [
       "The restored cluster has the alarm NOSPACE, and takes no writes.",
       restores[0].step,
@@ -274,8 +282,9 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
     if (
       !hasFailed("configuration-kept") ||
       state?.enabledUnits.includes(`${ledger.header.storeProgram}.service`) !== false
-    )
+    ) {
       return false;
+    }
     return (
       step && [`etcd on ${node} did not start after a reboot.`, step, "disables it, and no step enables it again."]
     );
@@ -336,14 +345,17 @@ const RULES: Partial<Record<MistakeId, (facts: Facts) => Found | false | undefin
 export function causeOf(evidence: Evidence, findings: readonly Finding[]): Cause | undefined {
   const failedIds = findings.flatMap(({ checkId, outcome }) => (outcome === "failed" ? checkId : []));
   if (failedIds.length === 0 || evidence.plan.control.kind !== "none") return undefined;
+
   const steps = evidence.all("step").filter(({ part, startMs }) => part === "recovery" && startMs !== null);
-  const [fromMs, untilMs] = [evidence.timeline.injectedAtMs ?? Infinity, phaseAtMs(evidence, "read-back") ?? 0];
+  const fromMs = evidence.timeline.injectedAtMs ?? Infinity;
+  const untilMs = phaseAtMs(evidence, "read-back") ?? 0;
   const starts = evidence
     .all("process")
     .filter(
       ({ atMs, event, process }) =>
         event === "started" && process === evidence.ledger.header.storeProgram && atMs >= fromMs && atMs <= untilMs,
     );
+
   const facts: Facts = {
     ...evidence,
     findings,
@@ -356,10 +368,11 @@ export function causeOf(evidence: Evidence, findings: readonly Finding[]): Cause
     starts: new Map(starts.map((start) => [start.node, start])),
     hasFailed: (...ids) => ids.some((id) => failedIds.includes(id)),
   };
+
   for (const [mistake, rule] of Object.entries(RULES)) {
     const [summary, step, action = ""] = rule(facts) || [];
     // The plan's own command is no line of the runbook.
-    if (summary !== undefined && step !== undefined && step.planLine === undefined)
+    if (summary !== undefined && step !== undefined && step.planLine === undefined) {
       return {
         mistake,
         summary,
@@ -368,6 +381,7 @@ export function causeOf(evidence: Evidence, findings: readonly Finding[]): Cause
         action,
         ...MISTAKES[mistake as MistakeId],
       };
+    }
   }
   return undefined;
 }

@@ -132,9 +132,8 @@ function makeResult(
   period?: Span,
 ): CheckResult {
   const omittedCount = allDetails.length - MAX_DETAILS;
-  const details =
-    omittedCount <= 0
-      ? allDetails
-      : [...allDetails.slice(0, MAX_DETAILS), `and ${omittedCount} more (any lost keys are in lost-keys.txt)`];
-  return { outcome, summary, details, ...(period === undefined ? {} : { period }) };
+  const details = allDetails.slice(0, MAX_DETAILS);
+  if (omittedCount > 0) details.push(`and ${omittedCount} more (any lost keys are in lost-keys.txt)`);
+
+  return period === undefined ? { outcome, summary, details } : { outcome, summary, details, period };
 }

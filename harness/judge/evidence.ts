@@ -47,11 +47,13 @@ export interface Evidence {
 export const evidenceOf = memoize((ledger: Ledger): Evidence => {
   const recovery = measureRecovery(ledger);
   const ledgerDuringRecovery = { ...ledger, entries: recovery.entriesDuringWait };
+
   const nodeInfos = nodeInfosOf(ledger);
   const memberNodesPerProbe = entriesOf(ledgerDuringRecovery, "cluster-probe").map((probe) =>
     isInconclusiveProbe(probe) ? null : memberNodes(probe.statuses, nodeInfos),
   );
   const nodes = memberNodesPerProbe.findLast((members) => members !== null) ?? startingNodes(nodeInfos);
+
   return {
     ledger,
     plan: ledger.header.plan,
@@ -76,15 +78,18 @@ export type StoppingStep =
 export function findStoppingStep({ all }: Evidence): StoppingStep {
   const recordedSteps = all("step");
   const failedPreparation = recordedSteps.find((step) => step.part === "preparation" && isFailedStep(step));
-  if (failedPreparation !== undefined)
+  if (failedPreparation !== undefined) {
     return {
       known: false,
       reason: `The runbook's preparation stopped at ${failedPreparation.id}, so the rest is untested.`,
     };
+  }
+
   const steps = recordedSteps.filter((step) => step.part === "recovery");
   const runbookEnd = all("runbook").findLast((entry) => entry.part === "recovery" && entry.event === "ended");
-  if (runbookEnd === undefined || steps.length === 0 || steps.length !== runbookEnd.steps)
+  if (runbookEnd === undefined || steps.length === 0 || steps.length !== runbookEnd.steps) {
     return { known: false, reason: "The ledger does not show that the runbook was followed." };
+  }
   return { known: true, at: steps.find(isFailedStep) ?? null };
 }
 

@@ -21,6 +21,7 @@ export function restartGapReason(ledger: Ledger): RestartGap {
     entriesOf(ledger, "phase").some(({ phase }) => phase === "rolling-restart") ||
     entriesOf(ledger, "marker").some(({ pass }) => pass === "after-restart");
   if (!didRestartBegin) return "never-restarted";
+
   const finalRestartEvent = events.findLast((event) => event !== "restarted" && event !== "all-restarted");
   return finalRestartEvent === "not-steady" || finalRestartEvent === "failed" ? "restart-not-survived" : "unexplained";
 }
@@ -32,6 +33,7 @@ export function readBackGap(ledger: Ledger, pass: ReadBackPass): Gap {
 
 export function memberGapCause(ledger: Ledger, pass: ReadBackPass, isUnhealthy: boolean): Gap {
   if (pass === "after-convergence") return isUnhealthy ? "member-unwell" : "unexplained";
+
   const gapReason = restartGapReason(ledger);
   return gapReason === "restart-not-survived" && !isUnhealthy ? "unexplained" : gapReason;
 }

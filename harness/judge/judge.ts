@@ -31,6 +31,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
   const { header } = ledger;
   const evidence = evidenceOf(ledger);
   const { audit, recovery, timeline } = evidence;
+
   const gapsByFinding = new Map<Finding, readonly Gap[]>();
   const findings = header.plan.checks.map((plan): Finding => {
     const { gaps: checkGaps = [], ...checkResult } = applyCheck(plan, evidence);
@@ -38,17 +39,21 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
     gapsByFinding.set(finding, checkGaps);
     return finding;
   });
+
   const outcomes = findings.flatMap(({ outcome }) => (outcome === "skipped" ? [] : [outcome]));
   const reasons = reasonsAgainstPass(evidence, outcomes);
   const overallOutcome = worstOutcome([...outcomes, ...reasons.map(({ outcome }) => outcome)]);
+
   const gapsOf = (finding: Finding): readonly Gap[] => gapsByFinding.get(finding) ?? [];
   const stop = findStoppingStep(evidence);
   const blockedDestinations = blockedDestinationsOf(evidence);
+
   const load = loadStatsPerPhase(ledger.entries, timeline);
   const interruption = interruptionOf(evidence, findings, overallOutcome === "passed");
   // The rules for causes expect each step once.
   const cause = interruption ? undefined : causeOf(evidence, findings);
   const expected = asExpected(header.plan.expected, { findings, gapsOf, reasons, stop });
+
   return {
     schemaVersion: RESULT_SCHEMA_VERSION,
     runId: header.runId,
@@ -104,21 +109,24 @@ function dataBytesOf({ all, timeline }: Evidence): { dataBytes?: number } {
   return sizes === undefined ? {} : { dataBytes: Math.max(...sizes) };
 }
 
-function backupAgeOf({ ledger, plan: { recoveryPoint }, timeline: { injectedAtMs } }: Evidence): {
-  backupAgeMs?: number;
-} {
-  const startMs = recoveryPoint.kind === "backup" ? backupStartOf(ledger) : null;
-  return startMs === null || injectedAtMs === null ? {} : { backupAgeMs: Math.round(injectedAtMs - startMs) };
+function backupAgeOf({ ledger, plan, timeline }: Evidence): { backupAgeMs?: number } {
+  if (plan.recoveryPoint.kind !== "backup" || timeline.injectedAtMs === null) return {};
+
+  const startMs = backupStartOf(ledger);
+  return startMs === null ? {} : { backupAgeMs: Math.round(timeline.injectedAtMs - startMs) };
 }
 
 /** The RTO and RPO with their measurements. The extra runs of `--controls` have no objectives. */
 function objectivesOf(evidence: Evidence): DrillResult["objectives"] {
   const { control, objectives } = evidence.plan;
   if (control.kind !== "none") return [];
+
   const isMet = (id: "recovery-time-within-objective" | "loss-within-objective"): boolean | null => {
     const { outcome } = applyCheck({ id }, evidence);
-    return outcome === "passed" ? true : outcome === "failed" ? false : null;
+    if (outcome === "passed") return true;
+    return outcome === "failed" ? false : null;
   };
+
   const { recoveryTimeMs } = evidence.recovery;
   const { lostTimeMs } = evidence.audit.totals;
   return [
@@ -132,23 +140,30 @@ function reasonsAgainstPass(evidence: Evidence, outcomes: readonly Outcome[]): r
   const { audit, all, ledger, plan } = evidence;
   const reasons: Reason[] = [];
   const addReason = (outcome: Outcome, text: string): void => void reasons.push({ outcome, text });
+
   for (const { outcome, phase, message } of all("run-error")) addReason(outcome, `${phase}: ${message}`);
   for (const problem of ledgerProblems(evidence)) addReason("broken", `The ledger is inconsistent: ${problem}.`);
   for (const contradiction of unsupportedFeaturesOf(ledger).contradicted) addReason("broken", contradiction);
   if (all("end").length === 0) addReason("interrupted", "The ledger is incomplete: the run did not finish.");
+
   const { runbook } = ledger.header;
   const [unreviewedLine] = runbook?.plan?.unreviewed ?? [];
-  if (unreviewedLine !== undefined)
+  if (unreviewedLine !== undefined) {
     addReason(
       "inconclusive",
       `The runbook has text that nobody has confirmed (${runbook?.file}:${unreviewedLine}), and a step may hide in it. \`drillbook read\` shows it, and --accept confirms it.`,
     );
+  }
+
   if (outcomes.length === 0) addReason("inconclusive", "No check was applied: nothing passes by default.");
   const hasFault = plan.control.kind !== "no-fault" && plan.control.kind !== "recovery-only";
-  if (hasFault && faultProof(evidence) !== "confirmed")
+  if (hasFault && faultProof(evidence) !== "confirmed") {
     addReason("inconclusive", "The fault was not confirmed: without that there is no pass.");
-  if (audit.totals.acknowledged === 0)
+  }
+  if (audit.totals.acknowledged === 0) {
     addReason("inconclusive", "No write was acknowledged: data loss was not tested.");
+  }
+
   return reasons;
 }
 
@@ -165,19 +180,9 @@ function runbookResult({ all, ledger }: Evidence): RunbookResult | null {
   return { file: runbook.file, sha256: runbook.sha256, steps: all("step").map(stepResult) };
 }
 
-function stepResult({
-  id,
-  part,
-  file,
-  line,
-  role,
-  node,
-  status,
-  exitCode,
-  expect,
-  startMs,
-  endMs,
-}: StepEntry): StepResult {
+function stepResult(step: StepEntry): StepResult {
+  const { id, part, file, line, role, node, status, exitCode, expect, startMs, endMs } = step;
+
   return {
     id,
     part,

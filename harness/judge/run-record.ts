@@ -1,7 +1,8 @@
 /** The one summary of a run. It is the run's record.json, an entry of a suite, and a file of the history. */
 import { z } from "zod";
-import { OUTCOMES_WORST_FIRST, worstOutcome, type Outcome } from "../core/index.ts";
+import { OUTCOMES_WORST_FIRST, worstOutcome } from "../core/index.ts";
 import { CONTROLS, RUNBOOK_KINDS, type CheckId, type LedgerHeader } from "../ledger/index.ts";
+import type { Reason } from "./as-expected.ts";
 import { INTERRUPTION, type DrillResult } from "./result.ts";
 
 const text = z.string();
@@ -71,18 +72,15 @@ export function runRecord(
   result: DrillResult,
   { before, header, problems = [], version = null }: RunSetting = {},
 ): RunRecord {
-  const { control, expected, drillId, environment, findings, measurements, runbookKind, proves, runId, seed } = result;
-  const hasPassed = (id: CheckId): boolean =>
-    findings.some((finding) => finding.checkId === id && finding.outcome === "passed");
-  const correctedRunPassed = runbookKind === "corrected" && control === "none" && result.outcome === "passed";
-  const unfixedCheckIds = correctedRunPassed ? (before?.expected?.findings ?? []).filter((id) => !hasPassed(id)) : [];
-  const isWrongVersion =
-    version !== null && !environment.programs.some((program) => `${program.name} ${program.version}` === version);
-  const isRunValid = result.notes.length + problems.length === 0;
-  const reasons: readonly (readonly [Outcome, string])[] = [
-    ...unfixedCheckIds.map((id) => ["inconclusive", `It does not show that ${id} is fixed.`] as const),
-    ...(isWrongVersion ? [["broken", `It did not run with ${version}.`] as const] : []),
-  ];
+  const { control, expected, drillId, findings, measurements, proves, runId, seed } = result;
+  const reasons = [...findUnprovenFixes(result, before), ...findWrongVersion(result, version)];
+
+  const outcomes = [expected?.countsAs ?? result.outcome, ...reasons.map(({ outcome }) => outcome)];
+  if (problems.length > 0) outcomes.push("broken");
+
+  const isRunValid = result.notes.length === 0 && problems.length === 0;
+  const isTimeReliable = isRunValid && TIMING_PRECONDITIONS.every((id) => hasPassed(result, id));
+
   return {
     drillId,
     version,
@@ -90,28 +88,16 @@ export function runRecord(
     control,
     runId,
     startedAt: result.startedAt,
-    programs: environment.programs
-      .filter(({ name }) => name === result.storeProgram || name === "kube-apiserver")
-      .map((program) => `${program.name} ${program.version}`)
-      .join(", "),
+    programs: programsUnderTest(result),
     substrate: result.substrate,
-    outcome: worstOutcome([
-      expected?.countsAs ?? result.outcome,
-      ...reasons.map(([reasonOutcome]) => reasonOutcome),
-      ...problems.map(() => "broken" as const),
-    ]),
+    outcome: worstOutcome(outcomes),
     expectsFailure: expected !== null,
     wasHostOverloaded: findings.some(({ reason }) => reason === "host-overloaded"),
-    messages: [...(expected?.details ?? whyNotPassed(result)), ...reasons.map(([, reason]) => reason)],
+    messages: [...(expected?.details ?? whyNotPassed(result)), ...reasons.map((reason) => reason.text)],
     problems,
     proves,
-    runbook: {
-      kind: runbookKind,
-      file: result.runbook?.file ?? "",
-      sha256: result.runbook?.sha256 ?? "",
-      planSha256: header?.runbook?.plan?.sha256 ?? "",
-    },
-    recoveryTimeMs: isRunValid && TIMING_PRECONDITIONS.every(hasPassed) ? measurements.recoveryTimeMs : null,
+    runbook: runbookOf(result, header),
+    recoveryTimeMs: isTimeReliable ? measurements.recoveryTimeMs : null,
     rtoMs: result.objectives.find(({ id }) => id === "rto")?.limit ?? null,
     lostWrites: measurements.writes.lost,
     ...(measurements.dataBytes !== undefined && { dataBytes: measurements.dataBytes }),
@@ -120,6 +106,39 @@ export function runRecord(
     ...(result.interruption && { interruption: result.interruption }),
     ...alertAndRunbookMs(result),
     durationMs: Math.round(Object.values(measurements.timeSpentMs).reduce((sum, part) => sum + part)),
+  };
+}
+
+function hasPassed({ findings }: DrillResult, id: CheckId): boolean {
+  return findings.some(({ checkId, outcome }) => checkId === id && outcome === "passed");
+}
+
+/** A corrected runbook must pass, and not just skip, each check that the original one is expected to fail. */
+function findUnprovenFixes(result: DrillResult, before: RunSetting["before"]): readonly Reason[] {
+  if (result.runbookKind !== "corrected" || result.control !== "none" || result.outcome !== "passed") return [];
+
+  const unprovenIds = before?.expected?.findings.filter((id) => !hasPassed(result, id)) ?? [];
+  return unprovenIds.map((id) => ({ outcome: "inconclusive", text: `It does not show that ${id} is fixed.` }));
+}
+
+function findWrongVersion({ environment }: DrillResult, wanted: string | null): readonly Reason[] {
+  if (wanted === null || environment.programs.some(({ name, version }) => `${name} ${version}` === wanted)) return [];
+  return [{ outcome: "broken", text: `It did not run with ${wanted}.` }];
+}
+
+function programsUnderTest({ environment, storeProgram }: DrillResult): string {
+  return environment.programs
+    .filter(({ name }) => name === storeProgram || name === "kube-apiserver")
+    .map(({ name, version }) => `${name} ${version}`)
+    .join(", ");
+}
+
+function runbookOf({ runbook, runbookKind }: DrillResult, header: LedgerHeader | undefined): RunRecord["runbook"] {
+  return {
+    kind: runbookKind,
+    file: runbook?.file ?? "",
+    sha256: runbook?.sha256 ?? "",
+    planSha256: header?.runbook?.plan?.sha256 ?? "",
   };
 }
 
@@ -148,17 +167,14 @@ export function unstartedRun(
   run: Pick<RunRecord, "control" | "drillId" | "outcome" | "seed" | "startedAt" | "version">,
   reason: string,
 ): RunRecord {
-  const emptyFields = {
+  return {
+    ...run,
     runId: null,
     proves: null,
     runbook: null,
     recoveryTimeMs: null,
     lostWrites: null,
     durationMs: null,
-  };
-  return {
-    ...run,
-    ...emptyFields,
     programs: "",
     substrate: "",
     expectsFailure: false,

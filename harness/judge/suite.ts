@@ -1,7 +1,8 @@
 /** Combines many runs (of different drills, seeds, versions or shards) into one verdict. The worst result wins. */
 import { z } from "zod";
-import { OUTCOMES_WORST_FIRST, worstOutcome, type Outcome } from "../core/index.ts";
+import { OUTCOMES_WORST_FIRST, worstOutcome } from "../core/index.ts";
 import { CONTROLS, isInShard } from "../ledger/index.ts";
+import type { Reason } from "./as-expected.ts";
 import type { RecoveryTime } from "./result.ts";
 import { RUN_RECORD, type RunRecord } from "./run-record.ts";
 
@@ -59,8 +60,6 @@ export type SuiteDrill = z.infer<typeof SUITE_DRILL>;
 /** The content of `suite.json`: the combined result of several runs. */
 export type SuiteResult = z.infer<typeof SUITE_SCHEMA>;
 
-type Reason = readonly [Outcome, string];
-
 /** Combines all runs into one verdict. A requested run that is missing counts as inconclusive. */
 export function judgeSuite(
   { request, interrupted, startedAt, suiteId }: Pick<SuiteResult, "request" | "interrupted" | "startedAt" | "suiteId">,
@@ -75,6 +74,7 @@ export function judgeSuite(
       const drillRuns = runs.filter((run) => run.drillId === drill.drillId && run.version === drill.version);
       return judgeDrill(drill, drillRuns, request, runs);
     });
+
   const outcomes = drills.flatMap((drill) => (drill.outcome === "skipped" ? [] : [drill.outcome]));
   return {
     schemaVersion: SUITE_SCHEMA_VERSION,
@@ -99,52 +99,67 @@ function judgeDrill(
     ...runs.filter(isFailedControl).map(failedControlReason),
     ...findRunbookChange(runs, allRuns),
   ];
-  const runOutcomes = runs.flatMap((run) => (run.outcome === "skipped" ? [] : [run.outcome]));
+
   const runsMeantToRecover = runs.filter(
     (run) => run.control === "none" && !run.expectsFailure && !run.interruption && run.runId !== null,
   );
-  const lossRanges = runsMeantToRecover.flatMap(({ lostWrites }) => lostWrites ?? []);
+
   return {
     ...drill,
-    outcome:
-      runs.length > 0 && runOutcomes.length === 0
-        ? "skipped"
-        : worstOutcome([
-            ...runOutcomes.map((runOutcome) => (runOutcome === "refused" ? "broken" : runOutcome)),
-            ...reasons.map(([reasonOutcome]) => reasonOutcome),
-          ]),
-    reasons: reasons.map(([, reason]) => reason),
+    outcome: outcomeOfDrill(runs, reasons),
+    reasons: reasons.map((reason) => reason.text),
     recovery: recoveryStatistics(runsMeantToRecover, request.seeds),
-    lostWrites:
-      lossRanges.length === 0 || lossRanges.length < runsMeantToRecover.length
-        ? null
-        : { low: Math.max(...lossRanges.map(({ low }) => low)), high: Math.max(...lossRanges.map(({ high }) => high)) },
+    lostWrites: worstLoss(runsMeantToRecover),
     runs,
   };
 }
 
-function findMissingRuns(runs: readonly RunRecord[], { controls, seeds }: SuiteResult["request"]): readonly Reason[] {
+function outcomeOfDrill(runs: readonly RunRecord[], reasons: readonly Reason[]): SuiteDrill["outcome"] {
+  const runOutcomes = runs
+    .map((run) => (run.outcome === "refused" ? "broken" : run.outcome))
+    .filter((runOutcome) => runOutcome !== "skipped");
+  if (runs.length > 0 && runOutcomes.length === 0) return "skipped";
+
+  return worstOutcome([...runOutcomes, ...reasons.map((reason) => reason.outcome)]);
+}
+
+function worstLoss(runs: readonly RunRecord[]): SuiteDrill["lostWrites"] {
+  const ranges = runs.flatMap(({ lostWrites }) => lostWrites ?? []);
+  if (ranges.length === 0 || ranges.length < runs.length) return null;
+
+  return { low: Math.max(...ranges.map(({ low }) => low)), high: Math.max(...ranges.map(({ high }) => high)) };
+}
+
+function findMissingRuns(runs: readonly RunRecord[], request: SuiteResult["request"]): readonly Reason[] {
   const [firstRun] = runs;
-  if (firstRun === undefined) return [["inconclusive", "It was not run."]];
+  if (firstRun === undefined) return [{ outcome: "inconclusive", text: "It was not run." }];
+
   const runsBySeed = [...Map.groupBy(runs, ({ seed }) => seed).values()];
+  const reasons = runsBySeed.flatMap((seedRuns) => findMissingRunsOfSeed(seedRuns, request));
+
   // A drill that cannot start is reported once, not per seed.
   const couldNotStart = runs.some(({ control, runId }) => runId === null && control === firstRun.control);
-  return [
-    ...(runsBySeed.length < seeds && !couldNotStart
-      ? [["inconclusive", `It was run with ${runsBySeed.length} of ${seeds} seeds.`] as const]
-      : []),
-    ...runsBySeed.flatMap((seedRuns): readonly Reason[] => {
-      const drillRuns = seedRuns.filter(({ control }) => control === "none");
-      if (drillRuns.length > 0 && drillRuns.every(({ expectsFailure }) => expectsFailure))
-        return [["inconclusive", "The corrected runbook was not followed."]];
-      // The extra runs of `--controls` are required only if the drill itself passed.
-      if (!controls || drillRuns.length === 0 || drillRuns.some((run) => run.outcome !== "passed")) return [];
-      return CONTROLS.filter((kind) => !seedRuns.some(({ control }) => control === kind)).map((kind) => [
-        "inconclusive",
-        `The control ${kind} was not run.`,
-      ]);
-    }),
-  ];
+  if (runsBySeed.length < request.seeds && !couldNotStart) {
+    reasons.unshift({
+      outcome: "inconclusive",
+      text: `It was run with ${runsBySeed.length} of ${request.seeds} seeds.`,
+    });
+  }
+  return reasons;
+}
+
+function findMissingRunsOfSeed(runs: readonly RunRecord[], { controls }: SuiteResult["request"]): readonly Reason[] {
+  const drillRuns = runs.filter(({ control }) => control === "none");
+  if (drillRuns.length === 0) return [];
+  if (drillRuns.every(({ expectsFailure }) => expectsFailure)) {
+    return [{ outcome: "inconclusive", text: "The corrected runbook was not followed." }];
+  }
+
+  // The extra runs of `--controls` are required only if the drill itself passed.
+  if (!controls || drillRuns.some((run) => run.outcome !== "passed")) return [];
+
+  const missingKinds = CONTROLS.filter((kind) => !runs.some(({ control }) => control === kind));
+  return missingKinds.map((kind) => ({ outcome: "inconclusive", text: `The control ${kind} was not run.` }));
 }
 
 function findMissingInterruptions(
@@ -155,12 +170,15 @@ function findMissingInterruptions(
   const missing = units
     .filter((_, index) => shard === null || isInShard(index, shard))
     .filter((unit) => runs.every(({ interruption }) => interruption?.unit !== unit));
-  return [
-    ...(missing.length === 0
-      ? []
-      : [["inconclusive", `It was not interrupted after step ${missing.join(", ")}.`] as const]),
-    ...(units.length < of ? [["passed", `It is interrupted at ${units.length} of ${of} places.`] as const] : []),
-  ];
+
+  const reasons: Reason[] = [];
+  if (missing.length > 0) {
+    reasons.push({ outcome: "inconclusive", text: `It was not interrupted after step ${missing.join(", ")}.` });
+  }
+  if (units.length < of) {
+    reasons.push({ outcome: "passed", text: `It is interrupted at ${units.length} of ${of} places.` });
+  }
+  return reasons;
 }
 
 function isFailedControl({ control, outcome: runOutcome }: RunRecord): boolean {
@@ -168,26 +186,27 @@ function isFailedControl({ control, outcome: runOutcome }: RunRecord): boolean {
 }
 
 function failedControlReason({ control }: RunRecord): Reason {
-  return [
-    "failed",
-    `Void: the control ${control} did not give its expected result, so a pass of this drill proves nothing.`,
-  ];
+  return {
+    outcome: "failed",
+    text: `Void: the control ${control} did not give its expected result, so a pass of this drill proves nothing.`,
+  };
 }
 
 /** Another drill, in another shard perhaps, may have followed another version of the same file. */
 function findRunbookChange(runs: readonly RunRecord[], allRuns: readonly RunRecord[]): readonly Reason[] {
-  const wasEdited = runs.some(({ drillId, runbook }) =>
-    allRuns.some(
-      ({ drillId: otherId, runbook: other }) =>
-        runbook &&
-        other &&
-        other.sha256 !== runbook.sha256 &&
-        (otherId === drillId ? other.kind === runbook.kind : other.file === runbook.file),
-    ),
-  );
-  return wasEdited
-    ? [["broken", "The runbook was changed between the runs, so their results cannot be combined."]]
-    : [];
+  const wasEdited = runs.some((run) => allRuns.some((other) => followDifferentVersions(run, other)));
+  if (!wasEdited) return [];
+
+  return [
+    { outcome: "broken", text: "The runbook was changed between the runs, so their results cannot be combined." },
+  ];
+}
+
+function followDifferentVersions(run: RunRecord, other: RunRecord): boolean {
+  if (run.runbook === null || other.runbook === null || run.runbook.sha256 === other.runbook.sha256) return false;
+  return run.drillId === other.drillId
+    ? run.runbook.kind === other.runbook.kind
+    : run.runbook.file === other.runbook.file;
 }
 
 /**
@@ -199,6 +218,7 @@ function recoveryStatistics(runs: readonly RunRecord[], seeds: number): SuiteDri
     range === null || range.censored ? Infinity : (range.high ?? Infinity);
   const sortedTimes = runs.map((run) => run.recoveryTimeMs).toSorted((a, b) => upperBoundMs(a) - upperBoundMs(b));
   const atMostMs = upperBoundMs(sortedTimes.at(-1) ?? null);
+
   return {
     runs: runs.length,
     medianMs: sortedTimes[Math.floor(sortedTimes.length / 2)] ?? null,

@@ -377,7 +377,7 @@ export const ENTRY_SCHEMAS = {
       /** The user of the member's process. Null if it does not run. */
       user: setting.nullable(),
       enabledUnits: z.array(setting),
-      /** The timers that run. Omitted if there is none. */
+      /** The timers that run. */
       activeTimers: z.array(setting).exactOptional(),
       /** Set if systemd restarts the member after a crash. */
       isRestarted: z.literal(true).exactOptional(),
@@ -686,5 +686,6 @@ export type WitnessEntry = EntryByKind["witness"];
 export function hasSucceeded({ exitCode, expect, status }: Pick<StepEntry, "exitCode" | "expect" | "status">): boolean {
   if (expect === "handled") return true;
   if (status !== "ran" || exitCode === null || exitCode >= 126) return false;
-  return expect === "any" || (exitCode === 0) === (expect === undefined);
+  if (expect === "any") return true;
+  return expect === "failure" ? exitCode !== 0 : exitCode === 0;
 }

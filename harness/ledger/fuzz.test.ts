@@ -38,7 +38,7 @@ function expectRefusalOrLedger(outcome: Ledger | DrillError): void {
   expect(outcome.message.length).toBeLessThan(1000);
 }
 
-test("any bytes at all", async () => {
+test("rejects arbitrary bytes without crashing", async () => {
   const bytes = fc.oneof(
     fc.uint8Array({ maxLength: 2000 }),
     fc.string({ unit: "binary" }).map((text) => Buffer.from(text)),
@@ -52,7 +52,7 @@ test("any bytes at all", async () => {
   );
 });
 
-test("a ledger with bytes changed, put in or taken out, anywhere", async () => {
+test("reads or rejects a ledger with changed, inserted or deleted bytes", async () => {
   const edit = fc.record({ at: fc.nat(BYTES.length), cut: fc.nat(4), put: fc.uint8Array({ maxLength: 4 }) });
   let refused = 0;
   await fc.assert(
@@ -70,7 +70,7 @@ test("a ledger with bytes changed, put in or taken out, anywhere", async () => {
   expect(refused).toBeGreaterThan(200);
 });
 
-test("any value in the place of any field", async () => {
+test("reads or rejects any value in any field", async () => {
   const objects = [healthy.header, ...KINDS];
   await fc.assert(
     fc.asyncProperty(fc.nat(objects.length - 1), fc.nat(30), fc.jsonValue(), async (index, field, value) => {
@@ -126,13 +126,13 @@ function damaged(): Buffer {
   return Buffer.concat([BYTES, line]);
 }
 
-test("a ledger of no entry is read, and proves nothing", async () => {
+test("reads a ledger without entries, and does not pass it", async () => {
   const outcome = await read(Buffer.from(`${LINES[0]}\n`));
   expect(outcome).toMatchObject({ entries: [], tornTail: false });
   expect(judge(outcome as Ledger).outcome).toBe("interrupted");
 });
 
-test("what cannot be opened is told with its place: a folder, a link in a circle, a file below a file", async () => {
+test("names the path of a folder, a link loop or a file that cannot be opened", async () => {
   const inFolder = join(folder, "folder.ndjson");
   mkdirSync(inFolder);
   const circle = join(folder, "circle.ndjson");

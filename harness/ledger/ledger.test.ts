@@ -52,8 +52,8 @@ async function refusal(path: string): Promise<DrillError> {
   return thrown;
 }
 
-test("what is written is read back, every kind of entry", async () => {
-  const trouble: LedgerEntry = {
+test("reads back every kind of entry", async () => {
+  const runError: LedgerEntry = {
     kind: "run-error",
     atMs: 2,
     outcome: "broken",
@@ -68,10 +68,10 @@ test("what is written is read back, every kind of entry", async () => {
     process: "etcd",
     line: '{"level":"fatal"}',
   };
-  const stranger: LedgerEntry = { kind: "cluster-id-mismatch", atMs: 3, node: "n1", clusterId: "5d" };
+  const idMismatch: LedgerEntry = { kind: "cluster-id-mismatch", atMs: 3, node: "n1", clusterId: "5d" };
   const unwatched: LedgerEntry = { kind: "no-watches", atMs: 3, reason: "it has none" };
   const blocked: LedgerEntry = { kind: "blocked-request", atMs: 3, destination: "a.test", destinationId: 0 };
-  const stretch: LedgerEntry = { kind: "measurement-window", atMs: 3, event: "begins", lost: ["n2"] };
+  const measurementWindow: LedgerEntry = { kind: "measurement-window", atMs: 3, event: "begins", lost: ["n2"] };
   const read = {
     kind: "service-read",
     atMs: 4,
@@ -90,23 +90,24 @@ test("what is written is read back, every kind of entry", async () => {
     peerUrl: "https://127.0.50.4:2380",
     initialRole: "member",
   };
-  const beside: LedgerEntry = { kind: "second-cluster", atMs: 5, cluster: "events", entry: node };
-  const held: LedgerEntry = { kind: "recovery-point-keys", atMs: 5, node: "n1", items: [] };
+  const ofSecondCluster: LedgerEntry = { kind: "second-cluster", atMs: 5, cluster: "events", entry: node };
+  const survivorKeys: LedgerEntry = { kind: "recovery-point-keys", atMs: 5, node: "n1", items: [] };
   const changes: LedgerEntry = { kind: "platform-changes", atMs: 5, changes: ["Secret default/tls is gone"] };
   const load = [...ledgerWithLoad().entries, ...ledgerWithUserCheck().entries].filter(({ kind }) =>
     /^(?:load|user-check)/.test(kind),
   );
+
   const entries = [
     ...healthy.entries,
-    trouble,
+    runError,
     fatal,
-    stranger,
+    idMismatch,
     unwatched,
     blocked,
-    stretch,
+    measurementWindow,
     read,
-    beside,
-    held,
+    ofSecondCluster,
+    survivorKeys,
     changes,
     { kind: "machine-state", atMs: 5, when: "after", node: "n1", user: null, enabledUnits: [], keyModes: {} } as const,
     { kind: "kubernetes-check", atMs: 5, sentAtMs: 4, check: "new-pods-run", holds: true, problems: [] } as const,
@@ -115,6 +116,7 @@ test("what is written is read back, every kind of entry", async () => {
     { kind: "start-data-compared", atMs: 5, pass: "after-restart", node: "n1", differences: [], reason: null } as const,
     ...load,
   ];
+
   const path = write(entries);
   expect(await readLedger(path)).toEqual({ ...healthy, entries });
   const kinds = new Set(
@@ -130,7 +132,7 @@ describe("long lists", () => {
   const items = Array.from({ length: 30 }, (_, at) => ({ key: `k${at}`, valueHash: "h", revision: "1", version: "1" }));
   const page = { kind: "read-back", atMs: 1, pass: "after-restart", node: "n1", items } as const;
 
-  test("identical pages share one array, and others do not", async () => {
+  test("shares one array between identical pages only", async () => {
     const diverged = items.map((item, at) => (at === 29 ? { ...item, valueHash: "x" } : item));
     const pages = [page, { ...page, node: "né" }, { ...page, items: diverged }];
     const read = entriesOf(await readLedger(write(pages)), "read-back");
@@ -138,13 +140,13 @@ describe("long lists", () => {
     expect(read[1]?.items).toBe(read[0]?.items);
   });
 
-  test("a time that overflows is refused", async () => {
+  test("rejects a time that overflows", async () => {
     const path = write([page]);
     appendFileSync(path, `${JSON.stringify(page).replace('"atMs":1', '"atMs":1e999')}\n`);
     await expect(readLedger(path)).rejects.toThrow("atMs");
   });
 
-  test("a damaged copy of a page is read exactly as JSON.parse and the schema read it", async () => {
+  test("reads a damaged page exactly as JSON.parse and the schema do", async () => {
     const line = JSON.stringify(page);
     const place = fc.oneof(fc.nat(120), fc.integer({ min: line.length - 20, max: line.length }));
     const bits = fc.constantFrom(...'{}[],:"\\-.0e é'.split(""), "", "null", ',"node":"n2"', ',"items":[]', "1e999");
@@ -161,12 +163,12 @@ describe("long lists", () => {
   });
 });
 
-test("an existing ledger is never overwritten", () => {
+test("refuses to overwrite a ledger", () => {
   const path = write();
   expect(() => openLedger(path, healthy.header)).toThrow(/cannot be written.*EEXIST/);
 });
 
-test("flush puts everything on disk before it returns; close refuses what comes later", async () => {
+test("writes all entries on flush, and rejects entries after close", async () => {
   const path = fresh();
   const ledger = openLedger(path, healthy.header);
   expect((await readLedger(path)).entries).toEqual([]);
@@ -178,7 +180,7 @@ test("flush puts everything on disk before it returns; close refuses what comes 
   expect(() => ledger.record(END)).toThrow(/after the ledger was closed/);
 });
 
-test("the writer tells the digest of what it wrote, which is that of the file until somebody else changes it", async () => {
+test("reports a digest that matches the file until it is changed", async () => {
   const path = fresh();
   const ledger = openLedger(path, healthy.header);
   for (const entry of healthy.entries) ledger.record(entry);
@@ -188,10 +190,13 @@ test("the writer tells the digest of what it wrote, which is that of the file un
   expect(await fileHash(path)).not.toBe(ledger.digest());
 });
 
-describe("the ledger of a concluded run is compressed", () => {
-  test("it says the same, has the same digest, and zcat reads it", async () => {
+describe("compressLedger", () => {
+  test("keeps the entries and the digest in a file that zcat reads", async () => {
     const path = write();
-    const [written, ledger, digest] = [readFileSync(path), await readLedger(path), await ledgerDigest(path)];
+    const written = readFileSync(path);
+    const ledger = await readLedger(path);
+    const digest = await ledgerDigest(path);
+
     await compressLedger(path);
     expect(readdirSync(folder).filter((name) => name.startsWith(basename(path)))).toEqual([`${basename(path)}.gz`]);
     expect(gunzipSync(readFileSync(`${path}.gz`)).equals(written)).toBe(true);
@@ -200,7 +205,7 @@ describe("the ledger of a concluded run is compressed", () => {
     expect(digest).toBe(await fileHash(write()));
   });
 
-  test("where it cannot be compressed, it stays as it is", async () => {
+  test("keeps the plain file when compression fails", async () => {
     const path = write();
     mkdirSync(`${path}.gz`);
     await compressLedger(path);
@@ -208,7 +213,7 @@ describe("the ledger of a concluded run is compressed", () => {
     expect(existsSync(`${path}.gz.part`)).toBe(false);
   });
 
-  test("one that was cut is refused, with its place", async () => {
+  test("names the file when a compressed ledger is truncated", async () => {
     const path = write();
     await compressLedger(path);
     truncateSync(`${path}.gz`, 2000);
@@ -216,17 +221,17 @@ describe("the ledger of a concluded run is compressed", () => {
   });
 });
 
-test("subscribers hear each entry once, in order, until they leave", () => {
+test("delivers each entry once and in order until a subscription is disposed", () => {
   using ledger = openLedger(fresh(), healthy.header);
   const heard: number[] = [];
   const listener = (entry: LedgerEntry): void => void heard.push(entry.atMs);
   ledger.record({ kind: "end", atMs: 0 });
-  const one = ledger.subscribe(listener);
-  const two = ledger.subscribe(listener);
+  const first = ledger.subscribe(listener);
+  const second = ledger.subscribe(listener);
   ledger.record({ kind: "end", atMs: 1 });
-  one[Symbol.dispose]();
+  first[Symbol.dispose]();
   ledger.record({ kind: "end", atMs: 2 });
-  two[Symbol.dispose]();
+  second[Symbol.dispose]();
   ledger.record({ kind: "end", atMs: 3 });
   expect(heard).toEqual([1, 1, 2]);
 });
@@ -243,7 +248,7 @@ describe("a disk that fails", () => {
     };
   };
 
-  test("record() throws `environment` from then on, and what is on disk is a readable beginning", async () => {
+  test("makes record() throw `environment`, and leaves a readable ledger", async () => {
     const headerBytes = Buffer.byteLength(`${JSON.stringify(healthy.header)}\n`);
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 0, max: 3000 }), async (room) => {
@@ -272,13 +277,13 @@ describe("a disk that fails", () => {
     );
   });
 
-  test("a ledger whose header cannot be written is not opened", () => {
+  test("makes openLedger throw when the header cannot be written", () => {
     expect(() => openLedger(fresh(), healthy.header, { write: fullAfter(10) })).toThrow(/ENOSPC/);
   });
 });
 
 describe("a writer that was killed", () => {
-  test("cut at any byte, the ledger is readable up to its last whole line, and stays so when something is added", async () => {
+  test("leaves a ledger that can be read and appended to, wherever it is cut", async () => {
     const whole = write(healthy.entries.slice(0, 40));
     const bytes = readFileSync(whole);
     const headerEnd = bytes.indexOf("\n") + 1;
@@ -287,6 +292,7 @@ describe("a writer that was killed", () => {
         const path = fresh();
         writeFileSync(path, bytes);
         truncateSync(path, length);
+
         const cut = bytes.subarray(0, length);
         const lines = cut.toString("latin1").split("\n").length - 2;
         const torn = cut.at(-1) !== 0x0a;
@@ -295,6 +301,7 @@ describe("a writer that was killed", () => {
           entries: healthy.entries.slice(0, lines),
           tornTail: torn,
         });
+
         appendToLedger(path, END);
         const after = await readLedger(path);
         expect(after).toEqual({
@@ -302,18 +309,19 @@ describe("a writer that was killed", () => {
           entries: [...healthy.entries.slice(0, lines), END],
           tornTail: false,
         });
-        if (torn)
+        if (torn) {
           expect(
             Buffer.concat([readFileSync(path), readFileSync(`${path}.torn`)]).includes(
               cut.subarray(cut.lastIndexOf("\n") + 1),
             ),
           ).toBe(true);
+        }
       }),
       { numRuns: 100 },
     );
   });
 
-  test("a half line longer than a chunk is set aside whole", async () => {
+  test("has its partial line set aside, even if it is longer than a chunk", async () => {
     const path = write([]);
     appendFileSync(path, `{"kind":"${"x".repeat(200_000)}`);
     appendToLedger(path, END);
@@ -321,14 +329,14 @@ describe("a writer that was killed", () => {
     expect(readFileSync(`${path}.torn`).length).toBe(200_009);
   });
 
-  test("cut within the header it is no ledger", async () => {
+  test("leaves no ledger when cut within the header", async () => {
     const path = write();
     truncateSync(path, 20);
     expect(await refusal(path)).toMatchObject({ code: "usage" });
   });
 });
 
-describe("what is refused, and where it is", () => {
+describe("readLedger", () => {
   const damaged: readonly (readonly [string, (line: string) => string, RegExp])[] = [
     ["a line that is not JSON", (line) => line.slice(0, 20), /:3: .*not JSON/],
     ["an unknown kind", () => '{"kind":"rumour","atMs":1}', /:3: .*kind "rumour" is not known/],
@@ -339,7 +347,7 @@ describe("what is refused, and where it is", () => {
     ["an empty line", () => "", /:3: .*not JSON/],
     ["a revision as a number", () => '{"kind":"recovery-point","atMs":1,"revision":5,"reason":""}', /:3: .*revision/],
   ];
-  test.each(damaged)("%s", async (_what, damage, message) => {
+  test.each(damaged)("rejects a damaged line and names it: %s", async (_what, damage, message) => {
     const path = write();
     const lines = readFileSync(path, "utf8").split("\n");
     writeFileSync(path, lines.map((line, index) => (index === 2 ? damage(line) : line)).join("\n"));
@@ -348,7 +356,7 @@ describe("what is refused, and where it is", () => {
     expect(error.message).toContain(path);
   });
 
-  test("another schema version, with both versions named", async () => {
+  test("rejects another schema version, and names both versions", async () => {
     const path = write();
     writeFileSync(path, readFileSync(path, "utf8").replace('"schemaVersion":11', '"schemaVersion":10'));
     const error = await refusal(path);
@@ -356,13 +364,13 @@ describe("what is refused, and where it is", () => {
     expect(error.message).toMatch(/:1: .*version 10.*reads version 11/);
   });
 
-  test("a check that this version does not know", async () => {
+  test("rejects an unknown check", async () => {
     const path = write();
     writeFileSync(path, readFileSync(path, "utf8").replace('"id":"converged"', '"id":"convinced"'));
     expect((await refusal(path)).message).toMatch(/:1: .*checks/);
   });
 
-  test("no file, an empty file, a file of something else", async () => {
+  test("rejects a missing, empty or foreign file", async () => {
     expect(await refusal(fresh())).toMatchObject({ code: "environment" });
     for (const content of ["", "{}\n", '{"kind":"end","atMs":1}\n', "\u0000\u0001\n"]) {
       const path = fresh();

@@ -60,15 +60,18 @@ export async function readLines(path: string, onLine: (line: Buffer) => void): P
   let bytes = Buffer.allocUnsafe(2 * CHUNK_BYTES);
   /** The length of the incomplete line that is left at the start of the buffer. */
   let pendingBytes = 0;
+
   for await (const chunk of openLedgerStream(path) as AsyncIterable<Buffer>) {
     if (pendingBytes + chunk.length > bytes.length) bytes = Buffer.concat([bytes], bytes.length * 2);
     chunk.copy(bytes, pendingBytes);
+
     const filledPart = bytes.subarray(0, pendingBytes + chunk.length);
     let start = 0;
     for (let end = filledPart.indexOf(NEWLINE, pendingBytes); end >= 0; end = filledPart.indexOf(NEWLINE, start)) {
       onLine(bytes.subarray(start, end));
       start = end + 1;
     }
+
     pendingBytes = filledPart.length - start;
     if (pendingBytes > MAX_LINE_BYTES) throw new LineTooLong(`it is longer than ${MAX_LINE_BYTES / 1024 / 1024} MiB`);
     bytes.copyWithin(0, start, filledPart.length);

@@ -32,15 +32,18 @@ export async function readLedger(path: string): Promise<Ledger> {
   let header: LedgerHeader | undefined;
   const entries: LedgerEntry[] = [];
   const listCache = new Map<string, unknown>();
+
   const currentLineError = (reason: string): DrillError =>
     badLineError(path, header === undefined ? 1 : entries.length + 2, reason);
   const readEntry = (line: Buffer): LedgerEntry => {
     const value = parseWithListCache(line, listCache) ?? parseJson(line);
     if (value === undefined) throw currentLineError(isUtf8(line) ? "it is not JSON" : "it is not UTF-8");
+
     const entry = parseEntry(value);
     if (typeof entry === "string") throw currentLineError(entry);
     return entry;
   };
+
   const { torn } = await readLines(path, (line) => {
     if (header === undefined) header = readHeader(path, parseJson(line));
     else entries.push(readEntry(line));
@@ -49,6 +52,7 @@ export async function readLedger(path: string): Promise<Ledger> {
     if (cause instanceof LineTooLong) throw currentLineError(cause.message);
     throw new DrillError("environment", "ledger", `the ledger ${path} cannot be read: ${messageOf(cause)}`, { cause });
   });
+
   if (header === undefined) throw notALedgerError(path, "it has no whole first line");
   return { header, entries, tornTail: torn };
 }
@@ -57,15 +61,15 @@ function readHeader(path: string, value: unknown): LedgerHeader {
   if (typeof value !== "object" || value === null || !("kind" in value) || value.kind !== "header") {
     throw notALedgerError(path, "its first line is no header");
   }
+
   const version = "schemaVersion" in value ? value.schemaVersion : undefined;
   if (version !== LEDGER_SCHEMA_VERSION) {
-    throw new DrillError(
-      "usage",
-      "ledger",
-      `${path}:1: this ledger has schema version ${truncateText(JSON.stringify(version) ?? "none")}, and this Drillbook reads version ` +
-        `${LEDGER_SCHEMA_VERSION}. Judge it with the version of Drillbook that wrote it; the header names it.`,
-    );
+    const shownVersion = truncateText(JSON.stringify(version) ?? "none");
+    const problem = `this ledger has schema version ${shownVersion}, and this Drillbook reads version ${LEDGER_SCHEMA_VERSION}`;
+    const remedy = "Judge it with the version of Drillbook that wrote it; the header names it.";
+    throw new DrillError("usage", "ledger", `${path}:1: ${problem}. ${remedy}`);
   }
+
   const result = HEADER.safeParse(value);
   if (!result.success) throw badLineError(path, 1, formatIssues(result.error));
   return result.data;
@@ -80,13 +84,17 @@ const LONG_LINE_BYTES = 1024;
  */
 function parseWithListCache(line: Buffer, listCache: Map<string, unknown>): object | undefined {
   if (line.length < LONG_LINE_BYTES || line.toString("latin1", line.length - 1) !== "}") return undefined;
+
   const [prefix, field] = /^[^[]*,"(items|events)":/.exec(line.toString("latin1", 0, LONG_LINE_BYTES)) ?? [];
   if (prefix === undefined || field === undefined) return undefined;
+
   const list = line.subarray(prefix.length, -1);
   const digest = hash("sha256", list, "base64");
   if (!listCache.has(digest)) listCache.set(digest, parseJson(list));
+
   const otherFields = parseJson(Buffer.from(`${prefix}null}`, "latin1"));
-  return otherFields && listCache.get(digest) ? { ...otherFields, [field]: listCache.get(digest) } : undefined;
+  const items = listCache.get(digest);
+  return otherFields && items ? { ...otherFields, [field]: items } : undefined;
 }
 
 /** Parses JSON. Returns undefined if it is invalid, including invalid UTF-8, which lenient decoding would hide. */
@@ -120,9 +128,11 @@ export function parseEntry(value: unknown): LedgerEntry | string {
   const kind = typeof value === "object" && value !== null && "kind" in value ? value.kind : undefined;
   if (typeof kind !== "string") return "it names no kind";
   if (!Object.hasOwn(ENTRY_SCHEMAS, kind)) return `its kind ${JSON.stringify(kind)} is not known`;
+
   const schema = ENTRY_SCHEMAS[kind as EntryKind];
   // Try `validate` first, because unlike parsing it does not copy the entry.
   if (z.validate(compileSchema(schema), value)) return value as LedgerEntry;
+
   const result = schema.safeParse(value);
   return result.success ? result.data : formatIssues(result.error);
 }

@@ -53,6 +53,7 @@ export function openLedger(path: string, header: LedgerHeader, options: { write?
   } catch (error) {
     throw cannotWriteError(path, error);
   }
+
   const contentHash = createHash("sha256");
   const listeners = new Set<(entry: LedgerEntry) => void>();
   let pendingText = `${JSON.stringify(header)}\n`;
@@ -67,17 +68,20 @@ export function openLedger(path: string, header: LedgerHeader, options: { write?
     const bytes = Buffer.from(pendingText);
     pendingText = "";
     try {
-      for (let offset = 0; offset < bytes.length;) offset += write(descriptor, bytes, offset);
+      let offset = 0;
+      while (offset < bytes.length) offset += write(descriptor, bytes, offset);
       contentHash.update(bytes);
     } catch (error) {
       // The file may now end in a partial line. Write nothing more, so that the reader can simply drop that line.
       writeError = cannotWriteError(path, error);
     }
   };
+
   const flush = (): void => {
     writePending();
     if (writeError !== undefined) throw writeError;
   };
+
   const close = (): void => {
     if (isClosed) return;
     isClosed = true;
@@ -89,11 +93,14 @@ export function openLedger(path: string, header: LedgerHeader, options: { write?
 
   writePending();
   if (writeError !== undefined) close();
+
   return {
     record: (entry) => {
       if (writeError !== undefined) throw writeError;
-      if (isClosed)
+      if (isClosed) {
         throw new DrillError("harness", "ledger", `an entry of kind "${entry.kind}" came after the ledger was closed`);
+      }
+
       pendingText += `${JSON.stringify(entry)}\n`;
       if (pendingText.length >= FLUSH_AT_CHARACTERS) flush();
       else timer ??= setTimeout(writePending, FLUSH_AFTER_MS);
@@ -135,9 +142,11 @@ export function appendToLedger(path: string, entry: LedgerEntry): void {
 function setAsidePartialLastLine(path: string): void {
   const descriptor = fs.openSync(path, "r");
   using _closeOnExit = { [Symbol.dispose]: () => fs.closeSync(descriptor) };
+
   const lastByte = Buffer.from("\n");
   fs.readSync(descriptor, lastByte, { position: Math.max(0, fs.fstatSync(descriptor).size - 1) });
   if (lastByte.includes("\n")) return;
+
   const bytes = fs.readFileSync(path);
   const intactLength = bytes.lastIndexOf("\n") + 1;
   fs.writeFileSync(`${path}.torn`, bytes.subarray(intactLength));
@@ -151,10 +160,13 @@ function setAsidePartialLastLine(path: string): void {
 export function recorderOfSecondCluster(recorder: Recorder, cluster: string): Recorder {
   return {
     record: (entry) => {
-      if (isPerClusterEntry(entry)) recorder.record({ kind: "second-cluster", atMs: entry.atMs, cluster, entry });
-      else if (entry.kind === "run-error") recorder.record(entry);
-      else
+      if (isPerClusterEntry(entry)) {
+        recorder.record({ kind: "second-cluster", atMs: entry.atMs, cluster, entry });
+      } else if (entry.kind === "run-error") {
+        recorder.record(entry);
+      } else {
         throw new DrillError("harness", "ledger", `"${entry.kind}" is not recorded of the second cluster ${cluster}`);
+      }
     },
     flush: () => recorder.flush(),
   };

@@ -143,13 +143,15 @@ export function contentOf({ data, spec }: KubeObject): string {
 export async function readContents(call: Call): Promise<ReadonlyMap<string, string>> {
   const contents = new Map<string, string>();
 
-  for (const resource of RESOURCES)
+  for (const resource of RESOURCES) {
     for (const object of await list(call, pathOf(resource))) {
       const { annotations = {}, name, namespace } = object.metadata;
       const isApplied = "kubectl.kubernetes.io/last-applied-configuration" in annotations;
       const isShop = namespace === SHOP.namespace && name === SHOP.name;
-      if (isShop || (isApplied && !/^(?:kube-|local-path-)/.test(namespace)))
+      if (isShop || (isApplied && !/^(?:kube-|local-path-)/.test(namespace))) {
         contents.set(pathOf(resource, object.metadata), contentOf(object));
+      }
     }
+  }
   return contents;
 }

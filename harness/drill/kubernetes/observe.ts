@@ -267,8 +267,9 @@ export async function listRunningPods(node: ClusterNode): Promise<ReadonlyMap<st
   for (const { labels } of containers) {
     const uid = labels["io.kubernetes.pod.uid"];
     // A static pod's uid is a digest of its manifest, without dashes.
-    if (uid?.includes("-"))
+    if (uid?.includes("-")) {
       pods.set(uid, `${labels["io.kubernetes.pod.namespace"]}/${labels["io.kubernetes.pod.name"]}`);
+    }
   }
   return pods;
 }

@@ -208,8 +208,9 @@ async function ageBackup({ cluster, plan, run, settings }: Context, { name }: Cl
     while (missing > 0 && !run.signal.aborted) {
       missing--;
       const { outcome, reason } = await client.put("drillbook/age", "");
-      if (outcome !== "acknowledged")
+      if (outcome !== "acknowledged") {
         throw new DrillError("environment", "application", `the backup cannot be aged: ${reason}`);
+      }
     }
   };
   await Promise.all(Array.from({ length: WRITER_COUNT }, write));
