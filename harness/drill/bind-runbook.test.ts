@@ -34,5 +34,5 @@ test("asks which entry takes the backup if the drill needs one and none is marke
 
   const { questions } = drillPlan(drill, source, runEnvOf(drill, false));
 
-  expect(questions).toContainEqual({ line: ["before"], message: expect.stringContaining("backup: true") });
+  expect(questions).toContainEqual({ line: ["before"], reason: "unmarked-backup" });
 });

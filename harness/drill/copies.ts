@@ -2,8 +2,11 @@
  * With `--interrupt`: searches the machines' files for the values that the clients wrote. A runbook that stops half way
  * leaves no cluster to ask, and its data may be anywhere: in a snapshot, a moved folder or an archive.
  */
+import { readFileSync } from "node:fs";
+import type { EntryOf } from "../ledger/index.ts";
 import { runOn, type MachineDriver } from "../machine/index.ts";
 import { valuePatternOf } from "../workload/index.ts";
+import { shellScript } from "./shell-script.ts";
 import { withWorkers, type Context } from "./stage.ts";
 
 export interface CopyWatcher {
@@ -22,71 +25,74 @@ const ANSWER_TIMEOUT_MS = 2000;
 /** The kernel's clock for file times is coarse. */
 const CLOCK_MARGIN_MS = 50;
 
-/**
- * Lists the files that have changed since the clients began, by inode, so that a move costs no new search. Reads those
- * that have changed since the last search. gzip cannot shrink what is compressed or encrypted.
- */
-const script = (pattern: string, sinceUnixMs: number, readSinceUnixMs: number): string => String.raw`
-read_files='for file; do
-  stat -c "read %d:%i" "$file" || continue
-  show() { gzip -cdf <"$file"; }
-  show | grep -aozE "${pattern}" | tr "\0" "\n" | grep . && continue
-  size=$(show | head -c 16384 | wc -c)
-  [ $size -lt 1024 ] || [ $(show | head -c 16384 | gzip -1 | wc -c) -lt $((size * 85 / 100)) ] || echo opaque
-done'
-type find stat gzip grep tr head wc >/dev/null
-LC_ALL=C find / /usr/local \( -path /proc -o -path /sys -o -path /usr \) -prune -o -type f -size +0 \
-  -newerct @${(sinceUnixMs - CLOCK_MARGIN_MS) / 1000} -printf 'file %D:%i\n' \
-  -newerct @${(readSinceUnixMs - CLOCK_MARGIN_MS) / 1000} -exec sh -c "$read_files" sh {} + 2>/dev/null || true`;
+const FIND_COPIES = new URL("find-copies.sh", import.meta.url);
+const READ_COPIES = new URL("read-copies.sh", import.meta.url);
+
+/** One search of all machines. */
+interface Search {
+  readonly fromMs: number;
+  readonly untilMs: number;
+  /** Where it may have missed a copy. */
+  readonly unread: readonly string[];
+}
 
 /** Call this before the clients begin. */
 export function watchCopies({ cluster, ledger, run }: Pick<Context, "cluster" | "ledger" | "run">): CopyWatcher {
   const machines = [cluster.workstation, ...withWorkers(cluster).nodes.map(({ machine }) => machine)];
   const sinceUnixMs = Date.now();
   const lastByMachine = new Map<MachineDriver, { readonly files: Files; readonly unixMs: number }>();
-  const searches: { readonly fromMs: number; readonly untilMs: number; readonly unread: readonly string[] }[] = [];
+  const searches: Search[] = [];
   const lastSearchByOperation = new Map<number, number>();
 
   const searchMachine = async (machine: MachineDriver): Promise<Files> => {
-    const [last, unixMs] = [lastByMachine.get(machine), Date.now()];
+    const last = lastByMachine.get(machine);
+    const unixMs = Date.now();
     await runOn(machine, ":", { ...run, timeoutMs: ANSWER_TIMEOUT_MS });
-    const command = script(valuePatternOf(run.runId), sinceUnixMs, last?.unixMs ?? sinceUnixMs);
+
+    const command = shellScript(FIND_COPIES, {
+      PATTERN: valuePatternOf(run.runId),
+      LIST_SINCE: toFileTime(sinceUnixMs),
+      READ_SINCE: toFileTime(last?.unixMs ?? sinceUnixMs),
+      READ_FILES: readFileSync(READ_COPIES, "utf8"),
+    });
     const output = await runOn(machine, command, { ...run, timeoutMs: SEARCH_TIMEOUT_MS });
-    const files = new Map(output.match(/(?<=^file ).+/gm)?.map((inode) => [inode, last?.files.get(inode)]));
-    for (const part of output.split(/^read /m).slice(1)) {
-      const operations = [...part.matchAll(/\/(\d+)\//g)].map(([, id]) => Number(id));
-      files.set(part.slice(0, part.indexOf("\n")), /^opaque$/m.test(part) ? null : operations);
-    }
-    const known = new Map([...files].flatMap(([inode, ids]) => (ids === undefined ? [] : [[inode, ids] as const])));
-    lastByMachine.set(machine, { files: known, unixMs });
-    return known;
+
+    const files = parseFiles(output, last?.files);
+    lastByMachine.set(machine, { files, unixMs });
+    return files;
   };
 
   const search = async (): Promise<void> => {
     const fromMs = run.clock.nowMs();
-    const unread = machines.map(async (machine) => {
+    const machineSearches = machines.map(async (machine) => {
       const files = await searchMachine(machine).catch(() => null);
       if (files === null) return [`${machine.name} could not be searched`];
-      for (const ids of files.values()) for (const id of ids ?? []) lastSearchByOperation.set(id, searches.length);
+
+      for (const ids of files.values()) {
+        for (const id of ids ?? []) lastSearchByOperation.set(id, searches.length);
+      }
       return [...files.values()].includes(null) ? [`${machine.name} has a compressed or encrypted file`] : [];
     });
-    searches.push({ unread: (await Promise.all(unread)).flat(), fromMs, untilMs: run.clock.nowMs() });
+
+    const unread = await Promise.all(machineSearches);
+    searches.push({ unread: unread.flat(), fromMs, untilMs: run.clock.nowMs() });
   };
 
   let queue: Promise<void> | undefined;
-  const look = async (): Promise<void> => (queue = (queue ?? Promise.resolve()).then(search));
+  const look = async (): Promise<void> => {
+    const previous = queue ?? Promise.resolve();
+    queue = previous.then(search);
+    await queue;
+  };
+
   return {
     look,
     record: async () => {
       if (queue === undefined) return;
       await look();
       run.signal.throwIfAborted();
-      const destroyed = [...Map.groupBy(lastSearchByOperation, ([, index]) => index)].flatMap(([index, pairs]) => {
-        const [seen, gone] = searches.slice(index);
-        return seen && gone
-          ? { seenAtMs: seen.fromMs, goneAtMs: gone.untilMs, operations: pairs.map(([id]) => id) }
-          : [];
-      });
+
+      const destroyed = destroyedCopies(searches, lastSearchByOperation);
       // The volumes of pods are out of reach, and a backup elsewhere says nothing about them.
       const found = machines.every((machine) => machine.commandPrefix !== undefined) ? lastSearchByOperation.size : 0;
       ledger.record({
@@ -98,4 +104,38 @@ export function watchCopies({ cluster, ledger, run }: Pick<Context, "cluster" | 
       });
     },
   };
+}
+
+function toFileTime(unixMs: number): string {
+  return String((unixMs - CLOCK_MARGIN_MS) / 1000);
+}
+
+/** A file that was listed but not read again still holds what the last search found. */
+function parseFiles(output: string, lastFiles: Files | undefined): Files {
+  const files = new Map<string, readonly number[] | null>();
+
+  for (const [, inode = ""] of output.matchAll(/^file (.+)/gm)) {
+    const operations = lastFiles?.get(inode);
+    if (operations !== undefined) files.set(inode, operations);
+  }
+
+  for (const part of output.split(/^read /m).slice(1)) {
+    const inode = part.slice(0, part.indexOf("\n"));
+    const operations = [...part.matchAll(/\/(\d+)\//g)].map(([, id]) => Number(id));
+    files.set(inode, /^opaque$/m.test(part) ? null : operations);
+  }
+  return files;
+}
+
+/** Groups the operations that the last search did not find by the search that found them last. */
+function destroyedCopies(
+  searches: readonly Search[],
+  lastSearchByOperation: ReadonlyMap<number, number>,
+): EntryOf<"copies">["destroyed"] {
+  const operationsBySearch = Map.groupBy(lastSearchByOperation.keys(), (id) => lastSearchByOperation.get(id));
+
+  return [...operationsBySearch].flatMap(([index, operations]) => {
+    const [seen, gone] = searches.slice(index);
+    return seen && gone ? { seenAtMs: seen.fromMs, goneAtMs: gone.untilMs, operations } : [];
+  });
 }

@@ -5,7 +5,7 @@ import { DURATION_SCHEMA, type CodeCall, type RunbookFunction } from "../runbook
 import { CAPABILITIES } from "../machine/index.ts";
 import { failedAndHealthy, noRoles } from "../store/index.ts";
 import { definePlatform, hasFeature, nodeNamesOf, workerNamesOf, type Platform } from "../cluster/index.ts";
-import { fitFault, isFault } from "../fault/index.ts";
+import { fitFault, isFault, type Fault } from "../fault/index.ts";
 import type { Drill, UserCheck } from "./drill.ts";
 import { DEFAULT_SETTINGS } from "./settings.ts";
 
@@ -138,45 +138,22 @@ export function defineDrill(definition: DrillDefinition): DeclaredDrill {
   } = definition;
   definePlatform(platform);
 
-  const nodeNames = nodeNamesOf(platform);
   const fault = fitFault(fields.fault, platform);
-  const unknownNode = fault.nodes?.find((node) => !nodeNames.includes(node));
-  if (unknownNode !== undefined) throw badInput(`defineDrill: fault: ${unknownName("node", unknownNode, nodeNames)}`);
-  if (fields.allowOutside && platform.addresses !== undefined) {
-    throw badInput(
-      "defineDrill: allowOutside: needs Docker, where machines cannot have given addresses. Remove either.",
-    );
-  }
-  const hasNoRunbook = runbook === null;
-  if (backup !== undefined && fields.recoveryPoint === undefined && (objectives?.rpo ?? "0s") === "0s") {
-    throw badInput('defineDrill: objectives.rpo: writes after the backup are lost. Allow that, e.g. with "1h".');
-  }
+  refuseContradictions(definition, fault);
+
+  const defaults = runbook === null ? FIELDS_WITHOUT_RUNBOOK : fieldsWithRunbook(runbook, fault);
   return {
+    ...defaults,
     case: null,
     proves: "that the cluster recovers within its objectives",
     platform,
-    runbook: hasNoRunbook ? null : callOf(runbook).file,
-    ...(!hasNoRunbook && typeof runbook !== "string" && { code: callOf(runbook) }),
     preparation: null,
-    roles: hasNoRunbook ? noRoles : (fault.drillDefaults?.roles ?? failedAndHealthy),
-    detection: hasNoRunbook
-      ? { kind: "none", reason: "nobody acts" }
-      : (fault.drillDefaults?.detection ?? { kind: "not-steady" }),
     recoveryPoint: fault.drillDefaults?.recoveryPoint ?? {
       kind: "everything",
       description: "no acknowledged write may be lost",
     },
     expected: { kind: "passed" },
-    controls: {
-      selfHealing: hasNoRunbook ? "the fault ends by itself" : null,
-      recoveryOnly: {
-        kind: "not-applicable",
-        reason: hasNoRunbook
-          ? "there is no runbook"
-          : "the drill does not say what its runbook does to a healthy cluster",
-      },
-      ...controls,
-    },
+    controls: { ...defaults.controls, ...controls },
     ...(backup !== undefined && {
       backup: callOf(backup),
       recoveryPoint: { kind: "backup", description: "the start of the backup" },
@@ -187,6 +164,51 @@ export function defineDrill(definition: DrillDefinition): DeclaredDrill {
     objectives: { rto: "5m", rpo: "0s", ...objectives },
     membership: { voters: platform.members.length, clusterId: "any", revisionMayGoBack: false, ...membership },
   };
+}
+
+function refuseContradictions(definition: DrillDefinition, fault: Fault): void {
+  const { allowOutside, backup, cluster: platform, objectives, recoveryPoint } = definition;
+
+  const nodeNames = nodeNamesOf(platform);
+  const unknownNode = fault.nodes?.find((node) => !nodeNames.includes(node));
+  if (unknownNode !== undefined) throw badInput(`defineDrill: fault: ${unknownName("node", unknownNode, nodeNames)}`);
+
+  if (allowOutside && platform.addresses !== undefined) {
+    throw badInput(
+      "defineDrill: allowOutside: needs Docker, where machines cannot have given addresses. Remove either.",
+    );
+  }
+
+  const allowsNoLoss = (objectives?.rpo ?? "0s") === "0s";
+  if (backup !== undefined && recoveryPoint === undefined && allowsNoLoss) {
+    throw badInput('defineDrill: objectives.rpo: writes after the backup are lost. Allow that, e.g. with "1h".');
+  }
+}
+
+/** The runbook, and the defaults that depend on whether there is one. */
+type RunbookFields = Pick<Drill, "code" | "controls" | "detection" | "roles" | "runbook">;
+
+const FIELDS_WITHOUT_RUNBOOK: RunbookFields = {
+  runbook: null,
+  roles: noRoles,
+  detection: { kind: "none", reason: "nobody acts" },
+  controls: {
+    selfHealing: "the fault ends by itself",
+    recoveryOnly: { kind: "not-applicable", reason: "there is no runbook" },
+  },
+};
+
+function fieldsWithRunbook(runbook: string | CodeCall | RunbookFunction, { drillDefaults }: Fault): RunbookFields {
+  const code = callOf(runbook);
+  const reason = "the drill does not say what its runbook does to a healthy cluster";
+
+  const fields: RunbookFields = {
+    runbook: code.file,
+    roles: drillDefaults?.roles ?? failedAndHealthy,
+    detection: drillDefaults?.detection ?? { kind: "not-steady" },
+    controls: { selfHealing: null, recoveryOnly: { kind: "not-applicable", reason } },
+  };
+  return typeof runbook === "string" ? fields : { ...fields, code };
 }
 
 function callOf(procedure: string | CodeCall | RunbookFunction): CodeCall {

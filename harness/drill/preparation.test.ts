@@ -22,7 +22,7 @@ async function prepared(command: string, settings = {}): Promise<MemoryRun> {
   });
 }
 
-const asSaved = <T extends { readonly role: string }>(one: T): T => ({ ...one, role: "saved" });
+const asSaved = <T extends { readonly role: string }>(binding: T): T => ({ ...binding, role: "saved" });
 
 const outcomeOf = ({ result }: MemoryRun, id: string): string | undefined =>
   result.findings.find((finding) => finding.checkId === id)?.outcome;

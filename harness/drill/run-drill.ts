@@ -9,7 +9,7 @@ import { startLoad, startWatchers, startWorkload } from "../workload/index.ts";
 import { assertSteadyBeforeFault, awaitSteady } from "./convergence.ts";
 import { watchCopies } from "./copies.ts";
 import type { Drill } from "./drill.ts";
-import { chooseLeader, injectFault } from "./inject.ts";
+import { chooseLeader, injectFault, type InjectedFault } from "./inject.ts";
 import { watchKubernetes, type KubernetesWatch } from "./kubernetes/watch.ts";
 import { watchLogs } from "./log-watch.ts";
 import { recordMachineState } from "./machine-state.ts";
@@ -23,7 +23,7 @@ import { runRecovery } from "./recover.ts";
 import { restartEveryMember } from "./rolling-restart.ts";
 import { watchSecondCluster } from "./second-cluster.ts";
 import { enterPhase, type Context } from "./stage.ts";
-import { watchStartData } from "./start-data.ts";
+import { watchStartData, type StartDataWatcher } from "./start-data.ts";
 import { tryUpgrade } from "./upgrade.ts";
 import { runUserChecks, watchInventory } from "./verify.ts";
 
@@ -56,6 +56,7 @@ export async function runPhases(drill: Drill, options: RunPhasesOptions): Promis
       ledger.record({ kind: "run-error", atMs: run.clock.nowMs(), outcome, phase, message: messageOf(failure) });
     }
   }
+
   ledger.record({ kind: "end", atMs: run.clock.nowMs() });
   ledger.flush();
 }
@@ -68,7 +69,7 @@ function flattenErrors(error: unknown): readonly unknown[] {
 }
 
 async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promise<void> {
-  const { run, ledger, programs, settings, control } = options;
+  const { run, ledger, programs, settings } = options;
   const plan = judgementPlan(drill, options);
 
   enterPhase(options, "preflight");
@@ -84,6 +85,7 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
     recorder: ledger,
     programs,
   });
+
   const ctx: Context = { drill, settings, plan, cluster, run, ledger };
   await using probes = startProbes({ ...ctx, recorder: ledger });
   // Record the teardown phase even after an early exit, so that the recovery is not blamed for stopping the processes.
@@ -101,21 +103,23 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
   const startData = await watchStartData(ctx, Boolean(options.load));
   const recordMissingInventory = await watchInventory(ctx);
   const kubernetes = await watchKubernetes(ctx);
-  const listLeftRunning = (): readonly string[] => [...substrate.leftRunning(), ...(cluster.leftRunning?.() ?? [])];
-  // The runbook is not to blame for what the platform's setup left running.
-  const leftBySetup = new Set(listLeftRunning().map(nodeAndPidOf));
+  const recordLeftRunning = watchLeftRunning(ctx, substrate);
+
   enterPhase(ctx, "workload");
   secondCluster?.begin();
   const afterUnit = options.interruptAfter;
   const interruption = afterUnit === undefined ? undefined : { afterUnit, ...watchCopies(ctx) };
   using writeRateWatcher = watchWriteRate(ctx);
+
   const clientOptions = { cluster, run, recorder: ledger };
   await using watchers = startWatchers(clientOptions);
   await using workload = startWorkload({ ...clientOptions, plan: plan.workload, store: plan.store });
   await using load = options.load ? startLoad({ ...clientOptions, programs, script: options.load }) : null;
+
   const preparationRoles = await prepare(ctx, runbook, [startData, kubernetes]);
   // If a step before the fault failed, stop without injecting. The failure is already in the ledger.
   if (preparationRoles === null) return;
+
   await runUserChecks(ctx, "before");
   await run.clock.sleep(run.random.fork("injection").next() * settings.injectionJitterMs, run.signal);
   await writeRateWatcher.waitUntilReached(settings.steadyWithinMs);
@@ -131,36 +135,20 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
 
   enterPhase(ctx, "convergence");
   await fault.ended();
-  // A failed step decides the verdict. Only an expected failure and a control need to see what follows from it.
-  const endsEarly = hasStepFailed && control.kind === "none" && plan.expected.kind === "passed";
-  const withinMs = endsEarly ? settings.holdForMs + 1000 : convergeWithinMs(settings, control);
-  const convergence = await awaitRecovery(ctx, withinMs, endsEarly || "waitMs" in control ? null : kubernetes);
+  const { isSteady, mayRestart } = await awaitRecovery(ctx, kubernetes, hasStepFailed);
   await load?.stop();
   await restartLoop?.[Symbol.asyncDispose]();
 
   enterPhase(ctx, "read-back");
-  const leftoverProcesses = listLeftRunning().filter((process) => !leftBySetup.has(nodeAndPidOf(process)));
-  ledger.record({ kind: "left-running", atMs: run.clock.nowMs(), processes: leftoverProcesses });
+  recordLeftRunning();
   await workload.stop();
   const writesEndedAtMs = run.clock.nowMs();
   await readBack(ctx, "after-convergence");
   await secondCluster?.end();
   await endWatches(ctx, watchers, writesEndedAtMs);
 
-  let survivedRestart = false;
-  if (convergence.steady) await startData?.compare("after-convergence");
-  if (convergence.steady && convergence.isWorking && !endsEarly) {
-    await fault.observe("recovered");
-    await Promise.all([recordMissingInventory(), recordMachineState(ctx, "after")]);
-    enterPhase(ctx, "rolling-restart");
-    survivedRestart = await restartEveryMember(ctx);
-    await readBack(ctx, "after-restart");
-  }
-  if (survivedRestart) {
-    await startData?.compare("after-restart");
-    // Only now, so that a check sees what the restart has undone, and cannot repair what the restart needs.
-    await runUserChecks(ctx, "after");
-  }
+  if (isSteady) await startData?.compare("after-convergence");
+  const survivedRestart = mayRestart && (await checkRestart(ctx, { fault, recordMissingInventory, startData }));
 
   await probes[Symbol.asyncDispose]();
   await logWatcher[Symbol.asyncDispose]();
@@ -171,14 +159,33 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
   await options.keep?.(cluster);
 }
 
+interface Convergence {
+  readonly isSteady: boolean;
+  /** Whether the drill goes on to the rolling restart. */
+  readonly mayRestart: boolean;
+}
+
 /** Waits for steady state and, beside it, for the checks of Kubernetes' nodes. They come before any restart of ours. */
 async function awaitRecovery(
   ctx: Context,
-  withinMs: number,
   kubernetes: KubernetesWatch | null,
-): Promise<{ readonly steady: boolean; readonly isWorking: boolean }> {
+  hasStepFailed: boolean,
+): Promise<Convergence> {
   const { holdForMs, kubernetesWithinMs } = ctx.settings;
-  if (kubernetes === null) return { ...(await awaitSteady(ctx, { withinMs, holdForMs })), isWorking: true };
+  const { control, expected } = ctx.plan;
+
+  // A failed step decides the verdict. Only an expected failure and a control need to see what follows from it.
+  if (hasStepFailed && control.kind === "none" && expected.kind === "passed") {
+    const { steady } = await awaitSteady(ctx, { withinMs: holdForMs + 1000, holdForMs });
+    return { isSteady: steady, mayRestart: false };
+  }
+
+  const withinMs = convergeWithinMs(ctx.settings, control);
+  if (kubernetes === null || "waitMs" in control) {
+    const { steady } = await awaitSteady(ctx, { withinMs, holdForMs });
+    return { isSteady: steady, mayRestart: steady };
+  }
+
   let isObserved = false;
   const [{ steady }, isWorking] = await Promise.all([
     awaitSteady(ctx, {
@@ -188,7 +195,44 @@ async function awaitRecovery(
     }),
     kubernetes.observe().finally(() => (isObserved = true)),
   ]);
-  return { steady, isWorking };
+  return { isSteady: steady, mayRestart: steady && isWorking };
+}
+
+interface RestartObservers {
+  readonly fault: InjectedFault;
+  readonly recordMissingInventory: () => Promise<void>;
+  readonly startData: StartDataWatcher | null;
+}
+
+/** Records what the recovery has left, restarts each member, and looks again. @returns whether the cluster survived. */
+async function checkRestart(
+  ctx: Context,
+  { fault, recordMissingInventory, startData }: RestartObservers,
+): Promise<boolean> {
+  await fault.observe("recovered");
+  await Promise.all([recordMissingInventory(), recordMachineState(ctx, "after")]);
+
+  enterPhase(ctx, "rolling-restart");
+  const hasSurvived = await restartEveryMember(ctx);
+  await readBack(ctx, "after-restart");
+  if (!hasSurvived) return false;
+
+  await startData?.compare("after-restart");
+  // Only now, so that a check sees what the restart has undone, and cannot repair what the restart needs.
+  await runUserChecks(ctx, "after");
+  return true;
+}
+
+/** Returns a function that records the processes which were left running since this call. */
+function watchLeftRunning({ cluster, ledger, run }: Context, substrate: Substrate): () => void {
+  const list = (): readonly string[] => [...substrate.leftRunning(), ...(cluster.leftRunning?.() ?? [])];
+  // The runbook is not to blame for what the platform's setup left running.
+  const leftBySetup = new Set(list().map(nodeAndPidOf));
+
+  return () => {
+    const processes = list().filter((process) => !leftBySetup.has(nodeAndPidOf(process)));
+    ledger.record({ kind: "left-running", atMs: run.clock.nowMs(), processes });
+  };
 }
 
 /** Identifies a process in `NODE: PID COMMAND`. The command reads differently once a part of it is a known secret. */

@@ -9,14 +9,17 @@ import {
   millisecondsOf,
   OutputTail,
   redact,
+  unique,
   waitUntil,
 } from "../core/index.ts";
 import type { EntryOf } from "../ledger/index.ts";
+import type { MachineDriver } from "../machine/index.ts";
 import type { UserCheck } from "./drill.ts";
 import { currentMembers, withWorkers, type Context } from "./stage.ts";
 
 type Attempt = Pick<EntryOf<"user-check">, "detail" | "holds">;
 
+const HOLDS: Attempt = { holds: true, detail: "" };
 const RETRY_AFTER_MS = 500;
 const MAX_DETAIL_CHARS = 300;
 
@@ -24,25 +27,35 @@ const MAX_DETAIL_CHARS = 300;
 export async function runUserChecks(ctx: Context, when: "before" | "after"): Promise<void> {
   const { drill, ledger, run } = ctx;
   for (const check of drill.verify ?? []) {
-    const [sentAtMs, withinMs] = [run.clock.nowMs(), millisecondsOf(check.within ?? "10s")];
-    let attempt = { holds: null, detail: "" } as Attempt;
-    await waitUntil(
-      run,
-      withinMs,
-      async () => (attempt = await tryCheck(ctx, check, withinMs)).holds === true,
-      RETRY_AFTER_MS,
-    );
+    const sentAtMs = run.clock.nowMs();
+    const withinMs = millisecondsOf(check.within ?? "10s");
+    let attempt = await tryUntilItHolds(ctx, check, withinMs);
+
     // A check that holds only once, such as one that adds a user, would accuse the runbook.
     if (when === "before" && attempt.holds === true) {
       const again = await tryCheck(ctx, check, withinMs);
       attempt = again.holds === true ? again : { ...again, detail: `the second time, ${again.detail}` };
     }
+
     run.signal.throwIfAborted();
     ledger.record({ kind: "user-check", atMs: run.clock.nowMs(), sentAtMs, name: check.name, when, ...attempt });
     if (when === "after" || attempt.holds === true) continue;
+
     const message = `"${check.name}" does not hold before the fault, so nothing was broken: ${attempt.detail}. Fix it in drill.ts`;
     throw new DrillError("environment", "verify", message);
   }
+}
+
+/** Returns the last attempt. */
+async function tryUntilItHolds(ctx: Context, check: UserCheck, withinMs: number): Promise<Attempt> {
+  let attempt: Attempt = { holds: null, detail: "" };
+  const holds = async (): Promise<boolean> => {
+    attempt = await tryCheck(ctx, check, withinMs);
+    return attempt.holds === true;
+  };
+
+  await waitUntil(ctx.run, withinMs, holds, RETRY_AFTER_MS);
+  return attempt;
 }
 
 /** Whether a function's result is false, null, a probe's `{ seen: false }`, or a list with one of these. */
@@ -58,74 +71,88 @@ async function tryCheck(
 ): Promise<Attempt> {
   const { cluster, drill, run } = ctx;
   const members = hasFeature(drill.platform, "machines") ? await currentMembers(ctx) : [];
-  const timedOut = { holds: false, detail: `no result within ${formatMs(timeoutMs)}` };
-  const shorten = (text: string): string =>
-    redact(text)
-      .trim()
-      .replaceAll(/\s*\n\s*/g, "; ")
-      .slice(-MAX_DETAIL_CHARS);
+
   if (typeof check !== "string") {
     const context = {
       workstation: machineOf(cluster.workstation, run),
       members: members.map(({ machine, peerUrl }) => machineOf(machine, run, peerUrl)),
     };
-    const result = Promise.try(check, context).then(
-      (value): Attempt =>
-        saysNo(value)
-          ? { holds: false, detail: shorten(`it returned ${inspect(value)}`) }
-          : { holds: true, detail: "" },
-      (error: unknown): Attempt => ({ holds: false, detail: shorten(messageOf(error)) }),
-    );
-    return (await finishesWithin(run.clock, result, timeoutMs)) ? result : timedOut;
+    const attempt = tryFunction(() => check(context));
+    const hasFinished = await finishesWithin(run.clock, attempt, timeoutMs);
+    return hasFinished ? attempt : timedOut(timeoutMs);
   }
+
+  const allMachines = [cluster.workstation, ...withWorkers(cluster).nodes.map(({ machine }) => machine)];
   const machines =
-    on === "each member"
-      ? members.map(({ machine }) => machine)
-      : [cluster.workstation, ...withWorkers(cluster).nodes.map(({ machine }) => machine)].filter(
-          ({ name }) => name === on,
-        );
+    on === "each member" ? members.map(({ machine }) => machine) : allMachines.filter(({ name }) => name === on);
+  if (machines.length === 0) return { holds: null, detail: "no machine holds a member" };
+
   for (const machine of machines) {
-    await using shell = await machine.openSession({}).catch(() => null);
-    if (shell === null) return { holds: null, detail: `${machine.name} is off` };
-    const tail = new OutputTail(4 * MAX_DETAIL_CHARS);
-    // In a subshell, `exit` ends the command and not the session. Without it, bash 5.2 runs the ERR trap for `( ! a | b )`.
-    const { exitCode } = await shell.run(`(\n${check}\nexit $?\n)`, {
-      timeoutMs,
-      signal: run.signal,
-      output: tail.write,
-    });
-    if (exitCode === null) return timedOut;
-    if (exitCode !== 0) {
-      return {
-        holds: false,
-        detail: [`exit ${exitCode} on ${machine.name}`, shorten(tail.text())].filter(Boolean).join(": "),
-      };
-    }
+    const attempt = await tryCommand(ctx, machine, check, timeoutMs);
+    if (attempt.holds !== true) return attempt;
   }
-  return machines.length === 0 ? { holds: null, detail: "no machine holds a member" } : { holds: true, detail: "" };
+  return HOLDS;
+}
+
+async function tryFunction(check: () => unknown): Promise<Attempt> {
+  try {
+    const value = await check();
+    return saysNo(value) ? { holds: false, detail: shorten(`it returned ${inspect(value)}`) } : HOLDS;
+  } catch (error) {
+    return { holds: false, detail: shorten(messageOf(error)) };
+  }
+}
+
+async function tryCommand(
+  { run }: Context,
+  machine: MachineDriver,
+  command: string,
+  timeoutMs: number,
+): Promise<Attempt> {
+  await using shell = await machine.openSession({}).catch(() => null);
+  if (shell === null) return { holds: null, detail: `${machine.name} is off` };
+
+  // In a subshell, `exit` ends the command and not the session. Without it, bash 5.2 runs the ERR trap for `( ! a | b )`.
+  const subshell = `(\n${command}\nexit $?\n)`;
+  const tail = new OutputTail(4 * MAX_DETAIL_CHARS);
+  const { exitCode } = await shell.run(subshell, { timeoutMs, signal: run.signal, output: tail.write });
+  if (exitCode === null) return timedOut(timeoutMs);
+  if (exitCode === 0) return HOLDS;
+
+  const failure = `exit ${exitCode} on ${machine.name}`;
+  const output = shorten(tail.text());
+  return { holds: false, detail: output === "" ? failure : `${failure}: ${output}` };
+}
+
+function timedOut(timeoutMs: number): Attempt {
+  return { holds: false, detail: `no result within ${formatMs(timeoutMs)}` };
+}
+
+function shorten(text: string): string {
+  const lines = redact(text).trim();
+  return lines.replaceAll(/\s*\n\s*/g, "; ").slice(-MAX_DETAIL_CHARS);
 }
 
 /** Lists the platform's inventory. Returns a function that records what of it is gone, once the cluster has recovered. */
 export async function watchInventory(ctx: Context): Promise<() => Promise<void>> {
-  const {
-    cluster: { inventory },
-    ledger,
-    run,
-  } = ctx;
+  const { cluster, ledger, run } = ctx;
+  const { inventory } = cluster;
   if (inventory === undefined) return async () => {};
-  const list = async () =>
-    new Map(
-      await Promise.all(
-        (await currentMembers(ctx)).map(async ({ name }) => [name, new Set(await inventory(name))] as const),
-      ),
-    );
-  const before = await list();
+
+  const listOnMembers = async (): Promise<{ node: string; items: ReadonlySet<string> }[]> => {
+    const members = await currentMembers(ctx);
+    return Promise.all(members.map(async ({ name }) => ({ node: name, items: new Set(await inventory(name)) })));
+  };
+  const before = await listOnMembers();
+
   return async () => {
-    const gone = [...(await list())].flatMap(([node, items]) => [...(before.get(node)?.difference(items) ?? [])]);
-    ledger.record({
-      kind: "platform-changes",
-      atMs: run.clock.nowMs(),
-      changes: [...new Set(gone)].map((item) => `${item} is gone`),
+    const after = await listOnMembers();
+    const gone = after.flatMap(({ items, node }) => {
+      const old = before.find((listing) => listing.node === node);
+      return old === undefined ? [] : [...old.items.difference(items)];
     });
+
+    const changes = unique(gone).map((item) => `${item} is gone`);
+    ledger.record({ kind: "platform-changes", atMs: run.clock.nowMs(), changes });
   };
 }

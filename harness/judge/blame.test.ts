@@ -48,6 +48,7 @@ test("trusts the recovery time up to MAX_CPU_WAIT_MS, and not beyond", () => {
   expect(findingOf(busy, "timing-reliable").outcome).toBe("passed");
   expect(findingOf(overloaded(busy), "timing-reliable")).toMatchObject({
     outcome: "inconclusive",
+    reason: "host-overloaded",
     summary: expect.stringMatching(/overloaded/),
   });
 });
@@ -69,6 +70,7 @@ test.each(["membership-as-promised", "no-learner"] as const)(
 test("distrusts the recovery time when no CPU wait was measured", () => {
   const unseen = mapEntries(healthyLedger(), "processor-wait", (entry) => ({ ...entry, waitedMs: 0, timeslices: 0 }));
   expect(findingOf(unseen, "timing-reliable").outcome).toBe("inconclusive");
+  expect(findingOf(unseen, "timing-reliable").reason).toBeUndefined();
 });
 
 test.each([

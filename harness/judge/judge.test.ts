@@ -94,6 +94,7 @@ describe("missing evidence", () => {
       "start-data-compared",
       "kubernetes-check",
       "user-check",
+      "blocked-request",
       "log-line",
       "cluster-id-mismatch",
       "no-watches",
