@@ -61,9 +61,9 @@ export function createRollbackChecks(
   return {
     whyNotRolledBack: (write, missingOn) => {
       for (const { stored, node, pass } of members) {
-        const passesWithout = missingOn.filter((place) => place.node === node).map((place) => place.pass);
-        const isMissing = passesWithout.includes(pass);
-        if (!isMissing && passesWithout.includes("after-restart")) return `${node} had kept it until the restart`;
+        const passesWithout = new Set(missingOn.filter((place) => place.node === node).map((place) => place.pass));
+        const isMissing = passesWithout.has(pass);
+        if (!isMissing && passesWithout.has("after-restart")) return `${node} had kept it until the restart`;
         const laterPut = isMissing ? findLaterPut(stored, write) : null;
         if (laterPut !== null) return `${node} holds ${laterPut.op} ${laterPut.id} ${describeWhyLater(laterPut)}`;
       }
