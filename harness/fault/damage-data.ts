@@ -28,7 +28,7 @@ import { chooseTarget, describeTargets, SINGLE_TARGET_SCHEMA, type ChosenTarget 
  * - `missing-wal`: the segments of the write-ahead log are gone.
  */
 export type DamageKind = (typeof DAMAGE_KINDS)[number];
-export const DAMAGE_KINDS = ["changed-value", "damaged-wal", "truncated-database", "missing-wal"] as const;
+const DAMAGE_KINDS = ["changed-value", "damaged-wal", "truncated-database", "missing-wal"] as const;
 
 export interface DamageOptions {
   readonly targets: SingleTarget;

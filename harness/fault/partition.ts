@@ -21,7 +21,7 @@ import { chooseTargets, effectOf, maxElectionMs, statusesOf, TARGETS_SCHEMA } fr
  *   direction then, since TCP needs both, but packets in the other direction still arrive.
  */
 export type PartitionKind = (typeof PARTITION_KINDS)[number];
-export const PARTITION_KINDS = ["refuse", "drop", "drop-sent", "drop-received"] as const;
+const PARTITION_KINDS = ["refuse", "drop", "drop-sent", "drop-received"] as const;
 
 export interface PartitionOptions extends Temporary {
   /** The members to isolate. Each is cut off from every other node, including the other targets. */

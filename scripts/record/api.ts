@@ -20,6 +20,16 @@ const SECTIONS = {
   "Running drills, and results": /./,
 };
 
+/** Types that are not exported, but that a reader needs to understand the exports, each with its module. */
+const MENTIONED_TYPES = {
+  Drill: "drill/drill.ts",
+  Duration: "core/index.ts",
+  DrillResult: "judge/index.ts",
+  FaultDefinition: "fault/fault.ts",
+  PlatformFeature: "cluster/index.ts",
+  Outcome: "core/index.ts",
+};
+
 interface Declaration {
   readonly file: string;
   readonly name: string;
@@ -104,11 +114,11 @@ export async function emitDeclarations(folder: string): Promise<string> {
 export async function apiPage(): Promise<string[]> {
   using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-api-"));
   const harness = await emitDeclarations(folder.path);
-
-  // `DrillDefinition` takes most of its fields from `Drill`.
   const all = [
     ...exportsOf(join(harness, "index.ts")),
-    ...exportsOf(join(harness, "drill/drill.ts"), (name) => name === "Drill"),
+    ...Object.entries(MENTIONED_TYPES).flatMap(([type, file]) =>
+      exportsOf(join(harness, file), (name) => name === type),
+    ),
     ...exportsOf(join(harness, "vitest.ts")),
   ];
 
@@ -119,7 +129,7 @@ export async function apiPage(): Promise<string[]> {
 
   return [
     "# API",
-    "What `drillbook` exports; `drills` is in `drillbook/vitest`. Start with [Write a drill](../how-to/write-a-drill.md).",
+    "What `drillbook` exports, with the types that these mention; `drills` is in `drillbook/vitest`. Start with [Write a drill](../how-to/write-a-drill.md).",
     ...Object.keys(SECTIONS).map((title) => {
       const texts = new Set(bySection[title]?.map(({ text }) => text.trim().replaceAll(/import\("[^"]+"\)\./g, "")));
       return `## ${title}\n\n\`\`\`ts\n${[...texts].join("\n\n")}\n\`\`\``;
