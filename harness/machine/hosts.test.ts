@@ -7,11 +7,11 @@ test.for([
   { isRoot: false, hasAppArmorLimit: true, remedy: "sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0" },
   { isRoot: false, hasAppArmorLimit: false, remedy: "run Drillbook as root" },
   { isRoot: true, hasAppArmorLimit: true, remedy: "start this container with --privileged" },
-])("refused namespaces say: $remedy", ({ remedy, ...host }) => {
+])("advises $remedy when namespaces are refused", ({ remedy, ...host }) => {
   expect(describeRefusal("unshare: Operation not permitted", host)).toContain(remedy);
 });
 
-test("a host without apt is not told to run it", () => {
+test("names only the packages on a host without apt", () => {
   expect(installCommand({ searchPath: [] }, ["iproute2"])).toBe("install the packages that Debian calls iproute2");
 });
 
@@ -29,6 +29,6 @@ test.for([
   ["sudo -u root ls", false],
   ["sudo journalctl -u etcd", false],
   ["sudo su\nsystemctl stop etcd", false],
-] as const)("%j needs several users: %s", ([command, needsUsers]) => {
+] as const)("detects whether %j needs several users: %s", ([command, needsUsers]) => {
   expect(capabilitiesOfCommands([command])).toEqual(needsUsers ? ["several-users"] : []);
 });

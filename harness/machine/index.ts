@@ -42,4 +42,5 @@ export { runOn } from "./run-on.ts";
 export { withMemberContainers } from "./containers/member-containers.ts";
 export { controlPlane, ETCD_CONTAINER, kindMachine } from "./kind/control-plane.ts";
 export { createKindCluster, type KindCluster } from "./kind/kind.ts";
-export { podNode, watchPodProcesses, type PodProcesses } from "./kind/pod-node.ts";
+export { podNode } from "./kind/pod-node.ts";
+export { watchPodProcesses, type PodProcesses } from "./kind/pod-processes.ts";

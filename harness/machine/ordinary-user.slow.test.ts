@@ -39,23 +39,30 @@ const test = baseTest.extend<{ readonly user: User }>({
   user: async ({ task, skip }, use) => {
     skip(!/^\s*0\s+0\s/.test(readFileSync("/proc/self/uid_map", "utf8")), "only root can act as another user");
     const programs = await programsOrSkip(task.context, "etcd");
+
     await using cleanup = new AsyncDisposableStack();
     const dir = cleanup.adopt(mkdtempSync(join(tmpdir(), "drillbook-user-")), (path) =>
       rmSync(path, { recursive: true }),
     );
-    const [home, clone] = [join(dir, "home"), join(dir, "clone")];
-    for (const folder of [clone, join(home, "own"), join(home, ".cache/drillbook")])
+    const home = join(dir, "home");
+    const clone = join(dir, "clone");
+    for (const folder of [clone, join(home, "own"), join(home, ".cache/drillbook")]) {
       mkdirSync(folder, { recursive: true });
+    }
+
     const mount = async (source: string, target: string): Promise<void> => {
       await execa`mount --bind -o ro ${source} ${target}`;
       cleanup.defer(async () => void (await execa`umount ${target}`));
     };
+
     for (const [name, text] of Object.entries(FILES)) writeFileSync(join(home, "own", name), text);
     const cached = Object.values(programs).filter((path) => existsSync(join(dirname(path), "programs.json")));
     await execa`cp -a ${cached.map(dirname)} ${home}/.cache/drillbook`;
+
     const cgroup = await openRunCgroup(crypto.randomUUID(), dir, cleanup);
     await execa`chown -R nobody: ${dir} ${cgroup}`;
     await mount(ROOT, clone);
+
     const asNobody =
       'echo $$ >"$0/cgroup.procs"; exec setpriv --reuid=nobody --regid="$(id -g nobody)" --clear-groups "$@"';
     const cli = [join(clone, relative(ROOT, process.execPath)), join(clone, "harness/cli/drillbook.js")];
@@ -71,35 +78,37 @@ const test = baseTest.extend<{ readonly user: User }>({
   },
 });
 
-test("the first drill passes with one user id", async ({ user }) => {
+test("passes etcd-quorum-loss with one user id", async ({ user }) => {
   const { all, exitCode } = await user.drillbook("run", "etcd-quorum-loss", "--rate", "50");
   expect(exitCode, all).toBe(0);
   expect(all).toContain("File ownership was not checked: machines have no user but root");
 });
 
-test("with one user id, a runbook that needs more is skipped, not failed", async ({ user }) => {
+test("skips a runbook that needs several users if there is one user id", async ({ user }) => {
   const { all, exitCode } = await user.drillbook("run", "./own");
   expect([exitCode, all]).toEqual([4, expect.stringMatching(/^SKIPPED .*no user but root; run `sudo /)]);
 });
 
-test("subordinate ids give machines several users", async ({ user }) => {
+test("gives machines several users if there are subordinate ids", async ({ user }) => {
   await user.giveSubordinateIds();
   const { all, exitCode } = await user.drillbook("run", "./own", "--rate", "50");
   expect(exitCode, all).toBe(0);
 });
 
-test("`clean` removes the files of those users after a crash", async ({ user }) => {
+test("removes the files of subordinate users with `clean` after a crash", async ({ user }) => {
   await user.giveSubordinateIds();
   const run = user.drillbook("run", "./own", "--rate", "50");
   const runs = join(user.home, ".local/state/drillbook/runs");
   await expect
     .poll(() => globSync(join(runs, "*/work/machines/n1/disk/srv/private/*")), { timeout: 120_000 })
     .not.toEqual([]);
+
   const { worker } = JSON.parse(readFileSync(globSync(join(runs, "*/run.json"))[0] ?? "", "utf8"));
   run.kill("SIGSTOP");
   process.kill(worker.pid, "SIGKILL");
   run.kill("SIGKILL");
   await run;
+
   expect(await user.drillbook("clean")).toMatchObject({ exitCode: 0 });
   expect(globSync(join(runs, "*"))).toEqual([]);
 });

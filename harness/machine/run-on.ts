@@ -15,12 +15,11 @@ export async function runOn(
   const chunks: Uint8Array[] = [];
   const output = (chunk: Uint8Array): void => void chunks.push(chunk);
   const { exitCode, status } = await session.run(command, { timeoutMs, signal, output });
+
   const outputText = Buffer.concat(chunks).toString("utf8");
   if (exitCode === 0) return outputText;
+
   const failure = status === "ran" ? `exited with ${exitCode}` : status;
-  throw new DrillError(
-    "environment",
-    "shell",
-    `\`${command.replace(/\n[^]*/, " ...")}\` on ${machine.name} ${failure}: ${outputText.trim()}`,
-  );
+  const firstLine = command.replace(/\n[^]*/, " ...");
+  throw new DrillError("environment", "shell", `\`${firstLine}\` on ${machine.name} ${failure}: ${outputText.trim()}`);
 }

@@ -8,11 +8,11 @@ test.each([
   { missing: ["ip"], absent: ["network-faults"] },
   { missing: ["ip", "nsenter"], absent: ["network-faults", "own-disks"] },
   { missing: ["perl"], absent: ["own-disks"] },
-])("without the commands $missing", ({ absent, missing }) => {
-  const hasCommand = (command: string): boolean => !missing.some((one) => one === command);
-  const all = capabilitiesNotInDocker({ command: hasCommand, kernel: KERNEL });
-  expect(all.map(({ capability }) => capability)).toEqual([...absent, "own-addresses"]);
-  for (const { capability, reason } of all) {
+])("reports $absent as absent without the commands $missing", ({ absent, missing }) => {
+  const hasCommand = (command: string): boolean => !missing.some((missingCommand) => missingCommand === command);
+  const absentCapabilities = capabilitiesNotInDocker({ command: hasCommand, kernel: KERNEL });
+  expect(absentCapabilities.map(({ capability }) => capability)).toEqual([...absent, "own-addresses"]);
+  for (const { capability, reason } of absentCapabilities) {
     if (capability === "network-faults") for (const command of missing) expect(reason).toContain(command);
   }
 });
@@ -20,10 +20,12 @@ test.each([
 test.each([
   ["", "the kernel was built without NET"],
   [null, "cannot check whether the kernel has NET"],
-])("of a kernel whose configuration is %j no bad network is promised", (kernel, reason) => {
-  const all = capabilitiesNotInDocker({ command: () => true, kernel });
-  const bad = all.filter(({ capability }) => capability === "packet-loss" || capability === "bandwidth");
-  expect(bad.map(({ reason: explanation }) => explanation)).toEqual([
+])("reports packet-loss and bandwidth as absent if the kernel's configuration is %j", (kernel, reason) => {
+  const absentCapabilities = capabilitiesNotInDocker({ command: () => true, kernel });
+  const impairments = absentCapabilities.filter(
+    ({ capability }) => capability === "packet-loss" || capability === "bandwidth",
+  );
+  expect(impairments.map(({ reason: explanation }) => explanation)).toEqual([
     expect.stringContaining(reason),
     expect.stringContaining(reason),
   ]);

@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { capabilitiesNotInDocker } from "../capabilities.ts";
 import { folderDisk } from "../disk/open-disk.ts";
 import { bootMachine } from "../namespaces/boot.ts";
-import type { Slot } from "../namespaces/machines.ts";
+import type { Slot } from "../namespaces/managed-machine.ts";
 import { ip, createSwitchPort } from "../namespaces/network.ts";
 import { createSubstrate, type SubstrateOptions } from "../namespaces/create-substrate.ts";
 import { closeGateway, hostResolvConf, type ClosedGateway } from "../outside/gateway.ts";

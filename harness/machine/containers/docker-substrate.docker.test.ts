@@ -1,45 +1,45 @@
-/** The contract of every substrate, and what containers add to it, on the engine that answers here. */
+/** The contract of every substrate, and what containers add to it. */
 import { describe, expect, it } from "vitest";
 import { registerSubstrateTests } from "../../../fixtures/machine/contract.ts";
-import { withNode, type SubstrateUnderTest } from "../../../fixtures/machine/contract/under-test.ts";
+import { withNode, type SubstrateUnderTest } from "../../../fixtures/machine/contract/backend-test.ts";
 import { messageOf } from "../../core/index.ts";
 import { labelledProcesses, formatProcess } from "../process/labelled-processes.ts";
 import { SUBSTRATES } from "../kinds.ts";
 import { listRunResources, type DockerResources } from "./engine.ts";
 
 const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
-const here = typeof hostSupport === "string" ? null : hostSupport.engine;
+const engine = typeof hostSupport === "string" ? null : hostSupport.engine;
 const image =
   typeof hostSupport === "string"
     ? null
     : (await hostSupport.prepare({ progress: () => {}, signal: new AbortController().signal, nestedDocker: false }))
         .image;
 
-async function inDocker(runId: string): Promise<DockerResources> {
-  if (here === null) throw new Error("no engine");
-  return listRunResources(here, runId);
+async function resourcesOf(runId: string): Promise<DockerResources> {
+  if (engine === null) throw new Error("no engine");
+  return listRunResources(engine, runId);
 }
 
-const under: SubstrateUnderTest = {
+const backend: SubstrateUnderTest = {
   name: "containers",
-  open: ({ run: context, recorder }) => SUBSTRATES.docker.open({ engine: here, image, run: context, recorder }),
+  open: ({ run: context, recorder }) => SUBSTRATES.docker.open({ engine, image, run: context, recorder }),
   listRunProcesses: (runId) => labelledProcesses(runId).map(formatProcess),
 };
 
 describe.skipIf(typeof hostSupport === "string")(
   `containers${typeof hostSupport === "string" ? ` (${hostSupport})` : ""}`,
   () => {
-    registerSubstrateTests(under);
+    registerSubstrateTests(backend);
 
-    it("leave nothing in the engine, and nothing of another run is touched", async () => {
-      await withNode(under, async (_node, other) => {
+    it("removes its containers and network, and leaves those of another run", async () => {
+      await withNode(backend, async (_node, otherRun) => {
         let runId = "";
-        await withNode(under, async (_one, scratch) => {
+        await withNode(backend, async (_secondNode, scratch) => {
           ({ runId } = scratch.run);
-          expect((await inDocker(runId)).networks).toEqual([`drillbook-${runId}`]);
+          expect((await resourcesOf(runId)).networks).toEqual([`drillbook-${runId}`]);
         });
-        expect(await inDocker(runId)).toEqual({ containers: [], networks: [] });
-        expect((await inDocker(other.run.runId)).containers).toHaveLength(1);
+        expect(await resourcesOf(runId)).toEqual({ containers: [], networks: [] });
+        expect((await resourcesOf(otherRun.run.runId)).containers).toHaveLength(1);
       });
     });
   },

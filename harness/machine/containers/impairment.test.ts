@@ -2,11 +2,13 @@ import { expect, test } from "vitest";
 import { hasKernelOption } from "../capabilities.ts";
 import { impairmentCommand } from "../namespaces/network.ts";
 
-test("what is ended is what was started", () => {
+test("ends an impairment by deleting the rule that started it", () => {
   const lossy = { kind: "lossy", share: 0.3 } as const;
-  const [started, ended] = [impairmentCommand(lossy, "start"), impairmentCommand(lossy, "end")];
+  const started = impairmentCommand(lossy, "start");
+  const ended = impairmentCommand(lossy, "end");
   expect(started.join(" ")).toContain("INPUT -i eth0 -m statistic --mode random --probability 0.3 -j DROP");
   expect(ended.join(" ")).toBe(started.join(" ").replace(" -A ", " -D "));
+
   const slow = { kind: "slow", bitsPerSecond: 64_000 } as const;
   expect(impairmentCommand(slow, "start").join(" ")).toMatch(/^tc qdisc add dev eth0 root tbf rate 64000bit /);
   expect(impairmentCommand(slow, "end").join(" ")).toBe("tc qdisc del dev eth0 root");
@@ -17,6 +19,6 @@ test.each([
   ["CONFIG_NET_SCH_TBF=m\n", true],
   ["# CONFIG_NET_SCH_TBF is not set\n", false],
   ["CONFIG_NET_SCH_TBFX=y\n", false],
-])("what a kernel was built with: %j", (configuration, has) => {
-  expect(hasKernelOption("NET_SCH_TBF", configuration)).toBe(has);
+])("reads the kernel option in %j", (configuration, isEnabled) => {
+  expect(hasKernelOption("NET_SCH_TBF", configuration)).toBe(isEnabled);
 });

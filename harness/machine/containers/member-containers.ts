@@ -1,4 +1,5 @@
 /** Records the starts and exits of etcd's containers on one machine, from Docker's events. */
+// Not execa: `docker logs` writes straight to the descriptor of an open log file.
 import { spawn, type ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import { DrillError } from "../../core/index.ts";
@@ -13,6 +14,7 @@ import {
 } from "../process/process-log.ts";
 import type { NodeDriver } from "../substrate.ts";
 import { engineEnvironment, runDocker, type EngineAddress } from "./engine.ts";
+import { automaticRestartDetector, type RestartState } from "./own-restarts.ts";
 
 /** Starts and tracks the members' containers. Disposing it leaves them running. */
 export interface MemberContainers extends AsyncDisposable {
@@ -32,11 +34,26 @@ interface EngineEvent {
   readonly timeNano: number;
 }
 
-const INSPECT_FORMAT =
-  "[{{.RestartCount}}, {{.State.Restarting}}, {{.State.Pid}}, {{json .Path}}, {{json .Args}}, {{json .Config.Env}}]";
-type StringList = readonly string[] | null;
-type Inspection = readonly [number, boolean, number, path: string | null, args: StringList, environment: StringList];
-const FALLBACK_DOCKER_INSPECT_JSON = "[0, false, 0, null, null, null]";
+interface Inspection extends RestartState {
+  readonly pid: number;
+  readonly command: readonly string[];
+  readonly variables: readonly string[];
+}
+
+/** What `docker inspect` prints for a container, as far as it is used here. */
+interface InspectOutput {
+  readonly RestartCount: number;
+  readonly State: { readonly Restarting: boolean; readonly Pid: number };
+  readonly Path: string;
+  readonly Args: readonly string[] | null;
+  readonly Config: { readonly Env: readonly string[] | null };
+}
+
+const REMOVED_CONTAINER: Inspection = { restarts: 0, isRestarting: false, pid: 0, command: [], variables: [] };
+
+interface RunningContainer extends TrackedProcess {
+  readonly id: string;
+}
 
 interface WatchOptions extends NodeContext {
   /** The member's containers have the label `label` with this value. */
@@ -54,6 +71,7 @@ export function withMemberContainers(
     if (engine === null) throw new DrillError("harness", "provision", `${machine.name} has no Docker engine`);
     return watchMemberContainers({ ...options, node: machine.name, engine });
   };
+
   let containers = watch();
   return {
     ...machine,
@@ -80,7 +98,7 @@ export function withMemberContainers(
 export function watchMemberContainers(options: WatchOptions & { readonly engine: EngineAddress }): MemberContainers {
   const { container: memberName, engine, label } = options;
   /** The running containers by id. Their names come from their label, which `docker rename` does not change. */
-  const runningContainers = new Map<string, TrackedProcess>();
+  const runningContainers = new Map<string, RunningContainer>();
   /** Who asked to start each container. A start without an entry here came from the runbook or the restart policy. */
   const pendingStarts = new Map<string, Actor>();
   let shellActor: Actor = "runbook";
@@ -91,32 +109,32 @@ export function watchMemberContainers(options: WatchOptions & { readonly engine:
     const env = { ...process.env, ...engineEnvironment(engine) };
     const child = spawn(engine.client, args, { env, stdio: ["ignore", output, output === "pipe" ? "ignore" : output] });
     child.on("error", () => {}); // Without this listener, a failed spawn would crash the drill.
+
     dockerProcesses.add(child);
     child.once("exit", () => dockerProcesses.delete(child));
     return child;
   };
 
   const recordStart = async (id: string, name: string, startedAtUnixNs: number): Promise<void> => {
-    const inspectionJson = await runDocker(engine, ["inspect", "--format", INSPECT_FORMAT, id]).catch(
-      () => FALLBACK_DOCKER_INSPECT_JSON,
-    );
-    const [restartCount, isRestarting, pid, path, args, environment] = JSON.parse(inspectionJson) as Inspection;
-    const isAutomatic = restarts.isAutomatic(id, { restarts: restartCount, isRestarting });
+    const { command, pid, variables, ...restartState } = await inspectContainer(engine, id);
+    const isAutomatic = restarts.isAutomatic(id, restartState);
     const actor = isAutomatic ? null : (pendingStarts.get(name) ?? shellActor);
     if (!isAutomatic) pendingStarts.delete(name);
-    const command = [path, ...(args ?? [])].filter((word) => word !== null);
-    const variables = (environment ?? []).map(redactVariable);
+
     const trackedProcess = trackProcess(options, name, pid);
-    runningContainers.set(id, trackedProcess);
+    runningContainers.set(id, { ...trackedProcess, id });
     trackedProcess.record("started", { actor, command, variables });
+
     using log = openLogWithStartLine(options, name, command);
     spawnDocker(["logs", "--follow", "--since", formatUnixSeconds(startedAtUnixNs), id], log.fd);
   };
+
   const recordExit = (id: string, exitCode: number | null, actor: Actor | null): void => {
     const trackedProcess = runningContainers.get(id);
     runningContainers.delete(id);
     trackedProcess?.record("exited", { actor: actor ?? trackedProcess.killedBy(), exitCode });
   };
+
   const onEvent = async ({ Action, Actor: { Attributes, ID }, timeNano }: EngineEvent): Promise<void> => {
     const name = Attributes[label] ?? "";
     if (Action === "start") await recordStart(ID, name, timeNano);
@@ -127,13 +145,15 @@ export function watchMemberContainers(options: WatchOptions & { readonly engine:
   const eventsProcess = spawnDocker([...eventArgs, "--format", "{{json .}}"], "pipe");
   /** Handle the events one at a time, so that they are recorded in order. */
   let eventQueue = Promise.resolve();
-  if (eventsProcess.stdout !== null)
+  if (eventsProcess.stdout !== null) {
     createInterface({ input: eventsProcess.stdout }).on("line", (line) => {
       eventQueue = eventQueue.then(async () => onEvent(JSON.parse(line) as EngineEvent));
     });
+  }
 
-  const findContainer = (name: string): readonly [string, TrackedProcess] | undefined =>
-    [...runningContainers].find(([, container]) => container.name === name);
+  const findContainer = (name: string): RunningContainer | undefined =>
+    runningContainers.values().find((container) => container.name === name);
+
   return {
     start: async (name, actor) => {
       pendingStarts.set(name, actor);
@@ -146,17 +166,25 @@ export function watchMemberContainers(options: WatchOptions & { readonly engine:
     },
     attributeShellsTo: (actor) => {
       shellActor = actor;
-      return { [Symbol.asyncDispose]: async () => eventQueue.finally(() => (shellActor = "runbook")) };
+      return {
+        [Symbol.asyncDispose]: async () => {
+          try {
+            await eventQueue;
+          } finally {
+            shellActor = "runbook";
+          }
+        },
+      };
     },
     signal: async (name, signal, actor) => {
-      const containerEntry = findContainer(name);
-      if (containerEntry === undefined) return;
-      const [id, trackedProcess] = containerEntry;
-      trackedProcess.record("signalled", { actor, signal });
-      await runDocker(engine, ["kill", `--signal=${signal}`, id]);
+      const container = findContainer(name);
+      if (container === undefined) return;
+
+      container.record("signalled", { actor, signal });
+      await runDocker(engine, ["kill", `--signal=${signal}`, container.id]);
     },
     isRunning: (name) => findContainer(name) !== undefined,
-    exited: async (name) => findContainer(name)?.[1].exited,
+    exited: async (name) => findContainer(name)?.exited,
     recordAllExits: (actor) => {
       for (const id of runningContainers.keys()) recordExit(id, null, actor);
     },
@@ -167,32 +195,22 @@ export function watchMemberContainers(options: WatchOptions & { readonly engine:
   };
 }
 
+async function inspectContainer(engine: EngineAddress, id: string): Promise<Inspection> {
+  const json = await runDocker(engine, ["inspect", "--format", "{{json .}}", id]).catch(() => null);
+  if (json === null) return REMOVED_CONTAINER;
+
+  const { Args, Config, Path, RestartCount, State } = JSON.parse(json) as InspectOutput;
+  return {
+    restarts: RestartCount,
+    isRestarting: State.Restarting,
+    pid: State.Pid,
+    command: [Path, ...(Args ?? [])],
+    variables: (Config.Env ?? []).map(redactVariable),
+  };
+}
+
 /** Formats a time for `docker logs --since`. As a floating-point number, `unixNs` is off by under a microsecond. */
 function formatUnixSeconds(unixNs: number): string {
   const digits = BigInt(unixNs).toString().padStart(10, "0");
   return `${digits.slice(0, -9)}.${digits.slice(-9)}`;
-}
-
-// Docker's events do not say whether the restart policy caused a start, so this uses the container's RestartCount.
-// Docker raises it before each automatic restart and resets it on a manual start (Docker 26, daemon/monitor.go).
-
-export interface RestartState {
-  /** `.RestartCount` from `docker inspect`. */
-  readonly restarts: number;
-  /** `.State.Restarting` from `docker inspect`. If true, `restarts` already includes the next restart. */
-  readonly isRestarting: boolean;
-}
-
-/** Detects starts caused by Docker's restart policy. Call `isAutomatic` for every start, in order. */
-export function automaticRestartDetector(): { isAutomatic(id: string, state: RestartState): boolean } {
-  /** Automatic restarts handled so far, by container id. Docker's count may be ahead, since it is read later. */
-  const restartCounts = new Map<string, number>();
-  return {
-    isAutomatic: (id, { isRestarting, restarts }) => {
-      const previousCount = restartCounts.get(id);
-      const isAutomatic = previousCount !== undefined && restarts - (isRestarting ? 1 : 0) > previousCount;
-      restartCounts.set(id, isAutomatic ? previousCount + 1 : 0);
-      return isAutomatic;
-    },
-  };
 }

@@ -1,29 +1,29 @@
-/** Machines with a Docker engine of their own, on the engine that answers here. */
+/** Machines with a Docker engine of their own. */
 import { describe, expect, it } from "vitest";
 import {
   PROGRAMS,
   runBlock,
   withNode,
   type SubstrateUnderTest,
-} from "../../../fixtures/machine/contract/under-test.ts";
+} from "../../../fixtures/machine/contract/backend-test.ts";
 import { messageOf } from "../../core/index.ts";
 import { SUBSTRATES } from "../kinds.ts";
 import { labelledProcesses, formatProcess } from "../process/labelled-processes.ts";
 import { runDocker } from "./engine.ts";
 
 const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
-const here = typeof hostSupport === "string" ? null : hostSupport.engine;
-const preparing = { progress: () => {}, signal: new AbortController().signal, nestedDocker: true };
-const image = typeof hostSupport === "string" ? null : (await hostSupport.prepare(preparing)).image;
+const engine = typeof hostSupport === "string" ? null : hostSupport.engine;
+const prepareOptions = { progress: () => {}, signal: new AbortController().signal, nestedDocker: true };
+const image = typeof hostSupport === "string" ? null : (await hostSupport.prepare(prepareOptions)).image;
 
-const under: SubstrateUnderTest = {
+const backend: SubstrateUnderTest = {
   name: "machines with engines",
-  open: ({ run: context, recorder }) => SUBSTRATES.docker.open({ engine: here, image, run: context, recorder }),
+  open: ({ run: context, recorder }) => SUBSTRATES.docker.open({ engine, image, run: context, recorder }),
   listRunProcesses: (runId) => labelledProcesses(runId).map(formatProcess),
 };
 
-/** On the machine: an image without a base, and a container of it that writes into a folder of the machine, and serves on its network. */
-const START_OWN = `
+/** Builds an image and starts a container that writes into a folder of the machine and serves a page. */
+const START_CONTAINER = `
 mkdir -p /tmp/root/bin /var/lib/own
 cp /bin/busybox /tmp/root/bin/
 tar -c -C /tmp/root . | docker import - box:1 >/dev/null
@@ -36,26 +36,29 @@ docker ps --format '{{.Names}}'`;
 describe.skipIf(typeof hostSupport === "string")(
   `machines with engines${typeof hostSupport === "string" ? ` (${hostSupport})` : ""}`,
   () => {
-    it("run containers that have the machine's folders and address, and go with the machine", () =>
-      withNode(under, async (plain, _scratch, substrate) => {
-        expect(plain.engine()).toBeNull();
+    it("runs a container with the machine's folders and address until the machine is deleted", () =>
+      withNode(backend, async (plainNode, _scratch, substrate) => {
+        expect(plainNode.engine()).toBeNull();
+
         const node = await substrate.createNode({ name: "vm1", programs: PROGRAMS, hasDocker: true });
         const shell = await node.openSession({});
-        expect((await runBlock(shell, START_OWN)).output).toBe("answered\nkept\nown\n");
+        expect((await runBlock(shell, START_CONTAINER)).output).toBe("answered\nkept\nown\n");
+
         const page = await fetch(`http://${node.address}:8080/page`);
         expect(await page.text()).toBe("answered\n");
-        const own = node.engine();
-        if (own === null) throw new Error("the machine has no engine");
-        expect(await runDocker(own, ["ps", "--format", "{{.Names}} {{.Image}}"])).toBe("own box:1");
+
+        const ownEngine = node.engine();
+        if (ownEngine === null) throw new Error("the machine has no engine");
+        expect(await runDocker(ownEngine, ["ps", "--format", "{{.Names}} {{.Image}}"])).toBe("own box:1");
 
         await node.deleteMachine("fault");
         expect(node.engine()).toBeNull();
         await expect(fetch(`http://${node.address}:8080/page`)).rejects.toThrow("fetch failed");
 
         await node.installMachine();
-        await using fresh = await node.openSession({});
+        await using newShell = await node.openSession({});
         expect(
-          (await runBlock(fresh, "docker ps --all --quiet; docker image ls --quiet; ls /var/lib/own")).output,
+          (await runBlock(newShell, "docker ps --all --quiet; docker image ls --quiet; ls /var/lib/own")).output,
         ).toMatch(/^ls: cannot access/);
       }));
   },

@@ -1,36 +1,44 @@
 import { describe, expect, test } from "vitest";
-import { automaticRestartDetector, type RestartState } from "./member-containers.ts";
+import { automaticRestartDetector, type RestartState } from "./own-restarts.ts";
 
-const at = (restarts: number): RestartState => ({ restarts, isRestarting: false });
-/** It has ended again since, and the engine waits before it starts it once more. */
-const endedSince = (restarts: number): RestartState => ({ restarts, isRestarting: true });
+const running = (restarts: number): RestartState => ({ restarts, isRestarting: false });
+/** The container has exited again, and its next restart is pending. */
+const restarting = (restarts: number): RestartState => ({ restarts, isRestarting: true });
 
-describe("whose a start is", () => {
+describe("automaticRestartDetector", () => {
   test.each<[string, readonly RestartState[], readonly boolean[]]>([
-    ["made, and restarted twice by the engine", [at(0), at(1), at(2)], [false, true, true]],
-    ["made and ended at once, so that the engine's restart is counted already", [endedSince(1), at(1)], [false, true]],
-    ["made, ended and restarted before it was asked for", [at(1), at(1)], [false, true]],
+    ["detects two automatic restarts", [running(0), running(1), running(2)], [false, true, true]],
+    ["ignores a restart that is counted but still pending", [restarting(1), running(1)], [false, true]],
+    ["takes the first start as manual although a restart is already counted", [running(1), running(1)], [false, true]],
     [
-      "started by somebody after restarts by the engine",
-      [at(0), at(1), at(2), at(0), at(1)],
+      "detects a manual start after automatic restarts",
+      [running(0), running(1), running(2), running(0), running(1)],
       [false, true, true, false, true],
     ],
-    ["restarted by somebody, without a restart by the engine before", [at(0), at(0), at(0)], [false, false, false]],
-    ["started by somebody and ended at once", [at(0), endedSince(1), endedSince(2), at(2)], [false, false, true, true]],
+    ["takes restarts as manual while the count stays 0", [running(0), running(0), running(0)], [false, false, false]],
     [
-      "started by somebody amid restarts, ended and restarted before it was asked for",
-      [at(0), at(1), at(1)],
+      "detects a manual start of a container that exits at once",
+      [running(0), restarting(1), restarting(2), running(2)],
+      [false, false, true, true],
+    ],
+    [
+      "detects a manual start although the count has risen again",
+      [running(0), running(1), running(1)],
       [false, true, false],
     ],
-    ["each restart counted late", [at(0), at(2), endedSince(3), at(3)], [false, true, true, true]],
-  ])("%s", (_what, counted, own) => {
+    [
+      "detects each restart when the count is read late",
+      [running(0), running(2), restarting(3), running(3)],
+      [false, true, true, true],
+    ],
+  ])("%s", (_title, states, expected) => {
     const restarts = automaticRestartDetector();
-    expect(counted.map((one) => restarts.isAutomatic("c1", one))).toEqual(own);
+    expect(states.map((state) => restarts.isAutomatic("c1", state))).toEqual(expected);
   });
 
-  test("each container is counted for itself: one that is made anew under the same name is somebody's", () => {
+  test("counts restarts for each container id", () => {
     const restarts = automaticRestartDetector();
-    expect(["c1", "c1", "c2", "c1"].map((id, index) => restarts.isAutomatic(id, at(index)))).toEqual([
+    expect(["c1", "c1", "c2", "c1"].map((id, index) => restarts.isAutomatic(id, running(index)))).toEqual([
       false,
       true,
       false,

@@ -12,7 +12,8 @@ import { bashrcOf } from "../shell-driver.ts";
 import { shellSession } from "../shell-session.ts";
 import type { MachineDriver, NodeDriver } from "../substrate.ts";
 import type { KindNode } from "./kind.ts";
-import { kubeletNode, watchPodProcesses } from "./pod-node.ts";
+import { kubeletNode } from "./pod-node.ts";
+import { watchPodProcesses } from "./pod-processes.ts";
 
 /** The name of kubeadm's static pod, and of the member's container in any pod. */
 export const ETCD_CONTAINER = "etcd";
@@ -47,6 +48,7 @@ export function kindMachine(getNode: () => KindNode, { workDir }: RunContext): M
   const environment: Record<string, string> = { ...SHELL_ENVIRONMENT };
   const { address, name } = getNode();
   const disk = openDisk(processRoot(() => getNode().pid));
+
   return {
     name,
     address,
@@ -55,11 +57,14 @@ export function kindMachine(getNode: () => KindNode, { workDir }: RunContext): M
     enter: () => [],
     commandPrefix: (variables) => sessionPrefix({ initPid: getNode().pid }, { ...environment, ...variables }),
     // Shells that come through SSH read the file.
-    export: async (variables) => disk.write("/root/.bashrc", bashrcOf(Object.assign(environment, variables))),
-    openSession: async (variables) =>
-      shellSession(
-        await startRootShell({ initPid: getNode().pid, fifoDir: workDir }, { ...environment, ...variables }),
-      ),
+    export: async (variables) => {
+      Object.assign(environment, variables);
+      await disk.write("/root/.bashrc", bashrcOf(environment));
+    },
+    openSession: async (variables) => {
+      const target = { initPid: getNode().pid, fifoDir: workDir };
+      return shellSession(await startRootShell(target, { ...environment, ...variables }));
+    },
   };
 }
 
@@ -72,25 +77,32 @@ export function controlPlane(
   const etcdPodOptions = { namespace: "kube-system", pods: [name], process: ETCD_CONTAINER, isStatic: true };
   const podWatcher = watchPodProcesses({ ...etcdPodOptions, cluster: node, recorder, run });
   const docker = async (...args: readonly string[]): Promise<string> => runDocker(engine, [...args, node.containerId]);
-  const pidNamespaceOf = (pid: number): string | null => tryOr(() => readlinkSync(`/proc/${pid}/ns/pid`), null);
   let powerState: "off" | "paused" | "on" = "on";
+
   // Refuse access unless the node is on, because a stopped node's PID may now belong to another process.
   const requireRunning = (): KindNode => {
     if (powerState !== "on") throw new DrillError("harness", "machine", `${name} is ${powerState}`);
     return node;
   };
+
   const setPower = async (state: typeof powerState, actor: Actor): Promise<void> => {
     if (state === powerState) return;
+
     const wasPaused = powerState === "paused";
     powerState = state;
-    if (state === "paused") await docker("pause");
-    else if (state === "off") {
+    if (state === "paused") {
+      await docker("pause");
+    } else if (state === "off") {
       // Kill etcd before the container, so that the ledger records who caused etcd's exit.
       podWatcher.signal(name, "SIGKILL", actor);
       await docker("kill");
-    } else await docker(wasPaused ? "unpause" : "start");
+    } else {
+      await docker(wasPaused ? "unpause" : "start");
+    }
+
     node.pid = Number(await docker("inspect", "--format={{.State.Pid}}"));
   };
+
   const shell = kindMachine(requireRunning, run);
   return {
     ...kubeletNode({ name, address, processes: podWatcher }),
@@ -100,6 +112,7 @@ export function controlPlane(
     export: shell.export,
     openSession: shell.openSession,
     commandPrefix: (variables) => shell.commandPrefix?.(variables) ?? [],
+
     setPower,
     deleteMachine: async (actor) => {
       powerState = "off";
@@ -111,13 +124,20 @@ export function controlPlane(
       powerState = "on";
       await install();
     },
-    // Processes started from a shell are in the node's PID namespace, but not in its container's cgroup.
-    leftRunning: () => {
-      const namespace = powerState === "on" ? pidNamespaceOf(node.pid) : undefined;
-      return processIds()
-        .filter((pid) => pidNamespaceOf(pid) === namespace && !readProc(pid, "cgroup").includes(node.containerId))
-        .map((pid) => `${name}: ${pid} ${readProcList(pid, "cmdline").join(" ")}`);
-    },
+    leftRunning: () => (powerState === "on" ? shellProcessesOf(node) : []),
     [Symbol.dispose]: () => podWatcher[Symbol.dispose](),
   };
+}
+
+/** Processes started from a shell are in the node's PID namespace, but not in its container's cgroup. */
+function shellProcessesOf(node: KindNode): readonly string[] {
+  const namespace = pidNamespaceOf(node.pid);
+
+  return processIds()
+    .filter((pid) => pidNamespaceOf(pid) === namespace && !readProc(pid, "cgroup").includes(node.containerId))
+    .map((pid) => `${node.name}: ${pid} ${readProcList(pid, "cmdline").join(" ")}`);
+}
+
+function pidNamespaceOf(pid: number): string | undefined {
+  return tryOr(() => readlinkSync(`/proc/${pid}/ns/pid`), undefined);
 }

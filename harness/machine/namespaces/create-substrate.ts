@@ -9,7 +9,8 @@ import { removeTree } from "../process/paths.ts";
 import type { MachineOptions, Substrate } from "../substrate.ts";
 import { bootMachine } from "./boot.ts";
 import { openRunCgroup } from "./group.ts";
-import { openMachines, type Slot, type MachineBackend } from "./machines.ts";
+import { openMachines, type MachineBackend } from "./machines.ts";
+import type { Slot } from "./managed-machine.ts";
 import { openBridge } from "./network.ts";
 
 export interface SubstrateOptions {

@@ -30,7 +30,7 @@ function nsenterPrefix(initPid: number): readonly [string, ...string[]] {
   return ["nsenter", "--preserve-credentials", `--target=${initPid}`, ...userFlags];
 }
 
-interface ShellTarget {
+export interface ShellTarget {
   readonly initPid: number;
   /** The cgroup for shell sessions. Default: the harness's own. */
   readonly group?: string;

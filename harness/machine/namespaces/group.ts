@@ -1,11 +1,11 @@
 /** Manages a run's cgroups. Each machine's systemd needs a writable one, and a process's cgroup names its service. */
 import { randomUUID } from "node:crypto";
-import { existsSync, globSync, mkdirSync, rmdirSync } from "node:fs";
+import { existsSync, globSync, mkdirSync, readFileSync, rmdirSync } from "node:fs";
 import { readdir, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { codeOf, DrillError, messageOf } from "../../core/index.ts";
+import { codeOf, DrillError, messageOf, tryOr } from "../../core/index.ts";
 import { readProc } from "../process/labelled-processes.ts";
 import { runOnHost } from "../process/paths.ts";
 
@@ -146,4 +146,10 @@ export async function removeCgroup(folder: string): Promise<void> {
       await delay(RETRY_INTERVAL_MS);
     }
   }
+}
+
+/** The pids in a cgroup. Empty if the cgroup is gone. */
+export function pidsInCgroup(group: string): readonly number[] {
+  const text = tryOr(() => readFileSync(join(group, "cgroup.procs"), "latin1"), "");
+  return text.split("\n").filter(Boolean).map(Number);
 }

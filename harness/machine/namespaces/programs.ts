@@ -3,6 +3,7 @@ import { existsSync, realpathSync, statSync } from "node:fs";
 import { access, chmod, constants, copyFile, link, mkdir, symlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { DrillError } from "../../core/index.ts";
+import type { Disk } from "../disk/disk.ts";
 import { SYSTEM_PATH } from "../process/paths.ts";
 
 /** Matches names that are safe as a file name and as a shell argument. */
@@ -62,4 +63,23 @@ async function linkOrCopy(file: string, destination: string): Promise<void> {
 
   await copyFile(file, destination);
   await chmod(destination, 0o755);
+}
+
+/** Since OpenSSH 9.8, sshd runs these programs. */
+const SSHD_HELPER_BY_KEYWORD = { SshdSessionPath: "sshd-session", SshdAuthPath: "sshd-auth" };
+
+/** Tells sshd and sudo where their helpers are. Those of an unpacked package are not in their usual place. */
+export async function configureHelpers(disk: Disk, libraryFolders: readonly string[]): Promise<void> {
+  const findUnpacked = (file: string): string | undefined =>
+    libraryFolders.map((folder) => join(folder, "libraries", file)).find(existsSync);
+
+  for (const [keyword, file] of Object.entries(SSHD_HELPER_BY_KEYWORD)) {
+    const helper = findUnpacked(file);
+    if (helper !== undefined) await disk.append("/etc/ssh/sshd_config", `${keyword} ${helper}\n`);
+  }
+
+  const plugin = findUnpacked("sudoers.so") ?? "sudoers.so";
+  // Declare mode 0400 for sudoers. With 0440, sudo switches to uid 1 to read it, and rootless machines lack that uid.
+  const pluginLines = ["policy", "io", "audit"].map((kind) => `Plugin sudoers_${kind} ${plugin} sudoers_mode=0400\n`);
+  await disk.write("/etc/sudo.conf", pluginLines.join(""));
 }

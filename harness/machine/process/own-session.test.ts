@@ -1,3 +1,4 @@
+// Not execa: the function under test returns arguments for `spawn`.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { beforeEach, describe, expect, test } from "vitest";
@@ -7,8 +8,8 @@ import { inNewSession, waitForSetsid } from "./own-session.ts";
 
 beforeEach(skipWithoutMachines);
 
-describe("a program in a session of its own", () => {
-  test("leads its group, and its group can be signalled, as soon as that was awaited", async () => {
+describe("inNewSession", () => {
+  test("makes the program a group leader by the time waitForSetsid resolves", async () => {
     const child = spawn(...inNewSession("sleep", ["60"]), { stdio: "ignore" });
     const ended = once(child, "exit");
     await waitForSetsid(child.pid ?? 0);
@@ -17,20 +18,20 @@ describe("a program in a session of its own", () => {
     expect(await ended).toEqual([null, "SIGKILL"]);
   });
 
-  test("ends with the program's own exit code", async () => {
+  test("passes on the program's exit code", async () => {
     const child = spawn(...inNewSession("sh", ["-c", "exit 7"]), { stdio: "ignore" });
     expect(await once(child, "exit")).toEqual([7, null]);
   });
 
-  test("one that has ended is not waited for", async () => {
+  test("does not wait for a program that has exited", async () => {
     const child = spawn(...inNewSession("true", []), { stdio: "ignore" });
     await once(child, "exit");
     await waitForSetsid(child.pid ?? 0);
     expect(processGroupOf(child.pid ?? 0)).toBeNull();
   });
 
-  // What `spawn` waits for is the child until it has become a program: that must not be in a session that is new and far back.
-  test("begins its session after `spawn`, not before", () => {
+  // `spawn` blocks until the child calls exec, and a child in a new session is scheduled late on a busy host.
+  test("leaves the new session to setsid(1)", () => {
     const child = spawn(...inNewSession("true", []), { stdio: "ignore" });
     expect(child.spawnfile).toMatch(/\/setsid$/);
   });

@@ -1,10 +1,9 @@
-import { spawn, type ChildProcess } from "node:child_process";
-import { once } from "node:events";
+import { execa } from "execa";
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { skipWithoutMachines } from "../../../fixtures/live/hosts.ts";
 import { identityOf } from "./labelled-processes.ts";
 import { findResidue, cleanRun, leftovers, readEntry, registerRun, unregisterRun, type Leftover } from "./registry.ts";
@@ -12,7 +11,6 @@ import { runStateFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./paths.ts";
 
 let scratch: string;
 let runId: string;
-const workers: ChildProcess[] = [];
 
 beforeEach(async () => {
   scratch = await mkdtemp(join(tmpdir(), "drillbook-test-"));
@@ -20,17 +18,16 @@ beforeEach(async () => {
   runId = `run-${scratch.slice(-6)}`;
 });
 afterEach(async () => {
-  for (const worker of workers.splice(0)) worker.kill("SIGKILL");
   if ((await readEntry(runId)) !== null) {
-    await pretendFrontIs(process.pid);
+    await setOwner(process.pid);
     await cleanRun(runId);
   }
   delete process.env[STATE_FOLDER_VARIABLE];
   await rm(scratch, { recursive: true });
 });
 
-/** Rewrites who the front is: as if that front had crashed, or another one were alive. */
-async function pretendFrontIs(pid: number | null): Promise<void> {
+/** Rewrites the run's owner. Null stands for one that has crashed. */
+async function setOwner(pid: number | null): Promise<void> {
   const entry = await readEntry(runId);
   const owner = pid === null ? { pid: 2 ** 22 - 1, startTime: "0" } : identityOf(pid);
   await writeFile(join(runStateFolder(runId), "run.json"), JSON.stringify({ ...entry, owner }));
@@ -39,19 +36,18 @@ async function pretendFrontIs(pid: number | null): Promise<void> {
 beforeEach(skipWithoutMachines);
 
 describe("the registry", () => {
-  it("refuse to clean a run whose front is alive, and a run they do not know", async () => {
-    const owner = spawn("sleep", ["100000"]);
-    workers.push(owner);
-    await once(owner, "spawn");
+  it("refuses to clean a run that is unknown, or whose owner is alive", async () => {
+    const owner = execa("sleep", ["100000"], { reject: false });
+    onTestFinished(() => void owner.kill("SIGKILL"));
     await registerRun({ runId, workerPid: owner.pid ?? 0, engine: null });
-    await pretendFrontIs(owner.pid ?? 0);
+    await setOwner(owner.pid ?? 0);
     await expect(cleanRun(runId)).rejects.toThrow(/still going on/);
     expect(existsSync(runStateFolder(runId))).toBe(true);
     await expect(cleanRun("run-unknown")).rejects.toThrow(/no run run-unknown/);
     await expect(cleanRun("../state")).rejects.toThrow(/run/);
   });
 
-  it("refuse the same run twice, and keep the first one's folder", async () => {
+  it("refuses to register a run twice, and keeps its folder", async () => {
     await registerRun({ runId, workerPid: process.pid, engine: null });
     await mkdir(workDirOf(runId));
     await writeFile(join(workDirOf(runId), "data"), "1");
@@ -60,9 +56,10 @@ describe("the registry", () => {
     expect(await readdir(join(scratch, "state", "runs"))).toEqual([runId]);
   });
 
-  it("tell a living owner from another process that got its id", async () => {
+  it("lists a run as left over when its owner's pid was reused", async () => {
     await registerRun({ runId, workerPid: process.pid, engine: null });
     expect(await leftovers()).toEqual([]);
+
     const entry = await readEntry(runId);
     const reused = { ...entry, owner: { pid: process.pid, startTime: "1" } };
     await writeFile(join(runStateFolder(runId), "run.json"), JSON.stringify(reused));
@@ -71,11 +68,11 @@ describe("the registry", () => {
 
   it.each<[string, Leftover["state"], (text: string) => string | null]>([
     ["is empty", "damaged", () => ""],
-    ["is cut", "damaged", (text) => text.slice(0, 40)],
+    ["is truncated", "damaged", (text) => text.slice(0, 40)],
     ["is another run's", "damaged", (text) => text.replaceAll(runId, "run-else")],
     ["is missing", "damaged", () => null],
     ["is of another machine", "elsewhere", (text) => text.replace(hostname(), "another")],
-  ])("find a run whose record %s, and remove it by its name alone", async (_how, state, damage) => {
+  ])("lists and cleans a run whose run.json %s", async (_how, state, damage) => {
     await registerRun({ runId, workerPid: process.pid, engine: null });
     const file = join(runStateFolder(runId), "run.json");
     const text = damage(await readFile(file, "utf8"));
@@ -89,14 +86,16 @@ describe("the registry", () => {
     expect(await leftovers()).toEqual([]);
   });
 
-  it("keep a run whose engine does not answer, since nobody can say what it left there", async () => {
+  it("keeps a run on record while its engine does not answer", async () => {
     const engine = { client: "docker", host: `unix://${scratch}/no-engine.sock` };
     await registerRun({ runId, workerPid: process.pid, engine });
-    const cannotSay = expect.stringMatching(/containers may be left/);
-    expect((await findResidue(runId)).processes).toEqual([cannotSay]);
+    const warning = expect.stringMatching(/containers may be left/);
+    expect((await findResidue(runId)).processes).toEqual([warning]);
     await expect(cleanRun(runId)).rejects.toThrow(/docker/);
-    await pretendFrontIs(null);
-    expect(await leftovers()).toMatchObject([{ runId, dockerLeftovers: [cannotSay] }]);
+
+    await setOwner(null);
+    expect(await leftovers()).toMatchObject([{ runId, dockerLeftovers: [warning] }]);
+
     await unregisterRun(runId);
   });
 });

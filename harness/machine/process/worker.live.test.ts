@@ -1,4 +1,5 @@
-/** A worker in namespaces, ended in order and killed, and what is found and removed afterwards. */
+/** What a worker in namespaces leaves behind when it exits, is killed or is kept. */
+// Not execa: this checks that Node's plain IPC channel passes through `unshare`.
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
@@ -15,7 +16,7 @@ import { runStateFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./paths.ts";
 
 const WORKER = join(import.meta.dirname, "../../../fixtures/machine/worker.ts");
 const isolation = await detectIsolation();
-const NOTHING = { audited: true, processes: [], folders: [] };
+const NO_RESIDUE = { audited: true, processes: [], folders: [] };
 
 let scratch: string;
 let runId: string;
@@ -39,48 +40,54 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   worker.kill("SIGKILL");
-  if (existsSync(runStateFolder(runId))) await frontHasCrashed();
+  if (existsSync(runStateFolder(runId))) await markOwnerCrashed();
   if (existsSync(runStateFolder(runId))) await cleanRun(runId);
   delete process.env[STATE_FOLDER_VARIABLE];
   await rm(scratch, { recursive: true });
 });
 
-async function frontHasCrashed(): Promise<void> {
+async function markOwnerCrashed(): Promise<void> {
   const entry = { ...(await readEntry(runId)), owner: { pid: 2 ** 22 - 1, startTime: "0" } };
   await writeFile(join(runStateFolder(runId), "run.json"), JSON.stringify(entry));
 }
 
-test("ends in order with its own exit code, and leaves nothing", async () => {
+test("passes on the worker's exit code, and leaves no residue", async () => {
   expect((await findResidue(runId)).folders).toHaveLength(2);
-  expect(await leftovers()).toEqual([]); // its front, this process, is alive
+  expect(await leftovers()).toEqual([]); // Its owner, this process, is alive.
   const exited = once(worker, "exit");
   worker.send("end");
   expect(await exited).toEqual([7, null]);
-  expect(await findResidue(runId)).toEqual(NOTHING);
+  expect(await findResidue(runId)).toEqual(NO_RESIDUE);
 });
 
-test("that is killed leaves what `clean` finds and removes, and nothing else", async () => {
-  using other = spawn("sleep", ["100000"], { env: { ...process.env, [RUN_LABEL_VARIABLE]: `${runId}-other` } });
+test("cleans up after a killed worker, and spares another run's process", async () => {
+  using otherRunsProcess = spawn("sleep", ["100000"], {
+    env: { ...process.env, [RUN_LABEL_VARIABLE]: `${runId}-other` },
+  });
   worker.kill("SIGKILL");
   await expect.poll(() => labelledProcesses(runId)).toEqual([]);
+
   const { folders } = await findResidue(runId);
   expect(folders).toEqual([workDirOf(runId), expect.stringContaining(`drillbook-${runId}`)]);
-  await frontHasCrashed();
+
+  await markOwnerCrashed();
   expect(await leftovers()).toMatchObject([{ runId, state: "crashed", folder: runStateFolder(runId) }]);
   expect(await cleanRun(runId)).toEqual([`control group ${folders[1]}`, `folder ${runStateFolder(runId)}`]);
   expect(await leftovers()).toEqual([]);
-  expect(await findResidue(runId)).toEqual(NOTHING);
-  expect(other.exitCode).toBeNull();
+  expect(await findResidue(runId)).toEqual(NO_RESIDUE);
+  expect(otherRunsProcess.exitCode).toBeNull();
 });
 
-test("that is kept can be entered, and is taken down by its name", async () => {
+test("keeps the machines with --keep until `clean` removes them", async () => {
   await markKept(runId);
-  await frontHasCrashed();
+  await markOwnerCrashed();
   expect(await leftovers()).toMatchObject([{ runId, state: "kept" }]);
+
   const [program = "", ...args] = (await commandToEnterRun(runId)) ?? [];
   const inside = spawn(program, [...args, "bash", "-c", "exec 3<>/dev/tcp/198.18.50.1/22 && echo connected"]);
-  const [[said]] = await Promise.all([once(inside.stdout, "data"), once(inside, "exit")]);
-  expect(String(said)).toBe("connected\n");
+  const [[output]] = await Promise.all([once(inside.stdout, "data"), once(inside, "exit")]);
+  expect(String(output)).toBe("connected\n");
+
   await cleanRun(runId);
   expect(await commandToEnterRun(runId)).toBeNull();
   expect(labelledProcesses(runId)).toEqual([]);

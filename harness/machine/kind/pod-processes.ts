@@ -1,0 +1,174 @@
+/** Records the starts and exits of the members that a kubelet runs. */
+// Not execa: a log is copied from one raw descriptor to another, by a process that nobody awaits.
+import { spawn } from "node:child_process";
+import { basename, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { tryOr, type RunContext } from "../../core/index.ts";
+import { redactVariable, type Actor, type Recorder } from "../../ledger/index.ts";
+import { openDisk } from "../disk/open-disk.ts";
+import { processRoot } from "../disk/resolve.ts";
+import { processIds, readProc, readProcList } from "../process/labelled-processes.ts";
+import { openLogWithStartLine, serviceLogPath, trackProcess, type TrackedProcess } from "../process/process-log.ts";
+import type { KindCluster } from "./kind.ts";
+
+const FOLLOW_LOG_PROGRAM = fileURLToPath(new URL("follow-pod-log.sh", import.meta.url));
+
+export interface PodProcessesOptions {
+  readonly cluster: Pick<KindCluster, "containerId" | "pid">;
+  readonly namespace: string;
+  /** The pods to watch. In each, the container and its program must have the name given in `process`, e.g. `etcd`. */
+  readonly pods: readonly string[];
+  readonly process: string;
+  /** Whether the pods are static pods on the host network. `pods` then lists their nodes' names. Default: false. */
+  readonly isStatic?: boolean;
+  readonly run: RunContext;
+  readonly recorder: Recorder;
+}
+
+/** Tracks pod processes through the host's /proc, which also works while the cluster is down. */
+export interface PodProcesses extends Disposable {
+  pidOf(pod: string): number | null;
+  exited(pod: string): Promise<void>;
+  signal(pod: string, signal: NodeJS.Signals, actor: Actor): void;
+  /** Call before deleting the pod, to record who caused the exit. */
+  markDeleted(pod: string, actor: Actor): void;
+  logFileOf(pod: string): string;
+}
+
+/** How often to scan /proc. The interval is shorter than a container restart, so that no restart is missed. */
+const POLL_INTERVAL_MS = 100;
+/** How long a new process is rechecked, in case it is a startup shell that has yet to exec the watched program. */
+const RECHECK_NEW_PID_FOR_MS = 3000;
+
+export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
+  const { cluster, isStatic = false, pods, process: name, recorder, run } = options;
+  const processByPod = new Map<string, TrackedProcess>();
+  const lastUidByPod = new Map<string, string>();
+  const deletingActorByPod = new Map<string, Actor>();
+  const firstSeenMsByPid = new Map<number, number>();
+
+  /** Notes a start of the pod's container, and returns who caused it. Null if the kubelet restarted it. */
+  const attributeStart = (pod: string, podUid: string): Actor | null => {
+    const previousUid = lastUidByPod.get(pod);
+    const deletedBy = deletingActorByPod.get(pod) ?? "runbook";
+
+    // A new UID means that the pod was deleted.
+    const isSamePod = isStatic || previousUid === podUid;
+    if (!isSamePod) deletingActorByPod.delete(pod);
+    lastUidByPod.set(pod, podUid);
+
+    if (previousUid === undefined) return "harness";
+    return isSamePod ? null : deletedBy;
+  };
+
+  const onStart = (pid: number): void => {
+    const command = readProcList(pid, "cmdline");
+    const variables = readProcList(pid, "environ");
+    const pod = pods.find((podName) => variables.includes(`HOSTNAME=${podName}`));
+    if (pod === undefined || processByPod.has(pod)) return;
+
+    const podUid = podUidOf(pid);
+    const actor = attributeStart(pod, podUid);
+    const podProcess = trackProcess({ node: pod, recorder, run }, name, pid);
+    processByPod.set(pod, podProcess);
+
+    const start = { actor, command, variables: withoutPodAddress(variables).map(redactVariable) };
+    const configuration = readConfigFile(pid, command);
+    podProcess.record("started", configuration === "" ? start : { ...start, configuration });
+    startCopyingLog(options, pod, podUid, pid);
+  };
+
+  const recordExits = (): void => {
+    for (const [pod, { killedBy, pid, record }] of processByPod) {
+      const [program = ""] = readProc(pid, "cmdline").split("\0");
+      if (basename(program) === name) continue;
+
+      processByPod.delete(pod);
+      record("exited", { actor: killedBy() });
+    }
+  };
+
+  const isMember = (pid: number): boolean =>
+    readProc(pid, "comm").trim() === name && readProc(pid, "cgroup").includes(cluster.containerId);
+
+  const recordStarts = (): void => {
+    const nowMs = run.clock.nowMs();
+    const watchedPids = new Set([...processByPod.values()].map(({ pid }) => pid));
+    const pids = new Set(processIds());
+
+    for (const pid of firstSeenMsByPid.keys()) {
+      if (!pids.has(pid)) firstSeenMsByPid.delete(pid);
+    }
+
+    for (const pid of pids) {
+      const firstSeenAtMs = firstSeenMsByPid.get(pid) ?? nowMs;
+      if (watchedPids.has(pid) || nowMs - firstSeenAtMs > RECHECK_NEW_PID_FOR_MS) continue;
+
+      firstSeenMsByPid.set(pid, firstSeenAtMs);
+      if (isMember(pid)) onStart(pid);
+    }
+  };
+
+  const timer = setInterval(() => {
+    recordExits();
+    recordStarts();
+  }, POLL_INTERVAL_MS);
+
+  return {
+    pidOf: (pod) => processByPod.get(pod)?.pid ?? null,
+    exited: async (pod) => processByPod.get(pod)?.exited,
+    signal: (pod, signal, actor) => {
+      const podProcess = processByPod.get(pod);
+      if (podProcess === undefined) return;
+
+      podProcess.record("signalled", { actor, signal });
+      process.kill(podProcess.pid, signal);
+    },
+    markDeleted: (pod, actor) => {
+      deletingActorByPod.set(pod, actor);
+      processByPod.get(pod)?.record("signalled", { actor, signal: "SIGTERM" });
+    },
+    logFileOf: (pod) => serviceLogPath(run, pod, name),
+    [Symbol.dispose]: () => clearInterval(timer),
+  };
+}
+
+function podUidOf(pid: number): string {
+  const [, uid = ""] = /pod([\da-f][\da-f_-]{31,35})/.exec(readProc(pid, "cgroup")) ?? [];
+  return uid.replaceAll("_", "-");
+}
+
+/** The pod's IP changes on every restart, so it is recorded as `$(POD_IP)`. */
+function withoutPodAddress(variables: readonly string[]): readonly string[] {
+  const address = variables.find((variable) => variable.startsWith("POD_IP="))?.slice("POD_IP=".length) ?? "";
+  if (address === "") return variables;
+
+  return variables.map((variable) => variable.replaceAll(address, "$(POD_IP)"));
+}
+
+/** The content of the command's `--config-file`. Empty if there is none. */
+function readConfigFile(pid: number, command: readonly string[]): string {
+  const file = command.find((_, index) => command[index - 1] === "--config-file");
+  if (file === undefined) return "";
+
+  const containerDisk = openDisk(processRoot(() => pid));
+  return tryOr(() => containerDisk.readText(file), "");
+}
+
+/** Copies a container's log as it grows, because the kubelet deletes the log with the pod. */
+function startCopyingLog(options: PodProcessesOptions, pod: string, podUid: string, pid: number): void {
+  const { cluster, isStatic = false, namespace, process: name, recorder, run } = options;
+  const nodeDisk = openDisk(processRoot(() => cluster.pid));
+  const podName = isStatic ? `${name}-${pod}` : pod;
+  const folder = join("/var/log/pods", `${namespace}_${podName}_${podUid}`, name);
+
+  // The folder is gone if the pod has just been deleted.
+  const files = tryOr(() => nodeDisk.list(folder), []);
+  const [newestFile = "0.log"] = files.toSorted((a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10));
+
+  using log = openLogWithStartLine({ node: pod, recorder, run }, name);
+  using source = tryOr(() => nodeDisk.open(join(folder, newestFile)), undefined);
+  if (source === undefined) return;
+
+  spawn("sh", [FOLLOW_LOG_PROGRAM, String(pid)], { stdio: [source.descriptor, log.fd, "ignore"] }).unref();
+}

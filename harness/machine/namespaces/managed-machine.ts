@@ -1,0 +1,344 @@
+/** The life of one machine: it is installed, boots, is switched off, and may be deleted and replaced. */
+import { globSync, mkdirSync, readFileSync } from "node:fs";
+import { mkdir, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import {
+  DrillError,
+  exec,
+  RUN_LABEL_VARIABLE,
+  runSecrets,
+  tryOr,
+  waitUntil,
+  type RunContext,
+} from "../../core/index.ts";
+import type { Actor, Recorder } from "../../ledger/index.ts";
+import type { Disk } from "../disk/disk.ts";
+import { moveBetween, openDisk } from "../disk/open-disk.ts";
+import { folderRoot, processRoot, type Root } from "../disk/resolve.ts";
+import { sendSignal, waitUntilSuspended } from "../process/labelled-processes.ts";
+import { SYSTEM_PATH } from "../process/paths.ts";
+import { redactLogs, readLogFrom, serviceLogPath } from "../process/process-log.ts";
+import { bashrcOf, shellDriver } from "../shell-driver.ts";
+import { shellSession, type ShellConnection } from "../shell-session.ts";
+import type { NodeDriver, NodeOptions, ShellSession } from "../substrate.ts";
+import type { BootedMachine, BootOptions } from "./boot.ts";
+import { emptyTmp, populateDisk, SESSIONS_CGROUP, type SshKey } from "./disk.ts";
+import { enterMachinePrefix, sessionPrefix, startRootShell, type ShellTarget } from "./enter.ts";
+import { pidsInCgroup } from "./group.ts";
+import { rebootRequested } from "./journal.ts";
+import type { SwitchPort } from "./network.ts";
+import { configureHelpers, linkPrograms } from "./programs.ts";
+import { Services } from "./services.ts";
+import { mountDisk, type MountedDisk } from "./small-disk.ts";
+
+/** A place for one machine, with a fixed address. A replacement machine reuses it. */
+export interface Slot extends Pick<SwitchPort, "address" | "network"> {
+  /** Boots a machine. `features` lists the mount points of its separate disks and says whether it runs Docker. */
+  boot(
+    options: Omit<BootOptions, "attach">,
+    features: { readonly mountPoints: readonly string[]; readonly hasDocker: boolean },
+  ): Promise<BootedMachine>;
+}
+
+/** What all machines of a run share. */
+interface Shared {
+  readonly run: RunContext;
+  readonly recorder: Recorder;
+  /** The parent of their cgroups. */
+  readonly group: string;
+  /** The parent of their folders. */
+  readonly folder: string;
+  readonly fifoDir: string;
+  readonly addressByHost: ReadonlyMap<string, string>;
+  readonly key: SshKey;
+}
+
+interface RunningMachine extends BootedMachine {
+  readonly services: Services;
+}
+
+type Variables = Readonly<Record<string, string>>;
+
+const SERVICE_START_TIMEOUT_MS = 10_000;
+const SHELL_ENVIRONMENT = { PATH: SYSTEM_PATH, HOME: "/root", USER: "root", LANG: "C.UTF-8", TERM: "dumb" };
+
+/** Disposing powers the machine off, cleans its logs and removes its disk. */
+export class ManagedMachine implements AsyncDisposable {
+  readonly driver: NodeDriver;
+
+  readonly #options: NodeOptions;
+  readonly #slot: Slot;
+  readonly #shared: Shared;
+  readonly #cgroup: string;
+  readonly #folders: Readonly<Record<"own" | "disk" | "programs" | "local" | "setAside", string>>;
+  /** The root without the machine's mounts. */
+  readonly #storedRoot: Root;
+  readonly #disk: Disk;
+  readonly #environment: Record<string, string> = {};
+  readonly #shells = new Set<ShellConnection>();
+  readonly #mounts = new AsyncDisposableStack();
+
+  #running: RunningMachine | undefined;
+  #smallDisk: MountedDisk | undefined;
+  #libraries: readonly string[] = [];
+  #servicesAtPowerCut: readonly string[] = [];
+  #isClosed = false;
+
+  constructor(options: NodeOptions, slot: Slot, shared: Shared) {
+    this.#options = options;
+    this.#slot = slot;
+    this.#shared = shared;
+    this.#cgroup = join(shared.group, options.name);
+
+    const own = join(shared.folder, options.name);
+    this.#folders = {
+      own,
+      disk: join(own, "disk"),
+      programs: join(own, "programs"),
+      local: join(own, "local"),
+      setAside: join(shared.run.workDir, "set-aside", options.name),
+    };
+
+    // A running machine may have mounts that the host does not see in its folder.
+    const runningRoot = processRoot(() => this.#requireRunning().initPid);
+    this.#storedRoot = folderRoot(this.#folders.disk);
+    this.#disk = openDisk(() => tryOr(runningRoot, undefined) ?? this.#storedRoot());
+
+    runSecrets.addVariables(this.#environment);
+    this.driver = this.#createDriver();
+  }
+
+  /** Creates a new disk and boots from it. */
+  async install(): Promise<void> {
+    const { disk: smallDisk, name, programs } = this.#options;
+    const { addressByHost, key, run } = this.#shared;
+    if (this.#running !== undefined) {
+      throw new DrillError("harness", "install", `${name} stands in the place of the new machine`);
+    }
+
+    // Synchronous, because the next machine adds itself to this one's /etc/hosts at once.
+    const { disk, local, setAside } = this.#folders;
+    for (const folder of [disk, setAside, join(local, "upper"), join(local, "work")]) {
+      mkdirSync(folder, { recursive: true });
+    }
+
+    await populateDisk(this.#disk, name, run.runId, key);
+    const hostLines = [...addressByHost].map(([host, address]) => `${address} ${host}\n`);
+    await this.#disk.write("/etc/hosts", `127.0.0.1 localhost\n${hostLines.join("")}`);
+    await this.#writeBashrc();
+
+    if (smallDisk !== undefined) {
+      this.#smallDisk = this.#mounts.use(await mountDisk(this.#storedRoot, smallDisk));
+    }
+    this.#libraries = await linkPrograms(this.#folders.programs, programs);
+    await configureHelpers(this.#disk, this.#libraries);
+
+    await this.#boot();
+  }
+
+  /** Lists what was started from a shell or over ssh and still runs, as `NODE: PID COMMAND`. */
+  leftRunning(): readonly string[] {
+    const groups = [join(this.#cgroup, SESSIONS_CGROUP), join(this.#cgroup, "system.slice/ssh.service")];
+
+    return groups.flatMap(pidsInCgroup).flatMap((pid) => {
+      const commandLine = readFileSync(`/proc/${pid}/cmdline`, "latin1").replaceAll("\0", " ");
+      const command = commandLine.trim().replace(shellDriver(), "...");
+      const isSshd = /(^|\/)sshd[ :]/.test(command);
+      return isSshd ? [] : `${this.#options.name}: ${pid} ${command}`;
+    });
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isClosed = true;
+    await this.#switchOff("harness");
+    await this.#mounts.disposeAsync();
+    await redactLogs(join(this.#shared.run.evidenceDir, "nodes", this.#options.name), runSecrets);
+    await this.#removeFolder();
+  }
+
+  /** The driver is a plain object, since callers extend it by spreading. */
+  #createDriver(): NodeDriver {
+    const { name } = this.#options;
+    const setAsideRoot = folderRoot(this.#folders.setAside);
+
+    return {
+      name,
+      address: this.#slot.address,
+      network: this.#slot.network,
+      engine: () => this.#running?.engine ?? null,
+
+      disk: this.#disk,
+      setAside: async (path, stashName) => moveBetween(this.#storedRoot, path, setAsideRoot, `/${stashName}`),
+      moveBack: async (stashName, path) => moveBetween(setAsideRoot, `/${stashName}`, this.#storedRoot, path),
+
+      environment: this.#environment,
+      export: async (variables) => {
+        Object.assign(this.#environment, variables);
+        await this.#writeBashrc();
+      },
+      enter: () => enterMachinePrefix(this.#requireRunning().initPid),
+      commandPrefix: (variables) => sessionPrefix(this.#shellTarget(), this.#shellEnvironment(variables)),
+      openSession: async (variables) => this.#openSession(variables),
+
+      deleteMachine: async (actor) => {
+        await this.#switchOff(actor);
+        await this.#removeFolder();
+      },
+      installMachine: async () => this.install(),
+      setPower: async (state, actor) => {
+        if (state === "off") return this.#cutPower(actor);
+        if (this.#running === undefined) return this.#restorePower(actor);
+        return this.#signalAll(state === "paused" ? "SIGSTOP" : "SIGCONT", actor);
+      },
+      reboot: async (services) => this.#reboot(services),
+
+      start: async (service, actor) => this.#requireRunning().services.start(service, actor),
+      signal: async (service, signal, actor) => this.#signal(service, signal, actor),
+      attributeShellsTo: (actor) => this.#running?.services.attributeShellsTo(actor),
+      isRunning: (service) => this.#running?.services.pidOf(service) !== undefined,
+      exited: async (service) => this.#running?.services.exited(service),
+      readLog: async (service, fromByte) => {
+        await this.#running?.services.awaitLog(service);
+        return readLogFrom(serviceLogPath(this.#shared.run, name, service), fromByte);
+      },
+    };
+  }
+
+  #requireRunning(): RunningMachine {
+    if (this.#running === undefined) {
+      throw new DrillError("harness", "machine", `${this.#options.name} is switched off`);
+    }
+    return this.#running;
+  }
+
+  async #boot(): Promise<void> {
+    const { hasDocker = false, name, recorder = this.#shared.recorder } = this.#options;
+    const { disk: diskFolder, local, programs } = this.#folders;
+    const { run } = this.#shared;
+    const group = this.#cgroup;
+
+    // Recreate the sessions cgroup on each boot: systemd removes empty cgroups at shutdown.
+    await mkdir(join(group, SESSIONS_CGROUP), { recursive: true });
+    await emptyTmp(this.#disk);
+
+    const bootOptions = { name, runId: run.runId, diskFolder, group, libraries: this.#libraries, local, programs };
+    const mountPoints = this.#smallDisk === undefined ? [] : [this.#smallDisk.currentFolder()];
+    const bootedAtUnixMs = Date.now();
+    const booted = await this.#slot.boot(bootOptions, { mountPoints, hasDocker });
+
+    const services = new Services({
+      node: name,
+      run,
+      recorder,
+      group,
+      bootedAtUnixMs,
+      disk: this.#disk,
+      journalRoot: this.#storedRoot,
+      runAsRoot: async (command) => runAsRoot(booted.initPid, command),
+    });
+    this.#running = { ...booted, services };
+    void this.#handleShutdown(booted);
+  }
+
+  /** Acts on a `poweroff` or `reboot` from inside the machine. */
+  async #handleShutdown({ ended, initPid }: BootedMachine): Promise<void> {
+    await ended;
+    const wasEndedByHarness = this.#isClosed || this.#running?.initPid !== initPid;
+    if (wasEndedByHarness) return;
+
+    await this.#switchOff("runbook");
+    if (await rebootRequested(this.#storedRoot)) await this.#boot();
+  }
+
+  async #switchOff(actor: Actor): Promise<void> {
+    const machine = this.#running;
+    if (machine === undefined) return;
+    this.#running = undefined;
+
+    machine.services.markPoweredOff(actor);
+    await machine[Symbol.asyncDispose]();
+    await machine.services[Symbol.asyncDispose]();
+    await Promise.all([...this.#shells].map(async ({ ended }) => ended));
+  }
+
+  async #cutPower(actor: Actor): Promise<void> {
+    const services = this.#running?.services;
+    if (services === undefined) return;
+
+    this.#servicesAtPowerCut = services.names();
+    for (const service of this.#servicesAtPowerCut) {
+      services.signal(service, "SIGKILL", actor);
+    }
+    await this.#switchOff(actor);
+  }
+
+  async #restorePower(actor: Actor): Promise<void> {
+    await this.#boot();
+
+    await using _starts = this.#requireRunning().services.attributeShellsTo(actor);
+    const areServicesBack = (): boolean => this.#servicesAtPowerCut.every(this.driver.isRunning);
+    await waitUntil(this.#shared.run, SERVICE_START_TIMEOUT_MS, areServicesBack);
+  }
+
+  async #reboot(services: readonly string[]): Promise<void> {
+    // This lasts until the machine is off.
+    this.#requireRunning().services.attributeShellsTo("harness");
+    for (const service of services) {
+      await this.#requireRunning().services.stop(service);
+    }
+    await this.#switchOff("harness");
+
+    await this.#boot();
+    await using _starts = this.#requireRunning().services.attributeShellsTo("harness");
+    await this.#requireRunning().services.awaitBoot(services);
+  }
+
+  async #signal(service: string, signal: NodeJS.Signals, actor: Actor): Promise<void> {
+    const { services } = this.#requireRunning();
+    services.signal(service, signal, actor);
+
+    const pid = services.pidOf(service);
+    if (signal === "SIGSTOP" && pid !== undefined) await waitUntilSuspended(pid);
+  }
+
+  /** Signals the services, which is recorded, and then every process. */
+  async #signalAll(signal: NodeJS.Signals, actor: Actor): Promise<void> {
+    for (const service of this.#requireRunning().services.names()) {
+      await this.#signal(service, signal, actor);
+    }
+
+    const groups = globSync(join(this.#cgroup, "**/cgroup.procs")).map((file) => dirname(file));
+    for (const pid of groups.flatMap(pidsInCgroup)) {
+      sendSignal(pid, signal);
+    }
+  }
+
+  async #openSession(variables: Variables): Promise<ShellSession> {
+    const shell = await startRootShell(this.#shellTarget(), this.#shellEnvironment(variables));
+    this.#shells.add(shell);
+    void shell.ended.then(() => this.#shells.delete(shell));
+    return shellSession(shell);
+  }
+
+  #shellTarget(): ShellTarget {
+    const { initPid } = this.#requireRunning();
+    return { initPid, group: join(this.#cgroup, SESSIONS_CGROUP), fifoDir: this.#shared.fifoDir };
+  }
+
+  #shellEnvironment(variables: Variables): Variables {
+    return { ...SHELL_ENVIRONMENT, [RUN_LABEL_VARIABLE]: this.#shared.run.runId, ...this.#environment, ...variables };
+  }
+
+  async #writeBashrc(): Promise<void> {
+    await this.#disk.write("/root/.bashrc", bashrcOf(this.#environment));
+  }
+
+  async #removeFolder(): Promise<void> {
+    await rm(this.#folders.own, { recursive: true, force: true, maxRetries: 5, retryDelay: 20 });
+  }
+}
+
+async function runAsRoot(initPid: number, command: readonly string[]): Promise<string> {
+  const [nsenter, ...nsenterArgs] = enterMachinePrefix(initPid);
+  return exec(nsenter, [...nsenterArgs, ...command], { env: { PATH: SYSTEM_PATH } });
+}

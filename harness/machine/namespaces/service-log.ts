@@ -1,0 +1,71 @@
+/** Copies a service's journal to its log file on the host. */
+import { fstatSync } from "node:fs";
+import type { Root } from "../disk/resolve.ts";
+import { openLogWithStartLine, readLogFrom, serviceLogPath, type NodeContext } from "../process/process-log.ts";
+import { followJournal } from "./journal.ts";
+
+export interface ServiceLogOptions extends NodeContext {
+  /** The root without the machine's mounts, where the journal outlasts a shutdown. */
+  readonly journalRoot: Root;
+  /** A time before the boot. */
+  readonly bootedAtUnixMs: number;
+}
+
+/** How long to wait for log lines after an exit. journald notifies readers about 250 ms late (journal-file.c). */
+const JOURNAL_DELAY_MS = 2000;
+/** Matches the message that systemd logs after a service has exited. */
+const EXIT_MESSAGE_PATTERN = /: (Deactivated successfully|Failed with result)/g;
+
+/** The log of one service during one boot. Disposing stops the copying. */
+export class ServiceLog implements Disposable {
+  readonly #options: ServiceLogOptions;
+  readonly #service: string;
+
+  #follower: ReturnType<typeof followJournal>;
+  #exitCount = 0;
+  #lastExitAtMs = -Infinity;
+  /** How far the file was searched for exits, and how many were found. */
+  #searched: { readonly toByte: number; readonly exitCount: number } | undefined;
+
+  constructor(options: ServiceLogOptions, service: string) {
+    this.#options = options;
+    this.#service = service;
+  }
+
+  noteStart(command: readonly string[]): void {
+    using log = openLogWithStartLine(this.#options, this.#service, command);
+    this.#searched ??= { toByte: fstatSync(log.fd).size, exitCount: 0 };
+
+    // The journal also has the earlier boots, whose lines are in the file already.
+    const sinceBoot = `--since=@${this.#options.bootedAtUnixMs / 1000}`;
+    const args = ["--lines=all", sinceBoot, "--output=cat", `--unit=${this.#service}.service`];
+    this.#follower ??= followJournal(this.#options.journalRoot, args, log.fd);
+  }
+
+  noteExit(): void {
+    this.#exitCount++;
+    this.#lastExitAtMs = performance.now();
+  }
+
+  /** Whether the last lines before an exit may still be on their way to the file. */
+  async isBehind(): Promise<boolean> {
+    if (performance.now() >= this.#lastExitAtMs + JOURNAL_DELAY_MS) return false;
+    return (await this.#countLoggedExits()) < this.#exitCount;
+  }
+
+  [Symbol.dispose](): void {
+    this.#follower?.kill("SIGKILL");
+  }
+
+  async #countLoggedExits(): Promise<number> {
+    const { exitCount = 0, toByte = 0 } = this.#searched ?? {};
+    const file = serviceLogPath(this.#options.run, this.#options.node, this.#service);
+
+    const text = Buffer.from(await readLogFrom(file, toByte)).toString("latin1");
+    const wholeLines = text.slice(0, text.lastIndexOf("\n") + 1);
+    const newExits = wholeLines.match(EXIT_MESSAGE_PATTERN) ?? [];
+
+    this.#searched = { toByte: toByte + wholeLines.length, exitCount: exitCount + newExits.length };
+    return this.#searched.exitCount;
+  }
+}

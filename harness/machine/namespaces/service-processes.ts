@@ -1,0 +1,92 @@
+/** Finds a service's processes in its cgroup, and reads what they were started with. */
+import { readdirSync } from "node:fs";
+import { uptime } from "node:os";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { tryOr } from "../../core/index.ts";
+import type { Disk } from "../disk/disk.ts";
+import { identityOf, isAlive, readProc, readProcList, type ProcessIdentity } from "../process/labelled-processes.ts";
+import { isSystemService } from "./disk.ts";
+import { pidsInCgroup } from "./group.ts";
+
+/** How long a new process may take to run its program. */
+export const EXEC_TIMEOUT_MS = 1000;
+const EXEC_POLL_MS = 10;
+
+export interface Start {
+  readonly command: readonly string[];
+  readonly variables: readonly string[];
+  readonly configuration?: string;
+  readonly isScript: boolean;
+}
+
+/** What a process was started with. Null while it calls exec: cmdline and environ then read as empty. */
+export function startOf(pid: number, disk: Disk): Start | null {
+  const argv = readProcList(pid, "cmdline");
+  const variables = readProcList(pid, "environ");
+  if (argv.length === 0 || readProcList(pid, "cmdline").join() !== argv.join()) return null;
+
+  const isScript = /(^|\/)(ba|da)?sh$/.test(argv[0] ?? "");
+  // The kernel prepends the interpreter to a script.
+  const command = isScript && argv[1]?.startsWith("/") === true ? argv.slice(1) : argv;
+
+  const configuration = readConfigFileOf(command, disk);
+  const start = { command, variables, isScript };
+  return configuration === null ? start : { ...start, configuration };
+}
+
+/** A wrapper script may `exec` the program. Waits for that, so that the record does not depend on the time of a poll. */
+export async function afterExec(main: ProcessIdentity, firstSeen: Start, disk: Disk): Promise<Start> {
+  let start = firstSeen;
+  const deadlineMs = performance.now() + EXEC_TIMEOUT_MS;
+
+  while (start.isScript && performance.now() < deadlineMs) {
+    await delay(EXEC_POLL_MS);
+    if (!isAlive(main)) break;
+    start = startOf(main.pid, disk) ?? start;
+  }
+
+  return start;
+}
+
+/** The contents of the command's `--config-file`, or null if there is none. */
+function readConfigFileOf(command: readonly string[], disk: Disk): string | null {
+  const [, path] = /(?:^| )--?config-file[= ](\S+)/.exec(command.join(" ")) ?? [];
+  // A service starts in the root folder.
+  return path === undefined ? null : tryOr(() => disk.readText(`/${path}`), null);
+}
+
+export function nonSystemServicesIn(group: string): readonly string[] {
+  return tryOr(() => readdirSync(join(group, "system.slice")), []).flatMap((entry) => {
+    const [, name] = /^(.+)\.service$/.exec(entry) ?? [];
+    return name === undefined || isSystemService(name) ? [] : [name];
+  });
+}
+
+/** The `INVOCATION_ID` that a process has inherited, or "". */
+export function invocationOf(pid: number): string {
+  const variable = readProcList(pid, "environ").find((text) => text.startsWith("INVOCATION_ID="));
+  return variable?.slice("INVOCATION_ID=".length) ?? "";
+}
+
+/** Whether a process is older than a second. /proc counts 100 ticks a second (USER_HZ). */
+export function isOld(pid: number): boolean {
+  return Number(identityOf(pid)?.startTime) / 100 < uptime() - 1;
+}
+
+/**
+ * Returns the service's first process, or null while systemd has forked it but not yet run the program. It ignores
+ * what is left of the run `endedInvocation`.
+ */
+export function mainProcess(group: string, name: string, endedInvocation: string | undefined): ProcessIdentity | null {
+  const pid = pidsOfService(group, name).find((candidate) => invocationOf(candidate) !== endedInvocation);
+  if (pid === undefined || readProc(pid, "comm").startsWith("(")) return null;
+
+  const [program = ""] = readProcList(pid, "cmdline");
+  const isStillSystemd = program === "" || program.startsWith("(") || /\/systemd(-executor)?$/.test(program);
+  return isStillSystemd ? null : identityOf(pid);
+}
+
+export function pidsOfService(group: string, name: string): readonly number[] {
+  return pidsInCgroup(join(group, "system.slice", `${name}.service`));
+}
