@@ -48,7 +48,7 @@ function containerSlot(
   address: string,
   gateway: ClosedGateway | undefined,
 ): Slot {
-  const port = createSwitchPort(address, network.harnessAddress, { canImpair: true });
+  const port = createSwitchPort(address, network.harnessAddress);
 
   const boot: Slot["boot"] = async (options, { mountPoints, hasDocker }) => {
     const container = await startMachineContainer(engine, {
@@ -73,7 +73,7 @@ function containerSlot(
       prefix: ["nsenter", `--target=${container.pid}`, "--mount", "--"],
       attach: async (initPid) => {
         await ip(["nsenter", `--target=${container.pid}`, "--net", "--"], `link set eth0 netns ${initPid}`);
-        await port.attach(initPid);
+        await port.attach(initPid, container.pid);
       },
     });
 

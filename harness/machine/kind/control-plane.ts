@@ -108,7 +108,7 @@ export function controlPlane(
     ...kubeletNode({ name, address, processes: podWatcher }),
     disk: shell.disk,
     environment: shell.environment,
-    network: createSwitchPort(address, harnessAddress, { attachedPid: node.pid, canImpair: false }).network,
+    network: createSwitchPort(address, harnessAddress, node.pid).network,
     export: shell.export,
     openSession: shell.openSession,
     commandPrefix: (variables) => shell.commandPrefix?.(variables) ?? [],

@@ -10,8 +10,11 @@ import { enterNetnsPrefix } from "./enter.ts";
 export interface SwitchPort {
   readonly address: string;
   readonly network: NodeNetwork;
-  /** Connects a machine to the network just before it boots. */
-  attach(initPid: number): Promise<void>;
+  /**
+   * Connects a machine to the network just before it boots.
+   * @param containerPid a process of the container whose tc and iptables can impair the port. Default: none.
+   */
+  attach(initPid: number, containerPid?: number): Promise<void>;
 }
 
 /** The bridge's name, also the prefix of the veth names. */
@@ -53,7 +56,7 @@ export async function openBridge(run: RunContext, recorder: Recorder): Promise<S
   let machineCount = 0;
   const newPort = (address?: string, givenAddresses: readonly string[] = []): SwitchPort => {
     machineCount++;
-    const port = createSwitchPort(address ?? `${SUBNET_PREFIX}.${machineCount}`, HARNESS_ADDRESS, { canImpair: false });
+    const port = createSwitchPort(address ?? `${SUBNET_PREFIX}.${machineCount}`, HARNESS_ADDRESS);
     // A replacement machine keeps the MAC address, because the other machines cache it for 30 s.
     const mac = `02:00:00:00:00:${machineCount.toString(16).padStart(2, "0")}`;
 
@@ -81,24 +84,21 @@ export async function openBridge(run: RunContext, recorder: Recorder): Promise<S
 /** An unused MAC address: packets sent to it vanish silently. */
 const UNUSED_MAC = "02:00:00:00:00:00";
 
-/**
- * Creates a machine's switch port. `canImpair` means that tc and iptables are available to degrade it.
- * `attachedPid` is the init process of a machine whose network is already set up.
- */
-export function createSwitchPort(
-  address: string,
-  harnessAddress: string,
-  { attachedPid = 0, canImpair }: { attachedPid?: number; canImpair: boolean },
-): SwitchPort {
+/** Creates a machine's switch port. `attachedPid` is the init process of a machine whose network is already set up. */
+export function createSwitchPort(address: string, harnessAddress: string, attachedPid = 0): SwitchPort {
   const partitions = new Map<string, PartitionMode>();
   let impairment: Impairment | null = null;
   let initPid = attachedPid;
+  let containerPid: number | undefined;
 
   const applyImpairment = async (change: Impairment | null, action: "start" | "end"): Promise<void> => {
     if (change === null) return;
-    if (!canImpair) throw new DrillError("environment", "network", "packet-loss and bandwidth are absent here");
+    if (containerPid === undefined) {
+      throw new DrillError("environment", "network", "packet-loss and bandwidth are absent here");
+    }
 
-    const nsenterArgs = ["nsenter", `--net=/proc/${initPid}/ns/net`, `--mount=/proc/${initPid}/ns/mnt`];
+    // The command has the harness's rights. Among the machine's files, it would load the machine's libraries.
+    const nsenterArgs = ["nsenter", `--net=/proc/${initPid}/ns/net`, `--mount=/proc/${containerPid}/ns/mnt`];
     await runOnHost("cannot change a node's network", [...nsenterArgs, ...impairmentCommand(change, action)]);
   };
 
@@ -127,8 +127,10 @@ export function createSwitchPort(
   return {
     address,
     network: { harnessAddress, impair, cut: setPartition, heal: async (peer) => setPartition(peer) },
-    attach: async (newInitPid) => {
+    attach: async (newInitPid, newContainerPid) => {
       initPid = newInitPid;
+      containerPid = newContainerPid;
+
       const partitionCommands = [...partitions].map(([peer, mode]) => linkCommands(peer, mode).cut);
       await ip(
         enterNetnsPrefix(initPid),
