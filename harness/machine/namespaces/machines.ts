@@ -3,6 +3,7 @@ import { mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DrillError, exec, type RunContext } from "../../core/index.ts";
 import type { Recorder } from "../../ledger/index.ts";
+import { runOnHost } from "../process/paths.ts";
 import type { MachineDriver, MachineOptions, NodeDriver, NodeOptions, Substrate } from "../substrate.ts";
 import type { SshKey } from "./disk.ts";
 import { ManagedMachine, type Slot } from "./managed-machine.ts";
@@ -36,7 +37,11 @@ export async function openMachines({ group, recorder, run, host }: OpenMachinesO
   const fifoDir = join(run.workDir, "control");
   await mkdir(fifoDir, { recursive: true });
 
+  const folderWithoutLinks = join(run.workDir, "machines-without-links");
+  const mount = await mountWithoutLinks(folder, folderWithoutLinks);
+
   const addressByHost = new Map<string, string>();
+  const shared = { addressByHost, fifoDir, folder, folderWithoutLinks, group, key, recorder, run };
   const managedMachines: ManagedMachine[] = [];
   const managedNodes: ManagedMachine[] = [];
   let isClosed = false;
@@ -56,7 +61,7 @@ export async function openMachines({ group, recorder, run, host }: OpenMachinesO
       managedMachines.map(async ({ driver }) => driver.disk.append("/etc/hosts", `${slot.address} ${name}\n`)),
     );
 
-    const machine = new ManagedMachine(options, slot, { addressByHost, fifoDir, folder, group, key, recorder, run });
+    const machine = new ManagedMachine(options, slot, shared);
     managedMachines.push(machine);
     await machine.install();
     return machine;
@@ -71,6 +76,7 @@ export async function openMachines({ group, recorder, run, host }: OpenMachinesO
     createWorkstation: async (options) => (await createMachine(options)).driver,
     leftRunning: () => managedNodes.flatMap((machine) => machine.leftRunning()),
     [Symbol.asyncDispose]: async () => {
+      await using _mount = mount;
       isClosed = true;
       await Promise.all(managedMachines.map(async (machine) => machine[Symbol.asyncDispose]()));
     },
@@ -82,4 +88,16 @@ async function generateSshKey(workDir: string): Promise<SshKey> {
   const file = join(workDir, "ssh-key");
   await exec("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "drillbook", "-f", file]);
   return { secret: await readFile(file, "utf8"), public: await readFile(`${file}.pub`, "utf8") };
+}
+
+/** Shows a folder at a second path, below which the kernel follows no link (`nosymfollow` in mount(8), Linux 5.10). */
+async function mountWithoutLinks(folder: string, mountPoint: string): Promise<AsyncDisposable> {
+  await mkdir(folder);
+  await mkdir(mountPoint);
+
+  await using mount = new AsyncDisposableStack();
+  await runOnHost("cannot mount the machines' folder", ["mount", "--bind", folder, mountPoint]);
+  mount.defer(async () => runOnHost("cannot unmount the machines' folder", ["umount", "--lazy", mountPoint]));
+  await runOnHost("cannot mount the machines' folder", ["mount", "-o", "remount,bind,nosymfollow", mountPoint]);
+  return mount.move();
 }

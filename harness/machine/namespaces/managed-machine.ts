@@ -48,6 +48,8 @@ interface Shared {
   readonly group: string;
   /** The parent of their folders. */
   readonly folder: string;
+  /** The same folder, on a mount that follows no link. */
+  readonly folderWithoutLinks: string;
   readonly fifoDir: string;
   readonly addressByHost: ReadonlyMap<string, string>;
   readonly key: SshKey;
@@ -73,6 +75,8 @@ export class ManagedMachine implements AsyncDisposable {
   readonly #folders: Readonly<Record<"own" | "disk" | "programs" | "local" | "setAside", string>>;
   /** The root without the machine's mounts. */
   readonly #storedRoot: Root;
+  /** The same for the host's journalctl, which would follow a link in the journal's folder to the host. */
+  readonly #journalRoot: Root;
   readonly #disk: Disk;
   readonly #environment: Record<string, string> = {};
   readonly #shells = new Set<ShellConnection>();
@@ -102,6 +106,7 @@ export class ManagedMachine implements AsyncDisposable {
     // A running machine may have mounts that the host does not see in its folder.
     const runningRoot = processRoot(() => this.#requireRunning().initPid);
     this.#storedRoot = folderRoot(this.#folders.disk);
+    this.#journalRoot = folderRoot(join(shared.folderWithoutLinks, options.name, "disk"));
     this.#disk = openDisk(() => tryOr(runningRoot, undefined) ?? this.#storedRoot());
 
     runSecrets.addVariables(this.#environment);
@@ -233,7 +238,7 @@ export class ManagedMachine implements AsyncDisposable {
       group,
       bootedAtUnixMs,
       disk: this.#disk,
-      journalRoot: this.#storedRoot,
+      journalRoot: this.#journalRoot,
       runAsRoot: async (command) => runAsRoot(booted.initPid, command),
     });
     this.#running = { ...booted, services };
@@ -247,7 +252,7 @@ export class ManagedMachine implements AsyncDisposable {
     if (wasEndedByHarness) return;
 
     await this.#switchOff("runbook");
-    if (await rebootRequested(this.#storedRoot)) await this.#boot();
+    if (await rebootRequested(this.#journalRoot)) await this.#boot();
   }
 
   async #switchOff(actor: Actor): Promise<void> {
