@@ -36,6 +36,18 @@ docker ps --format '{{.Names}}'`;
 describe.skipIf(typeof hostSupport === "string")(
   `machines with engines${typeof hostSupport === "string" ? ` (${hostSupport})` : ""}`,
   () => {
+    it("follows a link at docker.sock on the machine, not on the host", () =>
+      withNode(backend, async (_plainNode, _scratch, substrate) => {
+        const node = await substrate.createNode({ name: "vm1", programs: PROGRAMS, hasDocker: true });
+        const ownEngine = node.engine();
+        if (ownEngine === null) throw new Error("the machine has no engine");
+
+        await node.disk.rename("/run/docker.sock", "/run/moved.sock");
+        await node.disk.symlink("/run/moved.sock", "/run/docker.sock");
+
+        expect(await runDocker(ownEngine, ["info", "--format", "{{.Name}}"])).toBe("vm1");
+      }));
+
     it("runs a container with the machine's folders and address until the machine is deleted", () =>
       withNode(backend, async (plainNode, _scratch, substrate) => {
         expect(plainNode.engine()).toBeNull();

@@ -1,7 +1,9 @@
 /** The Docker engine inside a machine. */
 import { IntervalRetry } from "testcontainers";
-import { DrillError, messageOf } from "../../core/index.ts";
+import { DrillError, messageOf, tryOr } from "../../core/index.ts";
 import type { Disk } from "../disk/disk.ts";
+import { openDisk } from "../disk/open-disk.ts";
+import { processRoot } from "../disk/resolve.ts";
 import { runDocker, type EngineAddress } from "./engine.ts";
 
 /** The systemd unit for Docker inside a machine. `rshared` propagates later mounts to containers. */
@@ -35,7 +37,12 @@ export async function installDockerUnit(disk: Disk): Promise<void> {
 
 /** Waits for the machine's Docker engine and returns its address on the host. */
 export async function waitForEngine(initPid: number, { client }: EngineAddress): Promise<EngineAddress> {
-  const engine = { client, host: `unix:///proc/${initPid}/root/run/docker.sock` };
+  const engine = {
+    client,
+    get host() {
+      return `unix://${socketOnHost(initPid)}`;
+    },
+  };
 
   const problem = await new IntervalRetry<string | undefined, Promise<string | undefined>>(POLL_INTERVAL_MS).retryUntil(
     async () => whyNoAnswer(engine),
@@ -57,4 +64,15 @@ async function whyNoAnswer(engine: EngineAddress): Promise<string | undefined> {
   } catch (error) {
     return messageOf(error);
   }
+}
+
+/**
+ * Resolves the socket's links as the machine would, since one could lead `docker` to the host's engine. This happens at
+ * each use, because a restart of dockerd replaces the socket. A link swapped in after that is still followed, but whoever
+ * is root on this machine is root on the host anyway.
+ */
+function socketOnHost(initPid: number): string {
+  const disk = openDisk(processRoot(() => initPid));
+  const noSocket = "/dev/null";
+  return tryOr(() => `/proc/${initPid}/root${disk.realPath("/run/docker.sock")}`, noSocket);
 }
