@@ -1,7 +1,7 @@
 /** The contract of every substrate, and what containers add to it. */
 import { describe, expect, it } from "vitest";
 import { registerSubstrateTests } from "../../../fixtures/machine/contract.ts";
-import { withNode, type SubstrateUnderTest } from "../../../fixtures/machine/contract/backend-test.ts";
+import { withNode, type SubstrateUnderTest } from "../../../fixtures/machine/contract/under-test.ts";
 import { messageOf } from "../../core/index.ts";
 import { labelledProcesses, formatProcess } from "../process/labelled-processes.ts";
 import { SUBSTRATES } from "../kinds.ts";
