@@ -1,139 +1,7 @@
-import { accessSync, constants } from "node:fs";
-import { isAbsolute } from "node:path";
-import { z } from "zod";
-import { badInput, issuesOf, parseInput, tryOr, unknownName, type OptionSchemas } from "../core/index.ts";
-import { ETCD_CONTAINER } from "../machine/index.ts";
-import { STORES, type ClusterSettings } from "../store/index.ts";
+import { badInput, parseInput, unknownName } from "../core/index.ts";
+import { STORES } from "../store/index.ts";
+import { PLATFORM_SCHEMA } from "./platform-schema.ts";
 import type { Member, Platform } from "./platform.ts";
-
-const text = z.string().min(1);
-const name = z.string().regex(/^[a-z\d][a-z\d.-]{0,62}$/, "expected a name such as node-1.");
-const path = z.string().regex(/^\//, "expected an absolute path.");
-const FUNCTION_SCHEMA = z.custom((value) => typeof value === "function", "expected a function.");
-const port = z.int().min(1).max(65_535);
-const isProgram = (file: string | URL): boolean => tryOr(() => accessSync(file, constants.X_OK), false) !== false;
-
-/** Chooses the schema by the value's first known field, so that an error names the field and not the whole union. */
-function oneOf(shapes: readonly Record<string, z.ZodType>[], expected: string): z.ZodType {
-  return z.unknown().transform((value, context) => {
-    const shape = shapes.find((candidate) => (Object.keys(candidate)[0] ?? "") in Object(value));
-    if (shape === undefined) return context.addIssue(`expected ${expected}.`);
-    for (const issue of issuesOf(z.strictObject(shape), value)) context.addIssue({ ...issue, code: "custom" });
-  });
-}
-
-const PROGRAM_SHAPES = [
-  { version: text.regex(/^\d+\.\d+\.\d+/, "expected a whole version such as 3.5.21.") },
-  { image: text },
-  { url: z.url({ protocol: /^https?$/ }), sha256: text.regex(/^[\da-f]{64}$/, "expected 64 hexadecimal digits.") },
-  {
-    file: z
-      .custom<string | URL>((file) => file instanceof URL || isAbsolute(String(file)), {
-        error: 'expected an absolute path, or new URL("NAME", import.meta.url).',
-        abort: true,
-      })
-      .refine(isProgram, "there is no such executable file."),
-  },
-];
-
-const MEMBER_SCHEMA = z.strictObject({
-  runsAs: oneOf(
-    [
-      {
-        statefulSet: name,
-        service: name,
-        claim: name,
-        namespace: name,
-        argumentOf: FUNCTION_SCHEMA.optional(),
-      },
-      {
-        service: text
-          .refine((unit) => !unit.endsWith(".service"), "leave out .service.")
-          .refine(
-            (unit) => !unit.includes("@"),
-            "instances of a template are not supported. Give the unit a plain name.",
-          ),
-      },
-      { container: text, label: text },
-      { staticPod: z.enum([ETCD_CONTAINER]) },
-    ],
-    "{ service }, { container, label }, { staticPod } or { statefulSet, service, claim, namespace }",
-  ),
-  dataDir: path,
-  configFile: path.optional(),
-  ports: z.strictObject({ client: port, peer: port, api: port }).partial().optional(),
-  apiServer: oneOf([{ service: text }, { statefulSet: name }], "{ service } or { statefulSet }").optional(),
-  disk: z
-    .strictObject({
-      path,
-      bytes: z
-        .int()
-        .positive()
-        .max(2 ** 30),
-    })
-    .optional(),
-  fatal: z.instanceof(RegExp).optional(),
-  upgrade: FUNCTION_SCHEMA.optional(),
-} satisfies OptionSchemas<Member>);
-
-const setting = z.number().positive().optional();
-const SETTINGS_SCHEMA = z.strictObject({
-  writesPerSecond: setting,
-  readsPerSecond: setting,
-  operationTimeoutMs: setting,
-  serviceProbePeriodMs: setting,
-  serviceProbeTimeoutMs: setting,
-  clusterProbePeriodMs: setting,
-  clusterProbeTimeoutMs: setting,
-  steadyWithinMs: setting,
-  unavailableForMs: setting,
-  holdForMs: setting,
-  convergeWithinMs: setting,
-  restartWithinMs: setting,
-} satisfies OptionSchemas<ClusterSettings>);
-
-const PLATFORM_SCHEMA = z
-  .strictObject({
-    name,
-    store: z.enum(Object.keys(STORES)),
-    workloadKind: z.enum(["keys", "objects"]),
-    members: z.array(name).min(1),
-    spares: z.array(name),
-    addresses: z.record(
-      name,
-      z.ipv4().regex(/^(?!0\.|127\.|198\.18\.|2(?:2[4-9]|[3-5]\d)\.)/, "is a reserved address."),
-    ),
-    member: MEMBER_SCHEMA,
-    programs: z.record(
-      text,
-      z.preprocess(
-        (program) => (program === "built-in" ? { version: "0.0.0" } : program),
-        oneOf(PROGRAM_SHAPES, '"built-in", { version }, { file }, { image } or { url, sha256 }'),
-      ),
-    ),
-    electionTimeoutMs: z.number().min(1000),
-    settings: SETTINGS_SCHEMA,
-    clusterName: name,
-    secondCluster: z.strictObject({ name, members: z.array(name).min(1), member: MEMBER_SCHEMA.optional() }),
-    kind: z
-      .strictObject({
-        config: z.looseObject({}),
-        images: z.array(text),
-        podImages: z.array(text.regex(/^[^@]+$/, "a loaded image loses its digest. Name it by its tag.")),
-        version: text,
-        workers: z.int().min(0).max(9),
-        files: z.record(path, z.string()),
-      })
-      .partial(),
-    etcdFlags: z.array(text),
-    files: z.array(path),
-    data: z.strictObject({ snapshot: path, gigabytes: z.number().nonnegative() }).partial(),
-    install: FUNCTION_SCHEMA,
-    setup: FUNCTION_SCHEMA,
-    inventory: FUNCTION_SCHEMA,
-  } satisfies OptionSchemas<Platform>)
-  .partial()
-  .required({ name: true, store: true, members: true, member: true, programs: true, setup: true });
 
 /**
  * Declares a platform without starting anything. To vary another, spread it: `{ ...kind(), name: "mine" }`.
@@ -141,39 +9,62 @@ const PLATFORM_SCHEMA = z
  */
 export function definePlatform(platform: Platform): Platform {
   parseInput("definePlatform", PLATFORM_SCHEMA, platform);
+
   const [problem] = problemsOf(platform);
   if (problem !== undefined) throw badInput(`definePlatform: ${problem}`);
   return platform;
 }
 
-function* problemsOf({
-  addresses = {},
-  kind,
-  member,
-  members,
-  secondCluster,
-  spares = [],
-  store,
-  workloadKind,
-}: Platform): Generator<string> {
-  const { apiServer, configFile, dataDir, disk, runsAs } = member;
-  const [isPods, isService] = ["statefulSet" in runsAs, "service" in runsAs && !("statefulSet" in runsAs)];
-  const nodes = [...members, ...spares, ...(secondCluster?.members ?? []), "workstation"];
-  const duplicate = nodes.find((node, index) => nodes.indexOf(node) !== index);
+/** The mistakes that involve several fields. */
+function* problemsOf(platform: Platform): Generator<string> {
+  yield* machineProblems(platform);
+  yield* memberProblems(platform);
+  yield* podProblems(platform);
+}
+
+function* machineProblems({ addresses = {}, members, secondCluster, spares = [] }: Platform): Generator<string> {
+  const names = [...members, ...spares, ...(secondCluster?.members ?? []), "workstation"];
+  const duplicate = names.find((name, index) => names.indexOf(name) !== index);
   if (duplicate !== undefined) yield `members: two machines are named ${duplicate}. Rename one.`;
-  for (const [node, address] of Object.entries(addresses)) {
-    if (!nodes.includes(node)) yield `addresses: ${unknownName("machine", node, nodes)}`;
-    if (Object.values(addresses).filter((other) => other === address).length > 1)
-      yield `addresses: two machines have ${address}.`;
+
+  for (const [name, address] of Object.entries(addresses)) {
+    if (!names.includes(name)) yield `addresses: ${unknownName("machine", name, names)}`;
+
+    const isShared = Object.values(addresses).filter((other) => other === address).length > 1;
+    if (isShared) yield `addresses: two machines have ${address}.`;
   }
-  if (!isPods && configFile === undefined) yield "member.configFile: is required.";
+}
+
+function* memberProblems({ member, store }: Platform): Generator<string> {
+  const { configFile, dataDir, disk, runsAs } = member;
+  const isStatefulSet = "statefulSet" in runsAs;
+  const isService = "service" in runsAs && !isStatefulSet;
+
+  if (!isStatefulSet && configFile === undefined) yield "member.configFile: is required.";
   if (!STORES[store].runsInContainers && !isService) yield `member.runsAs: ${store} must run as a service.`;
-  if (disk !== undefined && !(isService && `${dataDir}/`.startsWith(`${disk.path}/`)))
-    yield "member.disk: expected a path at or above the dataDir of a service.";
-  if (isPods && workloadKind === "objects" && !(apiServer && "statefulSet" in apiServer))
+  if (disk === undefined) return;
+
+  const holdsData = `${dataDir}/`.startsWith(`${disk.path}/`);
+  if (!isService || !holdsData) yield "member.disk: expected a path at or above the dataDir of a service.";
+}
+
+function* podProblems({ kind, member, members, spares = [], workloadKind }: Platform): Generator<string> {
+  const { apiServer, runsAs } = member;
+  const hasApiServerPods = apiServer !== undefined && "statefulSet" in apiServer;
+  if ("statefulSet" in runsAs && workloadKind === "objects" && !hasApiServerPods) {
     yield "member.apiServer: expected { statefulSet }, since the workload writes objects.";
+  }
   if (kind?.workers && !("staticPod" in runsAs)) yield "kind.workers: is for members in static pods.";
-  const prefix = "statefulSet" in runsAs ? runsAs.statefulSet : "staticPod" in runsAs ? "master" : null;
-  if (prefix !== null && (spares.length > 0 || members.some((node, index) => node !== `${prefix}-${index}`)))
-    yield `members: expected ${prefix}-0, ${prefix}-1... and no spares.`;
+
+  const prefix = requiredPrefixOf(member);
+  if (prefix === undefined) return;
+
+  const isNumbered = members.every((name, index) => name === `${prefix}-${index}`);
+  if (spares.length > 0 || !isNumbered) yield `members: expected ${prefix}-0, ${prefix}-1... and no spares.`;
+}
+
+/** A StatefulSet names its pods, and kind its nodes. */
+function requiredPrefixOf({ runsAs }: Member): string | undefined {
+  if ("statefulSet" in runsAs) return runsAs.statefulSet;
+  return "staticPod" in runsAs ? "master" : undefined;
 }

@@ -17,27 +17,28 @@ export async function installNode(
   workstation: MachineDriver,
   { platform, programs }: NodeRequest,
 ): Promise<void> {
-  const { machine } = node;
   for (const name of new Set([...Object.keys(platform.programs), "crictl"])) {
-    const path = programs[name] ?? name;
-    const target = `/usr/local/bin/${name}`;
-    if (existsSync(join(dirname(path), "libraries"))) {
-      await machine.disk.copyIn(dirname(path), `/usr/local/lib/${name}`);
-      await machine.disk.symlink(`../lib/${name}/${basename(path)}`, target);
-    } else {
-      await machine.disk.copyIn(path, target);
-    }
+    await installProgram(node, name, programs[name] ?? name);
   }
 
-  for (const path of SSH_FILES) await machine.disk.write(path, workstation.disk.readText(path), 0o600);
-  await machine.export(ownVariablesOf(node));
-  await machine.disk.write(
-    "/etc/sudoers.d/drillbook",
-    `Defaults env_keep += "ETCDCTL_* ${UNSET_LIST_VARIABLE}"\n`,
-    0o440,
-  );
+  for (const path of SSH_FILES) await node.write(path, workstation.disk.readText(path), 0o600);
+  await node.export(ownVariablesOf(node));
+  await node.write("/etc/sudoers.d/drillbook", `Defaults env_keep += "ETCDCTL_* ${UNSET_LIST_VARIABLE}"\n`, 0o440);
   await node.run("systemctl enable --now ssh");
+
   await platform.install?.(node);
+}
+
+async function installProgram({ disk }: ClusterNode, name: string, source: string): Promise<void> {
+  const target = `/usr/local/bin/${name}`;
+  const hasLibraries = existsSync(join(dirname(source), "libraries"));
+
+  if (hasLibraries) {
+    await disk.copyIn(dirname(source), `/usr/local/lib/${name}`);
+    await disk.symlink(`../lib/${name}/${basename(source)}`, target);
+  } else {
+    await disk.copyIn(source, target);
+  }
 }
 
 /** kind's default, in which the tenth address is the DNS server's. */
@@ -45,8 +46,10 @@ const SERVICE_SUBNET = "10.96.0.0/16";
 
 /** Lets the workstation reach the nodes by name, and the Services through the last node. */
 export async function connectWorkstation(workstation: Machine, nodes: readonly ClusterNode[]): Promise<void> {
-  const hosts = nodes.map(({ machine }) => `${machine.address} ${machine.name}`);
-  await workstation.run(`echo '${hosts.join("\n")}' >>/etc/hosts
-    ip route add ${SERVICE_SUBNET} via ${nodes.at(-1)?.machine.address}
-    printf '%s\\n' 'nameserver 10.96.0.10' 'search svc.cluster.local' 'options ndots:2 timeout:1' >/etc/resolv.conf`);
+  const hosts = nodes.map(({ address, name }) => `${address} ${name}`);
+  const resolver = ["nameserver 10.96.0.10", "search svc.cluster.local", "options ndots:2 timeout:1"];
+
+  await workstation.run(`echo '${hosts.join("\n")}' >>/etc/hosts`);
+  await workstation.run(`ip route add ${SERVICE_SUBNET} via ${nodes.at(-1)?.address}`);
+  await workstation.run(`echo '${resolver.join("\n")}' >/etc/resolv.conf`);
 }

@@ -7,8 +7,9 @@ import { connect } from "./connect.ts";
 import { clusterSettingsOf } from "./features.ts";
 import { machineOf } from "./machine-of.ts";
 import { nodesOfGroup, servicesOf, type NodeGroup, type NodeRequest, type Nodes, type StartOptions } from "./nodes.ts";
-import { asStatefulSet, asStaticPods } from "./on-kind.ts";
 import { onMachines } from "./on-machines.ts";
+import { asStatefulSet } from "./on-stateful-set.ts";
+import { asStaticPods } from "./on-static-pods.ts";
 import type { Access, Platform, Site } from "./platform.ts";
 import { startDataBytes, writeRandomData } from "./start-data.ts";
 

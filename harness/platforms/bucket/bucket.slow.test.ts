@@ -19,7 +19,7 @@ export default defineDrill({
     chown -R etcd:etcd /var/lib/etcd; systemctl start etcd\`,
 });`;
 
-test("mc and rclone read the backup that aws has stored", async (context) => {
+test("serves mc and rclone a backup that aws has stored", async (context) => {
   await programsOrSkip(context, "etcd", "etcdctl", "etcdutl", "aws", "mc", "rclone");
   using dir = mkdtempDisposableSync(join(tmpdir(), "drillbook-bucket-"));
   mkdirSync(join(dir.path, "bucket"));

@@ -1,6 +1,7 @@
 /** An S3 bucket for backups, on the workstation. */
 import { z } from "zod";
 import { definePlatform, parseOptions, type Machine, type Platform } from "../../api.ts";
+import { awaitPortCommand } from "../shared.ts";
 
 /** The options of `withBucket()`. */
 export interface BucketOptions {
@@ -12,9 +13,11 @@ export interface BucketOptions {
   readonly aws?: boolean;
 }
 
-const ENDPOINT = "http://workstation:9000";
+const PORT = 9000;
+const ENDPOINT = `http://workstation:${PORT}`;
 /** These are no secret: only the run's machines reach the server. */
-const [KEY_ID, KEY] = ["drillbook", "drillbook-bucket"];
+const KEY_ID = "drillbook";
+const KEY = "drillbook-bucket";
 const FOLDER = "/srv/s3";
 
 /**
@@ -29,26 +32,54 @@ export function withBucket(platform: Platform, options: BucketOptions = {}): Pla
     .optional();
   const schemas = { name: word, remote: word, aws: z.boolean().optional() };
   const { aws = false, name = "backups", remote = "s3" } = parseOptions("withBucket", options, schemas);
-  const alias = { url: ENDPOINT, accessKey: KEY_ID, secretKey: KEY, api: "S3v4", path: "on" };
-  const files = {
-    ".config/rclone/rclone.conf": `[${remote}]\ntype = s3\nprovider = Rclone\nendpoint = ${ENDPOINT}\naccess_key_id = ${KEY_ID}\nsecret_access_key = ${KEY}\n`,
-    ".mc/config.json": JSON.stringify({ version: "10", aliases: { [remote]: alias } }),
-    ".aws/config": `[default]\nregion = us-east-1\nendpoint_url = ${ENDPOINT}\ns3 =\n  addressing_style = path\n`,
-    ".aws/credentials": `[default]\naws_access_key_id = ${KEY_ID}\naws_secret_access_key = ${KEY}\n`,
-  };
-  const configure = async (host: Machine): Promise<void> => {
-    for (const [path, content] of Object.entries(files)) await host.write(`/root/${path}`, content, 0o600);
-  };
+
+  const clients = aws ? ["rclone", "mc", "aws"] : ["rclone", "mc"];
+  const programs = Object.fromEntries(clients.map((client) => [client, "built-in"] as const));
+
   return definePlatform({
     ...platform,
-    programs: { rclone: "built-in", mc: "built-in", ...(aws && { aws: "built-in" }), ...platform.programs },
-    install: async (node) => configure(node).then(async () => platform.install?.(node)),
+    programs: { ...programs, ...platform.programs },
+    install: async (node) => {
+      await configureClients(node, remote);
+      await platform.install?.(node);
+    },
     setup: async (site) => {
-      await configure(site.workstation);
-      await site.workstation.run(`mkdir -p ${FOLDER}/${name}
-        systemd-run --unit=s3 rclone serve s3 --addr=:9000 --auth-key=${KEY_ID},${KEY} ${FOLDER}
-        until (: </dev/tcp/workstation/9000) 2>/dev/null; do sleep 0.05; done`);
+      await configureClients(site.workstation, remote);
+      await serveBucket(site.workstation, name);
       return platform.setup(site);
     },
   });
+}
+
+async function serveBucket(workstation: Machine, name: string): Promise<void> {
+  await workstation.run(`mkdir -p ${FOLDER}/${name}`);
+  await workstation.run(`systemd-run --unit=s3 rclone serve s3 --addr=:${PORT} --auth-key=${KEY_ID},${KEY} ${FOLDER}`);
+  await workstation.run(awaitPortCommand("workstation", PORT));
+}
+
+async function configureClients(machine: Machine, remote: string): Promise<void> {
+  const alias = { url: ENDPOINT, accessKey: KEY_ID, secretKey: KEY, api: "S3v4", path: "on" };
+  const linesByFile = {
+    ".config/rclone/rclone.conf": [
+      `[${remote}]`,
+      "type = s3",
+      "provider = Rclone",
+      `endpoint = ${ENDPOINT}`,
+      `access_key_id = ${KEY_ID}`,
+      `secret_access_key = ${KEY}`,
+    ],
+    ".mc/config.json": [JSON.stringify({ version: "10", aliases: { [remote]: alias } })],
+    ".aws/config": [
+      "[default]",
+      "region = us-east-1",
+      `endpoint_url = ${ENDPOINT}`,
+      "s3 =",
+      "  addressing_style = path",
+    ],
+    ".aws/credentials": ["[default]", `aws_access_key_id = ${KEY_ID}`, `aws_secret_access_key = ${KEY}`],
+  };
+
+  for (const [file, lines] of Object.entries(linesByFile)) {
+    await machine.write(`/root/${file}`, `${lines.join("\n")}\n`, 0o600);
+  }
 }

@@ -27,7 +27,7 @@ import {
   startApiServers,
   tlsSecret,
 } from "../hosted/hosted.ts";
-import { numberedNames, WORKLOAD_KIND_SCHEMA, type WorkloadOptions } from "../shared.ts";
+import { numberedNames, runScriptFile, WORKLOAD_KIND_SCHEMA, type WorkloadOptions } from "../shared.ts";
 
 /** Must be `default`, because some commands in etcd-druid's runbook do not specify a namespace. */
 const NAMESPACE = "default";
@@ -56,6 +56,7 @@ const EVENTS = clusterOf("etcd-events", 1);
  */
 export function druid(options: WorkloadOptions = {}): Platform {
   const { workloadKind = "objects" } = parseOptions("druid", options, { workloadKind: WORKLOAD_KIND_SCHEMA });
+
   return definePlatform({
     ...MAIN,
     name: "druid",
@@ -74,12 +75,15 @@ export function druid(options: WorkloadOptions = {}): Platform {
 
 async function setup(site: Site, hasApiServers: boolean): Promise<Access> {
   const ca = await makeAuthority("etcd-ca");
+  await site.node("master-0").run(`mkdir -p ${BACKUP_BUCKET_DIR}`);
   await loadImage(site);
   await installChart(site, ca);
+
   // Create the `Etcd` resources before etcd-druid starts: once running, it sometimes never reconciled a new one.
   await Promise.all([MAIN, EVENTS].map(async (cluster) => createEtcdResource(site, ca, cluster)));
   const [SHELL_REPOSITORY = "", SHELL_TAG = ""] = ETCD_IMAGE.split(":");
   await applyFile(site, new URL("operator.yaml", import.meta.url), { IMAGE, SHELL_REPOSITORY, SHELL_TAG });
+
   for (const { members, name } of [MAIN, EVENTS]) await awaitReady(site, name, members.length);
   if (hasApiServers) await startApiServers(site, ca, `${MAIN.name}-client`, MAIN.members.length);
   return accessOf(ca);
@@ -89,6 +93,7 @@ async function setup(site: Site, hasApiServers: boolean): Promise<Access> {
 async function listSafeguards({ kubectl }: Site): Promise<readonly string[]> {
   const annotations = await kubectl(["get", "etcd", "--output=jsonpath={.items[*].metadata.annotations}"]);
   const safeguards = { suspend: "reconciliation", ignore: "reconciliation", disable: "protection" };
+
   return Object.entries(safeguards)
     .filter(([verb]) => !annotations.includes(`"druid.gardener.cloud/${verb}-`))
     .map(([verb, safeguard]) => `The ${safeguard} that the annotation druid.gardener.cloud/${verb}-* turns off`);
@@ -98,21 +103,18 @@ async function listSafeguards({ kubectl }: Site): Promise<readonly string[]> {
 async function loadImage(site: Site): Promise<void> {
   const node = site.node("master-0");
   for (const name of IMAGE_PROGRAMS) await node.copy(site.programs[name] ?? name, `/image/${name}`);
+
   const config = {
     os: "linux",
     architecture: process.arch === "x64" ? "amd64" : process.arch,
     config: { Entrypoint: ["/druid-stand-in"], Env: ["PATH=/", `DRILL=${site.runId}`] },
     rootfs: { type: "layers", diff_ids: ["sha256:DIGEST"] },
   };
+  const manifest = [{ Config: "config.json", RepoTags: [IMAGE], Layers: ["layer.tar"] }];
   await node.write("/image/config.json", JSON.stringify(config));
-  await node.write(
-    "/image/manifest.json",
-    JSON.stringify([{ Config: "config.json", RepoTags: [IMAGE], Layers: ["layer.tar"] }]),
-  );
-  await node.run(`mkdir -p ${BACKUP_BUCKET_DIR}; cd /image
-tar --create --mode=755 --file=layer.tar ${IMAGE_PROGRAMS.join(" ")}
-sed -i "s/DIGEST/$(sha256sum layer.tar | cut -c-64)/" config.json
-tar --create layer.tar manifest.json config.json | ctr --namespace=k8s.io images import -`);
+  await node.write("/image/manifest.json", JSON.stringify(manifest));
+
+  await runScriptFile(node, new URL("import-image.sh", import.meta.url), IMAGE_PROGRAMS);
 }
 
 /** Installs the CRDs, permissions and webhook rules from etcd-druid's Helm chart, without running Helm. */
@@ -127,6 +129,7 @@ async function installChart(site: Site, ca: Authority): Promise<void> {
       .replaceAll(/\{\{ \S+\.webhook\.port \}\}/g, "9443")
       .replaceAll(/(?<=caBundle: ).*/g, btoa(ca.certificate)),
   );
+
   await apply(site, manifests.join("\n---\n"));
   await apply(site, [await tlsSecret(ca, "etcd-druid", [`etcd-druid.${NAMESPACE}.svc`])]);
   await site.kubectl(["wait", "crd", "--all", "--for=condition=Established"]);
@@ -134,13 +137,11 @@ async function installChart(site: Site, ca: Authority): Promise<void> {
 
 /** Creates an `Etcd` custom resource, from which etcd-druid builds a cluster, and the Secrets with its certificates. */
 async function createEtcdResource(site: Site, ca: Authority, { members, name }: SecondCluster): Promise<void> {
-  await apply(site, [
-    await tlsSecret(ca, `${name}-tls`, ["127.0.0.1", site.node("master-0").address, `${name}-client`]),
-    await tlsSecret(
-      ca,
-      `${name}-peer-tls`,
-      members.map((pod) => `${pod}.${name}-peer.${NAMESPACE}.svc`),
-    ),
-  ]);
+  const clientAddresses = ["127.0.0.1", site.node("master-0").address, `${name}-client`];
+  const peerAddresses = members.map((pod) => `${pod}.${name}-peer.${NAMESPACE}.svc`);
+  const clientSecret = await tlsSecret(ca, `${name}-tls`, clientAddresses);
+  const peerSecret = await tlsSecret(ca, `${name}-peer-tls`, peerAddresses);
+
+  await apply(site, [clientSecret, peerSecret]);
   await applyFile(site, new URL("etcd.yaml", import.meta.url), { IMAGE, NAME: name, MEMBERS: String(members.length) });
 }

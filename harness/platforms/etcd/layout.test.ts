@@ -2,13 +2,14 @@
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import type { Machine, Site } from "../../api.ts";
-import { etcd, type EtcdOptions } from "./etcd.ts";
+import { etcd } from "./etcd.ts";
+import type { EtcdOptions } from "./options.ts";
 import { etcdConfiguration, etcdUnit, LAYOUT, multiClusterEnv } from "./layout.ts";
 
 const member = { name: "n1", clientUrl: "https://198.18.50.1:2379", peerUrl: "https://198.18.50.1:2380" };
 const other = { name: "n2", clientUrl: "https://198.18.50.2:2379", peerUrl: "https://198.18.50.2:2380" };
 
-test("a member's settings stand one on a line, so that a runbook edits them with sed, and can be appended to", () => {
+test("writes one setting per line, so that a runbook can edit and append to the file", () => {
   const flags = ["--snapshot-count=100", "--quota-backend-bytes=20000000"];
   const text = etcdConfiguration({ member, initialCluster: [member, other], token: "run-1", flags });
   const lines = text.split("\n");
@@ -31,7 +32,7 @@ test("a member's settings stand one on a line, so that a runbook edits them with
   });
 });
 
-interface Paper {
+interface RecordedSetup {
   readonly site: Site;
   /** Of each machine its files, by path. */
   readonly files: Readonly<Record<string, Record<string, string>>>;
@@ -41,9 +42,12 @@ interface Paper {
   readonly started: readonly string[];
 }
 
-async function onPaper(options: EtcdOptions): Promise<Paper> {
+async function recordSetup(options: EtcdOptions): Promise<RecordedSetup> {
   const files: Record<string, Record<string, string>> = {};
-  const [variables, secrets, started] = [new Set<string>(), new Set<string>(), new Array<string>()];
+  const variables = new Set<string>();
+  const secrets = new Set<string>();
+  const started: string[] = [];
+
   const host = (name: string): Omit<Machine, "$" | "peerUrl"> => {
     const own: Record<string, string> = (files[name] = {});
     return {
@@ -59,6 +63,7 @@ async function onPaper(options: EtcdOptions): Promise<Paper> {
       run: async (script) => String(script.startsWith("systemctl start") && started.push(`${name} etcd`)),
     };
   };
+
   const { members, setup, spares = [] } = etcd(options);
   const nodes = [...members, ...spares].map(host);
   const node = (name: string) => nodes.find((candidate) => candidate.name === name);
@@ -77,11 +82,11 @@ describe("a new cluster", () => {
     LAYOUT.configuration,
     LAYOUT.unit,
   ];
-  const pathsOf = ({ files }: Paper): Readonly<Record<string, ReadonlySet<string>>> =>
+  const pathsOf = ({ files }: RecordedSetup): Readonly<Record<string, ReadonlySet<string>>> =>
     Object.fromEntries(Object.entries(files).map(([name, own]) => [name, new Set(Object.keys(own))]));
 
-  test("has spares that are configured as members are, and nobody has the authority's key", async () => {
-    const paper = await onPaper({ members: 1, spares: 1 });
+  test("configures spares like members and stores no CA key by default", async () => {
+    const paper = await recordSetup({ members: 1, spares: 1 });
     expect(pathsOf(paper)).toEqual({
       n1: new Set(FURNISHED),
       n2: new Set(FURNISHED),
@@ -91,8 +96,8 @@ describe("a new cluster", () => {
     expect(paper.secrets).toEqual(new Set([LAYOUT.memberKey, LAYOUT.clientKey]));
   });
 
-  test("has it otherwise where that is said", async () => {
-    const paper = await onPaper({ members: 1, spares: 1, spareMachines: "bare", authorityKey: "with-members" });
+  test("follows the options spareMachines and authorityKey", async () => {
+    const paper = await recordSetup({ members: 1, spares: 1, spareMachines: "bare", authorityKey: "with-members" });
     expect(pathsOf(paper)).toMatchObject({
       n1: new Set([...FURNISHED, LAYOUT.authorityKey]),
       n2: new Set([LAYOUT.unit]),
@@ -100,16 +105,16 @@ describe("a new cluster", () => {
     expect(paper.secrets).toContain(LAYOUT.authorityKey);
   });
 
-  test("has no variable that a server which a runbook starts by hand would read", async () => {
-    const { variables } = await onPaper({ members: 1 });
+  test("exports no variable that an etcd started by hand would read", async () => {
+    const { variables } = await recordSetup({ members: 1 });
     expect([...variables].filter((name) => name.startsWith("ETCD_"))).toEqual([]);
     expect(variables).toContain("ETCDCTL_ENDPOINTS");
   });
 });
 
-test("the next version is started as the member is, but for settings that it has no more; not in the place of a newer one", async () => {
+test("upgrades a member without the removed settings, unless it already runs another version", async () => {
   const flags = ["--experimental-corrupt-check-time=1h", "--snapshot-count=5"];
-  const { site, files } = await onPaper({ members: 1, flags });
+  const { site, files } = await recordSetup({ members: 1, flags });
   const upgrade = async () => etcd().member.upgrade?.(site.node("n1"));
   const own = files["n1"] ?? {};
   const before = own[LAYOUT.configuration];
@@ -120,7 +125,7 @@ test("the next version is started as the member is, but for settings that it has
   expect(await upgrade()).toBe(false);
 });
 
-test("of several clusters a shell knows the names, and each one's members by its name", () => {
+test("exports the name and the endpoints of each cluster", () => {
   expect(
     multiClusterEnv({ main: [member.clientUrl, other.clientUrl], "main-events": ["https://198.18.50.3:2379"] }),
   ).toEqual({

@@ -26,6 +26,7 @@ export const LAYOUT = {
 export function etcdUnit(user: string, environmentFile?: string): string {
   const settings =
     environmentFile === undefined ? ` --config-file=${LAYOUT.configuration}` : `\nEnvironmentFile=${environmentFile}`;
+
   return `[Unit]
 Description=etcd key-value store
 Documentation=https://etcd.io
@@ -67,6 +68,7 @@ export function etcdConfiguration({ flags = [], initialCluster, member, token }:
   cert-file: ${LAYOUT.memberCertificate}
   key-file: ${LAYOUT.memberKey}
 `;
+
   return `name: ${member.name}
 data-dir: ${member.dataDir ?? LAYOUT.dataDir}
 listen-client-urls: ${member.clientUrl},https://127.0.0.1:2379
@@ -84,21 +86,31 @@ ${tlsSettings}`;
 /** Generates the settings of `etcdConfiguration` as `ETCD_*` variables, for systemd's `EnvironmentFile=`. */
 export function etcdEnvFile({ flags = [], ...options }: ConfigurationOptions): string {
   const [mainYaml = "", peerYaml = ""] = etcdConfiguration(options).split("peer-transport-security:\n");
-  const baseSettings = [...(mainYaml + peerYaml.replaceAll("  ", "peer-")).matchAll(/([\w-]+): (.+)/g)];
-  const settings = [...baseSettings, ...flags.map((flag) => FLAG_PATTERN.exec(flag) ?? [])];
-  return settings
-    .map(([, name = "", value = "true"]) => `ETCD_${name.toUpperCase().replaceAll("-", "_")}="${value}"\n`)
-    .join("");
+  // The two sections on TLS have the same keys. As variables, those for peers have a prefix.
+  const flatYaml = mainYaml + peerYaml.replaceAll("  ", "peer-");
+  const baseSettings = [...flatYaml.matchAll(/([\w-]+): (.+)/g)].map(([, name = "", value = ""]) => ({ name, value }));
+
+  const settings = [...baseSettings, ...flags.map(parseFlag)];
+  return settings.map(({ name, value }) => `ETCD_${variableNameOf(name)}="${value}"\n`).join("");
 }
 
-const FLAG_PATTERN = /^--([\w-]+)(?:=(.*))?$/;
+function variableNameOf(name: string): string {
+  return name.toUpperCase().replaceAll("-", "_");
+}
+
+function parseFlag(flag: string): { readonly name: string; readonly value: string } {
+  const [, name = "", value = "true"] = /^--([\w-]+)(?:=(.*))?$/.exec(flag) ?? [];
+  return { name, value };
+}
 
 /** Converts a flag to YAML. Durations must be in nanoseconds (etcd, server/embed/config.go). */
 function flagToYaml(flag: string): string {
-  const [, name = "", value = "true"] = FLAG_PATTERN.exec(flag) ?? [];
+  const { name, value } = parseFlag(flag);
   const isDuration = name !== "auto-compaction-retention" && /^[\d.]+(?:ms|s|m|h)$/.test(value);
   if (isDuration) return `${name}: ${parseMs(value as parseMs.StringValue) * 1e6}\n`;
-  return ["cipher-suites", "log-outputs"].includes(name) ? `${name}: [${value}]\n` : `${name}: ${value}\n`;
+
+  const isList = ["cipher-suites", "log-outputs"].includes(name);
+  return isList ? `${name}: [${value}]\n` : `${name}: ${value}\n`;
 }
 
 /** The environment variables that give etcdctl its endpoints and TLS credentials. */
@@ -117,20 +129,19 @@ export const ETCDCTL_TLS_VARIABLES: Readonly<Record<string, string>> = {
 export function multiClusterEnv(
   endpointsByCluster: Readonly<Record<string, readonly string[]>>,
 ): Readonly<Record<string, string>> {
-  const clusters = Object.entries(endpointsByCluster);
-  return {
-    CLUSTERS: clusters.map(([name]) => name).join(" "),
-    ...Object.fromEntries(
-      clusters.map(([name, urls]) => [`${name.toUpperCase().replaceAll("-", "_")}_ENDPOINTS`, urls.join(",")]),
-    ),
-  };
+  const variables: Record<string, string> = { CLUSTERS: Object.keys(endpointsByCluster).join(" ") };
+
+  for (const [name, urls] of Object.entries(endpointsByCluster)) {
+    variables[`${variableNameOf(name)}_ENDPOINTS`] = urls.join(",");
+  }
+  return variables;
 }
 
 /** Writes the CA certificate and the client's certificate and key to the paths where etcdctl expects them. */
-export async function writeCredentials(host: Machine, { authority, certificate, key }: Credentials): Promise<void> {
-  await host.write(LAYOUT.authority, authority);
-  await host.write(LAYOUT.clientCertificate, certificate);
-  await host.write(LAYOUT.clientKey, key, 0o600);
+export async function writeCredentials(machine: Machine, { authority, certificate, key }: Credentials): Promise<void> {
+  await machine.write(LAYOUT.authority, authority);
+  await machine.write(LAYOUT.clientCertificate, certificate);
+  await machine.write(LAYOUT.clientKey, key, 0o600);
 }
 
 /** The member of a machine, with etcd's usual ports. */

@@ -38,16 +38,16 @@ export async function apply({ kubectl, namespace }: Site, items: readonly object
 
 /** Applies a YAML file, after replacing each `${NAME}` in it with `values[NAME]`. */
 export async function applyFile(site: Site, file: URL, values: Readonly<Record<string, string>> = {}): Promise<void> {
-  await apply(
-    site,
-    readFileSync(file, "utf8").replaceAll(/\$\{(\w+)\}/g, (text, name: string) => values[name] ?? text),
-  );
+  const template = readFileSync(file, "utf8");
+  const manifest = template.replaceAll(/\$\{(\w+)\}/g, (text, name: string) => values[name] ?? text);
+  await apply(site, manifest);
 }
 
 /** Waits until the StatefulSet exists and has this many ready pods. */
 export async function awaitReady({ kubectl, namespace }: Site, name: string, pods: number): Promise<void> {
-  for (const condition of ["create", `jsonpath={.status.readyReplicas}=${pods}`])
+  for (const condition of ["create", `jsonpath={.status.readyReplicas}=${pods}`]) {
     await kubectl(["wait", `statefulset/${name}`, `--namespace=${namespace}`, "--timeout=170s", `--for=${condition}`]);
+  }
 }
 
 /** Builds the manifest of a Kubernetes `v1` object, such as a Secret or a Service. */
@@ -71,11 +71,17 @@ export async function tlsSecret(
 /** Starts `count` kube-apiserver pods that reach etcd through the Service named `service`. */
 export async function startApiServers(site: Site, ca: Authority, service: string, count: number): Promise<void> {
   const name = API_SERVER.statefulSet;
-  await apply(site, [await tlsSecret(ca, name, [site.node("master-0").address], { "sa.key": serviceAccountKey() })]);
+  const secret = await tlsSecret(ca, name, [site.node("master-0").address], { "sa.key": serviceAccountKey() });
+  await apply(site, [secret]);
+
   const image = await site.kubectl([
-    ...["get", "pods", "--namespace=kube-system", `--selector=component=${name}`],
+    "get",
+    "pods",
+    "--namespace=kube-system",
+    `--selector=component=${name}`,
     "--output=jsonpath={.items[0].spec.containers[0].image}",
   ]);
+
   const values = { API_SERVER_IMAGE: image, API_SERVERS: String(count), ETCD_URL: `https://${service}:2379` };
   await applyFile(site, new URL("api-servers.yaml", import.meta.url), values);
   await awaitReady(site, name, count);

@@ -26,6 +26,7 @@ const fileOf = (name: string): URL => new URL(name, import.meta.url);
  */
 export function hypershift(options: WorkloadOptions = {}): Platform {
   const { workloadKind = "objects" } = parseOptions("hypershift", options, { workloadKind: WORKLOAD_KIND_SCHEMA });
+
   return definePlatform({
     name: "hypershift",
     store: "etcd",
@@ -52,17 +53,16 @@ async function setup(site: Site, apiServers: number): Promise<Access> {
   const ca = await makeAuthority("etcd-ca");
   const service = `etcd-discovery.${NAMESPACE}.svc`;
   const addresses = [
-    ...[
-      "localhost",
-      "127.0.0.1",
-      site.node("master-0").address,
-      "etcd-client",
-      `etcd-client.${NAMESPACE}.svc`,
-      `*.${service}`,
-    ],
+    "localhost",
+    "127.0.0.1",
+    site.node("master-0").address,
+    "etcd-client",
+    `etcd-client.${NAMESPACE}.svc`,
+    `*.${service}`,
     // List each peer, because etcd needs reverse DNS records to verify a wildcard SAN.
     ...MEMBERS.map((name) => `${name}.${service}`),
   ];
+
   const tlsSecret = async (secret: string, name: string): Promise<object> => {
     const { certificate, key } = await ca.issue({ name, addresses });
     return resource("Secret", secret, { stringData: { [`${name}.crt`]: certificate, [`${name}.key`]: key } });
@@ -75,9 +75,11 @@ async function setup(site: Site, apiServers: number): Promise<Access> {
     await tlsSecret("etcd-client-tls", "etcd-client"),
     resource("ConfigMap", "etcd-ca", { data: { "ca.crt": ca.certificate } }),
   ]);
+
   await applyFile(site, fileOf("crd.yaml"));
   await applyFile(site, fileOf("etcd.yaml"), { ETCD_IMAGE });
   await awaitReady(site, "etcd", MEMBERS.length);
+
   await startApiServers(site, ca, "etcd-client", apiServers);
   await applyFile({ ...site, namespace: "clusters" }, fileOf("hosted-cluster.yaml"));
   return accessOf(ca);

@@ -2,7 +2,15 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { z } from "zod";
-import { definePlatform, parseKubeconfig, parseOptions, type Platform, type Site } from "../../api.ts";
+import {
+  definePlatform,
+  parseKubeconfig,
+  parseOptions,
+  type Access,
+  type Machine,
+  type Platform,
+  type Site,
+} from "../../api.ts";
 import { fileOfCaller, numberedNames } from "../shared.ts";
 import { imagesOf, MANIFEST_SCHEMA } from "./manifest-images.ts";
 
@@ -53,25 +61,14 @@ export function kind(options: KindOptions = {}): Platform {
     manifests = [],
     version,
     workers = 1,
-  } = parseOptions("kind", options, {
-    workers: z.int().min(0).max(9).optional(),
-    version: z
-      .string()
-      .regex(/^1\.\d+\.\d+$/, "expected a whole version such as 1.33.4.")
-      .optional(),
-    encryptSecrets: z.boolean().optional(),
-    manifests: z.array(fileOfCaller().pipe(MANIFEST_SCHEMA)).optional(),
-    images: z.array(z.string().regex(/^\w[\w./:-]*$/, "expected a name and a tag, such as redis:7.4.")).optional(),
-    controlPlanes: z.literal([1, 3]).optional(),
-    etcdFlags: z
-      .record(z.string().regex(/^[a-z][\w-]*$/), z.string(), "expected a flag's name without dashes.")
-      .optional(),
-  });
+  } = parseKindOptions(options, fileOfCaller());
+
   const patch = {
     kind: "ClusterConfiguration",
     etcd: { local: { extraArgs: etcdFlags } },
     ...(encryptSecrets && ENCRYPTION_PATCH),
   };
+
   return definePlatform({
     name: "kind",
     store: "etcd",
@@ -96,19 +93,39 @@ export function kind(options: KindOptions = {}): Platform {
     },
     setup: async (site) => {
       for (const file of manifests) await site.kubectl(["apply", "--filename=-"], readFileSync(file, "utf8"));
-      const read = async (path: string): Promise<string> => site.node("master-0").read(`${DIR}/${path}`);
-      const [certificate, key] = [
-        await read("pki/etcd/healthcheck-client.crt"),
-        await read("pki/etcd/healthcheck-client.key"),
-      ];
-      // The super-admin user is in the group system:masters, so the API server never throttles the workload.
-      return {
-        etcd: { authority: await read("pki/etcd/ca.crt"), certificate, key },
-        api: parseKubeconfig(await read("super-admin.conf")),
-      };
+      return readAccess(site.node("master-0"));
     },
     inventory,
   });
+}
+
+function parseKindOptions(options: KindOptions, file: z.ZodType<string>): KindOptions {
+  return parseOptions("kind", options, {
+    workers: z.int().min(0).max(9).optional(),
+    version: z
+      .string()
+      .regex(/^1\.\d+\.\d+$/, "expected a whole version such as 1.33.4.")
+      .optional(),
+    encryptSecrets: z.boolean().optional(),
+    manifests: z.array(file.pipe(MANIFEST_SCHEMA)).optional(),
+    images: z.array(z.string().regex(/^\w[\w./:-]*$/, "expected a name and a tag, such as redis:7.4.")).optional(),
+    controlPlanes: z.literal([1, 3]).optional(),
+    etcdFlags: z
+      .record(z.string().regex(/^[a-z][\w-]*$/), z.string(), "expected a flag's name without dashes.")
+      .optional(),
+  });
+}
+
+async function readAccess(node: Machine): Promise<Access> {
+  const etcd = {
+    certificate: await node.read(`${DIR}/pki/etcd/healthcheck-client.crt`),
+    key: await node.read(`${DIR}/pki/etcd/healthcheck-client.key`),
+    authority: await node.read(`${DIR}/pki/etcd/ca.crt`),
+  };
+
+  // The super-admin user is in the group system:masters, so the API server never throttles the workload.
+  const api = parseKubeconfig(await node.read(`${DIR}/super-admin.conf`));
+  return { etcd, api };
 }
 
 function encryptionConfig(): string {
@@ -127,8 +144,10 @@ async function inventory(site: Site, name: string): Promise<readonly string[]> {
     output,
     `--server=https://${node.address}:6443`,
   ]);
+
   // Look for the manifests, because after an outage the kubelet may wait minutes before it starts these pods again.
-  const manifests =
-    (await node.run(`ls ${DIR}/manifests`)).match(/^kube-(?:scheduler|controller-manager)\.yaml$/gm) ?? [];
+  const listing = await node.run(`ls ${DIR}/manifests`);
+  const manifests = listing.match(/^kube-(?:scheduler|controller-manager)\.yaml$/gm) ?? [];
+
   return [...objects.replaceAll(" /", " ").split(","), ...manifests.map((file) => `${file} on ${name}`)];
 }

@@ -1,7 +1,21 @@
 /** dqlite at MicroK8s' paths. Members run `dqlite-demo`, built on go-dqlite like MicroK8s (docs/reference/platforms.md). */
 import { dirname, relative } from "node:path";
-import { definePlatform, parseOptions, type Machine, type Member, type Platform } from "../../api.ts";
-import { DISK_BYTES_SCHEMA, MEMBER_COUNT_SCHEMA, numberedNames, SPARE_COUNT_SCHEMA } from "../shared.ts";
+import {
+  definePlatform,
+  parseOptions,
+  type Access,
+  type Machine,
+  type Member,
+  type Platform,
+  type Site,
+} from "../../api.ts";
+import {
+  awaitPortCommand,
+  DISK_BYTES_SCHEMA,
+  MEMBER_COUNT_SCHEMA,
+  numberedNames,
+  SPARE_COUNT_SCHEMA,
+} from "../shared.ts";
 
 /** The options of `dqlite()`. */
 export interface DqliteOptions {
@@ -24,6 +38,7 @@ export const MEMBER = {
 
 /** The `--dir` of `dqlite-demo`. It keeps its data in the subfolder ADDRESS, which is a symlink to `dataDir`. */
 const DEMO_DIR = "/var/lib/dqlite";
+const DEMO_API_PORT = 8001;
 
 /**
  * A dqlite cluster without TLS. Each member is a service on a machine of its own.
@@ -33,6 +48,7 @@ export function dqlite(options: DqliteOptions = {}): Platform {
   const shape = { members: MEMBER_COUNT_SCHEMA.optional(), spares: SPARE_COUNT_SCHEMA, diskBytes: DISK_BYTES_SCHEMA };
   const { diskBytes, members: count = 3, spares = 0 } = parseOptions("dqlite", options, shape);
   const names = numberedNames("n", count + spares);
+
   return definePlatform({
     name: "dqlite",
     store: "dqlite",
@@ -44,28 +60,34 @@ export function dqlite(options: DqliteOptions = {}): Platform {
       disk: diskBytes === undefined ? undefined : { path: dirname(MEMBER.dataDir), bytes: diskBytes },
     },
     programs: { "dqlite-demo": "built-in", dqlite: "built-in" },
-    setup: async ({ nodes, workstation }) => {
-      const members = nodes.slice(0, count);
-      await workstation.export({ DQLITE_SERVERS: members.map(dbAddressOf).join(",") });
-      for (const node of nodes) {
-        await node.export({ DB_ADDRESS: dbAddressOf(node) });
-        const flags = `--api=${node.address}:8001 --db=${dbAddressOf(node)} --dir=${DEMO_DIR}${joinFlagOf(node, nodes)}`;
-        await node.write(MEMBER.configFile, snapUnit(DQLITE_SERVICE, `dqlite-demo ${flags}`));
-        await node.run(
-          `systemctl enable --no-reload ${DQLITE_SERVICE}; mkdir -p ${MEMBER.dataDir} ${DEMO_DIR}; ln -s ${relative(DEMO_DIR, MEMBER.dataDir)} ${DEMO_DIR}/$DB_ADDRESS`,
-        );
-      }
-      // Each member creates a table at startup, and exits if the database is locked. So wait for the first member's
-      // port, which opens only after that.
-      const awaitPort = (node: Machine): string =>
-        `until (: </dev/tcp/${node.address}/8001) 2>/dev/null; do sleep 0.02; done`;
-      for (const node of members)
-        await node.run(`systemctl start ${DQLITE_SERVICE}; ${node === members[0] ? awaitPort(node) : ""}`, {
-          timeout: "30s",
-        });
-      return {};
-    },
+    setup: async (site) => setup(site, count),
   });
+}
+
+async function setup({ nodes, workstation }: Site, memberCount: number): Promise<Access> {
+  const members = nodes.slice(0, memberCount);
+  await workstation.export({ DQLITE_SERVERS: members.map(dbAddressOf).join(",") });
+  for (const node of nodes) await configureNode(node, nodes);
+
+  for (const node of members) {
+    await node.run(`systemctl start ${DQLITE_SERVICE}`, { timeout: "30s" });
+
+    // Each member creates a table at startup, and exits if the database is locked. So wait for the first member's
+    // port, which opens only after that.
+    if (node === members[0]) await node.run(awaitPortCommand(node.address, DEMO_API_PORT), { timeout: "30s" });
+  }
+  return {};
+}
+
+async function configureNode(node: Machine, nodes: readonly Machine[]): Promise<void> {
+  await node.export({ DB_ADDRESS: dbAddressOf(node) });
+
+  const flags = `--api=${node.address}:${DEMO_API_PORT} --db=${dbAddressOf(node)} --dir=${DEMO_DIR}`;
+  await node.write(MEMBER.configFile, snapUnit(DQLITE_SERVICE, `dqlite-demo ${flags}${joinFlagOf(node, nodes)}`));
+  await node.run(`systemctl enable --no-reload ${DQLITE_SERVICE}`);
+
+  await node.run(`mkdir -p ${MEMBER.dataDir} ${DEMO_DIR}`);
+  await node.run(`ln -s ${relative(DEMO_DIR, MEMBER.dataDir)} ${DEMO_DIR}/$DB_ADDRESS`);
 }
 
 export function dbAddressOf({ address }: Machine): string {

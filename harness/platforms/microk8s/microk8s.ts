@@ -5,6 +5,7 @@ import {
   makeAuthority,
   parseOptions,
   type Access,
+  type KeyPair,
   type Machine,
   type Platform,
   type Site,
@@ -45,10 +46,12 @@ const COMMANDS: Platform["programs"] = {
 export function microk8s(options: MicroK8sOptions = {}): Platform {
   const shape = { members: MEMBER_COUNT_SCHEMA.optional(), workloadKind: WORKLOAD_KIND_SCHEMA };
   const { members = 3, workloadKind = "objects" } = parseOptions("microk8s", options, shape);
+
   if (workloadKind === "keys") {
     const store = dqlite({ members });
     return definePlatform({ ...store, name: "microk8s-dqlite", programs: { ...store.programs, ...COMMANDS } });
   }
+
   return definePlatform({
     name: "microk8s",
     store: "dqlite",
@@ -80,31 +83,49 @@ async function setup({ nodes, runId }: Site): Promise<Access> {
   const addresses = ["127.0.0.1", ...nodes.map(({ address }) => address)];
   const server = await ca.issue({ name: "kube-apiserver", addresses, usages: ["server"] });
   const client = await ca.issue({ name: "admin", organization: "system:masters", usages: ["client"] });
-  const paths = { authority: `${PKI_DIR}/ca.crt`, certificate: `${PKI_DIR}/client.crt`, key: `${PKI_DIR}/client.key` };
   const tokenKey = serviceAccountKey();
+
   for (const node of nodes) {
-    for (const [name, { certificate, key }] of Object.entries({ ca, server, client })) {
-      await node.write(`${PKI_DIR}/${name}.crt`, certificate, 0o600);
-      await node.write(`${PKI_DIR}/${name}.key`, key, 0o600);
-    }
-    await node.write(`${PKI_DIR}/serviceaccount.key`, tokenKey, 0o600);
-    await node.write(KUBECONFIG, kubeconfig({ ...paths, server: `https://127.0.0.1:${API_PORT}` }), 0o600);
-    await node.export({ DB_ADDRESS: dbAddressOf(node), MICROK8S_KUBECONFIG: KUBECONFIG });
-    const kine = `kine-dqlite --storage-dir=${MEMBER.dataDir} --db=${dbAddressOf(node)}${joinFlagOf(node, nodes)}`;
-    await node.write(MEMBER.configFile, snapUnit(DQLITE_SERVICE, kine));
-    // Restart on failure: an API server exits if dqlite has no quorum yet, as on the first node to be started again.
-    await node.write(
-      `/etc/systemd/system/${API_SERVICE}.service`,
-      snapUnit(API_SERVICE, apiServerCommand(node), "on-failure"),
-    );
-    await node.run(`systemctl enable --no-reload ${DQLITE_SERVICE} ${API_SERVICE}`);
+    await writeCredentials(node, { ca, server, client }, tokenKey);
+    await installServices(node, nodes);
+
+    await node.run(`mkdir -p ${MEMBER.dataDir}; systemctl start ${DQLITE_SERVICE}`);
     // kine's socket appears once the member has joined and its table exists.
-    await node.run(
-      `mkdir -p ${MEMBER.dataDir}; systemctl start ${DQLITE_SERVICE}; until [ -e ${KINE_SOCKET} ]; do sleep 0.02; done`,
-    );
+    await node.run(`until [ -e ${KINE_SOCKET} ]; do sleep 0.02; done`);
   }
+
   for (const node of nodes) await node.run(`systemctl start ${API_SERVICE}`);
   return { api: client };
+}
+
+async function writeCredentials(
+  node: Machine,
+  pairs: Readonly<Record<string, KeyPair>>,
+  tokenKey: string,
+): Promise<void> {
+  for (const [name, { certificate, key }] of Object.entries(pairs)) {
+    await node.write(`${PKI_DIR}/${name}.crt`, certificate, 0o600);
+    await node.write(`${PKI_DIR}/${name}.key`, key, 0o600);
+  }
+  await node.write(`${PKI_DIR}/serviceaccount.key`, tokenKey, 0o600);
+
+  const paths = { authority: `${PKI_DIR}/ca.crt`, certificate: `${PKI_DIR}/client.crt`, key: `${PKI_DIR}/client.key` };
+  await node.write(KUBECONFIG, kubeconfig({ ...paths, server: `https://127.0.0.1:${API_PORT}` }), 0o600);
+}
+
+async function installServices(node: Machine, nodes: readonly Machine[]): Promise<void> {
+  await node.export({ DB_ADDRESS: dbAddressOf(node), MICROK8S_KUBECONFIG: KUBECONFIG });
+
+  const kine = `kine-dqlite --storage-dir=${MEMBER.dataDir} --db=${dbAddressOf(node)}${joinFlagOf(node, nodes)}`;
+  await node.write(MEMBER.configFile, snapUnit(DQLITE_SERVICE, kine));
+
+  // Restart on failure: an API server exits if dqlite has no quorum yet, as on the first node to be started again.
+  await node.write(
+    `/etc/systemd/system/${API_SERVICE}.service`,
+    snapUnit(API_SERVICE, apiServerCommand(node), "on-failure"),
+  );
+
+  await node.run(`systemctl enable --no-reload ${DQLITE_SERVICE} ${API_SERVICE}`);
 }
 
 function apiServerCommand({ address }: Machine): string {

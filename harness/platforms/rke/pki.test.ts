@@ -11,7 +11,7 @@ const pki = await makePki("run-1", HOSTS);
 const certificateOf = (name: string): X509Certificate => new X509Certificate(pki.files[certificatePath(name)] ?? "");
 const authority = new X509Certificate(pki.admin.authority);
 
-test("every file that a flag of a container names is there", () => {
+test("creates every file that a container's flag names", () => {
   const images = { etcd: "e", hyperkube: "h", tools: "t" };
   const named = HOSTS.flatMap((host) => servicesOf({ host, etcdHosts: HOSTS, images, prefix: "" }))
     .flatMap(({ command, options }) => [...command, ...options])
@@ -20,7 +20,7 @@ test("every file that a flag of a container names is there", () => {
   expect(named.filter((path) => pki.files[path] === undefined)).toEqual([]);
 });
 
-test("each certificate is of its authority and has its own key", () => {
+test("signs each certificate with its CA and gives it its own key", () => {
   const front = certificateOf("kube-apiserver-requestheader-ca");
   const names = Object.keys(pki.files).flatMap((path) => /([^/]+)-key\.pem$/.exec(path)?.[1] ?? []);
   for (const name of names) {
@@ -32,11 +32,11 @@ test("each certificate is of its authority and has its own key", () => {
   expect(names).toContain("kube-etcd-198-18-0-2");
 });
 
-test("the key of the services' accounts is in the form of which the API takes the public part", () => {
+test("writes the service account key in the SEC1 format", () => {
   expect(pki.files[keyPath("kube-service-account-token")]).toMatch(/^-----BEGIN EC PRIVATE KEY-----\n/);
 });
 
-test("members and the API serve under their addresses; users of Kubernetes are who it takes them for", () => {
+test("puts the servers' addresses and the users' names into their certificates", () => {
   for (const { address } of HOSTS) {
     expect(certificateOf(`kube-etcd-${address.replaceAll(".", "-")}`).checkIP(address)).toBe(address);
     expect(certificateOf("kube-apiserver").checkIP(address)).toBe(address);

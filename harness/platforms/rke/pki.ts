@@ -52,31 +52,37 @@ export function kubeconfigPath(name: string): string {
 export async function makePki(runId: string, hosts: readonly PkiHost[]): Promise<Pki> {
   const authority = await makeAuthority(`drillbook ${runId} kube-ca`);
   const frontProxyCa = await makeAuthority(`drillbook ${runId} kube-apiserver-requestheader-ca`);
+
   const files: Record<string, string> = {};
   const addKeyPairFiles = (name: string, pair: KeyPair): void => {
     files[certificatePath(name)] = pair.certificate;
     files[keyPath(name)] = pair.key;
   };
-  const addresses = hosts.map(({ address }) => address);
+
   addKeyPairFiles("kube-ca", authority);
   addKeyPairFiles("kube-apiserver-requestheader-ca", frontProxyCa);
   const proxyClientName = "kube-apiserver-proxy-client";
   addKeyPairFiles(proxyClientName, await frontProxyCa.issue({ name: proxyClientName, usages: ["client"] }));
+
+  const addresses = hosts.map(({ address }) => address);
   const apiServerSubject = {
     name: "system:kube-apiserver",
     addresses: [...addresses, "127.0.0.1", API_SERVICE_ADDRESS, ...API_DNS_NAMES],
   };
   addKeyPairFiles("kube-apiserver", await authority.issue({ ...apiServerSubject, usages: ["server", "client"] }));
+
   const serviceAccountKeyPair = await authority.issue({ name: "kube-service-account-token", usages: ["client"] });
   // The API server cannot derive a public key from PKCS #8 (client-go util/keyutil).
   const sec1Key = createPrivateKey(serviceAccountKeyPair.key).export({ type: "sec1", format: "pem" }).toString();
   addKeyPairFiles("kube-service-account-token", { ...serviceAccountKeyPair, key: sec1Key });
+
   for (const { file, ...user } of KUBECONFIG_USERS) {
     addKeyPairFiles(file, await authority.issue(user));
     const paths = { authority: certificatePath("kube-ca"), certificate: certificatePath(file), key: keyPath(file) };
     // Each host reaches the API on loopback, directly or through RKE's proxy.
     files[kubeconfigPath(file)] = kubeconfig({ ...paths, server: "https://127.0.0.1:6443" });
   }
+
   for (const host of hosts) {
     const name = etcdCertificateName(host);
     addKeyPairFiles(
@@ -84,6 +90,7 @@ export async function makePki(runId: string, hosts: readonly PkiHost[]): Promise
       await authority.issue({ name, addresses: [host.address, "127.0.0.1"], usages: ["server", "client"] }),
     );
   }
+
   const admin = await authority.issue({ name: "kube-admin", organization: "system:masters", usages: ["client"] });
   return { files, admin };
 }

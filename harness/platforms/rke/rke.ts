@@ -1,17 +1,26 @@
 /** RKE. Each machine runs the Kubernetes components as containers in its own Docker engine. */
 import { z } from "zod";
-import { definePlatform, kubeconfig, parseOptions, type Access, type Platform, type Site } from "../../api.ts";
+import {
+  definePlatform,
+  kubeconfig,
+  parseOptions,
+  type Access,
+  type Machine,
+  type Platform,
+  type Site,
+} from "../../api.ts";
 import { etcdctlEnvironment, LAYOUT, memberAt, writeCredentials } from "../etcd/layout.ts";
 import {
+  commandLineOf,
   MEMBER_COUNT_SCHEMA,
   numberedNames,
+  runScriptFile,
   SPARE_COUNT_SCHEMA,
   WORKLOAD_KIND_SCHEMA,
   type WorkloadOptions,
 } from "../shared.ts";
 import { makePki, SSL_FOLDER } from "./pki.ts";
 import {
-  buildScript,
   dockerRunArgs,
   ELECTION_TIMEOUT_MS,
   ETCD_DATA_DIR,
@@ -21,6 +30,7 @@ import {
   serviceImagesFor,
   servicesOf,
   type EtcdRepository,
+  type Service,
   type ServiceOptions,
 } from "./services.ts";
 
@@ -55,7 +65,11 @@ export function rke(options: RkeOptions = {}): Platform {
     prefix: z.enum(["", "/opt/rke"]).optional(),
     etcdImage: z.enum(["rancher/mirrored-coreos-etcd", "rancher/coreos-etcd"]).optional(),
   });
-  const [names, images] = [numberedNames("n", members + spares), serviceImagesFor(etcdImage)];
+
+  const names = numberedNames("n", members + spares);
+  const images = serviceImagesFor(etcdImage);
+  const buildArgs = [images.etcd, images.hyperkube, images.tools, ...KUBERNETES_PROGRAMS];
+
   return definePlatform({
     name: "rke",
     store: "etcd",
@@ -80,7 +94,7 @@ export function rke(options: RkeOptions = {}): Platform {
       // Low rates, because the control planes already put load on etcd.
       ...(workloadKind === "keys" && { writesPerSecond: 50, readsPerSecond: 20, serviceProbePeriodMs: 100 }),
     },
-    install: async (node) => node.run(buildScript(images)),
+    install: async (node) => runScriptFile(node, new URL("build-images.sh", import.meta.url), buildArgs),
     setup: async (site) => setup(site, members, { images, prefix }),
   });
 }
@@ -91,28 +105,41 @@ async function setup(
   options: Pick<ServiceOptions, "images" | "prefix">,
 ): Promise<Access> {
   const { prefix } = options;
-  const [members, spares] = [nodes.slice(0, count), nodes.slice(count)];
+  const members = nodes.slice(0, count);
+  const spares = nodes.slice(count);
   const { admin, files } = await makePki(runId, nodes);
+
   await writeCredentials(workstation, admin);
   const paths = { authority: LAYOUT.authority, certificate: LAYOUT.clientCertificate, key: LAYOUT.clientKey };
   await workstation.write("/root/.kube/config", kubeconfig({ ...paths, server: "" }), 0o600);
   await workstation.export({ ...etcdctlEnvironment(members.map((host) => memberAt(host).clientUrl)), PREFIX: prefix });
-  await Promise.all(
-    nodes.map(async (host) => {
-      await host.export({ PREFIX: prefix });
-      for (const [path, content] of Object.entries(files))
-        await host.write(prefix + path, content, /(?:-key\.pem|\.yaml)$/.test(path) ? 0o600 : 0o644);
-      // Spare machines are configured as an etcd cluster of their own, so a runbook must correct their peer addresses.
-      const services = servicesOf({ ...options, host, etcdHosts: members.includes(host) ? members : spares });
-      for (const service of services) {
-        const words = ["docker", ...dockerRunArgs(service)].map(
-          (word) => `'${word.replaceAll("'", String.raw`'\''`)}'`,
-        );
-        await host.write(`/opt/rke/run/${service.name}.sh`, `${words.join(" ")}\n`);
-      }
-      const starts = members.includes(host) ? services.map(({ name }) => `sh /opt/rke/run/${name}.sh`) : [];
-      await host.run([`mkdir -p ${prefix}${ETCD_DATA_DIR}`, ...starts].join("\n"));
-    }),
-  );
+
+  const setUpHost = async (host: Machine): Promise<void> => {
+    const isMember = members.includes(host);
+    await host.export({ PREFIX: prefix });
+    await writePki(host, prefix, files);
+
+    // Spare machines are configured as an etcd cluster of their own, so a runbook must correct their peer addresses.
+    const services = servicesOf({ ...options, host, etcdHosts: isMember ? members : spares });
+    for (const service of services) {
+      await host.write(startScriptOf(service), `${commandLineOf(["docker", ...dockerRunArgs(service)])}\n`);
+    }
+
+    await host.run(`mkdir -p ${prefix}${ETCD_DATA_DIR}`);
+    if (isMember) await host.run(services.map((service) => `sh ${startScriptOf(service)}`).join("\n"));
+  };
+
+  await Promise.all(nodes.map(setUpHost));
   return { etcd: admin, api: admin };
+}
+
+async function writePki(host: Machine, prefix: string, files: Readonly<Record<string, string>>): Promise<void> {
+  for (const [path, content] of Object.entries(files)) {
+    const isSecret = path.endsWith("-key.pem") || path.endsWith(".yaml");
+    await host.write(prefix + path, content, isSecret ? 0o600 : 0o644);
+  }
+}
+
+function startScriptOf({ name }: Service): string {
+  return `/opt/rke/run/${name}.sh`;
 }

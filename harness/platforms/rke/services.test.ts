@@ -10,8 +10,8 @@ const [host] = HOSTS;
 if (host === undefined) throw new Error("no host");
 const services = servicesOf({ host, etcdHosts: HOSTS, images, prefix: "" });
 
-describe("the containers of a host", () => {
-  test("are those of RKE, in the order in which they depend on each other", () => {
+describe("servicesOf", () => {
+  test("lists RKE's containers in their start order", () => {
     expect(services.map(({ name }) => name)).toEqual([
       "service-sidekick",
       "etcd",
@@ -25,7 +25,7 @@ describe("the containers of a host", () => {
     expect(needing.map(({ name }) => name)).toEqual(services.slice(2).map(({ name }) => name));
   });
 
-  test("come back by themselves and are on the host's network, but the sidekick, which is there for its volume", () => {
+  test("gives all containers but the sidekick a restart policy and the host's network", () => {
     for (const { name, options } of services) {
       const isSidekick = name === "service-sidekick";
       expect(options.includes("--restart=always"), name).toBe(!isSidekick);
@@ -33,32 +33,33 @@ describe("the containers of a host", () => {
     }
   });
 
-  test("are told of every member of etcd; the member's own flag is that of no other process", () => {
+  test("names every etcd member, and advertises each client URL only once", () => {
     const [, etcd, apiserver] = services;
     expect(etcd?.command).toContain("--initial-cluster=n1=https://198.18.0.1:2380,n2=https://198.18.0.2:2380");
     expect(apiserver?.command).toContain("--etcd-servers=https://198.18.0.1:2379,https://198.18.0.2:2379");
-    const all = HOSTS.flatMap((one) => servicesOf({ host: one, etcdHosts: HOSTS, images, prefix: "" }));
-    for (const one of HOSTS)
+    const all = HOSTS.flatMap((member) => servicesOf({ host: member, etcdHosts: HOSTS, images, prefix: "" }));
+    for (const member of HOSTS) {
       expect(
-        all.filter(({ command }) => command.includes(`--advertise-client-urls=https://${one.address}:2379`)),
+        all.filter(({ command }) => command.includes(`--advertise-client-urls=https://${member.address}:2379`)),
       ).toMatchObject([{ name: "etcd" }]);
+    }
   });
 
-  test("have RKE's folders of the host below its prefix, and at the same paths in every container", () => {
+  test("applies the prefix to paths on the host, and not to those in containers", () => {
     const volumesAt = (prefix: "" | "/opt/rke"): readonly string[] =>
       servicesOf({ host, etcdHosts: HOSTS, images, prefix }).flatMap(({ options }) =>
-        options.filter((one) => one.startsWith("--volume=") && !one.startsWith("--volume=/var/run")),
+        options.filter((option) => option.startsWith("--volume=") && !option.startsWith("--volume=/var/run")),
       );
     expect(volumesAt("")).toContain("--volume=/var/lib/etcd:/var/lib/rancher/etcd:z");
     expect(volumesAt("")).toContain("--volume=/var/lib/kubelet:/var/lib/kubelet:shared,z");
-    expect(volumesAt("").filter((one) => one === "--volume=/etc/kubernetes:/etc/kubernetes:z")).toHaveLength(6);
-    expect(volumesAt("/opt/rke")).toEqual(volumesAt("").map((one) => one.replace("=", "=/opt/rke")));
+    expect(volumesAt("").filter((option) => option === "--volume=/etc/kubernetes:/etc/kubernetes:z")).toHaveLength(6);
+    expect(volumesAt("/opt/rke")).toEqual(volumesAt("").map((option) => option.replace("=", "=/opt/rke")));
     const commandsAt = (prefix: "" | "/opt/rke"): unknown =>
       servicesOf({ host, etcdHosts: HOSTS, images, prefix }).map(({ command }) => command);
     expect(commandsAt("/opt/rke")).toEqual(commandsAt(""));
   });
 
-  test("are run with their name, RKE's label, and the command after the image", () => {
+  test("passes the name, RKE's label, the image and the command to docker run", () => {
     const [sidekick] = services;
     if (sidekick === undefined) throw new Error("no sidekick");
     expect(dockerRunArgs(sidekick)).toEqual([

@@ -49,8 +49,10 @@ export function servicesOf(options: ServiceOptions): readonly Service[] {
     options: ["--network=host", ...dockerOptions, ...extras],
     command: ["/opt/rke-tools/entrypoint.sh", name, ...formatFlags(flags)],
   });
+
   const kubeletVolumeOption = `--volume=${prefix}/var/lib/kubelet:/var/lib/kubelet:shared,z`;
   const hostAccessOptions = ["--privileged", "--pid=host"];
+
   return [
     { name: "service-sidekick", image: images.tools, options: ["--network=none"], command: ["/bin/bash"] },
     etcdService(options),
@@ -97,7 +99,10 @@ export function dockerRunArgs({ command, image, name, options }: Service): reado
 
 function etcdService({ etcdHosts, host, images, prefix }: ServiceOptions): Service {
   const certName = etcdCertificateName(host);
-  const [certificate, key, authority] = [certificatePath(certName), keyPath(certName), certificatePath("kube-ca")];
+  const certificate = certificatePath(certName);
+  const key = keyPath(certName);
+  const authority = certificatePath("kube-ca");
+
   const environment = {
     ETCDCTL_API: "3",
     ETCDCTL_CACERT: authority,
@@ -105,6 +110,7 @@ function etcdService({ etcdHosts, host, images, prefix }: ServiceOptions): Servi
     ETCDCTL_ENDPOINTS: "https://127.0.0.1:2379",
     ETCDCTL_KEY: key,
   };
+
   return {
     name: ETCD_SERVICE,
     image: images.etcd,
@@ -196,32 +202,3 @@ export function serviceImagesFor(etcd: EtcdRepository): ServiceImages {
 }
 
 export const KUBERNETES_PROGRAMS = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"];
-
-/** These components are replaced by scripts that only sleep (docs/reference/platforms.md). */
-const STUBBED_COMPONENTS = ["kubelet", "kube-proxy"];
-
-/** Builds the images from a machine's own programs, so that no registry is needed. */
-export const buildScript = (images: ServiceImages): string => `set -e
-stage=$(mktemp -d)
-mkdir -p "$stage"/{etcd,hyperkube,tools}/{bin,tmp,usr/local/bin} "$stage/tools/opt/rke-tools"
-for image in etcd hyperkube tools; do
-  ln -s /bin/bash-static "$stage/$image/bin/bash"
-  ln -s /bin/busybox "$stage/$image/bin/busybox"
-  ln -s /bin/busybox "$stage/$image/bin/sh"
-done
-of() { image=$1; shift; for name; do ln -s "$(command -v "$name")" "$stage/$image/usr/local/bin/$name"; done; }
-of etcd etcd etcdctl etcdutl
-of hyperkube ${KUBERNETES_PROGRAMS.join(" ")}
-# Programs of conda-forge need the loader, and no library.
-cp --dereference --parents /lib*/ld-linux*.so.* "$stage/hyperkube"
-for name in ${STUBBED_COMPONENTS.join(" ")}; do
-  printf '#!/bin/bash\\ntrap "exit 0" TERM\\n/bin/busybox sleep 2147483647 &\\nwait\\n' >"$stage/hyperkube/usr/local/bin/$name"
-  chmod +x "$stage/hyperkube/usr/local/bin/$name"
-done
-printf '#!/bin/bash\\nexec "$@"\\n' >"$stage/tools/opt/rke-tools/entrypoint.sh"
-chmod +x "$stage/tools/opt/rke-tools/entrypoint.sh"
-make() { tar --create --dereference --directory "$stage/$1" . | docker import --change "ENV PATH=/usr/local/bin:/bin" "\${@:3}" - "$2"; }
-make etcd ${images.etcd}
-make hyperkube ${images.hyperkube}
-make tools ${images.tools} --change "VOLUME /opt/rke-tools"
-rm -r "$stage"`;

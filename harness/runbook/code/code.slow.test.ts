@@ -65,7 +65,8 @@ async function follow(
   { files, interruption, links = {}, timeoutMs = 60_000, ...call }: Case = {},
 ) {
   const { cluster, programs } = await (started ??= startMachines(context));
-  const [root, evidenceDir] = [mkdtempSync(join(folder, "code-")), mkdtempSync(join(folder, "evidence-"))];
+  const root = mkdtempSync(join(folder, "code-"));
+  const evidenceDir = mkdtempSync(join(folder, "evidence-"));
   for (const [name, content] of Object.entries({ ...files, [file]: text })) {
     mkdirSync(dirname(join(root, name)), { recursive: true });
     writeFileSync(join(root, name), content, { mode: content.startsWith("#!") ? 0o755 : 0o644 });
@@ -139,26 +140,26 @@ describe.for(["bash", "sh"])("a script for %s", (shell) => {
       "passed",
       { answers: { "Sure?": "yes" } },
     ],
-    ["hangs", "true\nsleep 100", ":3 timed-out", { timeoutMs: 1500 }],
-    ["has a syntax error", "true\n\nfi", ":4 2"],
-    ["lacks a reply", 'echo "Sure?"\nread a', lacks(3)],
-    ["lacks a program", "vendor-tool restore\ntrue", lacks(2)],
-    ["lacks a host", "ssh unknown true", lacks(2)],
-    ["lacks a file", "cat /etc/ssl/etcd/ca.pem", lacks(2)],
-    ["lacks an argument", "set -u\necho $1", lacks(3)],
+    ["times out at the line that hangs", "true\nsleep 100", ":3 timed-out", { timeoutMs: 1500 }],
+    ["reports a syntax error", "true\n\nfi", ":4 2"],
+    ["breaks the run if it lacks a reply", 'echo "Sure?"\nread a', lacks(3)],
+    ["breaks the run if it lacks a program", "vendor-tool restore\ntrue", lacks(2)],
+    ["breaks the run if it lacks a host", "ssh unknown true", lacks(2)],
+    ["breaks the run if it lacks a file", "cat /etc/ssl/etcd/ca.pem", lacks(2)],
+    ["breaks the run if it lacks an argument", "set -u\necho $1", lacks(3)],
   ])("%s", async ([, text, ending, options], context) => {
     expect((await follow(context, "a.sh", `#!/bin/${shell}\n${text}\n`, options)).ending).toContain(ending);
   });
 });
 
-test("a failure in a sourced file names that file, its caller, and the reason for the exit", async (context) => {
+test("names the file, the caller and the reason when a sourced file exits", async (context) => {
   const files = { "lib/die.sh": 'die() {\n  echo "$1" >&2\n  exit 9\n}' };
   const { ending, steps } = await follow(context, "a.sh", ". lib/die.sh\nfalse || die 'no snapshot'", { files });
   expect(ending).toBe("lib/die.sh:3 9");
   expect(steps.at(-1)).toMatchObject({ id: "A command (in die, from line 2)", outputTail: "no snapshot\n", unit: 2 });
 });
 
-test("a script's secrets are redacted in commands, output and files", async (context) => {
+test("redacts a script's secrets in commands, output and files", async (context) => {
   const options = { env: { API_TOKEN: "first-value" }, answers: { "Password:": "second-value" } };
   const text = 'read -p Password: p\necho "$API_TOKEN $p"\necho --password third-value';
   const { ending, steps, stored } = await follow(context, "a.sh", text, options);
@@ -173,20 +174,20 @@ test.for([
     "- hosts: db\n  vars_prompt: [{ name: w, prompt: Word }]\n  tasks: [command: 'echo {{ db_password }} {{ w }}']",
   ],
   ["a.ts", 'const API_TOKEN = "value-1";\nexport default ({ survivor }: any) => survivor.$`echo ${API_TOKEN}`;'],
-] as const)("%s prints no secret of its text, its files or a hidden prompt", async ([file, text], context) => {
+] as const)("redacts the secrets in the text, files and hidden prompts of %s", async ([file, text], context) => {
   const files = { "lib.sh": "DB_PASSWORD=value-2", "group_vars/all.yml": "db_password: value-3" };
   const { ending, output, steps, stored } = await follow(context, file, text, { files, answers: { Word: "value-4" } });
   expect([ending, output]).toEqual(["passed", expect.stringContaining("secret left out")]);
   expect(JSON.stringify([steps, stored])).not.toMatch(/value-\d|dmFsdWUt/);
 });
 
-test("a loop of many turns is recorded in part, with its last step", async (context) => {
+test("records only the first turns and the last step of a long loop", async (context) => {
   const { steps } = await follow(context, "a.sh", "for i in $(seq 2000); do\n  echo $i\ndone");
   expect(steps).toHaveLength(201);
   expect(steps.at(-1)?.outputTail).toBe("2000\n");
 });
 
-test("what a script leaves running survives its terminal", async (context) => {
+test("keeps a script's background process after its terminal closes", async (context) => {
   await follow(context, "a.sh", "sleep 600 &\necho $! >/root/pid");
   expect((await follow(context, "a.sh", 'grep sleep "/proc/$(cat /root/pid)/cmdline"')).ending).toBe("passed");
 });
@@ -206,7 +207,7 @@ describe("a playbook", () => {
     ],
     ["becomes another user", play("shell: 'test $(whoami) = etcd', become: true, become_user: etcd"), "passed"],
     [
-      "has facts",
+      "gathers the machine's network facts",
       play(
         "setup: { gather_subset: ['!all', network] }",
         "assert: { that: \"'10.0.1.11' == ansible_default_ipv4.address in ansible_all_ipv4_addresses\" }",
@@ -230,29 +231,37 @@ describe("a playbook", () => {
       "passed",
       { answers: { Sure: "yes" } },
     ],
-    ["hangs", play("pause: { minutes: 5 }"), ":4 timed-out", { timeoutMs: 6000 }],
-    ["lacks a reply", play("pause: { prompt: Sure }"), lacks(4)],
-    ["lacks a variable", play("debug: { msg: '{{ snapshot }}' }"), lacks(4)],
-    ["lacks a program", play("command: vendor-tool"), lacks(4)],
-    ["lacks a collection", play("community.general.ufw: "), "environment: Ansible cannot load a.yml:4"],
+    ["times out at the line that hangs", play("pause: { minutes: 5 }"), ":4 timed-out", { timeoutMs: 6000 }],
+    ["breaks the run if it lacks a reply", play("pause: { prompt: Sure }"), lacks(4)],
+    ["breaks the run if it lacks a variable", play("debug: { msg: '{{ snapshot }}' }"), lacks(4)],
+    ["breaks the run if it lacks a program", play("command: vendor-tool"), lacks(4)],
     [
-      "lacks a collection that it includes",
+      "breaks the run if it lacks a collection",
+      play("community.general.ufw: "),
+      "environment: Ansible cannot load a.yml:4",
+    ],
+    [
+      "breaks the run if it lacks a collection that it includes",
       play("include_tasks: b.yml"),
       "environment: Ansible cannot load b.yml:1",
       { files: { "b.yml": "- community.general.ufw:\n" } },
     ],
     [
-      "includes a malformed file",
+      "breaks the run if it includes a malformed file",
       play("include_tasks: b.yml"),
       "environment: Ansible cannot load b.yml:2",
       { files: { "b.yml": "- debug:\n- name: a: b\n" } },
     ],
-    ["lacks a group", play("debug: ").replace("db", "etcd"), "Could not match supplied host pattern"],
+    [
+      "breaks the run if it lacks a group",
+      play("debug: ").replace("db", "etcd"),
+      "Could not match supplied host pattern",
+    ],
   ])("%s", async ([, text, ending, options], context) => {
     expect((await follow(context, "a.yml", text, options)).ending).toContain(ending);
   });
 
-  test("a role runs by a file of its tasks, and neither no_log nor a file's content is recorded", async (context) => {
+  test("runs a role by its task file, and records neither no_log tasks nor file contents", async (context) => {
     const text =
       "- { command: 'echo {{ word }}', no_log: true }\n- copy: { content: '{{ word }}', dest: /tmp/a }\n- fail:\n";
     const files = { "roles/r/defaults/main.yml": "word: hidden-word" };
@@ -269,26 +278,40 @@ describe("a function", () => {
     ["fails before its cleanup", "try { await $`exit 3`; }\nfinally { await $`true`; }", ":2 3"],
     ["fails beside another command", "await Promise.all([$`sleep 100`,\n  $`exit 3`]);", ":3 3"],
     ["fails without await", "await $`true`;\n$`sleep 0.1; exit 3`;", ":3 3"],
-    ["throws", "await step('a', () => {\n  throw new Error('no');\n});", ":3 1"],
+    ["fails at the line that throws", "await step('a', () => {\n  throw new Error('no');\n});", ":3 1"],
     ["goes on after failures", "await $`false`.nothrow();\nawait $`exit 255`.catch(() => {});", "passed"],
-    ["waits", "await waitFor('a', () => $`echo >>/root/n; [ $(wc -l </root/n) = 3 ]`);", "passed"],
-    ["waits in vain", "\nawait waitFor('a', () => false, { timeout: '300ms' });", ":3 1"],
-    ["hangs in a command", "await step('a', () =>\n  $`sleep 100`);", ":3 timed-out", { timeoutMs: 1500 }],
-    ["blocks", "await $`true`;\nawait step('a', () => { for (;;); });", ":3 timed-out", { timeoutMs: 1500 }],
-    ["exits", "await step('a', () => process.exit(0));", ":2 session-ended"],
+    [
+      "retries in waitFor until the command succeeds",
+      "await waitFor('a', () => $`echo >>/root/n; [ $(wc -l </root/n) = 3 ]`);",
+      "passed",
+    ],
+    ["fails when waitFor times out", "\nawait waitFor('a', () => false, { timeout: '300ms' });", ":3 1"],
+    [
+      "times out at the command that hangs",
+      "await step('a', () =>\n  $`sleep 100`);",
+      ":3 timed-out",
+      { timeoutMs: 1500 },
+    ],
+    [
+      "times out at the step that blocks its event loop",
+      "await $`true`;\nawait step('a', () => { for (;;); });",
+      ":3 timed-out",
+      { timeoutMs: 1500 },
+    ],
+    ["fails at the step that exits the process", "await step('a', () => process.exit(0));", ":2 session-ended"],
     [
       "has presets for etcdctl",
       "await machine('workstation').$`: etcdctl --cacert=a; printenv ETCDCTL_CERT`;",
       "passed",
     ],
     [
-      "has none for a flag that it gives",
+      "drops the preset for a flag that the command gives",
       "await machine('workstation').$`: etcdctl --cert=a; ! printenv ETCDCTL_CERT`;",
       "passed",
     ],
-    ["has none for other programs", "await machine('workstation').$`! printenv ETCDCTL_CERT`;", "passed"],
-    ["lacks a role", "machine('good');", lacks(2)],
-    ["has a syntax error", "}", "environment: a.ts cannot be loaded"],
+    ["gives no presets to other programs", "await machine('workstation').$`! printenv ETCDCTL_CERT`;", "passed"],
+    ["breaks the run if it lacks a role", "machine('good');", lacks(2)],
+    ["reports a syntax error", "}", "environment: a.ts cannot be loaded"],
   ])("%s", async ([, body, ending, options], context) => {
     const text = `export default async ({ survivor: { $ }, machine, step, waitFor }: any) => {\n${body}\n};\n`;
     expect((await follow(context, "a.ts", text, options)).ending).toContain(ending);
@@ -306,7 +329,7 @@ describe("a function", () => {
     await useMachine(machineOf(cluster.workstation, run));
   });
 
-  test("its $ runs on the machine, with zx's quoting, pipes and options", async (context) => {
+  test("runs $ on the machine, with zx's quoting, pipes and options", async (context) => {
     const text = `export default async ({ survivor, workstation }: any) => {
       await survivor.$({ cwd: "/etc", env: { A: "b" } })\`echo $(hostname) $PWD $A \${"c; d"} \${"$"}\`
         .pipe(workstation.$\`echo $(cat) $(hostname) $TERM\`);
@@ -323,11 +346,11 @@ const FORMS: Readonly<Record<string, (commands: readonly string[]) => readonly [
   sh: (commands) => ["a.sh", ["#!/bin/sh -eu", ...commands].join("\n")],
   playbook: (commands) => [
     "a.yml",
-    `- hosts: localhost\n  gather_facts: false\n  tasks:\n${commands.map((one) => `    - shell: ${one}\n`).join("")}`,
+    `- hosts: localhost\n  gather_facts: false\n  tasks:\n${commands.map((command) => `    - shell: ${command}\n`).join("")}`,
   ],
   function: (commands) => [
     "a.ts",
-    `export default async ({ step, workstation: { $ } }) => {\n${commands.map((one, index) => (index % 2 ? `await step("a", () => $\`${one}\`);\n` : `await $\`${one}\`;\n`)).join("")}}`,
+    `export default async ({ step, workstation: { $ } }) => {\n${commands.map((command, index) => (index % 2 ? `await step("a", () => $\`${command}\`);\n` : `await $\`${command}\`;\n`)).join("")}}`,
   ],
 };
 
@@ -361,18 +384,18 @@ describe.for(Object.keys(FORMS))("an interrupted %s", (form) => {
     ]);
   });
 
-  test("fails at a second mv, and the drill lacks nothing", async (context) => {
+  test("blames the runbook when a repeated mv misses its file", async (context) => {
     expect((await interrupt(context, 1, ["mv /etc/saved /etc/old", "echo a"])).ending).toMatch(/^:\d 1$/);
   });
 });
 
-test("an interrupted script runs its exit trap before the second start", async (context) => {
+test("runs an interrupted script's exit trap before the second start", async (context) => {
   const text = "cat /root/trapped || :\ntrap 'echo cleaned up >/root/trapped' EXIT\necho end";
   const { output } = await follow(context, "a.sh", text, { interruption: { afterUnit: 2, look: async () => {} } });
   expect(output).toMatch(/No such file or directory\ncleaned up\nend\n$/);
 });
 
-test("steps that run side by side are one unit", async (context) => {
+test("counts parallel steps as one unit", async (context) => {
   const text =
     "export default async ({ workstation: { $ } }) => { await Promise.all([$`true`, $`true`]); await $`true`; }";
   expect((await follow(context, "a.ts", text)).steps.map(({ unit }) => unit)).toEqual([1, 1, 2]);

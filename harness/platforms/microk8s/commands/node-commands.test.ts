@@ -12,8 +12,9 @@ let variables: Record<string, string>;
 beforeEach(() => {
   variables = { DB_ADDRESS: "10.0.0.1:9001", CLIENT_URL: "http://10.0.0.1:8001" };
   folder = mkdtempSync(join(tmpdir(), "drillbook-microk8s-"));
-  for (const name of ["microk8s", "snap"])
+  for (const name of ["microk8s", "snap"]) {
     symlinkSync(fileURLToPath(new URL(name, import.meta.url)), join(folder, name));
+  }
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
@@ -44,12 +45,12 @@ test.each([
   expect(run(command, ...args)).toEqual({ code: 0, stdout, stderr: "", calls });
 });
 
-test("a stop that is refused is no stop", () => {
+test("fails if systemctl refuses the stop", () => {
   put("systemctl", "echo no >&2; exit 1");
   expect(run("microk8s", "stop")).toMatchObject({ code: 1, stdout: "", stderr: "no\n" });
 });
 
-test("the status shows the members as the leader has them", () => {
+test("shows the leader's member list in the status", () => {
   put("systemctl", "exit 0");
   put(
     "dqlite",
@@ -72,7 +73,7 @@ test("the status shows the members as the leader has them", () => {
 test.each([
   ["a service that does not run", "exit 3", "exit 0"],
   ["one without a leader", "exit 0", "echo 'Error: no available dqlite leader server found' >&2; exit 1"],
-])("the status of %s is that it is not running, and that is no failure", (_, systemctl, dqlite) => {
+])("reports %s as not running, and exits with 0", (_, systemctl, dqlite) => {
   put("systemctl", systemctl);
   put("dqlite", dqlite);
   expect(run("microk8s", "status")).toMatchObject({
@@ -97,7 +98,7 @@ test.each([
   });
 });
 
-test("without an API server, `kubectl get all -A` reads from the store and fails with it", () => {
+test("answers `kubectl get all -A` from the store if there is no API server", () => {
   put("curl", "exit 7");
   expect(run("microk8s", "kubectl", "get", "all", "-A")).toMatchObject({
     code: 7,
@@ -111,13 +112,13 @@ describe("with an API server", () => {
     put("systemctl", "exit 0");
   });
 
-  test.each(["stop", "start"])("%s acts on both services", (verb) => {
+  test.each(["stop", "start"])("applies %s to both services", (verb) => {
     expect(run("snap", verb, "microk8s").calls).toBe(
       `systemctl ${verb} ${DQLITE_SERVICE} snap.microk8s.daemon-kubelite\n`,
     );
   });
 
-  test("kubectl gets the arguments and gives the exit code", () => {
+  test("passes the arguments to kubectl and returns its exit code", () => {
     put("kubectl", "exit 3");
     const calls = "kubectl --kubeconfig=/client.config get all -A\n";
     expect(run("microk8s", "kubectl", "get", "all", "-A")).toMatchObject({ code: 3, calls });
@@ -126,7 +127,7 @@ describe("with an API server", () => {
   test.each([
     ["exit 0", "microk8s is running"],
     ["exit 1", "microk8s is not running"],
-  ])("over a healthy store, a kubectl that does `%s` gives the status: %s", (script, status) => {
+  ])("derives the status from a kubectl that does `%s`: %s", (script, status) => {
     put("dqlite", "echo '1|10.0.0.1:9001|voter'");
     put("kubectl", script);
     expect(run("microk8s", "status").stdout).toContain(status);

@@ -1,0 +1,67 @@
+/** Members that run as kubeadm's static pods, each on a node of kind. */
+import { mkdtemp, writeFile } from "node:fs/promises";
+import { basename, join } from "node:path";
+import type { RunContext } from "../core/index.ts";
+import { controlPlane, ETCD_CONTAINER, RUN_LABEL, runDocker, type KindCluster } from "../machine/index.ts";
+import { stopMember, type ClusterNode } from "../store/index.ts";
+import { connectWorkstation, installNode } from "./kind-node.ts";
+import { machineOf } from "./machine-of.ts";
+import { clusterNode, type NodeGroup, type NodeRequest, type Nodes } from "./nodes.ts";
+import { awaitRestart, INSTALL_KUBECONFIG, startKind } from "./on-kind.ts";
+import type { Site } from "./platform.ts";
+
+/** The timeout for a pod to stop. */
+const STOP_TIMEOUT_MS = 120_000;
+/** Where the addresses of a platform's own containers begin in the network. */
+const FIRST_CONTAINER_NUMBER = 101;
+
+export async function asStaticPods(request: NodeRequest): Promise<Nodes> {
+  const { cleanup, groups, platform, run } = request;
+  const { cluster, workstation } = await startKind(request, platform.members.length);
+  const { engine, network } = cluster;
+
+  const nodes = cluster.nodes.map((kindNode) => {
+    const install = async (): Promise<void> => installNode(node, workstation, request);
+    const machine = cleanup.use(controlPlane(kindNode, { ...request, engine, ...network, install }));
+    const node: ClusterNode = clusterNode(request, groups[0] as NodeGroup, machine, { process: ETCD_CONTAINER });
+    return { ...node, machine };
+  });
+  await Promise.all(nodes.map(async (node) => installNode(node, workstation, request)));
+
+  const members = nodes.slice(0, platform.members.length);
+  for (const node of members) await node.run(INSTALL_KUBECONFIG);
+  await connectWorkstation(machineOf(workstation, run), nodes);
+
+  return {
+    nodes: members,
+    workers: nodes.slice(members.length),
+    machines: nodes,
+    workstation,
+    kubectl: cluster.kubectl,
+    startContainer: containerStarter(cluster, run),
+    restart: async (node) => {
+      await stopMember(node, run, STOP_TIMEOUT_MS);
+      await awaitRestart(node.name, run, () => node.machine.isRunning(ETCD_CONTAINER));
+    },
+    leftRunning: () => nodes.flatMap(({ machine }) => machine.leftRunning()),
+  };
+}
+
+function containerStarter({ engine, network }: KindCluster, run: RunContext): Site["startContainer"] {
+  let nextNumber = FIRST_CONTAINER_NUMBER;
+
+  return async (image, files) => {
+    const folder = await mkdtemp(join(run.workDir, "container-"));
+    const volumes: string[] = [];
+    for (const [path, content] of Object.entries(files)) {
+      const source = join(folder, basename(path));
+      await writeFile(source, content);
+      volumes.push(`--volume=${source}:${path}:ro`);
+    }
+
+    const address = network.address(nextNumber++);
+    const flags = [`--label=${RUN_LABEL}=${run.runId}`, `--network=${network.name}`, `--ip=${address}`];
+    await runDocker(engine, ["run", "--detach", ...flags, ...network.containerFlags, ...volumes, image]);
+    return address;
+  };
+}

@@ -1,0 +1,146 @@
+/** Validates each field of a platform by itself. */
+import { accessSync, constants } from "node:fs";
+import { isAbsolute } from "node:path";
+import { z } from "zod";
+import { issuesOf, type OptionSchemas } from "../core/index.ts";
+import { ETCD_CONTAINER } from "../machine/index.ts";
+import { STORES, type ClusterSettings } from "../store/index.ts";
+import type { Member, Platform } from "./platform.ts";
+
+const text = z.string().min(1);
+const name = z.string().regex(/^[a-z\d][a-z\d.-]{0,62}$/, "expected a name such as node-1.");
+const path = z.string().regex(/^\//, "expected an absolute path.");
+const FUNCTION_SCHEMA = z.custom((value) => typeof value === "function", "expected a function.");
+const port = z.int().min(1).max(65_535);
+
+function isProgram(file: string | URL): boolean {
+  try {
+    accessSync(file, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Chooses the schema by the value's first known field, so that an error names the field and not the whole union. */
+function oneOf(shapes: readonly Record<string, z.ZodType>[], expected: string): z.ZodType {
+  return z.unknown().transform((value, context) => {
+    const shape = shapes.find((candidate) => (Object.keys(candidate)[0] ?? "") in Object(value));
+    if (shape === undefined) return context.addIssue(`expected ${expected}.`);
+
+    for (const issue of issuesOf(z.strictObject(shape), value)) context.addIssue({ ...issue, code: "custom" });
+  });
+}
+
+const PROGRAM_SHAPES = [
+  { version: text.regex(/^\d+\.\d+\.\d+/, "expected a whole version such as 3.5.21.") },
+  { image: text },
+  { url: z.url({ protocol: /^https?$/ }), sha256: text.regex(/^[\da-f]{64}$/, "expected 64 hexadecimal digits.") },
+  {
+    file: z
+      .custom<string | URL>((file) => file instanceof URL || isAbsolute(String(file)), {
+        error: 'expected an absolute path, or new URL("NAME", import.meta.url).',
+        abort: true,
+      })
+      .refine(isProgram, "there is no such executable file."),
+  },
+];
+
+const MEMBER_SCHEMA = z.strictObject({
+  runsAs: oneOf(
+    [
+      {
+        statefulSet: name,
+        service: name,
+        claim: name,
+        namespace: name,
+        argumentOf: FUNCTION_SCHEMA.optional(),
+      },
+      {
+        service: text
+          .refine((unit) => !unit.endsWith(".service"), "leave out .service.")
+          .refine(
+            (unit) => !unit.includes("@"),
+            "instances of a template are not supported. Give the unit a plain name.",
+          ),
+      },
+      { container: text, label: text },
+      { staticPod: z.enum([ETCD_CONTAINER]) },
+    ],
+    "{ service }, { container, label }, { staticPod } or { statefulSet, service, claim, namespace }",
+  ),
+  dataDir: path,
+  configFile: path.optional(),
+  ports: z.strictObject({ client: port, peer: port, api: port }).partial().optional(),
+  apiServer: oneOf([{ service: text }, { statefulSet: name }], "{ service } or { statefulSet }").optional(),
+  disk: z
+    .strictObject({
+      path,
+      bytes: z
+        .int()
+        .positive()
+        .max(2 ** 30),
+    })
+    .optional(),
+  fatal: z.instanceof(RegExp).optional(),
+  upgrade: FUNCTION_SCHEMA.optional(),
+} satisfies OptionSchemas<Member>);
+
+const setting = z.number().positive().optional();
+const SETTINGS_SCHEMA = z.strictObject({
+  writesPerSecond: setting,
+  readsPerSecond: setting,
+  operationTimeoutMs: setting,
+  serviceProbePeriodMs: setting,
+  serviceProbeTimeoutMs: setting,
+  clusterProbePeriodMs: setting,
+  clusterProbeTimeoutMs: setting,
+  steadyWithinMs: setting,
+  unavailableForMs: setting,
+  holdForMs: setting,
+  convergeWithinMs: setting,
+  restartWithinMs: setting,
+} satisfies OptionSchemas<ClusterSettings>);
+
+export const PLATFORM_SCHEMA: z.ZodType = z
+  .strictObject({
+    name,
+    store: z.enum(Object.keys(STORES)),
+    workloadKind: z.enum(["keys", "objects"]),
+    members: z.array(name).min(1),
+    spares: z.array(name),
+    addresses: z.record(
+      name,
+      z.ipv4().regex(/^(?!0\.|127\.|198\.18\.|2(?:2[4-9]|[3-5]\d)\.)/, "is a reserved address."),
+    ),
+    member: MEMBER_SCHEMA,
+    programs: z.record(
+      text,
+      z.preprocess(
+        (program) => (program === "built-in" ? { version: "0.0.0" } : program),
+        oneOf(PROGRAM_SHAPES, '"built-in", { version }, { file }, { image } or { url, sha256 }'),
+      ),
+    ),
+    electionTimeoutMs: z.number().min(1000),
+    settings: SETTINGS_SCHEMA,
+    clusterName: name,
+    secondCluster: z.strictObject({ name, members: z.array(name).min(1), member: MEMBER_SCHEMA.optional() }),
+    kind: z
+      .strictObject({
+        config: z.looseObject({}),
+        images: z.array(text),
+        podImages: z.array(text.regex(/^[^@]+$/, "a loaded image loses its digest. Name it by its tag.")),
+        version: text,
+        workers: z.int().min(0).max(9),
+        files: z.record(path, z.string()),
+      })
+      .partial(),
+    etcdFlags: z.array(text),
+    files: z.array(path),
+    data: z.strictObject({ snapshot: path, gigabytes: z.number().nonnegative() }).partial(),
+    install: FUNCTION_SCHEMA,
+    setup: FUNCTION_SCHEMA,
+    inventory: FUNCTION_SCHEMA,
+  } satisfies OptionSchemas<Platform>)
+  .partial()
+  .required({ name: true, store: true, members: true, member: true, programs: true, setup: true });
