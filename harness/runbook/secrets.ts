@@ -2,7 +2,8 @@
 import { globSync, readFileSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { tryOr, type KnownSecrets } from "../core/index.ts";
-import { NOT_COPIED, type Code } from "./code/code.ts";
+import type { Code } from "./code/code.ts";
+import { isLeftOut } from "./code/folder.ts";
 import type { Runbook } from "./runbook.ts";
 
 /** Where code keeps its variables. */
@@ -51,7 +52,7 @@ function addArguments(args: readonly string[], secrets: KnownSecrets): void {
 
 /** Reads the small files that the code names, and those in which code usually keeps variables. */
 function textsBeside({ root, text }: Code): readonly string[] {
-  const options = { cwd: root, exclude: (path: string) => NOT_COPIED.test(basename(path)) };
+  const options = { cwd: root, exclude: isLeftOut };
   const namedFiles = globSync("{,*/}{*,.*}", options).filter((path) => text.includes(basename(path)));
   const paths = new Set([...namedFiles, ...globSync(VARIABLE_FILES, options)]);
 

@@ -1,4 +1,4 @@
-/** What lies on the machines of a new cluster. They are of paper: nothing runs on them. */
+/** The files on the machines of a new cluster. The machines are fakes, and run nothing. */
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import type { Machine, Site } from "../../api.ts";
@@ -34,9 +34,9 @@ test("writes one setting per line, so that a runbook can edit and append to the 
 
 interface RecordedSetup {
   readonly site: Site;
-  /** Of each machine its files, by path. */
+  /** Each machine's files, by path. */
   readonly files: Readonly<Record<string, Record<string, string>>>;
-  /** Names of variables, of all machines. */
+  /** The variables that any machine exports. */
   readonly variables: ReadonlySet<string>;
   readonly secrets: ReadonlySet<string>;
   readonly started: readonly string[];

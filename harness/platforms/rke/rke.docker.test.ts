@@ -1,4 +1,4 @@
-/** Hosts of RKE on virtual machines of the engine that answers here: what the harness relies on is seen to be so. Kubernetes itself has no part in it. */
+/** RKE's hosts in Docker, without Kubernetes. */
 import { fileURLToPath } from "node:url";
 import { describe, expect, it, vi } from "vitest";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
@@ -16,8 +16,13 @@ const image = typeof hostSupport === "string" ? null : (await hostSupport.prepar
 const fixture = (name: string): string => fileURLToPath(new URL(`../../../fixtures/rke/${name}`, import.meta.url));
 
 const SERVICES = [
-  ...["service-sidekick", "etcd", "kube-apiserver", "kube-proxy", "kubelet"],
-  ...["kube-scheduler", "kube-controller-manager"],
+  "service-sidekick",
+  "etcd",
+  "kube-apiserver",
+  "kube-proxy",
+  "kubelet",
+  "kube-scheduler",
+  "kube-controller-manager",
 ];
 
 function engineOf(machine: NodeDriver): EngineAddress {
@@ -29,7 +34,7 @@ function engineOf(machine: NodeDriver): EngineAddress {
 describe.skipIf(typeof hostSupport === "string")(
   `RKE${typeof hostSupport === "string" ? ` (${hostSupport})` : ""}`,
   () => {
-    it("runs its containers on each host; who starts and ends a member is on record; a new machine has images and runs nothing", async (context) => {
+    it("runs RKE's containers, records who stops a member, and gives a replacement only the images", async (context) => {
       const etcd = await programsOrSkip(context, "etcd", "etcdctl", "etcdutl");
       const others = KUBERNETES_PROGRAMS.map((name) => [name, fixture("runs-and-does-nothing")] as const);
       const runlike = fileURLToPath(new URL("../../../scenarios/rke/commands/runlike", import.meta.url));
@@ -53,7 +58,7 @@ describe.skipIf(typeof hostSupport === "string")(
         SERVICES.map((name) => `${name} ${name === "service-sidekick" ? "exited" : "running"}`),
       );
 
-      // What was saved makes the same container again, word for word, whatever the order of its options.
+      // The saved command recreates the same container, apart from the order of its options.
       await using shell = await machine.openSession({});
       for (const name of SERVICES) {
         const { output: saved } = await runBlock(shell, `printf '%s\\n' $(runlike ${name}) | sort`);
@@ -68,7 +73,7 @@ describe.skipIf(typeof hostSupport === "string")(
           name,
         ).toEqual([]);
       }
-      // And in all that the engine knows of it, in whatever order; a container without the host's network is called by its id.
+      // `docker inspect` agrees too. A container outside the host network has its id as its host name.
       const parts =
         "{ Name, HostConfig: (.HostConfig | .Binds |= sorted), Config: (.Config | del(.Hostname) | .Env |= sorted) }";
       const inspected = `docker inspect ${SERVICES.join(" ")} | jq --sort-keys 'def sorted: (. // []) | sort; map(${parts})'`;
@@ -78,7 +83,7 @@ describe.skipIf(typeof hostSupport === "string")(
       expect((await runBlock(shell, inspected)).output).toBe(before);
       await untilItLeads();
 
-      // What ends by itself the engine starts again (`--restart=always`); a restart that is told to it is another's.
+      // Docker restarts a container that exits (`--restart=always`). A requested restart has another actor.
       expect(await runBlock(shell, `kill -9 "$(docker inspect --format '{{.State.Pid}}' etcd)"`)).toMatchObject({
         exitCode: 0,
       });

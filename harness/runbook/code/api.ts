@@ -44,7 +44,8 @@ export interface CodeCall extends ScriptOptions, PlaybookOptions {
   readonly run?: RunbookFunction;
 }
 
-const [text, texts] = [z.string().min(1), z.record(z.string().min(1), z.string())];
+const text = z.string().min(1);
+const texts = z.record(text, z.string());
 const PROGRAM_SCHEMAS = {
   args: z.array(z.string()),
   env: z.record(z.string().regex(/^\w+$/), z.string()),

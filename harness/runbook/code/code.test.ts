@@ -2,7 +2,8 @@ import { mkdirSync, mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { loadCode, passageOf, playsOf } from "./code.ts";
+import { loadCode } from "./code.ts";
+import { passageOf, playsOf } from "./outline.ts";
 
 function readPlaybook(text: string) {
   using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-code-"));

@@ -13,21 +13,37 @@ export interface Gate extends AsyncDisposable {
 /** The shell command that waits at the gate in `folder`. A script's traps see what a dropped connection sends. */
 export function waitAtGate(folder: string): string {
   const hangUp = "{ __drillbook_gate=1; kill -HUP $$; exit 129; }";
-  return `[ -n "\${__drillbook_gate-}" ] || { read -r __drillbook_gate <"${folder}/gate"; [ ! -e "${folder}/stop" ] || ${hangUp}; };`;
+  const hasHungUp = '[ -n "${__drillbook_gate-}" ]';
+  const awaitRelease = `read -r __drillbook_gate <"${folder}/gate"`;
+
+  return `${hasHungUp} || { ${awaitRelease}; [ ! -e "${folder}/stop" ] || ${hangUp}; };`;
 }
 
 /** Makes the gate in a folder of the disk. */
 export async function openGate(disk: Disk, folder: string, log: StepLog): Promise<Gate> {
   const pipe = await disk.makePipe(`${folder}/gate`);
   const releases: Promise<unknown>[] = [];
-  let stop: Promise<void> | undefined;
+  let writingStop: Promise<void> | undefined;
+
   const release = async (onOpen?: () => void): Promise<void> => {
-    if (!(await log.reach())) await (stop ??= disk.write(`${folder}/stop`, ""));
-    else onOpen?.();
+    const mayGoOn = await log.reach();
+    if (mayGoOn) {
+      onOpen?.();
+    } else {
+      writingStop ??= disk.write(`${folder}/stop`, "");
+      await writingStop;
+    }
+
     await pipe.write("\n");
   };
+
   return {
-    release: (onOpen) => void releases.push(release(onOpen)),
-    [Symbol.asyncDispose]: async () => Promise.all(releases).then(async () => pipe[Symbol.asyncDispose]()),
+    release: (onOpen) => {
+      releases.push(release(onOpen));
+    },
+    [Symbol.asyncDispose]: async () => {
+      await Promise.all(releases);
+      await pipe[Symbol.asyncDispose]();
+    },
   };
 }

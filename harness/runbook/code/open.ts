@@ -13,8 +13,12 @@ const OPEN_BY_FORM = { script: openScript, playbook: openPlaybook, function: ope
 export async function openRunbook(runbook: Runbook, options: OpenOptions): Promise<Runbook & AsyncDisposable> {
   await using cleanup = new AsyncDisposableStack();
   const runners: Runbook["runners"] = {};
-  for (const code of runbook.code ?? [])
-    runners[code.part] = { code, stepCount: 0, run: await OPEN_BY_FORM[code.form](code, options, cleanup) };
+
+  for (const code of runbook.code ?? []) {
+    const run = await OPEN_BY_FORM[code.form](code, options, cleanup);
+    runners[code.part] = { code, run, stepCount: 0 };
+  }
+
   const resources = cleanup.move();
   return { ...runbook, runners, [Symbol.asyncDispose]: async () => resources.disposeAsync() };
 }

@@ -2,7 +2,8 @@
 import { basename } from "node:path";
 import { runSecrets } from "../../core/index.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
-import { commandOfTask, type Code } from "./code.ts";
+import type { Code } from "./code.ts";
+import { commandOfTask } from "./outline.ts";
 import type { RunOptions } from "./runner.ts";
 import type { Step } from "./step-log.ts";
 import { fileOf } from "./terminal.ts";

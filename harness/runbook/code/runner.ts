@@ -43,7 +43,8 @@ export type OpenRunner = (code: BoundCode, options: OpenOptions, cleanup: AsyncD
 /** @throws DrillError `environment` if no machine has the name or role. */
 export function requireMachine({ find }: RunOptions, name: string): NamedMachine {
   const machine = find(name);
-  if (machine === null)
+  if (machine === null) {
     throw new DrillError("environment", "runbook", `no machine is "${name}". Check the drill's roles`);
+  }
   return machine;
 }

@@ -5,6 +5,7 @@ import type { StepEntry } from "../../ledger/index.ts";
 import { isInterruptedAt, type StartOptions } from "../follow-options.ts";
 import { openStepOutput, TAIL_CHARACTERS, type StepOutput } from "../step-output.ts";
 import type { Code } from "./code.ts";
+import { findMessage, LACKING, LACKING_AT_FAILURE } from "./lacks.ts";
 
 /** What runs, and where. Steps with the same `unit` belong to one top-level command, task or `step()`; "" is none. */
 export interface StepStart extends Pick<StepEntry, "id" | "line"> {
@@ -36,13 +37,16 @@ export interface Ending extends Pick<StepEntry, "exitCode"> {
   readonly failed: readonly Step[];
 }
 
-/** Output which shows that the drill lacks a program, a host or a variable, whatever the code does next. */
-const LACKING =
-  /(?<=(?:line \d+|sh: \d+|^sudo): )\S+: (?:command )?not found|Could not resolve host(?:name [\w.-]+|: [\w-]+\s*?$)|lookup [\w.-]+(?= on \S+:53)|(?<=connect to host )\S+ port \d+: Network is unreachable|(?<=\[Errno 2\] )No such file or directory: b'[\w.-]+'|Failed to (?:import the required Python library|find required executable) \S+/m;
-
-/** The same, if the step stops the code. */
-const LACKING_AT_FAILURE =
-  /\/(?:etc|opt|usr|root\/runbook)\/[\w./-]+'?: [Nn]o such file or directory|(?<=line \d+: )\.\.?\/\S+: No such file or directory|Unit \S+ not (?:found|loaded)|Could not find the requested service \S+|'\w+' is undefined|(?<=(?:line|sh:) \d+: )(?:\$?\d: .+|[A-Z_]+: (?:unbound variable|parameter n.+))|couldn't resolve module\/action '.*?'|the role '.*?' was not found|Could not find or access '.*?'/;
+/** What only the log knows about a step. */
+interface StepState {
+  readonly number: number;
+  readonly unit: number;
+  /** Whether its line has run more than `MAX_REPEATS` times. */
+  readonly isRepeat: boolean;
+  readonly outputName: string;
+  /** Opened with the first output. */
+  output?: Promise<StepOutput>;
+}
 
 /** A line in a loop is recorded this often. After that, only if it stops the code or is its last step. */
 const MAX_REPEATS = 100;
@@ -57,7 +61,7 @@ export class StepLog {
   readonly #lack = new AbortController();
   readonly #options: StartOptions;
   readonly #code: Code;
-  readonly #pending = new Map<Step, (status: Ending["status"], isFailure: boolean) => void>();
+  readonly #pending = new Map<Step, StepState>();
   readonly #repeats = new Map<string, number>();
   readonly #units = new Map([["", 0]]);
   #started = 0;
@@ -69,7 +73,8 @@ export class StepLog {
   #recording: Promise<unknown> = Promise.resolve();
 
   constructor(code: Code, options: StartOptions) {
-    [this.#code, this.#options] = [code, options];
+    this.#code = code;
+    this.#options = options;
     this.signal = AbortSignal.any([options.run.signal, this.#lack.signal]);
     runSecrets.addVariables(options.cluster.workstation.environment);
   }
@@ -87,84 +92,54 @@ export class StepLog {
   }
 
   begin(start: StepStart): Step {
-    runSecrets.addFrom(start.command ?? "");
-    const { isSecondStart, part, recorder, run, runbook } = this.#options;
-    const [number, key] = [++this.#started, `${start.file} ${start.line} ${start.node}`];
-    const isRepeat = (this.#repeats.set(key, (this.#repeats.get(key) ?? 0) + 1).get(key) ?? 0) > MAX_REPEATS;
-    // What runs side by side cannot be interrupted in between.
-    const isAlone = this.running.every((other) => other.start.unit === "");
-    if (!this.#units.has(start.unit)) this.#units.set(start.unit, isAlone ? ++this.#lastUnit : this.#lastUnit);
-    const unit = this.#units.get(start.unit) ?? 0;
+    const { isSecondStart, part, runbook } = this.#options;
+    const { command = "", file = this.#code.file, id, line, node } = start;
+    runSecrets.addFrom(command);
+
+    const number = ++this.#started;
+    const isRepeat = this.#countTurn(start) > MAX_REPEATS;
+    const unit = this.#unitNumberOf(start);
+
     this.isInterrupted ||= isInterruptedAt(unit, this.#options);
     if (this.isInterrupted) return { start, startMs: 0, tail: "", write: () => {}, end: () => {}, drop: () => {} };
-    const name = `${isSecondStart ? "again" : part}-${String(number).padStart(3, "0")}-line-${start.line}.txt`;
-    const place = { file: start.file ?? this.#code.file, line: start.line, node: start.node };
-    if (!isRepeat && start.unit !== "") runbook.onStepStart?.({ ...place, id: redact(start.id) });
-    let output: Promise<StepOutput> | undefined;
-    const keep = (chunk: Uint8Array): unknown =>
-      (output ??= openStepOutput(join(run.evidenceDir, "steps", name), runSecrets)).then((to) => to.write(chunk));
-    const record = (status: Ending["status"], isFailure: boolean): void => {
-      this.#pending.delete(step);
-      // A tail that was cut may begin inside a secret.
-      if (isRepeat && step.tail.length < TAIL_CHARACTERS) keep(Buffer.from(step.tail, "latin1"));
-      const { command, file = this.#code.file, id, line, node } = step.start;
-      const [startMs, endMs, exitCode] = [step.startMs, step.endMs ?? run.clock.nowMs(), step.exitCode ?? null];
-      const role = this.#code.on ?? this.#options.bindings.find((binding) => binding.node === node)?.role ?? node;
-      this.count++;
-      this.#recording = this.#recording.then(async () => {
-        const { bytes = 0, error, redactions = 0, tail = "" } = (await (await output)?.close()) ?? {};
-        recorder.record({
-          ...{ kind: "step", atMs: run.clock.nowMs(), part, number, unit, line, node, role, startMs, endMs },
-          ...{ id: redact(id), status, exitCode, mutates: true, onlyIf: null },
-          ...(command !== undefined && { command: redact(command) }),
-          ...(file !== runbook.file && { file }),
-          ...(part === "preparation" && { backup: true }),
-          ...(isSecondStart && { again: true }),
-          ...(!isFailure && exitCode !== 0 && { expect: "handled" }),
-          ...{ outputTail: tail, outputBytes: bytes, redactions },
-          outputFile: error === null ? posix.join(basename(run.evidenceDir), "steps", name) : null,
-        });
-      });
-    };
-    const step: Step = {
-      start,
-      startMs: run.clock.nowMs(),
-      tail: "",
-      write: (chunk) => {
-        step.tail = (step.tail + Buffer.from(chunk).toString("latin1")).slice(-TAIL_CHARACTERS);
-        if (!isRepeat && chunk.length > 0) keep(Buffer.from(chunk));
-      },
-      end: (exitCode, isHandled = false) => {
-        Object.assign(step, { exitCode, endMs: run.clock.nowMs() });
-        this.#checkOutput(step, LACKING);
-        if (exitCode !== 0 && !isHandled) return;
-        if (!isRepeat) return record("ran", false);
-        this.#lastRepeat?.drop();
-        this.#lastRepeat = step;
-      },
-      drop: () => void (this.#pending.delete(step) && output?.then(async (to) => to.close())),
-    };
-    this.#pending.set(step, record);
+
+    if (!isRepeat && start.unit !== "") runbook.onStepStart?.({ file, line, node, id: redact(id) });
+
+    const outputName = `${isSecondStart ? "again" : part}-${String(number).padStart(3, "0")}-line-${line}.txt`;
+    const state = { number, unit, isRepeat, outputName };
+    const step = this.#createStep(start, state);
+    this.#pending.set(step, state);
     this.#newStep = step;
     return step;
   }
 
   /** Call this while the code waits at its gate (gate.ts). @returns whether it may go on. */
   async reach(): Promise<boolean> {
-    const [{ interruption, isSecondStart, run }, step, { isInterrupted }] = [this.#options, this.#newStep, this];
+    const { interruption, isSecondStart, run } = this.#options;
+    const { isInterrupted } = this;
+    const step = this.#newStep;
     this.#newStep = undefined;
+
     // The same task on a further host needs no search of its own.
     const isFirstHost = this.running.filter(({ start }) => start.line === step?.start.line).length === 1;
-    if (isInterrupted) this.#looking ??= interruption?.look();
-    else if (isSecondStart && isFirstHost) this.#looking = interruption?.look();
+    if (isInterrupted) {
+      this.#looking ??= interruption?.look();
+    } else if (isSecondStart && isFirstHost) {
+      this.#looking = interruption?.look();
+    }
     await this.#looking;
+
     if (step !== undefined) step.startMs = run.clock.nowMs();
     return !isInterrupted;
   }
 
   /** Ends the run as broken, since the runbook is not to blame for what the drill lacks. */
   lacks({ file = this.#code.file, line, node }: StepStart, what: string): void {
-    const message = `${file}:${line} needs what the drill does not give it on ${node}: ${what}.${what.includes("resolve host") ? ' Map the name in "hosts".' : ""} See docs/how-to/drill-a-script.md`;
+    const problem = `${file}:${line} needs what the drill does not give it on ${node}: ${what}.`;
+    // These are the words of ssh and curl.
+    const fix = what.includes("resolve host") ? ' Map the name in "hosts".' : "";
+
+    const message = `${problem}${fix} See docs/how-to/drill-a-script.md`;
     this.#lack.abort(new DrillError("environment", "runbook", redact(message)));
   }
 
@@ -176,25 +151,146 @@ export class StepLog {
       // What a second start misses, the first may have moved.
       if (!this.#options.isSecondStart) this.#checkOutput(step, LACKING_AT_FAILURE);
     }
-    for (const [step, record] of this.#options.run.signal.aborted ? [] : this.#pending) {
-      const isFailure = ending !== null && ending.failed.includes(step) && !this.signal.aborted;
-      if (!isFailure && step.endMs === undefined && step.start.command === undefined) continue;
-      record(typeof step.exitCode === "number" ? "ran" : isFailure ? ending.status : "session-ended", isFailure);
-    }
+
+    if (!this.#options.run.signal.aborted) this.#recordPending(ending);
     await this.#recording;
     this.signal.throwIfAborted();
   }
 
-  #checkOutput({ start, tail }: Step, pattern: RegExp): void {
+  /** @returns how often this line has now begun on this machine. */
+  #countTurn({ file, line, node }: StepStart): number {
+    const place = `${file} ${line} ${node}`;
+    const turns = (this.#repeats.get(place) ?? 0) + 1;
+    this.#repeats.set(place, turns);
+    return turns;
+  }
+
+  #unitNumberOf({ unit }: StepStart): number {
+    const known = this.#units.get(unit);
+    if (known !== undefined) return known;
+
+    // What runs side by side cannot be interrupted in between.
+    const isAlone = this.running.every((other) => other.start.unit === "");
+    if (isAlone) this.#lastUnit++;
+
+    this.#units.set(unit, this.#lastUnit);
+    return this.#lastUnit;
+  }
+
+  #createStep(start: StepStart, state: StepState): Step {
+    const { clock } = this.#options.run;
+
+    const step: Step = {
+      start,
+      startMs: clock.nowMs(),
+      tail: "",
+      write: (chunk) => {
+        const bytes = Buffer.from(chunk);
+        step.tail = (step.tail + bytes.toString("latin1")).slice(-TAIL_CHARACTERS);
+        if (!state.isRepeat && bytes.length > 0) this.#keepOutput(state, bytes);
+      },
+      end: (exitCode, isHandled = false) => {
+        step.exitCode = exitCode;
+        step.endMs = clock.nowMs();
+        this.#checkOutput(step, LACKING);
+        if (exitCode !== 0 && !isHandled) return;
+
+        if (state.isRepeat) {
+          this.#lastRepeat?.drop();
+          this.#lastRepeat = step;
+        } else {
+          this.#record(step, state, "ran", false);
+        }
+      },
+      drop: () => {
+        const wasPending = this.#pending.delete(step);
+        if (wasPending) void state.output?.then(async (output) => output.close());
+      },
+    };
+    return step;
+  }
+
+  #keepOutput(state: StepState, bytes: Uint8Array): void {
+    state.output ??= openStepOutput(join(this.#options.run.evidenceDir, "steps", state.outputName), runSecrets);
+    void state.output.then((output) => output.write(bytes));
+  }
+
+  #recordPending(ending: Ending | null): void {
+    for (const [step, state] of this.#pending) {
+      const isFailure = ending !== null && ending.failed.includes(step) && !this.signal.aborted;
+      const isOpenGroup = step.endMs === undefined && step.start.command === undefined;
+      if (isOpenGroup && !isFailure) continue;
+
+      const statusWithoutExit = isFailure ? ending.status : "session-ended";
+      this.#record(step, state, typeof step.exitCode === "number" ? "ran" : statusWithoutExit, isFailure);
+    }
+  }
+
+  #record(step: Step, state: StepState, status: Ending["status"], isFailure: boolean): void {
+    const { bindings, part, recorder, run } = this.#options;
+    const { endMs = run.clock.nowMs(), exitCode = null, start, startMs, tail } = step;
+    const { id, line, node } = start;
+    const role = this.#code.on ?? bindings.find((binding) => binding.node === node)?.role ?? node;
+
+    this.#pending.delete(step);
+    this.count++;
+    // A tail that was cut may begin inside a secret.
+    if (state.isRepeat && tail.length < TAIL_CHARACTERS) this.#keepOutput(state, Buffer.from(tail, "latin1"));
+
+    this.#recording = this.#recording.then(async () => {
+      const outputFields = await this.#closeOutput(state);
+      recorder.record({
+        kind: "step",
+        atMs: run.clock.nowMs(),
+        part,
+        number: state.number,
+        unit: state.unit,
+        line,
+        node,
+        role,
+        startMs,
+        endMs,
+        id: redact(id),
+        status,
+        exitCode,
+        mutates: true,
+        onlyIf: null,
+        ...this.#optionalFields(start, !isFailure && exitCode !== 0),
+        ...outputFields,
+      });
+    });
+  }
+
+  #optionalFields({ command, file = this.#code.file }: StepStart, isHandled: boolean) {
+    const { isSecondStart, part, runbook } = this.#options;
+    const fields: { command?: string; file?: string; backup?: true; again?: true; expect?: "handled" } = {};
+
+    if (command !== undefined) fields.command = redact(command);
+    if (file !== runbook.file) fields.file = file;
+    if (part === "preparation") fields.backup = true;
+    if (isSecondStart) fields.again = true;
+    if (isHandled) fields.expect = "handled";
+    return fields;
+  }
+
+  async #closeOutput(state: StepState) {
+    const output = await state.output;
+    if (output === undefined) return { outputTail: "", outputBytes: 0, redactions: 0, outputFile: null };
+
+    const { bytes, error, redactions, tail } = await output.close();
+    const path = posix.join(basename(this.#options.run.evidenceDir), "steps", state.outputName);
+    return { outputTail: tail, outputBytes: bytes, redactions, outputFile: error === null ? path : null };
+  }
+
+  #checkOutput({ start, tail }: Step, messages: readonly RegExp[]): void {
+    if (findMessage(tail, messages) !== undefined) {
+      const redacted = redact(Buffer.from(tail, "latin1").toString());
+      this.lacks(start, findMessage(redacted, messages) ?? "something whose name is a secret");
+      return;
+    }
+
     // A member's certificate has only the names that its platform knows.
     const alias = Object.keys(this.#code.hosts ?? {}).find((host) => tail.includes(`, not ${host}`));
-
-    if (pattern.test(tail)) {
-      const [what = "something whose name is a secret"] =
-        pattern.exec(redact(Buffer.from(tail, "latin1").toString())) ?? [];
-      this.lacks(start, what);
-    } else if (alias !== undefined) {
-      this.lacks(start, `a certificate for ${alias}`);
-    }
+    if (alias !== undefined) this.lacks(start, `a certificate for ${alias}`);
   }
 }

@@ -1,12 +1,14 @@
 /** Runs a script or Ansible on a machine as a person does: in a terminal, in a copy of its folder. */
 import { randomBytes } from "node:crypto";
-import { basename, dirname, join, posix, relative } from "node:path";
-import { redact, SECRET_MAX_CHARACTERS, type RunContext } from "../../core/index.ts";
+import { dirname, join, posix, relative } from "node:path";
+import type { RunContext } from "../../core/index.ts";
 import { runOn, UNSET_LIST_VARIABLE, type BlockResult, type MachineDriver } from "../../machine/index.ts";
 import { shellQuote } from "../step-script.ts";
 import { ETCDCTL_VARIABLES } from "../steps.ts";
-import { NOT_COPIED, type Code } from "./code.ts";
+import type { Code } from "./code.ts";
+import { isLeftOut } from "./folder.ts";
 import { openGate } from "./gate.ts";
+import { Prompts } from "./prompts.ts";
 import type { BoundCode, RunOptions } from "./runner.ts";
 import type { Step } from "./step-log.ts";
 
@@ -37,8 +39,7 @@ export async function copyFolder(
   target: string,
   run: RunContext,
 ): Promise<void> {
-  const filter = (path: string): boolean =>
-    path === root || (!NOT_COPIED.test(basename(path)) && path !== dirname(run.evidenceDir));
+  const filter = (path: string): boolean => path === root || (!isLeftOut(path) && path !== dirname(run.evidenceDir));
   await machine.disk.copyIn(root, target, { keepLinks: true, filter });
 }
 
@@ -59,61 +60,89 @@ export interface Program {
   readonly onOutput: (chunk: Uint8Array) => void;
 }
 
-/** How long a prompt may wait. A reply that the drill has is typed long before. */
-const UNANSWERED_AFTER_MS = 3000;
-/** Ansible discards what was typed before it has set up the terminal. */
-const TYPE_AFTER_MS = 100;
+const MARK = "\u001d";
+const TRACE_START = `${MARK}trace `;
+const TRACE = new RegExp(`${TRACE_START}([^${MARK}]*)${MARK}`, "g");
 
 export async function runInTerminal(code: BoundCode, program: Program, options: RunOptions): Promise<BlockResult> {
-  const [{ machine, tempFolder }, { log, run }] = [program, options];
+  const { machine, tempFolder } = program;
+  const { interruption, log, run } = options;
   await machine.disk.write(`${tempFolder}/files/.keep`, "");
   await copyFolder(code, machine, `${tempFolder}/files`, run);
+
   await using keyboard = await machine.disk.makePipe(`${tempFolder}/keyboard`);
-  using timers = new DisposableStack();
-  await using gate = options.interruption && (await openGate(machine.disk, tempFolder, log));
-  let [held, screen] = ["", ""];
-  let unanswered: NodeJS.Timeout | undefined;
-  const lackAnswer = (step: Step | undefined): void =>
-    step && log.lacks(step.start, `a reply in "answers" to "${redact(screen).slice(-1000).trim().split("\n").at(-1)}"`);
-  const show = (text: string): void => {
-    program.onOutput(Buffer.from(text, "latin1"));
-    screen = (screen + Buffer.from(text, "latin1").toString()).slice(-SECRET_MAX_CHARACTERS);
-    const [, reply] = Object.entries(code.answers ?? {}).find(([prompt]) => screen.includes(prompt)) ?? [];
-    if (reply === undefined) return;
-    screen = "";
-    timers.use(setTimeout(() => void keyboard.write(`${reply}\n`), TYPE_AFTER_MS));
+  using prompts = new Prompts(code.answers ?? {}, log, (text) => void keyboard.write(text));
+  await using gate = interruption && (await openGate(machine.disk, tempFolder, log));
+
+  const onOutput = (chunk: Buffer): void => {
+    program.onOutput(chunk);
+    prompts.see(chunk.toString());
   };
-  const output = (chunk: Uint8Array): void => {
-    const parts = (held + Buffer.from(chunk).toString("latin1")).split(new RegExp(`${MARK}trace ([^${MARK}]*)${MARK}`));
-    const rest = parts.pop() ?? "";
-    for (const [index, part] of parts.entries()) {
-      if (index % 2 === 0) show(part);
-      else {
-        clearTimeout(unanswered);
-        const step = program.onTrace(Buffer.from(part, "latin1").toString());
-        const waitForReply = (): void =>
-          void (unanswered = step && timers.use(setTimeout(() => lackAnswer(step), UNANSWERED_AFTER_MS)));
-        if (gate === undefined || program.waitsAfter?.(part) === false) waitForReply();
-        else gate.release(waitForReply);
-      }
+
+  const onTrace = (text: string): void => {
+    prompts.stopWaiting();
+    const askingStep = program.onTrace(text);
+
+    if (gate === undefined || program.waitsAfter?.(text) === false) {
+      prompts.expectReply(askingStep);
+    } else {
+      gate.release(() => prompts.expectReply(askingStep));
     }
-    const start = rest.slice(rest.lastIndexOf(MARK) >>> 0);
-    held = `${MARK}trace `.startsWith(start.slice(0, 7)) ? start : "";
-    show(rest.slice(0, rest.length - held.length));
   };
-  const given = Object.entries(code.env ?? {}).map((pair) => shellQuote(expand(pair.join("="), machine, options)));
-  const args = (code.args ?? []).map((arg) => shellQuote(expand(arg, machine, options)));
-  // With job control the program is a job, as in a person's shell, and what it leaves running gets no SIGHUP.
-  const line = `stty -echo -onlcr cols 200; set -m; env ${[...given, program.command, ...args].join(" ")}; exit $?`;
-  const block = `cp -al --remove-destination ${tempFolder}/files/. ${FOLDER}; cd ${FOLDER}; rm .keep
-SHELL=/bin/bash script --quiet --return --command ${shellQuote(line)} /dev/null <${tempFolder}/keyboard`;
+
+  const block = terminalCommands(code, program, options);
+  const output = traceSplitter(onOutput, onTrace);
   await using session = await machine.openSession({ [UNSET_LIST_VARIABLE]: ETCDCTL_VARIABLES.join(" ") });
   const result = await session.run(block, { timeoutMs: code.timeoutMs, signal: log.signal, output });
-  if (result.status === "timed-out" && /[?:\]>] ?$/.test(screen)) lackAnswer(log.running.at(-1));
+
+  if (result.status === "timed-out") prompts.reportOpenPrompt();
   return result;
 }
 
-const MARK = "\u001d";
+function terminalCommands(code: Code, { command, machine, tempFolder }: Program, options: RunOptions): string {
+  const wordOf = (text: string): string => shellQuote(expand(text, machine, options));
+  const variables = Object.entries(code.env ?? {}).map(([name, value]) => wordOf(`${name}=${value}`));
+  const args = (code.args ?? []).map(wordOf);
+
+  // With job control the program is a job, as in a person's shell, and what it leaves running gets no SIGHUP.
+  const line = `stty -echo -onlcr cols 200; set -m; env ${[...variables, command, ...args].join(" ")}; exit $?`;
+  const enterFolder = `cp -al --remove-destination ${tempFolder}/files/. ${FOLDER}; cd ${FOLDER}; rm .keep`;
+  const openTerminal = `SHELL=/bin/bash script --quiet --return --command ${shellQuote(line)} /dev/null`;
+  return `${enterFolder}\n${openTerminal} <${tempFolder}/keyboard`;
+}
+
+/** Separates the traces from the rest of a terminal's output. A trace may span several chunks. */
+function traceSplitter(
+  onOutput: (chunk: Buffer) => void,
+  onTrace: (text: string) => void,
+): (chunk: Uint8Array) => void {
+  // Latin-1 has one character for each byte, so a chunk may end inside a character of UTF-8.
+  const bytesOf = (text: string): Buffer => Buffer.from(text, "latin1");
+  let held = "";
+
+  return (chunk) => {
+    const text = held + Buffer.from(chunk).toString("latin1");
+    let position = 0;
+
+    for (const match of text.matchAll(TRACE)) {
+      const [whole, trace = ""] = match;
+      onOutput(bytesOf(text.slice(position, match.index)));
+      onTrace(bytesOf(trace).toString());
+      position = match.index + whole.length;
+    }
+
+    held = unfinishedTraceIn(text.slice(position));
+    onOutput(bytesOf(text.slice(position, text.length - held.length)));
+  };
+}
+
+function unfinishedTraceIn(text: string): string {
+  const lastMark = text.lastIndexOf(MARK);
+  if (lastMark === -1) return "";
+
+  const end = text.slice(lastMark);
+  return end.startsWith(TRACE_START) || TRACE_START.startsWith(end) ? end : "";
+}
 
 /** Runs a command on each machine that is on. Nothing waits for one that the fault has frozen. */
 export async function onEachMachine(

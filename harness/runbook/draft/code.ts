@@ -1,6 +1,7 @@
 /** Guesses how a drill calls a script or a playbook. */
 import { unique } from "../../core/index.ts";
-import { playsOf, type Code } from "../code/code.ts";
+import type { Code } from "../code/code.ts";
+import { playsOf } from "../code/outline.ts";
 import type { PlatformName } from "./detect.ts";
 
 const SNAPSHOT = "/var/backups/etcd.db";

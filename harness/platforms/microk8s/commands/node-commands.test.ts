@@ -1,4 +1,4 @@
-/** The commands of a MicroK8s node, with a made-up `systemctl` and shell of dqlite that say how they were called. */
+/** The commands of a MicroK8s node, with stubs of `systemctl` and `dqlite` that log their calls. */
 import { spawnSync } from "node:child_process";
 import { chmodSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

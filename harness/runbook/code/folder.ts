@@ -1,0 +1,93 @@
+/** The files around a script, a playbook or a function: which are copied with it, and which are part of it. */
+import { hash } from "node:crypto";
+import { globSync, readdirSync, statSync } from "node:fs";
+import { basename, join, matchesGlob, relative } from "node:path";
+import { readTextFile, tryOr } from "../../core/index.ts";
+import type { Code } from "./code.ts";
+
+const NOT_COPIED = new Set([".git", ".venv", ".drillbook-cache", "node_modules", "reports", "drill-history"]);
+const MAX_FILES = 20_000;
+const MAX_BYTES = 1e9;
+
+const PARTS = "**/*.{sh,bash,env,py,yml,yaml,j2,ts,js}";
+const ROLE_FOLDERS = new Set(["tasks", "handlers", "vars", "defaults", "templates", "meta"]);
+
+/** Whether this is one of the folders that are not copied with the code. */
+export function isLeftOut(path: string): boolean {
+  return NOT_COPIED.has(basename(path));
+}
+
+/** Whether the folder has more than 20,000 files or 1 GB to copy. */
+export function isTooLarge(folder: string): boolean {
+  let files = 0;
+  let bytes = 0;
+
+  for (const size of fileSizesIn(folder)) {
+    files++;
+    bytes += size;
+    if (files > MAX_FILES || bytes > MAX_BYTES) return true;
+  }
+  return false;
+}
+
+function* fileSizesIn(folder: string): Generator<number> {
+  for (const entry of readdirSync(folder, { withFileTypes: true })) {
+    const path = join(folder, entry.name);
+
+    if (!entry.isDirectory()) {
+      yield entry.isFile() ? statSync(path).size : 0;
+    } else if (!isLeftOut(path)) {
+      yield* fileSizesIn(path);
+    }
+  }
+}
+
+/**
+ * The texts of the files that the code names, directly or through each other, by their path below its root: sourced files,
+ * child scripts, modules, task files and roles. A playbook also has its `group_vars` and `host_vars`.
+ * @param former Paths that an earlier version had. The text of one that is gone is empty.
+ * @param mayRead The text of a path that it rejects is empty, too.
+ */
+export function partsOf(
+  { form, path, root, text }: Code,
+  former: readonly string[] = [],
+  mayRead: (name: string) => boolean = () => true,
+): ReadonlyMap<string, string> {
+  const presentNames = globSync(PARTS, { cwd: root, exclude: isLeftOut });
+  const formerNames = former.filter((name) => matchesGlob(name, PARTS));
+  const names = [...presentNames, ...formerNames].filter((name) => join(root, name) !== path).sort();
+
+  const impliedWords = form === "playbook" ? "group_vars host_vars" : "";
+  const sources = [`${relative(root, path)}\n${impliedWords}\n${text}`];
+  const parts = new Map<string, string>();
+
+  // The loop also visits the sources that it adds.
+  for (const source of sources) {
+    for (const name of names) {
+      if (parts.has(name) || !source.includes(referenceTo(name))) continue;
+
+      const part = mayRead(name) ? tryOr(() => readTextFile(join(root, name)), "") : "";
+      parts.set(name, part);
+      sources.push(part);
+    }
+  }
+  return parts;
+}
+
+/** The word by which code refers to a file: its role, its folder of variables, or else its own name. */
+function referenceTo(path: string): string {
+  const folders = path.split("/").slice(0, -1);
+
+  for (const [index, folder] of folders.entries()) {
+    if (ROLE_FOLDERS.has(folders[index + 1] ?? "")) return folder;
+
+    const varsFolder = /\w+_vars$/.exec(folder)?.[0];
+    if (varsFolder !== undefined) return varsFolder;
+  }
+  return basename(path);
+}
+
+/** The SHA-256 of the code's text and its parts together. */
+export function digestOf(code: Code): string {
+  return hash("sha256", [code.text, ...partsOf(code).values()].join(""));
+}
