@@ -29,7 +29,11 @@ if (Number(process.versions.node.split(".")[0]) >= NEEDED_MAJOR) {
   }
   // A clone runs TypeScript directly. The package ships JavaScript, because Node strips no types in node_modules.
   const typeScriptEntry = join(scriptDir, "main.ts");
-  await import(existsSync(typeScriptEntry) ? "./main.ts" : "./main.js");
+  if (existsSync(typeScriptEntry)) {
+    await import("./main.ts");
+  } else {
+    await import("./main.js");
+  }
 } else {
   await runWithBundledNode();
 }

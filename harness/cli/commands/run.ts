@@ -68,7 +68,7 @@ export function addRunCommand(program: Command, { exitWith, overrides, terminal 
     .option(
       "--reporter <module>",
       "also send the events to this module's default export, a Reporter (repeatable)",
-      (path: string, earlierPaths: string[] = []) => [...earlierPaths, path],
+      (path: string, earlierPaths?: string[]) => [...(earlierPaths ?? []), path],
     )
     .option("--keep", "leave the cluster running and print how to connect", false)
     .option(
