@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { capabilitiesNotInDocker } from "../capabilities.ts";
 import { folderDisk } from "../disk/open-disk.ts";
 import { bootMachine } from "../namespaces/boot.ts";
-import type { Slot } from "../namespaces/machines.ts";
+import type { Slot } from "../namespaces/managed-machine.ts";
 import { ip, createSwitchPort } from "../namespaces/network.ts";
 import { createSubstrate, type SubstrateOptions } from "../namespaces/create-substrate.ts";
 import { closeGateway, hostResolvConf, type ClosedGateway } from "../outside/gateway.ts";
@@ -48,7 +48,7 @@ function containerSlot(
   address: string,
   gateway: ClosedGateway | undefined,
 ): Slot {
-  const port = createSwitchPort(address, network.harnessAddress, { canImpair: true });
+  const port = createSwitchPort(address, network.harnessAddress);
 
   const boot: Slot["boot"] = async (options, { mountPoints, hasDocker }) => {
     const container = await startMachineContainer(engine, {
@@ -73,7 +73,7 @@ function containerSlot(
       prefix: ["nsenter", `--target=${container.pid}`, "--mount", "--"],
       attach: async (initPid) => {
         await ip(["nsenter", `--target=${container.pid}`, "--net", "--"], `link set eth0 netns ${initPid}`);
-        await port.attach(initPid);
+        await port.attach(initPid, container.pid);
       },
     });
 
