@@ -13,7 +13,7 @@ export {
   type WantedRunbook,
 } from "./drill.ts";
 export { controlPlan, ledgerHeader, controlSkipReason, type HeaderOptions, type ObservedRecovery } from "./plan.ts";
-export { runPhases, type RunPhasesOptions } from "./run-drill.ts";
+export { runPhases, type RunPhasesOptions } from "./run-phases.ts";
 export { settingsOf } from "./settings.ts";
 export { bindRunbook, drillPlan, runEnvOf } from "./bind-runbook.ts";
 export { bindCode, loadDrillCode } from "./bind-code.ts";

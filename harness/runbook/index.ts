@@ -30,7 +30,7 @@ export type { BoundCode } from "./code/runner.ts";
 export { followRunbook, type FollowOptions } from "./follow.ts";
 export type { StartedStep, Target } from "./follow-options.ts";
 export { readCommands, readRunbookCommands } from "./commands/read.ts";
-export { runsInVariant, stepsOf, type Runbook, type RunbookStep } from "./runbook.ts";
+export { stepsOf, type Runbook, type RunbookStep } from "./runbook.ts";
 export { passagesOf } from "./markdown.ts";
 export type { Passage } from "./passages.ts";
 export { addSecretsOf, sourcesOf } from "./secrets.ts";

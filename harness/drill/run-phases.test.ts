@@ -11,7 +11,7 @@ import { PHASES, type ControlPlan, type LedgerEntry } from "../ledger/index.ts";
 import { runbookOf } from "../../fixtures/in-memory/runbook.ts";
 import { leaderAndReplacements, survivorAndReplacements } from "../store/index.ts";
 import type { Drill } from "./drill.ts";
-import { runPhases } from "./run-drill.ts";
+import { runPhases } from "./run-phases.ts";
 import { settingsOf } from "./settings.ts";
 
 const RUNBOOK =
