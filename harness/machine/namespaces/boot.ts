@@ -111,6 +111,7 @@ export async function bootMachine(options: BootOptions): Promise<BootedMachine> 
   // systemd accepts commands once this socket exists.
   const runningDisk = openDisk(processRoot(() => initPid));
   while (!tryOr(() => runningDisk.exists("/run/systemd/private"), false)) {
+    if (identityOf(initPid) === null) throw await bootError();
     await delay(POLL_INTERVAL_MS);
   }
 

@@ -6,9 +6,10 @@ import { closeSync, constants, openSync, readlinkSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { Socket } from "node:net";
 import { join } from "node:path";
-import { exec } from "../../core/index.ts";
+import { exec, RUN_LABEL_VARIABLE } from "../../core/index.ts";
 import { sendSignal } from "../process/labelled-processes.ts";
 import { atNormalPriority, inNewSession, waitForSetsid } from "../process/own-session.ts";
+import { SYSTEM_PATH } from "../process/paths.ts";
 import { shellDriver } from "../shell-driver.ts";
 import type { ShellConnection } from "../shell-session.ts";
 import { joinCgroupArguments } from "./group.ts";
@@ -52,6 +53,30 @@ export function sessionPrefix(
   return ["bash", ...sessionArguments(target), "env", "-i", ...assignments];
 }
 
+/**
+ * Carries variables past the host's bash and nsenter under other names, so that a BASH_ENV or LD_PRELOAD cannot act on
+ * the host. As arguments, their values would show in the process list.
+ */
+function carryVariables(environment: Readonly<Record<string, string>>): {
+  readonly hostEnvironment: NodeJS.ProcessEnv;
+  /** Makes the machine's `env` restore the names. */
+  readonly envFlag: string;
+} {
+  const hostEnvironment: NodeJS.ProcessEnv = {
+    PATH: SYSTEM_PATH,
+    [RUN_LABEL_VARIABLE]: environment[RUN_LABEL_VARIABLE],
+  };
+  const assignments: string[] = [];
+
+  for (const [name, value] of Object.entries(environment)) {
+    const carrier = `DRILLBOOK_CARRIED_${assignments.length}`;
+    hostEnvironment[carrier] = `${name}=${value}`;
+    assignments.push(`"\${${carrier}}"`);
+  }
+
+  return { hostEnvironment, envFlag: `--split-string=-i ${assignments.join(" ")}` };
+}
+
 let nextShellId = 0;
 
 /** Starts a root shell in its own process group, with only the given environment. */
@@ -69,9 +94,10 @@ export async function startRootShell(
   const writeFd = openSync(fifo, constants.O_WRONLY);
   await rm(fifo);
 
-  const bashCommand = ["env", "--chdir=/root", "bash", "--noprofile", "--norc", "-c", shellDriver(), "bash"];
+  const { envFlag, hostEnvironment } = carryVariables(environment);
+  const bashCommand = ["env", "--chdir=/root", envFlag, "bash", "--noprofile", "--norc", "-c", shellDriver(), "bash"];
   const command = inNewSession("bash", [...sessionArguments(target), ...bashCommand]);
-  const child = atNormalPriority(() => spawn(...command, { env: environment, stdio: ["pipe", writeFd, writeFd] }));
+  const child = atNormalPriority(() => spawn(...command, { env: hostEnvironment, stdio: ["pipe", writeFd, writeFd] }));
   closeSync(writeFd);
 
   const ended = once(child, "exit").then(() => {});
