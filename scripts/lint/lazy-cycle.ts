@@ -2,11 +2,11 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-interface LazyImport {
+export interface LazyImport {
   readonly source: { readonly value?: unknown };
 }
 
-interface RuleContext {
+export interface RuleContext {
   readonly filename: string;
   report(problem: { readonly message: string; readonly node: LazyImport }): void;
 }

@@ -7,14 +7,14 @@ interface Operand {
   readonly expression?: Operand;
 }
 
-interface Assignment {
+export interface Assignment {
   readonly id?: Operand;
   readonly init?: Operand | null;
   readonly left?: Operand;
   readonly right?: Operand;
 }
 
-interface RuleContext {
+export interface RuleContext {
   report(problem: { readonly message: string; readonly node: Assignment }): void;
 }
 
