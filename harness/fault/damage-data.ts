@@ -55,9 +55,9 @@ export const damageData = faultType(
       blastRadius: ({ node: { dataDir, name, process } }) => [
         `${name}: kills ${process}, damages ${dataDir} (${effect}), starts it again`,
       ],
-      inject: async ({ node, nodes, canary }, context) => {
+      inject: async ({ node, nodes, baseline, canary }, context) => {
         await killAll(nodes);
-        await damage(how, node, canary?.value ?? "");
+        await damage(how, node, canary?.value ?? "", baseline.walPrefix.bytes);
         await node.machine.start(node.process, "fault");
 
         // Any damage but `changed-value` should crash the member, so wait for that. If it does not, a probe says so.
@@ -77,7 +77,7 @@ interface DamageTarget extends ChosenTarget {
 
 interface DamageDefinition {
   readonly effect: string;
-  readonly apply: (node: ClusterNode, value: string) => Promise<unknown>;
+  readonly apply: (node: ClusterNode, value: string, walBytes: number) => Promise<unknown>;
   readonly symptoms: Readonly<Record<string, Probe<DamageTarget>>>;
 }
 
@@ -97,7 +97,7 @@ const DAMAGE_BY_KIND: Readonly<Record<DamageKind, DamageDefinition>> = {
   },
   "damaged-wal": {
     effect: "one byte in the middle of its write-ahead log is changed",
-    apply: corruptWalRecord,
+    apply: async (node, _value, walBytes) => corruptWalRecord(node, walBytes),
     symptoms: {
       "wal-changed": async ({ node, baseline: { walPrefix } }) => {
         const label = `the first ${walPrefix.bytes} bytes of the write-ahead log`;
@@ -139,10 +139,11 @@ const DAMAGE_BY_KIND: Readonly<Record<DamageKind, DamageDefinition>> = {
 /**
  * Damages the files of a stopped member.
  * @param value the value to corrupt, for `changed-value`.
+ * @param walBytes how much of the WAL the probe has hashed. A young log can double before the member is killed.
  * @throws DrillError `harness` when there is nothing to damage.
  */
-export async function damage(kind: DamageKind, node: ClusterNode, value: string): Promise<void> {
-  await DAMAGE_BY_KIND[kind].apply(node, value);
+export async function damage(kind: DamageKind, node: ClusterNode, value: string, walBytes = Infinity): Promise<void> {
+  await DAMAGE_BY_KIND[kind].apply(node, value, walBytes);
 }
 
 /** Changes the first byte of every copy of the value in the file, since free pages can contain stale copies. */
@@ -161,7 +162,7 @@ async function corruptValueInFile(node: ClusterNode, file: string, value: Buffer
 const MIN_RECORD_BYTES = 64;
 
 /** Corrupts a record a quarter of the way into the WAL, so that etcd cannot mistake the damage for a torn write. */
-async function corruptWalRecord(node: ClusterNode): Promise<void> {
+async function corruptWalRecord(node: ClusterNode, withinBytes: number): Promise<void> {
   const file = logSegmentsOf(node).at(-1);
   if (file === undefined) throw new DrillError("harness", "fault", `${node.name} has no write-ahead log`);
 
@@ -171,7 +172,8 @@ async function corruptWalRecord(node: ClusterNode): Promise<void> {
   const firstQuarterEnd = endOffset(records.at(-1)) / 4;
 
   const record = records.findLast(
-    (candidate) => candidate.bytes >= MIN_RECORD_BYTES && endOffset(candidate) <= firstQuarterEnd,
+    (candidate) =>
+      candidate.bytes >= MIN_RECORD_BYTES && endOffset(candidate) <= Math.min(firstQuarterEnd, withinBytes),
   );
   if (record === undefined) {
     throw new DrillError("harness", "fault", `${file} has no closed record that could be damaged`);

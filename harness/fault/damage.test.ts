@@ -109,3 +109,15 @@ test("changes one byte of the WAL, and truncates the database to two pages", asy
   await damage("truncated-database", node, VALUE);
   expect((await stat(join(dir, node.dataDir, "member", "snap", "db"))).size).toBe(8192);
 });
+
+test("damages the hashed part of a WAL that has grown since", async () => {
+  const file = join(dir, node.dataDir, "member", "wal", SEGMENT);
+  const hashedBytes = 4 * record().length;
+
+  const observations = await observeAround("damaged-wal", async () => {
+    await writeFile(file, Buffer.concat(Array.from({ length: 40 }, record)));
+    await damage("damaged-wal", node, VALUE, hashedBytes);
+  });
+
+  expect(observations).toMatchObject({ "after wal-changed": true });
+});
