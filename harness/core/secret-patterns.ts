@@ -15,8 +15,11 @@ const NAME =
   "(?:(?<!initial[_-]cluster[_-])token|passw(?:or)?d|passphrase|[_-]pass|[_-]pwd|secret|credentials?|(?:api|access|account|private|secret|encryption|certificate)[_-]?key)";
 export const SECRET_VARIABLE: RegExp = new RegExp(`(?:${NAME}|_KEY|^KEY|PASS|PWD)$`, "i");
 
+/** An AWS secret key has 40 characters of base64, so one in 64 starts with a slash. A path rarely has so long a part. */
+const AWS_SECRET_REST = String.raw`(?=[\w+/]{0,23}[A-Za-z0-9+]{16})[A-Za-z0-9+/]{39}(?![\w+/.-])`;
+
 /** Values that are not secrets: variables, paths (but not base64) and placeholders. */
-export const NOT_A_SECRET: string = String.raw`["']?(?:[$~<([{*%${"`"}.]|\\(?!")|/(?![\w+/]{8,}=)|(?:true|false|null|none|string|simple|jwt)(?![^\s"',;&|)}\]]))`;
+export const NOT_A_SECRET: string = String.raw`["']?(?:[$~<([{*%${"`"}.]|\\(?!")|/(?![\w+/]{8,}=|${AWS_SECRET_REST})|(?:true|false|null|none|string|simple|jwt)(?![^\s"',;&|)}\]]))`;
 /** Bash's `$'...'`, in which zx and `printf %q` put a value with special characters. */
 const ANSI_C_QUOTED = String.raw`\$'(?:[^'\\\n]|\\[^\n]){1,8000}'`;
 const VALUE = String.raw`(${ANSI_C_QUOTED}|(?!${NOT_A_SECRET})(?:\\"[^"\\\n]{1,16000}\\"|"(?:[^"\\\n]|\\[^\n]){1,8000}"|'[^'\n]{1,16000}'|[^\s"',;&|)}\]\\]{1,16000}))`;
@@ -56,6 +59,8 @@ export const SECRET_PATTERNS: readonly SecretPattern[] = [
   secret("private key", `-----BEGIN ${PEM_KEY_LABEL}(?:.{0,16384}?-----END ${PEM_KEY_LABEL}|.{0,16384})`, "s"),
   // A base64-encoded PEM block, as in a kubeconfig, unless it is a certificate or a public key.
   secret("private key", "LS0tLS1CRUdJTi(?!BDRVJU|BQVUJM)[A-Za-z0-9+/]{20,22000}={0,2}"),
+  // The same, as `base64` and `openssl` wrap it.
+  secret("private key", String.raw`LS0tLS1CRUdJTi(?!BDRVJU|BQVUJM)(?:[\w+/]{50,76}\r?\n){1,300}[\w+/]{1,76}={0,2}`),
 
   secret("token", String.raw`K10[0-9a-f]{64}::[^\s"'\\]{1,512}`), // https://docs.k3s.io/cli/token
   secret("token", String.raw`:25000/(\w{32}(?:/\w{1,64})?)`), // https://microk8s.io/docs/clustering

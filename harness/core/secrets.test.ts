@@ -22,6 +22,8 @@ const SECRETS: readonly (readonly [kind: string, text: string])[] = [
   ["a key in JSON, as of a service account", `{"key":"«${pem("", BODY).replaceAll("\n", String.raw`\n`)}»"}`],
   ["a key without its end", `«${pem("", BODY).slice(0, 200)}»`],
   ["a key in a kubeconfig", `client-key-data: «${inBase64(pem("", BODY))}»\n`],
+  ["a key that base64 has wrapped", `«${inBase64(pem("", BODY)).replaceAll(/.{76}(?=.)/g, "$&\n")}»\n# done`],
+  ["an AWS key that starts like a path", `AWS_SECRET_ACCESS_KEY=«/${"aB3".repeat(13)}» aws`],
   ["an age key", `# key\n«AGE-SECRET-·KEY-1${"Q".repeat(58)}»\n`],
 
   ["MicroK8s' join token", `microk8s join 10.0.0.1:25000/«${HEX.slice(0, 32)}/2c0cb3284b05» --worker`],
