@@ -34,6 +34,23 @@ test("fails a step that went on long after the request", () => {
   expect(judge(withRequest(slow, startMs)).outcome).toBe("failed");
 });
 
-test("passes a runbook that gets over a blocked request", () => {
-  expect(judge(withRequest(healthy, startMs)).outcome).toBe("passed");
+test("passes a runbook that gets over a blocked request, and names the request", () => {
+  expect(judge(withRequest(healthy, startMs))).toMatchObject({
+    outcome: "passed",
+    blockedDestinations: ["hooks.example.test"],
+  });
+});
+
+test.for([
+  { state: "answer", answered: true, outcome: "inconclusive" },
+  { state: "are down", answered: false, outcome: "failed" },
+])("gives $outcome if a script fails long after a blocked request, and the members $state", ({ answered, outcome }) => {
+  const lastStep = entriesOf(healthy, "step").at(-1);
+  const entries = healthy.entries.map((entry) => {
+    if (entry === lastStep) return { ...lastStep, number: 9, exitCode: 1 };
+    if (answered || entry.kind !== "cluster-probe" || entry.atMs < startMs) return entry;
+    return { ...entry, statuses: entry.statuses.map((status) => ({ ...status, answered })) };
+  });
+
+  expect(judge(withRequest({ ...healthy, entries }, startMs)).outcome).toBe(outcome);
 });

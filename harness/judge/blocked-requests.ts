@@ -8,35 +8,39 @@ type BlockedRequest = EntryOf<"blocked-request">;
 /** A request is refused at once, so a step that goes on for longer has got over it. etcdctl gives up after this time. */
 const MAX_FAILURE_DELAY_MS = 5000;
 
-/** Whether a blocked request stopped the runbook. */
+/** Whether a blocked request may have stopped the runbook. */
 export function isStoppedByBlock(evidence: Evidence): boolean {
   const stoppingStep = evidence.all("step").find(isFailedStep);
-  return stoppingStep !== undefined && blockedSteps(evidence).has(stoppingStep);
+  if (stoppingStep === undefined || stoppingStep.exitCode === 0) return false;
+
+  const requests = requestsOfSteps(evidence);
+  const ownRequest = requests.findLast((request) => isDuring(stoppingStep, request));
+  if (ownRequest !== undefined && endOf(stoppingStep) - ownRequest.atMs <= MAX_FAILURE_DELAY_MS) return true;
+
+  // Code can keep a failure for its end, as with `|| status=1`. Then its exit code alone proves nothing.
+  const isCode = stoppingStep.number !== undefined;
+  const startMs = evidence.timeline.runbookStartedAtMs ?? Infinity;
+  return isCode && requests.some(({ atMs }) => atMs >= startMs) && areMembersBack(evidence);
 }
 
-/** Lists the destinations over which steps failed, also if the runbook went on. */
+/** Lists what steps tried to reach, also if the runbook went on. */
 export function blockedDestinationsOf(evidence: Evidence): readonly string[] {
-  const requests = [...blockedSteps(evidence).values()];
-  return unique(requests.map(({ destination }) => destination));
+  return unique(requestsOfSteps(evidence).map(({ destination }) => destination));
 }
 
-function blockedSteps({ all }: Evidence): ReadonlyMap<StepEntry, BlockedRequest> {
+function areMembersBack({ inRecovery, startingNodes }: Evidence): boolean {
+  const statuses = inRecovery("cluster-probe").at(-1)?.statuses ?? [];
+  return statuses.filter(({ answered }) => answered).length >= startingNodes.length;
+}
+
+function requestsOfSteps({ all }: Evidence): readonly BlockedRequest[] {
   const steps = all("step");
   const requests = all("blocked-request");
 
   // What is also requested while no step runs comes from a service, a pod or a background job.
   const backgroundRequests = requests.filter((request) => !steps.some((step) => isDuring(step, request)));
   const backgroundIds = new Set(backgroundRequests.map(({ destinationId }) => destinationId));
-  const stepRequests = requests.filter(({ destinationId }) => !backgroundIds.has(destinationId));
-
-  const requestByStep = new Map<StepEntry, BlockedRequest>();
-  for (const step of steps.filter(({ exitCode }) => exitCode !== 0)) {
-    const lastRequest = stepRequests.findLast((request) => isDuring(step, request));
-    if (lastRequest !== undefined && endOf(step) - lastRequest.atMs <= MAX_FAILURE_DELAY_MS) {
-      requestByStep.set(step, lastRequest);
-    }
-  }
-  return requestByStep;
+  return requests.filter(({ destinationId }) => !backgroundIds.has(destinationId));
 }
 
 function isDuring(step: StepEntry, { atMs }: BlockedRequest): boolean {

@@ -186,7 +186,7 @@ const DRILL_RESULT_SCHEMA = z.strictObject({
   variant: z.record(text, text).nullable(),
   /** Set if the drill let its machines reach the host and its networks. */
   allowOutside: z.literal(true).exactOptional(),
-  /** What failed steps tried to reach outside the drill. Omitted if nothing. */
+  /** What steps tried to reach outside the drill. Omitted if nothing. */
   blockedDestinations: z.array(text).exactOptional(),
   /** The actual outcome, which is `failed` even if the failure was expected. */
   outcome,
