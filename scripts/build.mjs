@@ -130,8 +130,8 @@ async function bundleTypes() {
   const bundle = await build({
     cwd: root,
     input: { index: join(declarationsDir, "harness/index.d.ts"), vitest: join(declarationsDir, "harness/vitest.d.ts") },
-    // No public type uses the Kubernetes client or undici, whose declarations would require @types/node.
-    external: [/^node:/, "@kubernetes/client-node", "undici"],
+    // No public type uses the Kubernetes client, undici or zx, whose declarations would require @types/node.
+    external: [/^node:/, "@kubernetes/client-node", "undici", "zx/core"],
     treeshake: { moduleSideEffects: false },
     plugins: [zodTypesPlugin, dts({ dtsOnly: true, generator: "oxc" })],
     output: { dir: join(dist, "harness"), postBanner: '/// <reference lib="esnext.disposable" />' },
@@ -162,6 +162,17 @@ function copyAssets() {
   }
 }
 
+/** Turns the references to files, such as SECURITY.md's to its tests, into inline links. */
+function withInlineLinks(markdown) {
+  let text = markdown;
+
+  for (const [definition, label, target] of markdown.matchAll(/^\[([\w-]+)\]: ([^\s:]+) ".*"\n/gm)) {
+    text = text.replace(definition, "").replaceAll(`][${label}]`, `](${target})`);
+  }
+
+  return text;
+}
+
 /** The package has no sources and no tests, so a link to one becomes its path. */
 function replaceLinksToSources() {
   for (const page of globSync(["*.md", "docs/**/*.md"], { cwd: dist })) {
@@ -171,7 +182,7 @@ function replaceLinksToSources() {
       return isOnlyInClone ? `${text} (\`${path}\` in a clone)` : link;
     };
 
-    const markdown = readFileSync(join(dist, page), "utf8");
+    const markdown = withInlineLinks(readFileSync(join(dist, page), "utf8"));
     writeFileSync(join(dist, page), markdown.replaceAll(/\[([^[\]]+)\]\(([^#:)]+)(?:#[^)]*)?\)/g, unlink));
   }
 }

@@ -155,10 +155,8 @@ const DOCKER_API_TIMEOUT_MS = 5000;
  * of the CLI that the fault uses. The result is unknown if the node has no engine.
  * @throws on a timeout or an API error.
  */
-export async function probeDockerEmpty(
-  { machine, name }: ClusterNode,
-  kind: "containers" | "images",
-): Promise<Observation> {
+export async function probeDockerEmpty(node: ClusterNode, kind: "containers" | "images"): Promise<Observation> {
+  const { machine, name } = node;
   const [, socketPath] = /^unix:\/\/(.+)$/.exec(machine.engine()?.host ?? "") ?? [];
   if (socketPath === undefined) return { seen: null, detail: `${name} has no Docker socket` };
 

@@ -60,10 +60,11 @@ const EXIT_TIMEOUT_MS = 15_000;
 
 /** Waits for the member's process to exit, by default for 15 s. @returns false on timeout. */
 export async function waitForExit(
-  { machine, process }: ClusterNode,
+  node: ClusterNode,
   run: RunContext,
   timeoutMs: number = EXIT_TIMEOUT_MS,
 ): Promise<boolean> {
+  const { machine, process } = node;
   return waitUntil(run, timeoutMs, () => !machine.isRunning(process));
 }
 
@@ -120,6 +121,7 @@ export async function destroyData(
 }
 
 /** Reads the member's whole log, including what it wrote before a restart. */
-export async function readLog({ machine, process }: ClusterNode): Promise<string> {
+export async function readLog(node: ClusterNode): Promise<string> {
+  const { machine, process } = node;
   return (await readProcessLog(machine, process)).toString("utf8");
 }
