@@ -257,3 +257,11 @@ describe("streamRedactor", () => {
     }
   });
 });
+
+test.for(["ab:", "abc:", "root:"])("redacts a known value in the base64 of %s and that value", (prefix) => {
+  const password = "made-up-hunter2";
+
+  const { text } = secretFinder([password]).redact(inBase64(`${prefix}${password}\n`));
+
+  expect(text).toMatch(/^.{4,7}\[secret left out: [\w ]+\].{1,4}$/);
+});

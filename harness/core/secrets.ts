@@ -111,7 +111,16 @@ export function secretsIn(text: string): readonly string[] {
 /** How programs print a value: as it is, in a Kubernetes Secret, in JSON and in a URL. */
 function spellingsOf(value: string): readonly string[] {
   const base64 = Buffer.from(value).toString("base64");
-  return [...new Set([value, base64, JSON.stringify(value).slice(1, -1), encodeURIComponent(value.toWellFormed())])];
+  const inLongerBase64 = [0, 1, 2].map((offset) => base64At(offset, value));
+  const inJson = JSON.stringify(value).slice(1, -1);
+
+  return [...new Set([value, base64, ...inLongerBase64, inJson, encodeURIComponent(value.toWellFormed())])];
+}
+
+/** The characters of base64 that depend only on the value, if `offset` bytes stand before it, as in `user:password`. */
+function base64At(offset: number, value: string): string {
+  const bytes = Buffer.concat([Buffer.alloc(offset), Buffer.from(value)]);
+  return bytes.toString("base64").slice(Math.ceil((offset * 4) / 3), Math.floor((bytes.length * 4) / 3));
 }
 
 /** Replaces each span of the text with its placeholder. The spans must be sorted and must not overlap. */
