@@ -19,7 +19,13 @@ export function objectivesOf(result: DrillResult): readonly Objective[] {
   return [...objectives.map((objective) => describeObjective(objective, result)), describeChecks(result)];
 }
 
-function describeObjective(objective: ObjectiveResult, { measurements }: DrillResult): Objective {
+/** Whether the probes leave open if the cluster has recovered. */
+export function isRecoveryUndecided({ findings }: DrillResult): boolean {
+  return findings.some(({ checkId, outcome }) => checkId === "converged" && outcome === "inconclusive");
+}
+
+function describeObjective(objective: ObjectiveResult, result: DrillResult): Objective {
+  const { measurements } = result;
   const { id, limit } = objective;
   const outcome = outcomeOf(objective);
   const note = limit === null ? `no ${id.toUpperCase()}` : `${id.toUpperCase()} ${formatLimit(limit)}`;
@@ -30,7 +36,8 @@ function describeObjective(objective: ObjectiveResult, { measurements }: DrillRe
       return { label: "recovery time", outcome, value: seconds(high, "up"), note: `${note}; machine time only` };
     }
 
-    const value = low === null ? "not measured" : `not recovered after ${seconds(low, "down")}`;
+    const state = isRecoveryUndecided(result) ? "not confirmed" : "not recovered";
+    const value = low === null ? "not measured" : `${state} after ${seconds(low, "down")}`;
     return { label: "recovery time", outcome, value, note };
   }
 

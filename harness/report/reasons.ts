@@ -3,6 +3,7 @@ import type { DrillResult, Finding } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../ledger/index.ts";
 import { timeAfterFaultMs, unreliableTimeNote } from "./facts.ts";
 import { count, OUTCOME_MEANING, seconds, toSentence } from "./format.ts";
+import { isRecoveryUndecided } from "./objectives.ts";
 import { stepOutcome, type FailedStep } from "./steps.ts";
 
 /** Returns the `reasons` for the outcome, failures first, and the result's `notes` that were not used as a reason. */
@@ -84,7 +85,10 @@ function describeInterruption(ledger: Ledger, notes: readonly string[]): string 
 function describeRecovery(result: DrillResult): string {
   const { measurements, runbook, timeline } = result;
   const { high, low } = measurements.recoveryTimeMs;
-  const state = timeline.steadyAgainSinceMs === null ? "The cluster had not recovered" : "No new pod served";
+  const unsteadyState = isRecoveryUndecided(result)
+    ? "The recovery was not confirmed"
+    : "The cluster had not recovered";
+  const state = timeline.steadyAgainSinceMs === null ? unsteadyState : "No new pod served";
   if (high === null) return low === null ? "" : `${state} after ${seconds(low, "down")}.`;
 
   const settlingPart = measurements.parts.find(({ part }) => part === "settling");

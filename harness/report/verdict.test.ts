@@ -111,3 +111,22 @@ test.each(HOSTILE_STRINGS)("prints no control character or extra line for %j", (
 test("truncates a megabyte of text", () => {
   expect(verdictOf(withHostileText(sampleResult(), "x".repeat(1_000_000))).length).toBeLessThan(10_000);
 });
+
+test("prints no GitHub workflow command of a run's text", () => {
+  expect(verdictOf(sampleResult({ title: "##[error]forged" }))).not.toContain("##[");
+});
+
+test.for([
+  { outcome: "failed", state: "not recovered" },
+  { outcome: "inconclusive", state: "not confirmed" },
+] as const)("calls an unfinished recovery $state if converged is $outcome", ({ outcome, state }) => {
+  const { findings, measurements, timeline } = sampleResult();
+  const result = sampleResult({
+    outcome,
+    findings: findings.map((finding) => (finding.checkId === "converged" ? { ...finding, outcome } : finding)),
+    measurements: { ...measurements, recoveryTimeMs: { low: 12_000, high: null, censored: true } },
+    timeline: { ...timeline, steadyAgainSinceMs: null },
+  });
+
+  expect(new Set(verdictOf(result).match(/not \w+(?= after 12)/g))).toEqual(new Set([state]));
+});

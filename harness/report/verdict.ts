@@ -1,6 +1,6 @@
 /** The short verdict at the end of a run, for a terminal: what happened, the objectives, the report, and tips. */
 import { styleText } from "node:util";
-import type { Outcome } from "../core/index.ts";
+import { printable, type Outcome } from "../core/index.ts";
 import { SIGN_BY_OUTCOME } from "./objectives.ts";
 import type { RunReport } from "./run-report.ts";
 import { keepFirstItems, keepFirstChars, escapeLine } from "./escape.ts";
@@ -47,7 +47,7 @@ function explanationLines(report: RunReport, options: RenderVerdictOptions): rea
 
   return [
     `${verdict}  ${toSafeLine(result.title)} (${toSafeLine(result.drillId)}, seed ${result.seed})`,
-    escapeLine(keepFirstChars(report.summary, 2 * MAX_TEXT_CHARS)),
+    toSafeLine(report.summary, 2 * MAX_TEXT_CHARS),
     ...indent(2, report.advice),
     ...indent(4, keepFirstItems(source?.lines ?? [], MAX_EXCERPT_LINES)),
     ...indent(4, output.slice(-MAX_EXCERPT_LINES)),
@@ -100,6 +100,6 @@ function formatRow(sign: string, label: string, text: string): string {
 }
 
 /** Truncates untrusted text and escapes it, so that it prints as one line. */
-function toSafeLine(text: string): string {
-  return escapeLine(keepFirstChars(text, MAX_TEXT_CHARS));
+function toSafeLine(text: string, maxChars = MAX_TEXT_CHARS): string {
+  return printable(escapeLine(keepFirstChars(text, maxChars)));
 }
