@@ -1,4 +1,4 @@
-/** The commands of MicroK8s's runbook on containers, as they stand there, with its own absolute paths. */
+/** The commands of the forum's procedure on containers, as they stand there, with its own absolute paths. */
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
@@ -33,7 +33,7 @@ async function storeOf({ dataDir, machine }: ClusterNode): Promise<Readonly<Reco
 }
 
 describe.skipIf(typeof hostSupport === "string")(
-  `MicroK8s's runbook on containers${typeof hostSupport === "string" ? ` (${hostSupport})` : ""}`,
+  `the forum's procedure on containers${typeof hostSupport === "string" ? ` (${hostSupport})` : ""}`,
   () => {
     test("unpacks the store's archive at the same path on a replaced machine", async (context) => {
       if (typeof hostSupport === "string") throw new Error(hostSupport);

@@ -53,7 +53,7 @@ function checkMetadataExists(folder: Inspector, entries: readonly SegmentEntry[]
   const hasMetadata = files.some(({ name }) => METADATA_FILE_PATTERN.test(name));
 
   if (hasData && !hasMetadata) {
-    const cause = "lost, or left out of a copy (as in MicroK8s's runbook)";
+    const cause = "lost, or left out of a copy (as in the procedure from MicroK8s's forum)";
     folder.report("cannot-tell", null, `metadata1 and metadata2 are missing, with the term and vote: ${cause}`);
   }
 }
