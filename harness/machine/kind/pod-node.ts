@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { DrillError, tryOr } from "../../core/index.ts";
 import { openDisk } from "../disk/open-disk.ts";
 import { pathError, processRoot, resolve, type Root } from "../disk/resolve.ts";
+import { waitUntilSuspended } from "../process/labelled-processes.ts";
 import { readLogFrom } from "../process/process-log.ts";
 import type { NodeDriver } from "../substrate.ts";
 import type { KindCluster } from "./kind.ts";
@@ -67,7 +68,11 @@ export function kubeletNode({ address, name, processes, root }: KubeletNodeOptio
 
     // Nothing to do: the kubelet starts the container.
     start: async () => Promise.resolve(),
-    signal: async (_process, signal, actor) => Promise.resolve(processes.signal(name, signal, actor)),
+    signal: async (_process, signal, actor) => {
+      const pid = processes.pidOf(name);
+      processes.signal(name, signal, actor);
+      if (signal === "SIGSTOP" && pid !== null) await waitUntilSuspended(pid, "process");
+    },
     isRunning: () => processes.pidOf(name) !== null,
     exited: async () => processes.exited(name),
     readLog: async (_process, fromByte) => readLogFrom(processes.logFileOf(name), fromByte),

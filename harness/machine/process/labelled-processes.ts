@@ -81,18 +81,21 @@ export function processGroupOf(pid: number): number | null {
 
 export function threadStatesOf(pgid: number): readonly string[] {
   const groupPids = processIds().filter((pid) => processGroupOf(pid) === pgid);
-  return groupPids.flatMap((pid) =>
-    processIds(`/proc/${pid}/task`).flatMap((id) => statusOf(`${pid}/task/${id}`)?.state ?? []),
-  );
+  return groupPids.flatMap(threadStatesOfProcess);
+}
+
+function threadStatesOfProcess(pid: number): readonly string[] {
+  return processIds(`/proc/${pid}/task`).flatMap((id) => statusOf(`${pid}/task/${id}`)?.state ?? []);
 }
 
 /** The timeout for SIGSTOP to take effect. A thread first finishes any disk write in progress. */
 const STOP_TIMEOUT_MS = 2000;
 
-/** Waits until SIGSTOP has suspended a whole process group. Until then, a member can still answer requests. */
-export async function waitUntilSuspended(pgid: number): Promise<void> {
+/** Waits until SIGSTOP has suspended a process, or its whole group. Until then, a member can still answer requests. */
+export async function waitUntilSuspended(pid: number, scope: "group" | "process" = "group"): Promise<void> {
+  const statesOf = scope === "group" ? threadStatesOf : threadStatesOfProcess;
   const deadlineMs = performance.now() + STOP_TIMEOUT_MS;
-  const isSuspended = (): boolean => threadStatesOf(pgid).every((state) => SUSPENDED_OR_DEAD_STATES.has(state));
+  const isSuspended = (): boolean => statesOf(pid).every((state) => SUSPENDED_OR_DEAD_STATES.has(state));
 
   while (!isSuspended() && performance.now() < deadlineMs) {
     await delay(1);
