@@ -64,11 +64,13 @@ async function assertBuildable({ group, go, machine, version }: BuildTarget, sig
   throw unavailableError(`the published releases are ${finalReleases.join(", ") || "none"}`);
 }
 
-/** `-trimpath` and `-buildvcs=false` make builds reproducible. `-s -w` strips debug symbols. */
+/** `-trimpath` and `-buildvcs=false` make builds reproducible. The linker strips debug symbols, so none are compiled. */
+const COMMON_BUILD_FLAGS = ["-mod=readonly", "-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false"];
+
 function buildFlags({ go }: ProgramGroup, version: string): readonly string[] {
   const linkerFlags = ["-s", "-w", ...(go?.linkerFlags?.(version) ?? [])];
   const tags = go?.cgo === undefined ? [] : [`-tags=${go.cgo.tags}`];
-  return ["-mod=readonly", "-trimpath", "-buildvcs=false", ...tags, `-ldflags=${linkerFlags.join(" ")}`];
+  return [...COMMON_BUILD_FLAGS, ...tags, `-ldflags=${linkerFlags.join(" ")}`];
 }
 
 interface PinnedModules {
