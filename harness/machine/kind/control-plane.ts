@@ -87,8 +87,8 @@ export function controlPlane(
   const power = new NodePower(node, engine, port);
 
   const setPower = async (state: PowerState, actor: Actor): Promise<void> => {
-    // Kill etcd before the container, so that the ledger records who caused etcd's exit.
-    if (state === "off") podWatcher.signal(name, "SIGKILL", actor);
+    // etcd dies with its node. If it died first, the kubelet could start it again.
+    if (state === "off") podWatcher.markKilled(name, actor);
     await power.set(state);
     if (state === "off") await podWatcher.exited(name);
   };

@@ -35,6 +35,8 @@ export interface PodProcesses extends Disposable {
   signal(pod: string, signal: NodeJS.Signals, actor: Actor): void;
   /** Call before deleting the pod, to record who caused the exit. */
   markDeleted(pod: string, actor: Actor): void;
+  /** The same, before its node is switched off. */
+  markKilled(pod: string, actor: Actor): void;
   logFileOf(pod: string): string;
   /** Copies the log of a container that has ended, if it did so before its process was seen. */
   copyMissedLog(pod: string, path: string): void;
@@ -113,7 +115,9 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
       const firstSeenAtMs = firstSeenMsByPid.get(pid) ?? nowMs;
       if (watchedPids.has(pid) || nowMs - firstSeenAtMs > RECHECK_NEW_PID_FOR_MS) continue;
 
-      firstSeenMsByPid.set(pid, firstSeenAtMs);
+      // A created container waits as `runc:[2:INIT]`. While its node boots, that can take many seconds.
+      const isWaiting = readProc(pid, "comm").startsWith("runc:");
+      firstSeenMsByPid.set(pid, isWaiting ? nowMs : firstSeenAtMs);
       if (isMember(pid)) onStart(pid);
     }
   };
@@ -137,6 +141,7 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
       deletingActorByPod.set(pod, actor);
       processByPod.get(pod)?.record("signalled", { actor, signal: "SIGTERM" });
     },
+    markKilled: (pod, actor) => processByPod.get(pod)?.record("signalled", { actor, signal: "SIGKILL" }),
     logFileOf: (pod) => serviceLogPath(run, pod, name),
     copyMissedLog: (pod, path) => {
       const nodeDisk = openDisk(processRoot(() => cluster.pid));
