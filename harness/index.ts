@@ -20,6 +20,7 @@ export { rke, type RkeOptions } from "./platforms/rke/rke.ts";
 
 // Faults
 export { badNetwork } from "./fault/bad-network.ts";
+export { breakComponent } from "./fault/break-component.ts";
 export { commands } from "./fault/commands.ts";
 export { crashLoop } from "./fault/crash-loop.ts";
 export { damageData, type DamageKind } from "./fault/damage-data.ts";
@@ -34,6 +35,7 @@ export { loseData, loseDisks, loseMachines } from "./fault/lose-machines.ts";
 export { loseMajority, powerOffMajority } from "./fault/lose-majority.ts";
 export { loseOneByOne } from "./fault/lose-one-by-one.ts";
 export { partition } from "./fault/partition.ts";
+export { powerCut } from "./fault/power-cut.ts";
 export { kill, pause } from "./fault/process-fault.ts";
 export { tornWrite } from "./fault/torn-write.ts";
 

@@ -66,10 +66,16 @@ test.for(drillsWithoutDocker)(
   },
 );
 
-test("tries every built-in fault behind links, unless it needs Kubernetes", () => {
+test("tries every built-in fault behind links, unless its drills need Kubernetes", () => {
   const tried = new Set(drillsWithoutDocker.map(({ faultName }) => faultName));
   const untried = [...FAULT_TYPES.keys()].filter((name) => !tried.has(name));
 
-  // Of these, only crashLoop touches files. See crash-loop.test.ts.
-  expect(untried.toSorted()).toEqual(["crashLoop", "deleteNamespace", "kill({ machine: true })"]);
+  // Of these, only crashLoop and powerCut touch data. See their own tests.
+  expect(untried.toSorted()).toEqual([
+    "breakComponent",
+    "crashLoop",
+    "deleteNamespace",
+    "kill({ machine: true })",
+    "powerCut",
+  ]);
 });

@@ -72,7 +72,8 @@ export function renderDrillModule(
   );
   const imports = new Set(["defineDrill", platform.value, faultName, ...helpers]);
 
-  const objectives = { rto: platform.value === "etcd" ? "2m" : "5m", rpo: backup === "none" ? "0s" : "1h" };
+  const losesWrites = backup !== "none" || disaster.fault.drillDefaults?.recoveryPoint?.kind === "database";
+  const objectives = { rto: platform.value === "etcd" ? "2m" : "5m", rpo: losesWrites ? "1h" : "0s" };
   const fields = [
     `title: ${JSON.stringify(disaster.title)}`,
     `cluster: ${platform.value}(${renderValue(clusterOptions(choice, text, hosts))})`,

@@ -99,7 +99,7 @@ const FIELD_SCHEMAS = {
   mayChange: z.array(text.regex(/^[^-]/, "expected a flag's name without dashes.")),
   detection: z.strictObject({ kind: z.enum(["no-member-serves", "not-steady", "none"]), reason: text.optional() }),
   recoveryPoint: z.strictObject({
-    kind: z.enum(["everything", "survivor-commit", "backup", "nothing"]),
+    kind: z.enum(["everything", "survivor-commit", "database", "backup", "nothing"]),
     description: text,
   }),
   objectives: z.strictObject({ rto: DURATION_SCHEMA, rpo: DURATION_SCHEMA.nullable() }).partial(),
@@ -170,7 +170,7 @@ export function defineDrill(definition: DrillDefinition): DeclaredDrill {
 function refuseContradictions(definition: DrillDefinition, fault: Fault): void {
   const { allowOutside, backup, cluster: platform, objectives, recoveryPoint } = definition;
 
-  const nodeNames = nodeNamesOf(platform);
+  const nodeNames = [...nodeNamesOf(platform), ...workerNamesOf(platform)];
   const unknownNode = fault.nodes?.find((node) => !nodeNames.includes(node));
   if (unknownNode !== undefined) throw badInput(`defineDrill: fault: ${unknownName("node", unknownNode, nodeNames)}`);
 

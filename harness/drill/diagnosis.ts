@@ -2,7 +2,13 @@
 import { DrillError } from "../core/index.ts";
 import type { MemberStatus, RecoveryPointEntry } from "../ledger/index.ts";
 import type { Target } from "../runbook/index.ts";
-import { variablePrefix, type RoleBinder, type RoleBinding } from "../store/index.ts";
+import {
+  initialMembersOf,
+  storedRevisionOf,
+  variablePrefix,
+  type RoleBinder,
+  type RoleBinding,
+} from "../store/index.ts";
 import { WORKLOAD_PREFIX } from "../workload/index.ts";
 import { roleBinderOf } from "./plan.ts";
 import { statusesOf, type Context } from "./stage.ts";
@@ -153,6 +159,7 @@ async function findRecoveryPoint(ctx: Context, statuses: Statuses, roles: Roles)
   if (kind === "everything") return { reason: "no acknowledged write may be lost" };
   if (kind === "nothing") return { revision: "0", reason: "the runbook promises to keep no data" };
   if (kind === "backup") return { reason: "a backup must hold all that was acknowledged before it began" };
+  if (kind === "database") return readDatabases(ctx);
 
   const node = roles.find(({ role }) => role === "survivor")?.node ?? null;
   if (node === null) return { reason: "no survivor was found" };
@@ -163,6 +170,16 @@ async function findRecoveryPoint(ctx: Context, statuses: Statuses, roles: Roles)
     return { revision, reason: `${node} had committed and applied up to this revision when it was diagnosed` };
   }
   return recordSurvivorKeys(ctx, node);
+}
+
+/** The runbook may restore any member's database, so the oldest counts. */
+function readDatabases({ cluster }: Context): RecoveryPoint {
+  const { files } = cluster;
+  const revisions = initialMembersOf(cluster).flatMap((node) => (files && storedRevisionOf(node, files)) ?? []);
+
+  const [revision] = revisions.toSorted((a, b) => Number(BigInt(a) - BigInt(b)));
+  if (revision === undefined) return { reason: "no database could be read" };
+  return { revision, reason: "every readable database held this revision when the cluster was diagnosed" };
 }
 
 /** For a store without revisions: records the survivor's keys and values, which the recovery must preserve. */

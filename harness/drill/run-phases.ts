@@ -245,7 +245,8 @@ async function awaitRecovery(
   // A recovery just within the RTO still needs its hold, and the answers to its last probes.
   const extendUntilMs = control.kind === "none" ? rtoEndMs + 2 * holdForMs : undefined;
   if (kubernetes === null || "waitMs" in control) {
-    const { steady } = await awaitSteady(ctx, { withinMs, holdForMs, extendUntilMs });
+    const isReady = damageTimer(ctx);
+    const { steady } = await awaitSteady(ctx, { withinMs, holdForMs, extendUntilMs, isReady });
     return { isSteady: steady, mayRestart: steady };
   }
 
@@ -260,6 +261,15 @@ async function awaitRecovery(
     kubernetes.observe().finally(() => (isObserved = true)),
   ]);
   return { isSteady: steady, mayRestart: steady && isWorking };
+}
+
+/** A damaged cluster may be steady. Without the runbook, its damage gets as long to heal as the recovery took. */
+function damageTimer({ drill, plan: { control }, run: { clock } }: Context): () => boolean {
+  const isDamageWatched = drill.fault.hasDamageProbe === true && drill.controls.selfHealing === null;
+  const waitMs = isDamageWatched && control.kind === "no-recovery" ? control.waitMs : 0;
+
+  const endMs = clock.nowMs() + waitMs;
+  return () => clock.nowMs() >= endMs;
 }
 
 interface RestartObservers {

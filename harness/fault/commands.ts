@@ -31,6 +31,7 @@ export const commands = faultType(
   "commands",
   {
     requires: ["machines"],
+    canHitWorkers: () => true,
     options: {
       targets: TARGETS_SCHEMA,
       effect: text,

@@ -1,9 +1,10 @@
 /** Turns a fault's factory into a public function, which validates its options and knows where the fault fits. */
 import { z } from "zod";
-import { featuresOf, PLATFORM_FEATURES, type Platform, type PlatformFeature } from "../cluster/index.ts";
+import { featuresOf, PLATFORM_FEATURES, workerNamesOf, type Platform, type PlatformFeature } from "../cluster/index.ts";
 import { badInput, parseInput, type OptionSchemas } from "../core/index.ts";
 import type { Fault, FaultPlatform, Targets } from "./fault.ts";
 import { refersToLeader } from "./targets.ts";
+import { checkWorkerTargets, hitsWorkers } from "./workers.ts";
 
 /** A typical use of a fault, which `init` offers. */
 interface Disaster {
@@ -42,18 +43,24 @@ export interface Temporary {
 export const TEMPORARY_SCHEMA = z.strictObject({ forMs: z.number().positive() }).nullish();
 
 /** The platform that a fault assumes until a drill gives it one. */
-const THREE_SERVICES: FaultPlatform = { features: ["services", "machines"], memberNames: ["n1", "n2", "n3"] };
+const THREE_SERVICES: FaultPlatform = {
+  features: ["services", "machines"],
+  memberNames: ["n1", "n2", "n3"],
+  workerNames: [],
+};
 
 interface FaultTypeSpec<Options> {
   readonly requires: readonly PlatformFeature[];
   readonly options: OptionSchemas<Options>;
   readonly disasters: readonly Disaster[];
+  /** Whether `targets` may name workers, with these options. Default: no. */
+  readonly canHitWorkers?: (options: Options) => boolean;
 }
 
 /** Registers a built-in fault. `create` runs again once a drill gives the fault its platform. */
 export function faultType<Options extends object | void = void>(
   name: string,
-  { disasters, requires, options: shape }: FaultTypeSpec<Options>,
+  { canHitWorkers, disasters, requires, options: shape }: FaultTypeSpec<Options>,
   create: (options: Options, platform: FaultPlatform) => Fault,
 ): (options: Options) => Fault {
   const factory = (options: Options): Fault => {
@@ -61,14 +68,13 @@ export function faultType<Options extends object | void = void>(
     const targets = (parsed["targets"] ?? parsed["survivor"]) as Targets | undefined;
     const nodes = typeof targets === "object" ? targets.nodes : [];
 
-    const on = (platform: FaultPlatform): Fault => ({
-      name,
-      nodes,
-      requires,
-      dependsOnLeader: refersToLeader(targets),
-      ...create(options, platform),
-      on,
-    });
+    const on = (platform: FaultPlatform): Fault => {
+      if (hitsWorkers(targets, platform)) {
+        checkWorkerTargets({ name, nodes, canHitWorkers: canHitWorkers?.(options) ?? false }, platform);
+      }
+
+      return { name, nodes, requires, dependsOnLeader: refersToLeader(targets), ...create(options, platform), on };
+    };
 
     return on(THREE_SERVICES);
   };
@@ -96,7 +102,9 @@ export function fitFault(fault: Fault, platform: Platform): Fault {
   const lacks = (requires: readonly PlatformFeature[]): PlatformFeature[] =>
     requires.filter((feature) => !features.includes(feature));
   const missing = lacks(fault.requires ?? []).map((feature) => PLATFORM_FEATURES[feature]);
-  if (missing.length === 0) return fault.on?.({ features, memberNames: platform.members }) ?? fault;
+  if (missing.length === 0) {
+    return fault.on?.({ features, memberNames: platform.members, workerNames: workerNamesOf(platform) }) ?? fault;
+  }
 
   const fitting = [...FAULT_TYPES]
     .filter(([, { requires }]) => lacks(requires).length === 0)

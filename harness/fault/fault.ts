@@ -56,6 +56,7 @@ export interface DrillDefaults {
 export interface FaultPlatform {
   readonly features: readonly PlatformFeature[];
   readonly memberNames: readonly string[];
+  readonly workerNames: readonly string[];
 }
 
 /** The cluster and run that a fault acts on. */
@@ -153,7 +154,7 @@ export interface FaultDefinition<T extends ChosenTargets = ChosenTargets> extend
 export type TargetSelector = (typeof TARGET_SELECTORS)[number];
 export const TARGET_SELECTORS = ["one", "leader", "a-follower", "followers", "minority", "majority", "all"] as const;
 
-/** The members that a fault hits: a selector such as `leader`, or a list of node names. */
+/** The members that a fault hits: a selector such as `leader`, or a list of node names. Workers go by name. */
 export type Targets = TargetSelector | { readonly nodes: readonly string[] };
 
 /** A selector for one member, or a node name. */

@@ -1,5 +1,6 @@
 /** Symptom probes that several faults share. They use /proc and their own connections to confirm a fault independently. */
 import { get, type IncomingMessage } from "node:http";
+import { get as getOverTls } from "node:https";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { formatMs, waitUntil } from "../core/index.ts";
@@ -7,6 +8,7 @@ import { processState } from "../machine/index.ts";
 import { initialMembersOf, type Attempt, type ClusterNode } from "../store/index.ts";
 import type { FaultPlatform, Observation, Probe, ProbeContext, Targets } from "./fault.ts";
 import { leavesMinority } from "./targets.ts";
+import { hitsWorkers } from "./workers.ts";
 
 /** Anything but a boolean or an observation proves nothing. */
 export function toObservation(result: Observation | boolean): Observation {
@@ -176,8 +178,24 @@ export async function probeDockerEmpty(node: ClusterNode, kind: "containers" | "
   return { seen: items.length === 0, detail: `the engine of ${name} lists ${items.length} ${kind}` };
 }
 
+const KUBELET_PORT = 10_250;
+
+/** Any reply counts, and nothing secret is sent. A mere connection would not do: a frozen machine still accepts it. */
+const kubeletsDoNotAnswer = onEveryNode(async ({ address }, { when }) => {
+  const signal = AbortSignal.timeout(replyTimeoutOf(when).timeoutMs);
+  const request = getOverTls({ host: address, port: KUBELET_PORT, agent: false, rejectUnauthorized: false, signal });
+
+  const { promise, resolve } = Promise.withResolvers<Observation>();
+  request.on("response", () => resolve({ seen: false, detail: "the kubelet answers" }));
+  request.on("error", ({ message }) => resolve({ seen: true, detail: `the kubelet does not answer (${message})` }));
+
+  return promise.finally(() => request.destroy());
+});
+
 /** Checks that the targets do not respond and, if too few members remain, that those acknowledge no write. */
 export function outageSymptoms(targets: Targets, platform: FaultPlatform): Readonly<Record<string, Probe>> {
+  if (hitsWorkers(targets, platform)) return { "kubelets-do-not-answer": kubeletsDoNotAnswer };
+
   return {
     "targets-do-not-answer": onEveryNode(async ({ name }, { cluster, when }) => {
       const { answered, reason } = await cluster.status(name, replyTimeoutOf(when));

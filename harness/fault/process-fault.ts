@@ -1,13 +1,13 @@
 /** Pauses or kills members, or their whole machines. */
 import { z } from "zod";
-import type { ClusterNode } from "../store/index.ts";
 import { defineFault } from "./define-fault.ts";
 import { outageDefaults } from "./drill-defaults.ts";
 import { FAULT_TYPES, faultType, TEMPORARY_SCHEMA, type Temporary } from "./fault-type.ts";
 import type { Fault, FaultPlatform, Targets } from "./fault.ts";
 import { outageSymptoms, processesGone, processesPaused } from "./probes.ts";
-import { killAll, signalAll, startAll } from "./steps.ts";
+import { killAll, setPower, signalAll, startAll } from "./steps.ts";
 import { effectOf, TARGETS_SCHEMA } from "./targets.ts";
+import { hitsWorkers } from "./workers.ts";
 
 export interface ProcessFaultOptions extends Temporary {
   readonly targets: Targets;
@@ -17,11 +17,17 @@ export interface ProcessFaultOptions extends Temporary {
 
 const OPTIONS = { targets: TARGETS_SCHEMA, temporary: TEMPORARY_SCHEMA, machine: z.boolean().optional() };
 
+/** The checks of Kubernetes need every worker, and a runbook cannot switch one on. */
+function canHitWorkers({ machine, temporary }: ProcessFaultOptions): boolean {
+  return machine === true && Boolean(temporary);
+}
+
 /** Pauses the members in `targets` (SIGSTOP) to simulate a hang. They resume when the fault ends. */
 export const pause = faultType(
   "pause",
   {
     requires: [],
+    canHitWorkers,
     options: OPTIONS,
     disasters: [{ name: "member-hangs", title: "One member hangs", options: { targets: "one" }, needsPeers: true }],
   },
@@ -48,6 +54,7 @@ export const kill = faultType(
   "kill",
   {
     requires: ["services"],
+    canHitWorkers,
     options: OPTIONS,
     disasters: [
       {
@@ -87,6 +94,8 @@ export const kill = faultType(
 FAULT_TYPES.set("kill({ machine: true })", { requires: ["power"], disasters: () => [] });
 
 function switchOffMachines({ targets, temporary = null }: ProcessFaultOptions, platform: FaultPlatform): Fault {
+  const memberSymptoms = hitsWorkers(targets, platform) ? {} : { "target-processes-are-gone": processesGone };
+
   return defineFault({
     id: "machine-kill",
     effect: effectOf(targets, "machines switched off", temporary),
@@ -98,7 +107,7 @@ function switchOffMachines({ targets, temporary = null }: ProcessFaultOptions, p
     inject: async ({ nodes }) => setPower(nodes, "off"),
     temporary,
     lift: async ({ nodes }) => setPower(nodes, "on"),
-    symptoms: { "target-processes-are-gone": processesGone, ...outageSymptoms(targets, platform) },
+    symptoms: { ...memberSymptoms, ...outageSymptoms(targets, platform) },
   });
 }
 
@@ -115,8 +124,4 @@ function freezeMachines({ targets, temporary = null }: ProcessFaultOptions, plat
     lift: async ({ nodes }) => setPower(nodes, "on"),
     symptoms: outageSymptoms(targets, platform),
   });
-}
-
-async function setPower(nodes: readonly ClusterNode[], state: "on" | "off" | "paused"): Promise<void> {
-  await Promise.all(nodes.map(async ({ machine }) => machine.setPower?.(state, "fault")));
 }

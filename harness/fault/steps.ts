@@ -46,6 +46,11 @@ export async function killAll(nodes: readonly ClusterNode[]): Promise<void> {
   await Promise.all(nodes.map(async ({ machine, process }) => machine.exited(process)));
 }
 
+/** Switches the machines in parallel. */
+export async function setPower(nodes: readonly ClusterNode[], state: "on" | "off" | "paused"): Promise<void> {
+  await Promise.all(nodes.map(async ({ machine }) => machine.setPower?.(state, "fault")));
+}
+
 /** Starts the members that are not running. */
 export async function startAll(nodes: readonly ClusterNode[]): Promise<void> {
   await Promise.all(

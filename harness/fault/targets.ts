@@ -55,7 +55,7 @@ export interface ChosenTarget extends ChosenTargets {
 
 /** What is needed to choose the nodes that a fault hits. */
 export interface TargetContext extends Pick<FaultContext, "statuses"> {
-  readonly cluster: Pick<Cluster, "nodes">;
+  readonly cluster: Pick<Cluster, "nodes" | "workers">;
   readonly run: Pick<RunContext, "random">;
 }
 
@@ -66,7 +66,9 @@ export function effectOf(
   temporary: { readonly forMs: number } | null = null,
 ): string {
   const duration = temporary === null ? "" : `, for ${formatMs(temporary.forMs)}`;
-  return `${describeTargets(targets)} of the members: ${effect}${duration}`;
+  const subject = typeof targets === "string" ? `${targets} of the members` : describeTargets(targets);
+
+  return `${subject}: ${effect}${duration}`;
 }
 
 /** Formats the members that a fault hits for messages: a selector such as `leader`, or their names. */
@@ -78,10 +80,11 @@ export function describeTargets(targets: Targets): string {
  * Resolves a selector or node names to nodes. A selector matches only members that respond, never spare machines.
  * @throws DrillError `harness` if nothing matches or a named node does not exist.
  */
-export function chooseTargets(targets: Targets, { cluster: { nodes }, run, statuses }: TargetContext): ChosenTargets {
+export function chooseTargets(targets: Targets, { cluster, run, statuses }: TargetContext): ChosenTargets {
+  const { nodes, workers = [] } = cluster;
   if (typeof targets !== "string") {
     return {
-      nodes: targets.nodes.map((name) => nodeNamed(nodes, name)),
+      nodes: targets.nodes.map((name) => nodeNamed([...nodes, ...workers], name)),
       rationale: `${describeTargets(targets)}, by name`,
       isByName: true,
     };
@@ -178,7 +181,7 @@ function agreedLeader(members: readonly MemberStatus[]): MemberStatus {
 }
 
 /** Seeded Fisher-Yates shuffle. */
-function shuffle<T>(items: readonly T[], random: Random): readonly T[] {
+export function shuffle<T>(items: readonly T[], random: Random): readonly T[] {
   const result = [...items];
   for (let index = result.length - 1; index > 0; index--) {
     const swapIndex = random.integer(index + 1);

@@ -231,13 +231,14 @@ export type StorePlan = Infer<typeof store>;
 export type UnsupportedFeatures = StorePlan["unsupported"];
 
 const recoveryPoint = z.strictObject({
-  kind: z.enum(["everything", "survivor-commit", "backup", "nothing"]),
+  kind: z.enum(["everything", "survivor-commit", "database", "backup", "nothing"]),
   /** One sentence for the report that says which writes must survive the recovery. */
   description: text,
 });
 /**
  * Which writes must survive the recovery.
  * - `survivor-commit`: what the surviving member had committed (or, without revisions, stored) before the runbook.
+ * - `database`: what every member's database file held before the runbook, without its log.
  * - `everything`: all acknowledged writes, since quorum was never lost permanently.
  * - `nothing`: none. Losses are still counted.
  * - `backup`: writes acknowledged more than one election timeout before the first step with `backup` began,

@@ -80,7 +80,7 @@ export const CONTROL_CHECKS = {
       const downtimeText = describeDowntime(recovery);
       if (selfHealing === null) {
         return didConverge
-          ? failed(`The cluster recovered without intervention, ${downtimeText}. So the runbook cannot be credited.`)
+          ? judgeSteadyWithoutRunbook(evidence)
           : judgeStayedDown(evidence, timeline.injectedAtMs ?? 0);
       }
       if (didConverge) return passed(`It healed by itself, as expected (${selfHealing}): ${downtimeText}.`);
@@ -167,6 +167,23 @@ export const CONTROL_CHECKS = {
     },
   },
 } satisfies Partial<Checks>;
+
+/** A steady cluster has recovered, unless the fault's damage remains. */
+function judgeSteadyWithoutRunbook({ all, plan: { control }, recovery, timeline }: Evidence): CheckResult {
+  const damage = all("witness").find(({ when }) => when === "recovered");
+  const hasDamageProbe = all("witness").some(({ symptom }) => symptom === "damage");
+  if (!hasDamageProbe || damage?.seen === false) {
+    const downtimeText = describeDowntime(recovery);
+    return failed(`The cluster recovered without intervention, ${downtimeText}. So the runbook cannot be credited.`);
+  }
+  if (damage?.seen !== true) return inconclusive("It is not known whether the damage remains.");
+
+  const waitedMs = damage.sentAtMs - (timeline.injectedAtMs ?? 0);
+  const waitedText = formatMs(waitedMs, "down");
+  return "waitMs" in control && waitedMs >= control.waitMs
+    ? passed(`The cluster serves, but the damage remains after ${waitedText}: ${damage.detail}.`)
+    : inconclusive(`The damage was watched for ${waitedText} only.`);
+}
 
 /** Compares the harm that the checks find, and the step at which the runbook stopped, with what the drill declares. */
 function judgeHarm(

@@ -19,6 +19,9 @@ const WORDS_BY_DISASTER: Readonly<Record<string, readonly string[]>> = {
   "power-cut": ["power cut, power outage, power loss, power failure, lost power, loses power, blackout, cold start"],
   "address-changed": ["IP, IPs, address, addresses, subnet", "new, change*, changing, different, another"],
   "join-fails": ["join*, rejoin*", "cannot, can't, fails, failed to, stuck"],
+  "database-stale": ["failed to recover v3 backend, failed to find database snapshot file"],
+  "api-server-fails": ["API server, apiserver", "manifest, flag", "crash*, wrong, typo, unknown"],
+  "controller-manager-fails": ["controller manager, controller-manager", "crash*, fails, is down"],
   "upgrade-fails": ["failed upgrade, bad upgrade, upgrade fail*, downgrad*"],
 };
 

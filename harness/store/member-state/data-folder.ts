@@ -5,7 +5,7 @@ import { readRange } from "../../backup/open-store-folder.ts";
 import { tryOr } from "../../core/index.ts";
 import type { DataFolder } from "../../ledger/index.ts";
 import { pathOnDisk, type Disk, type ProcessStart } from "../../machine/index.ts";
-import type { MemberFiles, Settings } from "../store.ts";
+import type { ClusterNode, MemberFiles, Settings } from "../store.ts";
 import { foundFile, READ, WRITE } from "./found-file.ts";
 
 const NO_IDENTITY = { clusterId: null, memberId: null, revision: null };
@@ -46,6 +46,12 @@ export function readDataFolder(start: ProcessStart, settings: Settings, files: M
   if (hadData) return { ...access, found: "data", ...tryOr(() => files.identify(view), NO_IDENTITY) };
   if (wasThere(".")) return { ...access, found: "empty", ...NO_IDENTITY };
   return { ...access, owner: null, found: "missing", ...NO_IDENTITY };
+}
+
+/** The revision in the database of a member that is down. Null if it cannot be read. */
+export function storedRevisionOf({ dataDir, disk }: ClusterNode, files: MemberFiles): string | null {
+  const names = files.subfolders.flatMap((subfolder) => namesIn(disk, dataDir, subfolder));
+  return tryOr(() => files.identify(viewOf(disk, dataDir, names)).revision, null);
 }
 
 function namesIn(disk: Disk, path: string, subfolder: string): readonly string[] {

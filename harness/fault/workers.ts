@@ -1,0 +1,22 @@
+/** What is different if a fault hits Kubernetes' workers: they run no member, and the control plane serves on. */
+import { badInput } from "../core/index.ts";
+import type { FaultPlatform, Targets } from "./fault.ts";
+
+export function hitsWorkers(targets: Targets | undefined, { workerNames }: FaultPlatform): boolean {
+  return typeof targets === "object" && targets.nodes.some((name) => workerNames.includes(name));
+}
+
+/** @throws DrillError `usage` unless the fault can hit these nodes, among which is a worker. */
+export function checkWorkerTargets(
+  fault: { readonly name: string; readonly nodes: readonly string[]; readonly canHitWorkers: boolean },
+  { memberNames }: FaultPlatform,
+): void {
+  const place = `defineDrill: fault: ${fault.name}: targets`;
+
+  if (!fault.canHitWorkers) {
+    throw badInput(`${place}: to hit a worker, use commands, or kill or pause with machine: true and temporary.`);
+  }
+  if (fault.nodes.some((name) => memberNames.includes(name))) {
+    throw badInput(`${place}: name either members or workers. powerCut hits both.`);
+  }
+}

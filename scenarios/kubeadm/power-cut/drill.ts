@@ -1,0 +1,28 @@
+/** All nodes lose their power, and boot in the order that the seed chooses. */
+import { defineCases, kind, powerCut, type DrillDefinition } from "drillbook";
+
+const UNDAMAGED: Partial<DrillDefinition> = {
+  proves: "that the cluster starts by itself, with its pods, its Services and every acknowledged write",
+  fault: powerCut(),
+  membership: { clusterId: "kept" },
+  controls: { selfHealing: "each kubelet starts its pods at boot" },
+};
+
+export default defineCases(
+  { cluster: kind() },
+  {
+    "one-control-plane": { ...UNDAMAGED, title: "the control plane and the worker lose their power" },
+    "three-control-planes": {
+      ...UNDAMAGED,
+      title: "all three control planes lose their power",
+      cluster: kind({ controlPlanes: 3, workers: 0 }),
+    },
+    "no-backup": {
+      title: "after a power cut, etcd rejects its database, and there is no backup",
+      proves: "that the way out which `inspect` prints brings Kubernetes back, and loses only what the database lacks",
+      fault: powerCut({ staleDatabase: true }),
+      runbook: "no-backup.md",
+      objectives: { rpo: "5m" },
+    },
+  },
+);
