@@ -53,6 +53,10 @@ test.concurrent.for(["kill", "pause"])("passes after a temporary %s of a machine
   expect(await verdictOf(context, `cluster: etcd(), fault: ${fault}, runbook: null`, {})).toMatch(/^PASSED /m);
 });
 
+test.concurrent("passes without a runbook after a power cut", async (context) => {
+  expect(await verdictOf(context, "cluster: etcd(), fault: powerCut(), runbook: null", {})).toMatch(/^PASSED /m);
+});
+
 test.concurrent("reports a broken drill when a verify check fails before the fault", async (context) => {
   const fault = `kill({ targets: "one", temporary: { forMs: 1000 } })`;
   const verify = `[{ name: "never", run: "echo no shop; false", within: "1s" }]`;

@@ -17,6 +17,7 @@ import {
   script,
 } from "./index.ts";
 
+const WORKER = { nodes: ["worker-0"] };
 const SOUND = { title: "t", cluster: etcd(), fault: loseMajority({ survivor: "leader" }) };
 const FAULT = { id: "f", effect: "e", targets: "one", inject: async () => {}, symptoms: { s: async () => true } };
 const withMember = (fields: object): object => ({ ...etcd(), member: { ...etcd().member, ...fields } });
@@ -55,6 +56,8 @@ test.each<[string, (options: never) => unknown, object]>([
   ["a small data disk (diskBytes)", defineDrill, { ...SOUND, fault: fillDisk({ targets: "one" }) }],
   ["These faults fit: badNetwork, commands, damagedWhileDown,", defineDrill, { ...SOUND, cluster: microk8s() }],
   ["kill({ machine: true })", defineDrill, { ...SOUND, cluster: kind(), fault: kill({ targets: "one" }) }],
+  ["to hit a worker, use", defineDrill, { ...SOUND, cluster: kind(), fault: loseData({ targets: WORKER }) }],
+  ["and temporary", defineDrill, { ...SOUND, cluster: kind(), fault: kill({ targets: WORKER, machine: true }) }],
   ['verify.0.on: unknown machine "n4"', defineDrill, { ...SOUND, verify: [{ name: "a", on: "n4", run: "true" }] }],
   ["verify.0.run: expected a command", defineDrill, { ...SOUND, verify: [{ name: "a", run: " " }] }],
   ["a fault needs a symptom", defineFault, { ...FAULT, symptoms: {} }],

@@ -70,7 +70,7 @@ test("tries every built-in fault behind links, unless its drills need Kubernetes
   const tried = new Set(drillsWithoutDocker.map(({ faultName }) => faultName));
   const untried = [...FAULT_TYPES.keys()].filter((name) => !tried.has(name));
 
-  // Of these, only crashLoop and powerCut touch data. See their own tests.
+  // Of these, only crashLoop and powerCut touch data, both through `Disk`. See crash-loop.test.ts.
   expect(untried.toSorted()).toEqual([
     "breakComponent",
     "crashLoop",

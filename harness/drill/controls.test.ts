@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
+import { defineFault } from "../fault/index.ts";
 import type { ControlPlan, ExpectedHarm } from "../ledger/index.ts";
 import { leaderAndReplacements } from "../store/index.ts";
 import { controlPlan, type Drill } from "./index.ts";
@@ -76,6 +77,30 @@ describe("a failing control", () => {
     const harm: ExpectedHarm = { kind: "harmful", findings: ["transactions-atomic"], reason: "a test", stopsAt: null };
     expect(findings(await drive("recovery-only", declaring(harm)))["harm-as-expected"]).toBe("failed");
   });
+});
+
+test.each([
+  [true, "passed"],
+  [false, "failed"],
+  [null, "inconclusive"],
+])("judges a steady cluster without the runbook by its damage: %s is %s", async (remains, outcome) => {
+  const seenByTime = { before: false, after: true, recovered: remains };
+  const fault = defineFault({
+    id: "silent",
+    effect: "the cluster serves on",
+    targets: "all",
+    inject: async () => {},
+    symptoms: {},
+    damage: async (_targets, { when }) => ({ seen: seenByTime[when], detail: "" }),
+  });
+
+  const driven = await runInMemory((world, run) => {
+    const sound = baselineDrill("survivor", world, run);
+    const drill: Drill = { ...sound.drill, fault, detection: { kind: "none", reason: "a test" } };
+    return { ...sound, drill, control: controlPlan(drill, "no-recovery", { ...OBSERVED, highMs: 15_000 }) };
+  });
+
+  expect(findings(driven)["did-not-converge"]).toBe(outcome);
 });
 
 describe("controlPlan", () => {

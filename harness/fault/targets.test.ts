@@ -75,6 +75,15 @@ test("chooses the same distinct nodes for the same seed, and says so", () => {
   );
 });
 
+test("picks a worker only by its name", () => {
+  const { nodes } = fakeCluster({ nodes: ["n1"] });
+  const workers = fakeCluster({ nodes: ["worker-0"] }).nodes;
+  const context = { cluster: { nodes, workers }, statuses: [healthyStatus("n1")], run: { random: seededRandom(1) } };
+
+  expect(chooseTargets({ nodes: ["worker-0"] }, context).nodes).toEqual(workers);
+  expect(chooseTargets("all", context).nodes).toEqual(nodes);
+});
+
 test("resolves names even without a member, and rejects an unknown name", () => {
   const { nodes } = fakeCluster({ nodes: nodeNames(3) });
   const context = { cluster: { nodes }, statuses: [], run: { random: seededRandom(1) } };

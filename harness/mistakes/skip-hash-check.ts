@@ -7,7 +7,8 @@ export const skipHashCheck: Mistake = {
   source: RECOVERY,
 
   note({ before, text }) {
-    if (!restoresSnapshot(text) || !text.includes("--skip-hash-check") || before.includes("snap/db")) return undefined;
+    const isDatabaseFile = before.includes("snap/db") || text.includes("snap/db");
+    if (!restoresSnapshot(text) || !text.includes("--skip-hash-check") || isDatabaseFile) return undefined;
 
     return {
       problem: "--skip-hash-check accepts a damaged snapshot.",

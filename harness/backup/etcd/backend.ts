@@ -43,6 +43,11 @@ function decodeUint64(value: Buffer | undefined): bigint | null {
   return value?.length === 8 ? value.readBigUInt64BE(0) : null;
 }
 
+/** From 3.7 on, etcd takes the last snapshot from the WAL, so removing .snap files changes nothing (etcd#21107). */
+export function ignoresSnapFiles(version: string | null | undefined): boolean {
+  return (version ?? "").localeCompare("3.7", "en", { numeric: true }) >= 0;
+}
+
 /** Says why this version of etcd does not start on data that a cluster of `clusterVersion` wrote. Null if it does. */
 export function versionProblem(clusterVersion: string | null, etcdVersion: string | undefined): string | null {
   if (clusterVersion === null || etcdVersion === undefined) return null;

@@ -371,6 +371,14 @@ describe("random damage", () => {
   });
 });
 
+test.each([
+  ["3.6.0", []],
+  ["3.7.0", ["restore-database"]],
+])("offers for a stale database of %s without .snap files: %j", (clusterVersion, names) => {
+  const { waysOut } = read(etcdFolder({ ...MEMBER, applied: 7, snaps: [], clusterVersion }));
+  expect(waysOut.map(({ repairs }) => repairs[0]?.name)).toEqual(names);
+});
+
 function lastWrittenByte(file: Buffer): number {
   let at = file.length;
   while (at > 0 && file[at - 1] === 0) at--;

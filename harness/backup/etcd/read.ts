@@ -10,7 +10,7 @@ import {
   type StoredSnapshot,
   type StoreReport,
 } from "../report.ts";
-import { readBackend } from "./backend.ts";
+import { ignoresSnapFiles, readBackend } from "./backend.ts";
 import { readMessage } from "./protobuf.ts";
 import { numberedFiles, readWal, type ReplayedWal } from "./wal.ts";
 import { etcdWaysOut, type EtcdFolder } from "./ways-out.ts";
@@ -49,7 +49,8 @@ function readFolder(view: FolderView): EtcdFolder {
   const { backend, isDbWhole } = readDatabase(folder, memberPrefix);
   const appliedIndex = backend?.appliedIndex ?? null;
   if (appliedIndex !== null) {
-    checkAppliedIndex(folder, memberPrefix, { appliedIndex, lastEntry: log.last, snapshot: snapshots.at(-1) });
+    const snapshotIndex = startIndexOf(backend, snapshots, wal);
+    checkAppliedIndex(folder, memberPrefix, { appliedIndex, lastEntry: log.last, snapshotIndex });
   }
 
   if (wal.forkIndex !== null) {
@@ -81,6 +82,13 @@ function readFolder(view: FolderView): EtcdFolder {
   return { view, report, wal, memberPrefix, isWalWhole, isDbWhole, without };
 }
 
+/** The index of the snapshot from which etcd starts. */
+function startIndexOf(backend: StoreReport["backend"], files: readonly StoredSnapshot[], wal: ReplayedWal): bigint {
+  if (!ignoresSnapFiles(backend?.clusterVersion)) return files.at(-1)?.position.index ?? 0n;
+
+  return wal.snapshots.findLast(({ index }) => index <= wal.committed)?.index ?? 0n;
+}
+
 function readUsableSnapshots(snapFiles: Inspector, memberPrefix: string, wal: ReplayedWal): StoredSnapshot[] {
   return numberedFiles(snapFiles, `${memberPrefix}snap/`, "snap").flatMap(({ file, sequence: term, index }) => {
     const position = snapFiles.read(file, (bytes) => readSnapFile(bytes, { term, index }));
@@ -110,14 +118,14 @@ function readDatabase(
 interface Progress {
   readonly appliedIndex: bigint;
   readonly lastEntry: Position | null;
-  readonly snapshot: StoredSnapshot | undefined;
+  readonly snapshotIndex: bigint;
 }
 
 /** Checks the database against the log (etcd server/storage/backend.go, RecoverSnapshotBackend). */
 function checkAppliedIndex(
   folder: Inspector,
   memberPrefix: string,
-  { appliedIndex, lastEntry, snapshot }: Progress,
+  { appliedIndex, lastEntry, snapshotIndex }: Progress,
 ): void {
   const dbPath = `${memberPrefix}snap/db`;
   if (lastEntry !== null && appliedIndex > lastEntry.index) {
@@ -125,7 +133,6 @@ function checkAppliedIndex(
     return;
   }
 
-  const snapshotIndex = snapshot?.position.index ?? 0n;
   if (appliedIndex >= snapshotIndex) return;
 
   const leaderSnapshotPath = `${memberPrefix}snap/${snapshotIndex.toString(16).padStart(16, "0")}.snap.db`;

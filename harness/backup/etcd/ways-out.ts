@@ -2,6 +2,7 @@
 import { Inspector, type FolderView } from "../folder-view.ts";
 import { max, type StoreReport } from "../report.ts";
 import { removeCommands, type EtcdRepair, type Repair, type WayOut } from "../way-out.ts";
+import { ignoresSnapFiles } from "./backend.ts";
 import { numberedFiles, type ReplayedWal } from "./wal.ts";
 
 /** What was read from a data folder. */
@@ -155,10 +156,9 @@ function startsWithWholeLog(folder: EtcdFolder): boolean {
   return !isHarmed && reachesSnapshot && report.last?.index === wal.lastIndex;
 }
 
-/** From 3.7 on, etcd takes the last snapshot from the WAL, so removing .snap files changes nothing (etcd#21107). */
 function loadsSnapFiles(folder: EtcdFolder): boolean {
   const version = folder.report.backend?.clusterVersion ?? versionInSnapFile(folder);
-  return version === undefined || version.localeCompare("3.7", "en", { numeric: true }) < 0;
+  return !ignoresSnapFiles(version);
 }
 
 /** A .snap file holds etcd's v2 store as JSON, with the cluster's version under `/0/version`. */
