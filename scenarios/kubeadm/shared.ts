@@ -4,3 +4,6 @@ import type { DrillDefinition } from "drillbook";
 export const FROM_BACKUP = {
   objectives: { rto: "5m", rpo: "1h" },
 } satisfies Partial<DrillDefinition>;
+
+/** Lets the control without a runbook end once it has waited as long as the recovery took. */
+export const SHORT_CONTROL = { settings: { convergeWithinMs: 30_000 } } satisfies Partial<DrillDefinition>;

@@ -1,8 +1,10 @@
 /** A component of the control plane does not start. The verdict's downtime shows whether the shop notices. */
 import { breakComponent, defineCases, kind } from "drillbook";
+import { SHORT_CONTROL } from "../shared.ts";
 
 export default defineCases(
   {
+    ...SHORT_CONTROL,
     proves: "that kubeadm writes a working manifest again, and measures whether the application runs on meanwhile",
     cluster: kind(),
     membership: { clusterId: "kept" },

@@ -1,5 +1,6 @@
 /** All nodes lose their power, and boot in the order that the seed chooses. */
 import { defineCases, kind, powerCut, type DrillDefinition } from "drillbook";
+import { SHORT_CONTROL } from "../shared.ts";
 
 const UNDAMAGED: Partial<DrillDefinition> = {
   proves: "that the cluster starts by itself, with its pods, its Services and every acknowledged write",
@@ -18,6 +19,7 @@ export default defineCases(
       cluster: kind({ controlPlanes: 3, workers: 0 }),
     },
     "no-backup": {
+      ...SHORT_CONTROL,
       title: "after a power cut, etcd rejects its database, and there is no backup",
       proves: "that the way out which `inspect` prints brings Kubernetes back, and loses only what the database lacks",
       fault: powerCut({ staleDatabase: true }),
