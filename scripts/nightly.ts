@@ -15,7 +15,8 @@ import type { JsonTestResults } from "vitest/node";
 import { tryOr, unknownName } from "../harness/core/index.ts";
 import { parseSuite } from "../harness/judge/index.ts";
 import { outcomeReasons } from "../harness/report/index.ts";
-import { NUMBERED_SLICES, singleCasesOf, slicesOf, type Job, type ListedCase, type Slice } from "./nightly/slices.ts";
+import { DEFAULT_KUBERNETES } from "../harness/tools/index.ts";
+import { NUMBERED_SLICES, onKubernetes, singleCasesOf, slicesOf, type Job, type ListedCase, type Slice } from "./nightly/slices.ts";
 import { formatTable, parseTable, stalestFirst, type Table } from "./nightly/table.ts";
 import { parseScriptOptions } from "./script-options.ts";
 
@@ -44,12 +45,14 @@ const KUBERNETES_CODE = [
   "harness/machine/kind",
   "harness/machine/containers",
   "harness/tools/images",
-  "harness/tools/kind-images.ts",
+  "harness/tools/kind-*.ts",
   "scripts/docker-engine",
   ":!*.test.ts",
 ];
 
 const KIND_DRILL = "deckhouse-quota-full";
+/** CI must not pay for a build of Kubernetes. conda-forge has this version, and the nightly run has the default. */
+const KUBERNETES_IN_CI = "1.34";
 
 interface Result {
   readonly row: string;
@@ -205,11 +208,11 @@ async function slicesOfThisCommit(slices: readonly Slice[]): Promise<readonly Sl
   else console.log(`Skipped: a drill on kind. Its code has not changed since its last run, at ${lastCommit}.`);
 
   console.log(`Skipped: all slices but ${names.join(" and ")}. \`npm run nightly\` runs them; see docs/last-runs.md.`);
-  return slices.filter(({ name }) => names.includes(name));
+  return slices.filter(({ name }) => names.includes(name)).map((slice) => onKubernetes(slice, KUBERNETES_IN_CI));
 }
 
 /** Provides a Docker engine and images if the slice needs them. Returns why the slice cannot run, or null. */
-async function prepare({ needs }: Slice): Promise<Omit<Result, "row"> | null> {
+async function prepare({ kubernetes = DEFAULT_KUBERNETES, needs }: Slice): Promise<Omit<Result, "row"> | null> {
   if (needs === "nothing") return null;
 
   const engineOptions = { cwd: checkout, env: environment, stderr: ["inherit", "pipe"], reject: false } as const;
@@ -221,7 +224,7 @@ async function prepare({ needs }: Slice): Promise<Omit<Result, "row"> | null> {
   const [, host] = /^DOCKER_HOST=(.*)/.exec(start.stdout) ?? [];
   if (host !== undefined) environment["DOCKER_HOST"] = host;
   if (host !== undefined && !wasRunning) cleanup.defer(async () => void (await engine("stop")));
-  const imageArgs = [cli, "install", needs === "kind" ? "kind-images" : "images"];
+  const imageArgs = [cli, "install", needs === "kind" ? `kind-images@${kubernetes}` : "images"];
   const last = start.failed ? start : await execa(process.execPath, imageArgs, { ...engineOptions, stdout: "inherit" });
 
   if (!last.failed) return null;
@@ -251,7 +254,8 @@ async function runDrills(
   }
 
   return parseSuite(stdout).drills.map((drill) => {
-    const note = [`seed ${seed}`, ...(drill.outcome === "passed" ? [] : outcomeReasons(drill))].join("; ");
+    const reasons = drill.outcome === "passed" ? [] : outcomeReasons(drill);
+    const note = [`seed ${seed}`, drill.runs[0]?.programs, ...reasons].filter(Boolean).join("; ");
     // A busy host says nothing about the commit. The case runs first next time.
     const lackedCpu = drill.outcome === "inconclusive" && drill.runs.some(({ wasHostOverloaded }) => wasHostOverloaded);
     return { row: drill.drillId + rowSuffix, outcome: lackedCpu ? "skipped" : drill.outcome, note };

@@ -71,10 +71,15 @@ export function parseVersion(
   text: string,
   versions: Readonly<Record<string, string>> = {},
 ): Readonly<Record<string, string>> {
-  const match = /^([a-z][a-z0-9-]*)=v?(\d+\.\d+\.\d+(?:-[0-9A-Za-z.]+)?)$/.exec(text);
-  const [, name = "", version = ""] = match ?? [];
+  const match = /^([a-z][a-z0-9-]*)=v?(\d+\.\d+(\.\d+(?:-[0-9A-Za-z.]+)?)?)$/.exec(text);
+  const [, name = "", version = "", patch] = match ?? [];
 
-  if (version === "") throw new InvalidArgumentError("Expected a program and its whole version, such as etcd=3.5.21.");
+  // kind has images of only a few patch releases, so a minor version is enough for Kubernetes.
+  if (patch === undefined && name !== "kubernetes") {
+    throw new InvalidArgumentError(
+      "Expected a program and its whole version, such as etcd=3.5.21, or kubernetes=1.36.",
+    );
+  }
   if (Object.hasOwn(versions, name)) throw new InvalidArgumentError(`Two versions of ${name}: --matrix runs several.`);
   return { ...versions, [name]: version };
 }

@@ -1,5 +1,5 @@
 /** Makes a node of kind like a server of a kubeadm cluster: with etcd's tools, sudo and SSH. */
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { UNSET_LIST_VARIABLE, type Machine, type MachineDriver } from "../machine/index.ts";
 import type { ClusterNode } from "../store/index.ts";
@@ -22,6 +22,7 @@ export async function installNode(
   }
 
   for (const path of SSH_FILES) await node.write(path, workstation.disk.readText(path), 0o600);
+  await node.write("/usr/local/bin/kubeadm", readFileSync(new URL("kubeadm.sh", import.meta.url), "utf8"), 0o755);
   await node.export(ownVariablesOf(node));
   await node.write("/etc/sudoers.d/drillbook", `Defaults env_keep += "ETCDCTL_* ${UNSET_LIST_VARIABLE}"\n`, 0o440);
   await node.run("systemctl enable --now ssh");

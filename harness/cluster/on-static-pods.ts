@@ -2,7 +2,14 @@
 import { mkdtemp, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { RunContext } from "../core/index.ts";
-import { controlPlane, ETCD_CONTAINER, RUN_LABEL, runDocker, type KindCluster } from "../machine/index.ts";
+import {
+  controlPlane,
+  ETCD_CONTAINER,
+  localImageName,
+  RUN_LABEL,
+  runDocker,
+  type KindCluster,
+} from "../machine/index.ts";
 import { stopMember, type ClusterNode } from "../store/index.ts";
 import { connectWorkstation, installNode } from "./kind-node.ts";
 import { machineOf } from "./machine-of.ts";
@@ -61,7 +68,8 @@ function containerStarter({ engine, network }: KindCluster, run: RunContext): Si
 
     const address = network.address(nextNumber++);
     const flags = [`--label=${RUN_LABEL}=${run.runId}`, `--network=${network.name}`, `--ip=${address}`];
-    await runDocker(engine, ["run", "--detach", ...flags, ...network.containerFlags, ...volumes, image]);
+    const localImage = await localImageName(engine, image);
+    await runDocker(engine, ["run", "--detach", ...flags, ...network.containerFlags, ...volumes, localImage]);
     return address;
   };
 }

@@ -73,7 +73,7 @@ export interface KindSettings {
   readonly images?: readonly string[] | undefined;
   /** Images for pods, by tag. The host pulls them and loads them into every node, replacements too. Default: none. */
   readonly podImages?: readonly string[] | undefined;
-  /** The version of Kubernetes, for which `kindest/node` must have an image. Default: kind's own. */
+  /** The version of Kubernetes, as in `kind()`. `--with kubernetes=` replaces it. Default: 1.37. */
   readonly version?: string | undefined;
   /** For static pods: the number of workers, named `worker-0`... Default: 0. */
   readonly workers?: number | undefined;

@@ -1,8 +1,17 @@
 /** What this computer must provide before a platform can start. */
 import { fileURLToPath } from "node:url";
+import { badInput } from "../core/index.ts";
 import type { Capability } from "../machine/index.ts";
 import { storeOf } from "../store/index.ts";
-import { kindNodeImage, LOAD_BALANCER_IMAGE, type OwnProgram } from "../tools/index.ts";
+import {
+  DEFAULT_KUBERNETES,
+  etcdOfKubeadm,
+  kindNodeImage,
+  KUBERNETES,
+  LOAD_BALANCER_IMAGE,
+  refuseOldVersion,
+  type OwnProgram,
+} from "../tools/index.ts";
 import { hasFeature } from "./features.ts";
 import type { Platform } from "./platform.ts";
 
@@ -17,9 +26,44 @@ export function requiredPrograms(platform: Platform): readonly string[] {
   return names;
 }
 
+/**
+ * Applies the versions of `--with` to a cluster of kind, whose servers come from images.
+ * @throws DrillError `usage` for a version that its servers would not have.
+ */
+export function withVersions(platform: Platform, versions: Readonly<Record<string, string>> = {}): Platform {
+  if (!hasFeature(platform, "pods")) return platform;
+
+  if ("etcd" in versions && !installsServer(platform)) {
+    const remedy =
+      "staticPod" in platform.member.runsAs ? "Choose kubernetes=VERSION instead." : "Leave the option out.";
+    throw badInput(
+      `${platform.name} cannot run with etcd ${versions["etcd"]}: its etcd comes with an image. ${remedy}`,
+    );
+  }
+
+  const version = versions["kubernetes"] ?? platform.kind?.version ?? DEFAULT_KUBERNETES;
+  refuseOldVersion(KUBERNETES, version);
+  return { ...platform, kind: { ...platform.kind, version } };
+}
+
+function installsServer({ member, programs }: Platform): boolean {
+  return "etcd" in programs && !("staticPod" in member.runsAs);
+}
+
+/** On kind, kubectl and etcd's tools must fit the servers. */
+function versionsOnKind({ kind, member, programs }: Platform): Record<string, string> {
+  const kubernetes = kind?.version ?? DEFAULT_KUBERNETES;
+  const hasEtcdTools = programs["etcdctl"] === "built-in" || programs["etcdutl"] === "built-in";
+
+  return "staticPod" in member.runsAs && hasEtcdTools
+    ? { kubernetes, etcd: etcdOfKubeadm(kubernetes) }
+    : { kubernetes };
+}
+
 /** The versions that the platform pins, by program. */
-export function pinnedVersions({ programs }: Platform): Readonly<Record<string, string>> {
-  const versions: Record<string, string> = {};
+export function pinnedVersions(platform: Platform): Readonly<Record<string, string>> {
+  const { programs } = platform;
+  const versions = hasFeature(platform, "pods") ? versionsOnKind(platform) : {};
 
   for (const [name, source] of Object.entries(programs)) {
     if (source !== "built-in" && "version" in source) versions[name] = source.version;

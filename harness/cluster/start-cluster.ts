@@ -1,7 +1,7 @@
 /** Turns a declared platform into a running cluster. */
 import { DrillError, formatMs, waitUntil } from "../core/index.ts";
 import { recorderOfSecondCluster, type Recorder } from "../ledger/index.ts";
-import { initialMembersOf, recordNode, storeOf, STORES } from "../store/index.ts";
+import { initialMembersOf, kubernetesVersionIn, recordNode, storeOf, STORES } from "../store/index.ts";
 import type { Cluster } from "./cluster.ts";
 import { connect } from "./connect.ts";
 import { clusterSettingsOf } from "./features.ts";
@@ -45,11 +45,25 @@ export async function startCluster(platform: Platform, options: StartOptions): P
     ...cluster,
     secondCluster,
     inventory: inventory && (async (node) => inventory(site, node)),
+    versions: async (node) => {
+      const ofStore = (await cluster.versions?.(node)) ?? [];
+      return [...ofStore, ...kubernetesVersionIn(await askApiVersion(cluster, created, node))];
+    },
     starts,
     objectChanges: () => created.objectChanges?.() ?? [],
     leftRunning: () => created.leftRunning?.() ?? [],
     [Symbol.asyncDispose]: async () => resources.disposeAsync(),
   };
+}
+
+/** Asks the member's API server or, if it has none, that of the cluster in which it runs. */
+async function askApiVersion(
+  { callApi }: Pick<Cluster, "callApi">,
+  { kubectl }: Nodes,
+  node: string,
+): Promise<unknown> {
+  if (callApi !== undefined) return (await callApi(node, { path: "/version" })).body;
+  return kubectl && JSON.parse(await kubectl(["get", "--raw=/version"]));
 }
 
 function firstGroupOf(platform: Platform, recorder: Recorder): NodeGroup {

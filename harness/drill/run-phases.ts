@@ -33,6 +33,7 @@ import { watchStandIns } from "./stand-ins.ts";
 import { watchStartData, type StartDataWatcher } from "./start-data.ts";
 import { tryUpgrade } from "./upgrade.ts";
 import { runUserChecks, watchInventory } from "./verify.ts";
+import { recordVersions } from "./versions.ts";
 
 export interface RunPhasesOptions extends PlanOptions {
   readonly run: RunContext;
@@ -41,6 +42,8 @@ export interface RunPhasesOptions extends PlanOptions {
   readonly startCluster: (platform: Platform, options: StartOptions) => Promise<Cluster>;
   /** Paths of the required programs, by name. */
   readonly programs: Readonly<Record<string, string>>;
+  /** The versions of `--with`, by program. */
+  readonly versions?: Readonly<Record<string, string>> | undefined;
   /** The parsed runbook, or null if the drill has none. */
   readonly runbook: Runbook | null;
   /** Lets the warm-up lower the write rate. Default: false. */
@@ -119,6 +122,7 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
 
   enterPhase(ctx, "steady-state");
   await Promise.all([assertSteadyBeforeFault(ctx), secondCluster?.steady()]);
+  await recordVersions(ctx, options.versions);
 
   await chooseLeader(ctx);
   const startData = await watchStartData(ctx, Boolean(options.load));

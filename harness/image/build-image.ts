@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
 import {
+  baseFlag,
   dockerCommand,
   ensureBaseImage,
   imageId,
@@ -84,6 +85,8 @@ export async function buildTarget(engine: DockerEngine, build: Build, options: F
   // Only BuildKit sets TARGETARCH by itself.
   const buildArgs = [`TARGETARCH=${arch}`, ...PROXY_VARIABLES.filter((name) => name in process.env)];
   const flags = ["--force-rm", `--target=${target}`, ...buildArgs.map((value) => `--build-arg=${value}`)];
+  flags.push(await baseFlag(engine));
+
   const { ok, stderr, stdout } = await dockerCommand(engine, onlineBuildArgs(tag, contextDir, flags), { signal });
   if (ok) return;
 

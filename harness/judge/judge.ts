@@ -64,6 +64,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
     proves: header.proves,
     system: header.system,
     storeProgram: header.storeProgram,
+    ...serverVersionsOf(evidence),
     store: header.plan.store,
     substrate: header.substrate,
     seed: header.seed,
@@ -214,4 +215,9 @@ function stepResult(step: StepEntry): StepResult {
     startMs,
     endMs,
   };
+}
+
+function serverVersionsOf({ all }: Evidence): Pick<DrillResult, "serverVersions"> {
+  const byLabel = new Map(all("server-version").map(({ name, version }) => [`${name} ${version}`, { name, version }]));
+  return byLabel.size === 0 ? {} : { serverVersions: [...byLabel.values()] };
 }

@@ -218,6 +218,8 @@ const DRILL_RESULT_SCHEMA = z.strictObject({
   system: text,
   /** The program or library that implements a member, as `environment.programs` names it. */
   storeProgram: text,
+  /** What the running servers reported before the fault, each version once. dqlite reports none. */
+  serverVersions: z.array(z.strictObject({ name: text, version: text })).exactOptional(),
   /** Features that the store lacks, with reasons. They are neither used nor checked. */
   store,
   substrate: text,

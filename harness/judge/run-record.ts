@@ -1,6 +1,6 @@
 /** The one summary of a run. It is the run's record.json, an entry of a suite, and a file of the history. */
 import { z } from "zod";
-import { OUTCOMES_WORST_FIRST, worstOutcome } from "../core/index.ts";
+import { matchesVersion, OUTCOMES_WORST_FIRST, worstOutcome } from "../core/index.ts";
 import { CONTROLS, RUNBOOK_KINDS, type CheckId, type LedgerHeader } from "../ledger/index.ts";
 import type { Reason } from "./as-expected.ts";
 import { INTERRUPTION, type DrillResult } from "./result.ts";
@@ -125,16 +125,27 @@ function findUnprovenFixes(result: DrillResult, before: RunSetting["before"]): r
   return unprovenIds.map((id) => ({ outcome: "inconclusive", text: `It does not show that ${id} is fixed.` }));
 }
 
-function findWrongVersion({ environment }: DrillResult, wanted: string | null): readonly Reason[] {
-  if (wanted === null || environment.programs.some(({ name, version }) => `${name} ${version}` === wanted)) return [];
+function findWrongVersion(result: DrillResult, wanted: string | null): readonly Reason[] {
+  if (wanted === null) return [];
+
+  const [program = "", wantedVersion = ""] = wanted.split(" ");
+  const versions = versionsOf(result, program);
+  if (versions.length > 0 && versions.every((version) => matchesVersion(version, wantedVersion))) return [];
+
+  // A run that ended before its servers answered has a better reason.
+  if (versions.length === 0 && result.outcome !== "passed") return [];
   return [{ outcome: "broken", text: `It did not run with ${wanted}.` }];
 }
 
-function programsUnderTest({ environment, storeProgram }: DrillResult): string {
-  return environment.programs
-    .filter(({ name }) => name === storeProgram || name === "kube-apiserver")
-    .map(({ name, version }) => `${name} ${version}`)
-    .join(", ");
+/** What a program's servers reported or, failing that, the version that was installed. */
+function versionsOf({ environment, serverVersions = [] }: DrillResult, program: string): readonly string[] {
+  const records = serverVersions.some(({ name }) => name === program) ? serverVersions : environment.programs;
+  return records.filter(({ name }) => name === program).map(({ version }) => version);
+}
+
+function programsUnderTest(result: DrillResult): string {
+  const labelsOf = (program: string) => versionsOf(result, program).map((version) => `${program} ${version}`);
+  return [result.storeProgram, "kubernetes"].flatMap(labelsOf).join(", ");
 }
 
 function runbookOf({ runbook, runbookKind }: DrillResult, header: LedgerHeader | undefined): RunRecord["runbook"] {

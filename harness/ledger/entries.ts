@@ -379,6 +379,9 @@ export const ENTRY_SCHEMAS = {
       unread: z.array(text),
     },
 
+    /** What a running server reports before the fault. `name` is as `--with` takes it: `etcd` or `kubernetes`. */
+    "server-version": { node: safe, name: safe, version: safe },
+
     /** Processes that the runbook started outside systemd and left running, each as `NODE: PID COMMAND`. */
     "left-running": {
       processes: z.array(setting),

@@ -44,6 +44,7 @@ export { programText } from "./program-text.ts";
 export { runOn } from "./run-on.ts";
 export { withMemberContainers } from "./containers/member-containers.ts";
 export { controlPlane, ETCD_CONTAINER, kindMachine } from "./kind/control-plane.ts";
+export { localImageName } from "./kind/load-images.ts";
 export { createKindCluster, type KindCluster } from "./kind/kind.ts";
 export { podNode } from "./kind/pod-node.ts";
 export { watchPodProcesses, type PodProcesses } from "./kind/pod-processes.ts";

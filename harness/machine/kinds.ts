@@ -26,6 +26,8 @@ export interface HostSupport {
 export interface HostSetup {
   /** The nodes' container image; null without Docker. */
   readonly image: ProgramRecord | null;
+  /** Whether one of the platform's images is Drillbook's own build, because no registry gave it. */
+  readonly hasStandInImages?: boolean;
 }
 
 /** One way to run machines. The CLI calls `find`; the child process that runs the drill calls the other two. */
@@ -75,7 +77,7 @@ const NEEDS_ROOT_MESSAGE = "the docker substrate needs root on the engine's Linu
 async function findDocker(): Promise<HostSupport> {
   if (process.platform !== "linux" || process.getuid?.() !== 0) throw new HostError(NEEDS_ROOT_MESSAGE);
 
-  const { ensureImage, ensureImageBuilt, findEngine } = await import("../tools/index.ts");
+  const { ensureImage, ensureImageBuilt, findEngine, usesStandIn } = await import("../tools/index.ts");
   const engine = await findEngine();
   if (!("version" in engine)) {
     throw new HostError(`no Docker engine answers (${engine.reason})`, engine.remedy);
@@ -89,12 +91,14 @@ async function findDocker(): Promise<HostSupport> {
     isolation: { kind: "mounts" },
     engine: { client: engine.client, host: engine.host },
     prepare: async ({ images = [], nestedDocker, ...options }) => {
-      for (const image of images) await ensureImage(engine, image, options);
+      for (const name of images) await ensureImage(engine, name, options);
+      const standIns = await Promise.all(images.map(async (name) => usesStandIn(engine, name)));
 
       // The Dockerfiles of both images are in harness/tools/images/.
       const { id, reference } = await ensureImageBuilt(engine, nestedDocker ? "vm" : "node", options);
-      const [name = "", version = ""] = reference.split(":");
-      return { image: { name, version, source: "docker", sha256: id.replace("sha256:", "") } };
+      const [repository = "", version = ""] = reference.split(":");
+      const image = { name: repository, version, source: "docker", sha256: id.replace("sha256:", "") };
+      return { image, hasStandInImages: standIns.includes(true) };
     },
   };
 }

@@ -87,7 +87,9 @@ function allureTestOfRun({ advice, logs, problems, remarks, result, summary, tip
   const startMs = timeline.injectedAtMs ?? 0;
   const { high } = measurements.recoveryTimeMs;
   const runDurationMs = Object.values(measurements.timeSpentMs).reduce((sum, ms) => sum + ms, 0);
-  const versions = environment.programs.map(({ name, version }) => `${name} ${version}`).join(", ");
+  const versions = (result.serverVersions ?? environment.programs)
+    .map(({ name, version }) => `${name} ${version}`)
+    .join(", ");
 
   const problemLines = problems.map((problem) => `check ${problem.checkId} ${problem.outcome}: ${problem.summary}`);
   const reasons = [summary, ...advice, ...logs, ...remarks, ...tips, ...problemLines];

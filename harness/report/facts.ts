@@ -40,6 +40,9 @@ export function factsOf(result: DrillResult): readonly Fact[] {
   }
   if (runbook !== null) facts.push({ label: "slowest steps", value: describeSlowestSteps(result) });
   facts.push({ label: "checks", value: describeChecks(findings) });
+
+  const versions = result.serverVersions?.map(({ name, version }) => `${name} ${version}`);
+  if (versions !== undefined) facts.push({ label: "servers", value: versions.join(", "), isInVerdict: true });
   return facts;
 }
 

@@ -1,6 +1,14 @@
 /** Fetches programs and images ahead of a run. */
 import { DrillError } from "../core/index.ts";
-import { findEngine, makeImages, resolvePrograms, type DockerEngine } from "../tools/index.ts";
+import {
+  DEFAULT_KUBERNETES,
+  findEngine,
+  KUBERNETES,
+  makeImages,
+  refuseOldVersion,
+  resolvePrograms,
+  type DockerEngine,
+} from "../tools/index.ts";
 
 interface InstallOptions {
   readonly progress: (line: string) => void;
@@ -8,22 +16,32 @@ interface InstallOptions {
   readonly signal: AbortSignal;
 }
 
-/** What `install` takes besides programs. `kind-images` includes `images`. */
-export const IMAGE_SETS: ReadonlySet<string> = new Set(["images", "kind-images"]);
+/** Besides programs, `install` takes `images`, and `kind-images[@VERSION]`, which includes them. */
+export function isImageSet(name: string): boolean {
+  return name === "images" || kindVersionOf(name) !== undefined;
+}
+
+function kindVersionOf(name: string): string | undefined {
+  const [set, version = DEFAULT_KUBERNETES] = name.split("@");
+  return set === "kind-images" ? version : undefined;
+}
 
 /**
  * Installs the programs into the cache and reports their versions. Then builds the images that are missing.
  * @throws the errors of `resolvePrograms`; for images, DrillError `skipped` without Docker, `environment` if a build fails.
  */
 export async function install(names: readonly string[], options: InstallOptions): Promise<void> {
-  const programNames = names.filter((name) => !IMAGE_SETS.has(name));
+  const kindVersions = names.flatMap((name) => kindVersionOf(name) ?? []);
+  for (const version of kindVersions) refuseOldVersion(KUBERNETES, version);
+
+  const programNames = names.filter((name) => !isImageSet(name));
   for (const { name, path, version } of await resolvePrograms(programNames, options)) {
     options.progress(`${name} ${version}: ${path}`);
   }
 
-  if (names.some((name) => IMAGE_SETS.has(name))) {
+  if (names.some(isImageSet)) {
     const engine = await requireEngine();
-    await makeImages(engine, { ...options, kind: names.includes("kind-images") });
+    await makeImages(engine, { ...options, kindVersions });
     options.progress("The images are there.");
   }
 }

@@ -2,7 +2,7 @@
 import { existsSync, statSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { definePlatform } from "../cluster/index.ts";
+import { definePlatform, withVersions } from "../cluster/index.ts";
 import { badInput, PROGRAM, runSecrets, type DrillError } from "../core/index.ts";
 import type { Original } from "../debug/draft.ts";
 import {
@@ -50,7 +50,8 @@ interface LoadedRunbook extends Pick<PreparedRun, "drill" | "original"> {
  * script or an unusable runbook.
  */
 export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
-  const declaredDrill = withRequestedData(await loadDrill(request.drill), request);
+  const loadedDrill = withRequestedData(await loadDrill(request.drill), request);
+  const declaredDrill = { ...loadedDrill, platform: withVersions(loadedDrill.platform, request.with) };
   const isOwnRecovery = request.runbook !== undefined || request.practice === true;
   const runbookKind = runbookKindOf(declaredDrill, request.runbookKind, isOwnRecovery);
   const drill = drillWithRunbook(declaredDrill, runbookKind);

@@ -39,7 +39,7 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
   const { image, load, programs } = payload;
   const { runbook, runbookKind } = prepared;
 
-  const drill = withUnpackedBackup(prepared.drill, payload);
+  const drill = withStandInImages(withUnpackedBackup(prepared.drill, payload), payload);
   const settings = requestedSettings(drill, request);
   const control = controlPlan(drill, request.control, request.pastRecovery);
   const plan = { settings, control, runbookKind, load, runbook, interruptAfter, isPractice: request.practice };
@@ -88,6 +88,7 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
     run,
     ledger,
     mayLowerRate: request.rate === undefined && drill.settings?.writesPerSecond === undefined,
+    versions: request.with,
     startCluster,
     openSubstrate: async () =>
       substrate.open({ engine, image, run, recorder: ledger, allowOutside: drill.allowOutside }),
@@ -103,6 +104,13 @@ function withUnpackedBackup(drill: Drill, payload: StartPayload): Drill {
   const { backup, ...data } = payload.data ?? {};
   if (backup === undefined) return drill;
   return { ...drill, platform: { ...drill.platform, data } };
+}
+
+function withStandInImages(drill: Drill, { hasStandInImages }: StartPayload): Drill {
+  if (!hasStandInImages) return drill;
+
+  const standIns = [...(drill.platform.standIns ?? []), "our own builds for the official images"];
+  return { ...drill, platform: { ...drill.platform, standIns } };
 }
 
 function requestedSettings(drill: Drill, { maxRate = Infinity, rate, reaction }: WorkerRequest): DrillSettings {

@@ -15,6 +15,10 @@ export async function prepareStartPayload(
   const signal = session.interrupts.graceful;
   const fetchOptions = { progress: session.events.info, status: session.events.status, signal };
 
+  // Images come first. Without them the drill is skipped, and minutes of building programs would be wasted.
+  const hostSupport = await session.hostSupport(request.substrate);
+  const hostSetup = await hostSupport.prepare({ images, nestedDocker, ...fetchOptions });
+
   const versions = { ...ready.versions, ...request.with };
   const options = { ...fetchOptions, versions, own: ready.ownPrograms, buildNext: request.upgrade === true };
   const programs = await resolvePrograms(ready.programs, options);
@@ -24,13 +28,11 @@ export async function prepareStartPayload(
   if (flags.length > 0) {
     const { refuseUnknownFlags } = await import("../drill/index.ts");
     // On kind, etcd runs in a pod, and is not among the programs.
-    const program = etcd ?? (await resolvePrograms(["etcd"], options))[0];
+    const program = etcd ?? (await resolvePrograms(["etcd", ...ready.programs], options))[0];
     if (program !== undefined) await refuseUnknownFlags(flags, program, signal);
   }
 
   const load = await checkLoad(ready, programs, signal);
-  const hostSupport = await session.hostSupport(request.substrate);
-  const hostSetup = await hostSupport.prepare({ images, nestedDocker, ...fetchOptions });
   return { programs, load, data, ...hostSetup };
 }
 

@@ -100,6 +100,8 @@ function requireReady(worker: WorkerProcess): MessageOf<"ready"> {
 
 function announce(request: RunRequest, ready: MessageOf<"ready">, { cwd, events }: Session): void {
   const { control, drill, interruptAfter, out, runId, seed } = request;
+  // On kind, a pinned etcd is only the version of its tools.
+  const pinned = Object.entries(ready.versions).filter(([name]) => ready.programs.includes(name));
 
   events.emit("onRunBegin", {
     runId,
@@ -107,7 +109,7 @@ function announce(request: RunRequest, ready: MessageOf<"ready">, { cwd, events 
     seed,
     control,
     runbookKind: ready.runbookKind,
-    versions: { ...ready.versions, ...request.with },
+    versions: { ...Object.fromEntries(pinned), ...request.with },
     interruptAfter,
     usualDurationMs: usualDurationMs(drill.id, out, historyDir(cwd)),
   });

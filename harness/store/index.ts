@@ -19,3 +19,4 @@ export async function makeAuthority(commonName: string, existingCa?: authority.K
   return (await import("./authority.ts")).makeAuthority(commonName, existingCa);
 }
 export { settleAllOrThrow } from "./service-probes.ts";
+export { kubernetesVersionIn } from "./kubernetes/version.ts";

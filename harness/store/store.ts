@@ -117,6 +117,8 @@ export interface StoreConnection extends AsyncDisposable {
    * `options.marker`. A store without revisions is polled until it has that write or the timeout expires.
    */
   scan(node: string, options: ScanOptions): AsyncGenerator<readonly StoredKey[], ScanResult>;
+  /** What the servers on a node report. One that does not answer is left out. Undefined for dqlite, which reports none. @internal */
+  versions?(node: string): Promise<readonly ServerVersion[]>;
   /** What the store holds beside the workload's keys. Undefined if it cannot list that. */
   readonly contents?: Contents | undefined;
   /** Asks the leader to hand over to this member. Only etcd has this. */
@@ -132,6 +134,8 @@ export interface StoreConnection extends AsyncDisposable {
   /** Whether a log line says that the member's peers reject it. Undefined if the store does not log that. */
   isRejectionLogLine?: ((line: string) => boolean) | undefined;
 }
+
+export type ServerVersion = Pick<EntryOf<"server-version">, "name" | "version">;
 
 export type LogWarning = Pick<EntryOf<"trouble">, "error" | "level" | "message">;
 

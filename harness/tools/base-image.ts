@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
 import { runCommand } from "./command.ts";
 import { debianMirrorOf, unpackPackages } from "./debian-packages.ts";
-import { dockerCommand, imageId, type DockerEngine } from "./docker.ts";
+import { dockerCommand, findImage, standInOf, type DockerEngine } from "./docker.ts";
 
 /** The timeout for pulling the 30 MB base image. After a timeout, debootstrap builds the image instead. */
 const PULL_TIMEOUT_MS = 60_000;
@@ -18,14 +18,14 @@ const APT_CACHE_GLOBS = ["./var/lib/apt/lists/*_*", "./var/cache/apt/*.bin", "./
 /** Accept expired release files, which archived mirrors serve. The signature is still checked. */
 const APT_SETTINGS = 'Acquire::Check-Valid-Until "false";\nAcquire::Languages "none";\n';
 
-/** Pulls or builds `debian:<release>-slim` if it is missing. @throws if both fail, or on abort. */
+/** Pulls `debian:<release>-slim` if it is missing, or builds its stand-in. @throws if both fail, or on abort. */
 export async function ensureBaseImage(
   engine: DockerEngine,
   release: string,
   { progress, signal }: { progress(line: string): void; readonly signal: AbortSignal },
 ): Promise<void> {
   const image = `debian:${release}-slim`;
-  if ((await imageId(engine, image, signal)) !== undefined) return;
+  if ((await findImage(engine, image, signal)) !== undefined) return;
 
   progress(`pulling ${image}`);
   const pullResult = await dockerCommand(engine, ["pull", "--quiet", image], { signal, timeoutMs: PULL_TIMEOUT_MS });
@@ -71,6 +71,6 @@ async function bootstrapImage(
   const excludeFlags = [...EXCLUDED_DOC_GLOBS, ...APT_CACHE_GLOBS].map((pattern) => `--exclude=${pattern}`);
   await runOrThrow("tar", "--create", "--file", archive, "--directory", rootfsDir, ...excludeFlags, ".");
 
-  const importResult = await dockerCommand(engine, ["import", archive, image], { signal });
+  const importResult = await dockerCommand(engine, ["import", archive, standInOf(image)], { signal });
   if (!importResult.ok) throw new DrillError("environment", "images", `docker import failed: ${importResult.error}`);
 }

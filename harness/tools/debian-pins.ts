@@ -60,7 +60,7 @@ export async function unpackPinned(host: ToolHost, request: PackageRequest): Pro
     const download = { file: `${folder}.deb`, sha256: pin.sha256 };
 
     try {
-      await fetchFile(host, { ...download, url: `http://deb.debian.org/debian/${pin.path}` }, options);
+      await fetchFile(host, { ...download, url: `http://ftp.debian.org/debian/${pin.path}` }, options);
     } catch (error) {
       if (error instanceof ChecksumError || request.signal?.aborted) throw error;
 

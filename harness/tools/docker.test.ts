@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { fakeEngine, type FakeEngine } from "../../fixtures/tools/fake-engine.ts";
 import { fakeMachine } from "../../fixtures/tools/fake-machine.ts";
-import { ensureImageBuilt, findEngine, PRIVATE_DOCKER_HOST, ensureImagePulled, type DockerEngine } from "./docker.ts";
+import { ensureImageBuilt, findEngine, PRIVATE_DOCKER_HOST, ensureImagePulled, usesStandIn, type DockerEngine } from "./docker.ts";
 import { inspectDocker } from "./inspect.ts";
 
 const DOCKERFILE = "FROM debian:trixie-slim\nRUN true\n";
@@ -58,7 +58,7 @@ test("builds an image once, and again when its Dockerfile changes", async () => 
   expect(first.id).toBe("sha256:built");
   expect(await buildNodeImage(engine)).toEqual({ ...first, progress: [] });
   expect(engine.calls().filter((call) => call.startsWith("build"))).toEqual([
-    `build --tag ${first.reference} --network host ${engine.imagesDir}/node`,
+    `build --tag ${first.reference} --network host --build-arg=BASE=debian:trixie-slim ${engine.imagesDir}/node`,
   ]);
 
   engine.addImageFile("node/Dockerfile", `${DOCKERFILE}RUN false\n`);
@@ -115,4 +115,19 @@ test("reports the engine to doctor, or why there is none", async () => {
     error: { reason: "no docker client on PATH" },
     base,
   });
+});
+
+test.for([
+  { images: ["drillbook/stand-in/kindest/node:v1"], base: "drillbook/stand-in/kindest/node:v1", isStandIn: true },
+  { images: [], base: "kindest/node:v1@sha256:0", isStandIn: false },
+])("builds on $base if the engine has $images", async ({ base, images, isStandIn }) => {
+  using fake = fakeEngine();
+  fake.addImageFile("node/Dockerfile", DOCKERFILE);
+  for (const image of images) fake.addImage(image, {});
+  const engine = await engineOf(fake);
+
+  await ensureImageBuilt(engine, "node@kindest/node:v1@sha256:0", { progress() {} });
+
+  expect(fake.calls()).toContainEqual(expect.stringContaining(`--build-arg=BASE=${base} `));
+  expect(await usesStandIn(engine, "drillbook/node@kindest/node:v1@sha256:0")).toBe(isStandIn);
 });

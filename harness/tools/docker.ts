@@ -11,12 +11,6 @@ const RESPONSE_TIMEOUT_MS = 10_000;
 const IMAGE_TIMEOUT_MS = 600_000;
 
 export const BASE_IMAGE = "debian:trixie-slim";
-/** The image of kind's nodes, built from images/kind-node. `version` is that of Kubernetes. Default: kind's own. */
-export function kindNodeImage(version?: string): string {
-  return `drillbook/kind-node${version === undefined ? "" : `@kindest/node:v${version}`}`;
-}
-/** The image of the load balancer that kind 0.30 puts in front of several control planes. */
-export const LOAD_BALANCER_IMAGE = "kindest/haproxy:v20230606-42a2262b";
 
 /** The socket of Drillbook's own engine, started by `npm run docker-engine`. A reboot clears it, as it is in /run. */
 export const PRIVATE_DOCKER_HOST = "unix:///run/drillbook-engine/docker.sock";
@@ -77,7 +71,7 @@ export function dockerClient(machine: ToolHost = localHost()): string | undefine
 }
 
 export async function dockerCommand(
-  { client, host, machine }: Pick<DockerEngine, "client" | "host" | "machine">,
+  { client, host, machine }: Client,
   args: readonly string[],
   options: Pick<CommandOptions, "signal" | "timeoutMs"> = {},
 ): Promise<CommandResult> {
@@ -93,7 +87,36 @@ export interface DockerImage {
 /** Starts the name of an image that is built from a folder of harness/tools/images/. */
 const OWN_IMAGE_PREFIX = "drillbook/";
 
-const NO_REGISTRY_REMEDY = `Where no registry answers, \`${PROGRAM} install kind-images\` builds kind's images.`;
+const NO_REGISTRY_REMEDY = `Where no registry answers, \`${PROGRAM} install kind-images\` builds kind's images, and \`kind-images@1.34\` those of 1.34.`;
+
+/** The name of the image that Drillbook builds where no registry gives `image`. It never takes the official name. */
+export function standInOf(image: string): string {
+  const [nameAndTag] = image.split("@");
+  return `${OWN_IMAGE_PREFIX}stand-in/${nameAndTag}`;
+}
+
+type Client = Pick<DockerEngine, "client" | "host" | "machine">;
+
+/** The name under which the engine has `image` or, failing that, its stand-in. Undefined if it has neither. */
+export async function findImage(engine: Client, image: string, signal?: AbortSignal): Promise<string | undefined> {
+  for (const name of [image, standInOf(image)]) {
+    if ((await imageId(engine, name, signal)) !== undefined) return name;
+  }
+
+  return undefined;
+}
+
+/** Whether the engine has only a stand-in for `image`, or for the base of `NAME@BASE`. */
+export async function usesStandIn(engine: Client, image: string): Promise<boolean> {
+  const official = splitBase(image).base || image;
+  return (await findImage(engine, official)) === standInOf(official);
+}
+
+/** Splits `NAME@BASE`. The base may have a digest. */
+function splitBase(image: string): { readonly name: string; readonly base: string } {
+  const [name = "", ...base] = image.split("@");
+  return { name, base: base.join("@") };
+}
 
 /**
  * Adds the tag to an image name such as `drillbook/node`: the digest of its Dockerfile, the build's only input.
@@ -103,7 +126,7 @@ export function builtImageReference(
   image: string,
   { imagesDir }: Pick<ToolHost, "imagesDir"> = { imagesDir: IMAGES_DIR },
 ): string {
-  const [name = "", base = ""] = image.split("@");
+  const { base, name } = splitBase(image);
   const dockerfile = readFileSync(join(imagesDir, name.slice(OWN_IMAGE_PREFIX.length), "Dockerfile"), "utf8");
   return `${name}:${hash("sha256", dockerfile + base).slice(0, 12)}`;
 }
@@ -124,23 +147,22 @@ export async function ensureImage(engine: DockerEngine, image: string, options: 
 }
 
 /**
- * Builds the image of a folder in harness/tools/images/ if it is missing. `base` replaces the Dockerfile's `ARG BASE`.
+ * Builds the image of a folder in harness/tools/images/ if it is missing. `NAME@BASE` sets the Dockerfile's `ARG BASE`.
  * @throws DrillError `environment` if the build fails.
  */
 export async function ensureImageBuilt(
   engine: DockerEngine,
   name: string,
-  { progress, signal, ...options }: ObtainOptions & { readonly base?: string },
+  { progress, signal }: ObtainOptions,
 ): Promise<DockerImage> {
-  const [folderName = "", base = options.base] = name.split("@");
+  const { base, name: folderName } = splitBase(name);
   const folder = join(engine.machine.imagesDir, folderName);
   const reference = builtImageReference(OWN_IMAGE_PREFIX + name, engine.machine);
   const existingId = await imageId(engine, reference, signal);
   if (existingId !== undefined) return { reference, id: existingId };
 
   progress(`building ${reference}`);
-  const baseFlags = base === undefined ? [] : ["--build-arg", `BASE=${base}`];
-  const args = onlineBuildArgs(reference, folder, baseFlags);
+  const args = onlineBuildArgs(reference, folder, [await baseFlag(engine, base || BASE_IMAGE)]);
   const { ok, stderr, stdout, error } = await dockerCommand(engine, args, { signal, timeoutMs: IMAGE_TIMEOUT_MS });
   const id = ok ? await imageId(engine, reference, signal) : undefined;
   if (id !== undefined) return { reference, id };
@@ -150,6 +172,11 @@ export async function ensureImageBuilt(
   const cause = `docker build of ${folder} failed: ${lines.slice(-6).join("\n") || error}`;
   const remedy = `Where no registry gives ${BASE_IMAGE}: \`${PROGRAM} install images\` builds it.`;
   throw new DrillError("environment", "docker", `${cause}\n${remedy}`, { cause });
+}
+
+/** The flag of `docker build` that sets a Dockerfile's `ARG BASE` to an image, or to its stand-in. */
+export async function baseFlag(engine: DockerEngine, image: string = BASE_IMAGE): Promise<string> {
+  return `--build-arg=BASE=${(await findImage(engine, image)) ?? image}`;
 }
 
 /**
@@ -193,13 +220,13 @@ export async function buildOfflineImage(
   }
 }
 
-/** Pulls the image if it is missing. @throws DrillError `skipped` if the pull fails. */
+/** Pulls the image unless the engine has it or its stand-in. @throws DrillError `skipped` if the pull fails. */
 export async function ensureImagePulled(
   engine: DockerEngine,
   reference: string,
   { progress, signal }: ObtainOptions,
 ): Promise<void> {
-  if ((await imageId(engine, reference, signal)) !== undefined) return;
+  if ((await findImage(engine, reference, signal)) !== undefined) return;
 
   progress(`pulling ${reference}`);
   const result = await dockerCommand(engine, ["pull", "--quiet", reference], { signal, timeoutMs: IMAGE_TIMEOUT_MS });
@@ -212,11 +239,7 @@ export async function ensureImagePulled(
   );
 }
 
-export async function imageId(
-  engine: DockerEngine,
-  reference: string,
-  signal?: AbortSignal,
-): Promise<string | undefined> {
+export async function imageId(engine: Client, reference: string, signal?: AbortSignal): Promise<string | undefined> {
   const args = ["image", "inspect", "--format", "{{.Id}}", reference];
   const result = await dockerCommand(engine, args, { signal, timeoutMs: 2 * RESPONSE_TIMEOUT_MS });
   return result.ok ? result.stdout.trim() : undefined;

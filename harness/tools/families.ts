@@ -2,7 +2,7 @@
 import type { GoBuild, OfficialRelease, ProgramGroup, ProgramSpec } from "./program.ts";
 
 // Each release's addresses are from the project's install instructions. The digests of etcd, kubectl and crictl are
-// those in Kubespray's checksums.yml; those of kind and k6 are as other public projects pin them.
+// those in Kubespray's checksums.yml; those of kind, k6 and kubectl 1.37 are as other public projects pin them.
 
 /** etcd and its tools. harness/tools/programs/etcd/go.mod pins the default version. */
 export const ETCD: ProgramGroup = {
@@ -123,7 +123,7 @@ export const KUBERNETES: ProgramGroup = {
     ),
     kubernetesProgram("kubeadm", ["version", "--output=short"], /\bv(\S+)$/m),
   ],
-  minimum: { version: "1.34", reason: "only what is pinned here was tried" },
+  minimum: { version: "1.34", reason: "no older one was tried" },
   sources: ["release", "conda", "cache"],
   isOptional: true,
   release: KUBERNETES_RELEASE,
@@ -141,10 +141,12 @@ export const KUBERNETES: ProgramGroup = {
 const KUBECTL: ProgramGroup = {
   ...KUBERNETES,
   name: "kubectl",
+  follows: "kubernetes",
   programs: [kubernetesProgram("kubectl", ["version", "--client"], /^Client Version: v(\S+)$/m)],
   release: {
     ...KUBERNETES_RELEASE,
     sha256: {
+      "1.37.2": { amd64: "c04487523e7aa7d1493f7808174c899db93d7a9cf57531420cd76b9bd415f8f4" },
       "1.34.4": {
         amd64: "d50c359d95e0841eaad08ddc27c7be37cba8fdccfba5c8e2ded65e121ff112db",
         arm64: "5b982c0644ab1e27780246b9085a5886651b4a7ed86243acbb2bacc1bea01dda",
@@ -167,16 +169,16 @@ const KIND: ProgramGroup = {
   programs: [
     { name: "kind", goPackage: "sigs.k8s.io/kind", versionArguments: ["version"], versionPattern: /^kind v(\S+)/m },
   ],
-  minimum: { version: "0.30", reason: "only what is pinned here was tried" },
+  minimum: { version: "0.33", reason: "older ones cannot start Kubernetes 1.37" },
   sources: ["release", "cache", "path"],
   isOptional: true,
   release: {
     url: (version, arch) => `https://kind.sigs.k8s.io/dl/v${version}/kind-linux-${arch}`,
     checksumsUrl: (url) => `${url}.sha256sum`,
     sha256: {
-      "0.30.0": {
-        amd64: "517ab7fc89ddeed5fa65abf71530d90648d9638ef0c4cde22c2c11f8097b8889",
-        arm64: "7ea2de9d2d190022ed4a8a4e3ac0636c8a455e460b9a13ccf19f15d07f4f00eb",
+      "0.33.0": {
+        amd64: "aee6151561422756b764a4ae28e7f44cda5af5a9eead3cc9985112b1de8d8e0d",
+        arm64: "20022bee6cfcd5086cb7234d218e3454e6090022f2a8f55d1fa7fcf42c3867a2",
       },
     },
   },

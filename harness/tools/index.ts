@@ -2,6 +2,7 @@
 export { ensureBaseImage } from "./base-image.ts";
 export { outputOf, runCommand, runAndCaptureOutput, inspectK6Script, type ProgramOutput } from "./command.ts";
 export {
+  baseFlag,
   builtImageReference,
   dockerClient,
   dockerCommand,
@@ -9,17 +10,19 @@ export {
   ensureImageBuilt,
   programsOfImage,
   findEngine,
-  kindNodeImage,
-  LOAD_BALANCER_IMAGE,
+  findImage,
   imageId,
   onlineBuildArgs,
+  usesStandIn,
   type DockerEngine,
   type NoDockerEngine,
 } from "./docker.ts";
 export { installCommand } from "./debian-packages.ts";
 export { httpGet } from "./download.ts";
 export { inspectDocker, inspectTools, missingPrograms, type DockerReport, type ToolReport } from "./inspect.ts";
+export { KUBERNETES } from "./families.ts";
 export { makeImages } from "./kind-images.ts";
+export { DEFAULT_KUBERNETES, etcdOfKubeadm, kindNodeImage, LOAD_BALANCER_IMAGE } from "./kind-versions.ts";
 export { IMAGES_DIR, localHost } from "./program.ts";
 export type { OwnProgram, ProgramSourceId, ResolvedProgram, ToolHost } from "./program.ts";
-export { installedPrograms, resolvePrograms, type ResolveOptions } from "./resolve.ts";
+export { installedPrograms, refuseOldVersion, resolvePrograms, type ResolveOptions } from "./resolve.ts";

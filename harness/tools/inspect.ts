@@ -1,6 +1,14 @@
 /** Reports which programs and Docker engine are available, for `drillbook doctor`. Builds and installs nothing. */
 import { messageOf } from "../core/index.ts";
-import { BASE_IMAGE, dockerClient, findEngine, imageId, type DockerEngine, type NoDockerEngine } from "./docker.ts";
+import {
+  BASE_IMAGE,
+  dockerClient,
+  findEngine,
+  findImage,
+  imageId,
+  type DockerEngine,
+  type NoDockerEngine,
+} from "./docker.ts";
 import { PROGRAM_GROUPS } from "./families.ts";
 import { localHost, type Lookup, type ProgramGroup, type ToolHost } from "./program.ts";
 import { knownVersions } from "./source-go.ts";
@@ -67,8 +75,9 @@ export async function inspectDocker(host: ToolHost = localHost()): Promise<Docke
   if (!("version" in engine)) return { client, engine: null, error: engine, base: { reference: BASE_IMAGE, id: null } };
 
   const { clientVersion, version, origin } = engine;
-  const id = (await imageId(engine, BASE_IMAGE)) ?? null;
-  return { client, engine: { version, clientVersion, origin }, error: null, base: { reference: BASE_IMAGE, id } };
+  const reference = (await findImage(engine, BASE_IMAGE)) ?? BASE_IMAGE;
+  const id = (await imageId(engine, reference)) ?? null;
+  return { client, engine: { version, clientVersion, origin }, error: null, base: { reference, id } };
 }
 
 function describeLookup(lookup: Lookup): string {

@@ -1,45 +1,41 @@
 /**
- * Builds kind's node image from Debian packages and Go modules, for hosts without registry access. Like `kind build node-image`, it
- * preloads the component images into the node's containerd.
+ * Builds stand-ins for kind's images from Debian packages and Go modules, for hosts without a registry. Like
+ * `kind build node-image`, it preloads the component images into the node's containerd.
  */
 import { cpSync, mkdirSync, mkdtempDisposableSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
-import { DrillError } from "../core/index.ts";
+import { DrillError, minorOf } from "../core/index.ts";
 import { runCommand, type CommandResult } from "./command.ts";
 import { unpackPackages } from "./debian-packages.ts";
+import { ensureBaseImage } from "./base-image.ts";
 import {
+  baseFlag,
   buildOfflineImage,
   dockerCommand,
+  ensureImage,
   ensureImageBuilt,
-  imageId,
-  LOAD_BALANCER_IMAGE,
+  ensureImagePulled,
   onlineBuildArgs,
+  standInOf,
   type DockerEngine,
 } from "./docker.ts";
-import type { GoBuild, ProgramGroup, ProgramSpec } from "./program.ts";
+import { etcdOfKubeadm, kindNodeImage, LOAD_BALANCER_IMAGE, officialNodeImage } from "./kind-versions.ts";
+import { IMAGES_DIR, type GoBuild, type ProgramGroup, type ProgramSpec } from "./program.ts";
 import { resolveGroup, resolvePrograms } from "./resolve.ts";
-import { ensureBaseImage } from "./base-image.ts";
 
 interface ImageBuildOptions {
   progress(line: string): void;
   readonly signal: AbortSignal;
 }
 
-const NODE_BUILD_CONTEXT = fileURLToPath(new URL("images/kind-base", import.meta.url));
-
-/** The base image for kube-proxy, etcd and the like, with iptables and a shell. Also replaces kind's helper images. */
 const TOOLS_IMAGE = "drillbook/node-tools:latest";
 const STORAGE_IMAGE = "drillbook/local-path-provisioner:latest";
-const BASE_IMAGE = "debian:bookworm-slim";
-/** The registry of deckhouse-images-deleted, and the etcd of `hypershift()` and `druid()`. */
-const REGISTRY_IMAGE = "registry:2";
-const ETCD_IMAGE = "quay.io/openshift/origin-etcd:4.20";
 const BARE_NODE_IMAGE = "drillbook/kind-node:empty";
-/** Stands in for kind's official node image, as the base of harness/tools/images/kind-node. */
-const NODE_BASE_IMAGE = "drillbook/kind-base:v1.34";
-const APT_INSTALL_INSTRUCTION = "RUN apt-get update && apt-get install --yes --no-install-recommends";
+/** The registry of deckhouse-images-deleted. */
+const REGISTRY_IMAGE = "registry:2";
+/** The etcd of `hypershift()`. The real one is 3.5.26. */
+const OKD_ETCD = { image: "quay.io/openshift/origin-etcd:4.20", version: "3.5.21" };
 const IMAGE_ARCHIVE_NAME = "images.tar";
 
 const KUBERNETES_COMPONENTS = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy"];
@@ -84,86 +80,110 @@ const ADDON_PROGRAM_GROUPS = [
   }),
 ];
 
-/** For kind's load balancer and the image registry: a line of Debian packages, then the rest of the Dockerfile. */
-const RECIPE_BY_SERVICE_IMAGE = {
-  // kind later writes a config for 100,000 connections. `-n` lowers that number to fit the limit on open files.
-  [LOAD_BALANCER_IMAGE]: String.raw`haproxy procps
-RUN mkdir -p /usr/local/etc/haproxy && printf 'listen none\n  bind :6443\n' >/usr/local/etc/haproxy/haproxy.cfg
-ENTRYPOINT ["haproxy", "-n", "4000", "-W", "-db", "-f", "/usr/local/etc/haproxy/haproxy.cfg"]`,
-  [REGISTRY_IMAGE]: `docker-registry
-ENTRYPOINT ["docker-registry", "serve", "/etc/docker/registry/config.yml"]`,
-};
-
 /** Context shared by the build steps. */
-interface BuildContext {
+interface BuildContext extends ImageBuildOptions {
   readonly engine: DockerEngine;
-  readonly signal: AbortSignal;
   /** The path of a temporary folder. */
   readonly tmpDir: string;
-  readonly pathOf: (name: string) => string;
   /** Runs `docker`. @throws if it fails. */
   docker(...args: readonly string[]): Promise<string>;
 }
 
-/** Builds the machines' images if they are missing, and with `kind` those of kind too. @throws on failure or abort. */
+/** What goes into the node image of one version of Kubernetes. */
+interface NodeParts {
+  /** The whole version, without a leading `v`. */
+  readonly version: string;
+  /** The official names of the images that kubeadm expects. */
+  readonly images: readonly string[];
+  readonly pathOf: (program: string) => string;
+}
+
+/**
+ * Provides the machines' images, and those of kind for each version of Kubernetes in `kindVersions`. What no registry
+ * gives is built, which takes up to half an hour on two cores. @throws on failure or abort.
+ */
 export async function makeImages(
   engine: DockerEngine,
-  options: ImageBuildOptions & { readonly kind: boolean },
+  options: ImageBuildOptions & { readonly kindVersions: readonly string[] },
 ): Promise<void> {
   await ensureBaseImage(engine, "trixie", options);
   for (const name of ["node", "vm"]) await ensureImageBuilt(engine, name, options);
-  if (options.kind) await makeKindNode(engine, options);
+  for (const version of options.kindVersions) await makeKindImages(engine, version, options);
 }
 
-/** Builds the missing images of a kind cluster. The first build takes 5 to 20 minutes on two cores. @throws on failure or abort. */
-async function makeKindNode(engine: DockerEngine, options: ImageBuildOptions): Promise<void> {
-  const { progress, signal } = options;
-  await ensureBaseImage(engine, "bookworm", options);
-  for (const [image, recipe] of Object.entries(RECIPE_BY_SERVICE_IMAGE)) {
-    if ((await imageId(engine, image, signal)) !== undefined) continue;
-    progress(`making ${image}`);
-    await buildDebianImage(engine, image, recipe, signal);
-  }
-
-  if ((await imageId(engine, NODE_BASE_IMAGE, signal)) === undefined) await makeNodeBase(engine, options);
-  await ensureImageBuilt(engine, "kind-node", { ...options, base: NODE_BASE_IMAGE });
-}
-
-/** `recipe` is a line of Debian packages, then the rest of the Dockerfile. */
-async function buildDebianImage(engine: DockerEngine, tag: string, recipe: string, signal: AbortSignal): Promise<void> {
-  using context = mkdtempDisposableSync(join(engine.machine.cacheDir, ".unfinished-"));
-  writeFileSync(join(context.path, "Dockerfile"), `FROM ${BASE_IMAGE}\n${APT_INSTALL_INSTRUCTION} ${recipe}\n`);
-
-  const args = onlineBuildArgs(tag, context.path);
-  stdoutOrThrow("docker", await dockerCommand(engine, args, { signal }), args);
-}
-
-async function makeNodeBase(engine: DockerEngine, options: ImageBuildOptions): Promise<void> {
-  const { progress, signal } = options;
-  const names = [...KUBERNETES_COMPONENTS, ...NODE_PROGRAMS, ...ETCD_PROGRAMS];
-  const programs = [...(await resolvePrograms(names, options))];
-  for (const addon of ADDON_PROGRAM_GROUPS) programs.push(...(await resolveGroup(addon, engine.machine, options)));
-
+async function makeKindImages(engine: DockerEngine, version: string, options: ImageBuildOptions): Promise<void> {
+  const { signal } = options;
+  mkdirSync(engine.machine.cacheDir, { recursive: true });
   using scratch = mkdtempDisposableSync(join(engine.machine.cacheDir, ".unfinished-"));
-  const tmpDir = scratch.path;
   const build: BuildContext = {
+    ...options,
     engine,
-    signal,
-    tmpDir,
-    pathOf: (name) => programs.find((program) => program.name === name)?.path ?? name,
+    tmpDir: scratch.path,
     docker: async (...args) => stdoutOrThrow("docker", await dockerCommand(engine, args, { signal }), args),
   };
 
-  progress("making the images of Kubernetes' components and of the node (1 to 2 minutes)");
-  const kubeadmPath = build.pathOf("kubeadm");
-  const runKubeadm = async (...args: readonly string[]): Promise<string> =>
-    stdoutOrThrow("kubeadm", await runCommand(engine.machine, kubeadmPath, args, { signal }), args);
-  const version = await runKubeadm("version", "--output=short");
-  const images = (await runKubeadm("config", "images", "list", `--kubernetes-version=${version}`)).split("\n");
+  await pullOrBuild(build, officialNodeImage(version), async () => buildNode(build, version));
+  await ensureImage(engine, kindNodeImage(version), options);
 
-  await saveComponentImages(build, images);
-  await buildBareNodeImage(build, version);
-  await preloadComponentImages(build);
+  await pullOrBuild(build, LOAD_BALANCER_IMAGE, async (tag) => buildOnDebian(build, tag, "load-balancer"));
+  await pullOrBuild(build, REGISTRY_IMAGE, async (tag) => buildOnDebian(build, tag, "registry"));
+  await pullOrBuild(build, OKD_ETCD.image, async (tag) => buildOkdEtcd(build, tag));
+}
+
+async function pullOrBuild(build: BuildContext, image: string, buildAs: (tag: string) => Promise<void>): Promise<void> {
+  try {
+    await ensureImagePulled(build.engine, image, build);
+  } catch (error) {
+    if (!(error instanceof DrillError && error.code === "skipped")) throw error;
+
+    build.progress(`no registry gives it; making ${standInOf(image)}`);
+    await buildAs(standInOf(image));
+  }
+}
+
+/** @param folder has the Dockerfile. It is absolute, or in harness/tools/images/. */
+async function buildOnDebian(build: BuildContext, tag: string, folder: string, ...flags: string[]): Promise<void> {
+  await ensureBaseImage(build.engine, "bookworm", build);
+
+  const base = await baseFlag(build.engine, "debian:bookworm-slim");
+  await build.docker(...onlineBuildArgs(tag, resolve(IMAGES_DIR, folder), [base, ...flags]));
+}
+
+/** HyperShift's runbook expects a shell, and etcd's tools in /usr/bin. */
+async function buildOkdEtcd(build: BuildContext, tag: string): Promise<void> {
+  const etcd = await resolvePrograms(ETCD_PROGRAMS, { ...build, versions: { etcd: OKD_ETCD.version } });
+  const programs = etcd.map(({ path }) => path);
+
+  await buildOnDebian(build, TOOLS_IMAGE, "node-tools");
+  await buildProgramImage(build, tag, { programs, base: TOOLS_IMAGE, folder: "/usr/bin" });
+}
+
+async function buildNode(build: BuildContext, version: string): Promise<void> {
+  const parts = await obtainNodeParts(build, version);
+
+  build.progress("making the images of Kubernetes' components and of the node (1 to 2 minutes)");
+  await saveComponentImages(build, parts);
+  await buildBareNodeImage(build, parts);
+
+  const tag = standInOf(officialNodeImage(parts.version));
+  await preloadComponentImages(build, parts.images, tag);
+  await build.docker("tag", tag, standInOf(officialNodeImage(minorOf(version))));
+}
+
+async function obtainNodeParts(build: BuildContext, kubernetes: string): Promise<NodeParts> {
+  const { engine, signal } = build;
+  const names = [...KUBERNETES_COMPONENTS, ...NODE_PROGRAMS, ...ETCD_PROGRAMS];
+  const versions = { kubernetes, etcd: etcdOfKubeadm(kubernetes) };
+  const programs = [...(await resolvePrograms(names, { ...build, versions }))];
+  for (const addon of ADDON_PROGRAM_GROUPS) programs.push(...(await resolveGroup(addon, engine.machine, build)));
+
+  const programOf = (name: string) => programs.find((program) => program.name === name);
+  const pathOf = (name: string): string => programOf(name)?.path ?? name;
+  const version = programOf("kubeadm")?.version ?? kubernetes;
+
+  const args = ["config", "images", "list", `--kubernetes-version=v${version}`];
+  const listing = await runCommand(engine.machine, pathOf("kubeadm"), args, { signal });
+  return { version, images: stdoutOrThrow("kubeadm", listing, args).split("\n"), pathOf };
 }
 
 /** Returns a command's stdout. @throws if it failed. */
@@ -172,61 +192,73 @@ function stdoutOrThrow(program: string, result: CommandResult, args: readonly st
   throw new DrillError("environment", "images", `${program} ${args.slice(0, 2).join(" ")} failed: ${result.error}`);
 }
 
-/** Builds an image that contains `programs`, with the first program as its entrypoint. */
+interface ProgramImage {
+  /** Paths on the host. The first is the entrypoint. */
+  readonly programs: readonly string[];
+  /** Default: none, so no shell. The control plane's official images have none, etcd's since kubernetes#134251. */
+  readonly base?: string;
+  /** Where the programs go. Default: /usr/local/bin. */
+  readonly folder?: string;
+}
+
 async function buildProgramImage(
   { engine, signal, tmpDir }: BuildContext,
   tag: string,
-  programs: readonly string[],
+  image: ProgramImage,
 ): Promise<void> {
+  const { base = "scratch", folder = "/usr/local/bin", programs } = image;
   const context = mkdtempSync(join(tmpDir, "image-"));
-  mkdirSync(join(context, "bin"));
   for (const path of programs) cpSync(path, join(context, "bin", basename(path)));
 
   const [entrypoint = ""] = programs;
   const instructions = [
-    `FROM ${TOOLS_IMAGE}`,
-    // kubeadm expects kube-proxy in /usr/local/bin, and HyperShift's runbook expects etcdctl in /usr/bin.
-    "COPY bin /usr/local/bin/",
-    "RUN ln -s /usr/local/bin/* /usr/bin/",
-    `ENTRYPOINT ["/usr/bin/${basename(entrypoint)}"]`,
+    `FROM ${base}`,
+    // The only way to make a folder without a shell. Runbooks save snapshots there.
+    "WORKDIR /tmp",
+    "WORKDIR /",
+    `COPY bin ${folder}/`,
+    `ENTRYPOINT ["${folder}/${basename(entrypoint)}"]`,
   ];
-
   writeFileSync(join(context, "Dockerfile"), `${instructions.join("\n")}\n`);
 
   await buildOfflineImage(engine, tag, context, signal);
 }
 
+/** Returns `etcd` for `registry.k8s.io/etcd:3.7.0-0`. */
+function componentOf(image: string): string {
+  return basename(image).split(":")[0] ?? "";
+}
+
 /** Builds the kubeadm, storage and network images, and saves them as one archive. */
-async function saveComponentImages(context: BuildContext, images: readonly string[]): Promise<void> {
-  const { docker, engine, pathOf, signal, tmpDir } = context;
-  const build = async (tag: string, programs: readonly string[]) => buildProgramImage(context, tag, programs);
-  await buildDebianImage(engine, TOOLS_IMAGE, "conntrack iproute2 iptables", signal);
+async function saveComponentImages(build: BuildContext, { images, pathOf }: NodeParts): Promise<void> {
+  const { docker, tmpDir } = build;
+  await buildOnDebian(build, TOOLS_IMAGE, "node-tools");
 
   const pauseScript = join(tmpDir, "pause");
   writeFileSync(pauseScript, readFileSync(new URL("pause.sh", import.meta.url)), { mode: 0o755 });
-  const programsByImageName: Readonly<Record<string, readonly string[]>> = {
-    etcd: ETCD_PROGRAMS.map(pathOf),
-    pause: [pauseScript],
+  const specialImages: Readonly<Record<string, ProgramImage>> = {
+    etcd: { programs: ETCD_PROGRAMS.map(pathOf) },
+    pause: { programs: [pauseScript], base: TOOLS_IMAGE },
+    "kube-proxy": { programs: [pathOf("kube-proxy")], base: TOOLS_IMAGE },
   };
 
   for (const image of images) {
-    const [name = ""] = basename(image).split(":");
-    await build(image, programsByImageName[name] ?? [pathOf(name)]);
+    const name = componentOf(image);
+    await buildProgramImage(build, standInOf(image), specialImages[name] ?? { programs: [pathOf(name)] });
   }
 
-  await build(ETCD_IMAGE, ETCD_PROGRAMS.map(pathOf));
-  await build(STORAGE_IMAGE, [pathOf("local-path-provisioner")]);
-  await docker("save", "--output", join(tmpDir, IMAGE_ARCHIVE_NAME), TOOLS_IMAGE, STORAGE_IMAGE, ...images);
+  await buildProgramImage(build, STORAGE_IMAGE, { programs: [pathOf("local-path-provisioner")] });
+
+  const archive = join(tmpDir, IMAGE_ARCHIVE_NAME);
+  await docker("save", "--output", archive, TOOLS_IMAGE, STORAGE_IMAGE, ...images.map(standInOf));
 }
 
 /** Builds kind's node image, as yet without the Kubernetes images that get preloaded into it. */
-async function buildBareNodeImage(
-  { docker, engine, pathOf, signal, tmpDir }: BuildContext,
-  version: string,
-): Promise<void> {
+async function buildBareNodeImage(build: BuildContext, { images, pathOf, version }: NodeParts): Promise<void> {
+  const { engine, signal, tmpDir } = build;
   const context = join(tmpDir, "node");
-  cpSync(NODE_BUILD_CONTEXT, context, { recursive: true });
-  writeFileSync(join(context, "files/kind/version"), `${version}\n`);
+  cpSync(join(IMAGES_DIR, "kind-base"), context, { recursive: true });
+  writeFileSync(join(context, "files/kind/version"), `v${version}\n`);
   mkdirSync(join(context, "programs"));
   for (const name of NODE_PROGRAMS) cpSync(pathOf(name), join(context, "programs", name));
 
@@ -239,11 +271,16 @@ async function buildBareNodeImage(
     cpSync(join(containerd?.folder ?? folder, "usr/bin", name), join(context, "programs", name));
   }
 
-  await docker(...onlineBuildArgs(BARE_NODE_IMAGE, context));
+  const pauseImage = images.find((image) => componentOf(image) === "pause");
+  await buildOnDebian(build, BARE_NODE_IMAGE, context, `--build-arg=PAUSE_IMAGE=${pauseImage}`);
 }
 
-/** Starts the bare node image, imports the Kubernetes images into its containerd, and commits it as kind's image. */
-async function preloadComponentImages({ docker, engine, tmpDir }: BuildContext): Promise<void> {
+/** Starts the bare node image, imports the Kubernetes images into its containerd, and commits it as `tag`. */
+async function preloadComponentImages(
+  { docker, engine, tmpDir }: BuildContext,
+  images: readonly string[],
+  tag: string,
+): Promise<void> {
   const name = `drillbook-kind-node-${process.pid}`;
   const archive = `/${IMAGE_ARCHIVE_NAME}`;
   const mounts = ["--tmpfs", "/run", "--tmpfs", "/tmp", "--volume", `${join(tmpDir, archive)}:${archive}:ro`];
@@ -252,12 +289,19 @@ async function preloadComponentImages({ docker, engine, tmpDir }: BuildContext):
     await docker("run", "--detach", "--privileged", "--name", name, ...mounts, BARE_NODE_IMAGE, "containerd");
     await waitForContainerd(engine, name);
 
-    const importFlags = ["--all-platforms", "--no-unpack", "--digests"];
-    await docker("exec", name, "ctr", "--namespace=k8s.io", "images", "import", ...importFlags, archive);
+    const ctrImages = async (...args: string[]) => docker("exec", name, "ctr", "--namespace=k8s.io", "images", ...args);
+    await ctrImages("import", "--all-platforms", "--no-unpack", "--digests", archive);
+
+    // Only inside a node does a stand-in get the official name.
+    for (const image of images) {
+      await ctrImages("tag", `docker.io/${standInOf(image)}`, image);
+      await ctrImages("remove", `docker.io/${standInOf(image)}`);
+    }
+
     await docker("stop", name);
 
     const entrypoint = `ENTRYPOINT ["/usr/local/bin/entrypoint", "/sbin/init"]`;
-    await docker("commit", "--change", entrypoint, "--change", "CMD []", name, NODE_BASE_IMAGE);
+    await docker("commit", "--change", entrypoint, "--change", "CMD []", name, tag);
   } finally {
     await dockerCommand(engine, ["rm", "--force", "--volumes", name]);
   }

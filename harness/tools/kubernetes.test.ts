@@ -57,7 +57,18 @@ test("builds the pinned version into the programs, and reports it to doctor", as
   );
 
   const after = (await inspectTools(machine)).find(({ family }) => family === "kubernetes");
-  expect(after).toMatchObject({ state: "ready", versions: [{ version: PINNED, built: true, pinned: true }] });
+  expect(after?.state).toBe("ready");
+  expect(after?.versions).toContainEqual({ version: PINNED, built: true, pinned: true });
+});
+
+test.for([
+  ["1.34", "1.34.4"],
+  ["1.37", PINNED],
+] as const)("gives the servers and kubectl the pinned release of %s", async ([kubernetes, expected]) => {
+  using fake = fakeMachine();
+  const programs = await resolvePrograms(NAMES, { progress() {}, machine: withGo(fake), versions: { kubernetes } });
+
+  expect(programs.map(({ version }) => version)).toEqual(NAMES.map(() => expected));
 });
 
 test("prefers conda-forge's pinned packages to a build if micromamba is on PATH", async () => {
@@ -89,7 +100,7 @@ test("discards a build that does not report its version", async () => {
   expect(report).toMatchObject({ state: "obtainable", resolved: [] });
 });
 
-test("rejects an unpinned version, and names the pinned one", async () => {
+test("rejects an unpinned version, and names the pinned ones", async () => {
   using fake = fakeMachine();
   const resolving = resolvePrograms(NAMES, {
     progress() {},
@@ -98,5 +109,5 @@ test("rejects an unpinned version, and names the pinned one", async () => {
   });
 
   await expect(resolving).rejects.toMatchObject({ code: "usage" });
-  await expect(resolving).rejects.toThrow(`the pinned versions are ${PINNED}.`);
+  await expect(resolving).rejects.toThrow(`the pinned versions are ${PINNED}, 1.34.4.`);
 });

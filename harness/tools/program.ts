@@ -1,7 +1,7 @@
 import { accessSync, constants, statSync } from "node:fs";
 import { delimiter, isAbsolute, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { ownFolder, tryOr } from "../core/index.ts";
+import { matchesVersion, ownFolder, tryOr } from "../core/index.ts";
 import type { ProgramRecord } from "../ledger/index.ts";
 
 /** Where a program comes from. `cache` means that it was built from Go modules, and `host` that it was copied. */
@@ -55,6 +55,8 @@ export interface ProgramGroup {
   readonly programs: readonly ProgramSpec[];
   /** The lowest version that a drill can use, e.g. `3.5`, and the reason. */
   readonly minimum: { readonly version: string; readonly reason: string };
+  /** The group whose requested minor version these programs take, too. */
+  readonly follows?: string;
   /** The first version that is too new to be taken from PATH. Default: none is. */
   readonly tooNew?: string;
   /** Where to look for the programs, in order. */
@@ -173,7 +175,7 @@ export function findOnPath(host: Pick<ToolHost, "searchPath">, name: string): st
 
 /** True if all programs have `version`, or if no version is requested. */
 export function haveVersion(programs: Programs, version: string | undefined): boolean {
-  return version === undefined || programs.every((program) => program.version === version);
+  return version === undefined || programs.every((program) => matchesVersion(program.version, version));
 }
 
 /** True when `version` is `minimum` or later. Only leading numbers count: `3.6.0-rc.1` is at least `3.6`. */

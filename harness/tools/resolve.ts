@@ -1,6 +1,6 @@
 /** Finds external programs. Related ones, such as etcd and etcdctl, come from the first place that has them all. */
 import { fileURLToPath } from "node:url";
-import { badInput, DrillError, fileHash, messageOf, PROGRAM, unique, unknownName } from "../core/index.ts";
+import { badInput, DrillError, fileHash, messageOf, minorOf, PROGRAM, unique, unknownName } from "../core/index.ts";
 import { PROGRAM_GROUPS } from "./families.ts";
 import { ChecksumError } from "./fetch-file.ts";
 import {
@@ -169,24 +169,28 @@ function programGroupOf(name: string): ProgramGroup {
 function validateVersions(versions: Readonly<Record<string, string>>, names: readonly string[]): void {
   const usedGroups = [...new Set(names.map(programGroupOf))];
   for (const [name, version] of Object.entries(versions)) {
-    const group = usedGroups.find((candidate) => candidate.name === name);
+    const group = usedGroups.find((candidate) => [candidate.name, candidate.follows].includes(name));
     if (group === undefined) {
       const used = usedGroups.map((usedGroup) => `${usedGroup.name} (${programNamesOf(usedGroup)})`).join(", ");
       const message = `The drill does not use ${name}, so it cannot run with ${name} ${version}. It uses ${used || "no program"}.`;
       throw new DrillError("usage", "programs", message);
     }
 
-    const { minimum } = group;
-    if (!isAtLeast(version, minimum.version)) {
-      const message = `${name} ${version} cannot be drilled: ${minimum.version} is needed, because ${minimum.reason}.`;
-      throw new DrillError("usage", "programs", message);
-    }
+    refuseOldVersion({ ...group, name }, version);
   }
+}
+
+/** @throws DrillError `usage` if the version is below the group's minimum. */
+export function refuseOldVersion({ minimum, name }: ProgramGroup, version: string): void {
+  if (isAtLeast(version, minimum.version)) return;
+
+  const message = `${name} ${version} cannot be drilled: ${minimum.version} is needed, because ${minimum.reason}.`;
+  throw new DrillError("usage", "programs", message);
 }
 
 /** Finds, builds or downloads a group of related programs. Throws the same errors as `resolvePrograms`. */
 export async function resolveGroup(group: ProgramGroup, machine: ToolHost, options: ResolveOptions): Promise<Programs> {
-  const version = options.versions?.[group.name];
+  const version = wantedVersionOf(group, options);
   const own = options.own?.[group.name];
   if (own !== undefined && "image" in own && version === undefined) {
     return copyProgramsFromImage(group, own.image, machine, options);
@@ -227,7 +231,7 @@ async function trySource(
   options: ResolveOptions,
 ): Promise<{ readonly programs: Programs } | { readonly reason: string }> {
   const { choosesVersion, lookUp, title } = SOURCES[source];
-  const version = options.versions?.[group.name];
+  const version = wantedVersionOf(group, options);
 
   const lookup = await lookUp(group, machine, version);
   if (lookup.kind === "absent") {
@@ -235,7 +239,7 @@ async function trySource(
   }
 
   if (lookup.kind === "ready") {
-    const mismatched = lookup.programs.find((program) => version !== undefined && program.version !== version);
+    const mismatched = lookup.programs.find((program) => !haveVersion([program], version));
     return mismatched === undefined ? lookup : { reason: `${mismatched.name} is ${mismatched.version} there.` };
   }
 
@@ -253,6 +257,11 @@ async function trySource(
     options.progress(`${title}: ${messageOf(error)}; looking elsewhere`);
     return { reason: messageOf(error) };
   }
+}
+
+function wantedVersionOf({ follows, name }: ProgramGroup, { versions = {} }: ResolveOptions): string | undefined {
+  const followed = follows === undefined ? undefined : versions[follows];
+  return versions[name] ?? (followed === undefined ? undefined : minorOf(followed));
 }
 
 function programNamesOf(group: ProgramGroup): string {

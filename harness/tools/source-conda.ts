@@ -1,6 +1,7 @@
 /** Downloads pinned packages from conda-forge. */
 import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { matchesVersion } from "../core/index.ts";
 import { lookupToObtain, readCachedPrograms, type CacheEntry } from "./cache.ts";
 import { outputOf, runCommand } from "./command.ts";
 import { findOnPath, type Lookup, type ProgramGroup, type ToolHost } from "./program.ts";
@@ -8,8 +9,12 @@ import { findOnPath, type Lookup, type ProgramGroup, type ToolHost } from "./pro
 /** Skip the packages' dependencies, because the host already has the libraries that these programs need. */
 const CHANNEL_FLAGS = ["--channel", "conda-forge", "--override-channels", "--no-deps"];
 
-export async function lookUpConda(group: ProgramGroup, host: ToolHost): Promise<Lookup> {
-  const { sha256 = {}, version } = group.conda ?? {};
+export async function lookUpConda(group: ProgramGroup, host: ToolHost, wantedVersion?: string): Promise<Lookup> {
+  const { sha256 = {}, version = "" } = group.conda ?? {};
+  if (!matchesVersion(version, wantedVersion ?? version)) {
+    return { kind: "absent", reason: `only ${version} is pinned`, remedy: "use that version" };
+  }
+
   const entry: CacheEntry = { group, machine: host, source: "conda", name: `${group.name}-${version}-conda` };
   const programs = await readCachedPrograms(entry);
   if (programs !== undefined) return { kind: "ready", programs };

@@ -12,11 +12,18 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { DrillError, formatMs, tryOr } from "../core/index.ts";
+import { DrillError, formatMs, matchesVersion, minorOf, tryOr } from "../core/index.ts";
 import { cachedFolders, lookupToObtain, readCachedPrograms, type CacheEntry } from "./cache.ts";
 import { outputOf, runCommand } from "./command.ts";
 import { unpackPackages, whyPackagesUnavailable } from "./debian-packages.ts";
-import { findOnPath, isAtLeast, type Lookup, type ObtainOptions, type ProgramGroup, type ToolHost } from "./program.ts";
+import {
+  findOnPath,
+  isAtLeast,
+  type Lookup,
+  type ObtainOptions,
+  type ProgramGroup,
+  type ToolHost,
+} from "./program.ts";
 
 const LIST_VERSIONS_TIMEOUT_MS = 60_000;
 
@@ -109,6 +116,14 @@ function pinnedVersions(group: ProgramGroup, machine: ToolHost): readonly string
   return [version, ...others.toSorted()];
 }
 
+/** Completes a version: none is the default, and a minor version is its pinned release, or else its first. */
+export function wholeVersion(group: ProgramGroup, machine: ToolHost, wanted: string | undefined): string {
+  if (wanted === undefined) return readPins(group, machine).version;
+  if (group.go === undefined || wanted !== minorOf(wanted)) return wanted;
+
+  return pinnedVersions(group, machine).find((version) => matchesVersion(version, wanted)) ?? `${wanted}.0`;
+}
+
 function pinsOfOtherVersion(group: ProgramGroup, machine: ToolHost, version: string): PinnedModules | undefined {
   return pinnedVersions(group, machine).includes(version) ? readPins(group, machine, version) : undefined;
 }
@@ -116,7 +131,7 @@ function pinsOfOtherVersion(group: ProgramGroup, machine: ToolHost, version: str
 export async function lookUpGoBuild(group: ProgramGroup, machine: ToolHost, wantedVersion?: string): Promise<Lookup> {
   const defaultPins = readPins(group, machine);
   const { minGoVersion } = defaultPins;
-  const version = wantedVersion ?? defaultPins.version;
+  const version = wholeVersion(group, machine, wantedVersion);
   const pins = version === defaultPins.version ? defaultPins : pinsOfOtherVersion(group, machine, version);
 
   const go = await findGo(machine);

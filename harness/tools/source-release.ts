@@ -14,10 +14,10 @@ import {
   type ProgramSpec,
   type ToolHost,
 } from "./program.ts";
-import { readPins } from "./source-go.ts";
+import { wholeVersion } from "./source-go.ts";
 
 export async function lookUpRelease(group: ProgramGroup, host: ToolHost, wantedVersion?: string): Promise<Lookup> {
-  const version = wantedVersion ?? readPins(group, host).version;
+  const version = wholeVersion(group, host, wantedVersion);
   const name = `${group.name}-${version}-release`;
   const entry = { group, machine: host, source: "release", name, version } as const;
   const programs = await readCachedPrograms(entry);

@@ -19,6 +19,7 @@ export const SOURCES: Readonly<Record<ProgramGroup["sources"][number], Source>> 
     title: "from conda-forge",
     reason: "faster than a build; each package is pinned by its checksum",
     isPinned: true,
+    choosesVersion: true,
     lookUp: lookUpConda,
   },
   pypi: {

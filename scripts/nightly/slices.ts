@@ -20,6 +20,8 @@ export interface Slice {
   readonly rows: readonly string[];
   /** `kind` means Docker and kind's images. */
   readonly needs: "nothing" | "docker" | "kind";
+  /** For `kind`: the version, if it is not the default. */
+  readonly kubernetes?: string;
   readonly jobs: readonly Job[];
 }
 
@@ -51,6 +53,15 @@ export function slicesOf(cases: readonly ListedCase[], testFiles: (project: stri
 /** A slice for each case of the numbered slices, so that one of them can run again alone. */
 export function singleCasesOf(slices: readonly Slice[]): Slice[] {
   return slices.flatMap(({ name, rows }) => (rows.includes(name) ? [] : rows.map((id) => caseSlice(id, "nothing"))));
+}
+
+/** Runs a slice's drills on kind with this version. Other slices stay as they are. */
+export function onKubernetes(slice: Slice, kubernetes: string): Slice {
+  if (slice.needs !== "kind") return slice;
+
+  const option = ["--with", `kubernetes=${kubernetes}`];
+  const jobs = slice.jobs.map((job) => (job.kind === "drills" ? { ...job, args: [...job.args, ...option] } : job));
+  return { ...slice, kubernetes, jobs };
 }
 
 /** Two etcd clusters fit on two cores at this rate, a quarter of their own. */

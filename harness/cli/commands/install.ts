@@ -11,7 +11,7 @@ export function addInstallCommand(program: Command, { terminal }: CommandContext
     .description(
       "Puts programs into the cache, e.g. for an image or a computer that will be offline. `run` does this by itself. `install image` builds Drillbook's own image, and prints its name.\n\n" +
         "Where no registry answers, `install images` builds the drills' container images from Debian's packages; it needs root, Docker and an apt mirror. " +
-        "`install kind-images` also builds kind's; it needs Go, and takes 10 to 20 minutes once.",
+        "`install kind-images` also builds kind's; it needs Go, and takes half an hour once. `kind-images@1.34` takes half of that, since conda-forge has that Kubernetes.",
     )
     .argument("<name...>", "e.g. etcd, etcd@3.5.21, dqlite, k6, kind, kubectl, image, images, kind-images")
     .action(async (names: string[], { image }: { readonly image?: boolean }) => {
@@ -25,8 +25,8 @@ export function addInstallCommand(program: Command, { terminal }: CommandContext
       if (others.length === 0) return;
 
       // The programs go where the drills will run.
-      const { IMAGE_SETS } = await import("../../runner/install.ts");
-      const needs = { programs: others, needsContainers: others.some((name) => IMAGE_SETS.has(name)) };
+      const { isImageSet } = await import("../../runner/install.ts");
+      const needs = { programs: others, needsContainers: others.some(isImageSet) };
       const caller = { cwd: terminal.cwd, reporters: [reporter], interrupts, confirm: confirmAt(terminal) };
       await runTask({ task: "install", request: { names: others }, image, needs }, caller);
     });

@@ -26,6 +26,10 @@ while (($# > 0)); do
   fi
 done
 
+while read -r image replacement; do
+  args=("${args[@]/#"$image"/$replacement}")
+done <"$folder/images"
+
 # A deleted node is created again with the same arguments.
 printf '%s\0' "${args[@]}" >"$folder/arguments.$container"
 

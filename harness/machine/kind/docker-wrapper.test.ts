@@ -8,7 +8,7 @@ import { installDockerWrapper, recordedArguments } from "./docker-wrapper.ts";
 
 beforeEach(skipWithoutMachines);
 
-test("adds a node's label, name, address and files to `docker run`, and passes other commands on", async () => {
+test("adds a node's label, name, address, image and files to `docker run`, and passes other commands on", async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-test-"));
   const node = { container: "c-control-plane", name: "master-0", address: "198.18.0.11" };
   await installDockerWrapper(folder.path, {
@@ -17,10 +17,11 @@ test("adds a node's label, name, address and files to `docker run`, and passes o
     containers: [node],
     hosts: [node, { name: "workstation", address: "198.18.0.1" }],
     files: {},
+    images: { official: "image" },
   });
   const docker = execa({ env: { PATH: `${folder.path}:/usr/bin:/bin` }, lines: true });
 
-  const run = await docker("docker", ["run", "--hostname", node.container, "image"]);
+  const run = await docker("docker", ["run", "--hostname", node.container, "official"]);
   const list = await docker("docker", ["ps", "--all"]);
 
   const expected = "run --label run=1 --hostname master-0 --ip 198.18.0.11 --add-host=workstation:198.18.0.1 image";

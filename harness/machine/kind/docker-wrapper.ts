@@ -21,6 +21,8 @@ interface WrapperOptions {
   readonly hosts: readonly Pick<KindContainer, "address" | "name">[];
   /** What each control plane gets: content by absolute path. */
   readonly files: Readonly<Record<string, string>>;
+  /** The images to run in place of those that kind names. */
+  readonly images: Readonly<Record<string, string>>;
 }
 
 /** Installs the wrapper as `docker` in a folder, which must come first on kind's PATH. */
@@ -29,6 +31,9 @@ export async function installDockerWrapper(folder: string, options: WrapperOptio
   await chmod(join(folder, "docker"), 0o755);
   await writeFile(join(folder, "client"), options.client);
   await writeFile(join(folder, "flags"), options.flags.join("\n"));
+
+  const imageLines = Object.entries(options.images).map(([image, replacement]) => `${image} ${replacement}\n`);
+  await writeFile(join(folder, "images"), imageLines.join(""));
 
   for (const { address, container, name } of options.containers) {
     // Docker adds a container's own name. With a second line for it, `hostname -i` would print the address twice.

@@ -11,11 +11,11 @@ import {
   type EngineAddress,
 } from "../containers/engine.ts";
 import { PROXY_VARIABLES } from "../containers/run-network.ts";
-import { builtImageReference, kindNodeImage } from "../../tools/index.ts";
+import { builtImageReference, kindNodeImage, LOAD_BALANCER_IMAGE } from "../../tools/index.ts";
 import { makeRunNetwork } from "../containers/run-network.ts";
 import { programText } from "../program-text.ts";
 import { awaitDockerCalls, installDockerWrapper, recordedArguments, type KindContainer } from "./docker-wrapper.ts";
-import { loadImages } from "./load-images.ts";
+import { loadImages, localImageName } from "./load-images.ts";
 
 /** The timeout for creating one control plane node, which takes one to two minutes on two cores. */
 const CREATE_TIMEOUT_MS = 300_000;
@@ -30,7 +30,7 @@ export interface KindOptions {
   readonly nodeCount?: number;
   /** Default: 0. */
   readonly workers?: number | undefined;
-  /** The version of Kubernetes. Default: kind's own. */
+  /** The version of Kubernetes. Default: `DEFAULT_KUBERNETES`. */
   readonly version?: string | undefined;
   /** What each control plane has before kubeadm runs: content by absolute path. Default: nothing. */
   readonly files?: Readonly<Record<string, string>> | undefined;
@@ -111,6 +111,7 @@ export async function createKindCluster(options: KindOptions): Promise<KindClust
     containers: [...plannedNodes, loadBalancer],
     hosts: [...plannedNodes, ...hosts],
     files,
+    images: { [LOAD_BALANCER_IMAGE]: await localImageName(engine, LOAD_BALANCER_IMAGE) },
   });
 
   await createNodes(setup, plannedNodes);

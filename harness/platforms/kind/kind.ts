@@ -20,7 +20,7 @@ export interface KindOptions {
   readonly controlPlanes?: 1 | 3;
   /** The number of workers, named worker-0... Default: 1. */
   readonly workers?: number;
-  /** The version of Kubernetes, e.g. `1.33.4`. Needs its image `kindest/node`. Default: 1.34. */
+  /** The version of Kubernetes, from 1.34 on: `1.36`, or `1.36.4` if `kindest/node` has that. Default: 1.37. */
   readonly version?: string;
   /** Encrypts Secrets in etcd, with the key in /etc/kubernetes/enc/enc.yaml on each control plane. Default: false. */
   readonly encryptSecrets?: boolean;
@@ -71,7 +71,7 @@ export function kind(options: KindOptions = {}): Platform {
 
   return definePlatform({
     name: "kind",
-    standIns: ["kind's containers for nodes"],
+    standIns: ["kind's containers for nodes, without kubeadm's checks of the kernel"],
     store: "etcd",
     workloadKind: "objects",
     members: numberedNames("master-", controlPlanes, 0),
@@ -105,7 +105,7 @@ function parseKindOptions(options: KindOptions, file: z.ZodType<string>): KindOp
     workers: z.int().min(0).max(9).optional(),
     version: z
       .string()
-      .regex(/^1\.\d+\.\d+$/, "expected a whole version such as 1.33.4.")
+      .regex(/^1\.\d+(\.\d+)?$/, "expected a version such as 1.36 or 1.36.4.")
       .optional(),
     encryptSecrets: z.boolean().optional(),
     manifests: z.array(file.pipe(MANIFEST_SCHEMA)).optional(),

@@ -37,6 +37,7 @@ const PROTO_DEFINITIONS = `
 
   message StatusResponse {
     ResponseHeader header = 1;
+    string version = 2;
     int64 dbSize = 3;
     uint64 leader = 4;
     uint64 raftTerm = 6;
@@ -150,6 +151,8 @@ export const FAILED_TXN_RESPONSE = z.object({
   succeeded: z.never().optional(),
   responses: z.tuple([z.object({ response_range: z.object({ kvs }) })]),
 });
+
+export const VERSION_RESPONSE = z.object({ version: z.string() });
 
 export const STATUS_RESPONSE = z.object({
   header,

@@ -7,11 +7,12 @@ import { etcdClient } from "./client.ts";
 import { etcdContents, readAuthentication, watchContents } from "./contents.ts";
 import { ETCD_FILES } from "./files.ts";
 import { isFatalLogLine, isRejectionLogLine, parseMismatchedClusterId, warningIn } from "./log.ts";
-import { RPC } from "./rpc.ts";
+import { parseReply, RPC, VERSION_RESPONSE } from "./rpc.ts";
 import { scanKeys, fetchStatus } from "./status.ts";
 import { openWatch } from "./watch.ts";
 
 const MOVE_LEADER_TIMEOUT_MS = 5000;
+const VERSION_TIMEOUT_MS = 5000;
 const AUTH_STATUS_TIMEOUT_MS = 1000;
 
 export const etcdStore: BackingStore = {
@@ -57,6 +58,11 @@ async function connect({ mayHash, nodes, reach }: ConnectOptions): Promise<Store
       const query = mayHash ? statusOptions : { timeoutMs: statusOptions.timeoutMs };
       const status = await fetchStatus(statusChannelTo(node), node, query);
       return withResolvedPeers(status, nodes);
+    },
+    versions: async (node) => {
+      const reply = await statusChannelTo(node).call(RPC.status, {}, VERSION_TIMEOUT_MS);
+      const version = parseReply(VERSION_RESPONSE, reply)?.version;
+      return version === undefined ? [] : [{ name: "etcd", version }];
     },
     scan: async function* (node, scanOptions) {
       using channel = openChannelTo(node);

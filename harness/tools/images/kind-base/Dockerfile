@@ -1,5 +1,6 @@
 # Recreates kind's node image from Debian packages. It uses bookworm, whose systemd still boots on cgroup v1.
-FROM debian:bookworm-slim
+ARG BASE=debian:bookworm-slim
+FROM $BASE
 RUN apt-get update \
   && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
     ca-certificates conntrack containernetworking-plugins curl dbus ebtables ethtool iproute2 iptables jq kmod mount nftables pigz procps \
@@ -7,6 +8,8 @@ RUN apt-get update \
   && rm -rf /var/lib/apt/lists/* /var/cache/apt/archives/*.deb
 COPY files /
 COPY programs /usr/bin/
+ARG PAUSE_IMAGE
+RUN sed -i "s|PAUSE_IMAGE|$PAUSE_IMAGE|" /etc/containerd/config.toml
 # Start only containerd and the kubelet. A container needs none of the units for devices, terminals or temporary files.
 RUN ctr oci spec | jq 'del(.process.rlimits)' >/etc/containerd/cri-base.json \
   && mkdir -p /opt/cni /etc/kubernetes/manifests /var/lib/kubelet && ln -s /usr/lib/cni /opt/cni/bin \

@@ -1,6 +1,7 @@
 # Where drills run if they cannot run directly (docs/reference/image.md). harness/image/build-image.ts adds the
 # packages of npm-packages.json to the context.
-FROM debian:trixie-slim AS system
+ARG BASE=debian:trixie-slim
+FROM $BASE AS system
 # A drill's machines use this /usr, so runbooks can call whatever is installed here.
 # Go and gcc build the programs that have no release, such as MicroK8s' datastore.
 RUN mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' 'Release: trixie' | head -n 1) \

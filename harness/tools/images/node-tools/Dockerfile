@@ -1,0 +1,6 @@
+# Replaces kind's helper images, and is the base of the stand-ins that need a shell or iptables.
+ARG BASE=debian:bookworm-slim
+FROM $BASE
+RUN apt-get update \
+  && apt-get install --yes --no-install-recommends conntrack iproute2 iptables \
+  && rm -rf /var/lib/apt/lists/* /var/cache/apt/archives/*.deb
