@@ -44,8 +44,7 @@ export function hasFeature(platform: Platform, feature: PlatformFeature): boolea
 
 /** Whether a drill ends with a reboot of the member's machine. Otherwise it restarts only the member. */
 export function isRebooted(member: Member): boolean {
-  const features = featuresOfMember(member);
-  return features.includes("services") && features.includes("power");
+  return featuresOfMember(member).includes("power");
 }
 
 /** What cannot be done or observed on this platform, each with the reason. */

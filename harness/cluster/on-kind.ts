@@ -2,6 +2,7 @@
 import { DrillError, formatMs, waitUntil, type RunContext } from "../core/index.ts";
 import { createKindCluster, type KindCluster, type MachineDriver } from "../machine/index.ts";
 import { kubeconfig, parseKubeconfig } from "../store/index.ts";
+import { hasFeature } from "./features.ts";
 import type { NodeRequest } from "./nodes.ts";
 
 /** As `kubeadm init` advises. */
@@ -19,7 +20,8 @@ export async function startKind(
 
   const { engine, network } = substrate;
   const options = { ...platform.kind, nodeCount, engine, network, programs, run, hosts: [workstation] };
-  const cluster = await createKindCluster(options);
+  // On kubeadm, the drill sets up while the nodes get ready, and then waits for its application.
+  const cluster = await createKindCluster({ ...options, awaitsNodes: !hasFeature(platform, "kubeadm") });
 
   const { server } = cluster;
   const admin = parseKubeconfig(await cluster.kubectl(["config", "view", "--raw"]));

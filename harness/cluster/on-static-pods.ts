@@ -10,15 +10,13 @@ import {
   runDocker,
   type KindCluster,
 } from "../machine/index.ts";
-import { stopMember, type ClusterNode } from "../store/index.ts";
+import type { ClusterNode } from "../store/index.ts";
 import { connectWorkstation, installNode } from "./kind-node.ts";
 import { machineOf } from "./machine-of.ts";
 import { clusterNode, type NodeGroup, type NodeRequest, type Nodes } from "./nodes.ts";
-import { awaitRestart, INSTALL_KUBECONFIG, startKind } from "./on-kind.ts";
+import { INSTALL_KUBECONFIG, startKind } from "./on-kind.ts";
 import type { Site } from "./platform.ts";
 
-/** The timeout for a pod to stop. */
-const STOP_TIMEOUT_MS = 120_000;
 /** Where the addresses of a platform's own containers begin in the network. */
 const FIRST_CONTAINER_NUMBER = 101;
 
@@ -38,6 +36,8 @@ export async function asStaticPods(request: NodeRequest): Promise<Nodes> {
   const members = nodes.slice(0, platform.members.length);
   for (const node of members) await node.run(INSTALL_KUBECONFIG);
   await connectWorkstation(machineOf(workstation, run), nodes);
+  // The API refuses a pod until this account exists, and `setup` may create one.
+  await cluster.kubectl(["wait", "--for=create", "serviceaccount/default", "--timeout=3m"]);
 
   return {
     nodes: members,
@@ -46,10 +46,7 @@ export async function asStaticPods(request: NodeRequest): Promise<Nodes> {
     workstation,
     kubectl: cluster.kubectl,
     startContainer: containerStarter(cluster, run),
-    restart: async (node) => {
-      await stopMember(node, run, STOP_TIMEOUT_MS);
-      await awaitRestart(node.name, run, () => node.machine.isRunning(ETCD_CONTAINER));
-    },
+    restart: async ({ machine }) => machine.reboot?.([ETCD_CONTAINER]),
     leftRunning: () => nodes.flatMap(({ machine }) => machine.leftRunning()),
   };
 }

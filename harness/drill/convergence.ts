@@ -12,13 +12,13 @@ export interface SteadyWaitResult {
   readonly problems: readonly string[];
 }
 
-interface SteadyWaitOptions {
+export interface SteadyWaitOptions {
   readonly withinMs: number;
   readonly holdForMs: number;
   /** Overrides the expected number of voting members. */
   readonly voters?: number;
   /** The wait also lasts until this returns true. */
-  readonly isReady?: () => boolean;
+  readonly isReady?: (() => boolean) | undefined;
   /** While members make progress, the wait goes on beyond `withinMs`, up to this time on the run's clock. */
   readonly extendUntilMs?: number | undefined;
 }
@@ -85,9 +85,13 @@ export async function assertSteadyBeforeFault(ctx: Context): Promise<void> {
 }
 
 /** Waits until the cluster is healthy and stable before the fault, with all its initial members as voters. */
-export async function awaitSteadyBeforeFault(ctx: Context, holdForMs: number): Promise<SteadyWaitResult> {
+export async function awaitSteadyBeforeFault(
+  ctx: Context,
+  holdForMs: number,
+  isReady?: () => boolean,
+): Promise<SteadyWaitResult> {
   const voters = startingNodes(nodeInfosOf(ctx)).length;
-  return awaitSteady(ctx, { withinMs: ctx.settings.steadyWithinMs, holdForMs, voters });
+  return awaitSteady(ctx, { withinMs: ctx.settings.steadyWithinMs, holdForMs, voters, isReady });
 }
 
 /** How long a new cluster must stay healthy before the drill goes on: long enough for every member to respond twice. */

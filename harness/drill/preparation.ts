@@ -6,9 +6,15 @@ import type { RoleBinding } from "../store/index.ts";
 import type { BackupSearch } from "./backups.ts";
 import { assertSteadyBeforeFault, awaitSteadyBeforeFault, type SteadyWaitResult } from "./convergence.ts";
 import { diagnoseForPreparation } from "./diagnosis.ts";
+import type { KubernetesWatch } from "./kubernetes/watch.ts";
 import { recordMachineState } from "./machine-state/record.ts";
 import { enterPhase, withWorkers, type Context } from "./stage.ts";
 import type { StartDataWatcher } from "./start-data.ts";
+
+interface Watches {
+  readonly startData: StartDataWatcher | null;
+  readonly kubernetes: KubernetesWatch | null;
+}
 
 /**
  * Runs the steps before the fault (e.g. a backup), then lets the clients write and waits for a stable cluster.
@@ -19,7 +25,7 @@ export async function prepare(
   ctx: Context,
   runbook: Runbook | null,
   backups: BackupSearch,
-  watches: readonly (Pick<StartDataWatcher, "afterPreparation"> | null)[],
+  { kubernetes, startData }: Watches,
 ): Promise<readonly RoleBinding[] | null> {
   const { cluster, ledger, run, settings } = ctx;
   if (runbook === null || !hasPreparation(runbook)) {
@@ -49,8 +55,8 @@ export async function prepare(
   });
   if (!isPrepared) return null;
 
-  for (const watch of watches) await watch?.afterPreparation();
-  const [steadyResult] = await Promise.all([warmUp(ctx), backups.search()]);
+  await startData?.afterPreparation();
+  const [steadyResult] = await Promise.all([warmUp(ctx, kubernetes?.afterPreparation()), backups.search()]);
 
   // A step may have left the backup to a service or a background job.
   await backups.search();
@@ -80,12 +86,19 @@ function hasPreparation(runbook: Runbook): boolean {
 }
 
 /** Waits for the warm-up time and a stable cluster, so that a slow start is not mistaken for the fault's effect. */
-async function warmUp(ctx: Context): Promise<SteadyWaitResult> {
+async function warmUp(ctx: Context, otherWork?: Promise<void>): Promise<SteadyWaitResult> {
   const { run, settings } = ctx;
+  let isWorkDone = otherWork === undefined;
+
   const [steadyResult] = await Promise.all([
-    awaitSteadyBeforeFault(ctx, settings.holdForMs),
+    awaitSteadyBeforeFault(ctx, settings.holdForMs, () => isWorkDone),
+    otherWork?.then(() => (isWorkDone = true)),
     run.clock.sleep(settings.warmUpMs, run.signal),
     recordMachineState(ctx, "before"),
   ]);
-  return steadyResult;
+
+  // On a slow host, the other work may have used up the wait.
+  return steadyResult.steady || otherWork === undefined
+    ? steadyResult
+    : awaitSteadyBeforeFault(ctx, settings.holdForMs);
 }

@@ -3,51 +3,79 @@ import { isRebooted } from "../cluster/index.ts";
 import { messageOf } from "../core/index.ts";
 import type { RestartEntry } from "../ledger/index.ts";
 import { BootError } from "../machine/index.ts";
-import { awaitSteady } from "./convergence.ts";
+import { awaitSteady, type SteadyWaitOptions } from "./convergence.ts";
+import type { KubernetesWatch } from "./kubernetes/watch.ts";
 import { currentMembers, type Context } from "./stage.ts";
 
 /** How long the cluster must stay healthy after one member's restart before the next member is restarted. */
 const RESTART_SETTLE_MS = 250;
 
 /**
- * Restarts one member at a time, waiting for steady state (a healthy, stable cluster) in between.
+ * Restarts one member at a time, waiting for steady state (a healthy, stable cluster) in between. Kubernetes' workers
+ * follow the last member.
  * @returns whether steady state lasted `holdForMs` after the last restart.
  */
-export async function restartEveryMember(ctx: Context): Promise<boolean> {
-  const { settings } = ctx;
+export async function restartEveryMember(ctx: Context, kubernetes: KubernetesWatch | null): Promise<boolean> {
+  const { cluster, plan, settings } = ctx;
   const members = await currentMembers(ctx);
+  const lastMember = members.at(-1)?.name ?? null;
+  const settling = { withinMs: settings.restartWithinMs, holdForMs: RESTART_SETTLE_MS };
 
-  for (const [index, { name: node }] of members.entries()) {
-    const hasRestarted = await restartMember(ctx, node);
-    if (!hasRestarted) return false;
-
-    const isLast = index === members.length - 1;
-    if (isLast) record(ctx, "all-restarted");
-
-    const holdForMs = isLast ? settings.holdForMs : RESTART_SETTLE_MS;
-    const { problems, steady } = await awaitSteady(ctx, { withinMs: settings.restartWithinMs, holdForMs });
-    if (!steady) {
-      record(ctx, "not-steady", { node, detail: problems.join("; ") });
-      return false;
-    }
+  for (const { name } of members) {
+    if (!(await restartNode(ctx, name, async () => cluster.restart(name)))) return false;
+    if (name !== lastMember && !(await becomesSteady(ctx, name, settling))) return false;
   }
+  for (const { machine, name } of cluster.workers ?? []) {
+    if (!(await restartNode(ctx, name, async () => machine.reboot?.([])))) return false;
+  }
+  record(ctx, "all-restarted");
 
-  record(ctx, "steady-again");
-  return true;
+  // A control without a runbook has not shown that Kubernetes worked before the reboot.
+  const hasSurvived =
+    kubernetes === null || "waitMs" in plan.control
+      ? await becomesSteady(ctx, lastMember, { ...settling, holdForMs: settings.holdForMs })
+      : await servesAgain(ctx, lastMember, kubernetes);
+  if (hasSurvived) record(ctx, "steady-again");
+  return hasSurvived;
 }
 
-async function restartMember(ctx: Context, node: string): Promise<boolean> {
+async function becomesSteady(ctx: Context, node: string | null, options: SteadyWaitOptions): Promise<boolean> {
+  const { problems, steady } = await awaitSteady(ctx, options);
+  if (!steady) record(ctx, "not-steady", { node, detail: problems.join("; ") });
+  return steady;
+}
+
+/** Waits for steady state and, beside it, for Kubernetes' pods and Services. */
+async function servesAgain(ctx: Context, node: string | null, kubernetes: KubernetesWatch): Promise<boolean> {
+  const { holdForMs, kubernetesWithinMs, restartWithinMs } = ctx.settings;
+  const withinMs = Math.max(restartWithinMs, kubernetesWithinMs + 2 * holdForMs);
+
+  let isObserved = false;
+  const [isSteady, { holds, problems }] = await Promise.all([
+    becomesSteady(ctx, node, { withinMs, holdForMs, isReady: () => isObserved }),
+    kubernetes.observeAfterReboot().finally(() => (isObserved = true)),
+  ]);
+  if (!isSteady || holds === true) return isSteady;
+
+  // What could not be observed has not failed.
+  record(ctx, holds === null ? "not-steady" : "failed", { detail: problems.join("; ") });
+  return false;
+}
+
+async function restartNode(ctx: Context, node: string, restart: () => Promise<void>): Promise<boolean> {
+  const fields: Partial<RestartEntry> = isRebooted(ctx.drill.platform.member) ? { node, isReboot: true } : { node };
+
   try {
-    await ctx.cluster.restart(node);
+    await restart();
   } catch (error) {
     ctx.run.signal.throwIfAborted();
 
-    const failure = { node, detail: messageOf(error) };
+    const failure = { ...fields, detail: messageOf(error) };
     record(ctx, "failed", error instanceof BootError ? { ...failure, notStartedAtBoot: error.service } : failure);
     return false;
   }
 
-  record(ctx, "restarted", isRebooted(ctx.drill.platform.member) ? { node, isReboot: true } : { node });
+  record(ctx, "restarted", fields);
   return true;
 }
 

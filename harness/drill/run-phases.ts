@@ -19,7 +19,6 @@ import { recordMachineState } from "./machine-state/record.ts";
 import { watchMembers } from "./members/watch.ts";
 import { tryRejoinWithOldData } from "./old-data.ts";
 import { tuneRate, watchWriteRate } from "./pace.ts";
-import { slowDownInPauses } from "./pauses.ts";
 import { convergeWithinMs, judgementPlan, type PlanOptions, type Rates } from "./plan.ts";
 import { validateCommands } from "./preflight.ts";
 import { prepare } from "./preparation.ts";
@@ -28,6 +27,7 @@ import { endWatches, readBack } from "./read-back.ts";
 import { runRecovery } from "./recover.ts";
 import { restartEveryMember } from "./rolling-restart.ts";
 import { watchSecondCluster } from "./second-cluster.ts";
+import { slowDownWhenNeeded } from "./slow-down.ts";
 import { enterPhase, type Context } from "./stage.ts";
 import { watchStandIns } from "./stand-ins.ts";
 import { watchStartData, type StartDataWatcher } from "./start-data.ts";
@@ -130,12 +130,12 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
   const kubernetes = await watchKubernetes(ctx);
   const recordLeftRunning = watchLeftRunning(ctx, substrate);
   if (runbook !== null) await changeLog.start();
+  await using shopClient = await kubernetes?.openShop();
   await using members = await watchMembers(ctx, Boolean(options.load));
 
   enterPhase(ctx, "workload");
   secondCluster?.begin();
-  const afterUnit = options.interruptAfter;
-  const interruption = afterUnit === undefined ? undefined : { afterUnit, ...watchCopies(ctx) };
+  const interruption = planInterruption(ctx, options);
   using writeRateWatcher = watchWriteRate(ctx);
 
   const clientOptions = { cluster, run, recorder: ledger };
@@ -149,11 +149,11 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
     probes.setPeriod(rates.serviceProbe.periodMs);
   };
   await using rateTuner = tuneRate(ctx, options, applyRates);
-  using pauses = slowDownInPauses(ctx, { workload, probes, load });
+  using pauses = slowDownWhenNeeded(ctx, { workload, probes, load });
   using standIns = watchStandIns(ctx, runbook);
 
   const backups = new BackupSearch(ctx);
-  const preparationRoles = await prepare(ctx, runbook, backups, [startData, kubernetes]);
+  const preparationRoles = await prepare(ctx, runbook, backups, { startData, kubernetes });
   standIns.assertAllSupported();
   // If a step before the fault failed, stop without injecting. The failure is already in the ledger.
   if (preparationRoles === null) return;
@@ -188,7 +188,7 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
 
   enterPhase(ctx, "read-back");
   recordLeftRunning();
-  await workload.stop();
+  await Promise.all([workload.stop(), shopClient?.stop()]);
   const writesEndedAtMs = run.clock.nowMs();
   await readBack(ctx, "after-convergence");
   await secondCluster?.end();
@@ -200,13 +200,18 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
   await members.endRecovery();
 
   if (isSteady) await startData?.compare("after-convergence");
-  const survivedRestart = mayRestart && (await checkRestart(ctx, { fault, recordMissingInventory, startData }));
+  const survivedRestart =
+    mayRestart && (await checkRestart(ctx, { fault, kubernetes, recordMissingInventory, startData }));
 
   await probes[Symbol.asyncDispose]();
   await members[Symbol.asyncDispose]();
   await logWatcher[Symbol.asyncDispose]();
   if (survivedRestart) await tryRejoinAndUpgrade(ctx, fault, options);
   await holdIfWanted(cluster, options);
+}
+
+function planInterruption(ctx: Context, { interruptAfter: afterUnit }: RunPhasesOptions) {
+  return afterUnit === undefined ? undefined : { afterUnit, ...watchCopies(ctx) };
 }
 
 /** Both change the cluster, so they are skipped if a person is going to inspect it. */
@@ -278,6 +283,7 @@ function damageTimer({ drill, plan: { control }, run: { clock } }: Context): () 
 
 interface RestartObservers {
   readonly fault: InjectedFault;
+  readonly kubernetes: KubernetesWatch | null;
   readonly recordMissingInventory: () => Promise<void>;
   readonly startData: StartDataWatcher | null;
 }
@@ -285,13 +291,13 @@ interface RestartObservers {
 /** Records what the recovery has left, restarts each member, and looks again. @returns whether the cluster survived. */
 async function checkRestart(
   ctx: Context,
-  { fault, recordMissingInventory, startData }: RestartObservers,
+  { fault, kubernetes, recordMissingInventory, startData }: RestartObservers,
 ): Promise<boolean> {
   await fault.observe("recovered");
   await recordMissingInventory();
 
   enterPhase(ctx, "rolling-restart");
-  const hasSurvived = await restartEveryMember(ctx);
+  const hasSurvived = await restartEveryMember(ctx, kubernetes);
   await readBack(ctx, "after-restart");
   if (!hasSurvived) return false;
 

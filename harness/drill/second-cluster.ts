@@ -5,9 +5,9 @@ import { secondClusterPlan } from "../measure/index.ts";
 import { startProbes } from "../store/index.ts";
 import { startWorkload, type Workload } from "../workload/index.ts";
 import { assertSteadyBeforeFault } from "./convergence.ts";
-import { slowDownInPauses } from "./pauses.ts";
 import { readBack } from "./read-back.ts";
 import { minimumWorkload } from "./settings.ts";
+import { slowDownWhenNeeded } from "./slow-down.ts";
 import type { Context } from "./stage.ts";
 
 /** The client load on the second cluster, which no fault hits. A tenth of the usual rate still detects lost writes. */
@@ -71,7 +71,7 @@ export function watchSecondCluster(ctx: Context): SecondClusterMonitor | null {
       workload = cleanup.use(
         startWorkload({ cluster, plan: plan.workload, store: plan.store, run: secondRun, recorder }),
       );
-      cleanup.use(slowDownInPauses({ ledger: ctx.ledger, plan }, { workload, probes }));
+      cleanup.use(slowDownWhenNeeded({ ledger: ctx.ledger, plan }, { workload, probes }));
     },
     end: async () => {
       await workload?.stop();

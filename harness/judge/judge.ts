@@ -4,7 +4,7 @@
  */
 import { worstOutcome, type Outcome } from "../core/index.ts";
 import type { Ledger, StepEntry } from "../ledger/index.ts";
-import { backupStartOf, loadStatsPerPhase, loopLag, timeSpent } from "../measure/index.ts";
+import { backupStartOf, loadStatsPerPhase, loopLag, measureDowntime, timeSpent } from "../measure/index.ts";
 import { asExpected, type Reason } from "./as-expected.ts";
 import { faultProof, ledgerProblems } from "./blame.ts";
 import { blockedDestinationsOf } from "./blocked-requests.ts";
@@ -50,6 +50,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
   const blockedDestinations = blockedDestinationsOf(evidence);
 
   const load = loadStatsPerPhase(ledger.entries, timeline);
+  const downtime = measureDowntime(ledger);
   const interruption = interruptionOf(evidence, findings, overallOutcome === "passed");
   // The rules for causes expect each step once.
   const explanation = interruption ? {} : explainFailure(evidence, findings);
@@ -90,6 +91,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
       writesPerSecond: evidence.plan.workload.writesPerSecond,
       ...dataBytesOf(evidence),
       ...backupAgeOf(evidence),
+      ...(downtime && { downtime }),
       laterOutages: recovery.laterOutages,
       maxLoopLagMs: longestLagMs(evidence),
       timeSpentMs: timeSpent(ledger.entries, header.plan, timeline),

@@ -5,9 +5,16 @@
 import { z } from "zod";
 import { OUTCOMES_WORST_FIRST } from "../core/index.ts";
 import { checkId, CONTROLS, ENTRY_SCHEMAS, environment, RUNBOOK_KINDS, store, type Infer } from "../ledger/index.ts";
-import { LOAD_PHASE_STATS, RECOVERY_PART, RECOVERY_TIME, TIME_SPENT_SCHEMA, TIMELINE } from "../measure/index.ts";
+import {
+  DOWNTIMES,
+  LOAD_PHASE_STATS,
+  RECOVERY_PART,
+  RECOVERY_TIME,
+  TIME_SPENT_SCHEMA,
+  TIMELINE,
+} from "../measure/index.ts";
 
-export type { LoadPhase, RecoveryPart, RecoveryTime, Timeline, TimeSpent } from "../measure/index.ts";
+export type { Downtime, LoadPhase, RecoveryPart, RecoveryTime, Timeline, TimeSpent } from "../measure/index.ts";
 
 /** The current schema version of result.json. */
 export const RESULT_SCHEMA_VERSION = 11;
@@ -262,6 +269,8 @@ const DRILL_RESULT_SCHEMA = z.strictObject({
     dataBytes: z.exactOptional(count),
     /** From the start of the runbook's backup to the fault. Omitted unless the recovery point is a backup. */
     backupAgeMs: z.exactOptional(ms),
+    /** On kubeadm: from the clients' start until the checks end. The drill's own reboot comes later. */
+    downtime: z.exactOptional(DOWNTIMES),
     /** How many times the cluster failed again after it had become steady. */
     laterOutages: count,
     maxLoopLagMs: ms.nullable(),

@@ -419,6 +419,10 @@ export const ENTRY_SCHEMAS = {
       reason: z.enum(["kubeconfig-refused"]).exactOptional(),
       problems: z.array(text),
     },
+    /** On kubeadm: whether the shop answered a client outside the cluster, through any node. */
+    "application-probe": { sentAtMs: atMs, ok: z.boolean() },
+    /** On kubeadm: the drill has raised the revision to this value, far above the backup's. */
+    "backup-aged": { toRevision: decimal },
     /** The result of one of the user's own checks. `holds` is null if the check could not run. */
     "user-check": {
       sentAtMs: atMs,
@@ -500,7 +504,7 @@ export const ENTRY_SCHEMAS = {
     restart: {
       event: z.enum(["restarted", "failed", "all-restarted", "steady-again", "not-steady"]),
       node: safe.nullable(),
-      /** For `restarted`: set if the whole machine was rebooted. */
+      /** For `restarted` and `failed`: set if the whole machine was rebooted. */
       isReboot: z.literal(true).exactOptional(),
       /** For `failed`: the service that did not start after the reboot. */
       notStartedAtBoot: setting.exactOptional(),

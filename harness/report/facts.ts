@@ -1,5 +1,5 @@
 /** A report's table of measurements. */
-import type { DrillResult, Finding, LoadPhase, ObjectiveResult, RecoveryPart } from "../judge/index.ts";
+import type { Downtime, DrillResult, Finding, LoadPhase, ObjectiveResult, RecoveryPart } from "../judge/index.ts";
 import { count, describeData, formatLimit, formatRecoveryTime, seconds, UNKNOWN_TEXT } from "./format.ts";
 import { stepDurationMs } from "./steps.ts";
 
@@ -26,6 +26,7 @@ export function factsOf(result: DrillResult): readonly Fact[] {
   const { findings, load = [], measurements, runbook, startBackup } = result;
   const facts: Fact[] = [
     ...recoveryFacts(result),
+    ...downtimeFacts(result),
     ...reactionFacts(result),
     { label: "data", value: describeData({ ...result, ...measurements }), isInVerdict: startBackup !== undefined },
     { label: "acknowledged writes lost", value: `${describeLostWriteCounts(result)}${objectiveNote(result, "rpo")}` },
@@ -95,6 +96,19 @@ function describeRecoveryTime(result: DrillResult): string {
       : formatRecoveryTime(time);
   const caveat = time.high === null ? "" : unreliableTimeNote(result);
   return `${text}${objectiveNote(result, "rto")}${caveat}`;
+}
+
+function downtimeFacts({ measurements: { downtime } }: DrillResult): readonly Fact[] {
+  if (downtime === undefined) return [];
+
+  const { application, controlPlane } = downtime;
+  const value = `application ${describeDowntime(application)}; control plane's API ${describeDowntime(controlPlane)}`;
+  return [{ label: "downtime", value, isInVerdict: true }];
+}
+
+function describeDowntime({ isOngoing, totalMs }: Downtime): string {
+  if (isOngoing) return `${seconds(totalMs)}, and still down`;
+  return totalMs === 0 ? "none" : seconds(totalMs);
 }
 
 function reactionFacts({ assumedReactionMs, measurements }: DrillResult): readonly Fact[] {

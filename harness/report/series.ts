@@ -123,7 +123,7 @@ const MAX_MISSED_PROBES = 2;
 
 /** Splits `range` into spans in which a member was up, down or not probed, based on when each probe was sent. */
 export function serviceSpans(
-  probes: readonly ServiceProbeEntry[],
+  probes: readonly Pick<ServiceProbeEntry, "ok" | "sentAtMs">[],
   { periodMs }: ProbeSchedule,
   range: Span,
 ): readonly ServiceSpan[] {

@@ -18,5 +18,5 @@ export async function makeAuthority(commonName: string, existingCa?: authority.K
   // The X.509 library takes 150 ms to load.
   return (await import("./authority.ts")).makeAuthority(commonName, existingCa);
 }
-export { settleAllOrThrow } from "./service-probes.ts";
 export { kubernetesVersionIn } from "./kubernetes/version.ts";
+export { runPeriodic, settleAllOrThrow } from "./service-probes.ts";

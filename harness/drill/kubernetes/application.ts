@@ -16,6 +16,7 @@ export interface KubeObject {
   readonly spec?: {
     readonly clusterIP?: string;
     readonly nodeName?: string;
+    readonly ports?: readonly { readonly nodePort?: number }[];
     readonly renewTime?: string;
     readonly template?: object;
     readonly unschedulable?: boolean;
@@ -31,7 +32,7 @@ export interface App {
   readonly name: string;
 }
 
-/** It exists before the backup, and is never changed. */
+/** It exists before the backup, and is never changed. A client outside the cluster asks it. */
 export const SHOP: App = { namespace: "shop", name: "shop" };
 /** It is deleted between the backup and the fault, so a restore brings it back. */
 export const RETIRED: App = { namespace: "shop", name: "retired" };
@@ -115,10 +116,11 @@ export async function create(call: Call, app: App, replicas: number | null, sett
   };
 
   const workload = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } };
+  const type = app === SHOP ? "NodePort" : "ClusterIP";
   const objects = {
     configmaps: { data: { healthz: name } },
     secrets: { stringData: { PASSWORD: randomBytes(16).toString("hex") } },
-    services: { spec: { selector: labels, ports: [{ port: 80, targetPort: 8080 }] } },
+    services: { spec: { type, selector: labels, ports: [{ port: 80, targetPort: 8080 }] } },
     ...(replicas === null ? { daemonsets: { spec: workload } } : { deployments: { spec: { ...workload, replicas } } }),
   };
 

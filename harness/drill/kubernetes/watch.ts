@@ -2,8 +2,9 @@
 import { hasFeature } from "../../cluster/index.ts";
 import { DrillError, formatMs, memoize, messageOf, waitUntil } from "../../core/index.ts";
 import { KUBERNETES_CHECK_IDS, type EntryOf, type KubernetesCheckId } from "../../ledger/index.ts";
-import type { ClusterNode } from "../../store/index.ts";
-import { currentMembers, type Context } from "../stage.ts";
+import type { ClusterNode, Stoppable } from "../../store/index.ts";
+import { currentMembers, withWorkers, type Context } from "../stage.ts";
+import { ageBackup } from "./age-backup.ts";
 import {
   create,
   FRESH,
@@ -21,12 +22,20 @@ import {
   type PodSettings,
 } from "./application.ts";
 import { listRunningPods, OBSERVERS, type Scene } from "./observe.ts";
+import { isShopServed, startShopClient } from "./shop-client.ts";
 
 export interface KubernetesWatch {
+  /**
+   * Waits until the application serves, and starts its client.
+   * @throws DrillError `environment` if it does not serve, since the checks would prove nothing then.
+   */
+  openShop(): Promise<Stoppable>;
   /** Ages the backup, if there is one, then creates one application and deletes another. */
   afterPreparation(): Promise<void>;
   /** Tries each check until it has held, or the time is up. It changes only objects of its own. @returns whether all held. */
   observe(): Promise<boolean>;
+  /** Waits until each node runs its pods and reaches the shop again. @returns the last attempt. */
+  observeAfterReboot(): Promise<Attempt>;
 }
 
 const PAUSE_MS = 500;
@@ -38,10 +47,7 @@ interface Setup extends Pick<Scene, "addresses" | "callOn" | "contents" | "first
   readonly podSettings: PodSettings;
 }
 
-/**
- * Starts the application. Null unless the platform is kubeadm's.
- * @throws DrillError `environment` if it does not serve, since the checks would prove nothing then.
- */
+/** Creates the application. Null unless the platform is kubeadm's. */
 export async function watchKubernetes(ctx: Context): Promise<KubernetesWatch | null> {
   const { cluster, drill, plan } = ctx;
   const { callApi, workers = [] } = cluster;
@@ -63,9 +69,9 @@ export async function watchKubernetes(ctx: Context): Promise<KubernetesWatch | n
 
   const contents = await readContents(call);
   const setup: Setup = { ctx, first, podSettings, callOn, contents, addresses: new Map(), firstRenewals: new Map() };
-  await awaitServing(setup, [SHOP, RETIRED], ["services-routed", "credentials-accepted"]);
 
   return {
+    openShop: async () => openShop(setup),
     afterPreparation: async () => {
       if (plan.recoveryPoint.kind !== "backup") return;
 
@@ -75,7 +81,22 @@ export async function watchKubernetes(ctx: Context): Promise<KubernetesWatch | n
       await awaitServing(setup, [SHOP, LATER], ["services-routed", "pods-match-api"]);
     },
     observe: async () => observeUntilAllHold(setup),
+    observeAfterReboot: async () => tryUntilServing(setup, [SHOP], ["services-routed", "pods-match-api"]),
   };
+}
+
+async function openShop(setup: Setup): Promise<Stoppable> {
+  const { callOn, ctx, first } = setup;
+  const service = await send(callOn(first), { path: pathOf("services", SHOP) });
+  const port = service?.spec?.ports?.[0]?.nodePort;
+  const urls = withWorkers(ctx.cluster).nodes.map(({ address }) => `http://${address}:${port}/healthz`);
+
+  // This wait comes first, because it costs the starting nodes less CPU than the checks do.
+  const isServed = await waitUntil(ctx.run, ctx.settings.kubernetesWithinMs, async () => isShopServed(urls), PAUSE_MS);
+  if (!isServed) throw notWorkingError(ctx, ["the shop does not answer at its node port"]);
+
+  await awaitServing(setup, [SHOP, RETIRED], ["services-routed", "credentials-accepted"]);
+  return startShopClient(ctx, urls);
 }
 
 async function createNamespace(call: Call, name: string): Promise<void> {
@@ -127,22 +148,35 @@ async function awaitServing(
   required: readonly App[],
   checks: readonly KubernetesCheckId[],
 ): Promise<void> {
+  const { holds, problems } = await tryUntilServing(setup, required, checks);
+  if (holds !== true) throw notWorkingError(setup.ctx, problems);
+}
+
+function notWorkingError({ settings }: Context, problems: readonly string[]): DrillError {
+  const message = `Kubernetes does not work before the fault, after ${formatMs(settings.kubernetesWithinMs)}`;
+  return new DrillError("environment", "application", `${message}: ${problems.join("; ")}`);
+}
+
+/** Returns the last attempt. */
+async function tryUntilServing(
+  setup: Setup,
+  required: readonly App[],
+  checks: readonly KubernetesCheckId[],
+): Promise<Attempt> {
   const { run, settings } = setup.ctx;
-  let problems: readonly string[] = [];
+  let attempt: Attempt = { holds: null, problems: [] };
 
   const isServing = async (): Promise<boolean> => {
     const scene = await sceneOf(setup, required);
     for (const check of checks) {
-      const attempt = await tryCheck(check, scene);
-      problems = attempt.problems;
+      attempt = await tryCheck(check, scene);
       if (attempt.holds !== true) return false;
     }
     return true;
   };
-  if (await waitUntil(run, settings.kubernetesWithinMs, isServing, PAUSE_MS)) return;
 
-  const message = `Kubernetes does not work before the fault, after ${formatMs(settings.kubernetesWithinMs)}`;
-  throw new DrillError("environment", "application", `${message}: ${problems.join("; ")}`);
+  await waitUntil(run, settings.kubernetesWithinMs, isServing, PAUSE_MS);
+  return attempt;
 }
 
 async function observeUntilAllHold(setup: Setup): Promise<boolean> {
@@ -186,32 +220,4 @@ async function requestPods(call: Call, podSettings: PodSettings): Promise<string
   } catch (error) {
     return messageOf(error);
   }
-}
-
-/** What the probes and an idle cluster add to the workload, for each member. */
-const OTHER_WRITES_PER_SECOND = 8;
-/** A runbook is taken to run this long at most after the API is back, whatever the RTO. */
-const MAX_RUNBOOK_MS = 300_000;
-const WRITER_COUNT = 32;
-
-/**
- * Makes more revisions than the drill can write after a restore. A client that waits for its old revision catches up
- * once the store has passed it. With a backup of a few seconds that would hide the harm; a real backup is hours old.
- */
-async function ageBackup({ cluster, plan, run, settings }: Context, { name }: ClusterNode): Promise<void> {
-  const rate = plan.workload.writesPerSecond + OTHER_WRITES_PER_SECOND * cluster.nodes.length;
-  const observedForMs = Math.min(plan.objectives.rtoMs, MAX_RUNBOOK_MS) + settings.kubernetesWithinMs;
-  let missing = (rate * observedForMs) / 1000;
-
-  await using client = (cluster.openMemberClient ?? cluster.openClient)(name, { timeoutMs: settings.steadyWithinMs });
-  const write = async (): Promise<void> => {
-    while (missing > 0 && !run.signal.aborted) {
-      missing--;
-      const { outcome, reason } = await client.put("drillbook/age", "");
-      if (outcome !== "acknowledged") {
-        throw new DrillError("environment", "application", `the backup cannot be aged: ${reason}`);
-      }
-    }
-  };
-  await Promise.all(Array.from({ length: WRITER_COUNT }, write));
 }

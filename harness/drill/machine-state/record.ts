@@ -1,5 +1,5 @@
 /** Records what a machine must keep through a recovery: its units and jobs, its addresses, and who can read its secrets. */
-import { hasFeature, isRebooted } from "../../cluster/index.ts";
+import { hasFeature } from "../../cluster/index.ts";
 import { DrillError, unique } from "../../core/index.ts";
 import type { Endpoint, EntryOf } from "../../ledger/index.ts";
 import { runOn } from "../../machine/index.ts";
@@ -40,7 +40,7 @@ export async function recordMachineState(ctx: Context, when: "before" | "after")
     const state = await readMachineState(ctx, node);
     ledger.record({ kind: "machine-state", atMs: run.clock.nowMs(), when, node: name, ...state });
 
-    const mustBeEnabled = when === "before" && initialRole === "member" && isRebooted(drill.platform.member);
+    const mustBeEnabled = when === "before" && initialRole === "member" && hasFeature(drill.platform, "services");
     if (mustBeEnabled && !state.enabledUnits.includes(`${process}.service`)) {
       const problem = `${process} is not enabled on ${name}, and the drill ends with a reboot`;
       throw new DrillError("usage", "setup", `${problem}. Add \`systemctl enable ${process}\` to the platform's setup`);

@@ -1,6 +1,7 @@
 /** Checks that Kubernetes works above its API. Each passes once it has held, and fails if it has not held in time. */
 import { formatMs } from "../../core/index.ts";
 import type { KubernetesCheckId } from "../../ledger/index.ts";
+import { oldRevisionPassedAtMs } from "../../measure/index.ts";
 import {
   failed,
   FULL_RUNS,
@@ -60,13 +61,16 @@ export const KUBERNETES_CHECKS = {
 /** A failure is excused only if the host was overloaded during the last tries. */
 const LAST_TRIES_MS = 15_000;
 
+const HELD_TOO_LATE =
+  "It held only after writes had taken the restored store past its old revision. With an older backup, that can take hours. Restore with a revision bump.";
+
 function kubernetesCheck(fields: Pick<Check, "causes" | "proves" | "reason" | "source">): Check<KubernetesCheckId> {
   return {
     ...fields,
     appliesTo: FULL_RUNS,
     explainsGaps: ["never-steady-again", "never-restarted"],
     parameters: ({ kubernetesWithinMs: withinMs }) => (withinMs === undefined ? null : { withinMs }),
-    judge: ({ all, plan, timeline }, { id, withinMs }) => {
+    judge: ({ all, ledger, plan, timeline }, { id, withinMs }) => {
       if (id === "objects-intact" && plan.recoveryPoint.kind === "nothing") {
         return skipped("The runbook promises to keep no data.");
       }
@@ -74,7 +78,9 @@ function kubernetesCheck(fields: Pick<Check, "causes" | "proves" | "reason" | "s
       const tries = all("kubernetes-check").filter(({ check }) => check === id);
       const first = tries[0];
       const last = tries.at(-1);
-      if (last?.holds === true) return passed(fields.proves);
+      if (last?.holds === true) {
+        return last.atMs < oldRevisionPassedAtMs(ledger) ? passed(fields.proves) : inconclusive(HELD_TOO_LATE);
+      }
 
       const isApiBack = timeline.steadyAgainSinceMs !== null;
       // The drill's own clients use the old credentials, so their refusal keeps the cluster from recovering.

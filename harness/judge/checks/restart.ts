@@ -24,7 +24,7 @@ export const RESTART_CHECKS = {
   /** Verifies the rolling restart from process events and probes, without trusting the code that performed it. */
   "survives-rolling-restart": {
     proves:
-      "Every member's machine was rebooted in turn (in containers and pods: the member restarted), and the same cluster of the same members was steady again.",
+      "Every member's machine was rebooted in turn (in containers and StatefulSets: the member restarted), and the same cluster of the same members was steady again. On kubeadm, the workers were rebooted too, and the pods and Services came back.",
     reason:
       "A recovery mistake may show only at the next start: a flag in the start command, or a member whose data is not what its log says.",
     source: "https://github.com/etcd-io/etcd/issues/14139",
@@ -99,7 +99,9 @@ function describeRestartEvents({ all }: Evidence, event: EntryOf<"restart">["eve
 }
 
 function restartMethod({ all }: Evidence): "reboot" | "restart" {
-  // A static pod is no unit, and is restarted without its machine.
+  if (all("restart").some(({ isReboot }) => isReboot)) return "reboot";
+
+  // Older ledgers lack that field. They rebooted the machines whose member is a unit.
   const units = new Set(all("machine-state").flatMap(({ enabledUnits }) => enabledUnits));
   const isUnit = all("process").some(({ process }) => units.has(`${process}.service`));
   return isUnit ? "reboot" : "restart";

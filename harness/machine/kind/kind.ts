@@ -38,6 +38,8 @@ export interface KindOptions {
   readonly network?: DockerNetwork | undefined;
   /** Images of the engine to load into every node. Default: none. */
   readonly podImages?: readonly string[] | undefined;
+  /** Whether to wait until the control planes are Ready. Default: true. */
+  readonly awaitsNodes?: boolean;
   /** Further machines that the nodes know by name. Default: none. */
   readonly hosts?: readonly { readonly name: string; readonly address: string }[];
   /** Extra fields for kind's configuration file, e.g. `kubeadmConfigPatches`. Default: none. */
@@ -93,7 +95,7 @@ interface PlannedNode extends KindContainer {
   readonly role: keyof typeof ROLES;
 }
 
-/** Creates a kind cluster and waits until its nodes are ready. @throws DrillError `environment` if kind fails. */
+/** Creates a kind cluster. @throws DrillError `environment` if kind fails. */
 export async function createKindCluster(options: KindOptions): Promise<KindCluster> {
   const { files = {}, hosts = [], nodeCount = 1, podImages = [], run, workers = 0 } = options;
   const setup = await prepareSetup(options);
@@ -165,7 +167,8 @@ function planNodes({ clusterName, network }: Setup, role: PlannedNode["role"], c
 /** kind starts and awaits these containers itself, so Testcontainers has no part in them. */
 async function createNodes(setup: Setup, plannedNodes: readonly PlannedNode[]): Promise<void> {
   const image = builtImageReference(kindNodeImage(setup.version));
-  const args = ["create", "cluster", "--name", setup.clusterName, "--image", image, "--wait", "3m", "--config", "-"];
+  const wait = setup.awaitsNodes === false ? "0s" : "3m";
+  const args = ["create", "cluster", "--name", setup.clusterName, "--image", image, "--wait", wait, "--config", "-"];
   const nodes = plannedNodes.map(({ role }) => ({ role }));
   const config = { kind: "Cluster", apiVersion: "kind.x-k8s.io/v1alpha4", nodes, ...setup.config };
 

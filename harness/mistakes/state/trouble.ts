@@ -103,9 +103,8 @@ export function shorten(words: string): string {
 }
 
 export function failsAtRestart({ ledger }: FailedRun, { isServing, node }: Member): boolean {
-  const restarts = entriesOf(ledger, "restart");
-  const hasFailed = restarts.some(({ event }) => event === "failed" || event === "not-steady");
-  return isServing && hasFailed && restarts.findLast((restart) => restart.node !== null)?.node === node;
+  const failure = entriesOf(ledger, "restart").find(({ event }) => event === "failed" || event === "not-steady");
+  return isServing && failure?.node === node;
 }
 
 function conditionOf(run: FailedRun, member: Member): string {

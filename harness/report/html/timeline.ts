@@ -3,9 +3,17 @@ import { scaleLinear, scaleSymlog } from "d3-scale";
 import type { Element } from "hast";
 import type { DrillResult } from "../../judge/index.ts";
 import { effectivePlan, type Ledger } from "../../ledger/index.ts";
+import { APPLICATION_PROBE, applicationProbesOf } from "../../measure/index.ts";
 import { toMemberEvent } from "../member-events.ts";
 import { stepOutcome } from "../steps.ts";
-import { bucketLoadRequests, serviceSpans, bucketWrites, type Span, type WriteBucket } from "../series.ts";
+import {
+  bucketLoadRequests,
+  serviceSpans,
+  bucketWrites,
+  type ServiceSpan,
+  type Span,
+  type WriteBucket,
+} from "../series.ts";
 import { count, sinceFault, seconds } from "../format.ts";
 import { section } from "./parts.ts";
 import { drawTracks, type Bar, type Row, type RowGroup, type TimeAxis, type Tone } from "./tracks.ts";
@@ -64,12 +72,12 @@ function serviceRowGroup(ledger: Ledger, { measurements, timeline }: DrillResult
     .filter((entry) => spanContains(axis, entry.sentAtMs));
   const rows = groupByNode(probes)
     .filter(([node, nodeProbes]) => !spareNodes.has(node) || nodeProbes.some(({ ok }) => ok))
-    .map(([node, nodeProbes]): Row => {
-      const spans = serviceSpans(nodeProbes, effectivePlan(ledger).serviceProbe, axis);
-      const downMs = spans.reduce((sum, span) => sum + (span.state === "down" ? span.toMs - span.fromMs : 0), 0);
-      const bars = spans.map((span) => ({ ...span, ...SERVICE_STYLES[span.state] }));
-      return { label: node, value: `down ${seconds(downMs)}`, bars };
-    });
+    .map(([node, nodeProbes]) => serviceRow(node, serviceSpans(nodeProbes, effectivePlan(ledger).serviceProbe, axis)));
+
+  if (measurements.downtime !== undefined) {
+    rows.push(serviceRow("application", serviceSpans(applicationProbesOf(ledger), APPLICATION_PROBE, axis)));
+  }
+
   const { high, low } = measurements.recoveryTimeMs;
   if (low !== null) {
     const fromMs = timeline.tookEffectAtMs ?? axis.zeroMs;
@@ -80,7 +88,14 @@ function serviceRowGroup(ledger: Ledger, { measurements, timeline }: DrillResult
     });
   }
 
-  return { title: "Service", legend: { good: "accepts writes", bad: "down", none: "not probed" }, rows };
+  const good = measurements.downtime === undefined ? "accepts writes" : "serves";
+  return { title: "Service", legend: { good, bad: "down", none: "not probed" }, rows };
+}
+
+function serviceRow(label: string, spans: readonly ServiceSpan[]): Row {
+  const downMs = spans.reduce((sum, span) => sum + (span.state === "down" ? span.toMs - span.fromMs : 0), 0);
+  const bars = spans.map((span) => ({ ...span, ...SERVICE_STYLES[span.state] }));
+  return { label, value: `down ${seconds(downMs)}`, bars };
 }
 
 function trafficRowGroups(label: string, buckets: readonly WriteBucket[]): readonly RowGroup[] {

@@ -1,10 +1,14 @@
-/** Slows the clients and probes down while a drill waits for a person. At full rate, an hour would fill the ledger's disk. */
+/**
+ * Slows the clients and probes down while a drill waits for a person: at full rate, an hour would fill the ledger's disk.
+ * The clients also slow down while a restored store is below its old revision, so that they do not make up for a bump.
+ */
+import { OldRevision } from "../measure/index.ts";
 import type { Probes } from "../store/index.ts";
 import type { RunningLoad, Workload } from "../workload/index.ts";
 import type { Context } from "./stage.ts";
 
 /** The clients must not stop: a revision that went back shows only until other writers, such as Kubernetes, catch up. */
-const PAUSED_REQUESTS_PER_SECOND = 1;
+export const SLOW_RATES = { writesPerSecond: 1, readsPerSecond: 1 } as const;
 /** Less than a probe's timeout, since a longer silence ends a steady state. */
 const PAUSED_PROBE_PERIOD_MS = 800;
 
@@ -19,10 +23,12 @@ interface PauseWatch extends Disposable {
   pausedMs(): number;
 }
 
-export function slowDownInPauses(
+export function slowDownWhenNeeded(
   ctx: Pick<Context, "ledger" | "plan">,
   { load, probes, workload }: Traffic,
 ): PauseWatch {
+  const oldRevision = new OldRevision();
+  let isPaused = false;
   let recoveryPausedAtMs: number | undefined;
   let pausedMs = 0;
 
@@ -30,16 +36,19 @@ export function slowDownInPauses(
     if (entry.kind === "paused") {
       if (entry.at === "recovery") recoveryPausedAtMs = entry.atMs;
 
-      workload.setRates({ writesPerSecond: PAUSED_REQUESTS_PER_SECOND, readsPerSecond: PAUSED_REQUESTS_PER_SECOND });
+      isPaused = true;
       probes.setPeriod(PAUSED_PROBE_PERIOD_MS, PAUSED_PROBE_PERIOD_MS);
       load?.setPaused(true);
     } else if (entry.kind === "resumed") {
       pausedMs += entry.atMs - (recoveryPausedAtMs ?? entry.atMs);
 
-      workload.setRates(ctx.plan.workload);
+      isPaused = false;
       probes.setPeriod(ctx.plan.serviceProbe.periodMs);
       load?.setPaused(false);
     }
+
+    oldRevision.observe(entry);
+    workload.setRates(isPaused || oldRevision.isStoreBelow ? SLOW_RATES : ctx.plan.workload);
   });
 
   return { pausedMs: () => pausedMs, [Symbol.dispose]: () => subscription[Symbol.dispose]() };

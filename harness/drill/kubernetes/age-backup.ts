@@ -1,0 +1,49 @@
+/**
+ * A client that waits for its old revision catches up once the restored store has passed it. With a backup of a few
+ * seconds, that would hide the harm. A real backup is hours old.
+ */
+import { DrillError } from "../../core/index.ts";
+import type { ClusterNode } from "../../store/index.ts";
+import { SLOW_RATES } from "../slow-down.ts";
+import { withWorkers, type Context } from "../stage.ts";
+
+/** The scheduler and the controller manager each renew a lease every 2 s. */
+const LEADER_WRITES_PER_SECOND = 1;
+/** A kubelet and an API server renew three leases in 10 s. The rest is for statuses and events. */
+const NODE_WRITES_PER_SECOND = 1;
+/** A runbook is taken to run this long at most after the API is back, whatever the RTO. */
+const MAX_RUNBOOK_MS = 300_000;
+const WRITER_COUNT = 32;
+
+/** Makes more revisions than Kubernetes, the probes and the slowed workload write from a restore until the checks end. */
+export async function ageBackup(ctx: Context, { name }: ClusterNode): Promise<void> {
+  const { cluster, ledger, run, settings } = ctx;
+  await using client = (cluster.openMemberClient ?? cluster.openClient)(name, { timeoutMs: settings.steadyWithinMs });
+
+  const makeRevision = async (): Promise<string> => {
+    const { outcome, reason, revision } = await client.put("drillbook/age", "");
+    if (outcome === "acknowledged" && revision !== null) return revision;
+
+    throw new DrillError("environment", "application", `the backup cannot be aged: ${reason}`);
+  };
+
+  let missing = revisionsAfterRestore(ctx);
+  const write = async (): Promise<void> => {
+    while (missing > 0 && !run.signal.aborted) {
+      missing--;
+      await makeRevision();
+    }
+  };
+  await Promise.all(Array.from({ length: WRITER_COUNT }, write));
+
+  const toRevision = await makeRevision();
+  ledger.record({ kind: "backup-aged", atMs: run.clock.nowMs(), toRevision });
+}
+
+function revisionsAfterRestore({ cluster, plan, settings }: Context): number {
+  const kubernetesRate = LEADER_WRITES_PER_SECOND + NODE_WRITES_PER_SECOND * withWorkers(cluster).nodes.length;
+  const probeRate = (cluster.nodes.length * 1000) / plan.serviceProbe.periodMs;
+  const observedForMs = Math.min(plan.objectives.rtoMs, MAX_RUNBOOK_MS) + settings.kubernetesWithinMs;
+
+  return ((kubernetesRate + probeRate + SLOW_RATES.writesPerSecond) * observedForMs) / 1000;
+}

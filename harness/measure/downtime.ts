@@ -1,0 +1,69 @@
+/** On kubeadm: how long the application was down, and how long the control plane. */
+import { z } from "zod";
+import { entriesOf, type Infer, type Ledger, type ProbeSchedule, type ServiceProbeEntry } from "../ledger/index.ts";
+import { loopLag } from "./blind-spots.ts";
+
+export const APPLICATION_PROBE: ProbeSchedule = { periodMs: 500, timeoutMs: 2000 };
+
+const DOWNTIME = z.strictObject({
+  /** The sum of all outages, each from the first request that failed to the next that was served. */
+  totalMs: z.number(),
+  /** True if it was still down when the checks ended. */
+  isOngoing: z.boolean(),
+});
+export type Downtime = Infer<typeof DOWNTIME>;
+
+export const DOWNTIMES = z.strictObject({
+  /** The shop answered through no node. */
+  application: DOWNTIME,
+  /** No API server took a write. */
+  controlPlane: DOWNTIME,
+});
+
+type Probe = Pick<ServiceProbeEntry, "ok" | "sentAtMs"> & { readonly node?: string };
+
+/** Both cover the time in which the application was asked. Undefined if it never was. */
+export function measureDowntime(ledger: Ledger): Infer<typeof DOWNTIMES> | undefined {
+  const requests = applicationProbesOf(ledger);
+  const first = requests[0];
+  const last = requests.at(-1);
+  if (first === undefined || last === undefined) return undefined;
+
+  const writes = entriesOf(ledger, "service-probe")
+    .filter(({ ok, sentAtMs }) => ok !== null && sentAtMs >= first.sentAtMs && sentAtMs <= last.sentAtMs)
+    .toSorted(bySendTime);
+  return { application: downtimeOf(requests), controlPlane: downtimeOf(writes) };
+}
+
+/** The requests to the application as they were sent, except failures that a stall of the harness could explain. */
+export function applicationProbesOf(ledger: Ledger): readonly Probe[] {
+  const stalls = entriesOf(ledger, "loop-lag").filter(({ maxLagMs }) => maxLagMs > APPLICATION_PROBE.timeoutMs / 2);
+
+  return entriesOf(ledger, "application-probe")
+    .filter(
+      ({ atMs, ok, sentAtMs }) => ok || loopLag(stalls, "drill", { fromMs: sentAtMs, untilMs: atMs }).maxMs === null,
+    )
+    .toSorted(bySendTime);
+}
+
+function bySendTime(a: Probe, b: Probe): number {
+  return a.sentAtMs - b.sentAtMs;
+}
+
+function downtimeOf(probes: readonly Probe[]): Downtime {
+  const servingNodes = new Set(probes.map(({ node }) => node));
+  let previousMs = 0;
+  let totalMs = 0;
+  let isDown = false;
+
+  for (const { node, ok, sentAtMs } of probes) {
+    if (isDown) totalMs += sentAtMs - previousMs;
+
+    if (ok === true) servingNodes.add(node);
+    else servingNodes.delete(node);
+    isDown = servingNodes.size === 0;
+    previousMs = sentAtMs;
+  }
+
+  return { totalMs: Math.round(totalMs), isOngoing: isDown };
+}
