@@ -38,6 +38,8 @@ export interface Scene {
   runningOn(node: ClusterNode): Promise<ReadonlyMap<string, string>>;
   /** The applications that must have a Service. The others may have been forgotten. */
   readonly required: readonly App[];
+  /** Whether a Service may answer by its address alone. Default: false. */
+  readonly ignoresDns?: boolean;
   /** The last known address of each Service, by path. */
   readonly addresses: Map<string, string>;
   readonly contents: ReadonlyMap<string, string>;
@@ -115,7 +117,7 @@ async function explainFailedScaling(call: Call, pods: readonly KubeObject[]): Pr
   return clauses.join(", and ");
 }
 
-async function observeServices({ addresses, call, nodes, required }: Scene): Promise<Observation> {
+async function observeServices({ addresses, call, ignoresDns, nodes, required }: Scene): Promise<Observation> {
   const listed = new Set<string>();
   for (const { metadata, spec } of await list(call, pathOf("services"))) {
     const path = pathOf("services", metadata);
@@ -143,6 +145,7 @@ async function observeServices({ addresses, call, nodes, required }: Scene): Pro
         return resolved === "" && !hasAnswered ? [] : `${label} is gone from the API, and ${node.name} still finds it`;
       }
       if (!hasAnswered) return `${label} does not answer from ${node.name}`;
+      if (ignoresDns === true) return [];
       return resolved === addressOf(app) ? [] : `the name of ${label} does not resolve from ${node.name}`;
     });
   });

@@ -41,7 +41,7 @@ export interface KubernetesWatch {
 const PAUSE_MS = 500;
 
 /** What stays the same from one round of observations to the next. */
-interface Setup extends Pick<Scene, "addresses" | "callOn" | "contents" | "firstRenewals"> {
+interface Setup extends Pick<Scene, "addresses" | "callOn" | "contents" | "firstRenewals" | "ignoresDns"> {
   readonly ctx: Context;
   readonly first: ClusterNode;
   readonly podSettings: PodSettings;
@@ -81,7 +81,11 @@ export async function watchKubernetes(ctx: Context): Promise<KubernetesWatch | n
       await awaitServing(setup, [SHOP, LATER], ["services-routed", "pods-match-api"]);
     },
     observe: async () => observeUntilAllHold(setup),
-    observeAfterReboot: async () => tryUntilServing(setup, [SHOP], ["services-routed", "pods-match-api"]),
+    observeAfterReboot: async () => {
+      // If CoreDNS starts before kube-proxy, its first call to the API hangs for 30 s. Only the user's checks need it.
+      const ignoresDns = (drill.verify ?? []).length === 0;
+      return tryUntilServing({ ...setup, ignoresDns }, [SHOP], ["services-routed", "pods-match-api"]);
+    },
   };
 }
 
