@@ -46,6 +46,17 @@ test("lists what a pass leaves different in every format, but nothing in /tmp", 
   expect(renderPage(ledger, result).match(/\+ n1: \/opt\/&[^;]+;new/g)).toHaveLength(2);
 });
 
+test("does not list a static pod that a step has stopped and started again", () => {
+  const pod = { kind: "unit-change", atMs: inStepMs, changedAtMs: inStepMs, node: "n1", unit: "etcd" } as const;
+  const { result } = judgeWith(
+    { ...pod, atMs: 0, changedAtMs: 0, event: "started" },
+    { ...pod, event: "stopped" },
+    { ...pod, event: "started" },
+  );
+
+  expect(summarizeLastingChanges(result)).toBe("");
+});
+
 test("names a gap, and gives no step the changes in it", () => {
   const gap = { kind: "change-gap", sinceMs: 0, atMs: inStepMs, node: "n1", reason: "overflow", detail: "" } as const;
   const { report, result } = judgeWith(created, gap);

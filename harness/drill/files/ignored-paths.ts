@@ -19,7 +19,7 @@ const IGNORED_PATHS = [
   /^\/(?:run|var\/lib)\/(?:cni|containerd|docker)$/,
   /^\/run\/(?:cni-ipam[^/]*|docker\.pid|netns|runc)$/,
   /^\/var\/lib\/kubelet\/(?:pods|pod-resources)$/,
-  /^\/var\/lib\/kubelet\/(?:[\w-]*plugins\w*|\w+_state)$/,
+  /^\/var\/lib\/kubelet\/(?:[\w-]*plugins\w*|\w+_state|\.\d+)$/,
   /^\/var\/log\/(?:containers|pods)$/,
   /^\/var\/local-path-provisioner$/,
   /^\/etc\/cni\/net\.d\/\.tmp$/,

@@ -65,8 +65,12 @@ function lastingSettings(ledger: Ledger): readonly Change[] {
 
 /** What a step has added or removed, unless that undid the fault or was undone later. */
 function lastingEvents(ledger: Ledger): readonly Change[] {
+  // The log also has the first start of each static pod.
+  const fromMs = startOf(ledger, "workload");
   const endMs = startOf(ledger, "read-back");
-  const events = changeEvents(ledger).filter(({ atMs, change }) => atMs < endMs && change.effect !== "changed");
+  const events = changeEvents(ledger).filter(
+    ({ atMs, change }) => atMs >= fromMs && atMs < endMs && change.effect !== "changed",
+  );
   const histories = Map.groupBy(events, ({ change }) => `${change.subject} ${change.node} ${change.name}`);
 
   return [...histories.values()].flatMap((history) => {
