@@ -18,7 +18,7 @@ export interface SteadyWaitOptions {
   /** Overrides the expected number of voting members. */
   readonly voters?: number;
   /** The wait also lasts until this returns true. */
-  readonly isReady?: (() => boolean) | undefined;
+  readonly isReady?: () => boolean;
   /** While members make progress, the wait goes on beyond `withinMs`, up to this time on the run's clock. */
   readonly extendUntilMs?: number | undefined;
 }
@@ -72,8 +72,14 @@ async function awaitWhileProgressing(
  * Requires the cluster to be steady (healthy and stable) before the fault is injected.
  * @throws DrillError `environment` when the cluster does not become steady.
  */
-export async function assertSteadyBeforeFault(ctx: Context): Promise<void> {
-  const { steady, problems } = await awaitSteadyBeforeFault(ctx, INITIAL_HEALTHY_FOR_MS);
+export async function assertSteadyBeforeFault(ctx: Context, minWaitMs = 0): Promise<void> {
+  const { clock } = ctx.run;
+  const readyAtMs = clock.nowMs() + minWaitMs;
+
+  const { steady, problems } = await awaitSteadyBeforeFault(ctx, INITIAL_HEALTHY_FOR_MS, {
+    withinMs: minWaitMs + ctx.settings.steadyWithinMs,
+    isReady: () => clock.nowMs() >= readyAtMs,
+  });
   if (steady) return;
 
   const message = `the new cluster did not become steady within ${formatMs(ctx.settings.steadyWithinMs)}: ${problems.join("; ")}.`;
@@ -88,10 +94,10 @@ export async function assertSteadyBeforeFault(ctx: Context): Promise<void> {
 export async function awaitSteadyBeforeFault(
   ctx: Context,
   holdForMs: number,
-  isReady?: () => boolean,
+  options: Partial<Pick<SteadyWaitOptions, "isReady" | "withinMs">> = {},
 ): Promise<SteadyWaitResult> {
   const voters = startingNodes(nodeInfosOf(ctx)).length;
-  return awaitSteady(ctx, { withinMs: ctx.settings.steadyWithinMs, holdForMs, voters, isReady });
+  return awaitSteady(ctx, { withinMs: ctx.settings.steadyWithinMs, holdForMs, voters, ...options });
 }
 
 /** How long a new cluster must stay healthy before the drill goes on: long enough for every member to respond twice. */

@@ -34,11 +34,10 @@ export async function prepare(
     return [];
   }
 
-  await letClientsWrite(ctx);
-  enterPhase(ctx, "preparation");
-
   // Steps are assigned to nodes next. Wait until all members respond, or a slow one would look like a spare machine.
-  await assertSteadyBeforeFault(ctx);
+  await assertSteadyBeforeFault(ctx, writingTimeMs(ctx));
+
+  enterPhase(ctx, "preparation");
   const bindings = await diagnoseForPreparation(ctx);
 
   const { variant } = ctx.plan;
@@ -70,15 +69,15 @@ export async function prepare(
   );
 }
 
-/** Waits until there are writes that a backup must hold. */
-async function letClientsWrite({ drill, run, settings }: Context): Promise<void> {
-  await run.clock.sleep(settings.beforePreparationMs + electionTimeoutMsOf(drill.platform), run.signal);
+/** After this time, there are writes that a backup must hold. */
+function writingTimeMs({ drill, settings }: Context): number {
+  return settings.beforePreparationMs + electionTimeoutMsOf(drill.platform);
 }
 
 async function pauseBetweenBackups(ctx: Context): Promise<void> {
   // The first run may have stopped a member.
   await assertSteadyBeforeFault(ctx);
-  await letClientsWrite(ctx);
+  await ctx.run.clock.sleep(writingTimeMs(ctx), ctx.run.signal);
 }
 
 function hasPreparation(runbook: Runbook): boolean {
@@ -91,7 +90,7 @@ async function warmUp(ctx: Context, otherWork?: Promise<void>): Promise<SteadyWa
   let isWorkDone = otherWork === undefined;
 
   const [steadyResult] = await Promise.all([
-    awaitSteadyBeforeFault(ctx, settings.holdForMs, () => isWorkDone),
+    awaitSteadyBeforeFault(ctx, settings.holdForMs, { isReady: () => isWorkDone }),
     otherWork?.then(() => (isWorkDone = true)),
     run.clock.sleep(settings.warmUpMs, run.signal),
     recordMachineState(ctx, "before"),
