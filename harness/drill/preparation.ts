@@ -89,11 +89,17 @@ async function warmUp(ctx: Context, otherWork?: Promise<void>): Promise<SteadyWa
   const { run, settings } = ctx;
   let isWorkDone = otherWork === undefined;
 
+  // In turn, because both at once starve three control planes on two cores.
+  const work = async (): Promise<void> => {
+    await otherWork;
+    await recordMachineState(ctx, "before");
+    isWorkDone = true;
+  };
+
   const [steadyResult] = await Promise.all([
     awaitSteadyBeforeFault(ctx, settings.holdForMs, { isReady: () => isWorkDone }),
-    otherWork?.then(() => (isWorkDone = true)),
     run.clock.sleep(settings.warmUpMs, run.signal),
-    recordMachineState(ctx, "before"),
+    work(),
   ]);
 
   // On a slow host, the other work may have used up the wait.
