@@ -21,12 +21,14 @@ export { rke, type RkeOptions } from "./platforms/rke/rke.ts";
 // Faults
 export { badNetwork } from "./fault/bad-network.ts";
 export { breakComponent } from "./fault/break-component.ts";
+export { changeAddress } from "./fault/change-address.ts";
 export { commands } from "./fault/commands.ts";
 export { crashLoop } from "./fault/crash-loop.ts";
 export { damageData, type DamageKind } from "./fault/damage-data.ts";
 export { damagedWhileDown } from "./fault/damaged-while-down.ts";
 export type { StoreDamage } from "./fault/dqlite-damage.ts";
 export { deleteNamespace } from "./fault/delete-namespace.ts";
+export { expireCertificates } from "./fault/expire-certificates.ts";
 export { fallBehind } from "./fault/fall-behind.ts";
 export { fillDisk } from "./fault/fill-disk.ts";
 export { fillQuota } from "./fault/fill-quota.ts";

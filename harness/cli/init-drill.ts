@@ -32,7 +32,7 @@ export const PLATFORMS: readonly PlatformChoice[] = [
   {
     value: "etcd",
     description: "etcd under systemd",
-    create: () => etcd({ diskBytes: DISK_BYTES }),
+    create: () => etcd({ diskBytes: DISK_BYTES, authorityKey: "with-members" }),
     smallQuota: { flags: [`--quota-backend-bytes=${QUOTA_BYTES}`] },
   },
   {
@@ -136,6 +136,7 @@ function clusterOptions({ disaster, members, platform, user }: DrillChoice, text
     environmentFile: text.match(/\/etc(?:[/.]\w+)+/g)?.find((path) => ENVIRONMENT_FILES.has(path)),
     dataDir: dataDirs.includes("/var/lib/etcd") ? undefined : dataDirs[0],
     diskBytes: disaster.fault.requires?.includes("small-disk") === true ? DISK_BYTES : undefined,
+    authorityKey: disaster.needsAuthorityKey === true ? "with-members" : undefined,
     ...quota,
   };
 }

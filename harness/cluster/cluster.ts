@@ -2,6 +2,7 @@ import type { EntryOf } from "../ledger/index.ts";
 import type { MachineDriver } from "../machine/index.ts";
 import type { ClusterNode, Credentials, RoleBinding, StoreConnection } from "../store/index.ts";
 import type { MemberStarts } from "./member-starts.ts";
+import type { Member } from "./platform.ts";
 
 /** A running platform. Disposing it only closes its clients; its machines and processes are removed separately. */
 export interface Cluster extends StoreConnection {
@@ -15,6 +16,8 @@ export interface Cluster extends StoreConnection {
   readonly workstation: MachineDriver;
   /** What a client of the members needs for TLS. Undefined if they use none. @internal */
   readonly memberCredentials?: Credentials | undefined;
+  /** Where the certificates are, if the platform says so. @internal */
+  readonly pki?: Member["pki"];
   /** Reboots the member's machine, or else restarts the member. Does not wait until it accepts requests again. */
   restart(node: string): Promise<void>;
   /**

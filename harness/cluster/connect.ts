@@ -54,6 +54,7 @@ export async function connect(group: NodeGroup, started: StartedPlatform): Promi
     workers,
     workstation,
     memberCredentials: findCredentials(platform.store, access),
+    pki: member.pki,
     contents: comparableContents ?? ownKeys(connection, run),
     isFatalLogLine: (line) =>
       connection.isFatalLogLine(line) || (member.fatal !== undefined && line.search(member.fatal) >= 0),

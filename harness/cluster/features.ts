@@ -17,6 +17,7 @@ export const PLATFORM_FEATURES = {
   pods: "members that run as pods",
   kubeadm: "a kubeadm control plane",
   "small-disk": "a small data disk (diskBytes)",
+  pki: 'the key of the CA on its members (authorityKey: "with-members")',
 } as const;
 
 /** Something that a fault needs from its platform. It follows from the platform's `store` and `member`. */
@@ -28,6 +29,7 @@ export function featuresOf({ member, store, workloadKind = "keys" }: Platform): 
   if (workloadKind === "keys") features.push("keys");
   if (workloadKind === "objects" && "staticPod" in member.runsAs) features.push("kubeadm");
   if (member.disk !== undefined) features.push("small-disk");
+  if (member.pki?.authorities.length) features.push("pki");
   return features;
 }
 

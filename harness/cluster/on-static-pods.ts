@@ -10,7 +10,7 @@ import {
   runDocker,
   type KindCluster,
 } from "../machine/index.ts";
-import type { ClusterNode } from "../store/index.ts";
+import { kubeconfig, makeAuthority, type ClusterNode } from "../store/index.ts";
 import { connectWorkstation, installNode } from "./kind-node.ts";
 import { machineOf } from "./machine-of.ts";
 import { clusterNode, type NodeGroup, type NodeRequest, type Nodes } from "./nodes.ts";
@@ -19,6 +19,7 @@ import type { Site } from "./platform.ts";
 
 /** Where the addresses of a platform's own containers begin in the network. */
 const FIRST_CONTAINER_NUMBER = 101;
+const PKI_DIR = "/etc/kubernetes/pki";
 
 export async function asStaticPods(request: NodeRequest): Promise<Nodes> {
   const { cleanup, groups, platform, run } = request;
@@ -35,6 +36,7 @@ export async function asStaticPods(request: NodeRequest): Promise<Nodes> {
 
   const members = nodes.slice(0, platform.members.length);
   for (const node of members) await node.run(INSTALL_KUBECONFIG);
+  await authorizeKubectl(cluster, members[0] as ClusterNode);
   await connectWorkstation(machineOf(workstation, run), nodes);
   // The API refuses a pod until this account exists, and `setup` may create one.
   await cluster.kubectl(["wait", "--for=create", "serviceaccount/default", "--timeout=3m"]);
@@ -49,6 +51,15 @@ export async function asStaticPods(request: NodeRequest): Promise<Nodes> {
     restart: async ({ machine }) => machine.reboot?.([ETCD_CONTAINER]),
     leftRunning: () => nodes.flatMap(({ machine }) => machine.leftRunning()),
   };
+}
+
+/** Gives the host's kubectl a certificate of its own, instead of kind's copy of admin.conf. */
+async function authorizeKubectl(cluster: KindCluster, { disk }: ClusterNode): Promise<void> {
+  const caPair = { certificate: disk.readText(`${PKI_DIR}/ca.crt`), key: disk.readText(`${PKI_DIR}/ca.key`) };
+  const authority = await makeAuthority("kubernetes", caPair);
+  const user = await authority.issue({ name: "drillbook", organization: "system:masters", usages: ["client"] });
+
+  await writeFile(cluster.kubeconfig, kubeconfig({ ...user, server: cluster.server, serverName: "kubernetes" }));
 }
 
 function containerStarter({ engine, network }: KindCluster, run: RunContext): Site["startContainer"] {

@@ -100,6 +100,11 @@ export interface Member {
   readonly dataDir: string;
   /** The absolute path of the file with the member's settings. Required, except for a StatefulSet. */
   readonly configFile?: string | undefined;
+  /**
+   * The absolute paths of the certificates, for `expireCertificates`. Each CA is a `NAME.crt` with its `NAME.key` on the
+   * members. The others are PEM files or kubeconfigs, and a machine may lack some. Default: not known.
+   */
+  readonly pki?: { readonly authorities: readonly string[]; readonly certificates: readonly string[] } | undefined;
   /** Default: 2379 and 2380 for etcd, 8001 and 9001 for dqlite, and 6443 for the API server. */
   readonly ports?: { readonly client?: number; readonly peer?: number; readonly api?: number } | undefined;
   /** The API server, if it runs apart from the member: a service on the same machine, or one pod for each member. */

@@ -1,7 +1,7 @@
 /** Decides from member status which node plays each runbook role (e.g. `survivor`) and which writes must be kept. */
 import { DrillError } from "../core/index.ts";
 import type { MemberStatus, RecoveryPointEntry } from "../ledger/index.ts";
-import type { Target } from "../runbook/index.ts";
+import { variablesOf, type Target } from "../runbook/index.ts";
 import {
   initialMembersOf,
   storedRevisionOf,
@@ -103,7 +103,9 @@ function recordRoles(
   }
 
   const bindings = [...prepared, ...newRoles];
-  return { cluster, bindings, statuses, variables: memberIdVariables(bindings, statuses) };
+  // Taken once, so that all shells agree, also if a step moves a machine.
+  const variables = variablesOf({ cluster, bindings, variables: memberIdVariables(bindings, statuses) });
+  return { cluster, bindings, statuses, variables };
 }
 
 /** Builds variables such as `FAILED_MEMBER_ID`, as `etcdctl member list` prints them. */

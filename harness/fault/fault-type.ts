@@ -20,6 +20,8 @@ interface Disaster {
   readonly destroysBackups?: boolean;
   /** Set if etcd's default quota is too large for it. */
   readonly needsSmallQuota?: boolean;
+  /** Set if the recovery signs certificates. */
+  readonly needsAuthorityKey?: boolean;
 }
 
 /** A disaster with its fault. */

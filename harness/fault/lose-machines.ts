@@ -1,4 +1,5 @@
 /** Permanent loss of data, disks or machines. */
+import { z } from "zod";
 import { noRoles, type ClusterNode } from "../store/index.ts";
 import { defineFault } from "./define-fault.ts";
 import { CLUSTER_DOWN, outageDefaults } from "./drill-defaults.ts";
@@ -13,20 +14,28 @@ import type {
   ProbeContext,
   Targets,
 } from "./fault.ts";
+import { addressesChanged, moveMachines } from "./move-machines.ts";
 import {
   dataFoldersGone,
+  eventually,
   minoritySymptoms,
   onEveryNode,
   probeDataFolder,
   probeDockerEmpty,
   processesGone,
   refusesConnections,
+  replyTimeoutOf,
 } from "./probes.ts";
 import { destroyData, killAll } from "./steps.ts";
-import { countSpared, effectOf, leavesQuorum, TARGETS_SCHEMA } from "./targets.ts";
+import { countSpared, effectOf, leavesQuorum, statusesOf, TARGETS_SCHEMA } from "./targets.ts";
 
 interface LossOptions {
   readonly targets: Targets;
+}
+
+interface MachineLossOptions extends LossOptions {
+  /** Gives the new machines other addresses, as `changeAddress` does. Default: false. */
+  readonly newAddresses?: boolean;
 }
 
 const options = { targets: TARGETS_SCHEMA };
@@ -144,15 +153,28 @@ function dataLossDefaults(targets: Targets, platform: FaultPlatform): DrillDefau
 }
 
 /**
- * Deletes the machines in `targets` with their disks. Each is replaced by an empty one with the same address and
- * programs.
+ * Deletes the machines in `targets` with their disks. Each is replaced by an empty one with the same name and
+ * programs, and by default the same address. Its old member stays listed.
  */
 export const loseMachines = faultType(
   "loseMachines",
   {
     requires: ["machines"],
-    options,
+    options: { ...options, newAddresses: z.boolean().optional() },
     disasters: [
+      {
+        name: "all-machines-elsewhere",
+        title: "All members' machines are replaced by empty ones with new addresses",
+        options: { targets: "all", newAddresses: true },
+        destroysBackups: true,
+        needsAuthorityKey: true,
+      },
+      {
+        name: "join-fails",
+        title: "A new machine cannot join, because its old member is still listed",
+        options: { targets: "a-follower" },
+        needsPeers: true,
+      },
       {
         name: "all-machines-lost",
         title: "All members' machines are replaced by empty ones",
@@ -173,20 +195,34 @@ export const loseMachines = faultType(
       },
     ],
   },
-  ({ targets }: LossOptions, platform) => {
+  ({ newAddresses = false, targets }: MachineLossOptions, platform) => {
     const isPod = platform.features.includes("pods");
+    const place = newAddresses ? "new addresses" : "their addresses";
+
+    const symptoms: Record<string, Probe> = {
+      ...MEMBER_DOWN_SYMPTOMS,
+      "target-machines-hold-programs-only": onEveryNode(probeEmptyMachine),
+    };
+    if (newAddresses) symptoms["targets-have-new-addresses"] = addressesChanged;
+    if (platform.features.includes("etcd") && leavesQuorum(targets, platform)) {
+      symptoms["lost-members-are-still-listed"] = onEveryNode(probeListedButLost);
+    }
 
     return defineFault({
       id: "machine-loss",
-      effect: effectOf(targets, "processes killed, their machines deleted; empty ones stand at their addresses"),
+      effect: effectOf(targets, `processes killed, their machines deleted; empty ones stand at ${place}`),
+      requires: newAddresses ? ["etcd", "power"] : ["machines"],
       noRestartReason: "what stopped was on machines that are gone, with their start files",
-      hasSlowSymptoms: isPod,
+      hasSlowSymptoms: true,
       targets,
       destroysAllData: countSpared(targets, platform) === 0,
       drillDefaults: outageDefaults(targets, platform),
       blastRadius: ({ nodes }) =>
-        nodes.map(({ name }) => `${name}: deletes the machine with its disk; a new one gets its address`),
-      inject: async ({ nodes }) => {
+        nodes.map(
+          ({ name }) =>
+            `${name}: deletes the machine with its disk; a new one gets ${newAddresses ? "another" : "its"} address`,
+        ),
+      inject: async ({ nodes }, context) => {
         // Kill all these members first, so that none accepts writes while another one's machine is being deleted. The
         // kubelet would start them again.
         if (!isPod) await killAll(nodes);
@@ -196,8 +232,9 @@ export const loseMachines = faultType(
             await machine.installMachine();
           }),
         );
+        if (newAddresses) await moveMachines(nodes, context);
       },
-      symptoms: { ...MEMBER_DOWN_SYMPTOMS, "target-machines-hold-programs-only": onEveryNode(probeEmptyMachine) },
+      symptoms,
     });
   },
 );
@@ -206,6 +243,19 @@ const MEMBER_DOWN_SYMPTOMS = {
   "target-processes-are-gone": processesGone,
   "ports-closed": refusesConnections("clientUrl", "peerUrl"),
 };
+
+/** The others may have to elect a leader first. */
+const MEMBER_LIST_TIMEOUT_MS = 15_000;
+
+async function probeListedButLost({ name, peerUrl }: ClusterNode, context: ProbeContext): Promise<Observation> {
+  return eventually(context, MEMBER_LIST_TIMEOUT_MS, async () => {
+    const statuses = await statusesOf(context.cluster.nodes, context, replyTimeoutOf(context.when));
+    if (statuses.some(({ answered, node }) => node === name && answered)) return { seen: false, detail: "answers" };
+
+    const isListed = statuses.some(({ members }) => members?.some(({ peerUrls }) => peerUrls.includes(peerUrl)));
+    return { seen: isListed, detail: isListed ? "is listed, and does not answer" : "is not listed" };
+  });
+}
 
 /** Checks that the machine has no cluster data, configuration, files in /root or containers. */
 async function probeEmptyMachine(node: ClusterNode): Promise<Observation> {

@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { formatMs, waitUntil } from "../core/index.ts";
 import { processState } from "../machine/index.ts";
-import { initialMembersOf, type Attempt, type ClusterNode } from "../store/index.ts";
+import { currentUrl, initialMembersOf, type Attempt, type ClusterNode } from "../store/index.ts";
 import type { FaultPlatform, Observation, Probe, ProbeContext, Targets } from "./fault.ts";
 import { leavesMinority } from "./targets.ts";
 import { hitsWorkers } from "./workers.ts";
@@ -120,7 +120,7 @@ const CONNECT_TIMEOUT_MS = 2000;
 
 /** Whether the port accepts a connection. Null on a timeout or any error other than ECONNREFUSED. */
 async function acceptsConnection(url: string): Promise<boolean | null> {
-  const { hostname, port } = new URL(url);
+  const { hostname, port } = new URL(currentUrl(url));
   const { promise, resolve } = Promise.withResolvers<boolean | null>();
   const socket = connect({ host: hostname, port: Number(port), timeout: CONNECT_TIMEOUT_MS });
 

@@ -4,6 +4,8 @@ import { alarmLeft } from "./alarm-left.ts";
 import { apiServerRunning } from "./api-server-running.ts";
 import { authLeftOff } from "./auth-left-off.ts";
 import { backupOnLostDisk } from "./backup-on-lost-disk.ts";
+import { certificateForOldAddress } from "./certificate-for-old-address.ts";
+import { certificateNotRenewed } from "./certificate-not-renewed.ts";
 import { dataInTmp } from "./data-in-tmp.ts";
 import { differentSnapshots } from "./different-snapshots.ts";
 import { differentTokens } from "./different-tokens.ts";
@@ -30,9 +32,11 @@ import { notASnapshot } from "./not-a-snapshot.ts";
 import { notReloaded } from "./not-reloaded.ts";
 import { notRestarted } from "./not-restarted.ts";
 import { oldDataKept } from "./old-data-kept.ts";
+import { oldMemberListed } from "./old-member-listed.ts";
 import { olderBackup } from "./older-backup.ts";
 import { oneMemberRestored } from "./one-member-restored.ts";
 import { openToOthers } from "./open-to-others.ts";
+import { peerUrlNotUpdated } from "./peer-url-not-updated.ts";
 import { pkiLost } from "./pki-lost.ts";
 import { restoreIntoLiveFolder } from "./restore-into-live-folder.ts";
 import { restoreNotUsed } from "./restore-not-used.ts";
@@ -73,7 +77,9 @@ export const MISTAKES: readonly Mistake[] = [
   startedEmpty,
   wrongOwner,
   unreadableKey,
+  certificateForOldAddress,
   wrongCertificate,
+  certificateNotRenewed,
 
   // The restored or copied data
   noMemberFlags,
@@ -89,7 +95,9 @@ export const MISTAKES: readonly Mistake[] = [
 
   // Joining the cluster
   oldDataKept,
+  oldMemberListed,
   memberNotAdded,
+  peerUrlNotUpdated,
   wrongPeerUrl,
   joinsAsNew,
   wrongInitialCluster,

@@ -1,5 +1,6 @@
 import type { Mistake } from "./mistake.ts";
 import { notReloaded } from "./not-reloaded.ts";
+import { oldMemberListed } from "./old-member-listed.ts";
 import { oneMemberRestored } from "./one-member-restored.ts";
 import { restoreNotUsed } from "./restore-not-used.ts";
 import { settingIgnored } from "./setting-ignored.ts";
@@ -11,7 +12,7 @@ import { describeTrouble } from "./state/trouble.ts";
 export const memberNotAdded: Mistake = {
   id: "member-not-added",
   source: MEMBERSHIP,
-  followsFrom: [notReloaded, settingIgnored, restoreNotUsed, oneMemberRestored],
+  followsFrom: [notReloaded, settingIgnored, restoreNotUsed, oneMemberRestored, oldMemberListed],
 
   find(run) {
     const listed = listedMembers(run);

@@ -1,13 +1,14 @@
 import { entriesOf } from "../ledger/index.ts";
 import { hasCompleteChangeLog } from "../measure/index.ts";
 import type { Mistake } from "./mistake.ts";
+import { KUBEADM_CERTIFICATES } from "./sources.ts";
 import { historyOf, isWrite, originOf, stepsOf } from "./state/files.ts";
 
 const PKI = "/etc/kubernetes/pki";
 
 export const pkiLost: Mistake = {
   id: "pki-lost",
-  source: "https://kubernetes.io/docs/tasks/administer-cluster/kubeadm/kubeadm-certs/#custom-certificates",
+  source: `${KUBEADM_CERTIFICATES}#custom-certificates`,
 
   find(run) {
     const lastTry = entriesOf(run.ledger, "kubernetes-check").findLast(({ check }) => check === "credentials-accepted");

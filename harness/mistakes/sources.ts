@@ -10,3 +10,4 @@ export const KUBERNETES =
   "https://kubernetes.io/docs/tasks/administer-cluster/configure-upgrade-etcd/#restoring-an-etcd-cluster";
 export const SYSTEMCTL = "https://www.freedesktop.org/software/systemd/man/latest/systemctl.html";
 export const DQLITE = "https://microk8s.io/docs/restore-quorum";
+export const KUBEADM_CERTIFICATES = "https://kubernetes.io/docs/tasks/administer-cluster/kubeadm/kubeadm-certs/";

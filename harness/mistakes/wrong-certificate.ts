@@ -1,5 +1,6 @@
 import { listOf, unique } from "../core/index.ts";
 import { entriesOf, type StepEntry, type TlsFile } from "../ledger/index.ts";
+import { certificateForOldAddress } from "./certificate-for-old-address.ts";
 import type { FailedRun, Mistake } from "./mistake.ts";
 import { SECURITY } from "./sources.ts";
 import { stepsThatWrote } from "./state/differences.ts";
@@ -17,6 +18,7 @@ interface Flaw {
 export const wrongCertificate: Mistake = {
   id: "wrong-certificate",
   source: SECURITY,
+  followsFrom: [certificateForOldAddress],
 
   find(run) {
     const found = startedMembers(run).flatMap((member) =>

@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { describe, expect, test } from "vitest";
-import { makeAuthority } from "./authority.ts";
+import { expiredCopy, makeAuthority } from "./authority.ts";
 
 const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
 const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
@@ -56,4 +56,16 @@ describe("makeAuthority", () => {
       expect(validToDate.getTime()).toBeGreaterThan(Date.now());
     }
   });
+});
+
+test("changes only the dates in an expired copy", async () => {
+  const pair = await ca.issue({ name: "n1", organization: "nodes", addresses: ["n1", "127.0.0.1"] });
+  const { keyUsage, subject, subjectAltName } = new X509Certificate(pair.certificate);
+
+  const copy = new X509Certificate(await expiredCopy(pair.certificate, ca));
+
+  expect(copy.validToDate.getTime()).toBeLessThan(Date.now());
+  expect(copy).toMatchObject({ keyUsage, subject, subjectAltName });
+  expect(copy.verify(authority.publicKey)).toBe(true);
+  expect(copy.checkPrivateKey(createPrivateKey(pair.key))).toBe(true);
 });

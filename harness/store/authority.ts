@@ -41,6 +41,8 @@ const VALID_FOR_MS = 7 * 24 * 3600 * 1000;
 /** How far certificates are backdated, in case a container's clock is behind the host's. */
 const BACKDATE_MS = 3600 * 1000;
 
+const YEAR_MS = 365 * 24 * 3600 * 1000;
+
 const KEY_USAGE_OIDS = { server: x509.ExtendedKeyUsage.serverAuth, client: x509.ExtendedKeyUsage.clientAuth } as const;
 
 async function createSelfSignedCa(commonName: string): Promise<KeyPair> {
@@ -61,9 +63,7 @@ export async function makeAuthority(commonName: string, existingCa?: KeyPair): P
   const caPair = existingCa ?? (await createSelfSignedCa(commonName));
   const caCertificate = new x509.X509Certificate(caPair.certificate);
   const keyId = caCertificate.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
-  const signingAlgorithm = { ...caCertificate.publicKey.algorithm, hash: "SHA-256" };
-  const pkcs8 = createPrivateKey(caPair.key).export({ type: "pkcs8", format: "der" });
-  const signingKey = await webcrypto.subtle.importKey("pkcs8", pkcs8, signingAlgorithm, false, ["sign"]);
+  const issuerFields = await issuerFieldsOf(caPair);
 
   const issue = async (subject: CertificateSubject): Promise<Credentials> => {
     const { usages = ["server", "client"] } = subject;
@@ -77,7 +77,6 @@ export async function makeAuthority(commonName: string, existingCa?: KeyPair): P
       ...sanExtensions(subject.addresses ?? []),
     ];
 
-    const issuerFields = { issuer: caCertificate.subjectName, signingKey, signingAlgorithm };
     const fields = { subject: toDn(subject), publicKey, ...issuerFields, ...validity(), extensions };
     const certificate = await x509.X509CertificateGenerator.create(fields, webcrypto);
     const pair = await toPemKeyPair(certificate, privateKey);
@@ -85,6 +84,27 @@ export async function makeAuthority(commonName: string, existingCa?: KeyPair): P
   };
 
   return { ...caPair, issue };
+}
+
+/** Signs a certificate again, for a year that ended an hour ago. Its key, names and usages stay. */
+export async function expiredCopy(pem: string, caPair: KeyPair): Promise<string> {
+  const { extensions, publicKey, subjectName } = new x509.X509Certificate(pem);
+  const issuerFields = await issuerFieldsOf(caPair);
+  const notAfter = new Date(Date.now() - BACKDATE_MS);
+  const notBefore = new Date(notAfter.getTime() - YEAR_MS);
+
+  const fields = { subject: subjectName, publicKey, extensions, notBefore, notAfter, ...issuerFields };
+  const copy = await x509.X509CertificateGenerator.create(fields, webcrypto);
+  return `${copy.toString("pem")}\n`;
+}
+
+async function issuerFieldsOf({ certificate, key }: KeyPair) {
+  const { publicKey, subjectName } = new x509.X509Certificate(certificate);
+  const signingAlgorithm = { ...publicKey.algorithm, hash: "SHA-256" };
+  const pkcs8 = createPrivateKey(key).export({ type: "pkcs8", format: "der" });
+  const signingKey = await webcrypto.subtle.importKey("pkcs8", pkcs8, signingAlgorithm, false, ["sign"]);
+
+  return { issuer: subjectName, signingKey, signingAlgorithm };
 }
 
 async function toPemKeyPair(certificate: x509.X509Certificate, privateKey: webcrypto.CryptoKey): Promise<KeyPair> {

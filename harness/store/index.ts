@@ -7,7 +7,8 @@ export * from "./kubernetes/kubeconfig.ts";
 export * from "./members.ts";
 export { storedRevisionOf } from "./member-state/data-folder.ts";
 export { readMemberState } from "./member-state/member-state.ts";
-export { currentUrl, moveHost } from "./moved-hosts.ts";
+export { describeCertificate } from "./member-state/tls-files.ts";
+export { currentHost, currentUrl, moveHost } from "./moved-hosts.ts";
 export * from "./probes.ts";
 export type * from "./store.ts";
 export * from "./stores.ts";
@@ -17,6 +18,11 @@ export type * from "./watches.ts";
 export async function makeAuthority(commonName: string, existingCa?: authority.KeyPair): Promise<authority.Authority> {
   // The X.509 library takes 150 ms to load.
   return (await import("./authority.ts")).makeAuthority(commonName, existingCa);
+}
+
+/** Signs a certificate again, with an end in the past. */
+export async function expiredCopy(pem: string, caPair: authority.KeyPair): Promise<string> {
+  return (await import("./authority.ts")).expiredCopy(pem, caPair);
 }
 export { kubernetesVersionIn } from "./kubernetes/version.ts";
 export { runPeriodic, settleAllOrThrow } from "./service-probes.ts";

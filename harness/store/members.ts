@@ -3,6 +3,7 @@ import { hash } from "node:crypto";
 import { DrillError, formatMs, waitUntil, type RunContext } from "../core/index.ts";
 import type { MemberStatus, Recorder } from "../ledger/index.ts";
 import type { NodeDriver } from "../machine/index.ts";
+import { currentHost, currentUrl } from "./moved-hosts.ts";
 import type { ClusterNode, Contents, StoreConnection, ScanResult, RoleBinder, RoleBinding } from "./store.ts";
 
 export function nodeNamed(nodes: readonly ClusterNode[], name: string): ClusterNode {
@@ -132,9 +133,9 @@ export function roleEnvironment(
     if (node === undefined) continue;
     const prefix = variablePrefix(role);
     variables[`${prefix}_NAME`] = node.name;
-    variables[`${prefix}_ADDRESS`] = URL.parse(node.clientUrl)?.hostname ?? node.name;
-    variables[`${prefix}_CLIENT_URL`] = node.clientUrl;
-    variables[`${prefix}_PEER_URL`] = node.peerUrl;
+    variables[`${prefix}_ADDRESS`] = currentHost(URL.parse(node.clientUrl)?.hostname ?? node.name);
+    variables[`${prefix}_CLIENT_URL`] = currentUrl(node.clientUrl);
+    variables[`${prefix}_PEER_URL`] = currentUrl(node.peerUrl);
   }
   return variables;
 }

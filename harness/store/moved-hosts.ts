@@ -30,8 +30,13 @@ export function listenForMoves(): void {
   });
 }
 
+/** Translates a node's original address. */
+export function currentHost(address: string): string {
+  return movedHosts.get(address) ?? address;
+}
+
 /** Translates one of a node's original URLs. */
 export function currentUrl(url: string): string {
   const { hostname } = new URL(url);
-  return url.replace(hostname, movedHosts.get(hostname) ?? hostname);
+  return url.replace(hostname, currentHost(hostname));
 }

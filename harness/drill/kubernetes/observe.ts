@@ -4,7 +4,7 @@
  */
 import { messageOf } from "../../core/index.ts";
 import type { EntryOf, KubernetesCheckId } from "../../ledger/index.ts";
-import type { ClusterNode } from "../../store/index.ts";
+import { currentHost, type ClusterNode } from "../../store/index.ts";
 import {
   ApiError,
   contentOf,
@@ -231,7 +231,7 @@ async function observeCredentials({ members, nodes, pods, runningOn }: Scene): P
     const running = await runningOn(node);
     const knownPods = [...running].filter(([uid]) => listed.some(({ metadata }) => metadata.uid === uid));
     const command = shellScript(TRY_TOKENS, {
-      API_URL: `https://${members[0]?.machine.address}:6443/api`,
+      API_URL: `https://${currentHost(members[0]?.machine.address ?? "")}:6443/api`,
       PODS: knownPods.map(([uid, pod]) => `${uid},${pod}`).join(" "),
     });
 

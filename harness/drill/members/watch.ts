@@ -2,6 +2,7 @@
 import { messageOf, tryOr } from "../../core/index.ts";
 import type { ClusterNode } from "../../store/index.ts";
 import { withWorkers, type WatchContext } from "../stage.ts";
+import { recordCertificates } from "./certificates.ts";
 import { watchContents } from "./contents.ts";
 import type { Gap, ReportGap } from "./gap.ts";
 import { recordJournal } from "./journal.ts";
@@ -40,6 +41,7 @@ export async function watchMembers(ctx: WatchContext, hasLoad: boolean): Promise
       );
     }
 
+    recordCertificates(ctx);
     recordObjectChanges(ctx, fromMs, reportGap);
     await recovery.disposeAsync();
     ledger.record({ kind: "members-watched", atMs: run.clock.nowMs(), gaps });

@@ -57,9 +57,20 @@ export const AFTER_RECOVERY_CHECKS = {
     reason: "A fragmented etcd serves every request, so a runbook that defragments nothing passes all other checks.",
     source: "https://etcd.io/docs/v3.6/op-guide/maintenance/",
     parameters: ({ hasDamageProbe }) => (hasDamageProbe ? {} : null),
-    judge: ({ all, timeline }) => {
+    judge: ({ all, ledger, timeline }) => {
       if (timeline.steadyAgainSinceMs === null) return notRecoveredResult();
-      const { detail = "no probe ran", seen = null } = all("witness").find(({ when }) => when === "recovered") ?? {};
+
+      // The probe runs only if the drill goes on to the restart.
+      const witness = all("witness").find(({ when }) => when === "recovered");
+      if (witness === undefined) {
+        return inconclusive(
+          "It is not known whether the damage is repaired: no probe ran.",
+          [],
+          [restartGapReason(ledger)],
+        );
+      }
+
+      const { detail, seen } = witness;
       if (seen === null) return inconclusive(`It is not known whether the damage is repaired: ${detail}.`);
       return seen
         ? failed(`The cluster serves, but the damage remains: ${detail}.`)

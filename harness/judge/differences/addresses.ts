@@ -99,7 +99,8 @@ function* shortCertificatesOf(member: EntryOf<"member-state">, evidence: Evidenc
 
     const days = Math.round((certificate.validUntilMs - startedAtMs) / DAY_MS);
     const steps = stepsThatWrote(node, path, evidence);
-    if (days < 0 || days >= SHORT_CERTIFICATE_DAYS || steps.length === 0) continue;
+    const wasExpired = certificate.validUntilMs < startedAtMs;
+    if (wasExpired || days >= SHORT_CERTIFICATE_DAYS || steps.length === 0) continue;
 
     const text = `${node}: the new certificate ${path} lasts ${plural(days, "day")}`;
     yield { kind: "short-certificate", name: path, node, path, text, isHarmful: false, steps };

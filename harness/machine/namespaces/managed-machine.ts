@@ -280,8 +280,9 @@ export class ManagedMachine implements AsyncDisposable {
   async #restorePower(actor: Actor): Promise<void> {
     await this.#boot();
 
-    await using _starts = this.#requireRunning().services.attributeShellsTo(actor);
-    const areServicesBack = (): boolean => this.#servicesAtPowerCut.every(this.driver.isRunning);
+    const { services } = this.#requireRunning();
+    await using _starts = services.attributeShellsTo(actor);
+    const areServicesBack = (): boolean => this.#servicesAtPowerCut.every((name) => services.hasStarted(name));
     await waitUntil(this.#shared.run, SERVICE_START_TIMEOUT_MS, areServicesBack);
   }
 

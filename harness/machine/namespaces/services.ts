@@ -117,7 +117,7 @@ export class Services implements AsyncDisposable {
   /** Waits until systemd has started these services. @throws BootError if the boot ends without one. */
   async awaitBoot(names: readonly string[]): Promise<void> {
     const { run } = this.#options;
-    const findMissing = (): string | undefined => names.find((name) => !this.#lastInvocations.has(name));
+    const findMissing = (): string | undefined => names.find((name) => !this.hasStarted(name));
     const haveAllStarted = (): boolean => findMissing() === undefined;
 
     await waitUntil(run, STOP_TIMEOUT_MS, async () => haveAllStarted() || this.#hasBooted(), BOOT_POLL_MS);
@@ -141,6 +141,11 @@ export class Services implements AsyncDisposable {
   /** A running service's main pid, in this process's PID namespace. */
   pidOf(name: string): number | undefined {
     return this.#running.get(name)?.main.pid;
+  }
+
+  /** Whether the service has started since the boot. It may have exited at once. */
+  hasStarted(name: string): boolean {
+    return this.#lastInvocations.has(name);
   }
 
   /** The names of the running services. */

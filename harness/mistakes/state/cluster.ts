@@ -102,3 +102,8 @@ const UNREACHABLE = /deadline exceeded|connection.* refused|is unhealthy/;
 export function stoppedAtOutage({ failedStep }: FailedRun): boolean {
   return UNREACHABLE.test(failedStep?.outputTail ?? "");
 }
+
+/** Whether the runbook has ended, or got no further than to wait for the cluster. After any other failure, it may go on. */
+export function hasRunItsCourse(run: FailedRun): boolean {
+  return run.failedStep === undefined || run.failedStep.status === "timed-out" || stoppedAtOutage(run);
+}

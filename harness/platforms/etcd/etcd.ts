@@ -34,6 +34,10 @@ export function etcd(input: EtcdOptions = {}): Platform {
       runsAs: { service: ETCD_SERVICE },
       dataDir,
       configFile,
+      pki: {
+        authorities: options.authorityKey === "with-members" ? [LAYOUT.authority] : [],
+        certificates: [LAYOUT.memberCertificate],
+      },
       disk: diskBytes === undefined ? undefined : { path: dataDir, bytes: diskBytes },
       upgrade: async (node) => switchToNextVersion(node, configFile),
     },

@@ -2,17 +2,10 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { z } from "zod";
-import {
-  definePlatform,
-  parseKubeconfig,
-  parseOptions,
-  type Access,
-  type Machine,
-  type Platform,
-  type Site,
-} from "../../api.ts";
+import { definePlatform, parseOptions, type Platform, type Site } from "../../api.ts";
 import { fileOfCaller, numberedNames } from "../shared.ts";
 import { imagesOf, MANIFEST_SCHEMA } from "./manifest-images.ts";
+import { issueAccess, KUBEADM_PKI } from "./pki.ts";
 
 /** The options of `kind()`. */
 export interface KindOptions {
@@ -75,7 +68,12 @@ export function kind(options: KindOptions = {}): Platform {
     store: "etcd",
     workloadKind: "objects",
     members: numberedNames("master-", controlPlanes, 0),
-    member: { runsAs: { staticPod: "etcd" }, dataDir: "/var/lib/etcd", configFile: `${DIR}/manifests/etcd.yaml` },
+    member: {
+      runsAs: { staticPod: "etcd" },
+      dataDir: "/var/lib/etcd",
+      configFile: `${DIR}/manifests/etcd.yaml`,
+      pki: KUBEADM_PKI,
+    },
     kind: {
       config: { kubeadmConfigPatches: [JSON.stringify(patch)] },
       version,
@@ -94,7 +92,7 @@ export function kind(options: KindOptions = {}): Platform {
     },
     setup: async (site) => {
       for (const file of manifests) await site.kubectl(["apply", "--filename=-"], readFileSync(file, "utf8"));
-      return readAccess(site.node("master-0"));
+      return issueAccess(site.node("master-0"));
     },
     inventory,
   });
@@ -117,18 +115,6 @@ function parseKindOptions(options: KindOptions, file: z.ZodType<string>): KindOp
   });
 }
 
-async function readAccess(node: Machine): Promise<Access> {
-  const etcd = {
-    certificate: await node.read(`${DIR}/pki/etcd/healthcheck-client.crt`),
-    key: await node.read(`${DIR}/pki/etcd/healthcheck-client.key`),
-    authority: await node.read(`${DIR}/pki/etcd/ca.crt`),
-  };
-
-  // The super-admin user is in the group system:masters, so the API server never throttles the workload.
-  const api = parseKubeconfig(await node.read(`${DIR}/super-admin.conf`));
-  return { etcd, api };
-}
-
 function encryptionConfig(): string {
   const providers = [{ secretbox: { keys: [{ name: "key1", secret: randomBytes(32).toString("base64") }] } }];
   const resources = [{ resources: ["secrets"], providers }];
@@ -137,13 +123,17 @@ function encryptionConfig(): string {
 
 async function inventory(site: Site, name: string): Promise<readonly string[]> {
   const node = site.node(name);
+  // The machine may have a new address.
+  const addresses = await node.run("ip -4 -brief address show dev eth0");
+  const address = /[\d.]+(?=\/)/.exec(addresses)?.[0] ?? node.address;
+
   const output = "--output=jsonpath={range .items[*]}{.kind} {.metadata.namespace}/{.metadata.name},{end}";
   const objects = await site.kubectl([
     "get",
     LASTING_KINDS,
     "--all-namespaces",
     output,
-    `--server=https://${node.address}:6443`,
+    `--server=https://${address}:6443`,
   ]);
 
   // Look for the manifests, because after an outage the kubelet may wait minutes before it starts these pods again.

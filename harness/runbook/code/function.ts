@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { dirname, extname, join, relative } from "node:path";
 import { DrillError, tryOr, type RunContext } from "../../core/index.ts";
 import { atNormalPriority, folderDisk } from "../../machine/index.ts";
-import { kubeconfig } from "../../store/index.ts";
+import { currentHost, currentUrl, kubeconfig } from "../../store/index.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 import type { FromFunction, MachineFacts, ToFunction } from "./function-messages.ts";
 import { openGate, waitAtGate } from "./gate.ts";
@@ -152,8 +152,8 @@ function describeMachines({ bindings, cluster, statuses = [], variables }: RunOp
 
   return [workstation, ...cluster.nodes].map(({ initialRole, machine, name, peerUrl }) => ({
     name,
-    peerUrl,
-    address: machine.address,
+    peerUrl: peerUrl && currentUrl(peerUrl),
+    address: currentHost(machine.address),
     isMember: initialRole === "member",
     status: statuses.find(({ node }) => node === name),
     roles: bindings.filter(({ node }) => node === name).map(({ role }) => role),
@@ -167,7 +167,7 @@ function kubeconfigOf(node: string, cluster: RunOptions["cluster"]): string | un
   const access = tryOr(() => cluster.probeAccess?.(node), undefined);
   if (access?.kind !== "kubernetes") return undefined;
 
-  return kubeconfig({ ...access, server: access.clientUrl, key: access.privateKey });
+  return kubeconfig({ ...access, server: currentUrl(access.clientUrl), key: access.privateKey });
 }
 
 function killGroup({ pid }: ChildProcess): void {

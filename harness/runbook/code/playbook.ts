@@ -6,6 +6,7 @@ import { readFile } from "node:fs/promises";
 import { basename, dirname, posix } from "node:path";
 import { DrillError, redact, type RunContext } from "../../core/index.ts";
 import { runOn, type MachineDriver } from "../../machine/index.ts";
+import { currentHost } from "../../store/index.ts";
 import type { Runbook } from "../runbook.ts";
 import { shellQuote } from "../step-script.ts";
 import { isRole } from "./code.ts";
@@ -152,10 +153,10 @@ async function prepareAnsible(code: BoundCode, invocation: Invocation): Promise<
 /** Finds a machine by its name, role or alias. The inventory lists it under its alias, if it has one. */
 function findHost(wanted: string, { hosts = {} }: BoundCode, options: RunOptions): InventoryHost {
   const { machine, name } = requireMachine(options, hosts[wanted] ?? wanted);
-  if (wanted in hosts) return { name: wanted, address: machine.address };
+  if (wanted in hosts) return { name: wanted, address: currentHost(machine.address) };
 
   const [alias] = Object.entries(hosts).find(([, target]) => requireMachine(options, target).name === name) ?? [];
-  return { name: alias ?? name, address: machine.address };
+  return { name: alias ?? name, address: currentHost(machine.address) };
 }
 
 function inventoryOf({ hosts = {}, hostsByGroup }: BoundCode, hostOf: Invocation["hostOf"]): string {

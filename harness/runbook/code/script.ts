@@ -1,6 +1,7 @@
 /** Runs a shell script. Each line that it runs is a step. */
 import { isIP } from "node:net";
 import type { MachineDriver } from "../../machine/index.ts";
+import { currentHost } from "../../store/index.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 import { shellQuote } from "../step-script.ts";
 import type { Code } from "./code.ts";
@@ -62,7 +63,9 @@ async function addHosts({ hosts = {} }: Code, options: RunOptions): Promise<void
 
 /** The command after which `machine` reaches `owner` as `host`. */
 function aliasCommand(host: string, owner: MachineDriver, machine: MachineDriver): string {
-  if (isIP(host) === 0) return `hosts=$(cat /etc/hosts); echo "${owner.address} ${host}"$'\\n'"$hosts" >/etc/hosts`;
+  const address = currentHost(owner.address);
+
+  if (isIP(host) === 0) return `hosts=$(cat /etc/hosts); echo "${address} ${host}"$'\\n'"$hosts" >/etc/hosts`;
   if (owner.name === machine.name) return `ip addr replace ${host}/32 dev lo`;
-  return `ip route replace ${host} via ${owner.address}`;
+  return `ip route replace ${host} via ${address}`;
 }

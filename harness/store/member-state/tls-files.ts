@@ -23,12 +23,12 @@ export function readTlsFiles(start: ProcessStart, settings: Settings, names: Tls
 
   const certificates = {
     certificate: leaf && {
-      ...describe(leaf, clock),
+      ...describeCertificate(leaf, clock),
       matchesKey: tryOr(() => leaf.checkPrivateKey(createPrivateKey(textOf("key"))), null),
       isTrusted: firstAuthority === undefined ? null : isTrusted,
     },
     key: undefined,
-    authority: firstAuthority && describe(firstAuthority, clock),
+    authority: firstAuthority && describeCertificate(firstAuthority, clock),
   };
 
   return (["certificate", "key", "authority"] as const).flatMap((holds) => {
@@ -46,7 +46,7 @@ function certificatesIn(pem: string): X509Certificate[] {
   return blocks.flatMap((block) => tryOr(() => [new X509Certificate(block)], []));
 }
 
-function describe(certificate: X509Certificate, clock: Clock): Certificate {
+export function describeCertificate(certificate: X509Certificate, clock: Clock): Certificate {
   const { fingerprint256, issuer, keyUsage, subject, subjectAltName, validFromDate, validToDate } = certificate;
 
   return {

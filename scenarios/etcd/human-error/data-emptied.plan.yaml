@@ -9,7 +9,6 @@ steps:
   - { block: systemctl stop etcd, on: failed }
 skip:
   Drop a second voter that never started: for another mistake
-  Renew the certificates: for another mistake
 reviewed:
   etcd after a human error: ac61d1
   Remove a member: d0b328 900ec9 6955b9 75544d

@@ -33,29 +33,6 @@ export default [
     objectives,
   }),
   defineDrill({
-    case: "expired-certificates",
-    title: "the certificates of all etcd members have expired",
-    proves: "that the runbook renews the certificates, and no acknowledged write is lost",
-    cluster: etcd({ authorityKey: "with-members" }),
-    needs: ["openssl"],
-    // Restart the members too, because connections that are already open keep working with an expired certificate.
-    fault: commands({
-      effect: "the certificate has expired, and the member is restarted",
-      targets: "all",
-      run: `cd /etc/etcd/pki
-        systemctl stop etcd
-        openssl x509 -x509toreq -copy_extensions copy -in member.crt -signkey member.key -out member.csr
-        openssl x509 -req -copy_extensions copy -in member.csr -CA ca.crt -CAkey ca.key -days 0 -out expired.crt
-        mv expired.crt member.crt
-        systemctl start --no-block etcd
-        until ss -ltn | grep -q :2380; do sleep 0.1; done`,
-      symptom: "journalctl -u etcd | grep 'certificate has expired'",
-      within: "15s",
-    }),
-    runbook: "expired-certificates.plan.yaml",
-    objectives,
-  }),
-  defineDrill({
     case: "wrong-member-removed",
     title: "somebody removes a healthy etcd member",
     proves: "that the runbook adds the member again, and no acknowledged write is lost",

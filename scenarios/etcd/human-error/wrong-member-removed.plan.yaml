@@ -9,7 +9,6 @@ steps:
 skip:
   Remove a member: for another mistake
   Drop a second voter that never started: for another mistake
-  Renew the certificates: for another mistake
 reviewed:
   etcd after a human error: ac61d1
   Add a member again: c69fa6 6955b9 75544d 900465 75544d

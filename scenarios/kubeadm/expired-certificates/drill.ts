@@ -1,0 +1,21 @@
+/** The certificates of the control plane and of the kubelets expire while the cluster runs. */
+import { defineDrill, expireCertificates, kind } from "drillbook";
+import { SHORT_WAITS } from "../shared.ts";
+
+export default defineDrill({
+  ...SHORT_WAITS,
+  title: "the certificates have expired, the kubelets' too",
+  proves:
+    "that kubeadm certs renew all leaves the kubelets down, and that they can get new certificates without a join",
+  cluster: kind(),
+  fault: expireCertificates(),
+  objectives: { rto: "5m", rpo: "0s" },
+  runbook: "renew-all.md",
+  expected: {
+    kind: "failed",
+    findings: ["new-pods-run", "services-routed", "node-leases-renewed"],
+    reason: "the kubelets' certificates are not among those that kubeadm renews",
+    docsHeading: "Renewing all certificates leaves out the kubelets",
+    corrected: { runbook: "runbook.md" },
+  },
+});

@@ -1,0 +1,32 @@
+/** The only control plane has another address than its manifests, kubeconfigs and certificates say. */
+import { changeAddress, defineCases, kind, loseMachines, withBucket } from "drillbook";
+import { FROM_BACKUP, SHORT_WAITS } from "../shared.ts";
+
+export default defineCases(
+  { cluster: kind() },
+  {
+    moved: {
+      ...SHORT_WAITS,
+      title: "the only control plane comes back with a new address",
+      proves: "that the new address must also get into the certificates and into etcd's member list",
+      fault: changeAddress({ targets: "all" }),
+      objectives: { rto: "5m", rpo: "0s" },
+      runbook: "files-only.md",
+      expected: {
+        kind: "failed",
+        findings: ["converged", "every-member-writes", "credentials-accepted"],
+        reason: "the certificates of the API server and of etcd are valid only for the old address",
+        docsHeading: "A new address needs new certificates",
+        corrected: { runbook: "runbook.md" },
+      },
+    },
+    restored: {
+      ...FROM_BACKUP,
+      title: "the only control plane is lost, and the new machine has another address",
+      proves: "that a snapshot and the CAs bring the cluster back elsewhere, and that the worker follows",
+      cluster: withBucket(kind()),
+      fault: loseMachines({ targets: "all", newAddresses: true }),
+      runbook: "restore.md",
+    },
+  },
+);
