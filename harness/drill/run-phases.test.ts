@@ -9,7 +9,7 @@ import type { Cluster } from "../cluster/index.ts";
 import { DrillError, seededRandom, type RunContext } from "../core/index.ts";
 import { PHASES, type ControlPlan, type LedgerEntry } from "../ledger/index.ts";
 import { runbookOf } from "../../fixtures/in-memory/runbook.ts";
-import { leaderAndReplacements, survivorAndReplacements } from "../store/index.ts";
+import { kubernetesVersionIn, leaderAndReplacements, survivorAndReplacements } from "../store/index.ts";
 import type { Drill } from "./drill.ts";
 import { runPhases } from "./run-phases.ts";
 import { settingsOf } from "./settings.ts";
@@ -33,6 +33,7 @@ interface Staging {
   readonly runbookText?: string;
   readonly plant?: SimulationOptions;
   readonly control?: ControlPlan;
+  readonly versions?: Readonly<Record<string, string>>;
   /** Another cluster. */
   readonly cluster?: (cluster: Cluster) => Cluster;
   /** Called for each entry as it is recorded. */
@@ -49,6 +50,7 @@ async function stage({
   control = { kind: "none" },
   cluster,
   onEntry,
+  versions,
 }: Staging = {}): Promise<Staged> {
   const clock: ManualClock = manualClock();
   const ending = new AbortController();
@@ -104,6 +106,7 @@ async function stage({
       return cluster === undefined ? sound : cluster(sound);
     },
     programs: {},
+    versions,
     runbook: runbookOf(runbookText),
     settings: settingsOf(drill),
     control,
@@ -248,4 +251,21 @@ describe("runPhases", () => {
     expect(entries.at(-1)?.kind).toBe("end");
     expect(world.disposed()).toBe(true);
   });
+});
+
+it.each([
+  { wanted: "1.37", isInjected: true },
+  { wanted: "1.37.2", isInjected: true },
+  { wanted: "1.37.20", isInjected: false },
+  { wanted: "1.3", isInjected: false },
+])("injects the fault only if the servers' 1.37.2 is the wanted $wanted", async ({ isInjected, wanted }) => {
+  const reported = kubernetesVersionIn({ gitVersion: "v1.37.2+k3s1" });
+
+  const { entries, phases } = await stage({
+    cluster: (cluster) => ({ ...cluster, versions: async () => reported }),
+    versions: { kubernetes: wanted },
+  });
+
+  expect(entries).toContainEqual(expect.objectContaining({ kind: "server-version", version: "1.37.2" }));
+  expect(phases.includes("fault")).toBe(isInjected);
 });

@@ -96,6 +96,22 @@ describe("several versions", () => {
     expect(suite.outcome).toBe(outcome);
     expect(suite.drills.map(({ version }) => version)).toEqual(versions);
   });
+
+  test.each([
+    ["kubernetes 1.37", "passed"],
+    ["kubernetes 1.34", "broken"],
+    ["etcd 3.5.21", "broken"],
+  ])("hold the label %s against what the servers reported", (version, outcome) => {
+    const programs = [{ name: "etcd", version: "3.5.21", source: "cache", sha256: "ab" }];
+    const serverVersions = [
+      { name: "etcd", version: "3.7.0" },
+      { name: "kubernetes", version: "1.37.2" },
+    ];
+
+    const run = ran({ environment: { ...sampleResult().environment, programs }, serverVersions }, { version });
+
+    expect(run).toMatchObject({ outcome, programs: "etcd 3.7.0, kubernetes 1.37.2" });
+  });
 });
 
 describe("a drill with its controls", () => {
