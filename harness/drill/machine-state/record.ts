@@ -54,7 +54,7 @@ export async function recordMachineState(ctx: Context, when: "before" | "after")
 
 async function recordWorkstationState({ changeLog, cluster, ledger, run }: Context): Promise<void> {
   const changes = changeLog?.changes.filter(({ node }) => node === WORKSTATION_ROLE) ?? [];
-  // Other users cannot enter the home folder of the workstation's root.
+  // On a real workstation, other users cannot enter /root.
   const isOpen = changes.some(
     ({ after, path }) => !path.startsWith("/root/") && ((after?.mode ?? 0) & OTHERS_READ) !== 0,
   );
