@@ -7,6 +7,7 @@ import { cpus, tmpdir } from "node:os";
 import { join } from "node:path";
 import { benchInspect } from "./bench/inspecting.ts";
 import { benchJudging } from "./bench/judging.ts";
+import { benchKind, ONE_CONTROL_PLANE, THREE_CONTROL_PLANES } from "./bench/kind.ts";
 import { benchAppend, benchK6 } from "./bench/puts.ts";
 import { benchRecovery } from "./bench/recovering.ts";
 import { benchStartup } from "./bench/starting.ts";
@@ -22,6 +23,8 @@ const BENCHMARKS: Readonly<Record<string, (folder: string, rounds: number) => Pr
   start: benchStartup,
   tracing: benchTracing,
   inspect: benchInspect,
+  kind: async (folder, rounds) => benchKind(ONE_CONTROL_PLANE, folder, rounds),
+  "kind-three": async (folder, rounds) => benchKind(THREE_CONTROL_PLANES, folder, rounds),
 };
 
 /** The fewest rounds that `--write` accepts. */
@@ -43,6 +46,8 @@ for (const name of options.only.split(",")) {
   await using folder = await mkdtempDisposable(join(tmpdir(), "drillbook-bench-"));
   const caption = `Medians of ${rounds} rounds (lowest to highest), Node ${process.versions.node}, ${cpus().length} processors.`;
   const rows = await benchmark(folder.path, rounds);
+  if (rows.length === 0) continue;
+
   const text = [caption, "", "| figure | measured | aim | |", "|---|---|---|---|", ...rows].join("\n");
   console.log(`\n${text}\n`);
   if (publishes) await publishFigures(`bench-${name}`, text);
