@@ -1,6 +1,6 @@
 /** An overloaded host excuses failures that a delay can explain, but none that stored data or output proves. */
 import { expect, test } from "vitest";
-import { AT, healthyLedger, mapEntries, withFailedProbes } from "../../fixtures/ledgers/build.ts";
+import { AT, healthyLedger, mapEntries, withEntries, withFailedProbes } from "../../fixtures/ledgers/build.ts";
 import { noRecoveryLedger } from "../../fixtures/ledgers/controls.ts";
 import { findingOf, findingText } from "../../fixtures/ledgers/planted.ts";
 import { MUTANTS } from "../../fixtures/mutants/index.ts";
@@ -92,4 +92,12 @@ test("makes a failure inconclusive after a poor warm-up, unless stored data prov
     summary: expect.stringContaining("even before the fault") as string,
   });
   expect(applyBlameRules(evidence, proven("A write is lost.")).outcome).toBe("failed");
+});
+
+test("does not excuse a failure with the probes that timed out while the backup was aged", () => {
+  const agedAtMs = AT.workload + 2500;
+  const strained = withFailedProbes(healthyLedger(), "n2", AT.workload + 500, agedAtMs);
+  const ledger = withEntries(strained, [{ kind: "backup-aged", atMs: agedAtMs, toRevision: "1" }]);
+
+  expect(applyBlameRules(evidenceOf(ledger), failed("It is down.")).outcome).toBe("failed");
 });

@@ -6,7 +6,7 @@ import { restoreIntoLiveFolder } from "./restore-into-live-folder.ts";
 import { restoreNotUsed } from "./restore-not-used.ts";
 import { stoppedAtOutage } from "./state/cluster.ts";
 import { stepsOf } from "./state/files.ts";
-import { membersOf, startedMembers, stepsThatStarted } from "./state/members.ts";
+import { membersOf, startedMembers, stepsThatStarted, type Member } from "./state/members.ts";
 import { nodesOf } from "./state/trouble.ts";
 
 const FIX =
@@ -45,6 +45,7 @@ export const oneMemberRestored: Mistake = {
     const isRestoredAlone = restored.every(({ firstStart }) => firstStart.data?.peerUrls?.length === restored.length);
     const others = membersOf(run).filter((member) => {
       if (member.restore !== undefined) return false;
+      if (isRestoredAlone && hasBrokenData(member)) return !mayGoOn;
       return member.start === undefined ? member.isServing && !mayGoOn : !isRestoredAlone;
     });
     if (others.length === 0) return undefined;
@@ -57,6 +58,11 @@ export const oneMemberRestored: Mistake = {
     };
   },
 };
+
+/** A kubelet starts such a member again and again. */
+function hasBrokenData({ isServing, start }: Member): boolean {
+  return !isServing && start?.data?.found === "data" && start.data.revision === null;
+}
 
 function countsSeveralMembers(title: string): boolean {
   const afterNumbers = title.split(/\b(?:three|five|[35])[ -]/i).slice(1);

@@ -97,7 +97,7 @@ export const CONSISTENCY_CHECKS = {
         return inconclusive(
           "It is not known whether all members have the same data.",
           uncertainties,
-          nodes.length < 2 ? [] : gaps,
+          nodes.length === 0 ? [] : gaps,
         );
       }
 

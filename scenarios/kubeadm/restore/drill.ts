@@ -61,5 +61,18 @@ export default defineCases(
       cluster: kind({ controlPlanes: 3, workers: 0 }),
       runbook: "three.md",
     },
+    "one-of-three": {
+      title: "etcd is corrupt on all three control planes, and only one is restored",
+      proves: "that the runbook for one control plane brings the API back, and leaves the other two down",
+      cluster: kind({ controlPlanes: 3, workers: 0 }),
+      expected: {
+        kind: "failed",
+        findings: ["converged", "membership-as-promised"],
+        mayAlsoFail: { "watches-complete": "the other API servers keep their watches open, and get no more events" },
+        reason: "master-0 becomes a cluster of its own, and the other members still crash",
+        docsHeading: "A restore on one of three control planes leaves the others down",
+        corrected: { runbook: "three.md" },
+      },
+    },
   },
 );
