@@ -3,13 +3,14 @@ import { defineFault } from "./define-fault.ts";
 import { outageDefaults } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
 import type { Targets } from "./fault.ts";
-import { addressesChanged, moveMachines } from "./move-machines.ts";
+import { addressesChanged, moveMachines, WHAT_FOLLOWS } from "./move-machines.ts";
 import { outageSymptoms } from "./probes.ts";
 import { effectOf, TARGETS_SCHEMA } from "./targets.ts";
 
 /**
  * Switches the machines in `targets` off, and boots each with a new address. Their data, settings and certificates stay.
- * Host names and variables such as `NODE_ADDRESS` give the new address. On these machines, `OLD_ADDRESS` has the old one.
+ * In place of your DNS and inventory, Drillbook puts the new address into each /etc/hosts, variables such as
+ * `NODE_ADDRESS`, and the workstation's kubeconfig and routes. On these machines, `OLD_ADDRESS` has the old one.
  */
 export const changeAddress = faultType(
   "changeAddress",
@@ -28,7 +29,7 @@ export const changeAddress = faultType(
   ({ targets }: { readonly targets: Targets }, platform) =>
     defineFault({
       id: "address-change",
-      effect: effectOf(targets, "machines booted with new addresses"),
+      effect: effectOf(targets, `machines booted with new addresses; ${WHAT_FOLLOWS}`),
       targets,
       noRestartReason: "the boot has started the members already",
       hasSlowSymptoms: true,

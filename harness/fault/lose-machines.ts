@@ -14,7 +14,7 @@ import type {
   ProbeContext,
   Targets,
 } from "./fault.ts";
-import { addressesChanged, moveMachines } from "./move-machines.ts";
+import { addressesChanged, moveMachines, WHAT_FOLLOWS } from "./move-machines.ts";
 import {
   dataFoldersGone,
   eventually,
@@ -197,7 +197,7 @@ export const loseMachines = faultType(
   },
   ({ newAddresses = false, targets }: MachineLossOptions, platform) => {
     const isPod = platform.features.includes("pods");
-    const place = newAddresses ? "new addresses" : "their addresses";
+    const place = newAddresses ? `new addresses; ${WHAT_FOLLOWS}` : "their addresses";
 
     const symptoms: Record<string, Probe> = {
       ...MEMBER_DOWN_SYMPTOMS,

@@ -7,6 +7,9 @@ import { onEveryNode } from "./probes.ts";
 /** The run's network gives out lower numbers only. */
 const FIRST_NEW_NUMBER = 201;
 
+/** For a fault's `effect`, since the runbook need not do this. */
+export const WHAT_FOLLOWS = "Drillbook updates /etc/hosts, its variables and the workstation's kubeconfig";
+
 /** Switches the machines off, and boots each with a new address. */
 export async function moveMachines(nodes: readonly ClusterNode[], context: FaultContext): Promise<void> {
   await Promise.all(nodes.map(async ({ machine }) => machine.setPower?.("off", "fault")));

@@ -20,7 +20,10 @@ export const certificateForOldAddress: Mistake = {
       if (staleFiles.length === 0 || member.isServing) continue;
 
       const paths = listOf(staleFiles.map(({ path }) => path));
-      const withKubeadm = `delete ${paths}, each with its key. Then run kubeadm init phase certs all with the new address in its --config.`;
+      const withKubeadm =
+        `after that line, delete ${paths}, each with its key. ` +
+        "Then run kubeadm init phase certs all with the new address in its --config. " +
+        `Once etcd runs, etcdctl member update must give it the peer URL ${to.peerUrl}.`;
       return {
         summary: `${member.node} has certificates for ${from.address}, but its address is ${to.address}.`,
         steps,

@@ -47,18 +47,18 @@ test("does not take a certificate that was expired at the start for the new one"
   expect(verdictOf(ledger)).not.toContain("lasts 0 days");
 });
 
-test.for([{ drill: "kubeadm-expired-certificates", fix: "bootstrap-kubelet.conf" }])(
-  "gives kubeadm's fix when $drill fails as expected",
-  async ({ drill, fix }) => {
-    const ledger = await readLedger(
-      join(import.meta.dirname, `../../fixtures/ledgers/recorded/${drill}.failed.ndjson.gz`),
-    );
-    const { causes, expected } = judge(ledger);
+test.for([
+  { drill: "kubeadm-expired-certificates", fix: "bootstrap-kubelet.conf" },
+  { drill: "kubeadm-new-address.moved", fix: "kubeadm init phase certs all" },
+])("gives kubeadm's fix when $drill fails as expected", async ({ drill, fix }) => {
+  const ledger = await readLedger(
+    join(import.meta.dirname, `../../fixtures/ledgers/recorded/${drill}.failed.ndjson.gz`),
+  );
+  const { causes, expected } = judge(ledger);
 
-    expect(causes?.[0]?.fix).toContain(fix);
-    expect(expected?.asExpected).toBe(true);
-  },
-);
+  expect(causes?.[0]?.fix).toContain(fix);
+  expect(expected?.asExpected).toBe(true);
+});
 
 test("names all steps that ran at the moment of a change", () => {
   const ledger = edited(THREE_MISTAKES, (entry) =>

@@ -8,7 +8,7 @@ export const FROM_BACKUP = {
 /** Lets the control without a runbook end once it has waited as long as the recovery took. */
 export const SHORT_CONTROL = { settings: { convergeWithinMs: 30_000 } } satisfies Partial<DrillDefinition>;
 
-/** For drills whose first runbook fails: they need not wait two minutes to see it. */
+/** For a runbook that is known to fail. A sound one may need the default waits, so give `corrected` its own `settings`. */
 export const SHORT_WAITS = {
   settings: { kubernetesWithinMs: 60_000, convergeWithinMs: 60_000 },
 } satisfies Partial<DrillDefinition>;

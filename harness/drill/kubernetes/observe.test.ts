@@ -38,3 +38,10 @@ test("gives the reason kubeconfig-refused when the API answers 401", async () =>
 
   expect(reason).toBe("kubeconfig-refused");
 });
+
+test("cannot judge the credentials when the server's certificate lacks the node's address", async () => {
+  const mismatch = new ApiError({ path: "/api/v1/pods" }, { status: null, body: "ERR_TLS_CERT_ALTNAME_INVALID" });
+  const scene = { pods: async () => Promise.reject(mismatch) };
+
+  await expect(OBSERVERS["credentials-accepted"](scene as unknown as Scene)).rejects.toBe(mismatch);
+});

@@ -254,6 +254,9 @@ function isCredentialsError(error: unknown): boolean {
   if (!(error instanceof ApiError)) return false;
 
   const { body, status } = error.reply;
+  // We call a node by its address. A kubeconfig may use a name, for which the certificate is still valid.
+  if (body === "ERR_TLS_CERT_ALTNAME_INVALID") return false;
+
   return status === 401 || (status === null && /CERT|SIGNATURE|ERR_SSL/.test(String(body)));
 }
 

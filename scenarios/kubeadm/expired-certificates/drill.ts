@@ -16,6 +16,6 @@ export default defineDrill({
     findings: ["new-pods-run", "services-routed", "node-leases-renewed"],
     reason: "the kubelets' certificates are not among those that kubeadm renews",
     docsHeading: "Renewing all certificates leaves out the kubelets",
-    corrected: { runbook: "runbook.md" },
+    corrected: { runbook: "runbook.md", settings: {} },
   },
 });

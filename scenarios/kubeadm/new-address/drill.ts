@@ -14,10 +14,10 @@ export default defineCases(
       runbook: "files-only.md",
       expected: {
         kind: "failed",
-        findings: ["converged", "every-member-writes", "credentials-accepted"],
+        findings: ["converged", "every-member-writes"],
         reason: "the certificates of the API server and of etcd are valid only for the old address",
         docsHeading: "A new address needs new certificates",
-        corrected: { runbook: "runbook.md" },
+        corrected: { runbook: "runbook.md", settings: {} },
       },
     },
     restored: {
