@@ -35,8 +35,9 @@ export const DEFAULT_SETTINGS: DrillSettings = {
   assumedReactionMs: null,
   convergeWithinMs: 30_000,
   restartWithinMs: 20_000,
-  // After a sound restore, a new pod served within 30 s. After a plain one, none did within 150 s (docs/explanation/findings.md).
-  kubernetesWithinMs: 120_000,
+  // After an outage, a client such as kube-proxy waits up to 60 s to watch again and, if its revision has expired, up to
+  // 60 s more to list (client-go, tools/cache/reflector.go). A new pod then gets 30 s to serve.
+  kubernetesWithinMs: 150_000,
 };
 
 /** These settings scale with the election timeout. Their defaults assume an election timeout of 1 s, as in etcd. */

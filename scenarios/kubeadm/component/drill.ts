@@ -13,8 +13,6 @@ export default defineCases(
     "api-server": {
       title: "the only API server has a wrong flag, and does not start",
       fault: breakComponent({ component: "kube-apiserver" }),
-      // In one run, a new Service answered only 93 s after the runbook. That is close to the default of 120 s.
-      settings: { ...SHORT_CONTROL.settings, kubernetesWithinMs: 180_000 },
     },
     "controller-manager": {
       title: "the only controller manager has a wrong flag, and does not start",
