@@ -155,7 +155,7 @@ async function buildOkdEtcd(build: BuildContext, tag: string): Promise<void> {
   const programs = etcd.map(({ path }) => path);
 
   await buildOnDebian(build, TOOLS_IMAGE, "node-tools");
-  await buildProgramImage(build, tag, { programs, base: TOOLS_IMAGE, folder: "/usr/bin" });
+  await buildProgramImage(build, tag, { programs, hasShell: true, folder: "/usr/bin" });
 }
 
 async function buildNode(build: BuildContext, version: string): Promise<void> {
@@ -195,8 +195,8 @@ function stdoutOrThrow(program: string, result: CommandResult, args: readonly st
 interface ProgramImage {
   /** Paths on the host. The first is the entrypoint. */
   readonly programs: readonly string[];
-  /** Default: none, so no shell. The control plane's official images have none, etcd's since kubernetes#134251. */
-  readonly base?: string;
+  /** Default: false. The control plane's official images have none, etcd's since kubernetes#134251. */
+  readonly hasShell?: boolean;
   /** Where the programs go. Default: /usr/local/bin. */
   readonly folder?: string;
 }
@@ -206,16 +206,15 @@ async function buildProgramImage(
   tag: string,
   image: ProgramImage,
 ): Promise<void> {
-  const { base = "scratch", folder = "/usr/local/bin", programs } = image;
+  const { folder = "/usr/local/bin", hasShell = false, programs } = image;
   const context = mkdtempSync(join(tmpDir, "image-"));
   for (const path of programs) cpSync(path, join(context, "bin", basename(path)));
 
   const [entrypoint = ""] = programs;
   const instructions = [
-    `FROM ${base}`,
-    // The only way to make a folder without a shell. Runbooks save snapshots there.
-    "WORKDIR /tmp",
-    "WORKDIR /",
+    `FROM ${TOOLS_IMAGE}`,
+    // The libraries stay, since conda-forge's programs need the dynamic loader.
+    hasShell ? "" : "RUN rm -r /usr/bin /usr/sbin",
     `COPY bin ${folder}/`,
     `ENTRYPOINT ["${folder}/${basename(entrypoint)}"]`,
   ];
@@ -238,8 +237,8 @@ async function saveComponentImages(build: BuildContext, { images, pathOf }: Node
   writeFileSync(pauseScript, readFileSync(new URL("pause.sh", import.meta.url)), { mode: 0o755 });
   const specialImages: Readonly<Record<string, ProgramImage>> = {
     etcd: { programs: ETCD_PROGRAMS.map(pathOf) },
-    pause: { programs: [pauseScript], base: TOOLS_IMAGE },
-    "kube-proxy": { programs: [pathOf("kube-proxy")], base: TOOLS_IMAGE },
+    pause: { programs: [pauseScript], hasShell: true },
+    "kube-proxy": { programs: [pathOf("kube-proxy")], hasShell: true },
   };
 
   for (const image of images) {

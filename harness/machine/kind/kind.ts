@@ -199,8 +199,10 @@ async function runTool(
     run.signal.throwIfAborted();
 
     const { stderr = "" } = cause as { stderr?: string };
-    const lastLines = stderr.trim().split("\n").slice(-6).join("\n");
-    const message = `${program} ${args.slice(0, 2).join(" ")}: ${lastLines}`;
+    const lines = stderr.trim().split("\n");
+    // kubeadm's error comes before a long stack trace.
+    const reason = lines.findLast((line) => line.startsWith("error")) ?? lines.slice(-6).join("\n");
+    const message = `${program} ${args.slice(0, 2).join(" ")}: ${reason}`;
     throw new DrillError("environment", "provision", message, { cause });
   }
 }

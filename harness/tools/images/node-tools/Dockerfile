@@ -1,4 +1,4 @@
-# Replaces kind's helper images, and is the base of the stand-ins that need a shell or iptables.
+# Replaces kind's helper images, and is the base of the components' stand-ins.
 ARG BASE=debian:bookworm-slim
 FROM $BASE
 RUN apt-get update \
