@@ -21,6 +21,8 @@ test.each([
   ["Now from a healthy node, add it:", { on: "a healthy node" }],
   ["For each member, restore the snapshot:", { on: "each member" }],
   ["**etcd-2:**", { on: "etcd-2" }],
+  [`**Control Plane:**${sh("rm b")}**Worker Node:**\n\n1. Reset it`, { on: "Worker Node" }],
+  ["## Workers", { on: "Workers" }],
   ["## Clean up on all nodes", { on: "all nodes" }],
   ["On all nodes, at the same time in three terminals:", { parallel: "machines" }],
   ["The command must fail:", { expect: "failure" }],

@@ -13,11 +13,16 @@ const PLACE = new RegExp(
     String.raw`(?:(?:${NOUN} )?(${HOSTS})|((?:(?!${HOST}|to |and )[\w-]+ ){0,5}?${NOUN}(?: ${NOUN})?\b(?:,? except [^,:.]*)?))|^\W*(${HOSTS})\W*$`,
   "i",
 );
+/** A label or a heading that is only a kind of node, such as "Worker node:". */
+const ROLE_LABEL = /^((?:worker|master|control.plane)(?: node)?s?):?$/i;
 
 /** Finds the words for a machine in the texts, each from its last sentence. Several hosts are separated by commas. */
 export function findMachine(texts: readonly string[]): string | undefined {
   for (const sentence of texts.flatMap((text) => sentencesOf(text).toReversed())) {
     if (/^(?:do not|don't|never)\b/i.test(sentence)) continue;
+
+    const [, role] = ROLE_LABEL.exec(sentence) ?? [];
+    if (role !== undefined) return role;
 
     const [, hosts, phrase, label] = PLACE.exec(sentence) ?? [];
     const words = (hosts ?? label)?.split(new RegExp(AND)).join(", ") ?? phrase?.replaceAll(",", "");
