@@ -67,7 +67,9 @@ async function secondsToCreate({ nodeCount, workers }: Shape, engine: EngineAddr
   await using cleanup = new AsyncDisposableStack();
   const { run } = cleanup.use(scratchRun());
   cleanup.defer(async () => void (await removeRunResources(engine, run.runId)));
-  const network = await makeRunNetwork(engine, run.runId, { name: `drillbook-${run.runId}`, allowOutside: true });
+  const open = await makeRunNetwork(engine, run.runId, { name: `drillbook-${run.runId}`, allowOutside: true });
+  // As in a drill, a look-up of an outside name fails at once. Waiting for a name server would flatter the drill.
+  const network = { ...open, containerFlags: [...open.containerFlags, "--dns=127.0.0.1", "--dns-search=."] };
 
   const startMs = run.clock.nowMs();
   await createKindCluster({ engine, network, nodeCount, programs, run, workers });
