@@ -184,6 +184,8 @@ const PER_CLUSTER_ENTRIES = taggedSchemas("kind", { atMs })({
      * or if Docker's restart policy started it.
      */
     actor: actor.nullable(),
+    /** For `signalled`: when systemd was asked to stop the service. Such a stop is recorded only at its end. */
+    requestedAtMs: atMs.exactOptional(),
     /** The start command as it ran, for `started`; else null. */
     command: z.array(setting).nullable(),
     /**

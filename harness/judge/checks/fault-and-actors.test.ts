@@ -11,11 +11,11 @@ import {
 } from "../../../fixtures/ledgers/build.ts";
 import { withFailedProbes } from "../../../fixtures/ledgers/edit.ts";
 import { registerPlantedBugTests, type PlantedBugCase } from "../../../fixtures/ledgers/planted.ts";
-import type { Actor, FaultEntry, LedgerEntry } from "../../ledger/index.ts";
+import type { Actor, FaultEntry, ProcessEntry } from "../../ledger/index.ts";
 
 const healthy = healthyLedger();
 
-const started = (atMs: number, actor: Actor | null = "harness"): LedgerEntry => ({
+const started = (atMs: number, actor: Actor | null = "harness"): ProcessEntry => ({
   kind: "process",
   atMs,
   event: "started",
@@ -28,6 +28,15 @@ const started = (atMs: number, actor: Actor | null = "harness"): LedgerEntry => 
   exitCode: null,
   signal: null,
 });
+
+/** The runbook ends at 13 s, and n1 restarts at 19 s. */
+function slowRestart(requestedAtMs: number) {
+  const early = mapEntries(healthy, "runbook", (entry) =>
+    entry.event === "ended" ? { ...entry, atMs: 13_000 } : entry,
+  );
+  const stop = { ...started(19_000, "runbook"), event: "signalled", signal: "SIGTERM", requestedAtMs } as const;
+  return withEntries(early, [stop, started(19_050, "runbook")]);
+}
 
 const planted: readonly PlantedBugCase[] = [
   [
@@ -195,6 +204,14 @@ const planted: readonly PlantedBugCase[] = [
     ),
     "inconclusive",
     /n1: etcd started at 18001 ms/,
+  ],
+  ["no-interference", "a restart that a step asked for ends late", slowRestart(12_900), "passed", /the harness never/],
+  [
+    "no-interference",
+    "a restart is asked for long after the runbook",
+    slowRestart(18_500),
+    "inconclusive",
+    /signalled/,
   ],
   [
     "no-interference",

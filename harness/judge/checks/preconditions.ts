@@ -147,7 +147,7 @@ function findUnexplainedChanges(
   const untilMs = (timeline.runbookEndedAtMs ?? Infinity) + DOCKER_EVENT_DELAY_MS;
   // Find actions that are attributed to the runbook although it was not running. Their real cause is unknown.
   const actionsOutsideRunbook = processActions.filter(
-    ({ actor, atMs }) => actor === "runbook" && (atMs < fromMs || atMs > untilMs),
+    (action) => action.actor === "runbook" && (action.atMs < fromMs || requestTimeOf(action, processActions) > untilMs),
   );
 
   // Include the members that ran before the fault, or an API server's exit would count as its member's.
@@ -159,6 +159,17 @@ function findUnexplainedChanges(
     ...actionsOutsideRunbook.map((action) => `${describeAction(action)}, while no runbook was being followed`),
     ...findRepliesWithoutProcess([...earlierEvents, ...recovery.entriesDuringWait]),
   ];
+}
+
+/** How soon systemd starts a service again once the stop of a restart has ended. */
+const RESTART_DELAY_MS = 2000;
+
+/** After `systemctl restart --no-block`, a slow stop and the start that follows it outlast the step. */
+function requestTimeOf({ atMs, node, process }: ProcessEntry, actions: readonly ProcessEntry[]): number {
+  const stop = actions
+    .filter((action) => action.node === node && action.process === process && action.event === "signalled")
+    .findLast((action) => action.atMs <= atMs && atMs - action.atMs <= RESTART_DELAY_MS);
+  return stop?.requestedAtMs ?? atMs;
 }
 
 function passWithoutInterference(

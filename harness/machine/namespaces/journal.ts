@@ -8,8 +8,8 @@ import { resolve, type Root } from "../disk/resolve.ts";
 
 /** How one run of a service ended, according to systemd's journal. */
 export interface ServiceExit {
-  /** Whether systemd was asked to stop the service. */
-  readonly wasStopped: boolean;
+  /** When systemd was asked to stop the service, if it was. */
+  readonly stoppingAtUnixMs: number | undefined;
   /** Whether systemd will restart the service because of the unit's `Restart=`. */
   readonly willRestart: boolean;
   /** The exit code. Null after a clean exit or a signal. */
@@ -27,6 +27,8 @@ const RESTART_SCHEDULED_ID = "5eb03494b6584870a536b337290809b3";
 
 interface JournalMessage {
   readonly MESSAGE_ID: string;
+  /** Unix microseconds. */
+  readonly __REALTIME_TIMESTAMP: string;
   readonly EXIT_CODE?: string;
   /** The exit code, or the number of the signal. */
   readonly EXIT_STATUS?: string;
@@ -61,8 +63,9 @@ export async function readServiceExit(root: Root, invocation: string): Promise<S
   if (!hasMessage(PROCESS_EXITED_ID) && !hasMessage(UNIT_SUCCEEDED_ID)) return null;
 
   const { EXIT_CODE, EXIT_STATUS = "" } = messages.find(({ MESSAGE_ID }) => MESSAGE_ID === PROCESS_EXITED_ID) ?? {};
+  const stopping = messages.find(({ MESSAGE_ID }) => MESSAGE_ID === UNIT_STOPPING_ID);
   return {
-    wasStopped: hasMessage(UNIT_STOPPING_ID),
+    stoppingAtUnixMs: stopping && Number(stopping["__REALTIME_TIMESTAMP"]) / 1000,
     willRestart: hasMessage(RESTART_SCHEDULED_ID),
     exitCode: EXIT_CODE === "exited" ? Number(EXIT_STATUS) : null,
     signal: EXIT_CODE === "killed" || EXIT_CODE === "dumped" ? signalName(Number(EXIT_STATUS)) : null,

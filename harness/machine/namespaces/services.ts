@@ -1,7 +1,7 @@
 /** Controls a machine's services through systemd, and records every process start, signal and exit. */
 import { watch, type FSWatcher } from "node:fs";
 import { join } from "node:path";
-import { DrillError, messageOf, runSecrets, tryOr, waitUntil } from "../../core/index.ts";
+import { DrillError, messageOf, runSecrets, runTimeOf, tryOr, waitUntil } from "../../core/index.ts";
 import { redactVariable, type Actor } from "../../ledger/index.ts";
 import { BootError } from "../boot-error.ts";
 import type { Disk } from "../disk/disk.ts";
@@ -309,14 +309,18 @@ export class Services implements AsyncDisposable {
   async #recordExit(service: RunningService): Promise<void> {
     const exit = this.#poweredOffBy === null ? await this.#awaitExit(service.invocation) : null;
     const signalIfUnknown = this.#poweredOffBy === null ? null : "SIGKILL";
-    const { exitCode = null, signal = signalIfUnknown, wasStopped = false } = exit ?? {};
+    const { exitCode = null, signal = signalIfUnknown, stoppingAtUnixMs } = exit ?? {};
     const wasKilled = signal !== null && !CRASH_SIGNALS.has(signal);
 
     let actor = service.killedBy() ?? this.#poweredOffBy;
     // If the harness did not stop or kill the service, a shell command did.
-    if (actor === null && (wasStopped || wasKilled)) {
+    if (actor === null && stoppingAtUnixMs !== undefined) {
       actor = this.#shellActor;
-      service.record("signalled", { actor, signal: wasStopped ? "SIGTERM" : signal });
+      const requestedAtMs = runTimeOf(this.#options.run.clock, stoppingAtUnixMs);
+      service.record("signalled", { actor, signal: "SIGTERM", requestedAtMs });
+    } else if (actor === null && wasKilled) {
+      actor = this.#shellActor;
+      service.record("signalled", { actor, signal });
     }
 
     service.record("exited", { actor, exitCode, signal });
