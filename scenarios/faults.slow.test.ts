@@ -66,16 +66,17 @@ test.for(drillsWithoutDocker)(
   },
 );
 
-test("tries every built-in fault behind links, unless its drills need Kubernetes", () => {
+test("tries every built-in fault behind links, unless it has no drill without Kubernetes", () => {
   const tried = new Set(drillsWithoutDocker.map(({ faultName }) => faultName));
   const untried = [...FAULT_TYPES.keys()].filter((name) => !tried.has(name));
 
-  // Of these, only crashLoop and powerCut touch data, both through `Disk`. See crash-loop.test.ts.
+  // Of these, only crashLoop, loseDisks and powerCut touch data, all through `Disk`. See crash-loop.test.ts.
   expect(untried.toSorted()).toEqual([
     "breakComponent",
     "crashLoop",
     "deleteNamespace",
     "kill({ machine: true })",
+    "loseDisks",
     "powerCut",
   ]);
 });

@@ -1,5 +1,5 @@
 /** A platform is declared, and a cluster is running. */
-export { readCertificates, withCertificate } from "./certificates.ts";
+export { certificatesOf, readCertificates, withCertificate, type CertificateFile } from "./certificates.ts";
 export type { Cluster } from "./cluster.ts";
 export { definePlatform } from "./define-platform.ts";
 export * from "./features.ts";

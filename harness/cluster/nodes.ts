@@ -52,7 +52,7 @@ export interface Nodes extends Partial<Pick<Site, "kubectl" | "namespace" | "sta
 
 /** The variables that describe a node in its own shells. */
 export function ownVariablesOf({ address, clientUrl, name, peerUrl }: ClusterNode): Record<string, string> {
-  return { NODE_NAME: name, NODE_ADDRESS: address, CLIENT_URL: clientUrl, PEER_URL: peerUrl };
+  return { NODE_NAME: name, NODE_ADDRESS: address, OLD_ADDRESS: address, CLIENT_URL: clientUrl, PEER_URL: peerUrl };
 }
 
 export function portsOf({ member, store }: NodeGroup): Ports {

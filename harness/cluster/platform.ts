@@ -102,7 +102,8 @@ export interface Member {
   readonly configFile?: string | undefined;
   /**
    * The absolute paths of the certificates, for `expireCertificates`. Each CA is a `NAME.crt` with its `NAME.key` on the
-   * members. The others are PEM files or kubeconfigs, and a machine may lack some. Default: not known.
+   * members. The others are PEM files or kubeconfigs, and a machine may lack some. Those that etcd's settings name are
+   * found anyway. Default: not known.
    */
   readonly pki?: { readonly authorities: readonly string[]; readonly certificates: readonly string[] } | undefined;
   /** Default: 2379 and 2380 for etcd, 8001 and 9001 for dqlite, and 6443 for the API server. */

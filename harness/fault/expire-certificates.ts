@@ -2,7 +2,13 @@
 import type { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { connect } from "node:tls";
-import { readCertificates, withCertificate, type Cluster } from "../cluster/index.ts";
+import {
+  certificatesOf,
+  readCertificates,
+  withCertificate,
+  type CertificateFile,
+  type Cluster,
+} from "../cluster/index.ts";
 import { runTimeOf, waitUntil } from "../core/index.ts";
 import type { Disk } from "../machine/index.ts";
 import { expiredCopy, type ClusterNode } from "../store/index.ts";
@@ -23,7 +29,7 @@ const SYMPTOM_TIMEOUT_MS = 15_000;
 const POD_START_TIMEOUT_MS = 120_000;
 
 /**
- * Replaces the certificates of the platform's `pki` with copies that expired an hour ago, on all members and workers.
+ * Replaces etcd's certificates and those of the platform's `pki` with copies that expired an hour ago, on all machines.
  * Keys, CAs and clocks stay. etcd restarts, because open connections outlast a certificate. With kubeadm, so do the
  * controller manager, the scheduler and the kubelets. The API server and all other pods run on.
  * A certificate that is still expired after the recovery fails the drill.
@@ -47,9 +53,15 @@ export const expireCertificates = faultType(
       hasSlowSymptoms: true,
       drillDefaults: CLUSTER_DOWN,
       inject: async ({ nodes }, context) => {
-        const { pki, workers = [], workstation } = context.cluster;
-        const paths = [...(pki?.certificates ?? []), OPERATOR_KUBECONFIG];
-        for (const { disk } of [...nodes, ...workers, workstation]) await expireFiles(disk, paths, context.cluster);
+        const { cluster, run } = context;
+        const { workers = [], workstation } = cluster;
+
+        for (const node of [...nodes, ...workers]) {
+          await expireFiles(node.disk, certificatesOf(node, cluster, run.clock), cluster);
+        }
+        for (const { disk } of [...nodes, workstation]) {
+          await expireFiles(disk, readCertificates(disk, [OPERATOR_KUBECONFIG]), cluster);
+        }
 
         await killAll(nodes);
         await (hasKubelets ? restartKubernetes(nodes, context) : startAll(nodes));
@@ -60,12 +72,12 @@ export const expireCertificates = faultType(
   },
 );
 
-async function expireFiles(disk: Disk, paths: readonly string[], { nodes, pki }: Cluster): Promise<void> {
+async function expireFiles(disk: Disk, files: readonly CertificateFile[], { nodes, pki }: Cluster): Promise<void> {
   const authorities = nodes.flatMap((node) =>
     readCertificates(node.disk, pki?.authorities ?? []).map((file) => ({ ...file, node })),
   );
 
-  for (const { certificate, path } of readCertificates(disk, paths)) {
+  for (const { certificate, path } of files) {
     const issuer = authorities.find((authority) => certificate.verify(authority.certificate.publicKey));
     if (issuer === undefined) throw injectionError(`none of the platform's CAs has signed ${path}`);
 
@@ -128,8 +140,8 @@ async function probeKubelet(node: ClusterNode, context: ProbeContext): Promise<O
   });
 }
 
-async function probeFiles({ disk }: ClusterNode, context: ProbeContext): Promise<Observation> {
-  const files = readCertificates(disk, context.cluster.pki?.certificates ?? []);
+async function probeFiles(node: ClusterNode, context: ProbeContext): Promise<Observation> {
+  const files = certificatesOf(node, context.cluster, context.run.clock);
   const expiredPaths = files.filter(({ certificate }) => hasExpired(certificate, context)).map(({ path }) => path);
 
   return { seen: expiredPaths.length > 0, detail: `expired: ${expiredPaths.join(", ") || "none"}` };

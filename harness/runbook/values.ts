@@ -64,7 +64,7 @@ export function machineNames({ nodes, roles, workers = [] }: RunEnv, part: Runbo
 }
 
 /** The variables that describe the machine at hand. */
-export const OWN_VARIABLE: RegExp = /^(?:(?:CLIENT|PEER)_URL|NODE_(?:NAME|ADDRESS))$/;
+export const OWN_VARIABLE: RegExp = /^(?:(?:CLIENT|PEER)_URL|NODE_(?:NAME|ADDRESS)|OLD_ADDRESS)$/;
 
 const SHELL_VARIABLES = new Set(
   `HOME PATH USER LOGNAME SHELL TERM HOSTNAME OSTYPE PWD OLDPWD RANDOM SECONDS EPOCHSECONDS EPOCHREALTIME UID EUID PPID

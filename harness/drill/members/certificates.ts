@@ -1,13 +1,13 @@
 /** Records the certificates as the recovery has left them. A member's start shows only its own, and a renewal needs no start. */
-import { readCertificates } from "../../cluster/index.ts";
+import { certificatesOf } from "../../cluster/index.ts";
 import { describeCertificate } from "../../store/index.ts";
 import { withWorkers, type WatchContext } from "../stage.ts";
 
 export function recordCertificates({ cluster, ledger, run }: WatchContext): void {
-  for (const { disk, name } of withWorkers(cluster).nodes) {
-    for (const { certificate, path } of readCertificates(disk, cluster.pki?.certificates ?? [])) {
+  for (const node of withWorkers(cluster).nodes) {
+    for (const { certificate, path } of certificatesOf(node, cluster, run.clock)) {
       const { names, validUntilMs } = describeCertificate(certificate, run.clock);
-      ledger.record({ kind: "certificate", atMs: run.clock.nowMs(), node: name, path, names, validUntilMs });
+      ledger.record({ kind: "certificate", atMs: run.clock.nowMs(), node: node.name, path, names, validUntilMs });
     }
   }
 }

@@ -36,7 +36,7 @@ export function etcd(input: EtcdOptions = {}): Platform {
       configFile,
       pki: {
         authorities: options.authorityKey === "with-members" ? [LAYOUT.authority] : [],
-        certificates: [LAYOUT.memberCertificate],
+        certificates: [],
       },
       disk: diskBytes === undefined ? undefined : { path: dataDir, bytes: diskBytes },
       upgrade: async (node) => switchToNextVersion(node, configFile),

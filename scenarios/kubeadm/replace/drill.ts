@@ -3,18 +3,9 @@ import { defineDrill, kind, loseMachines } from "drillbook";
 
 export default defineDrill({
   title: "one of three control planes is deleted, and its old member is still listed",
-  proves: "that a new control plane joins only after the old member is removed, and that no acknowledged write is lost",
+  proves: "that a new control plane joins once the old member is removed, and that no acknowledged write is lost",
   cluster: kind({ controlPlanes: 3, workers: 0 }),
   // A new leader would not know how far the lost member had got, and could take the empty one for it.
   fault: loseMachines({ targets: "a-follower" }),
   membership: { clusterId: "kept" },
-  runbook: "join-only.md",
-  expected: {
-    kind: "failed",
-    findings: ["every-step-ran", "converged", "every-member-writes"],
-    stopsAt: ["join"],
-    reason: "deleting a node does not remove its etcd member",
-    docsHeading: "A deleted node is still a member of etcd",
-    corrected: { runbook: "runbook.md" },
-  },
 });
