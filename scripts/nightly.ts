@@ -16,7 +16,15 @@ import { tryOr, unknownName } from "../harness/core/index.ts";
 import { parseSuite } from "../harness/judge/index.ts";
 import { outcomeReasons } from "../harness/report/index.ts";
 import { DEFAULT_KUBERNETES } from "../harness/tools/index.ts";
-import { NUMBERED_SLICES, onKubernetes, singleCasesOf, slicesOf, type Job, type ListedCase, type Slice } from "./nightly/slices.ts";
+import {
+  NUMBERED_SLICES,
+  onKubernetes,
+  singleCasesOf,
+  slicesOf,
+  type Job,
+  type ListedCase,
+  type Slice,
+} from "./nightly/slices.ts";
 import { formatTable, parseTable, stalestFirst, type Table } from "./nightly/table.ts";
 import { parseScriptOptions } from "./script-options.ts";
 

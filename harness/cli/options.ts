@@ -71,6 +71,8 @@ export function parseVersion(
   text: string,
   versions: Readonly<Record<string, string>> = {},
 ): Readonly<Record<string, string>> {
+  if (text.includes(",")) throw new InvalidArgumentError("Give one version: --matrix runs several.");
+
   const match = /^([a-z][a-z0-9-]*)=v?(\d+\.\d+(\.\d+(?:-[0-9A-Za-z.]+)?)?)$/.exec(text);
   const [, name = "", version = "", patch] = match ?? [];
 

@@ -33,21 +33,17 @@ export function requiredPrograms(platform: Platform): readonly string[] {
 export function withVersions(platform: Platform, versions: Readonly<Record<string, string>> = {}): Platform {
   if (!hasFeature(platform, "pods")) return platform;
 
-  if ("etcd" in versions && !installsServer(platform)) {
-    const remedy =
-      "staticPod" in platform.member.runsAs ? "Choose kubernetes=VERSION instead." : "Leave the option out.";
-    throw badInput(
-      `${platform.name} cannot run with etcd ${versions["etcd"]}: its etcd comes with an image. ${remedy}`,
-    );
+  const { program } = storeOf(platform);
+  const isStaticPod = "staticPod" in platform.member.runsAs;
+  const comesWithImage = isStaticPod || !(program in platform.programs);
+  if (program in versions && comesWithImage) {
+    const problem = `${platform.name} cannot run with ${program} ${versions[program]}: its ${program} comes with an image`;
+    throw badInput(`${problem}. ${isStaticPod ? "Choose kubernetes=VERSION instead" : "Leave the option out"}.`);
   }
 
   const version = versions["kubernetes"] ?? platform.kind?.version ?? DEFAULT_KUBERNETES;
   refuseOldVersion(KUBERNETES, version);
   return { ...platform, kind: { ...platform.kind, version } };
-}
-
-function installsServer({ member, programs }: Platform): boolean {
-  return "etcd" in programs && !("staticPod" in member.runsAs);
 }
 
 /** On kind, kubectl and etcd's tools must fit the servers. */

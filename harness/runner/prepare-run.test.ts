@@ -60,7 +60,10 @@ test.for([
 
 test.for([
   { versions: { etcd: "3.5.21" }, message: "Choose kubernetes=VERSION instead" },
-  { versions: { kubernetes: "1.33" }, message: "1.34 is needed" },
+  { versions: { kubernetes: "1.33" }, message: "1.34 or later is needed" },
 ])("refuses $versions on kind", async ({ message, versions }) => {
-  await expect(platformOnKind(versions)).rejects.toMatchObject({ code: "usage", message: expect.stringContaining(message) });
+  await expect(platformOnKind(versions)).rejects.toMatchObject({
+    code: "usage",
+    message: expect.stringContaining(message),
+  });
 });

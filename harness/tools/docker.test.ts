@@ -1,7 +1,14 @@
 import { expect, test } from "vitest";
 import { fakeEngine, type FakeEngine } from "../../fixtures/tools/fake-engine.ts";
 import { fakeMachine } from "../../fixtures/tools/fake-machine.ts";
-import { ensureImageBuilt, findEngine, PRIVATE_DOCKER_HOST, ensureImagePulled, usesStandIn, type DockerEngine } from "./docker.ts";
+import {
+  ensureImageBuilt,
+  findEngine,
+  PRIVATE_DOCKER_HOST,
+  ensureImagePulled,
+  usesStandIn,
+  type DockerEngine,
+} from "./docker.ts";
 import { inspectDocker } from "./inspect.ts";
 
 const DOCKERFILE = "FROM debian:trixie-slim\nRUN true\n";

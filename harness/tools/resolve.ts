@@ -184,7 +184,7 @@ function validateVersions(versions: Readonly<Record<string, string>>, names: rea
 export function refuseOldVersion({ minimum, name }: ProgramGroup, version: string): void {
   if (isAtLeast(version, minimum.version)) return;
 
-  const message = `${name} ${version} cannot be drilled: ${minimum.version} is needed, because ${minimum.reason}.`;
+  const message = `${name} ${version} cannot be drilled: ${minimum.version} or later is needed, because ${minimum.reason}.`;
   throw new DrillError("usage", "programs", message);
 }
 

@@ -16,14 +16,7 @@ import { DrillError, formatMs, matchesVersion, minorOf, tryOr } from "../core/in
 import { cachedFolders, lookupToObtain, readCachedPrograms, type CacheEntry } from "./cache.ts";
 import { outputOf, runCommand } from "./command.ts";
 import { unpackPackages, whyPackagesUnavailable } from "./debian-packages.ts";
-import {
-  findOnPath,
-  isAtLeast,
-  type Lookup,
-  type ObtainOptions,
-  type ProgramGroup,
-  type ToolHost,
-} from "./program.ts";
+import { findOnPath, isAtLeast, type Lookup, type ObtainOptions, type ProgramGroup, type ToolHost } from "./program.ts";
 
 const LIST_VERSIONS_TIMEOUT_MS = 60_000;
 

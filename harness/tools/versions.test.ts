@@ -68,7 +68,7 @@ describe("requested versions", () => {
   test("rejects a version below the minimum before any lookup", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
-    await expect(resolve(machine, { etcd: "3.4.30" })).rejects.toThrow(/3\.5 is needed, because etcdutl/);
+    await expect(resolve(machine, { etcd: "3.4.30" })).rejects.toThrow(/3\.5 or later is needed, because etcdutl/);
     expect(machine.count("go list")).toBe(0);
   });
 

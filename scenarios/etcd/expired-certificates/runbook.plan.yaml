@@ -1,5 +1,5 @@
 runbook: runbook.md
-variables: [ ETCDCTL_* ]
+variables: [ETCDCTL_*]
 steps:
   - { block: openssl x509, on: each member }
   - { block: etcdctl endpoint health, on: workstation, readOnly: true }

@@ -1,5 +1,5 @@
 runbook: restore.md
-variables: [ ETCDCTL_*, NODE_*, OLD_ADDRESS, PEER_URL, N1_*, N2_*, N3_* ]
+variables: [ETCDCTL_*, NODE_*, OLD_ADDRESS, PEER_URL, N1_*, N2_*, N3_*]
 before:
   - { block: snapshot save, on: workstation, backup: true }
 steps:

@@ -1,5 +1,5 @@
 runbook: runbook.md
-variables: [ ETCDCTL_*, FAILED_*, NODE_*, OLD_ADDRESS ]
+variables: [ETCDCTL_*, FAILED_*, NODE_*, OLD_ADDRESS]
 steps:
   - { block: member update, on: healthy }
   - { block: openssl req, on: failed }

@@ -1,5 +1,5 @@
 runbook: files-only.md
-variables: [ OLD_ADDRESS, NODE_ADDRESS ]
+variables: [OLD_ADDRESS, NODE_ADDRESS]
 steps:
   - { block: sed -i, on: master-0 }
 reviewed:

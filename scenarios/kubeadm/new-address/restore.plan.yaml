@@ -1,5 +1,5 @@
 runbook: restore.md
-variables: [ OLD_ADDRESS, NODE_ADDRESS, PEER_URL ]
+variables: [OLD_ADDRESS, NODE_ADDRESS, PEER_URL]
 before:
   - { block: snapshot save, on: master-0, backup: true }
 steps:

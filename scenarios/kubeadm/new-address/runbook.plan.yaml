@@ -1,5 +1,5 @@
 runbook: runbook.md
-variables: [ OLD_ADDRESS, NODE_ADDRESS ]
+variables: [OLD_ADDRESS, NODE_ADDRESS]
 steps:
   - { block: sed -i, on: master-0 }
   - { block: phase certs, on: master-0 }
