@@ -206,3 +206,13 @@ test("shows three lines before and after the failed step", async () => {
   const numbers = [before, lines, after].map((part) => part.map((line) => parseInt(line)));
   expect(numbers).toEqual([[5, 6, 7], [8], [9, 10, 11]]);
 });
+
+test.for([
+  { outcome: "inconclusive", isFirst: true },
+  { outcome: "failed", isFirst: false },
+] as const)("opens a verdict that is $outcome with a blocked request: $isFirst", ({ isFirst, outcome }) => {
+  const { summary } = report({ outcome, blockedDestinations: ["hooks.example.test"] });
+
+  expect(summary).toContain("hooks.example.test");
+  expect(summary.startsWith("Drillbook blocked")).toBe(isFirst);
+});

@@ -60,13 +60,17 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
   const { causes = [] } = result;
   const headline = headlineOf(result, failedStep);
   const allowedHarm = result.findings.flatMap(({ allowed }) => allowed ?? []);
+
+  // A blocked request that may have stopped the runbook makes the run inconclusive. Any other is not the cause.
+  const outside = describeOutside(result);
+  const isOutsideFirst = result.allowOutside === true || result.outcome === "inconclusive";
+  const opening = isOutsideFirst ? [outside, headline, ...reasons] : [headline, ...reasons, outside];
+
   return {
     result,
     verdict: verdictOf(result),
     summary: [
-      describeOutside(result),
-      headline,
-      ...reasons,
+      ...opening,
       ...allowedHarm,
       ...limitsOfPass(ledger, result),
       ...describeSkippedPlays(ledger),
