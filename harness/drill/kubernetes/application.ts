@@ -18,10 +18,14 @@ export interface KubeObject {
     readonly nodeName?: string;
     readonly ports?: readonly { readonly nodePort?: number }[];
     readonly renewTime?: string;
-    readonly template?: object;
+    readonly template?: PodTemplate;
     readonly unschedulable?: boolean;
   };
   readonly status?: { readonly containerStatuses?: readonly { readonly state: { readonly running?: object } }[] };
+}
+
+interface PodTemplate {
+  readonly metadata?: Pick<KubeObject["metadata"], "annotations">;
 }
 
 export type Call = (request: ApiRequest) => Promise<ApiReply>;
@@ -138,7 +142,16 @@ export async function remove(call: Call, app: App): Promise<void> {
 
 /** A digest of what people put into an object. Controllers may change the rest, such as the number of replicas. */
 export function contentOf({ data, spec }: KubeObject): string {
-  return hashValue(JSON.stringify(data ?? spec?.template ?? spec ?? null));
+  const template = spec?.template && withoutRestartTime(spec.template);
+  return hashValue(JSON.stringify(data ?? template ?? spec ?? null));
+}
+
+/** `kubectl rollout restart` works by writing the time into the template. */
+function withoutRestartTime({ metadata = {}, ...template }: PodTemplate): PodTemplate {
+  const { annotations = {}, ...otherMetadata } = metadata;
+  const { "kubectl.kubernetes.io/restartedAt": _time, ...otherAnnotations } = annotations;
+
+  return { ...template, metadata: { ...otherMetadata, annotations: otherAnnotations } };
 }
 
 /** The digests of the shop's objects, and of those that the user's manifests have applied, by path. */
