@@ -102,7 +102,7 @@ const KUBERNETES_RELEASE: OfficialRelease = {
 const KUBERNETES_BUILD: GoBuild = {
   pins: "kubernetes",
   module: "k8s.io/kubernetes",
-  buildTime: "10 minutes on two idle cores",
+  buildTime: "10 to 20 minutes on two cores",
   // Without these linker flags, the programs report no version.
   linkerFlags: (version) => {
     const [major = "", minor = ""] = version.split(".");
