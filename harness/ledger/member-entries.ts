@@ -131,7 +131,13 @@ export const MEMBER_ENTRIES = taggedSchemas("kind", { atMs })({
   /** A member has moved to another address of the run's network. Clients and probes use it from now on. */
   "node-moved": { node: safe, address: safe, clientUrl: safe, peerUrl: safe },
   /** A member's certificate, or one that the platform lists, at the end of the recovery. */
-  certificate: { node: safe, path: setting, names: z.array(setting), validUntilMs: atMs },
+  certificate: {
+    node: safe,
+    path: setting,
+    subject: setting.exactOptional(),
+    names: z.array(setting),
+    validUntilMs: atMs,
+  },
   /** Ends this part of the change log, and lists what it may have missed. */
   "members-watched": {
     gaps: z.array(

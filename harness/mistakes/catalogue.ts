@@ -31,6 +31,7 @@ import { noWaitForEtcd } from "./no-wait-for-etcd.ts";
 import { notASnapshot } from "./not-a-snapshot.ts";
 import { notReloaded } from "./not-reloaded.ts";
 import { notRestarted } from "./not-restarted.ts";
+import { oldAddressKept } from "./old-address-kept.ts";
 import { oldDataKept } from "./old-data-kept.ts";
 import { oldMemberListed } from "./old-member-listed.ts";
 import { olderBackup } from "./older-backup.ts";
@@ -77,6 +78,7 @@ export const MISTAKES: readonly Mistake[] = [
   startedEmpty,
   wrongOwner,
   unreadableKey,
+  oldAddressKept,
   certificateForOldAddress,
   wrongCertificate,
   certificateNotRenewed,

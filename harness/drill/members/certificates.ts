@@ -6,8 +6,16 @@ import { withWorkers, type WatchContext } from "../stage.ts";
 export function recordCertificates({ cluster, ledger, run }: WatchContext): void {
   for (const node of withWorkers(cluster).nodes) {
     for (const { certificate, path } of certificatesOf(node, cluster, run.clock)) {
-      const { names, validUntilMs } = describeCertificate(certificate, run.clock);
-      ledger.record({ kind: "certificate", atMs: run.clock.nowMs(), node: node.name, path, names, validUntilMs });
+      const { names, subject, validUntilMs } = describeCertificate(certificate, run.clock);
+      ledger.record({
+        kind: "certificate",
+        atMs: run.clock.nowMs(),
+        node: node.name,
+        path,
+        subject,
+        names,
+        validUntilMs,
+      });
     }
   }
 }

@@ -16,6 +16,7 @@ export interface Difference {
     | "job-lost"
     | "job-changed"
     | "unit-setting"
+    | "credentials-borrowed"
     | "user-added"
     | "login-changed"
     | "system-files"

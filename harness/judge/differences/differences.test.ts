@@ -110,3 +110,15 @@ test("accepts a further key that only the member's user can read", () => {
   const key = { path: "/etc/etcd/pki/client.key", holds: "key", isPublic: false, users: ["etcd"] } as const;
   expect(furtherHarmIn(withMachineAfter(() => ({ readableSecrets: [key] })))).toEqual([]);
 });
+
+test.for([
+  { file: "kubelet.conf", subject: "O=system:nodes, CN=system:node:n1", harms: 0 },
+  { file: "kubelet.conf", subject: "O=system:nodes, CN=system:node:n2", harms: 1 },
+  { file: "kubelet.conf", subject: "O=system:masters, CN=kubernetes-super-admin", harms: 1 },
+  { file: "super-admin.conf", subject: "O=system:masters, CN=kubernetes-super-admin", harms: 0 },
+])("finds $harms harms if $file on n1 is for $subject", ({ file, harms, subject }) => {
+  const fields = { atMs: 1, node: "n1", path: `/etc/kubernetes/${file}`, subject, names: [], validUntilMs: 2 };
+  const ledger: Ledger = { ...sound, entries: [...sound.entries, { kind: "certificate", ...fields }] };
+
+  expect(furtherHarmIn(ledger)).toHaveLength(harms);
+});

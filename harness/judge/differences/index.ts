@@ -6,6 +6,7 @@ import { accessDifferences, secretsOnWorkstation } from "./access.ts";
 import { addressDifferences, shortCertificates } from "./addresses.ts";
 import type { ComparedMachine, Difference } from "./difference.ts";
 import { jobDifferences } from "./jobs.ts";
+import { borrowedCredentials } from "./kubelets.ts";
 import { compareStarts, nextStartDifferences } from "./settings.ts";
 import { untestedChanges } from "./system-files.ts";
 import { unitDifferences } from "./units.ts";
@@ -30,6 +31,7 @@ export const differencesOf = memoize((evidence: Evidence): readonly Difference[]
     ...machines.flatMap((machine) => [...addressDifferences(machine, evidence), ...unitDifferences(machine, evidence)]),
     ...jobDifferences(machines, evidence),
     ...machines.flatMap((machine) => [...accessDifferences(machine, evidence)]),
+    ...borrowedCredentials(evidence),
     ...addedUsers(evidence),
     ...platformChanges(evidence),
   ];
