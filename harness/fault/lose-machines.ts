@@ -18,6 +18,7 @@ import { addressesChanged, moveMachines, WHAT_FOLLOWS } from "./move-machines.ts
 import {
   dataFoldersGone,
   eventually,
+  memberPortsClosed,
   minoritySymptoms,
   onEveryNode,
   probeDataFolder,
@@ -137,11 +138,9 @@ async function probeLostDisk(node: ClusterNode, context: ProbeContext): Promise<
 }
 
 function memberDownSymptoms(targets: Targets, platform: FaultPlatform): Readonly<Record<string, Probe>> {
-  // kine has no port for clients. Theirs belongs to the API server, which runs on.
-  const isKine = platform.features.includes("dqlite") && !platform.features.includes("keys");
-  if (isKine) return { ...MEMBER_DOWN_SYMPTOMS, "ports-closed": refusesConnections("peerUrl") };
-
-  if (!platform.features.includes("pods")) return MEMBER_DOWN_SYMPTOMS;
+  if (!platform.features.includes("pods")) {
+    return { "target-processes-are-gone": processesGone, "ports-closed": memberPortsClosed(platform) };
+  }
 
   // The harness cannot reach a pod's own ports, so a failed write stands in for them.
   return { "target-processes-are-gone": processesGone, ...minoritySymptoms(targets, platform) };
@@ -204,7 +203,8 @@ export const loseMachines = faultType(
     const place = newAddresses ? `new addresses; ${WHAT_FOLLOWS}` : "their addresses";
 
     const symptoms: Record<string, Probe> = {
-      ...MEMBER_DOWN_SYMPTOMS,
+      "target-processes-are-gone": processesGone,
+      "ports-closed": refusesConnections("clientUrl", "peerUrl"),
       "target-machines-hold-programs-only": onEveryNode(async (node, context) =>
         probeEmptyMachine(node, await hasDataFolder(node, context, platform)),
       ),
@@ -244,11 +244,6 @@ export const loseMachines = faultType(
     });
   },
 );
-
-const MEMBER_DOWN_SYMPTOMS = {
-  "target-processes-are-gone": processesGone,
-  "ports-closed": refusesConnections("clientUrl", "peerUrl"),
-};
 
 /** The others may have to elect a leader first. */
 const MEMBER_LIST_TIMEOUT_MS = 15_000;

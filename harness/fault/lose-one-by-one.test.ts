@@ -15,7 +15,7 @@ import type { LedgerEntry } from "../ledger/index.ts";
 import { armFault } from "./arm-fault.ts";
 import { countWorkloadWrites } from "./client-writes.ts";
 import { loseOneByOne } from "./lose-one-by-one.ts";
-import { CLOSED_PORT_SYMPTOMS } from "./probes.ts";
+import { memberPortsClosed } from "./probes.ts";
 
 const NODES = ["n1", "n2", "n3"];
 
@@ -106,11 +106,22 @@ test("measures after a timeout if the survivors elect no leader", async () => {
   expect(begins?.atMs).toBeGreaterThanOrEqual(15_000);
 });
 
-test("sees the ports as closed only once they refuse connections", async () => {
+async function listen() {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
-  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+
+  const { port } = server.address() as AddressInfo;
+  return { url: `https://127.0.0.1:${port}`, close: async () => server[Symbol.asyncDispose]() };
+}
+
+test.for([
+  { member: "etcd", features: ["etcd", "keys"], ownsClientPort: true },
+  { member: "kine", features: ["dqlite"], ownsClientPort: false },
+] as const)("sees $member's ports as closed once its own refuse connections", async ({ features, ownsClientPort }) => {
+  const client = await listen();
+  const peer = await listen();
   const cluster = fakeCluster({ nodes: NODES });
+  const nodes = cluster.nodes.slice(0, 1).map((node) => ({ ...node, clientUrl: client.url, peerUrl: peer.url }));
 
   const probing = {
     cluster,
@@ -121,14 +132,12 @@ test("sees the ports as closed only once they refuse connections", async () => {
     when: "after",
   } as const;
 
-  const nodes = cluster.nodes.slice(0, 1).map((node) => ({ ...node, clientUrl: url, peerUrl: url }));
-  const seen = async (): Promise<readonly unknown[]> =>
-    Promise.all(Object.values(CLOSED_PORT_SYMPTOMS).map(async (probe) => (await probe({ nodes }, probing)).seen));
-  expect(await seen()).toEqual([false, false]);
+  const probe = memberPortsClosed({ features });
+  expect(await probe({ nodes }, probing)).toMatchObject({ seen: false });
 
-  const closed = once(server, "close");
-  server.close();
-  await closed;
+  await peer.close();
+  expect(await probe({ nodes }, probing)).toMatchObject({ seen: !ownsClientPort });
 
-  expect(await seen()).toEqual([true, true]);
+  await client.close();
+  expect(await probe({ nodes }, probing)).toMatchObject({ seen: true });
 });

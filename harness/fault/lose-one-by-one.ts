@@ -10,7 +10,7 @@ import { defineFault } from "./define-fault.ts";
 import { CLUSTER_DOWN } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
 import type { ChosenTargets, FaultContext } from "./fault.ts";
-import { CLOSED_PORT_SYMPTOMS } from "./probes.ts";
+import { memberPortsClosed } from "./probes.ts";
 import { killAll, startAll } from "./steps.ts";
 import { maxElectionMs, statusesOf } from "./targets.ts";
 
@@ -34,7 +34,7 @@ export const loseOneByOne = faultType(
     // It ends by itself, so no runbook is for it.
     disasters: [],
   },
-  () =>
+  (_options: void, platform) =>
     defineFault({
       id: FAULT_ID,
       effect: "the members are killed one after another until none is left; then all are started again",
@@ -52,7 +52,7 @@ export const loseOneByOne = faultType(
       inject: killAndMeasure,
       temporary: { forMs: ALL_MEMBERS_DOWN_MS },
       lift: async ({ nodes }) => startAll(nodes),
-      symptoms: CLOSED_PORT_SYMPTOMS,
+      symptoms: { "ports-closed": memberPortsClosed(platform) },
     }),
 );
 

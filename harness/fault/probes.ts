@@ -142,11 +142,12 @@ export function refusesConnections(...urlFields: readonly ("clientUrl" | "peerUr
   });
 }
 
-/** Probes that check that every member that the fault hits refuses client and peer connections. */
-export const CLOSED_PORT_SYMPTOMS = {
-  "client-port-closed": refusesConnections("clientUrl"),
-  "peer-port-closed": refusesConnections("peerUrl"),
-};
+/** Returns a check that every member that the fault hits refuses connections at all of its own ports. */
+export function memberPortsClosed({ features }: Pick<FaultPlatform, "features">): Probe {
+  // kine has no port for clients. Theirs belongs to the API server, which runs on.
+  const isKine = features.includes("dqlite") && !features.includes("keys");
+  return isKine ? refusesConnections("peerUrl") : refusesConnections("clientUrl", "peerUrl");
+}
 
 /** Docker API paths that list all containers and all images (https://docs.docker.com/reference/api/engine). */
 const PATHS = { containers: "/containers/json?all=true", images: "/images/json?all=true" } as const;
