@@ -4,7 +4,8 @@
  */
 export function crc32HighestBitFirst(bytes: Uint8Array, initialCrc = 0): number {
   let crc = initialCrc;
-  for (const byte of bytes) crc = (crc << 8) ^ (MSB_FIRST_TABLE[(crc >>> 24) ^ byte] ?? 0);
+  // `for...of` takes almost three times as long, and a drill reads whole logs beside its workload.
+  for (let i = 0; i < bytes.length; i++) crc = (crc << 8) ^ (MSB_FIRST_TABLE[(crc >>> 24) ^ (bytes[i] ?? 0)] ?? 0);
   return crc >>> 0;
 }
 

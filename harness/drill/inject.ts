@@ -38,7 +38,7 @@ export async function injectFault(ctx: Context, backupPaths: readonly MachinePat
   const fault = faultToInject(drill, plan.control);
   await using cleanup = new AsyncDisposableStack();
 
-  const statuses = await statusesOf(ctx, { includeStoredLog: true });
+  const statuses = await statusesOf(ctx);
   const electionTimeoutMs = electionTimeoutMsOf(drill.platform);
   const armedFault = cleanup.use(
     await armFault(fault, { cluster, electionTimeoutMs, run, recorder: ledger, feed: ledger, statuses, backupPaths }),
