@@ -57,6 +57,26 @@ test("does not list a static pod that a step has stopped and started again", () 
   expect(summarizeLastingChanges(result)).toBe("");
 });
 
+test("does not list an enabled unit that a step starts after a power cut", () => {
+  const start = { kind: "unit-change", atMs: inStepMs, changedAtMs: inStepMs, node: "n1", event: "started" } as const;
+  const machine = {
+    user: null,
+    activeTimers: [],
+    limits: [],
+    writableFiles: [],
+    keyModes: {},
+    caCounts: {},
+    checksums: {},
+  };
+  const { result } = judgeWith(
+    { ...machine, kind: "machine-state", atMs: 0, when: "before", node: "n1", enabledUnits: ["old.service"] },
+    { ...start, unit: "old.service" },
+    { ...start, unit: "new.service" },
+  );
+
+  expect(summarizeLastingChanges(result)).toBe("new.service");
+});
+
 test("names a gap, and gives no step the changes in it", () => {
   const gap = { kind: "change-gap", sinceMs: 0, atMs: inStepMs, node: "n1", reason: "overflow", detail: "" } as const;
   const { report, result } = judgeWith(created, gap);

@@ -81,8 +81,17 @@ function lastingEvents(ledger: Ledger): readonly Change[] {
     // The log lacks what a controller brings back.
     const mayBeUndone = subject === "process" || (subject === "object" && effect === "removed");
     const isByRecovery = stepsAt(ledger, last).some(({ part }) => part === "recovery");
-    return isByRecovery && !mayBeUndone ? [last.change] : [];
+    return isByRecovery && !mayBeUndone && !startsEnabledUnit(last.change, ledger) ? [last.change] : [];
   });
+}
+
+/** Such a unit ran before the fault. The journal lacks its stop if the machine lost its power or its disk. */
+function startsEnabledUnit({ effect, name, node, subject }: Change, ledger: Ledger): boolean {
+  if (subject !== "unit" || effect !== "added") return false;
+
+  return entriesOf(ledger, "machine-state").some(
+    (state) => state.when === "before" && state.node === node && state.enabledUnits.includes(name),
+  );
 }
 
 function startOf(ledger: Ledger, phase: Phase): number {
