@@ -20,3 +20,9 @@ test("reads flags and nested fields, and skips a missing or invalid file", () =>
     { component: "kube-apiserver", settings: { v: "2", "authorization-mode": "RBAC" } },
   ]);
 });
+
+test("takes the last value of a field that a step has appended again", () => {
+  const [kubelet] = readComponents({ readText: () => "rotateCertificates: true\nrotateCertificates: false\n" });
+
+  expect(kubelet?.settings).toEqual({ rotateCertificates: "false" });
+});

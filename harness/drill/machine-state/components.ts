@@ -20,10 +20,13 @@ const WORDS = z.array(z.string()).default([]);
 const CONTAINER = z.object({ command: WORDS, args: WORDS });
 const POD = z.object({ spec: z.object({ containers: z.tuple([CONTAINER], z.unknown()) }) });
 
-/** Leaves out a file that is missing or invalid. Its component does not start, which other checks see. */
+/** The kubelet only warns about a repeated field (https://github.com/kubernetes/kubernetes/pull/83204). */
+const LENIENT = { uniqueKeys: false };
+
+/** Leaves out a file that is missing or invalid. The judge notes if it was there before the fault. */
 export function readComponents(disk: Pick<Disk, "readText">): readonly Component[] {
   return SOURCES.flatMap(({ component, path, read }) => {
-    const settings = tryOr(() => read(parse(disk.readText(path))), undefined);
+    const settings = tryOr(() => read(parse(disk.readText(path), LENIENT)), undefined);
     return settings === undefined ? [] : { component, path, settings: Object.fromEntries(settings) };
   });
 }

@@ -11,10 +11,28 @@ type Component = EntryOf<"component-settings">;
 export function* componentDifferences(evidence: Evidence): Generator<Difference> {
   const { after = [], before = [] } = Object.groupBy(evidence.all("component-settings"), ({ when }) => when);
 
-  for (const now of after) {
-    const old = before.find(({ component, node }) => component === now.component && node === now.node);
-    if (old !== undefined) yield* differencesOfComponent(old, now, evidence);
+  for (const old of before) {
+    const now = after.find(({ component, node }) => component === old.component && node === old.node);
+    if (now !== undefined) yield* differencesOfComponent(old, now, evidence);
+    else if (isStillExpected(old, evidence)) yield notCompared(old, evidence);
   }
+}
+
+/** False for a member that the recovery has removed, and if the drill ended before its second look. */
+function isStillExpected({ node }: Component, { all }: Evidence): boolean {
+  const { after = [], before = [] } = Object.groupBy(all("machine-state"), ({ when }) => when);
+  const isWorker = before.every((machine) => machine.node !== node);
+
+  return isWorker ? after.length > 0 : after.some((machine) => machine.node === node);
+}
+
+/** No proof of harm: the component may now read another file. */
+function notCompared(old: Component, evidence: Evidence): Difference {
+  const { component, node, path } = old;
+  const text = `${node}: ${component}'s settings were not compared, since ${path} is missing or invalid`;
+  const steps = stepsThatEdited(old, evidence);
+
+  return { kind: "component-setting", name: component, node, path, text, isHarmful: false, steps };
 }
 
 /** One difference for each harm, and one note for all other changes. */

@@ -18,6 +18,7 @@ export interface Difference {
     | "job-changed"
     | "unit-setting"
     | "credentials-borrowed"
+    | "secret-on-worker"
     | "user-added"
     | "login-changed"
     | "system-files"

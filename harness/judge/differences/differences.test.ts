@@ -140,6 +140,14 @@ test.for([
   expect(differences.map(({ isHarmful }) => isHarmful)).toEqual(harmful);
 });
 
+test.for(["n1", "worker-0"])("notes a component of %s whose file can no longer be read", (node) => {
+  const component = { node, component: "kubelet", path: "/config.yaml", settings: {} };
+  const ledger = withEntries(sound, [{ kind: "component-settings", atMs: 1, when: "before", ...component }]);
+
+  const differences = differencesOf(evidenceOf(ledger)).filter(({ kind }) => kind === "component-setting");
+  expect(differences).toMatchObject([{ node, path: "/config.yaml", isHarmful: false }]);
+});
+
 test("finds the control plane's secrets on a worker, and a kubelet without rotation", async () => {
   const ledger = await readLedger(join(LEDGERS, "../../ledgers/recorded/kubeadm-careless-renewal.failed.ndjson.gz"));
 

@@ -38,6 +38,6 @@ export function* secretsOnWorkers({ all, ledger }: Evidence): Generator<Differen
     if (after === undefined || original === undefined || !workers.has(node)) continue;
 
     const text = `${node}: ${path} is a copy of ${original.node}'s ${original.path}: whoever has this worker has the cluster`;
-    yield { kind: "credentials-borrowed", name: path, node, path, text, isHarmful: true, steps };
+    yield { kind: "secret-on-worker", name: path, node, path, text, isHarmful: true, steps };
   }
 }
