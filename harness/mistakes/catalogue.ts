@@ -6,6 +6,7 @@ import { authLeftOff } from "./auth-left-off.ts";
 import { backupOnLostDisk } from "./backup-on-lost-disk.ts";
 import { certificateForOldAddress } from "./certificate-for-old-address.ts";
 import { certificateNotRenewed } from "./certificate-not-renewed.ts";
+import { componentChanged } from "./component-changed.ts";
 import { dataInTmp } from "./data-in-tmp.ts";
 import { differentSnapshots } from "./different-snapshots.ts";
 import { differentTokens } from "./different-tokens.ts";
@@ -41,6 +42,7 @@ import { peerUrlNotUpdated } from "./peer-url-not-updated.ts";
 import { pkiLost } from "./pki-lost.ts";
 import { restoreIntoLiveFolder } from "./restore-into-live-folder.ts";
 import { restoreNotUsed } from "./restore-not-used.ts";
+import { secretOnWorker } from "./secret-on-worker.ts";
 import { segmentsMixed } from "./segments-mixed.ts";
 import { settingChanged } from "./setting-changed.ts";
 import { settingIgnored } from "./setting-ignored.ts";
@@ -126,7 +128,9 @@ export const MISTAKES: readonly Mistake[] = [
   leftDisabled,
   authLeftOff,
   settingChanged,
+  componentChanged,
   addressLost,
   jobStopped,
   openToOthers,
+  secretOnWorker,
 ];

@@ -48,6 +48,28 @@ test("blames the copy beside old segments, and not the reconfiguration of its so
   expect(causes).toMatchObject([{ mistake: "segments-mixed", places: [{ line: 45 }] }]);
 });
 
+const LEADERLESS = await readLedger(
+  join(import.meta.dirname, "../../fixtures/ledgers/recorded/microk8s-api.stale-node.failed.ndjson.gz"),
+);
+
+test("blames mixed segments if their node has led, and the running majority has no leader since", () => {
+  expect(judge(LEADERLESS).causes).toMatchObject([{ mistake: "segments-mixed", places: [{ line: 82 }] }]);
+});
+
+test("does not blame mixed segments for a missing leader if their node has never led", () => {
+  const runbookStartMs = entriesOf(LEADERLESS, "step")[0]?.startMs ?? 0;
+  const neverLed = edited(LEADERLESS, (entry) => {
+    if (entry.kind !== "cluster-probe" || entry.atMs < runbookStartMs) return entry;
+    return { ...entry, statuses: entry.statuses.map((status) => ({ ...status, leaderId: null })) };
+  });
+
+  expect(judge(neverLed).causes ?? []).not.toContainEqual(expect.objectContaining({ mistake: "segments-mixed" }));
+});
+
+test("does not list the files that a copy into the data folder has left as they were", () => {
+  expect(JSON.stringify(judge(LEADERLESS).troubles)).not.toContain("cluster.crt");
+});
+
 test("does not take a certificate that was expired at the start for the new one", async () => {
   const ledger = await recorded("renews-on-one-member");
 
@@ -75,6 +97,15 @@ test("blames a copied info.yaml only if it equals that of the id's owner", async
 
   expect(verdictOf(copied)).toContain("copied the info.yaml");
   expect(verdictOf(writtenAnew)).not.toContain("copied the info.yaml");
+});
+
+test("gives a fix for a kubelet's setting, and for secrets on a worker", async () => {
+  const file = "../../fixtures/ledgers/recorded/kubeadm-careless-renewal.failed.ndjson.gz";
+  const { causes = [] } = judge(await readLedger(join(import.meta.dirname, file)));
+  const fixes = causes.map(({ fix }) => fix).join("\n");
+
+  expect(fixes).toContain("keep rotateCertificates at true in /var/lib/kubelet/config.yaml");
+  expect(fixes).toContain("/etc/kubernetes/pki/ca.key");
 });
 
 test("blames the join if the old member is still listed", async () => {

@@ -1,9 +1,10 @@
+import { entriesOf } from "../ledger/index.ts";
 import { identityCopied } from "./identity-copied.ts";
-import type { Mistake } from "./mistake.ts";
+import type { FailedRun, Mistake } from "./mistake.ts";
 import { DQLITE } from "./sources.ts";
 import { staleSource } from "./stale-source.ts";
 import { stepsOf } from "./state/files.ts";
-import { membersWithCopiedData } from "./state/members.ts";
+import { membersOf, membersWithCopiedData, type StartedMember } from "./state/members.ts";
 import { describeTrouble, nodesOf, troublesOf, wordsOf } from "./state/trouble.ts";
 
 /** metadata1 and metadata2, which stay when the log is deleted. */
@@ -30,7 +31,9 @@ export const segmentsMixed: Mistake = {
       "read-back-complete",
       "no-stale-values",
     );
-    if (members.length === 0 || (!hasComplained && !isDataWrong)) return undefined;
+    // dqlite 1.18 leaves Raft without a word if it cannot take a snapshot of the mixed database (src/raft/recv.c).
+    const hasHaltedOthers = isMajorityLeaderless(run) && members.some((member) => hasLed(run, member));
+    if (members.length === 0 || !(hasComplained || isDataWrong || hasHaltedOthers)) return undefined;
 
     const folder = members[0]?.start.data?.path;
     return {
@@ -41,3 +44,17 @@ export const segmentsMixed: Mistake = {
     };
   },
 };
+
+function isMajorityLeaderless(run: FailedRun): boolean {
+  const members = membersOf(run);
+  const leaderless = members.filter(({ status }) => status?.answered === true && status.leaderId === null);
+  return leaderless.length > members.length / 2;
+}
+
+/** Whether the member has won an election with the data that it has now. */
+function hasLed({ ledger }: FailedRun, member: StartedMember): boolean {
+  return entriesOf(ledger, "cluster-probe")
+    .filter(({ sentAtMs }) => sentAtMs >= member.firstStart.startedAtMs)
+    .flatMap(({ statuses }) => statuses)
+    .some(({ leaderId, memberId, node }) => node === member.node && leaderId !== null && leaderId === memberId);
+}

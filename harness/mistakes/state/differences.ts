@@ -124,7 +124,7 @@ function fileDifferences(run: FailedRun, member: Member, now: MemberState | unde
 
   const folders = [...settingPaths.map((path) => `${path}.d`), ...states.flatMap(({ data }) => data?.path ?? [])];
   const pathsInFolders = changesOn(run, node)
-    .filter((change) => (change.after ?? change.before)?.type === "file")
+    .filter((change) => (change.after ?? change.before)?.type === "file" && change.change !== "unchanged")
     .map(({ from, path }) => from ?? path)
     .filter((path) => folders.some((folder) => isBelow(path, folder)));
 
