@@ -2,8 +2,8 @@
 import { defineCases, fallBehind, microk8s } from "drillbook";
 import {
   COPY_FROM_GOOD_NODE,
+  COPY_INTO_EMPTY_FOLDERS,
   NEW_MACHINES_ARE_NO_MEMBERS,
-  STALE_ENTRIES_WIN,
   TWO_MACHINES_REPLACED,
 } from "../shared.ts";
 
@@ -14,19 +14,22 @@ export default defineCases(
       ...COPY_FROM_GOOD_NODE,
       title: "MicroK8s and its API are down, and the stale node keeps its open segments",
       proves:
-        "that leftover open segments lose objects and reuse revisions, and that emptying the folder first does not",
+        "that leftover open segments leave the cluster without a leader, and that emptying the folder first does not",
       cluster: microk8s(),
       fault: fallBehind({ targets: "a-follower", stopMode: "killed", othersStopMode: "stopped", missed: "few" }),
       // k8s-dqlite takes a snapshot after 512 entries. Closed segments that stayed could then overlap the copied ones.
       variant: { leftovers: "removed", order: "second" },
       expected: {
-        ...STALE_ENTRIES_WIN,
-        // The lost revisions are given out again.
-        findings: [...STALE_ENTRIES_WIN.findings, "revision-monotonic"],
+        kind: "failed",
+        findings: ["every-step-ran", "converged", "every-member-writes"],
         mayAlsoFail: {
-          ...STALE_ENTRIES_WIN.mayAlsoFail,
-          "watches-complete": "a watch skips the writes whose revisions it has seen before",
+          linearizable: "a client may read the stale data in the seconds before the leader is lost",
+          "watches-complete": "a watch may resume in those seconds, and miss the writes that are gone",
         },
+        stopsAt: ["start-behind-second"],
+        reason: "the stale node's leftover entries corrupt the database, and the good node halts at its next snapshot",
+        docsHeading: "Leftover open segments also take the good node down",
+        corrected: COPY_INTO_EMPTY_FOLDERS,
       },
     },
     "all-but-one-lost": {
