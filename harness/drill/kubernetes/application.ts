@@ -20,6 +20,7 @@ export interface KubeObject {
     readonly nodeName?: string;
     readonly ports?: readonly { readonly nodePort?: number }[];
     readonly renewTime?: string;
+    readonly taints?: readonly { readonly key: string; readonly effect: string }[];
     readonly template?: PodTemplate;
     readonly unschedulable?: boolean;
   };

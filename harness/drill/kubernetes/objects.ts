@@ -80,11 +80,23 @@ export function problemOfNode(before: KubeObject | undefined, after: KubeObject 
   if (before === undefined) return undefined;
   if (after === undefined) return "is gone, though its machine is a member";
   if (after.spec?.unschedulable && !before.spec?.unschedulable) return "is left cordoned";
+
+  const [newTaint] = blockingTaintsOf(after).difference(blockingTaintsOf(before));
+  if (newTaint !== undefined) return `is left with the taint ${newTaint}`;
   if (after.metadata.uid !== before.metadata.uid) return undefined;
 
   const oldLabels = Object.entries(before.metadata.labels ?? {});
   const lostLabel = oldLabels.find(([name, value]) => after.metadata.labels?.[name] !== value);
   return lostLabel && `has lost its label ${lostLabel.join("=")}`;
+}
+
+/** Leaves out Kubernetes' own taints: no controller runs here that would remove them. */
+function blockingTaintsOf({ spec }: KubeObject): ReadonlySet<string> {
+  const taints = (spec?.taints ?? [])
+    .filter(({ effect }) => effect !== "PreferNoSchedule")
+    .filter(({ key }) => !key.startsWith("node.kubernetes.io/"));
+
+  return new Set(taints.map(({ effect, key }) => `${key}:${effect}`));
 }
 
 function timeReturn({ ledger, run }: Context, scene: Pick<Scene, "call" | "contents">): AsyncDisposable {
