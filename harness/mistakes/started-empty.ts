@@ -20,7 +20,9 @@ export const startedEmpty: Mistake = {
     const members = startedMembers(run).filter(hasStartedEmpty);
     const [first] = members.toSorted((left, right) => left.firstStart.startedAtMs - right.firstStart.startedAtMs);
     const hasData = membersWithData(run).length > 0 || members.length < startedMembers(run).length;
-    if (first === undefined || hasData || !run.hasFailed("converged", "acknowledged-writes-kept")) return undefined;
+    // `microk8s dbctl restore` fills a store that has started empty. Reads may miss a key until then.
+    const hasDoneHarm = run.hasFailed("converged") || run.lostWrites.length > 0;
+    if (first === undefined || hasData || !hasDoneHarm) return undefined;
 
     const { before, firstStart, node } = first;
     const folder = firstStart.data?.path ?? "";
