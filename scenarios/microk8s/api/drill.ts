@@ -7,24 +7,28 @@ import {
   TWO_MACHINES_REPLACED,
 } from "../shared.ts";
 
+const STALE_READS = "clients read the stale data for as long as there is a leader";
+
 export default defineCases(
   {},
   {
     "stale-node": {
       ...COPY_FROM_GOOD_NODE,
       title: "MicroK8s and its API are down, and the stale node keeps its open segments",
-      proves:
-        "that leftover open segments leave the cluster without a leader, and that emptying the folder first does not",
+      proves: "that leftover open segments halt the good node, and that emptying the folder first does not",
       cluster: microk8s(),
       fault: fallBehind({ targets: "a-follower", stopMode: "killed", othersStopMode: "stopped", missed: "few" }),
       // k8s-dqlite takes a snapshot after 512 entries. Closed segments that stayed could then overlap the copied ones.
       variant: { leftovers: "removed", order: "second" },
       expected: {
         kind: "failed",
-        findings: ["every-step-ran", "converged", "every-member-writes"],
+        findings: ["converged", "every-member-writes"],
         mayAlsoFail: {
-          linearizable: "a client may read the stale data in the seconds before the leader is lost",
-          "watches-complete": "a watch may resume in those seconds, and miss the writes that are gone",
+          "every-step-ran": "the second node may not be ready before it loses its quorum",
+          "acknowledged-writes-kept": STALE_READS,
+          "no-stale-values": STALE_READS,
+          linearizable: STALE_READS,
+          "watches-complete": "a watch that resumes misses the writes that are gone",
         },
         stopsAt: ["start-behind-second"],
         reason: "the stale node's leftover entries corrupt the database, and the good node halts at its next snapshot",
