@@ -18,7 +18,7 @@ export function* componentDifferences(evidence: Evidence): Generator<Difference>
   }
 }
 
-/** False for a member that the recovery has removed, and if the drill ended before its second look. */
+/** False for a member that the recovery has removed, and if the drill ended before it read the machines again. */
 function isStillExpected({ node }: Component, { all }: Evidence): boolean {
   const { after = [], before = [] } = Object.groupBy(all("machine-state"), ({ when }) => when);
   const isWorker = before.every((machine) => machine.node !== node);
