@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { execa } from "execa";
 import { afterAll, expect, test, vi, type TestContext } from "vitest";
 import { followWayOut, printedWaysOut } from "../../fixtures/inspect/command.ts";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
@@ -37,14 +38,16 @@ const LATE_WRITES = 1200;
 let folders: Promise<string> | undefined;
 
 async function writtenFolders(context: TestContext): Promise<string> {
-  const { "dqlite-demo": demo = "" } = await programsOrSkip(context, "dqlite-demo");
-  folders ??= writeFolders(demo);
+  const { dqlite: shell = "", "dqlite-demo": demo = "" } = await programsOrSkip(context, "dqlite", "dqlite-demo");
+  folders ??= writeFolders(demo, shell);
   return folders;
 }
 
-async function writeFolders(demo: string): Promise<string> {
+async function writeFolders(demo: string, shell: string): Promise<string> {
   await using started = new AsyncDisposableStack();
   const [first, second, third] = NODES.map(({ id }) => started.use(startNode(demo, id)));
+  await waitForVoters(shell);
+
   await write(0, EARLY_WRITES);
   await vi.waitFor(() => expect(report(THIRD).last?.index).toBeGreaterThan(BigInt(EARLY_WRITES)), { timeout: 20_000 });
   await third?.kill();
@@ -52,6 +55,17 @@ async function writeFolders(demo: string): Promise<string> {
   await first?.kill();
   await second?.kill();
   return demo;
+}
+
+/** dqlite promotes its members one by one. Until it is done, the loss of one may cost the quorum. */
+async function waitForVoters(shell: string): Promise<void> {
+  const expectAllToVote = async (): Promise<void> => {
+    const { stdout } = await execa(shell, ["--servers", "127.0.77.1:9001", "demo", ".cluster"]);
+    expect(stdout.match(/voter/g)).toHaveLength(NODES.length);
+  };
+
+  // The leader adjusts the roles every 30 s.
+  await vi.waitFor(expectAllToVote, { timeout: 45_000, interval: 200 });
 }
 
 function startNode(demo: string, id: number, folder: string = join(root, `n${id}`)): StartedProgram {
