@@ -113,3 +113,12 @@ test("hides a private key that began before the tail", async () => {
   expect(tail).not.toContain("MIIE");
   expect(tail).toMatch(/end\n$/);
 });
+
+test("keeps the reason of a Go program's crash in the tail, and its stacks in the file", async () => {
+  const stack = "\ngoroutine 1 gp=0xc0 m=0 [syscall]:\nruntime.cgocall(0x7b)\n\truntime/cgocall.go:167 +0x4b\n";
+  const text = `Assertion failed.\nSIGABRT: abort\n${stack.repeat(100)}\nrax    0x0\nrflags 0x246\ncleaning up\n`;
+  const { tail } = await capture("a.txt", [Buffer.from(text)]);
+
+  expect(tail).toBe("Assertion failed.\nSIGABRT: abort\n[stack traces left out]\ncleaning up\n");
+  await expect(readFile(join(folder, "steps/a.txt"), "utf8")).resolves.toBe(text);
+});

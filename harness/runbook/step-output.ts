@@ -17,6 +17,11 @@ export const TAIL_CHARACTERS = 4_000;
 /** How much of the output's end is buffered. Far more than TAIL_CHARACTERS, so that no secret is cut in two. */
 const TAIL_BYTES = 64 * 1024;
 
+/** A Go program that crashes prints the reason, the stack of each goroutine, and after a signal the registers. */
+const GOROUTINE = /\ngoroutine \d+ .*\]:\n(?:.+\n\t.+\n)+/;
+const REGISTERS = /\n(?:\w+ +0x[\da-f]+\n)+/;
+const GO_STACKS = new RegExp(`(?:${GOROUTINE.source})+(?:${REGISTERS.source})?`, "g");
+
 /** Collects the output of one step while the step runs. */
 export interface StepOutput {
   readonly write: (chunk: Uint8Array) => void;
@@ -90,10 +95,11 @@ export async function openStepOutput(
 
       const rawTail = dropPartialPrivateKey(trimTailBuffer().toString("latin1"), bytes);
       const redactedTail = secrets.redact(rawTail, "latin1");
+      const tail = redactedTail.text.replaceAll(GO_STACKS, "[stack traces left out]\n");
       const isTailInFile = writeError === null && droppedBytes <= 0;
       return {
         bytes,
-        tail: decodeTail(Buffer.from(redactedTail.text, "latin1")),
+        tail: decodeTail(Buffer.from(tail, "latin1")),
         redactions: redactor.redactionCount() + (isTailInFile ? 0 : redactedTail.secretCount),
         error: writeError,
       };

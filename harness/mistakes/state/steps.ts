@@ -8,10 +8,18 @@ import type { MemberState } from "./members.ts";
 import { shorten } from "./trouble.ts";
 
 /** The step's error, or else the last line of its output. */
-export function lastWordsOf({ outputTail }: StepEntry): string | undefined {
+export function lastWordsOf({ outputTail }: Pick<StepEntry, "outputTail">): string | undefined {
   const lines = outputTail.split("\n").filter((line) => line.trim() !== "");
-  const line = lines.findLast((text) => /^error\b/i.test(text)) ?? lines.at(-1);
+  const line = crashReasonIn(lines) ?? lines.findLast((text) => /^error\b/i.test(text)) ?? lines.at(-1);
   return line && shorten(messageIn(line));
+}
+
+/** In the words of Go's runtime. A C library such as dqlite prints its failed assertion before it aborts. */
+function crashReasonIn(lines: readonly string[]): string | undefined {
+  const index = lines.findLastIndex((line) => /^(?:panic|fatal error|SIG[A-Z]+): /.test(line));
+  const report = lines[index];
+
+  return report?.startsWith("SIGABRT") ? (lines[index - 1] ?? report) : report;
 }
 
 /** etcd's tools log JSON, in which the time and a stack trace would crowd out the message. */
