@@ -203,11 +203,15 @@ describe("symptoms", () => {
 
     await using armed = await armFault(fault, { ...options, cluster: { ...options.cluster, nodes } });
     await armed.observe("after");
-    expect(entries).toContainEqual(expect.objectContaining({ symptom: "ports-closed", seen }));
+
+    const ports = entries.filter((entry) => entry.kind === "witness").filter(({ symptom }) => symptom.includes("port"));
+    expect(ports).not.toEqual([]);
+    expect(ports.every((port) => port.seen)).toBe(seen);
   });
 
   test("confirms that the processes are gone and the ports closed", async () => {
     expect(await seenOf(disks, "target-processes-are-gone")).toBe(true);
-    expect(await seenOf(disks, "ports-closed")).toBe(true);
+    expect(await seenOf(disks, "client-port-closed")).toBe(true);
+    expect(await seenOf(disks, "peer-port-closed")).toBe(true);
   });
 });

@@ -16,9 +16,9 @@ import type {
 } from "./fault.ts";
 import { addressesChanged, moveMachines, WHAT_FOLLOWS } from "./move-machines.ts";
 import {
+  closedPortSymptoms,
   dataFoldersGone,
   eventually,
-  memberPortsClosed,
   minoritySymptoms,
   onEveryNode,
   probeDataFolder,
@@ -139,7 +139,7 @@ async function probeLostDisk(node: ClusterNode, context: ProbeContext): Promise<
 
 function memberDownSymptoms(targets: Targets, platform: FaultPlatform): Readonly<Record<string, Probe>> {
   if (!platform.features.includes("pods")) {
-    return { "target-processes-are-gone": processesGone, "ports-closed": memberPortsClosed(platform) };
+    return { "target-processes-are-gone": processesGone, ...closedPortSymptoms(platform) };
   }
 
   // The harness cannot reach a pod's own ports, so a failed write stands in for them.

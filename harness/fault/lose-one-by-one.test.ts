@@ -15,7 +15,7 @@ import type { LedgerEntry } from "../ledger/index.ts";
 import { armFault } from "./arm-fault.ts";
 import { countWorkloadWrites } from "./client-writes.ts";
 import { loseOneByOne } from "./lose-one-by-one.ts";
-import { memberPortsClosed } from "./probes.ts";
+import { closedPortSymptoms } from "./probes.ts";
 
 const NODES = ["n1", "n2", "n3"];
 
@@ -132,12 +132,13 @@ test.for([
     when: "after",
   } as const;
 
-  const probe = memberPortsClosed({ features });
-  expect(await probe({ nodes }, probing)).toMatchObject({ seen: false });
+  const probes = Object.values(closedPortSymptoms({ features }));
+  const look = async () => Promise.all(probes.map(async (probe) => probe({ nodes }, probing)));
+  expect(await look()).toMatchObject(probes.map(() => ({ seen: false })));
 
   await peer.close();
-  expect(await probe({ nodes }, probing)).toMatchObject({ seen: !ownsClientPort });
+  expect(await look()).toMatchObject(ownsClientPort ? [{ seen: false }, { seen: true }] : [{ seen: true }]);
 
   await client.close();
-  expect(await probe({ nodes }, probing)).toMatchObject({ seen: true });
+  expect(await look()).toMatchObject(probes.map(() => ({ seen: true })));
 });

@@ -10,7 +10,7 @@ import { defineFault } from "./define-fault.ts";
 import { CLUSTER_DOWN } from "./drill-defaults.ts";
 import { faultType } from "./fault-type.ts";
 import type { ChosenTargets, FaultContext } from "./fault.ts";
-import { memberPortsClosed } from "./probes.ts";
+import { closedPortSymptoms } from "./probes.ts";
 import { killAll, startAll } from "./steps.ts";
 import { maxElectionMs, statusesOf } from "./targets.ts";
 
@@ -52,7 +52,7 @@ export const loseOneByOne = faultType(
       inject: killAndMeasure,
       temporary: { forMs: ALL_MEMBERS_DOWN_MS },
       lift: async ({ nodes }) => startAll(nodes),
-      symptoms: { "ports-closed": memberPortsClosed(platform) },
+      symptoms: closedPortSymptoms(platform),
     }),
 );
 

@@ -142,11 +142,13 @@ export function refusesConnections(...urlFields: readonly ("clientUrl" | "peerUr
   });
 }
 
-/** Returns a check that every member that the fault hits refuses connections at all of its own ports. */
-export function memberPortsClosed({ features }: Pick<FaultPlatform, "features">): Probe {
+/** Returns a check for each of a member's own ports: that every member that the fault hits refuses connections there. */
+export function closedPortSymptoms({ features }: Pick<FaultPlatform, "features">): Readonly<Record<string, Probe>> {
+  const ofPeers = { "peer-port-closed": refusesConnections("peerUrl") };
+
   // kine has no port for clients. Theirs belongs to the API server, which runs on.
   const isKine = features.includes("dqlite") && !features.includes("keys");
-  return isKine ? refusesConnections("peerUrl") : refusesConnections("clientUrl", "peerUrl");
+  return isKine ? ofPeers : { "client-port-closed": refusesConnections("clientUrl"), ...ofPeers };
 }
 
 /** Docker API paths that list all containers and all images (https://docs.docker.com/reference/api/engine). */
