@@ -77,6 +77,8 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
   const reads = entriesOf(ledger, "operation").filter(
     ({ atMs, op, outcome }) => op === "get" && outcome === "acknowledged" && !isUndone(atMs),
   );
+  const invalidReads = isWorkloadValid ? reads.flatMap((read) => diagnoseRead(read, facts, isExpectedLoss) ?? []) : [];
+  const writtenBackCount = [...(fullyReadMembers[0]?.stored.values() ?? [])].filter(facts.writeBack.explains).length;
   const gaps = isWorkloadValid ? findReadBackGaps(ledger, memberReadBacks) : (["unexplained"] as const);
 
   const isComplete = gaps.length === 0;
@@ -90,14 +92,14 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
     histories,
     lost: lostWrites,
     anomalies: analysis.anomalies.filter(({ key, kind }) => kind !== "resurrected" || wronglyLostKeys.has(key)),
-    invalidReads: isWorkloadValid ? reads.flatMap((read) => diagnoseRead(read, facts, isExpectedLoss) ?? []) : [],
+    invalidReads: writtenBackCount > 0 ? markReadsBeforeWriteBack(invalidReads, facts) : invalidReads,
     late: facts.late,
     violations,
     complete: isComplete,
     gaps,
     readBacks: memberReadBacks,
     recoveryPointRevision: recoveryPoint.revision,
-    writtenBackCount: [...(fullyReadMembers[0]?.stored.values() ?? [])].filter(facts.writeBack.explains).length,
+    writtenBackCount,
     rollbackEndMs: runbookStartMs,
     isUndone,
   };
@@ -185,6 +187,7 @@ function writesAfterMarker(ledger: Ledger): readonly string[] {
  * What is wrong with a read.
  *
  * - `absent`: it found nothing, although an acknowledged put was not followed by any delete.
+ * - `not-yet-restored`: the same, but in a new store that the runbook went on to fill from a backup. It is tolerated.
  * - `old`: it found a value that an acknowledged write had replaced or deleted before the read was sent.
  * - `foreign`: it found a value that nobody had sent to this key by the time of the answer.
  * - `refused`: it found the value of a refused write, so the harness misclassified an error.
@@ -192,9 +195,16 @@ function writesAfterMarker(ledger: Ledger): readonly string[] {
  */
 export interface InvalidRead {
   readonly read: OperationEntry;
-  readonly kind: "absent" | "old" | "foreign" | "refused" | "rewritten";
+  readonly kind: "absent" | "not-yet-restored" | "old" | "foreign" | "refused" | "rewritten";
   /** The acknowledged write that the read should have seen. */
   readonly missedWrite: WriteEntry | null;
+}
+
+function markReadsBeforeWriteBack(invalidReads: readonly InvalidRead[], { writeBack }: Facts): readonly InvalidRead[] {
+  return invalidReads.map(({ kind, missedWrite, read }) => {
+    const isEarly = kind === "absent" && missedWrite !== null && writeBack.mayPrecede(read, missedWrite);
+    return { kind: isEarly ? "not-yet-restored" : kind, missedWrite, read };
+  });
 }
 
 function diagnoseRead(

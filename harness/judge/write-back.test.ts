@@ -1,6 +1,10 @@
+import { join } from "node:path";
 import { expect, test } from "vitest";
-import { entriesOf, healthyLedger, withPlan } from "../../fixtures/ledgers/build.ts";
+import { entriesOf, healthyLedger, mapEntries, withPlan } from "../../fixtures/ledgers/build.ts";
+import { readLedger, type Ledger } from "../ledger/index.ts";
 import type { Timeline } from "../measure/index.ts";
+import { evidenceOf } from "./evidence.ts";
+import { judge } from "./judge.ts";
 import { keyHistories, type WriteEntry } from "./key-histories.ts";
 import type { RecoveryPoint } from "./recovery-point.ts";
 import { writeBackOf, type WriteBack } from "./write-back.ts";
@@ -44,4 +48,43 @@ test.each([
 
 test("explains nothing if the drill restores no backup", () => {
   expect(writeBackFrom("nothing").explains({ key: "k", valueHash: "20", revision: "55" })).toBe(false);
+});
+
+const REINSTALLED = await readLedger(
+  join(import.meta.dirname, "../../fixtures/ledgers/recorded/microk8s-reinstall-dbctl.failed.ndjson.gz"),
+);
+
+function failedChecksOf(ledger: Ledger): readonly string[] {
+  return judge(ledger).findings.flatMap(({ checkId, outcome }) => (outcome === "failed" ? checkId : []));
+}
+
+test("fails only for the revisions if the backup is written into a new store", () => {
+  expect(failedChecksOf(REINSTALLED)).toEqual(["revision-monotonic", "watches-complete"]);
+  expect(judge(REINSTALLED).causes).toMatchObject([{ mistake: "revision-reset" }]);
+});
+
+test("says that a read found the new store empty", () => {
+  const check = judge(REINSTALLED).findings.find(({ checkId }) => checkId === "acknowledged-writes-kept");
+
+  expect(check?.allowed).toContain("1 read");
+});
+
+test("fails if a read misses a restored key after the runbook", () => {
+  const { audit, timeline } = evidenceOf(REINSTALLED);
+  const earlyRead = audit.invalidReads.find(({ kind }) => kind === "not-yet-restored")?.read;
+  const atMs = (timeline.runbookEndedAtMs ?? NaN) + 1;
+  const ledger = mapEntries(REINSTALLED, "operation", (entry) =>
+    entry === earlyRead ? { ...entry, sentAtMs: atMs, atMs } : entry,
+  );
+
+  expect(evidenceOf(ledger).audit.invalidReads).toMatchObject([{ kind: "absent" }]);
+});
+
+test("excuses neither low revisions nor a missed key if the members started with data", () => {
+  const ledger = mapEntries(REINSTALLED, "member-state", (state) => ({
+    ...state,
+    data: state.data && { ...state.data, found: "data" },
+  }));
+
+  expect(failedChecksOf(ledger)).toEqual(expect.arrayContaining(["acknowledged-writes-kept", "no-duplicate-writes"]));
 });

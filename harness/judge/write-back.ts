@@ -2,7 +2,7 @@
  * Recognizes a restore that writes a backup's keys into the running store, as `microk8s dbctl restore` does. It is no
  * rollback: each key of the backup gets its old value at a new revision, and all other keys stay.
  */
-import type { Ledger, OperationEntry } from "../ledger/index.ts";
+import { entriesOf, type Ledger, type OperationEntry } from "../ledger/index.ts";
 import type { Timeline } from "../measure/index.ts";
 import type { WriteEntry, WriteHistories } from "./key-histories.ts";
 import type { RecoveryPoint } from "./recovery-point.ts";
@@ -16,9 +16,11 @@ export interface WriteBack {
   readonly explains: (seen: SeenKey) => boolean;
   /** Whether such a value has replaced this write, which the backup did not have to hold. */
   readonly hasReplaced: (write: WriteEntry, seen: SeenKey | undefined) => boolean;
+  /** Whether the read went to a new store while the runbook ran, and so may have come before the write was back. */
+  readonly mayPrecede: (read: OperationEntry, missedWrite: WriteEntry) => boolean;
 }
 
-const NO_WRITE_BACK: WriteBack = { explains: () => false, hasReplaced: () => false };
+const NO_WRITE_BACK: WriteBack = { explains: () => false, hasReplaced: () => false, mayPrecede: () => false };
 
 export function writeBackOf(
   ledger: Ledger,
@@ -29,9 +31,14 @@ export function writeBackOf(
   const restoresBackup = ledger.header.plan.recoveryPoint.kind === "backup";
   if (!restoresBackup || runbookStartedAtMs === null || !point.revision) return NO_WRITE_BACK;
 
+  const faultAtMs = injectedAtMs ?? runbookStartedAtMs;
+  const isNewStore = hasStartedEmpty(ledger, faultAtMs);
+  // A new store counts its revisions from the start.
+  const writesOfStore = isNewStore ? writes.filter(({ sentAtMs }) => sentAtMs > runbookStartedAtMs) : writes;
+
   let lastBeforeRunbook: Revision = 0;
   let firstAfterRunbook: Revision = Infinity;
-  for (const write of writes) {
+  for (const write of writesOfStore) {
     if (write.outcome !== "acknowledged" || write.op !== "put" || write.revision === null) continue;
 
     const revision = revisionOf(write.revision);
@@ -44,7 +51,7 @@ export function writeBackOf(
     if (revisionOf(revision) <= lastBeforeRunbook || revisionOf(revision) >= firstAfterRunbook) return false;
 
     const put = byKey.get(key)?.writes.find((write) => write.valueHash === valueHash);
-    return put?.outcome === "acknowledged" && put.atMs < (injectedAtMs ?? runbookStartedAtMs);
+    return put?.outcome === "acknowledged" && put.atMs < faultAtMs && put.revision !== revision;
   };
 
   const backupRevision = revisionOf(point.revision);
@@ -52,8 +59,23 @@ export function writeBackOf(
     if (seen === undefined || !explains(seen)) return false;
 
     const revision = revisionOf(write.revision ?? "0");
-    return revision > backupRevision && revision < revisionOf(seen.revision ?? "0");
+    const isAfterBackup = revision > backupRevision || write.sentAtMs > runbookStartedAtMs;
+    return isAfterBackup && revision < revisionOf(seen.revision ?? "0");
   };
 
-  return { explains, hasReplaced };
+  const mayPrecede: WriteBack["mayPrecede"] = (read, missedWrite) => {
+    const isDuringRunbook = read.atMs >= runbookStartedAtMs && read.sentAtMs < (runbookEndedAtMs ?? Infinity);
+    return isNewStore && isDuringRunbook && missedWrite.atMs < faultAtMs;
+  };
+
+  return { explains, hasReplaced, mayPrecede };
+}
+
+/** Whether members have started since the fault, and none of them found data at first. */
+function hasStartedEmpty(ledger: Ledger, faultAtMs: number): boolean {
+  const starts = entriesOf(ledger, "member-state").filter(({ startedAtMs }) => startedAtMs > faultAtMs);
+  const startsByNode = Map.groupBy(starts, ({ node }) => node);
+  const firstFinds = [...startsByNode.values()].map(([first]) => first?.data?.found);
+
+  return firstFinds.length > 0 && firstFinds.every((found) => found === "empty" || found === "missing");
 }

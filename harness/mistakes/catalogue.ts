@@ -42,6 +42,7 @@ import { peerUrlNotUpdated } from "./peer-url-not-updated.ts";
 import { pkiLost } from "./pki-lost.ts";
 import { restoreIntoLiveFolder } from "./restore-into-live-folder.ts";
 import { restoreNotUsed } from "./restore-not-used.ts";
+import { revisionReset } from "./revision-reset.ts";
 import { secretOnWorker } from "./secret-on-worker.ts";
 import { segmentsMixed } from "./segments-mixed.ts";
 import { settingChanged } from "./setting-changed.ts";
@@ -116,6 +117,7 @@ export const MISTAKES: readonly Mistake[] = [
   alarmLeft,
   keysDeleted,
   noRevisionBump,
+  revisionReset,
   skipHashCheck,
   apiServerRunning,
   kubeletsNotRestarted,

@@ -70,13 +70,6 @@ test("does not list the files that a copy into the data folder has left as they 
   expect(JSON.stringify(judge(LEADERLESS).troubles)).not.toContain("cluster.crt");
 });
 
-test("does not blame an empty start if a later step has written the backup's keys back", async () => {
-  const file = "../../fixtures/ledgers/recorded/microk8s-reinstall-dbctl.failed.ndjson.gz";
-  const { causes = [] } = judge(await readLedger(join(import.meta.dirname, file)));
-
-  expect(causes.map(({ mistake }) => mistake)).not.toContain("started-empty");
-});
-
 test("does not take a certificate that was expired at the start for the new one", async () => {
   const ledger = await recorded("renews-on-one-member");
 

@@ -67,7 +67,9 @@ export const DATA_CHECKS = {
 
       const exceptClause = audit.lost.length === 0 ? "" : `, but for ${audit.lost.length} after the recovery point`;
       const summary = `All ${acknowledged} acknowledged writes are present on every member${exceptClause}.`;
-      return startData.outcome === "passed" ? { ...startData, summary: summary + startData.summary } : startData;
+      if (startData.outcome !== "passed") return startData;
+
+      return withEarlyReads({ ...startData, summary: summary + startData.summary }, audit);
     },
   },
 
@@ -217,6 +219,14 @@ export const DATA_CHECKS = {
   },
 } satisfies Partial<Checks>;
 
+function withEarlyReads(result: CheckResult, audit: WriteAudit): CheckResult {
+  const count = badReads(audit, "not-yet-restored").length;
+  if (count === 0) return result;
+
+  const sentence = `The store served before the backup was in it, so ${plural(count, "read")} missed a key.`;
+  return { ...result, allowed: [result.allowed, sentence].filter(Boolean).join(" ") };
+}
+
 function lossFailure(evidence: Evidence, lostWrites: readonly LostWrite[], missedPuts: readonly string[]): CheckResult {
   if (isLostAtRestart(evidence)) {
     const summary = `${plural(lostWrites.length, "acknowledged write")} survived the recovery, but not the restart.`;
@@ -262,6 +272,7 @@ function describeInvalidRead({ read, kind, missedWrite }: InvalidRead): Omit<Ano
 
   const textByKind: Readonly<Record<InvalidRead["kind"], string>> = {
     absent: `found nothing, and ${write} had been acknowledged`,
+    "not-yet-restored": `found nothing, and ${write} was not restored yet`,
     old: `found an old value${readRevision}, and ${write} had been acknowledged`,
     foreign: `found a value${readRevision} that nobody had written`,
     refused: `found the value of a refused write${readRevision}`,
