@@ -33,7 +33,11 @@ export async function chooseLeader(ctx: Context): Promise<void> {
  * Injects the fault. The probes that confirm it, and the timer that ends a temporary fault, go on in the background.
  * Disposing the result waits for the probes and cleans up. A failed injection is cleaned up too.
  */
-export async function injectFault(ctx: Context, backupPaths: readonly MachinePath[] = []): Promise<InjectedFault> {
+export async function injectFault(
+  ctx: Context,
+  backupPaths: readonly MachinePath[] = [],
+  isUnderLoad?: () => boolean,
+): Promise<InjectedFault> {
   const { cluster, drill, ledger, plan, run } = ctx;
   const fault = faultToInject(drill, plan.control);
   await using cleanup = new AsyncDisposableStack();
@@ -46,7 +50,7 @@ export async function injectFault(ctx: Context, backupPaths: readonly MachinePat
 
   await armedFault.observe("before");
   run.signal.throwIfAborted();
-  await armedFault.inject();
+  await armedFault.inject(isUnderLoad);
   const probesDone = armedFault.observe("after");
   cleanup.defer(async () => probesDone);
 

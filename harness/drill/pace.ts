@@ -81,7 +81,8 @@ function strainedSinceMs(entry: LedgerEntry, members: readonly string[]): number
 }
 
 /** Tracks the workload's write rate until disposed. */
-interface WriteRateWatcher extends Disposable {
+export interface WriteRateWatcher extends Disposable {
+  readonly isReached: () => boolean;
   /**
    * Waits up to `withinMs` until the workload reaches the write rate that is required before the fault. The wait is
    * needed because even a healthy store can stall briefly (dqlite for 0.8 s).
@@ -112,6 +113,7 @@ export function watchWriteRate(ctx: Pick<Context, "ledger" | "plan" | "run">): W
   });
 
   return {
+    isReached: isRateReached,
     waitUntilReached: async (withinMs) => {
       // Check again only after an operation, because nothing else can raise the rate of acknowledged writes.
       if (!isRateReached()) await awaitEntry(ctx, withinMs, (entry) => entry.kind === "operation" && isRateReached());

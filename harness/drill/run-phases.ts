@@ -14,12 +14,13 @@ import { FileLog } from "./files/file-log.ts";
 import { observedMachines } from "./files/observed-machines.ts";
 import { chooseLeader, injectFault, type InjectedFault } from "./inject.ts";
 import { watchObjects } from "./kubernetes/objects.ts";
+import { recordRoleGrants } from "./kubernetes/role-grants.ts";
 import { watchKubernetes, type KubernetesWatch } from "./kubernetes/watch.ts";
 import { watchLogs } from "./log-watch.ts";
 import { recordMachineState } from "./machine-state/record.ts";
 import { watchMembers } from "./members/watch.ts";
 import { tryRejoinWithOldData } from "./old-data.ts";
-import { tuneRate, watchWriteRate } from "./pace.ts";
+import { tuneRate, watchWriteRate, type WriteRateWatcher } from "./pace.ts";
 import { convergeWithinMs, judgementPlan, type PlanOptions, type Rates } from "./plan.ts";
 import { validateCommands } from "./preflight.ts";
 import { prepare } from "./preparation.ts";
@@ -161,12 +162,10 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
   if (preparationRoles === null) return;
 
   await rateTuner.settle();
-  await runUserChecks(ctx, "before");
-  await run.clock.sleep(run.random.fork("injection").next() * settings.injectionJitterMs, run.signal);
-  await writeRateWatcher.waitUntilReached(settings.steadyWithinMs);
+  await leadUpToFault(ctx, writeRateWatcher);
 
   enterPhase(ctx, "fault");
-  await using fault = await injectFault(ctx, backups.pathsOnDisks);
+  await using fault = await injectFault(ctx, backups.pathsOnDisks, writeRateWatcher.isReached);
   backups.recordLosses();
   const rtoEndMs = run.clock.nowMs() + plan.objectives.rtoMs;
 
@@ -199,7 +198,10 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
   await settleAllOrThrow(observations);
   await members.endRecovery();
 
-  if (isSteady) await Promise.all([startData?.compare("after-convergence"), objects.compare()]);
+  if (isSteady) {
+    await Promise.all([startData?.compare("after-convergence"), objects.compare(), recordRoleGrants(ctx, "after")]);
+  }
+
   const survivedRestart =
     mayRestart && (await checkRestart(ctx, { fault, kubernetes, recordMissingInventory, startData }));
 
@@ -208,6 +210,16 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
   await logWatcher[Symbol.asyncDispose]();
   if (survivedRestart) await tryRejoinAndUpgrade(ctx, fault, options);
   await holdIfWanted(cluster, options);
+}
+
+/** Takes a last look at the healthy cluster, then waits for a random moment at which it is under load. */
+async function leadUpToFault(ctx: Context, writeRateWatcher: WriteRateWatcher): Promise<void> {
+  const { run, settings } = ctx;
+  await runUserChecks(ctx, "before");
+  await recordRoleGrants(ctx, "before");
+
+  await run.clock.sleep(run.random.fork("injection").next() * settings.injectionJitterMs, run.signal);
+  await writeRateWatcher.waitUntilReached(settings.steadyWithinMs);
 }
 
 /** A step no longer counts as failed once a person has resumed the runbook. */

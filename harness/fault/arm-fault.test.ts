@@ -46,3 +46,29 @@ test("rejects a fault that brings an arming function of its own", () => {
 
   expect(() => defineDrill({ title: "t", cluster: etcd(), fault })).toThrow("fault: expected a call");
 });
+
+test.for([
+  { stalledMoments: 0, waits: 1 },
+  { stalledMoments: 1, waits: 2 },
+  { stalledMoments: Infinity, waits: 3 },
+])(
+  "waits $waits times if writes stall at $stalledMoments of the fault's moments",
+  async ({ stalledMoments, waits }) => {
+    await using scratch = scratchRun();
+    const cluster = fakeCluster({ nodes: ["n1"] });
+    let waitCount = 0;
+
+    const fault = defineFault({
+      id: "timed",
+      effect: "none",
+      choose: () => ({ nodes: cluster.nodes, rationale: "all" }),
+      waitToInject: async () => waitCount++,
+      inject: async () => {},
+      symptoms: { any: async () => true },
+    });
+    const armed = await armFault(fault, { cluster, recorder: scratch.recorder, run: scratch.run, statuses: [] });
+    await armed.inject(() => waitCount > stalledMoments);
+
+    expect(waitCount).toBe(waits);
+  },
+);

@@ -31,8 +31,11 @@ export interface ArmedFault extends AsyncDisposable {
   readonly oldData: OldData | null;
   /** How long the fault lasts and how to end it. Null for a permanent fault. */
   readonly temporary: TemporaryFault | null;
-  /** Injects the fault. Records `injecting` in the ledger before the first change, and `injected` after the last. */
-  inject(): Promise<void>;
+  /**
+   * Injects the fault. Records `injecting` in the ledger before the first change, and `injected` after the last.
+   * A fault that waits for its moment lets one pass at which the cluster is not under load.
+   */
+  inject(isUnderLoad?: () => boolean): Promise<void>;
   /** Probes the symptoms, or the damage if `when` is `recovered`. Records each result or error, and does not throw. */
   observe(when: ProbeContext["when"]): Promise<void>;
 }
@@ -44,6 +47,9 @@ export interface TemporaryFault {
   /** Ends the fault. Call it once. Records `lifting` before the first change, and `lifted` after the last. */
   lift(): Promise<void>;
 }
+
+/** If the writes stall at each of them, the fault is injected anyway, and the run is inconclusive. */
+const MAX_MOMENTS = 3;
 
 type Arm = (options: ArmOptions) => Promise<ArmedFault>;
 
@@ -112,9 +118,12 @@ export async function armDefinition<T extends ChosenTargets>(
     });
   };
 
-  const inject = async (): Promise<void> => {
+  const inject: ArmedFault["inject"] = async (isUnderLoad = () => true) => {
     await assertRoleUnchanged(selection, context);
-    await fault.waitToInject?.(selection, context);
+    for (let moment = 0; moment < MAX_MOMENTS; moment++) {
+      await fault.waitToInject?.(selection, context);
+      if (isUnderLoad()) break;
+    }
 
     recordEvent("injecting");
     recorder.flush();

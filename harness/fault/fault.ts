@@ -129,7 +129,7 @@ export interface FaultDefinition<T extends ChosenTargets = ChosenTargets> extend
   readonly choose?: (context: FaultContext) => T | Promise<T>;
   /** Affected resources, one per line, printed before the injection. Default: `effect` for each target. */
   readonly blastRadius?: (targets: T) => readonly string[];
-  /** Waits for the right moment to inject. Default: no wait. */
+  /** Waits for the right moment to inject. If the writes stall just then, it is called again, twice at most. Default: no wait. */
   readonly waitToInject?: (targets: T, context: FaultContext) => Promise<unknown>;
   /** Breaks the cluster. If it throws, the run is broken. */
   readonly inject: (targets: T, context: FaultContext) => Promise<unknown>;

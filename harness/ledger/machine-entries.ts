@@ -79,6 +79,13 @@ export const MACHINE_ENTRIES = taggedSchemas("kind", { atMs })({
     path: safe,
     settings: z.record(settingName, setting),
   },
+  /** Each subject of each ClusterRoleBinding. `isAdmin`: the role may do everything. Null if they could not be read. */
+  "role-grants": {
+    when: z.enum(["before", "after"]),
+    grants: z
+      .array(z.strictObject({ binding: setting, role: setting, subject: setting, isAdmin: z.boolean() }))
+      .nullable(),
+  },
   /** Read after the recovery, if a step has left a file there that others may read. */
   "workstation-state": { readableSecrets: z.array(readableSecret) },
 });

@@ -50,10 +50,17 @@ export const FRESH: App = { namespace: "default", name: "drillbook-new" };
 /** It has no pod until after the recovery. */
 export const SCALED: App = { namespace: "default", name: "drillbook-scaled" };
 
+/** Its length is a multiple of three, so base64 encodes it the same way whatever follows. */
+const PASSWORD_START = "drillbook-password";
+/** Text that every export of the applications' Secrets has. */
+export const EXPORTED_SECRET = Buffer.from(PASSWORD_START).toString("base64");
+
 /** The resources outside the core group. */
 const API_GROUPS: Readonly<Record<string, string>> = {
   deployments: "apis/apps",
   daemonsets: "apis/apps",
+  clusterroles: "apis/rbac.authorization.k8s.io",
+  clusterrolebindings: "apis/rbac.authorization.k8s.io",
   leases: "apis/coordination.k8s.io",
 };
 
@@ -84,8 +91,8 @@ export async function send<T = KubeObject>(call: Call, request: ApiRequest, tole
   return reply.body as T;
 }
 
-export async function list(call: Call, path: string): Promise<readonly KubeObject[]> {
-  return (await send<{ items: KubeObject[] }>(call, { path }))?.items ?? [];
+export async function list<T = KubeObject>(call: Call, path: string): Promise<readonly T[]> {
+  return (await send<{ items: T[] }>(call, { path }))?.items ?? [];
 }
 
 /** Tries the API server of each node in turn. */
@@ -147,7 +154,7 @@ export async function create(call: Call, app: App, replicas: number | null, sett
   const type = app === SHOP ? "NodePort" : "ClusterIP";
   const objects = {
     configmaps: { data: { healthz: name } },
-    secrets: { stringData: { PASSWORD: randomBytes(16).toString("hex") } },
+    secrets: { stringData: { PASSWORD: PASSWORD_START + randomBytes(16).toString("hex") } },
     services: { spec: { type, selector: labels, ports: [{ port: 80, targetPort: 8080 }] } },
     ...(replicas === null ? { daemonsets: { spec: workload } } : { deployments: { spec: { ...workload, replicas } } }),
   };

@@ -16,7 +16,7 @@ test.each([
   ["is unchanged", OLD],
   ["has a further label", node("old", { zone: "a", restored: "yes" })],
   ["was replaced", node("new")],
-  ["has a taint of Kubernetes itself", tainted("node.kubernetes.io/not-ready", "NoSchedule")],
+  ["has the taint that each new Node gets", tainted("node.kubernetes.io/not-ready", "NoSchedule")],
   ["has a taint that keeps no pod away", tainted("new", "PreferNoSchedule")],
 ])("accepts a Node that %s", (_, after) => {
   expect(problemOfNode(OLD, after)).toBeUndefined();
@@ -26,6 +26,10 @@ test.each([
   ["is gone", undefined],
   ["is left cordoned", { ...OLD, spec: { unschedulable: true } }],
   ["is left with the taint maintenance:NoExecute", tainted("maintenance", "NoExecute")],
+  [
+    "is left with the taint node.kubernetes.io/out-of-service",
+    tainted("node.kubernetes.io/out-of-service", "NoExecute"),
+  ],
   ["has lost its label zone=a", node("old", { zone: "b" })],
 ])("reports a Node that %s", (problem, after) => {
   expect(problemOfNode(OLD, after)).toContain(problem);

@@ -64,8 +64,10 @@ export async function watchObjects(ctx: Context): Promise<ObjectsWatch> {
     return { holds: problems.length === 0, problems, staleNodes };
   };
 
+  // A store that was installed anew serves before the backup is written into it.
+  const mayLackObjects = drill.fault.hasDamageProbe || plan.recoveryPoint.kind === "backup";
   return {
-    timeReturn: () => (drill.fault.hasDamageProbe ? timeReturn(ctx, { call, contents }) : new AsyncDisposableStack()),
+    timeReturn: () => (mayLackObjects ? timeReturn(ctx, { call, contents }) : new AsyncDisposableStack()),
     compare: async () => tryUntilIntact(ctx, look),
   };
 }
@@ -90,11 +92,11 @@ export function problemOfNode(before: KubeObject | undefined, after: KubeObject 
   return lostLabel && `has lost its label ${lostLabel.join("=")}`;
 }
 
-/** Leaves out Kubernetes' own taints: no controller runs here that would remove them. */
+/** The API server taints each new Node as not ready, and no controller runs here that would undo that. */
 function blockingTaintsOf({ spec }: KubeObject): ReadonlySet<string> {
   const taints = (spec?.taints ?? [])
     .filter(({ effect }) => effect !== "PreferNoSchedule")
-    .filter(({ key }) => !key.startsWith("node.kubernetes.io/"));
+    .filter(({ key }) => key !== "node.kubernetes.io/not-ready");
 
   return new Set(taints.map(({ effect, key }) => `${key}:${effect}`));
 }

@@ -6,7 +6,7 @@ import { shellQuote } from "../../runbook/index.ts";
 const PROGRAM = new URL("find-readers.pl", import.meta.url);
 
 interface Search {
-  /** Matches the values that the clients write. */
+  /** Matches values that only the store's data has. */
   readonly valuePattern: string;
   /** Both are absent on a machine without a member. */
   readonly memberUser?: string;

@@ -6,6 +6,7 @@ import { runOn } from "../../machine/index.ts";
 import { WORKSTATION_ROLE } from "../../runbook/index.ts";
 import type { ClusterNode } from "../../store/index.ts";
 import { valuePatternOf } from "../../workload/index.ts";
+import { EXPORTED_SECRET } from "../kubernetes/application.ts";
 import { shellScript } from "../shell-script.ts";
 import { currentMembers, withWorkers, type Context } from "../stage.ts";
 import { readComponents } from "./components.ts";
@@ -72,16 +73,20 @@ async function recordWorkstationState({ changeLog, cluster, ledger, run }: Conte
 
   const limits = { signal: run.signal, timeoutMs: 60_000 };
   const workstation = { run: async (command: string) => runOn(cluster.workstation, command, limits) };
-  const readableSecrets = await findReadableSecrets(workstation, { valuePattern: valuePatternOf(run.runId) });
+  const readableSecrets = await findReadableSecrets(workstation, { valuePattern: dataPatternOf(run) });
   if (readableSecrets !== undefined) {
     ledger.record({ kind: "workstation-state", atMs: run.clock.nowMs(), readableSecrets });
   }
 }
 
+function dataPatternOf({ runId }: Context["run"]): string {
+  return `${valuePatternOf(runId)}|${EXPORTED_SECRET}`;
+}
+
 async function readMachineState(ctx: Context, node: ClusterNode): Promise<MachineState> {
   const facts = parseFacts(await node.run(shellScript(SCRIPT, { SERVICE: node.process })));
   const { ports: _ports, ...state } = facts;
-  const search = { valuePattern: valuePatternOf(ctx.run.runId), memberUser: facts.user ?? "", dataDir: node.dataDir };
+  const search = { valuePattern: dataPatternOf(ctx.run), memberUser: facts.user ?? "", dataDir: node.dataDir };
 
   return {
     ...state,

@@ -1,9 +1,9 @@
-/** Who can now read a key or the data, change a file, or issue a certificate that a member trusts. */
+/** Who can now read a key or the data, change a file, or issue a certificate that a member trusts; and which keys are gone. */
 import type { ReadableSecret } from "../../ledger/index.ts";
 import type { FileChange, TimedStep } from "../../measure/index.ts";
 import type { Evidence } from "../evidence.ts";
 import type { ComparedMachine, Difference, MachineState } from "./difference.ts";
-import { changesOn, isWithin, stepsOf, stepsThatWrote } from "./steps.ts";
+import { affects, changesOn, folderOf, isWithin, stepsOf, stepsThatWrote } from "./steps.ts";
 
 const OTHERS_READ = 0o004;
 const OTHERS_WRITE = 0o002;
@@ -16,6 +16,23 @@ export function* accessDifferences(machine: ComparedMachine, evidence: Evidence)
   yield* newReaders(machine, evidence);
   yield* newlyWritableFiles(machine, evidence);
   yield* addedCas(machine, evidence);
+  yield* goneKeys(machine, evidence);
+}
+
+/** No proof of harm: the key may have a new path, or be kept off the machine on purpose. */
+function* goneKeys({ before, node, now }: ComparedMachine, evidence: Evidence): Generator<Difference> {
+  const oldPaths = new Set(Object.keys(before?.keyModes ?? {}));
+  const paths = new Set(Object.keys(now.keyModes));
+  // A kubelet gives each new key a new name.
+  const renewedFolders = new Set([...paths.difference(oldPaths)].map(folderOf));
+
+  for (const path of oldPaths.difference(paths)) {
+    const removal = changesOn(node, evidence).findLast((change) => affects(change, path));
+    if (removal === undefined || renewedFolders.has(folderOf(path))) continue;
+
+    const text = `${node}: the private key ${path} is gone`;
+    yield { kind: "key-gone", name: path, node, path, text, isHarmful: false, steps: removal.steps };
+  }
 }
 
 function* newReaders({ models, node, now }: ComparedMachine, evidence: Evidence): Generator<Difference> {

@@ -157,3 +157,34 @@ test("finds the control plane's secrets on a worker, and a kubelet without rotat
     ["worker-0", "/etc/kubernetes/bootstrap-kubelet.conf", 17],
   ]);
 });
+
+const MASTERS = { binding: "cluster-admin", role: "cluster-admin", subject: "Group system:masters", isAdmin: true };
+
+test.for([
+  { change: "stays", grants: [MASTERS], harmful: [] },
+  { change: "is renamed", grants: [{ ...MASTERS, binding: "admins" }], harmful: [] },
+  { change: "gets a further administrator", grants: [MASTERS, { ...MASTERS, subject: "User ci" }], harmful: [true] },
+  { change: "grants a lesser role", grants: [{ ...MASTERS, role: "view", isAdmin: false }], harmful: [false] },
+  { change: "cannot be read", grants: null, harmful: [false] },
+])("compares a ClusterRoleBinding that $change", ({ grants, harmful }) => {
+  const ledger = withEntries(sound, [
+    { kind: "role-grants", atMs: 1, when: "before", grants: [MASTERS] },
+    { kind: "role-grants", atMs: 2, when: "after", grants },
+  ]);
+
+  const differences = differencesOf(evidenceOf(ledger)).filter(({ kind }) => kind === "role-granted");
+  expect(differences.map(({ isHarmful }) => isHarmful)).toEqual(harmful);
+});
+
+/** A step of the sound run removes this file. */
+const REMOVED_FILE = "/etc/cron.d/backup";
+
+test.for([
+  { fate: "a step has removed", before: { [REMOVED_FILE]: "600" }, after: {}, notes: 1 },
+  { fate: "has a successor", before: { [REMOVED_FILE]: "600" }, after: { [`${REMOVED_FILE}-2`]: "600" }, notes: 0 },
+  { fate: "no step has touched", before: { "/srv/old.key": "600" }, after: {}, notes: 0 },
+] as const)("makes $notes notes of a key that $fate", ({ notes, ...keyModes }) => {
+  const ledger = mapEntries(sound, "machine-state", (state) => ({ ...state, keyModes: keyModes[state.when] }));
+
+  expect(differencesOf(evidenceOf(ledger)).filter(({ kind }) => kind === "key-gone")).toHaveLength(notes);
+});

@@ -24,6 +24,10 @@ export function affects({ change, from, path: changedPath }: FileChange, path: s
   return changedPath === path || (gonePath !== undefined && isWithin(path, gonePath));
 }
 
+export function folderOf(path: string): string {
+  return path.slice(0, path.lastIndexOf("/"));
+}
+
 export function isWithin(path: string, folder: string): boolean {
   return `${path}/`.startsWith(`${folder}/`);
 }

@@ -1,0 +1,50 @@
+/** Records who holds which ClusterRole. A runbook may grant one to get past an error, and leave it. */
+import type { EntryOf } from "../../ledger/index.ts";
+import { currentMembers, type Context } from "../stage.ts";
+import { ApiError, firstToAnswer, list, pathOf, type Call, type KubeObject } from "./application.ts";
+
+type RoleGrants = EntryOf<"role-grants">;
+
+interface ClusterRole extends KubeObject {
+  readonly rules: readonly Partial<Record<"apiGroups" | "resources" | "verbs", readonly string[]>>[] | null;
+}
+
+interface ClusterRoleBinding extends KubeObject {
+  readonly roleRef: { readonly name: string };
+  readonly subjects?: readonly { readonly kind: string; readonly name: string; readonly namespace?: string }[];
+}
+
+/** Does nothing without an API server, or without a runbook. */
+export async function recordRoleGrants(ctx: Context, when: RoleGrants["when"]): Promise<void> {
+  const { cluster, drill, ledger, run } = ctx;
+  if (cluster.callApi === undefined || drill.runbook === null) return;
+
+  const members = (await currentMembers(ctx)).map(({ name }) => name);
+  const grants = await readGrants(firstToAnswer(members, cluster.callApi)).catch((error: unknown) => {
+    if (error instanceof ApiError) return null;
+    throw error;
+  });
+
+  ledger.record({ kind: "role-grants", atMs: run.clock.nowMs(), when, grants });
+}
+
+async function readGrants(call: Call): Promise<RoleGrants["grants"]> {
+  const roles = await list<ClusterRole>(call, pathOf("clusterroles"));
+  const bindings = await list<ClusterRoleBinding>(call, pathOf("clusterrolebindings"));
+  const adminRoles = new Set(roles.filter(mayDoEverything).map(({ metadata }) => metadata.name));
+
+  return bindings.flatMap(({ metadata, roleRef, subjects = [] }) =>
+    subjects.map(({ kind, name, namespace }) => ({
+      binding: metadata.name,
+      role: roleRef.name,
+      subject: namespace === undefined ? `${kind} ${name}` : `${kind} ${namespace}/${name}`,
+      isAdmin: adminRoles.has(roleRef.name),
+    })),
+  );
+}
+
+function mayDoEverything({ rules }: ClusterRole): boolean {
+  return (rules ?? []).some(({ apiGroups, resources, verbs }) =>
+    [apiGroups, resources, verbs].every((names) => names?.includes("*")),
+  );
+}

@@ -1,0 +1,25 @@
+/** ClusterRoles that somebody holds now, and did not hold before the fault. The change log does not tell the step. */
+import { printable, type Evidence } from "../evidence.ts";
+import type { Difference } from "./difference.ts";
+
+export function* newRoleGrants({ all }: Evidence): Generator<Difference> {
+  const before = all("role-grants").find(({ when }) => when === "before")?.grants;
+  const after = all("role-grants").find(({ when }) => when === "after")?.grants;
+  if (before === undefined || after === undefined) return;
+
+  const common = { kind: "role-granted", steps: [] } as const;
+  if (before === null || after === null) {
+    const text = "the ClusterRoleBindings could not be read, and were not compared";
+    yield { ...common, name: "clusterrolebindings", text, isHarmful: false };
+    return;
+  }
+
+  for (const { binding, isAdmin, role, subject } of after) {
+    const wasHeld = before.some((old) => old.subject === subject && (isAdmin ? old.isAdmin : old.role === role));
+    if (wasHeld) continue;
+
+    const grant = `the role ${printable(role)} to the ${printable(subject)}`;
+    const text = `the ClusterRoleBinding ${printable(binding)} now gives ${grant}`;
+    yield { ...common, name: binding, text, isHarmful: isAdmin };
+  }
+}
