@@ -42,8 +42,9 @@ export function privateFolder(parent: string = tmpdir()): PrivateFolder {
     path,
     pipe,
     [Symbol.dispose]: () => {
-      pipe.destroy();
+      // In this order, since rmSync stops silently at a file that the remover has taken first.
       rmSync(path, { recursive: true, force: true });
+      pipe.destroy();
     },
   };
 }
