@@ -64,6 +64,34 @@ test.each([
   expect(terminal().err()).toContain(message);
 });
 
+describe("a backup of dqlite", () => {
+  const pack = "sudo tar czf /b/a.tgz -C /var/snap/microk8s/current/var/kubernetes backend";
+
+  test.each([
+    ["sudo microk8s dbctl backup -o /b/a", "microk8s dbctl restore /b/a.tar.gz"],
+    ["microk8s.dbctl --debug backup -o /b/a", "microk8s.dbctl restore /b/a.tar.gz"],
+    [pack, "tar xzpf /b/a.tgz"],
+    ["tar --create -f /b/a.tar backend/", "tar -C /a -xf /b/a.tar backend/"],
+  ])("runs %j before the fault, and %j after it", async (save, restore) => {
+    write("r.md", `# R\n## Datastore\n### Backup${sh("sync")}${sh(save)}### Restore${sh(restore)}`);
+
+    expect(await drillbook("init", "r.md", "--platform=microk8s", "--fault=all-data-lost")).toBe(0);
+    expect(contentOf("r.plan.yaml")).toMatch(/before:\n.*sync.*\n.*backup: true.*\nsteps:\n.*block/);
+  });
+
+  test.each([
+    [pack, true],
+    ["tar czf /b/a.tgz -C /var/snap/microk8s/current certs", false],
+    ["tar tf /b/a.tgz --exclude=cache backend", false],
+    ["echo microk8s dbctl backup", false],
+  ])("asks if a member is left, and offers %j: %s", async (command, isOffered) => {
+    write("r.md", `# R\n## Backup${sh(command)}## Repair${sh("tar xf /b/a.tgz")}`);
+
+    expect(await drillbook("init", "r.md", "--platform=microk8s", "--fault=majority-machines-lost")).toBe(3);
+    expect(terminal().out().includes("--backup 4")).toBe(isOffered);
+  });
+});
+
 test("offers the disaster of a new fault", async () => {
   faultType("flood", { requires: [], options: {}, disasters: [{ name: "flooded", title: "Water" }] }, () => noFault);
   onTestFinished(() => void FAULT_TYPES.delete("flood"));

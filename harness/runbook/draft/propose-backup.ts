@@ -1,5 +1,13 @@
 /** Proposes what happens before the disaster. */
-import { copiesData, fetchesFiles, mayHaveSameName, snapshotFileOf, usesSnapshot } from "../commands/snapshots.ts";
+import { copiesDqlite, mayRestoreDqlite, runsDbctl } from "../commands/dqlite-backups.ts";
+import {
+  copiesData,
+  fetchesFiles,
+  mayHaveSameName,
+  mayRestoreBackupOf,
+  snapshotFileOf,
+  usesSnapshot,
+} from "../commands/snapshots.ts";
 import type { Outline, Proposal } from "./evidence.ts";
 import type { NumberedText } from "./finding.ts";
 import { isAboutBackup, withPaths, type Backup, type Located } from "./sections.ts";
@@ -19,7 +27,7 @@ interface SavingBlock {
 export function savingBlocksOf({ passages }: Outline): readonly SavingBlock[] {
   return withPaths(passages).flatMap((block) => {
     const save = block.commands.find(({ text }) => copiesData(text));
-    if (save === undefined || block.commands.some(isRestore)) return [];
+    if (save === undefined || block.commands.some(({ text }) => mayRestoreBackupOf(save.text, text))) return [];
     return { line: save.line, block, file: fileOf("save", save, block.commands) };
   });
 }
@@ -35,6 +43,9 @@ export function proposeBackup(outline: Outline, isAllDataDestroyed: boolean | un
   const { commands } = outline;
   const restore = commands.find(isRestore);
   if (restore === undefined) {
+    const line = dqliteBackupOf(outline, isAllDataDestroyed)?.line;
+    if (line !== undefined) return { value: line, lines: [line] };
+
     const mayRestore = commands.length === 0 || commands.some(({ text }) => /restore|\btar /.test(text));
     return { value: isAllDataDestroyed !== true && !mayRestore ? "none" : undefined, lines: [] };
   }
@@ -54,6 +65,17 @@ export function proposeBackup(outline: Outline, isAllDataDestroyed: boolean | un
   // A bare snapshot is not what such a command expects.
   const fetch = earlier.findLast(({ text }) => fetchesFiles(text));
   return fetch === undefined ? { value: "snapshot", lines: [restore.line] } : { lines: [fetch.line] };
+}
+
+function dqliteBackupOf(outline: Outline, isAllDataDestroyed: boolean | undefined): SavingBlock | undefined {
+  const { commands } = outline;
+  if (!commands.some(({ text }) => copiesDqlite(text))) return undefined;
+
+  // Where a member is left, an archive may be a way back, or carry its data to the others.
+  const restore = commands.find(({ text }) =>
+    isAllDataDestroyed === true ? mayRestoreDqlite(text) : runsDbctl("restore", text),
+  );
+  return restore && backupBlockOf(outline, restore, isAllDataDestroyed);
 }
 
 function backupBlockOf(

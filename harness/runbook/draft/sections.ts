@@ -1,5 +1,5 @@
 /** Guesses which sections of a runbook a drill follows. */
-import { copiesData, usesSnapshot } from "../commands/snapshots.ts";
+import { copiesData, mayRestoreBackupOf } from "../commands/snapshots.ts";
 import { sectionOf, type Passage } from "../passages.ts";
 import { UNANSWERED } from "../plan-file.ts";
 import type { RunEnv } from "../values.ts";
@@ -96,10 +96,11 @@ export function isAboutBackup(path: Path): boolean {
 
 /** The widest section around the backup that has no restore and no other backup; or else all up to its block. */
 function passagesOfBackup(backup: Located, passages: readonly Located[]): readonly Located[] {
+  const save = backup.commands.find(({ text }) => copiesData(text))?.text ?? "";
   const isInSameSection = ({ path }: Located): boolean => path.join() === backup.path.join();
   const doesMore = (passage: Located): boolean =>
     passage.commands.some(
-      ({ text }) => usesSnapshot("restore", text) || (copiesData(text) && !isInSameSection(passage)),
+      ({ text }) => mayRestoreBackupOf(save, text) || (copiesData(text) && !isInSameSection(passage)),
     );
 
   for (const [depth, heading] of backup.path.entries()) {
