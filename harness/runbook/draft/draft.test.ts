@@ -49,6 +49,14 @@ test.each([
   ["etcdctl member add a \\\n  --peer-urls=<PEER_URL>", "?"],
 ])("drafts <PEER_URL> in %j as %s", (command, value) => expect(draft(sh(command)).values?.["<PEER_URL>"]).toBe(value));
 
+test.each([
+  [sh("sudo microk8s remove-node --force <host>"), "?"],
+  [sh("microk8s.remove-node <host>"), "?"],
+  [sh("kubectl drain <host>") + sh("kubectl delete node <host>"), "?"],
+  [sh("etcdctl member remove $(etcdctl member list | grep <host> | cut -d, -f1)"), "?"],
+  [sh("etcdctl --endpoints <host>:2379 member remove 1"), "$NODE_NAME"],
+])("drafts <host> around the removal in %j as %s", (text, value) => expect(draft(text).values?.["<host>"]).toBe(value));
+
 test("skips sample output, a rollback and all tabs but the last", () => {
   const tab = (name: string): string => `{{< tab header="${name}" lang="bash" >}}\nrm ${name}\n{{< /tab >}}\n`;
   const { skip, steps } = draft(

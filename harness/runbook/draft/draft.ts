@@ -30,6 +30,9 @@ const SUGGESTED_VALUES = [
   { pattern: /^\W*(?:node|host|member)[_-]?(?:ip|address)\W*$/i, value: "$NODE_ADDRESS" },
 ] as const;
 
+/** A command that removes a node, from its verb on. */
+const REMOVAL = /\b(?:remove-node|member remove|delete nodes?)\b[^]*/;
+
 /** An answer can raise a new question, such as one about a value's host. */
 const MAX_ROUNDS = 4;
 
@@ -200,17 +203,24 @@ function replaceUserWithRoot(user: string, { document, source }: Draft): void {
   setNew(document, ["values", user], "root");
 }
 
-function suggestValue(name: string, block: Passage | undefined, { env }: Draft): string | undefined {
+function suggestValue(name: string, block: Passage | undefined, { env, passages }: Draft): string | undefined {
   // Whether a real shell has such a variable, only a person knows.
   if (OWN_VARIABLE.test(name)) return undefined;
 
   const value = SUGGESTED_VALUES.find(({ pattern }) => pattern.test(name))?.value;
   if (value === undefined) return undefined;
   if (value === "$FAILED_MEMBER_ID" && env?.roles.recovery.includes("failed") === false) return undefined;
+  if (!OWN_VARIABLE.test(value.slice(1))) return value;
 
   // `member add` usually runs on one machine and names another.
   const isInMemberAdd = block?.commands.some(({ text }) => text.includes("member add") && text.includes(name)) === true;
-  return isInMemberAdd && OWN_VARIABLE.test(value.slice(1)) ? undefined : value;
+  return isInMemberAdd || namesRemovedNode(name, passages) ? undefined : value;
+}
+
+/** That node is never the machine at hand. A value holds for the whole runbook, so every block counts. */
+function namesRemovedNode(name: string, passages: readonly Passage[]): boolean {
+  const commands = passages.flatMap((passage) => passage.commands);
+  return commands.some(({ text }) => REMOVAL.exec(text)?.[0].includes(name) === true);
 }
 
 function addBlockEntries(question: Question, draft: Draft): void {
