@@ -1,5 +1,6 @@
 /** Writes the source text of a new drill.ts. */
 import { hasFeature } from "../cluster/index.ts";
+import { defineDrill, runEnvOf } from "../drill/index.ts";
 import type { OfferedDisaster } from "../fault/index.ts";
 import { druid, etcd, hypershift, kind, microk8s, rke, type Platform } from "../index.ts";
 import { peersIn, renderCode, renderSnapshot, snapshotPathFor, type Backup } from "../runbook/draft/index.ts";
@@ -10,6 +11,9 @@ import type { OutlinedRunbook } from "./read-outline.ts";
 /** Small enough to be filled in a drill. */
 const QUOTA_BYTES = String(16 * 1024 * 1024);
 const DISK_BYTES = 256 * 1024 * 1024;
+
+/** The roles of a member that the fault does not hit. */
+const SPARED_ROLES = ["survivor", "healthy"];
 
 const ENVIRONMENT_FILES = new Set([
   "/etc/default/etcd",
@@ -93,24 +97,39 @@ export default defineDrill({
 /** The fields `backup` and `runbook`. A Markdown runbook has a snapshot, or its own backup, in its plan. */
 function* procedureFields(
   { code, file }: OutlinedRunbook,
-  { backup, platform }: DrillChoice,
+  choice: DrillChoice,
   members: readonly string[],
   pathFromDrill: (path: string) => string,
 ): Iterable<string> {
+  const { backup, platform } = choice;
   const machines = hasFeature(platform.create(), "machines") ? members : ["workstation"];
-  const call = (part: Code, snapshot?: string): string =>
-    renderCode({ ...part, file: pathFromDrill(part.file) }, machines[0] ?? "", snapshot);
+  const places = placesOfScripts(choice, machines);
+  const call = (part: Code, on: string, snapshot?: string): string =>
+    renderCode({ ...part, file: pathFromDrill(part.file) }, on, snapshot);
 
-  if (typeof backup === "object") yield `backup: ${call(backup)}`;
+  if (typeof backup === "object") yield `backup: ${call(backup, places.backup)}`;
 
   if (code === undefined) {
     yield `runbook: ${JSON.stringify(pathFromDrill(file))}`;
   } else if (backup === "snapshot") {
-    yield `backup: ${renderSnapshot(code, machines)}`;
-    yield `runbook: ${call(code, snapshotPathFor(code))}`;
+    yield `backup: ${renderSnapshot(code, machines, places.recovery)}`;
+    yield `runbook: ${call(code, places.recovery, snapshotPathFor(code))}`;
   } else {
-    yield `runbook: ${call(code)}`;
+    yield `runbook: ${call(code, places.recovery)}`;
   }
+}
+
+/** A script runs on a member that the fault spares, if a role names one at that time. */
+function placesOfScripts(
+  { disaster: { fault, name, title }, platform }: DrillChoice,
+  [first = "", ...others]: readonly string[],
+): { backup: string; recovery: string } {
+  if (others.length === 0) return { backup: first, recovery: first };
+
+  const drill = defineDrill({ title, cluster: platform.create(), fault });
+  const { roles } = runEnvOf({ ...drill, id: name });
+  const choose = (known: readonly string[]): string => SPARED_ROLES.find((role) => known.includes(role)) ?? first;
+  return { backup: choose(roles.preparation), recovery: choose(roles.recovery) };
 }
 
 /** Fields that are undefined are left out, and so is an object without any. */

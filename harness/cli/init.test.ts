@@ -121,6 +121,29 @@ test.each(PLATFORMS)("writes a short drill that loads for each disaster of $valu
   }
 });
 
+test.each([
+  ["microk8s", "member-machine-lost", "healthy", "n1"],
+  ["microk8s", "majority-machines-lost", "survivor", "n1"],
+  ["microk8s", "all-data-lost", "n1", "n1"],
+  ["etcd", "quorum-loss", "survivor", "survivor"],
+])("runs a script for %s and %s on %s, and its backup on %s", async (platform, fault, on, backupOn) => {
+  write("r.sh", "true");
+  write("b.sh", "true");
+
+  await drillbook("init", "r.sh", `--platform=${platform}`, `--fault=${fault}`, "--backup=b.sh");
+
+  expect(contentOf("drills/r/drill.ts")).toContain(`r.sh", { on: "${on}" }`);
+  expect(contentOf("drills/r/drill.ts")).toContain(`b.sh", { on: "${backupOn}" }`);
+});
+
+test("copies the snapshot to each member that may run the script", async () => {
+  write("r.sh", RESTORE);
+
+  await drillbook("init", "r.sh", "--platform=etcd", "--fault=quorum-loss", "--backup=snapshot");
+
+  expect(contentOf("drills/r/drill.ts")).toContain("for host in n2 n3; do");
+});
+
 test("says why a command of the draft needs an answer", async () => {
   write("r.md", `On the workstation:${sh("rke cert rotate")}`);
 

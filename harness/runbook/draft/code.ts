@@ -21,17 +21,18 @@ export function snapshotPathFor(code: Code): string {
   return isLiteralPath(file) && posix.isAbsolute(file) ? file : `${BACKUP_FOLDER}/etcd.db`;
 }
 
-/** The source text of a function that saves a snapshot on the first member. For a playbook, all machines get it. */
-export function renderSnapshot(code: Code, [first, ...others]: readonly string[]): string {
+/** The source text of a function that saves a snapshot on the first member, and copies it to where the code may run. */
+export function renderSnapshot(code: Code, [first, ...others]: readonly string[], on: string): string {
   const path = snapshotPathFor(code);
   const folder = posix.dirname(path);
   const inFolder = (prefix: string, command: string): string =>
     folder === BACKUP_FOLDER ? command : `${prefix}mkdir -p ${folder} && ${command}`;
 
   const commands = [inFolder("", `etcdctl snapshot save ${path}`)];
-  if (code.form === "playbook") {
+  if (code.form === "playbook" || (code.form === "script" && on !== first)) {
+    const hosts = code.form === "playbook" ? [...others, "workstation"] : others;
     const copy = inFolder("ssh $host ", `scp ${path} $host:${folder}`);
-    commands.push(`for host in ${[...others, "workstation"].join(" ")}; do ${copy}; done`);
+    commands.push(`for host in ${hosts.join(" ")}; do ${copy}; done`);
   }
   return `({ machine }) => machine("${first}").$\`${commands.join(" && ")}\``;
 }
