@@ -14,7 +14,7 @@ export async function findMistakes(
   { file, text }: Pick<RunbookSource, "file" | "text">,
   version: string | undefined,
   { passages, rows = [] }: { readonly passages?: readonly Passage[]; readonly rows?: readonly Row[] },
-): Promise<{ readonly checkedWith: string | null; readonly findings: readonly Lint[] }> {
+): Promise<{ readonly callsEtcd: boolean; readonly checkedWith: string | null; readonly findings: readonly Lint[] }> {
   const { cliSyntax, program } = STORES.etcd;
   const etcdPrograms = await installedPrograms(program, version);
   const commands = withinLimits(file, () =>
@@ -40,7 +40,8 @@ export async function findMistakes(
 
   const mistakes = withinLimits(file, () => lint(text, file, passages));
   const findings = [...mistakes, ...unknownCommands].sort((a, b) => a.line - b.line);
-  return { checkedWith: etcdPrograms[0]?.version ?? null, findings };
+  const callsEtcd = commands.some((command) => command.program !== null);
+  return { callsEtcd, checkedWith: etcdPrograms[0]?.version ?? null, findings };
 }
 
 /** Puts the plan's values into the runbook's commands. */

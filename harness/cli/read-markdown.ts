@@ -133,14 +133,17 @@ export async function readMarkdown(context: ReadContext): Promise<number> {
     old && withinLimits(file, () => diffItems(contentOf(old, editor.planOf(old)), contentOf(source, plan)));
 
   const version = pinnedStoreVersion(drill?.platform);
-  const { checkedWith, findings: mistakes } = await findMistakes(source, version, { rows: plan.rows });
+  const { callsEtcd, checkedWith, findings: mistakes } = await findMistakes(source, version, { rows: plan.rows });
   const findings = [...mistakes, ...withinLimits(file, () => lintMachines(source, plan))];
+
+  const summary = [planSummary(plan, source), drillNote(entry, drill)];
+  if (callsEtcd) summary.push(flagsNote(checkedWith, version));
 
   const commandLines = await commandLinesFor(context);
   const listing = [...backupRunsOf(drill), file, ...planTable(plan.rows, drill)];
   const paragraphs = [
     changes?.length === 0 ? ["No command and no paragraph has changed."] : (changes ?? listing),
-    [planSummary(plan, source), drillNote(entry, drill), flagsNote(checkedWith, version)],
+    summary,
     findings.map((finding) => formatFinding(file, finding)),
     confirmed.map((question) => formatConfirmed(question, source)),
     unconfirmedList(plan, source),

@@ -26,6 +26,17 @@ test("keeps answers and comments with --write, and accepts only an answered plan
   expect(terminal().out()).toMatch(/3 +workstation +chmod 0700 a/);
 });
 
+test.each([
+  ["microk8s status --wait-ready", false],
+  ["etcdctl member list", true],
+])("says for %j whether etcd's flags were checked: %s", async (command, hasNote) => {
+  writeFileSync(at("r.md"), sh(command));
+
+  await drillbook("read", "r.md");
+
+  expect(terminal().out().includes("Flags were")).toBe(hasNote);
+});
+
 test("annotates mistakes and unconfirmed text with --format github", async () => {
   writeFileSync(at("r.md"), `First.\n${sh("oc a\netcdutl snapshot restore a.db --skip-hash-check")}`);
   writeFileSync(at("r.plan.yaml"), PLAN);
