@@ -53,6 +53,7 @@ describe("Markdown", () => {
     ["microk8s()", "n1", "sudo microk8s stop", READY],
     ["microk8s()", "n1", "/snap/bin/microk8s.status --wait-ready -t 60", READY],
     ["microk8s()", "n1", "microk8s join n2:25000/a --worker", 'cannot run "microk8s join --worker"'],
+    ["microk8s()", "n1", "microk8s dbctl backup /a", "these arguments. They accept: microk8s dbctl backup [-o <file>]"],
     ['microk8s({ workloadKind: "keys" })', "n1", "microk8s dbctl backup", 'cannot run "microk8s dbctl backup"'],
     ["etcd()", "n1", "/usr/bin/etcdutl version", 'no program "/usr/bin/etcdutl"'],
     ["etcd()", "n1", "cp /bin/true /opt/tool\n/opt/tool", IN_DOUBT],

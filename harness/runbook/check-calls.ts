@@ -4,7 +4,7 @@ import type { Offer } from "../cluster/index.ts";
 import type { Words } from "./commands/calls.ts";
 import { callsIn, functionsIn, lookedUpBy, reachedIn, type Call } from "./commands/flow.ts";
 import { syntaxNodes } from "./commands/split.ts";
-import { fitsUsage } from "./commands/usage.ts";
+import { fitsUsage, sharesSubcommand } from "./commands/usage.ts";
 
 /** The kind of machine on which a command runs. */
 export type Place = keyof Offer["system"] | "any";
@@ -12,7 +12,13 @@ export type Place = keyof Offer["system"] | "any";
 export type Lack =
   | { readonly reason: "missing-program"; readonly name: string }
   | { readonly reason: "program-elsewhere"; readonly name: string }
-  | { readonly reason: "missing-command"; readonly name: string; readonly known: readonly string[] };
+  | {
+      readonly reason: "missing-command";
+      readonly name: string;
+      readonly known: readonly string[];
+      /** Those of `known` that have the call's subcommand. */
+      readonly similar: readonly string[];
+    };
 
 /** A call that the machines cannot serve. It is not certain if it may never run, or the runbook may install it first. */
 export interface LackingCall extends Pick<Call, "isCertain" | "offset"> {
@@ -47,8 +53,10 @@ function lackOf([program = "", ...args]: Words, place: Place, offer: Offer): Lac
 
   const known = offer.commands.filter((command) => command.split(" ")[0] === program);
   if (known.length > 0) {
-    const isKnown = known.some((command) => fitsUsage(command, args));
-    return isKnown ? undefined : { reason: "missing-command", name: commandNameOf(program, args), known };
+    if (known.some((command) => fitsUsage(command, args))) return undefined;
+
+    const similar = known.filter((command) => sharesSubcommand(command, args));
+    return { reason: "missing-command", name: commandNameOf(program, args), known, similar };
   }
 
   if (hasProgram(program, place, offer)) return undefined;
@@ -95,6 +103,8 @@ export function describeLack(lack: Lack): string {
     case "program-elsewhere":
       return `This machine has no program "${lack.name}", but others of the drill do.`;
     case "missing-command":
-      return `The drill's machines cannot run "${lack.name}". They have only: ${lack.known.join("; ")}.`;
+      return lack.similar.length > 0
+        ? `The drill's machines cannot run "${lack.name}" with these arguments. They accept: ${lack.similar.join("; ")}.`
+        : `The drill's machines cannot run "${lack.name}". They have only: ${lack.known.join("; ")}.`;
   }
 }

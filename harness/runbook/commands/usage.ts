@@ -26,6 +26,11 @@ export function fitsUsage(usage: string, args: Words): boolean {
   return given.slice(expected.length).every((argument) => argument === ELLIPSIS);
 }
 
+/** Whether the usage is for the same subcommand, whatever follows it. */
+export function sharesSubcommand(usage: string, [subcommand = ""]: Words): boolean {
+  return usage.split(" ")[1]?.split("|").includes(subcommand) === true;
+}
+
 function withoutOptionalFlags(usage: string, args: Words): Words {
   const flags = [...usage.matchAll(OPTIONAL_FLAG)].map(([, names = "", value]) => ({
     names: names.split("|"),
