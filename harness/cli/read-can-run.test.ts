@@ -50,6 +50,8 @@ describe("Markdown", () => {
     ["kind()", "master-0", "kubectl exec db -- psql", READY],
     ["microk8s()", "n1", "microk8s refresh-certs --cert a.crt", 'cannot run "microk8s refresh-certs --cert"'],
     ["microk8s()", "n1", "sudo /snap/bin/lxc list", 'no program "/snap/bin/lxc"'],
+    ["microk8s()", "n1", "snap stop --disable microk8s; snap start --enable microk8s.daemon-kubelite", READY],
+    ["microk8s()", "n1", "snap stop --enable microk8s", 'cannot run "snap stop --enable"'],
     ["microk8s()", "n1", "sudo microk8s stop", READY],
     ["microk8s()", "n1", "/snap/bin/microk8s.status --wait-ready -t 60", READY],
     ["microk8s()", "n1", "microk8s join n2:25000/a --worker", 'cannot run "microk8s join --worker"'],

@@ -19,12 +19,14 @@ export const COMMANDS_WITH_KUBERNETES: readonly string[] = commandsOf(
 
 function commandsOf(moreVerbs: readonly string[], daemons: readonly string[]): readonly string[] {
   const calls = [...VERBS, ...moreVerbs].flatMap((verb) => [`microk8s ${verb}`, `microk8s.${verb}`]);
-  const services = ["microk8s", ...daemons.map((daemon) => `microk8s.daemon-${daemon}`)];
+  const services = ["microk8s", ...daemons.map((daemon) => `microk8s.daemon-${daemon}`)].join("|");
 
   return [
     ...calls,
     ...calls.map((call) => `/snap/bin/${call}`),
-    `snap start|stop|restart ${services.join("|")}`,
+    `snap start [--enable] ${services}`,
+    `snap stop [--disable] ${services}`,
+    `snap restart ${services}`,
     "snap install microk8s [--classic] [--channel <channel>]",
     "snap remove microk8s [--purge]",
     "/snap/microk8s/current/bin/dqlite ...",

@@ -63,9 +63,19 @@ test.each([
   ["microk8s stop", "disable --now --quiet"],
   ["microk8s start", "enable --now --quiet"],
   ["snap stop microk8s", "stop"],
+  ["snap stop --disable microk8s", "disable --now --quiet"],
+  ["snap start microk8s --enable", "enable --now --quiet"],
   ["snap restart microk8s", "restart"],
 ])("applies `%s` to both services", (command, verb) => {
   expect(run(command).calls).toContain(`systemctl ${verb} ${API_SERVICE}\nsystemctl ${verb} ${DQLITE_SERVICE}\n`);
+});
+
+test("enables only the service that `snap start --enable` names", () => {
+  expect(run("snap start --enable microk8s.daemon-kubelite")).toEqual({
+    exitCode: 0,
+    output: "Started.",
+    calls: `systemctl enable --now --quiet ${API_SERVICE}\n`,
+  });
 });
 
 test("fails if systemctl refuses the stop", () => {
@@ -88,13 +98,16 @@ test.each([
   expect(run("microk8s kubectl get all -A").exitCode).toBe(exitCode);
 });
 
-test.each(["microk8s reset", "microk8s status --yaml", "microk8s join a --worker", "snap stop lxd"])(
-  "reports `%s` as unsupported",
-  (command) => {
-    expect(run(command)).toMatchObject({ exitCode: 2, calls: "" });
-    expect(globSync("var/tmp/drillbook-unsupported.*", { cwd: root }).map(read)).toEqual([`${command}\n`]);
-  },
-);
+test.each([
+  "microk8s reset",
+  "microk8s status --yaml",
+  "microk8s join a --worker",
+  "snap stop lxd",
+  "snap stop --enable microk8s",
+])("reports `%s` as unsupported", (command) => {
+  expect(run(command)).toMatchObject({ exitCode: 2, calls: "" });
+  expect(globSync("var/tmp/drillbook-unsupported.*", { cwd: root }).map(read)).toEqual([`${command}\n`]);
+});
 
 describe("status", () => {
   test("lists voters and standbys, but no spares", () => {
