@@ -86,7 +86,7 @@ test("passes a drill in Vitest, and fails a runbook that breaks a custom check",
     "NO_COLOR=1 npx --no-install node node_modules/vitest/vitest.mjs run config-lost careless",
   );
   if (isUndecided(all)) context.skip(all.slice(-1000));
-  const [, lines] = /^Verdict: FAILED .*careless.*\n.*\n((?:.*\n){1,4})/m.exec(all) ?? [];
+  const [, lines] = /^Verdict: FAILED .*careless.*\n.*\n((?: .*\n)+)/m.exec(all) ?? [];
   expect(lines, all).toContain(' check user-checks failed: Your check "the settings are not wor');
   expect(all).toMatch(/Tests +1 failed \| 1 passed/);
 });
