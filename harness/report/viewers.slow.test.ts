@@ -112,7 +112,7 @@ test.for([
 ] as const)("shows the cause of %s without scrolling", async ([name, texts], context) => {
   const { page } = await open(context, (await recorded(name)).runId);
   for (const text of texts) {
-    const box = await page.locator("#failure").getByText(text).boundingBox();
+    const box = await page.locator("#failure").getByText(text).last().boundingBox();
     expect(box === null ? Infinity : box.y + box.height).toBeLessThan(720);
   }
 });
