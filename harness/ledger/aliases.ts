@@ -6,12 +6,14 @@ const SMALL_NUMBER = /^\d{1,7}$/;
 /** The name in `--name=value`, `ETCD_NAME=value` and `name: value`. */
 const SETTING_NAME = /(?<!\S)--?[a-z][a-z\d-]*|^ETCD_\w+|^ *[a-z-]+(?=:\s)/gm;
 
-/** Words of etcd, systemd and ssh whose meaning the judge needs. */
+/** Words of etcd, systemd, ssh and the kubelet whose meaning the judge needs. */
 const SYSTEM_WORDS = [
   "true false t f null info zap new existing http https",
   "root service timer RuntimeMaxUSec RestartPreventExitStatus",
   "dev shm run tmp member",
   "ssh sshd session mux gpg agent",
+  "O=system:nodes CN=system:node",
+  "/etc/kubernetes/kubelet.conf /var/lib/kubelet/pki/kubelet-client-current.pem",
 ].join(" ");
 
 /** Whether this range of the text lies in the name of a setting, and not in its value. */
