@@ -22,7 +22,8 @@ export default defineDrill({
   "start.sh": `#!/bin/bash
 . ./settings
 echo "$2 $UPLOAD_PASSWORD" | tee /etc/note
-systemd-run --unit upload /bin/echo "$UPLOAD_PASSWORD"
+# A transient service that ends between two polls gets no log.
+systemd-run --unit upload /bin/sh -c "echo $UPLOAD_PASSWORD; exec sleep infinity"
 systemctl start etcd
 `,
 };
