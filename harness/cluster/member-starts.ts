@@ -1,22 +1,29 @@
 import type { ProcessStart, StartListener } from "../machine/index.ts";
 import type { ClusterNode } from "../store/index.ts";
 
-/** Passes on the starts that the machines report, from the platform's setup on. */
-export class MemberStarts {
-  readonly #latest = new Map<string, ProcessStart>();
-  readonly #listeners = new Set<StartListener>();
+/** The starts that the machines have reported, from the platform's setup on. */
+export interface MemberStarts {
+  latestOf(node: ClusterNode): ProcessStart | undefined;
+  onStart(listener: StartListener): Disposable;
+}
 
-  readonly report: StartListener = (node, process, start) => {
-    this.#latest.set(`${node}/${process}`, start);
-    for (const listener of this.#listeners) listener(node, process, start);
+/** What is reported gets into the ledger. So `report` is no part of `starts`, which a user's fault can reach. */
+export function trackMemberStarts(): { readonly starts: MemberStarts; readonly report: StartListener } {
+  const latest = new Map<string, ProcessStart>();
+  const listeners = new Set<StartListener>();
+
+  const report: StartListener = (node, process, start) => {
+    latest.set(`${node}/${process}`, start);
+    for (const listener of listeners) listener(node, process, start);
   };
 
-  latestOf({ name, process }: ClusterNode): ProcessStart | undefined {
-    return this.#latest.get(`${name}/${process}`);
-  }
+  const starts: MemberStarts = {
+    latestOf: ({ name, process }) => latest.get(`${name}/${process}`),
+    onStart: (listener) => {
+      listeners.add(listener);
+      return { [Symbol.dispose]: () => listeners.delete(listener) };
+    },
+  };
 
-  subscribe(listener: StartListener): Disposable {
-    this.#listeners.add(listener);
-    return { [Symbol.dispose]: () => this.#listeners.delete(listener) };
-  }
+  return { starts, report };
 }

@@ -6,7 +6,7 @@ import type { Cluster } from "./cluster.ts";
 import { connect } from "./connect.ts";
 import { clusterSettingsOf } from "./features.ts";
 import { machineOf } from "./machine-of.ts";
-import { MemberStarts } from "./member-starts.ts";
+import { trackMemberStarts } from "./member-starts.ts";
 import { nodesOfGroup, servicesOf, type NodeGroup, type NodeRequest, type Nodes, type StartOptions } from "./nodes.ts";
 import { onMachines } from "./on-machines.ts";
 import { asStatefulSet } from "./on-stateful-set.ts";
@@ -24,8 +24,8 @@ export async function startCluster(platform: Platform, options: StartOptions): P
   const groups = [firstGroup, secondGroup].filter((group) => group !== undefined);
 
   await using cleanup = new AsyncDisposableStack();
-  const starts = new MemberStarts();
-  const request = { ...options, platform, groups, cleanup, onStart: starts.report };
+  const { report, starts } = trackMemberStarts();
+  const request = { ...options, platform, groups, cleanup, onStart: report };
   const created = await createNodes(request);
   for (const group of groups) {
     for (const node of nodesOfGroup(created, group)) recordNode(node, { run, recorder: group.recorder });

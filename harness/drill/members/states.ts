@@ -40,7 +40,7 @@ export function watchMemberStates(
     record(node, "before", start);
   }
 
-  return starts.subscribe((name, process, start) => {
+  return starts.onStart((name, process, start) => {
     const node = nodes.find((candidate) => candidate.name === name && candidate.process === process);
     // A service also runs helpers, such as its ExecStartPre.
     const isMember = programs.some((program) => programOf(start).startsWith(program));
