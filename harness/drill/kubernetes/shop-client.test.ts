@@ -25,6 +25,7 @@ test("does not take another application for the shop", async () => {
 test("follows a node to its new address", async () => {
   const url = await startNode("shop");
   moveHost({ from: "127.0.0.2", to: "127.0.0.1" });
+  onTestFinished(() => moveHost({ from: "127.0.0.2", to: "127.0.0.2" }));
 
   expect(await isShopServed([url.replace("127.0.0.1", "127.0.0.2")])).toBe(true);
 });

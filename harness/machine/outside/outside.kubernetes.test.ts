@@ -29,7 +29,8 @@ test.for([
   const { machine } = cluster.nodes[0] ?? expect.unreachable();
   const onNode = async (command: string) => runOn(machine, command, { signal, timeoutMs: 240_000 });
   const inPod = async (command: string) => onNode(`kubectl exec daemonset/caller -- bash -c '${command}'`);
-  await onNode("kubectl rollout status daemonset/caller");
+  // Until its node is ready, a DaemonSet wants no pod, and counts as rolled out.
+  await onNode("kubectl wait daemonset/caller --for=jsonpath={.status.numberReady}=1 --timeout=3m");
 
   const socket = `/dev/tcp/${outside.endpoint.replace(":", "/")}`;
   await inPod(`(exec 3<>${socket} && printf "GET /pod HTTP/1.0\\r\\n\\r\\n" >&3 && read <&3) || true`);
