@@ -69,11 +69,7 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
   const isExpectedLoss = (write: WriteEntry): boolean =>
     recoveryPoint.isAfter(write) && (wasRolledBackByWrite.get(write) ?? !rollback.survivedRunbook(write));
 
-  // If the cluster serves on until a backup is restored, reads may see what the fault has deleted.
-  const isUndone = (atMs: number): boolean =>
-    runbookStartMs !== timeline.runbookStartedAtMs &&
-    atMs >= (timeline.injectedAtMs ?? 0) &&
-    atMs <= (runbookStartMs ?? 0);
+  const isUndone = undoneUntil(runbookStartMs, timeline);
   const reads = entriesOf(ledger, "operation").filter(
     ({ atMs, op, outcome }) => op === "get" && outcome === "acknowledged" && !isUndone(atMs),
   );
@@ -103,6 +99,12 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
     rollbackEndMs: runbookStartMs,
     isUndone,
   };
+}
+
+/** If the cluster serves on until a backup is restored, reads may see what the fault has deleted. */
+function undoneUntil(endMs: number | null, { injectedAtMs, runbookStartedAtMs }: Timeline): WriteAudit["isUndone"] {
+  if (endMs === runbookStartedAtMs) return () => false;
+  return (atMs) => atMs >= (injectedAtMs ?? 0) && atMs <= (endMs ?? 0);
 }
 
 /** Marks the losses that going back to the recovery point explains. Returns all losses, oldest first. */

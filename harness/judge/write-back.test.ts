@@ -80,6 +80,28 @@ test("fails if a read misses a restored key after the runbook", () => {
   expect(evidenceOf(ledger).audit.invalidReads).toMatchObject([{ kind: "absent" }]);
 });
 
+test("fails if a read misses a key that an earlier read found restored", () => {
+  const { audit } = evidenceOf(REINSTALLED);
+  const { missedWrite, read } =
+    audit.invalidReads.find(({ kind }) => kind === "not-yet-restored") ?? expect.unreachable();
+  const earlierRead = entriesOf(REINSTALLED, "operation").findLast(
+    ({ atMs, op }) => op === "get" && atMs < read.sentAtMs,
+  );
+  const revision = audit.readBacks[0]?.stored.get(read.key)?.revision ?? null;
+  const sighting = {
+    key: read.key,
+    outcome: "acknowledged",
+    revision,
+    valueHash: missedWrite?.valueHash ?? null,
+  } as const;
+
+  const ledger = mapEntries(REINSTALLED, "operation", (entry) =>
+    entry === earlierRead ? { ...entry, ...sighting } : entry,
+  );
+
+  expect(evidenceOf(ledger).audit.invalidReads).toMatchObject([{ kind: "absent" }]);
+});
+
 test("excuses neither low revisions nor a missed key if the members started with data", () => {
   const ledger = mapEntries(REINSTALLED, "member-state", (state) => ({
     ...state,

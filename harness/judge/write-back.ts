@@ -16,7 +16,7 @@ export interface WriteBack {
   readonly explains: (seen: SeenKey) => boolean;
   /** Whether such a value has replaced this write, which the backup did not have to hold. */
   readonly hasReplaced: (write: WriteEntry, seen: SeenKey | undefined) => boolean;
-  /** Whether the read went to a new store while the runbook ran, and so may have come before the write was back. */
+  /** Whether the read went to a new store while the runbook ran, before any client had seen the key back. */
   readonly mayPrecede: (read: OperationEntry, missedWrite: WriteEntry) => boolean;
 }
 
@@ -32,7 +32,7 @@ export function writeBackOf(
   if (!restoresBackup || runbookStartedAtMs === null || !point.revision) return NO_WRITE_BACK;
 
   const faultAtMs = injectedAtMs ?? runbookStartedAtMs;
-  const isNewStore = hasStartedEmpty(ledger, faultAtMs);
+  const isNewStore = isStoreNew(ledger, faultAtMs);
   // A new store counts its revisions from the start.
   const writesOfStore = isNewStore ? writes.filter(({ sentAtMs }) => sentAtMs > runbookStartedAtMs) : writes;
 
@@ -65,14 +65,19 @@ export function writeBackOf(
 
   const mayPrecede: WriteBack["mayPrecede"] = (read, missedWrite) => {
     const isDuringRunbook = read.atMs >= runbookStartedAtMs && read.sentAtMs < (runbookEndedAtMs ?? Infinity);
-    return isNewStore && isDuringRunbook && missedWrite.atMs < faultAtMs;
+    if (!isNewStore || !isDuringRunbook || missedWrite.atMs >= faultAtMs) return false;
+
+    const earlierReads = entriesOf(ledger, "operation").filter(
+      ({ atMs, key, op }) => op === "get" && key === read.key && atMs < read.sentAtMs,
+    );
+    return !earlierReads.some(explains);
   };
 
   return { explains, hasReplaced, mayPrecede };
 }
 
 /** Whether members have started since the fault, and none of them found data at first. */
-function hasStartedEmpty(ledger: Ledger, faultAtMs: number): boolean {
+function isStoreNew(ledger: Ledger, faultAtMs: number): boolean {
   const starts = entriesOf(ledger, "member-state").filter(({ startedAtMs }) => startedAtMs > faultAtMs);
   const startsByNode = Map.groupBy(starts, ({ node }) => node);
   const firstFinds = [...startsByNode.values()].map(([first]) => first?.data?.found);
