@@ -41,6 +41,7 @@ export { HostError } from "./host-error.ts";
 export { inotifyProblem, kernelVersionProblem, trafficControlProblem, type KernelProblem } from "./kernel.ts";
 export { BootError } from "./boot-error.ts";
 export { programText } from "./program-text.ts";
+export { openRelay } from "./relay.ts";
 export { runOn } from "./run-on.ts";
 export { withMemberContainers } from "./containers/member-containers.ts";
 export { controlPlane, ETCD_CONTAINER, kindMachine } from "./kind/control-plane.ts";

@@ -124,8 +124,12 @@ export function identityOf(view: FolderView): MemberIdentity {
   const file = folder.file("info.yaml");
   const text = (file && folder.read(file, String)) ?? "";
   const id = /\bID"?: *(\d{1,20})\b/.exec(text)?.[1];
-  const address = ADDRESS_PATTERN.exec(text)?.[1];
-  return { clusterId: null, memberId: id === undefined ? null : BigInt(id), address: address ?? null };
+  return { clusterId: null, memberId: id === undefined ? null : BigInt(id), address: addressIn(text) ?? null };
+}
+
+/** The `HOST:PORT` in the text of an info.yaml. */
+export function addressIn(info: string): string | undefined {
+  return ADDRESS_PATTERN.exec(info)?.[1];
 }
 
 /** Hashes closed segments and snapshots. Open segments are skipped, because each member numbers them independently. */

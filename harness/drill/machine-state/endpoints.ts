@@ -1,14 +1,10 @@
 /** Connects to a member from inside its machine, as a local API server, a backup job or a health check does. */
 import { once } from "node:events";
-import { Duplex } from "node:stream";
+import type { Duplex } from "node:stream";
 import { checkServerIdentity, connect, type PeerCertificate } from "node:tls";
-import { DrillError } from "../../core/index.ts";
 import type { Endpoint } from "../../ledger/index.ts";
-import { programText } from "../../machine/index.ts";
+import { openRelay } from "../../machine/index.ts";
 import type { Credentials } from "../../store/index.ts";
-
-const RELAY = new URL("relay.pl", import.meta.url);
-const NO_CONNECTION_EXIT_CODE = 3;
 
 /**
  * The machine only relays the bytes, so the probe needs no client or key there.
@@ -21,24 +17,11 @@ export async function probeEndpoint(
   { host, port }: Pick<Endpoint, "host" | "port">,
   credentials: Credentials | undefined,
 ): Promise<Endpoint["answer"]> {
-  const { execa } = await import("execa");
-  const [program, ...args] = [...prefix, "perl", "-e", programText(RELAY), "--", host, String(port)];
-  const relay = execa(program, args, { reject: false, encoding: "buffer", cleanup: false });
+  const relay = await openRelay(prefix, { host, port });
+  const answer = credentials === undefined ? "without-tls" : await shakeHands(relay.connection, host, credentials);
 
-  // Unlike `Duplex.from`, this leaves the pipes open when TLS fails, so that the relay ends with its own exit code.
-  const connection = new Duplex({
-    read: () => {},
-    write: (chunk: Buffer, _encoding, done) => void relay.stdin.write(chunk, () => done()),
-  });
-  relay.stdout.on("data", (chunk) => connection.push(chunk)).on("close", () => connection.push(null));
-
-  const answer = credentials === undefined ? "without-tls" : await shakeHands(connection, host, credentials);
-  relay.stdin.end();
-
-  const { exitCode, stderr } = await relay;
-  if (exitCode === NO_CONNECTION_EXIT_CODE) return "no-connection";
-  if (exitCode === 0) return answer;
-  throw new DrillError("environment", "probe", `cannot probe ${host}:${port}: ${Buffer.from(stderr).toString()}`);
+  const { wasConnected } = await relay.close();
+  return wasConnected ? answer : "no-connection";
 }
 
 async function shakeHands(socket: Duplex, host: string, credentials: Credentials): Promise<Endpoint["answer"]> {

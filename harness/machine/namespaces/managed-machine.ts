@@ -170,6 +170,7 @@ export class ManagedMachine implements AsyncDisposable {
       name,
       address: this.#slot.address,
       network: this.#slot.network,
+      networkPrefix: () => ["nsenter", `--target=${this.#requireRunning().initPid}`, "--net", "--"],
       engine: () => this.#running?.engine ?? null,
 
       disk: this.#disk,

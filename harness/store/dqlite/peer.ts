@@ -4,34 +4,59 @@
  */
 import { createSecureContext, type SecureContext } from "node:tls";
 import { tryOr } from "../../core/index.ts";
-import { currentUrl } from "../moved-hosts.ts";
+import { openRelay } from "../../machine/index.ts";
 import { sendRequests, type WireMessage, type WireReply } from "./wire.ts";
 
 /** Sends requests to one member. Never throws. */
 export type AskPeer = (requests: readonly WireMessage[], timeoutMs: number) => Promise<WireReply>;
 
+/** Where a member listens now. */
+export interface PeerRoute {
+  readonly peerUrl: string;
+  /** Runs a program in the network that has this address. Default: the harness reaches it. */
+  readonly networkPrefix?: readonly string[];
+}
+
 /**
  * Connects in the way that worked last, and else as the data folder says: with its certificate, or without TLS.
  * @param readFile reads a file of the member's data folder, and throws if it is missing.
  */
-export function openPeer(peerUrl: string, readFile: (name: string) => string): AskPeer {
+export function openPeer(findRoute: () => PeerRoute, readFile: (name: string) => string): AskPeer {
   const readTls = (): SecureContext | undefined =>
     tryOr(() => createSecureContext({ cert: readFile("cluster.crt"), key: readFile("cluster.key") }), undefined);
   let acceptedTls = readTls();
 
   return async (requests, timeoutMs) => {
-    const { hostname, port } = new URL(currentUrl(peerUrl));
+    const { networkPrefix, peerUrl } = findRoute();
+    const send = networkPrefix === undefined ? sendRequests : sendThrough(networkPrefix);
+    const { hostname, port } = new URL(peerUrl);
     const address = { host: hostname, port: Number(port) };
     const deadlineMs = performance.now() + timeoutMs;
 
-    const reply = await sendRequests({ ...address, tls: acceptedTls }, requests, timeoutMs);
+    const reply = await send({ ...address, tls: acceptedTls }, requests, timeoutMs);
     const isTurnedAway = reply.kind === "failure" && reply.stage !== "connecting";
     if (!isTurnedAway) return reply;
 
     const tls = readTls();
     const remainingMs = Math.max(1, deadlineMs - performance.now());
-    const secondReply = await sendRequests({ ...address, tls }, requests, remainingMs);
+    const secondReply = await send({ ...address, tls }, requests, remainingMs);
     if (secondReply.kind === "answers") acceptedTls = tls;
     return secondReply;
+  };
+}
+
+function sendThrough(networkPrefix: readonly string[]): typeof sendRequests {
+  return async (target, requests, timeoutMs) => {
+    using relay = await openRelay(networkPrefix, target);
+    const reply = await sendRequests({ ...target, connection: relay.connection }, requests, timeoutMs);
+    if (reply.kind !== "failure") return reply;
+
+    try {
+      const { wasConnected } = await relay.close();
+      return wasConnected ? reply : { kind: "failure", stage: "connecting", code: "ECONNREFUSED" };
+    } catch {
+      // The machine went off before the relay had started.
+      return { kind: "failure", stage: "connecting", code: "EHOSTUNREACH" };
+    }
   };
 }

@@ -14,7 +14,10 @@ import {
   type WireReply,
 } from "./wire.ts";
 
-type Peer = Pick<ClusterNode, "name" | "peerUrl">;
+interface Peer extends Pick<ClusterNode, "name" | "peerUrl"> {
+  /** The `HOST:PORT` on its loopback that stands for `peerUrl` in its own list of members. */
+  readonly loopbackAddress?: string | undefined;
+}
 
 /** Converts dqlite's `host:port` address to a URL, which is the form that the ledger stores. */
 export const peerUrlOf = (address: string): string => `dqlite://${address}`;
@@ -27,7 +30,7 @@ export async function fetchStatus(node: Peer, ask: AskPeer, timeoutMs: number): 
 export function parseStatus(reply: WireReply, node: Peer): MemberStatus {
   const bodies = reply.kind === "answers" ? reply.bodies : [];
   const leader = parseLeader(bodies[0]);
-  const members = parseMembers(bodies[1]);
+  const members = parseMembers(bodies[1])?.map((member) => toListedMember(member, node)) ?? null;
   const answered = leader !== null || members !== null;
 
   return {
@@ -35,15 +38,16 @@ export function parseStatus(reply: WireReply, node: Peer): MemberStatus {
     node: node.name,
     answered,
     reason: answered ? null : classifyWireFailure(reply).reason,
-    memberId: members?.find(({ address }) => peerUrlOf(address) === currentUrl(node.peerUrl))?.id ?? null,
+    memberId: members?.find(({ peerUrls }) => peerUrls.includes(currentUrl(node.peerUrl)))?.memberId ?? null,
     leaderId: leader?.id ?? null,
-    members: members?.map(toListedMember) ?? null,
+    members,
   };
 }
 
 /** Converts a dqlite member to the ledger's format. dqlite reports no name or client URL, so those stay empty. */
-function toListedMember({ address, id, role }: WireMember): ListedMember {
-  return { memberId: id, name: "", peerUrls: [peerUrlOf(address)], clientUrls: [], isLearner: role !== "voter" };
+function toListedMember({ address, id, role }: WireMember, asked: Peer): ListedMember {
+  const peerUrl = address === asked.loopbackAddress ? currentUrl(asked.peerUrl) : peerUrlOf(address);
+  return { memberId: id, name: "", peerUrls: [peerUrl], clientUrls: [], isLearner: role !== "voter" };
 }
 
 /** Matches fatal log lines: Go panics, fatal signals, failed C assertions, and the CLI's error message. */

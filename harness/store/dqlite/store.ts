@@ -1,13 +1,15 @@
 import { join } from "node:path";
-import { memoize } from "../../core/index.ts";
+import { memoize, tryOr } from "../../core/index.ts";
 import type { UnsupportedFeatures } from "../../ledger/index.ts";
 import { nodeNamed } from "../members.ts";
+import { currentUrl } from "../moved-hosts.ts";
 import type { Attempt, BackingStore, ClusterNode, ClusterSettings, ConnectOptions, StoreConnection } from "../store.ts";
 import { dqliteClient } from "./client.ts";
 import { DQLITE_FILES } from "./files.ts";
 import { writeLock } from "./write-lock.ts";
 import { openInspectorThread } from "./inspector-thread.ts";
-import { openPeer } from "./peer.ts";
+import { loopbackAddressOf } from "./loopback.ts";
+import { openPeer, type PeerRoute } from "./peer.ts";
 import { scanKeys, readLocal, type DumpTarget } from "./scan.ts";
 import { fetchStatus, isFatalLogLine, peerUrlOf, warningIn } from "./status.ts";
 
@@ -68,12 +70,23 @@ function dataFilesIn(_folderName: string, names: readonly string[]): readonly st
   return names.filter((name) => RAFT_FILE.test(name) || RAFT_SIDE_FILE.test(name));
 }
 
+function routeTo(node: ClusterNode, nodes: readonly ClusterNode[]): PeerRoute {
+  const address = loopbackAddressOf(node, nodes);
+  const networkPrefix = tryOr(() => node.machine.networkPrefix?.(), undefined);
+
+  if (address === undefined || networkPrefix === undefined) return { peerUrl: currentUrl(node.peerUrl) };
+  return { peerUrl: peerUrlOf(address), networkPrefix };
+}
+
 async function connect({ nodes, run }: ConnectOptions): Promise<StoreConnection> {
   const lock = writeLock();
   const inspector = openInspectorThread();
   const nodeOf = (name: string): ClusterNode => nodeNamed(nodes, name);
   const peerOf = memoize((node: ClusterNode) =>
-    openPeer(node.peerUrl, (file) => node.machine.disk.readText(`${node.dataDir}/${file}`)),
+    openPeer(
+      () => routeTo(node, nodes),
+      (file) => node.machine.disk.readText(`${node.dataDir}/${file}`),
+    ),
   );
   const targetOf = (node: string): DumpTarget => ({ ask: peerOf(nodeOf(node)), folder: join(run.workDir, "dumps") });
 
@@ -89,7 +102,9 @@ async function connect({ nodes, run }: ConnectOptions): Promise<StoreConnection>
     status: async (name, { timeoutMs, includeStoredLog = false }) => {
       const node = nodeOf(name);
       const inspection = includeStoredLog ? inspector.inspectFolder(node.machine.disk, node.dataDir) : null;
-      const [status, stored] = await Promise.all([fetchStatus(node, peerOf(node), timeoutMs), inspection]);
+      const peer = { name, peerUrl: node.peerUrl, loopbackAddress: loopbackAddressOf(node, nodes) };
+
+      const [status, stored] = await Promise.all([fetchStatus(peer, peerOf(node), timeoutMs), inspection]);
       return { ...status, stored };
     },
     scan: (node, options) => scanKeys(targetOf(node), options, run),

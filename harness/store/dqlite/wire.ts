@@ -1,5 +1,6 @@
 /** A client for dqlite's wire protocol. It sends only requests that a node can answer without a leader. */
 import { connect } from "node:net";
+import type { Duplex } from "node:stream";
 import { connect as connectTls, type SecureContext } from "node:tls";
 import { codeOf, tryOr } from "../../core/index.ts";
 import { DATABASE_CORRUPT } from "../../ledger/index.ts";
@@ -75,22 +76,27 @@ interface WireTarget {
   readonly port: number;
   /** The client's certificate. Default: no TLS. */
   readonly tls?: SecureContext | undefined;
+  /** An open connection to that address. Default: a new one. */
+  readonly connection?: Duplex;
 }
 
-/** Sends the requests in order over one new connection, with a shared deadline. Never throws or retries. */
+function openSocket({ connection, host, port, tls }: WireTarget): Duplex {
+  if (tls === undefined) return connection ?? connect({ host, port, noDelay: true });
+
+  // The member is not verified: it is a machine of the drill, and the requests hold no secret.
+  return connectTls({ host, port, socket: connection, secureContext: tls, rejectUnauthorized: false }).setNoDelay();
+}
+
+/** Sends the requests in order over one connection, with a shared deadline. Never throws or retries. */
 export async function sendRequests(
-  { host, port, tls }: WireTarget,
+  target: WireTarget,
   requests: readonly WireMessage[],
   timeoutMs: number,
 ): Promise<WireReply> {
   const { promise, resolve } = Promise.withResolvers<WireReply>();
-  // The member is not verified: it is a machine of the drill, and the requests hold no secret.
-  const socket = tls
-    ? connectTls({ host, port, secureContext: tls, rejectUnauthorized: false })
-    : connect({ host, port });
-  socket.setNoDelay();
+  const socket = openSocket(target);
 
-  let stage: CallStage = "connecting";
+  let stage: CallStage = target.connection ? "handshake" : "connecting";
   const bodies: Buffer[] = [];
 
   const sendNext = (): void => {
@@ -99,15 +105,20 @@ export async function sendRequests(
     else socket.write(encodeMessage(request));
   };
 
-  using _deadline = setTimeout(() => resolve({ kind: "deadline" }), timeoutMs);
-  socket.on("error", (error) => resolve({ kind: "failure", stage, code: codeOf(error) }));
-  socket.on("close", () => resolve({ kind: "failure", stage, code: "ECONNRESET" }));
-  socket.once("connect", () => (stage = "handshake"));
-  socket.once(tls ? "secureConnect" : "connect", () => {
+  const sendFirst = (): void => {
     stage = "sent";
     socket.write(encodeWord(PROTOCOL_VERSION));
     sendNext();
-  });
+  };
+
+  using _deadline = setTimeout(() => resolve({ kind: "deadline" }), timeoutMs);
+  socket.on("error", (error) => resolve({ kind: "failure", stage, code: codeOf(error) }));
+  socket.on("close", () => resolve({ kind: "failure", stage, code: "ECONNRESET" }));
+  socket.on("end", () => socket.destroy());
+  socket.once("connect", () => (stage = "handshake"));
+
+  if (socket === target.connection) sendFirst();
+  else socket.once(target.tls ? "secureConnect" : "connect", sendFirst);
 
   const chunks: Buffer[] = [];
   let receivedBytes = 0;

@@ -1,0 +1,24 @@
+/** A new install of MicroK8s has its datastore on loopback, until another node joins it. */
+import { addressIn } from "../../backup/dqlite/read.ts";
+import { tryOr } from "../../core/index.ts";
+import type { ClusterNode } from "../store.ts";
+
+/**
+ * The member's `HOST:PORT`, if that is on loopback. Undefined while another node has a member on the network: this node
+ * has then left the cluster, or has yet to join it.
+ */
+export function loopbackAddressOf(node: ClusterNode, nodes: readonly ClusterNode[]): string | undefined {
+  const address = storedAddressOf(node);
+  if (address === undefined || !isLoopback(address)) return undefined;
+
+  const allAddresses = nodes.flatMap((other) => storedAddressOf(other) ?? []);
+  return allAddresses.every(isLoopback) ? address : undefined;
+}
+
+function storedAddressOf({ dataDir, disk }: ClusterNode): string | undefined {
+  return tryOr(() => addressIn(disk.readText(`${dataDir}/info.yaml`)), undefined);
+}
+
+function isLoopback(address: string): boolean {
+  return /^(?:127\.0\.0\.1|localhost):\d+$/.test(address);
+}
