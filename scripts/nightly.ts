@@ -285,8 +285,8 @@ async function runDrills(
   }
 
   return parseSuite(stdout).drills.map((drill) => {
-    const reasons = drill.outcome === "passed" ? [] : outcomeReasons(drill);
-    const note = [`seed ${seed}`, drill.runs[0]?.programs, ...reasons].filter(Boolean).join("; ");
+    const [firstReason] = drill.outcome === "passed" ? [] : outcomeReasons(drill);
+    const note = [`seed ${seed}`, drill.runs[0]?.programs, firstReason].filter(Boolean).join("; ");
     // A busy host says nothing about the commit. The case runs first next time.
     const lackedCpu = drill.outcome === "inconclusive" && drill.runs.some(({ wasHostOverloaded }) => wasHostOverloaded);
     return { row: drill.drillId + rowSuffix, outcome: lackedCpu ? "skipped" : drill.outcome, note };
