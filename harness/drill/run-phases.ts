@@ -13,7 +13,8 @@ import type { Drill } from "./drill.ts";
 import { FileLog } from "./files/file-log.ts";
 import { observedMachines } from "./files/observed-machines.ts";
 import { chooseLeader, injectFault, type InjectedFault } from "./inject.ts";
-import { watchObjects } from "./kubernetes/objects.ts";
+import { watchObjects, type ObjectsWatch } from "./kubernetes/objects.ts";
+import { watchOldToken } from "./kubernetes/old-token.ts";
 import { recordRoleGrants } from "./kubernetes/role-grants.ts";
 import { watchKubernetes, type KubernetesWatch } from "./kubernetes/watch.ts";
 import { watchLogs } from "./log-watch.ts";
@@ -127,10 +128,8 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
   await recordVersions(ctx, options.versions);
 
   await chooseLeader(ctx);
-  const startData = await watchStartData(ctx, Boolean(options.load));
-  const recordMissingInventory = await watchInventory(ctx);
-  const kubernetes = await watchKubernetes(ctx);
-  const objects = await watchObjects(ctx);
+  const contents = await watchContents(ctx, options);
+  const { kubernetes, objects, startData } = contents;
   const recordLeftRunning = watchLeftRunning(ctx, substrate);
   if (runbook !== null) await changeLog.start();
   await using shopClient = await kubernetes?.openShop();
@@ -202,14 +201,32 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
     await Promise.all([startData?.compare("after-convergence"), objects.compare(), recordRoleGrants(ctx, "after")]);
   }
 
-  const survivedRestart =
-    mayRestart && (await checkRestart(ctx, { fault, kubernetes, recordMissingInventory, startData }));
+  const survivedRestart = mayRestart && (await checkRestart(ctx, fault, contents));
 
   await probes[Symbol.asyncDispose]();
   await members[Symbol.asyncDispose]();
   await logWatcher[Symbol.asyncDispose]();
   if (survivedRestart) await tryRejoinAndUpgrade(ctx, fault, options);
   await holdIfWanted(cluster, options);
+}
+
+interface ContentWatchers {
+  readonly startData: StartDataWatcher | null;
+  readonly recordMissingInventory: () => Promise<void>;
+  readonly kubernetes: KubernetesWatch | null;
+  readonly objects: ObjectsWatch;
+  readonly recordOldToken: () => Promise<void>;
+}
+
+/** Creates and notes what the cluster holds besides the workload's keys. */
+async function watchContents(ctx: Context, { load }: RunPhasesOptions): Promise<ContentWatchers> {
+  return {
+    startData: await watchStartData(ctx, Boolean(load)),
+    recordMissingInventory: await watchInventory(ctx),
+    kubernetes: await watchKubernetes(ctx),
+    objects: await watchObjects(ctx),
+    recordOldToken: await watchOldToken(ctx),
+  };
 }
 
 /** Takes a last look at the healthy cluster, then waits for a random moment at which it is under load. */
@@ -304,17 +321,11 @@ function damageTimer({ drill, plan: { control }, run: { clock } }: Context): () 
   return () => clock.nowMs() >= endMs;
 }
 
-interface RestartObservers {
-  readonly fault: InjectedFault;
-  readonly kubernetes: KubernetesWatch | null;
-  readonly recordMissingInventory: () => Promise<void>;
-  readonly startData: StartDataWatcher | null;
-}
-
 /** Records what the recovery has left, restarts each member, and looks again. @returns whether the cluster survived. */
 async function checkRestart(
   ctx: Context,
-  { fault, kubernetes, recordMissingInventory, startData }: RestartObservers,
+  fault: InjectedFault,
+  { kubernetes, recordMissingInventory, recordOldToken, startData }: ContentWatchers,
 ): Promise<boolean> {
   await fault.observe("recovered");
   await recordMissingInventory();
@@ -325,6 +336,7 @@ async function checkRestart(
   if (!hasSurvived) return false;
 
   await startData?.compare("after-restart");
+  await recordOldToken();
   // Only now, so that a check sees what the restart has undone, and cannot repair what the restart needs.
   await runUserChecks(ctx, "after");
   return true;

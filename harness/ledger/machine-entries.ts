@@ -86,6 +86,8 @@ export const MACHINE_ENTRIES = taggedSchemas("kind", { atMs })({
       .array(z.strictObject({ binding: setting, role: setting, subject: setting, isAdmin: z.boolean() }))
       .nullable(),
   },
+  /** After the restart: what a node's API server says to a ServiceAccount's token from before the backup. */
+  "old-token": { node: safe, answer: z.enum(["accepted", "refused", "account-gone", "unknown"]) },
   /** Read after the recovery, if a step has left a file there that others may read. */
   "workstation-state": { readableSecrets: z.array(readableSecret) },
 });

@@ -19,6 +19,7 @@ export interface KubeObject {
     readonly clusterIP?: string;
     readonly nodeName?: string;
     readonly ports?: readonly { readonly nodePort?: number }[];
+    readonly replicas?: number;
     readonly renewTime?: string;
     readonly taints?: readonly { readonly key: string; readonly effect: string }[];
     readonly template?: PodTemplate;
@@ -52,8 +53,8 @@ export const SCALED: App = { namespace: "default", name: "drillbook-scaled" };
 
 /** Its length is a multiple of three, so base64 encodes it the same way whatever follows. */
 const PASSWORD_START = "drillbook-password";
-/** Text that every export of the applications' Secrets has. */
-export const EXPORTED_SECRET = Buffer.from(PASSWORD_START).toString("base64");
+/** Regular expressions that find an export of the applications' Secrets, in base64 or decoded. */
+export const SECRET_PATTERNS = [Buffer.from(PASSWORD_START).toString("base64"), `${PASSWORD_START}[0-9a-f]`];
 
 /** The resources outside the core group. */
 const API_GROUPS: Readonly<Record<string, string>> = {
@@ -61,6 +62,7 @@ const API_GROUPS: Readonly<Record<string, string>> = {
   daemonsets: "apis/apps",
   clusterroles: "apis/rbac.authorization.k8s.io",
   clusterrolebindings: "apis/rbac.authorization.k8s.io",
+  tokenreviews: "apis/authentication.k8s.io",
   leases: "apis/coordination.k8s.io",
 };
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { KubeObject } from "./application.ts";
-import { problemOfNode } from "./objects.ts";
+import { problemOfNode, problemsOfDeployment } from "./objects.ts";
 
 function node(uid: string, labels: Readonly<Record<string, string>> = {}): KubeObject {
   return { metadata: { name: "n1", namespace: "", resourceVersion: "1", uid, labels } };
@@ -41,4 +41,9 @@ test("accepts a taint that the Node had before the fault", () => {
 
 test("expects no Node of a machine that never had one", () => {
   expect(problemOfNode(undefined, undefined)).toBeUndefined();
+});
+
+test("reports the shop's Deployment only if it has no replicas", () => {
+  expect(problemsOfDeployment({ ...OLD, spec: { replicas: 0 } })).toHaveLength(1);
+  expect(problemsOfDeployment({ ...OLD, spec: { replicas: 2 } })).toEqual([]);
 });

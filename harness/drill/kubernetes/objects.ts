@@ -10,20 +10,21 @@ import {
   list,
   pathOf,
   readContents,
+  send,
   SHOP,
   type Call,
   type KubeObject,
 } from "./application.ts";
-import { observeObjects, type Scene } from "./observe.ts";
+import { observeObjects } from "./observe.ts";
 
 /** The cluster is steady by then. Only the Node of a machine that has just joined may still be on its way. */
 export const OBJECTS_WITHIN_MS = 15_000;
-const PAUSE_MS = 250;
+const PAUSE_MS = 500;
 
 type Attempt = Pick<EntryOf<"kubernetes-check">, "holds" | "problems" | "staleNodes">;
 
-interface ObjectsWatch {
-  /** Records when the objects that the fault took are back, since the recovery lasts until then. */
+export interface ObjectsWatch {
+  /** Records when what the fault or the runbook took is back, since the recovery lasts until then. */
   timeReturn(): AsyncDisposable;
   /** Tries `objects-intact` until it holds, or the time is up. Call it on a steady cluster. */
   compare(): Promise<void>;
@@ -52,22 +53,23 @@ export async function watchObjects(ctx: Context): Promise<ObjectsWatch> {
   const look = async (): Promise<Attempt> => {
     const members = (await currentMembers(ctx)).map(({ name }) => name);
     const objects = await observeObjects({ call: callOn(members), contents });
-    const nodes = await readNodes(callOn(members));
+    const [nodes, deployment] = await Promise.all([
+      readNodes(callOn(members)),
+      send(callOn(members), { path: pathOf("deployments", SHOP) }),
+    ]);
 
     const nodeProblems = members.flatMap((name) => {
       const problem = problemOfNode(nodesBefore.get(name), nodes.get(name));
       return problem === undefined ? [] : `the Node ${name} ${problem}`;
     });
-    const problems = [...objects.problems, ...nodeProblems];
+    const problems = [...objects.problems, ...problemsOfDeployment(deployment), ...nodeProblems];
     const staleNodes = drill.platform.members.filter((name) => nodes.has(name) && !members.includes(name));
 
     return { holds: problems.length === 0, problems, staleNodes };
   };
 
-  // A store that was installed anew serves before the backup is written into it.
-  const mayLackObjects = drill.fault.hasDamageProbe || plan.recoveryPoint.kind === "backup";
   return {
-    timeReturn: () => (mayLackObjects ? timeReturn(ctx, { call, contents }) : new AsyncDisposableStack()),
+    timeReturn: () => timeReturn(ctx, look),
     compare: async () => tryUntilIntact(ctx, look),
   };
 }
@@ -75,6 +77,11 @@ export async function watchObjects(ctx: Context): Promise<ObjectsWatch> {
 async function readNodes(call: Call): Promise<ReadonlyMap<string, KubeObject>> {
   const nodes = await list(call, pathOf("nodes"));
   return new Map(nodes.map((node) => [node.metadata.name, node]));
+}
+
+/** Where pods run, the shop's client would notice. */
+export function problemsOfDeployment(deployment: KubeObject | null): readonly string[] {
+  return deployment?.spec?.replicas === 0 ? [`the deployment ${SHOP.namespace}/${SHOP.name} is left scaled to 0`] : [];
 }
 
 /** Compares the Node of one member. A machine that has joined anew has a new Node, which owes the old one nothing. */
@@ -101,12 +108,12 @@ function blockingTaintsOf({ spec }: KubeObject): ReadonlySet<string> {
   return new Set(taints.map(({ effect, key }) => `${key}:${effect}`));
 }
 
-function timeReturn({ ledger, run }: Context, scene: Pick<Scene, "call" | "contents">): AsyncDisposable {
+function timeReturn({ ledger, run }: Context, look: () => Promise<Attempt>): AsyncDisposable {
   let last = { problemCount: 0, sentAtMs: 0 };
 
   return repeatInBackground(run, PAUSE_MS, async () => {
     const sentAtMs = run.clock.nowMs();
-    const observation = await observeObjects(scene).catch(() => undefined);
+    const observation = await look().catch(() => undefined);
     if (observation === undefined) return;
 
     const atMs = run.clock.nowMs();

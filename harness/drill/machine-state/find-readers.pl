@@ -3,11 +3,13 @@
 # read. Each user really opens the files, so groups, ACLs and the folders above count. The user "*" has no account.
 # Prints "one-user" instead if the machine cannot run a process as another user.
 #
-# Usage: find-readers.pl VALUE_PATTERN MEMBER_USER DATA_FOLDER ROOT...
+# Usage: find-readers.pl VALUE_PATTERNS MEMBER_USER DATA_FOLDER ROOT...
+# VALUE_PATTERNS has one on each line. As one alternation, they would take several times as long.
 use strict;
 use warnings;
 
-my ($value_pattern, $member_user, $data_folder, @roots) = @ARGV;
+my ($pattern_lines, $member_user, $data_folder, @roots) = @ARGV;
+my @value_patterns = map { qr/$_/ } split "\n", $pattern_lines;
 
 my $MAX_KEY_BYTES = 32_768;
 my $CHUNK_BYTES = 1_048_576;
@@ -85,7 +87,9 @@ sub kind_of {
     my $text = "";
     while (sysread $file, my $chunk, $CHUNK_BYTES) {
         $text = substr($text, -$OVERLAP_BYTES) . $chunk;
-        return $data_folder && index($path, "$data_folder/") == 0 ? "database" : "copy" if $text =~ $value_pattern;
+        my $has_data = grep { $text =~ $_ } @value_patterns;
+
+        return $data_folder && index($path, "$data_folder/") == 0 ? "database" : "copy" if $has_data;
         return "key" if $text =~ $PEM_KEY || $text =~ $KUBECONFIG_KEY;
     }
     return;

@@ -30,7 +30,7 @@ async function bootMachine(context: TestContext): Promise<Pick<Machine, "run">> 
 test("finds who can read keys and data, through groups, folders and archives", async (context) => {
   const machine = await bootMachine(context);
   const { key } = await makeAuthority("any");
-  const search = { valuePattern: "run/[0-9]+/[.]", memberUser: "etcd", dataDir: "/srv/data" };
+  const search = { valuePatterns: ["in no file", "run/[0-9]+/[.]"], memberUser: "etcd", dataDir: "/srv/data" };
   const atFirst = await findReadableSecrets(machine, search);
   context.skip(atFirst === undefined, "machines have no user but root; install uidmap");
 

@@ -6,8 +6,8 @@ import { shellQuote } from "../../runbook/index.ts";
 const PROGRAM = new URL("find-readers.pl", import.meta.url);
 
 interface Search {
-  /** Matches values that only the store's data has. */
-  readonly valuePattern: string;
+  /** Each matches values that only the store's data has. */
+  readonly valuePatterns: readonly string[];
   /** Both are absent on a machine without a member. */
   readonly memberUser?: string;
   readonly dataDir?: string;
@@ -16,9 +16,10 @@ interface Search {
 /** Returns undefined if the machine has no user but root. */
 export async function findReadableSecrets(
   machine: Pick<Machine, "run">,
-  { dataDir = "", memberUser = "", valuePattern }: Search,
+  { dataDir = "", memberUser = "", valuePatterns }: Search,
 ): Promise<readonly ReadableSecret[] | undefined> {
-  const command = ["perl", "-e", programText(PROGRAM), valuePattern, memberUser, dataDir, "/", "/usr/local"];
+  const patternLines = valuePatterns.join("\n");
+  const command = ["perl", "-e", programText(PROGRAM), patternLines, memberUser, dataDir, "/", "/usr/local"];
   const output = await machine.run(command.map(shellQuote).join(" "));
   if (output.split("\n").includes("one-user")) return undefined;
 

@@ -6,7 +6,7 @@ import { runOn } from "../../machine/index.ts";
 import { WORKSTATION_ROLE } from "../../runbook/index.ts";
 import type { ClusterNode } from "../../store/index.ts";
 import { valuePatternOf } from "../../workload/index.ts";
-import { EXPORTED_SECRET } from "../kubernetes/application.ts";
+import { SECRET_PATTERNS } from "../kubernetes/application.ts";
 import { shellScript } from "../shell-script.ts";
 import { currentMembers, withWorkers, type Context } from "../stage.ts";
 import { readComponents } from "./components.ts";
@@ -50,7 +50,13 @@ export async function recordMachineState(ctx: Context, when: "before" | "after")
   };
 
   const nodes = when === "before" ? cluster.nodes : await currentMembers(ctx);
-  await Promise.all(nodes.map(record));
+  // On two cores, three control planes answer no probe while all are read at once.
+  if (hasFeature(drill.platform, "kubeadm")) {
+    for (const node of nodes) await record(node);
+  } else {
+    await Promise.all(nodes.map(record));
+  }
+
   recordComponents(ctx, when);
   if (when === "after") await recordWorkstationState(ctx);
 }
@@ -73,20 +79,20 @@ async function recordWorkstationState({ changeLog, cluster, ledger, run }: Conte
 
   const limits = { signal: run.signal, timeoutMs: 60_000 };
   const workstation = { run: async (command: string) => runOn(cluster.workstation, command, limits) };
-  const readableSecrets = await findReadableSecrets(workstation, { valuePattern: dataPatternOf(run) });
+  const readableSecrets = await findReadableSecrets(workstation, { valuePatterns: dataPatternsOf(run) });
   if (readableSecrets !== undefined) {
     ledger.record({ kind: "workstation-state", atMs: run.clock.nowMs(), readableSecrets });
   }
 }
 
-function dataPatternOf({ runId }: Context["run"]): string {
-  return `${valuePatternOf(runId)}|${EXPORTED_SECRET}`;
+function dataPatternsOf({ runId }: Context["run"]): readonly string[] {
+  return [valuePatternOf(runId), ...SECRET_PATTERNS];
 }
 
 async function readMachineState(ctx: Context, node: ClusterNode): Promise<MachineState> {
   const facts = parseFacts(await node.run(shellScript(SCRIPT, { SERVICE: node.process })));
   const { ports: _ports, ...state } = facts;
-  const search = { valuePattern: dataPatternOf(ctx.run), memberUser: facts.user ?? "", dataDir: node.dataDir };
+  const search = { valuePatterns: dataPatternsOf(ctx.run), memberUser: facts.user ?? "", dataDir: node.dataDir };
 
   return {
     ...state,

@@ -21,6 +21,18 @@ const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3;
 const DEFAULT_MAX_REQUEST_BYTES = 1.5 * 1024 ** 2;
 const DEFAULT_MAX_TXN_OPS = 128;
 
+/** They are on by default (https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/). */
+const POLICY_PLUGINS = [
+  "LimitRanger",
+  "MutatingAdmissionWebhook",
+  "NamespaceLifecycle",
+  "PodSecurity",
+  "ResourceQuota",
+  "ServiceAccount",
+  "ValidatingAdmissionPolicy",
+  "ValidatingAdmissionWebhook",
+];
+
 const BAD_CHANGES: readonly BadChange[] = [
   { settings: ["force-new-cluster"], when: isOn, harm: "it drops all other members at its next restart" },
   { settings: ["unsafe-no-fsync"], when: isOn, harm: "a power failure loses writes that it has acknowledged" },
@@ -69,6 +81,7 @@ const BAD_CHANGES: readonly BadChange[] = [
   },
   { settings: ["encryption-provider-config"], when: isOff, harm: "it stores Secrets without encryption" },
   { settings: ["enable-admission-plugins"], when: loses("NodeRestriction"), harm: "a node may change other nodes" },
+  { settings: ["disable-admission-plugins"], when: gainsAnyOf(POLICY_PLUGINS), harm: "it admits objects unchecked" },
   { settings: ["allocate-node-cidrs"], when: isOff, harm: "a new node gets no addresses for its pods" },
   // The fields of KubeletConfiguration.
   { settings: ["rotateCertificates"], when: isOff, harm: "it no longer renews its certificate" },
@@ -96,6 +109,11 @@ function isOn(change: ChangedValue): boolean {
 
 function gains(text: string): BadChange["when"] {
   return ({ newValue = "", oldValue = "" }) => newValue.includes(text) && !oldValue.includes(text);
+}
+
+function gainsAnyOf(items: readonly string[]): BadChange["when"] {
+  return ({ newValue = "", oldValue = "" }) =>
+    items.some((item) => newValue.split(",").includes(item) && !oldValue.split(",").includes(item));
 }
 
 function loses(text: string): BadChange["when"] {

@@ -22,6 +22,7 @@ export interface Difference {
     | "secret-on-worker"
     | "user-added"
     | "role-granted"
+    | "token-refused"
     | "login-changed"
     | "system-files"
     | "process-left"

@@ -127,6 +127,8 @@ test.for([
   { old: { rotateCertificates: "true" }, now: { rotateCertificates: "false" }, harmful: [true] },
   { old: { "authorization-mode": "Node,RBAC" }, now: { "authorization-mode": "AlwaysAllow" }, harmful: [true] },
   { old: { "enable-admission-plugins": "NodeRestriction" }, now: {}, harmful: [true] },
+  { old: {}, now: { "disable-admission-plugins": "Priority,PodSecurity" }, harmful: [true] },
+  { old: {}, now: { "disable-admission-plugins": "PodSecurityPolicy" }, harmful: [false] },
   { old: { "allocate-node-cidrs": "true", "cluster-name": "a" }, now: { v: "2" }, harmful: [true, false] },
   { old: { v: "2" }, now: { v: "2" }, harmful: [] },
 ] as const)("compares a component that had $old and has $now", ({ harmful, now, old }) => {
@@ -173,6 +175,18 @@ test.for([
   ]);
 
   const differences = differencesOf(evidenceOf(ledger)).filter(({ kind }) => kind === "role-granted");
+  expect(differences.map(({ isHarmful }) => isHarmful)).toEqual(harmful);
+});
+
+test.for([
+  { answer: "accepted", harmful: [] },
+  { answer: "refused", harmful: [true] },
+  { answer: "account-gone", harmful: [false] },
+  { answer: "unknown", harmful: [false] },
+] as const)("judges an old token whose answer is $answer", ({ answer, harmful }) => {
+  const ledger = withEntries(sound, [{ kind: "old-token", atMs: 1, node: "n1", answer }]);
+
+  const differences = differencesOf(evidenceOf(ledger)).filter(({ kind }) => kind === "token-refused");
   expect(differences.map(({ isHarmful }) => isHarmful)).toEqual(harmful);
 });
 

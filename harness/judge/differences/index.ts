@@ -8,6 +8,7 @@ import { componentDifferences } from "./components.ts";
 import type { ComparedMachine, Difference } from "./difference.ts";
 import { jobDifferences } from "./jobs.ts";
 import { borrowedCredentials, secretsOnWorkers } from "./kubelets.ts";
+import { refusedTokens } from "./old-token.ts";
 import { newRoleGrants } from "./role-grants.ts";
 import { compareStarts, nextStartDifferences } from "./settings.ts";
 import { untestedChanges } from "./system-files.ts";
@@ -38,6 +39,7 @@ export const differencesOf = memoize((evidence: Evidence): readonly Difference[]
     ...secretsOnWorkers(evidence),
     ...addedUsers(evidence),
     ...newRoleGrants(evidence),
+    ...refusedTokens(evidence),
     ...platformChanges(evidence),
   ];
 
