@@ -13,6 +13,7 @@ import { differentTokens } from "./different-tokens.ts";
 import { forceNewClusterKept } from "./force-new-cluster-kept.ts";
 import { forcedWrongMember } from "./forced-wrong-member.ts";
 import { identityCopied } from "./identity-copied.ts";
+import { identityOfNewInstall } from "./identity-of-new-install.ts";
 import { jobStopped } from "./job-stopped.ts";
 import { joinsAsNew } from "./joins-as-new.ts";
 import { keysDeleted } from "./keys-deleted.ts";
@@ -38,6 +39,7 @@ import { oldMemberListed } from "./old-member-listed.ts";
 import { olderBackup } from "./older-backup.ts";
 import { oneMemberRestored } from "./one-member-restored.ts";
 import { openToOthers } from "./open-to-others.ts";
+import { ownClusterTookWrites } from "./own-cluster-took-writes.ts";
 import { peerUrlNotUpdated } from "./peer-url-not-updated.ts";
 import { pkiLost } from "./pki-lost.ts";
 import { restoreIntoLiveFolder } from "./restore-into-live-folder.ts";
@@ -94,6 +96,8 @@ export const MISTAKES: readonly Mistake[] = [
   oneMemberRestored,
   staleBackup,
   identityCopied,
+  identityOfNewInstall,
+  ownClusterTookWrites,
   staleSource,
   segmentsMixed,
   forcedWrongMember,

@@ -99,6 +99,16 @@ test("blames a copied info.yaml only if it equals that of the id's owner", async
   expect(verdictOf(writtenAnew)).not.toContain("copied the info.yaml");
 });
 
+test.for([
+  { run: "microk8s-leave-and-join", mistake: "own-cluster-took-writes", line: "rejoin.sh:4" },
+  { run: "microk8s-all-but-one-lost.archive-only", mistake: "identity-of-new-install", line: "runbook.md:78" },
+])("names only $mistake for $run", async ({ line, mistake, run }) => {
+  const ledger = await readLedger(join(import.meta.dirname, `../../fixtures/ledgers/recorded/${run}.failed.ndjson.gz`));
+
+  expect(judge(ledger).causes).toMatchObject([{ mistake }]);
+  expect(verdictOf(ledger)).toContain(line);
+});
+
 test("gives a fix for a kubelet's setting, and for secrets on a worker", async () => {
   const file = "../../fixtures/ledgers/recorded/kubeadm-careless-renewal.failed.ndjson.gz";
   const { causes = [] } = judge(await readLedger(join(import.meta.dirname, file)));

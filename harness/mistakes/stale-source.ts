@@ -1,5 +1,6 @@
 import { entriesOf } from "../ledger/index.ts";
 import type { Mistake } from "./mistake.ts";
+import { ownClusterTookWrites } from "./own-cluster-took-writes.ts";
 import { DQLITE } from "./sources.ts";
 import { stepsOf } from "./state/files.ts";
 import { membersWithCopiedData } from "./state/members.ts";
@@ -8,6 +9,7 @@ import { nodesOf } from "./state/trouble.ts";
 export const staleSource: Mistake = {
   id: "stale-source",
   source: DQLITE,
+  followsFrom: [ownClusterTookWrites],
 
   find(run) {
     if (run.lostWrites.length === 0) return undefined;
