@@ -60,6 +60,9 @@ const KUBERNETES_CODE = [
   ":!*.test.ts",
 ];
 
+/** An inconclusive run may have twenty. The first alone may be only the expected failure. */
+const MAX_REASONS = 3;
+
 const KIND_DRILL = "deckhouse-quota-full";
 /** CI must not pay for a build of Kubernetes. conda-forge has this version, and the nightly run has the default. */
 const KUBERNETES_IN_CI = "1.34";
@@ -285,8 +288,8 @@ async function runDrills(
   }
 
   return parseSuite(stdout).drills.map((drill) => {
-    const [firstReason] = drill.outcome === "passed" ? [] : outcomeReasons(drill);
-    const note = [`seed ${seed}`, drill.runs[0]?.programs, firstReason].filter(Boolean).join("; ");
+    const reasons = drill.outcome === "passed" ? [] : outcomeReasons(drill).slice(0, MAX_REASONS);
+    const note = [`seed ${seed}`, drill.runs[0]?.programs, ...reasons].filter(Boolean).join("; ");
     // A busy host says nothing about the commit. The case runs first next time.
     const lackedCpu = drill.outcome === "inconclusive" && drill.runs.some(({ wasHostOverloaded }) => wasHostOverloaded);
     return { row: drill.drillId + rowSuffix, outcome: lackedCpu ? "skipped" : drill.outcome, note };
