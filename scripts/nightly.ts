@@ -60,7 +60,7 @@ const KUBERNETES_CODE = [
   ":!*.test.ts",
 ];
 
-/** An inconclusive run may have twenty. The first alone may be only the expected failure. */
+/** Keeps a row of the table short. One is too few: the first reason may be a drill's expected failure. */
 const MAX_REASONS = 3;
 
 const KIND_DRILL = "deckhouse-quota-full";

@@ -80,7 +80,7 @@ test("fails if a read misses a restored key after the runbook", () => {
   expect(evidenceOf(ledger).audit.invalidReads).toMatchObject([{ kind: "absent" }]);
 });
 
-test("fails if a read misses a key that an earlier read found restored", () => {
+test("reports a restored key that disappears again during the runbook", () => {
   const { audit } = evidenceOf(REINSTALLED);
   const { missedWrite, read } =
     audit.invalidReads.find(({ kind }) => kind === "not-yet-restored") ?? expect.unreachable();

@@ -22,7 +22,8 @@ export async function openRelay(
   { host, port }: { readonly host: string; readonly port: number },
 ): Promise<Relay> {
   const { execa } = await import("execa");
-  const [program, ...args] = [...prefix, "perl", "-e", programText(RELAY), "--", host, String(port)];
+  const command = [...prefix, "perl", "-e", programText(RELAY), "--", host, String(port)] as const;
+  const [program, ...args] = command;
   const relay = execa(program, args, { reject: false, encoding: "buffer", cleanup: false });
 
   // Unlike `Duplex.from`, this leaves the pipes open when TLS fails, so that the relay ends with its own exit code.

@@ -43,7 +43,7 @@ test("expects no Node of a machine that never had one", () => {
   expect(problemOfNode(undefined, undefined)).toBeUndefined();
 });
 
-test("reports the shop's Deployment only if it has no replicas", () => {
+test("reports a Deployment that is scaled to 0, and accepts one that is scaled up", () => {
   expect(problemsOfDeployment({ ...OLD, spec: { replicas: 0 } })).toHaveLength(1);
   expect(problemsOfDeployment({ ...OLD, spec: { replicas: 2 } })).toEqual([]);
 });

@@ -24,7 +24,7 @@ const PAUSE_MS = 500;
 type Attempt = Pick<EntryOf<"kubernetes-check">, "holds" | "problems" | "staleNodes">;
 
 export interface ObjectsWatch {
-  /** Records when what the fault or the runbook took is back, since the recovery lasts until then. */
+  /** Records when the objects and Nodes are intact again, since the recovery lasts until then. */
   timeReturn(): AsyncDisposable;
   /** Tries `objects-intact` until it holds, or the time is up. Call it on a steady cluster. */
   compare(): Promise<void>;
@@ -79,7 +79,7 @@ async function readNodes(call: Call): Promise<ReadonlyMap<string, KubeObject>> {
   return new Map(nodes.map((node) => [node.metadata.name, node]));
 }
 
-/** Where pods run, the shop's client would notice. */
+/** No pods run here, so only the number of replicas shows that the shop is down. */
 export function problemsOfDeployment(deployment: KubeObject | null): readonly string[] {
   return deployment?.spec?.replicas === 0 ? [`the deployment ${SHOP.namespace}/${SHOP.name} is left scaled to 0`] : [];
 }

@@ -1,4 +1,4 @@
-/** Where no pod runs whose token could be tried: keeps a ServiceAccount's token, as a CI job or a dashboard does. */
+/** On a platform without pods, checks that a ServiceAccount's old token still works after the recovery. */
 import type { EntryOf } from "../../ledger/index.ts";
 import { currentMembers, type Context } from "../stage.ts";
 import { ApiError, firstToAnswer, pathOf, send, SHOP, type Call } from "./application.ts";

@@ -50,7 +50,7 @@ export async function recordMachineState(ctx: Context, when: "before" | "after")
   };
 
   const nodes = when === "before" ? cluster.nodes : await currentMembers(ctx);
-  // On two cores, three control planes answer no probe while all are read at once.
+  // On two cores, probes time out while three control planes are read at once.
   if (hasFeature(drill.platform, "kubeadm")) {
     for (const node of nodes) await record(node);
   } else {

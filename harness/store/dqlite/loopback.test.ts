@@ -19,6 +19,7 @@ test.for([
   { title: "finds each of two new installs", own: LOOPBACK, others: [LOOPBACK], found: LOOPBACK },
   { title: "ignores a node that has left its cluster", own: LOOPBACK, others: [NETWORK], found: undefined },
   { title: "ignores a member on the network", own: NETWORK, others: [], found: undefined },
+  { title: "ignores an address with an invalid port", own: "127.0.0.1:190011", others: [], found: undefined },
   { title: "ignores a node without data", own: undefined, others: [LOOPBACK], found: undefined },
 ])("$title", ({ found, others, own }) => {
   const node = nodeAt(own);

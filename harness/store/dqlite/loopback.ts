@@ -2,6 +2,7 @@
 import { addressIn } from "../../backup/dqlite/read.ts";
 import { tryOr } from "../../core/index.ts";
 import type { ClusterNode } from "../store.ts";
+import { peerUrlOf } from "./status.ts";
 
 /**
  * The member's `HOST:PORT`, if that is on loopback. Undefined while another node has a member on the network: this node
@@ -20,5 +21,6 @@ function storedAddressOf({ dataDir, disk }: ClusterNode): string | undefined {
 }
 
 function isLoopback(address: string): boolean {
-  return /^(?:127\.0\.0\.1|localhost):\d+$/.test(address);
+  const host = URL.parse(peerUrlOf(address))?.hostname;
+  return host === "127.0.0.1" || host === "localhost";
 }

@@ -13,7 +13,7 @@ export type AskPeer = (requests: readonly WireMessage[], timeoutMs: number) => P
 /** Where a member listens now. */
 export interface PeerRoute {
   readonly peerUrl: string;
-  /** Runs a program in the network that has this address. Default: the harness reaches it. */
+  /** The command prefix that enters the member's network namespace. Default: connect directly. */
   readonly networkPrefix?: readonly string[];
 }
 
@@ -55,7 +55,7 @@ function sendThrough(networkPrefix: readonly string[]): typeof sendRequests {
       const { wasConnected } = await relay.close();
       return wasConnected ? reply : { kind: "failure", stage: "connecting", code: "ECONNREFUSED" };
     } catch {
-      // The machine went off before the relay had started.
+      // The relay did not run: the machine has just gone off, or the host lacks perl.
       return { kind: "failure", stage: "connecting", code: "EHOSTUNREACH" };
     }
   };
