@@ -71,7 +71,6 @@ test("tries every built-in fault behind links, unless it has no drill without Ku
   expect(untried.toSorted()).toEqual([
     "breakComponent",
     "crashLoop",
-    "deleteNamespace",
     "kill({ machine: true })",
     "loseDisks",
     "powerCut",
