@@ -1,6 +1,6 @@
 /** Picks the members to hit, checks that the fault's symptoms are absent, injects it, and checks that they appear. */
 import { electionTimeoutMsOf } from "../cluster/index.ts";
-import { armFault, type ArmedFault, type MachinePath } from "../fault/index.ts";
+import { armFault, type ArmedFault, type MachinePath, type Readiness } from "../fault/index.ts";
 import { awaitSteadyBeforeFault } from "./convergence.ts";
 import { faultToInject } from "./plan.ts";
 import { statusesOf, type Context } from "./stage.ts";
@@ -36,7 +36,7 @@ export async function chooseLeader(ctx: Context): Promise<void> {
 export async function injectFault(
   ctx: Context,
   backupPaths: readonly MachinePath[] = [],
-  isUnderLoad?: () => boolean,
+  readiness?: Readiness,
 ): Promise<InjectedFault> {
   const { cluster, drill, ledger, plan, run } = ctx;
   const fault = faultToInject(drill, plan.control);
@@ -50,7 +50,7 @@ export async function injectFault(
 
   await armedFault.observe("before");
   run.signal.throwIfAborted();
-  await armedFault.inject(isUnderLoad);
+  await armedFault.inject(readiness);
   const probesDone = armedFault.observe("after");
   cleanup.defer(async () => probesDone);
 

@@ -1,10 +1,10 @@
-/** Finds a write rate that the cluster keeps up with on this host, and waits until the clients reach it. */
-import { isFirstOfRequest, type LedgerEntry } from "../ledger/index.ts";
+/** Finds a write rate that the cluster keeps up with on this host. */
+import type { LedgerEntry } from "../ledger/index.ts";
 import { startingNodes } from "../measure/index.ts";
 import { awaitSteadyBeforeFault } from "./convergence.ts";
 import { ratesOf, type Rates } from "./plan.ts";
 import { scaleToWriteRate } from "./settings.ts";
-import { awaitEntry, nodeInfosOf, repeatInBackground, type Context } from "./stage.ts";
+import { nodeInfosOf, repeatInBackground, type Context } from "./stage.ts";
 
 /** With fewer writes, a short loss could go unnoticed. */
 const MIN_WRITES_PER_SECOND = 30;
@@ -78,46 +78,4 @@ function strainedSinceMs(entry: LedgerEntry, members: readonly string[]): number
 
   const waitsForCpu = entry.kind === "processor-wait" && entry.waitedMs > MAX_CLEAN_CPU_WAIT_MS * entry.timeslices;
   return waitsForCpu ? entry.sinceMs : undefined;
-}
-
-/** Tracks the workload's write rate until disposed. */
-export interface WriteRateWatcher extends Disposable {
-  readonly isReached: () => boolean;
-  /**
-   * Waits up to `withinMs` until the workload reaches the write rate that is required before the fault. The wait is
-   * needed because even a healthy store can stall briefly (dqlite for 0.8 s).
-   * @throws the run's abort reason.
-   */
-  waitUntilReached(withinMs: number): Promise<void>;
-}
-
-export function watchWriteRate(ctx: Pick<Context, "ledger" | "plan" | "run">): WriteRateWatcher {
-  const { ledger, plan, run } = ctx;
-  const { windowMs, acknowledgedShare } = plan.workload.minimum;
-  // Aim halfway between the minimum and the full write rate, since the rate can drop again before the injection.
-  const requiredShare = (1 + acknowledgedShare) / 2;
-
-  let scheduledAtMs: number[] = [];
-  const isRateReached = (): boolean => {
-    const nowMs = run.clock.nowMs();
-    scheduledAtMs = scheduledAtMs.filter((atMs) => atMs >= nowMs - windowMs);
-
-    const plannedCount = (ctx.plan.workload.writesPerSecond * windowMs) / 1000;
-    return scheduledAtMs.length >= requiredShare * plannedCount;
-  };
-
-  const subscription = ledger.subscribe((entry) => {
-    if (entry.kind !== "operation" || entry.op === "get" || entry.outcome !== "acknowledged") return;
-    if (!isFirstOfRequest(entry)) return;
-    scheduledAtMs.push(entry.scheduledAtMs);
-  });
-
-  return {
-    isReached: isRateReached,
-    waitUntilReached: async (withinMs) => {
-      // Check again only after an operation, because nothing else can raise the rate of acknowledged writes.
-      if (!isRateReached()) await awaitEntry(ctx, withinMs, (entry) => entry.kind === "operation" && isRateReached());
-    },
-    [Symbol.dispose]: () => subscription[Symbol.dispose](),
-  };
 }

@@ -21,12 +21,13 @@ import { watchLogs } from "./log-watch.ts";
 import { recordMachineState } from "./machine-state/record.ts";
 import { watchMembers } from "./members/watch.ts";
 import { tryRejoinWithOldData } from "./old-data.ts";
-import { tuneRate, watchWriteRate, type WriteRateWatcher } from "./pace.ts";
+import { tuneRate } from "./pace.ts";
 import { convergeWithinMs, judgementPlan, type PlanOptions, type Rates } from "./plan.ts";
 import { validateCommands } from "./preflight.ts";
 import { prepare } from "./preparation.ts";
 import { monitorCpuWait } from "./processor-wait.ts";
 import { endWatches, readBack } from "./read-back.ts";
+import { ReadinessWatch } from "./readiness.ts";
 import { runRecovery } from "./recover.ts";
 import { restartEveryMember } from "./rolling-restart.ts";
 import { watchSecondCluster } from "./second-cluster.ts";
@@ -138,7 +139,7 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
   enterPhase(ctx, "workload");
   secondCluster?.begin();
   const interruption = planInterruption(ctx, options);
-  using writeRateWatcher = watchWriteRate(ctx);
+  using readiness = new ReadinessWatch(ctx);
 
   const clientOptions = { cluster, run, recorder: ledger };
   await using watchers = startWatchers(clientOptions);
@@ -161,10 +162,10 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
   if (preparationRoles === null) return;
 
   await rateTuner.settle();
-  await leadUpToFault(ctx, writeRateWatcher);
+  await leadUpToFault(ctx, readiness);
 
   enterPhase(ctx, "fault");
-  await using fault = await injectFault(ctx, backups.pathsOnDisks, writeRateWatcher.isReached);
+  await using fault = await injectFault(ctx, backups.pathsOnDisks, readiness);
   backups.recordLosses();
   const rtoEndMs = run.clock.nowMs() + plan.objectives.rtoMs;
 
@@ -230,13 +231,13 @@ async function watchContents(ctx: Context, { load }: RunPhasesOptions): Promise<
 }
 
 /** Takes a last look at the healthy cluster, then waits for a random moment at which it is under load. */
-async function leadUpToFault(ctx: Context, writeRateWatcher: WriteRateWatcher): Promise<void> {
+async function leadUpToFault(ctx: Context, readiness: ReadinessWatch): Promise<void> {
   const { run, settings } = ctx;
   await runUserChecks(ctx, "before");
   await recordRoleGrants(ctx, "before");
 
   await run.clock.sleep(run.random.fork("injection").next() * settings.injectionJitterMs, run.signal);
-  await writeRateWatcher.waitUntilReached(settings.steadyWithinMs);
+  await readiness.wait();
 }
 
 /** A step no longer counts as failed once a person has resumed the runbook. */

@@ -67,7 +67,7 @@ test.for([
       symptoms: { any: async () => true },
     });
     const armed = await armFault(fault, { cluster, recorder: scratch.recorder, run: scratch.run, statuses: [] });
-    await armed.inject(() => waitCount > stalledMoments);
+    await armed.inject({ isReady: () => waitCount > stalledMoments, wait: async () => {} });
 
     expect(waitCount).toBe(waits);
   },

@@ -33,11 +33,18 @@ export interface ArmedFault extends AsyncDisposable {
   readonly temporary: TemporaryFault | null;
   /**
    * Injects the fault. Records `injecting` in the ledger before the first change, and `injected` after the last.
-   * A fault that waits for its moment lets one pass at which the cluster is not under load.
+   * Lets a moment pass at which the cluster is not ready.
    */
-  inject(isUnderLoad?: () => boolean): Promise<void>;
+  inject(readiness?: Readiness): Promise<void>;
   /** Probes the symptoms, or the damage if `when` is `recovered`. Records each result or error, and does not throw. */
   observe(when: ProbeContext["when"]): Promise<void>;
+}
+
+/** Whether the cluster is steady and under load, as it must be at the injection. */
+export interface Readiness {
+  isReady(): boolean;
+  /** Waits a limited time until the cluster is ready. */
+  wait(): Promise<void>;
 }
 
 /** A fault that ends after a set time. */
@@ -48,7 +55,7 @@ export interface TemporaryFault {
   lift(): Promise<void>;
 }
 
-/** If the writes stall at each of them, the fault is injected anyway, and the run is inconclusive. */
+/** If the cluster is ready at none of them, the fault is injected anyway, and the checks decide. */
 const MAX_MOMENTS = 3;
 
 type Arm = (options: ArmOptions) => Promise<ArmedFault>;
@@ -118,11 +125,12 @@ export async function armDefinition<T extends ChosenTargets>(
     });
   };
 
-  const inject: ArmedFault["inject"] = async (isUnderLoad = () => true) => {
-    await assertRoleUnchanged(selection, context);
+  const inject: ArmedFault["inject"] = async (readiness) => {
     for (let moment = 0; moment < MAX_MOMENTS; moment++) {
+      await readiness?.wait();
+      await assertRoleUnchanged(selection, context);
       await fault.waitToInject?.(selection, context);
-      if (isUnderLoad()) break;
+      if (readiness === undefined || readiness.isReady()) break;
     }
 
     recordEvent("injecting");

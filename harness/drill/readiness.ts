@@ -1,0 +1,70 @@
+/**
+ * Finds a moment for the fault at which `steady-before-fault` and `workload-adequate` hold. Even a healthy store stalls
+ * briefly (dqlite for 0.8 s), and on a small host, so does any store while the fault's probes run.
+ */
+import type { Readiness } from "../fault/index.ts";
+import { isFirstOfRequest, type LedgerEntry, type OperationEntry } from "../ledger/index.ts";
+import { startingNodes, steadyTracker } from "../measure/index.ts";
+import { awaitEntry, nodeInfosOf, type Context } from "./stage.ts";
+
+/** Follows the probes and the workload until the injection. */
+export class ReadinessWatch implements Readiness, Disposable {
+  readonly #ctx: Context;
+  readonly #health: ReturnType<typeof steadyTracker>;
+  readonly #subscription: Disposable;
+  #acknowledgedWrites: OperationEntry[] = [];
+  #hasGivenUp = false;
+
+  constructor(ctx: Context) {
+    const nodes = nodeInfosOf(ctx);
+    const steadyState = { ...ctx.plan.steadyState, voters: startingNodes(nodes).length };
+
+    this.#ctx = ctx;
+    this.#health = steadyTracker({ ...ctx.plan, steadyState }, nodes, { notBeforeMs: ctx.run.clock.nowMs() });
+    this.#subscription = ctx.ledger.subscribe((entry) => this.#observe(entry));
+  }
+
+  isReady(): boolean {
+    return this.#isUnderLoad() && this.#health.status().steady;
+  }
+
+  /** Gives up after `steadyWithinMs`, and then never waits again. The verdict says what was missing. */
+  async wait(): Promise<void> {
+    if (this.#hasGivenUp || this.isReady()) return;
+
+    const { steadyWithinMs } = this.#ctx.settings;
+    const isReady = await awaitEntry(this.#ctx, steadyWithinMs, ({ kind }) => kind === "operation" && this.isReady());
+    this.#hasGivenUp = !isReady;
+  }
+
+  [Symbol.dispose](): void {
+    this.#subscription[Symbol.dispose]();
+  }
+
+  #observe(entry: LedgerEntry): void {
+    this.#health.observe(entry);
+
+    if (entry.kind === "fault" && entry.event === "injecting") this[Symbol.dispose]();
+    if (entry.kind !== "operation" || entry.op === "get" || entry.outcome !== "acknowledged") return;
+    if (isFirstOfRequest(entry)) this.#acknowledgedWrites.push(entry);
+  }
+
+  #isUnderLoad(): boolean {
+    const { minimum, writesPerSecond } = this.#ctx.plan.workload;
+    const nowMs = this.#ctx.run.clock.nowMs();
+
+    const windowStartMs = nowMs - minimum.windowMs;
+    this.#acknowledgedWrites = this.#acknowledgedWrites.filter(({ scheduledAtMs }) => scheduledAtMs >= windowStartMs);
+
+    const lastWriteAtMs = this.#acknowledgedWrites.at(-1)?.atMs ?? -Infinity;
+    const isStalled = nowMs - lastWriteAtMs > minimum.lastWriteWithinMs;
+    // Waiting for one of its rare writes would make a sparse workload look adequate.
+    const isSparse = 1000 / writesPerSecond > minimum.lastWriteWithinMs;
+    if (isStalled && !isSparse) return false;
+
+    // Aim halfway between the minimum and the full write rate, since the rate can drop again before the injection.
+    const requiredShare = (1 + minimum.acknowledgedShare) / 2;
+    const plannedCount = (writesPerSecond * minimum.windowMs) / 1000;
+    return this.#acknowledgedWrites.length >= requiredShare * plannedCount;
+  }
+}
