@@ -1,13 +1,13 @@
 /** Runs the Job that `init --ci kubernetes` writes on kind, with Drillbook's image and two shards. */
 import { readFileSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { COMMIT, isUndecided, project, ROOT, shell, writeQuickDrills } from "../fixtures/live/user-project.ts";
 import { scratchRun } from "../fixtures/machine/scratch-run.ts";
 import { removeRunResources } from "../harness/machine/containers/engine.ts";
 import { engineEnvironment } from "../harness/machine/index.ts";
 import { createKindCluster } from "../harness/machine/kind/kind.ts";
-import { findEngine, resolvePrograms } from "../harness/tools/index.ts";
+import { findEngine, localHost, resolvePrograms } from "../harness/tools/index.ts";
 import { buildImage } from "./image.ts";
 
 const TAG = "drillbook:test";
@@ -22,15 +22,33 @@ afterAll(async () => {
 });
 
 await buildImage(engine, TAG);
-const resolved = await resolvePrograms(["kind", "kubectl"], { progress: console.error });
+const resolved = await resolvePrograms(["kind", "kubectl", "etcd"], { progress: console.error });
 const programs = Object.fromEntries(resolved.map(({ name, path }) => [name, path]));
 const { containerId, kubectl } = await createKindCluster({ engine, programs, run: scratch.run });
+
+// No pod reaches the internet, so the volume gets this computer's etcd, as if from an earlier night.
+const { cacheDir } = localHost();
+const [etcdFolder] = relative(cacheDir, programs["etcd"] ?? "").split("/");
+if (etcdFolder === "..") throw new Error("This test needs etcd in the cache. Run: drillbook install etcd");
+
+const seedContainer = {
+  name: "seed",
+  image: TAG,
+  command: ["bash", "/programs/seed-cache.sh"],
+  volumeMounts: [
+    { name: "programs", mountPath: "/programs" },
+    { name: "data", subPath: ".drillbook-cache", mountPath: "/volume/cache/drillbook" },
+  ],
+};
 
 writeQuickDrills();
 const setup = `echo '{ "scenarios": "drills", "builtIn": false }' >drillbook.config.json
 ${process.execPath} ${ROOT}/harness/cli/main.ts init --ci kubernetes
 git init -q; ${COMMIT}
 ${engine.client} cp .git ${containerId}:/repository
+${engine.client} exec ${containerId} mkdir /programs
+${engine.client} cp ${cacheDir}/${etcdFolder} ${containerId}:/programs
+${engine.client} cp ${ROOT}/fixtures/image/seed-cache.sh ${containerId}:/programs
 ${engine.client} save ${TAG} | ${engine.client} exec -i ${containerId} ctr --namespace=k8s.io images import -`;
 
 expect(await shell(setup, project, engineEnvironment(engine))).toMatchObject({ exitCode: 0 });
@@ -41,7 +59,9 @@ const manifest = readFileSync(join(project, "drills.cronjob.yml"), "utf8")
   .replace('cpu: "2", ', "")
   .replace("  schedule:", "  suspend: true\n$&")
   .replace(/^( +)- \{ name: data, pers/m, "$1- { name: git, hostPath: { path: /repository } }\n$&")
-  .replace("volumeMounts: [", "$&{ name: git, mountPath: /repository }, ");
+  .replace(/^( +)- \{ name: data, pers/m, "$1- { name: programs, hostPath: { path: /programs } }\n$&")
+  .replace("volumeMounts: [", "$&{ name: git, mountPath: /repository }, ")
+  .replace(/^( +)containers:/m, `$1initContainers: [${JSON.stringify(seedContainer)}]\n$&`);
 
 await kubectl(["create", "secret", "generic", "drills", "--from-literal=REPOSITORY=file:///repository"]);
 await kubectl(["apply", "--filename=-"], manifest);
