@@ -7,6 +7,7 @@ import { programsOrSkip } from "../../../fixtures/live/programs.ts";
 import { seededRandom, systemClock } from "../../core/index.ts";
 import { openProcessSubstrate, runOn, SYSTEM_PROGRAMS, type Machine } from "../../machine/index.ts";
 import { makeAuthority } from "../../store/index.ts";
+import { SECRET_PATTERNS } from "../kubernetes/application.ts";
 import { shellScript } from "../shell-script.ts";
 import { listJobs } from "./jobs.ts";
 import { nextStartSettings } from "./next-start.ts";
@@ -51,6 +52,20 @@ test("finds who can read keys and data, through groups, folders and archives", a
     { path: "/srv/shared.key", holds: "key", isPublic: false, users: ["ops"] },
     { path: "/tmp/data.tgz", holds: "copy", isPublic: true, users: [] },
   ]);
+});
+
+test("finds an exported Secret, encoded or not, if others can read it", async (context) => {
+  const machine = await bootMachine(context);
+  await machine.run(`
+    cd /tmp; umask 022
+    printf drillbook-password0123abcd >decoded
+    base64 decoded >encoded
+    install -m 600 decoded private`);
+
+  const secrets = await findReadableSecrets(machine, { valuePatterns: SECRET_PATTERNS });
+  context.skip(secrets === undefined, "machines have no user but root; install uidmap");
+
+  expect(secrets?.map(({ path }) => path)).toEqual(["/tmp/decoded", "/tmp/encoded"]);
 });
 
 test("lists only the jobs that would start", async (context) => {
