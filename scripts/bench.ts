@@ -10,7 +10,6 @@ import { benchJudging } from "./bench/judging.ts";
 import { benchKind, ONE_CONTROL_PLANE, THREE_CONTROL_PLANES } from "./bench/kind.ts";
 import { benchAppend, benchK6 } from "./bench/puts.ts";
 import { benchRecovery } from "./bench/recovering.ts";
-import { benchStartup } from "./bench/starting.ts";
 import { benchTracing } from "./bench/tracing.ts";
 import { publishFigures } from "./bench/publish.ts";
 import { parseScriptOptions } from "./script-options.ts";
@@ -20,7 +19,6 @@ const BENCHMARKS: Readonly<Record<string, (folder: string, rounds: number) => Pr
   append: benchAppend,
   k6: benchK6,
   recovery: benchRecovery,
-  start: benchStartup,
   tracing: benchTracing,
   inspect: benchInspect,
   kind: async (folder, rounds) => benchKind(ONE_CONTROL_PLANE, folder, rounds),

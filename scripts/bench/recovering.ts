@@ -2,8 +2,10 @@
 import { join } from "node:path";
 import { execa } from "execa";
 import { parseResult } from "../../harness/judge/index.ts";
+import { readLedger } from "../../harness/ledger/index.ts";
 import { timeRecoveryInBash } from "./bare-cluster.ts";
 import { resultRow, median, sum } from "./figures.ts";
+import { startupOf, startupRows, type Startup } from "./starting.ts";
 
 /** A step that takes this much longer than its fastest round is assumed to have waited for an election. */
 const MIN_ELECTION_DELAY_MS = 2500;
@@ -17,9 +19,14 @@ type StepTimes = Record<string, number>;
 export async function benchRecovery(outDir: string, rounds: number): Promise<readonly string[]> {
   const bashRounds: StepTimes[] = [];
   const drillRounds: StepTimes[] = [];
+  const startups: Startup[] = [];
+
   for (let round = 1; round <= rounds; round++) {
     bashRounds.push(withTimeBetweenSteps(await timeRecoveryInBash(join(outDir, `bare-${round}`))));
-    drillRounds.push(withTimeBetweenSteps(await timeDrillSteps(outDir, round)));
+
+    const { msByStep, startup } = await timeDrill(outDir, round);
+    drillRounds.push(withTimeBetweenSteps(msByStep));
+    startups.push(startup);
     console.log(`round ${round}:`, { bare: bashRounds.at(-1), drill: drillRounds.at(-1) });
   }
 
@@ -34,7 +41,10 @@ export async function benchRecovery(outDir: string, rounds: number): Promise<rea
   }
 
   const note = `${drillMs.toFixed(0)} ms / ${bareMs.toFixed(0)} ms`;
-  return [resultRow("recovery in a drill / by a bash script", [drillMs / bareMs], "times", { atMost: 1.02 }, note)];
+  return [
+    resultRow("recovery in a drill / by a bash script", [drillMs / bareMs], "times", { atMost: 1.02 }, note),
+    ...startupRows(startups),
+  ];
 }
 
 /** One step's durations in each round, in milliseconds. */
@@ -59,16 +69,18 @@ function withTimeBetweenSteps({ total = NaN, ...steps }: StepTimes): StepTimes {
   return { ...steps, gaps: total - sum(Object.values(steps)) };
 }
 
-/** Runs the etcd-quorum-loss drill and returns the duration of each runbook step. Throws unless the drill passes. */
-async function timeDrillSteps(outDir: string, seed: number): Promise<StepTimes> {
+/** Runs the etcd-quorum-loss drill and times its startup and each runbook step. Throws unless the drill passes. */
+async function timeDrill(outDir: string, seed: number): Promise<{ msByStep: StepTimes; startup: Startup }> {
   const args = ["harness/cli/drillbook.js", "run", "etcd-quorum-loss", `--seed=${seed}`, `--out=${outDir}`, "--json"];
+  const launchedAtMs = Date.now();
   const { stdout } = await execa(process.execPath, args);
-  const { runbook, timeline } = parseResult(stdout);
+  const { runbook, runId, timeline } = parseResult(stdout);
 
   const msByStep: StepTimes = { total: (timeline.runbookEndedAtMs ?? NaN) - (timeline.runbookStartedAtMs ?? NaN) };
   for (const { line, startMs, endMs } of runbook?.steps ?? []) {
     msByStep[`line-${line}`] = (msByStep[`line-${line}`] ?? 0) + (endMs ?? NaN) - (startMs ?? NaN);
   }
 
-  return msByStep;
+  const ledger = await readLedger(join(outDir, runId, "ledger.ndjson"));
+  return { msByStep, startup: startupOf(ledger, launchedAtMs) };
 }

@@ -1,32 +1,27 @@
 /** Measures a drill's startup: the time to its first phase, and until all three members have acknowledged a write. */
-import { readdirSync } from "node:fs";
-import { join } from "node:path";
-import { execa } from "execa";
-import { entriesOf, readLedger, type Ledger } from "../../harness/ledger/index.ts";
-import { resultRow, measureRounds } from "./figures.ts";
+import { entriesOf, type Ledger } from "../../harness/ledger/index.ts";
+import { resultRow } from "./figures.ts";
 
-/** Times the startup of the etcd-quorum-loss drill `rounds` times, from its ledger. */
-export async function benchStartup(folder: string, rounds: number): Promise<readonly string[]> {
-  const measured = await measureRounds(rounds, async (round) => {
-    const outDir = join(folder, String(round));
-    const args = ["harness/cli/drillbook.js", "run", "etcd-quorum-loss", "--out", outDir];
-    // The wall clock is the only one that this process shares with the ledger.
-    const launchedAtMs = performance.timeOrigin + performance.now();
-    await execa(process.execPath, args, { reject: false });
+export interface Startup {
+  readonly firstPhaseMs: number;
+  readonly serveMs: number;
+}
 
-    const [runName = ""] = readdirSync(outDir);
-    const ledger = await readLedger(join(outDir, runName, "ledger.ndjson"));
-    const [firstPhase] = entriesOf(ledger, "phase");
-    const firstPhaseAtMs = Date.parse(ledger.header.startedAt) + (firstPhase?.atMs ?? NaN);
+/** @param launchedAtMs on the wall clock, the only one that this process shares with the ledger. */
+export function startupOf(ledger: Ledger, launchedAtMs: number): Startup {
+  const [firstPhase] = entriesOf(ledger, "phase");
+  const firstPhaseAtMs = Date.parse(ledger.header.startedAt) + (firstPhase?.atMs ?? NaN);
 
-    return { firstPhaseMs: firstPhaseAtMs - launchedAtMs, serveMs: timeToReadyMs(ledger) };
-  });
+  return { firstPhaseMs: firstPhaseAtMs - launchedAtMs, serveMs: timeToReadyMs(ledger) };
+}
+
+export function startupRows(rounds: readonly Startup[]): readonly string[] {
+  const firstPhaseMs = rounds.map((round) => round.firstPhaseMs);
+  const serveMs = rounds.map((round) => round.serveMs);
 
   return [
-    resultRow("start: command to first phase", measured.firstPhaseMs, "ms", { atMost: 500 }),
-    resultRow("start: three machines booted, until each member has taken a write", measured.serveMs, "ms", {
-      atMost: 2000,
-    }),
+    resultRow("start: command to first phase", firstPhaseMs, "ms", { atMost: 500 }),
+    resultRow("start: three machines booted, until each member has taken a write", serveMs, "ms", { atMost: 2000 }),
   ];
 }
 
