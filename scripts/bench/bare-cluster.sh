@@ -45,6 +45,16 @@ keep_watching() {
   done
 }
 
+assert_members_run() (
+  for node in n1 n2 n3; do
+    enter "$node"
+    if systemctl is-active etcd; then continue; fi
+
+    echo "$node has exited: $(tail -n 1 etcd.log)" >&2
+    exit 1
+  done
+)
+
 trap clean_up EXIT
 for node in n1 n2 n3; do
   enter "$node"
@@ -52,7 +62,7 @@ for node in n1 n2 n3; do
 done
 for node in n1 n2 n3; do
   enter "$node"
-  until etcdctl --command-timeout=1s put "by-hand/$node" 1 >/dev/null 2>&1; do :; done
+  until etcdctl --command-timeout=1s put "by-hand/$node" 1 >/dev/null 2>&1; do assert_members_run; done
 done
 
 # Wait until the caller has written its keys.

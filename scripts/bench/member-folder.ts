@@ -29,8 +29,12 @@ export async function createMemberFolders(folder: string, count: number): Promis
 
   for (const member of nodes) {
     const { certificate, key } = await authority.issue({ name: member.name, addresses: [member.address, "127.0.0.1"] });
+    const onOwnMachine = etcdConfiguration({ member, initialCluster: nodes, token: "bench" });
+    // These members share one loopback interface, so only one of them could listen on 127.0.0.1.
+    const configuration = onOwnMachine.replace(/^listen-client-urls: .*/m, `listen-client-urls: ${member.clientUrl}`);
+
     const files = {
-      [LAYOUT.configuration]: withRelativePaths(etcdConfiguration({ member, initialCluster: nodes, token: "bench" })),
+      [LAYOUT.configuration]: withRelativePaths(configuration),
       [LAYOUT.authority]: authority.certificate,
       [LAYOUT.memberCertificate]: certificate,
       [LAYOUT.memberKey]: key,

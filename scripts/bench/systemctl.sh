@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Stands in for `systemctl` in a member's folder. It waits for etcd's "ready" log line instead of a notification.
-is_running() { grep -qs '^State:[[:space:]]*[^Z]' "/proc/$(cat etcd.pid 2>/dev/null)/status"; }
+is_running() { grep -qs '^State:[[:space:]]*[^Z[:space:]]' "/proc/$(cat etcd.pid 2>/dev/null)/status"; }
 
 start() {
   : >etcd.log
