@@ -1,11 +1,12 @@
 /** The contract of every substrate, and what containers add to it. */
-import { describe, expect, it } from "vitest";
+import { assert, describe, expect, it } from "vitest";
 import { registerSubstrateTests } from "../../../fixtures/machine/contract.ts";
 import { withNode, type SubstrateUnderTest } from "../../../fixtures/machine/contract/under-test.ts";
+import { canFreeze, startFreezingContainer } from "../../../fixtures/machine/freezing-container.ts";
 import { messageOf } from "../../core/index.ts";
 import { labelledProcesses, formatProcess } from "../process/labelled-processes.ts";
 import { SUBSTRATES } from "../kinds.ts";
-import { listRunResources, type DockerResources } from "./engine.ts";
+import { killContainer, listRunResources, removeContainer, runDocker, type DockerResources } from "./engine.ts";
 
 const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
 const engine = typeof hostSupport === "string" ? null : hostSupport.engine;
@@ -41,6 +42,19 @@ describe.skipIf(typeof hostSupport === "string")(
         expect(await resourcesOf(runId)).toEqual({ containers: [], networks: [] });
         expect((await resourcesOf(otherRun.run.runId)).containers).toHaveLength(1);
       });
+    });
+
+    it.for([
+      { verb: "kills", end: killContainer },
+      { verb: "removes", end: removeContainer },
+    ])("$verb a container whose nested cgroup freezes meanwhile", async ({ end }, context) => {
+      context.skip(!canFreeze(), "run it as root on a host with cgroup v1");
+      assert(engine !== null && image !== null);
+      await using container = await startFreezingContainer(engine, `${image.name}:${image.version}`);
+
+      await end(container.engine, container.id);
+
+      expect(await runDocker(engine, ["ps", "--quiet", `--filter=id=${container.id}`])).toBe("");
     });
   },
 );

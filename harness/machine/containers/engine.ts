@@ -56,6 +56,8 @@ export interface DockerResources {
 /** How long to retry a removal. Docker may still be creating a container or network of the run. */
 const REMOVE_TIMEOUT_MS = 30_000;
 const POLL_INTERVAL_MS = 200;
+/** Docker gives a killed container 10 s to exit. */
+const THAW_INTERVAL_MS = 2000;
 
 export async function listRunResources(engine: EngineAddress, runId: string): Promise<DockerResources> {
   const filter = ["--filter", `label=${RUN_LABEL}=${runId}`];
@@ -93,24 +95,33 @@ export async function removeRunResources(engine: EngineAddress, runId: string): 
 }
 
 export async function removeContainer(engine: EngineAddress, name: string): Promise<void> {
-  await thawContainer(engine, name);
+  using _thawing = await keepThawed(engine, name);
   await runDocker(engine, ["rm", "--force", "--volumes", name]);
 }
 
 /** Ends all of a container's processes at once, and keeps its files. */
 export async function killContainer(engine: EngineAddress, name: string): Promise<void> {
-  await thawContainer(engine, name);
+  using _thawing = await keepThawed(engine, name);
   await runDocker(engine, ["kill", name]);
   await runDocker(engine, ["wait", name]);
 }
 
-/** Unfreezes a container. On cgroup v1, one that is killed during an exec can stay frozen (opencontainers/runc#3803). */
-async function thawContainer(engine: EngineAddress, name: string): Promise<void> {
+/**
+ * On cgroup v1, a frozen process cannot die. runc freezes a cgroup briefly during an exec (opencontainers/runc#3803) and
+ * when it starts a pod. The kill of a node can hit its runc just then, so one thaw before the kill is not enough.
+ */
+async function keepThawed(engine: EngineAddress, name: string): Promise<Disposable | undefined> {
   const id = await runDocker(engine, ["inspect", "--format", "{{.Id}}", name]).catch(() => null);
-  if (id === null) return;
+  if (id === null) return undefined;
 
+  await thawContainer(id);
+  return setInterval(() => void thawContainer(id), THAW_INTERVAL_MS);
+}
+
+/** Thaws the container's cgroup and all below it. */
+async function thawContainer(id: string): Promise<void> {
   // Search all cgroups for the container, because its parent cgroup depends on the engine's settings.
-  for await (const stateFile of glob(`/sys/fs/cgroup/freezer/**/${id}/freezer.state`)) {
+  for await (const stateFile of glob(`/sys/fs/cgroup/freezer/**/${id}/**/freezer.state`)) {
     await writeFile(stateFile, "THAWED").catch(() => {});
   }
 }
