@@ -108,7 +108,7 @@ export async function killContainer(engine: EngineAddress, name: string): Promis
 
 /**
  * On cgroup v1, a frozen process cannot die. runc freezes a cgroup briefly during an exec (opencontainers/runc#3803) and
- * when it starts a pod. The kill of a node can hit its runc just then, so one thaw before the kill is not enough.
+ * when it starts a pod. If runc dies with its node just then, the cgroup stays frozen. So thaw until disposed.
  */
 async function keepThawed(engine: EngineAddress, name: string): Promise<Disposable | undefined> {
   const id = await runDocker(engine, ["inspect", "--format", "{{.Id}}", name]).catch(() => null);
