@@ -68,7 +68,7 @@ export type {
   Member,
   Platform,
   SecondCluster,
-  Site,
+  SetupContext,
 } from "./api.ts";
 
 // Your own fault

@@ -5,7 +5,7 @@ import type { Machine, MachineDriver, NodeDriver, StartListener, Substrate } fro
 import { nodeNamed, type ClusterNode, type Ports, type Store } from "../store/index.ts";
 import { nodeNamesOf } from "./features.ts";
 import { machineOf } from "./machine-of.ts";
-import type { Member, Platform, Site } from "./platform.ts";
+import type { Member, Platform, SetupContext } from "./platform.ts";
 
 /** The nodes of the first or of the second cluster. */
 export interface NodeGroup {
@@ -34,7 +34,7 @@ export interface NodeRequest extends StartOptions {
 }
 
 /** Nodes that are ready for a platform's `setup`. */
-export interface Nodes extends Partial<Pick<Site, "kubectl" | "namespace" | "startContainer">> {
+export interface Nodes extends Partial<Pick<SetupContext, "kubectl" | "namespace" | "startContainer">> {
   /** The nodes of all groups. */
   readonly nodes: readonly ClusterNode[];
   /** Nodes of Kubernetes that are not meant to run a member. */

@@ -16,7 +16,7 @@ import { KUBEADM_CONFIG_FILE, withPreflight } from "./kubeadm-config.ts";
 import { machineOf } from "./machine-of.ts";
 import { clusterNode, type NodeGroup, type NodeRequest, type Nodes } from "./nodes.ts";
 import { INSTALL_KUBECONFIG, startKind } from "./on-kind.ts";
-import type { Site } from "./platform.ts";
+import type { SetupContext } from "./platform.ts";
 
 /** Where the addresses of a platform's own containers begin in the network. */
 const FIRST_CONTAINER_NUMBER = 101;
@@ -68,7 +68,7 @@ async function authorizeKubectl(cluster: KindCluster, { disk }: ClusterNode): Pr
   await writeFile(cluster.kubeconfig, kubeconfig({ ...user, server: cluster.server, serverName: "kubernetes" }));
 }
 
-function containerStarter({ engine, network }: KindCluster, run: RunContext): Site["startContainer"] {
+function containerStarter({ engine, network }: KindCluster, run: RunContext): SetupContext["startContainer"] {
   let nextNumber = FIRST_CONTAINER_NUMBER;
 
   return async (image, files) => {

@@ -43,19 +43,19 @@ export interface Platform {
   /** The files that `setup` puts on a member. If set, `read` asks about other files that a runbook expects. */
   readonly files?: readonly string[] | undefined;
   /**
-   * The start data, which `--data` and `--sizes` replace. Set it, if only to `{}`, if `setup` restores `site.snapshot`.
+   * The start data, which `--data` and `--sizes` replace. Set it, if only to `{}`, if `setup` restores `context.snapshot`.
    * Default: the platform takes none.
    */
   readonly data?: StartData | undefined;
   /** Prepares an empty machine, as your base image would. Runs before `setup`, and on each replacement machine. */
   readonly install?: ((node: Machine) => Promise<unknown>) | undefined;
   /** Configures and starts the members. Drillbook then waits until they are healthy. If it throws, the run is broken. */
-  readonly setup: (site: Site) => Promise<Access>;
+  readonly setup: (context: SetupContext) => Promise<Access>;
   /**
    * Lists what a recovery must leave in place, such as objects and manifests, as the member on `node` sees it.
    * The check `configuration-kept` fails with "ITEM is gone" for an item that is missing after the recovery.
    */
-  readonly inventory?: ((site: Site, node: string) => Promise<readonly string[]>) | undefined;
+  readonly inventory?: ((context: SetupContext, node: string) => Promise<readonly string[]>) | undefined;
 }
 
 /** What a cluster holds before the drill begins. */
@@ -157,7 +157,7 @@ export interface RunsAsStatefulSet {
  * What `setup` works with. Drillbook creates it all, connects the machines by SSH, and removes it. Except for a StatefulSet, each
  * node's shells have `NODE_NAME`, `NODE_ADDRESS`, `CLIENT_URL` and `PEER_URL`.
  */
-export interface Site {
+export interface SetupContext {
   /** Unique, so it serves as a cluster token. */
   readonly runId: string;
   /** All machines but the workstation, the members first. For a StatefulSet: kind's node. */

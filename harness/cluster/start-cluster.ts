@@ -11,7 +11,7 @@ import { nodesOfGroup, servicesOf, type NodeGroup, type NodeRequest, type Nodes,
 import { onMachines } from "./on-machines.ts";
 import { asStatefulSet } from "./on-stateful-set.ts";
 import { asStaticPods } from "./on-static-pods.ts";
-import type { Access, Platform, Site } from "./platform.ts";
+import type { Access, Platform, SetupContext } from "./platform.ts";
 import { startDataBytes, writeRandomData } from "./start-data.ts";
 
 const START_TIMEOUT_MS = 30_000;
@@ -31,8 +31,8 @@ export async function startCluster(platform: Platform, options: StartOptions): P
     for (const node of nodesOfGroup(created, group)) recordNode(node, { run, recorder: group.recorder });
   }
 
-  const site = siteOf(created, request);
-  const access = await setUp(site, created, request);
+  const context = setupContextOf(created, request);
+  const access = await setUp(context, created, request);
 
   const started = { ...request, created, access };
   const cluster = cleanup.use(await connect(firstGroup, started));
@@ -44,7 +44,7 @@ export async function startCluster(platform: Platform, options: StartOptions): P
   return {
     ...cluster,
     secondCluster,
-    inventory: inventory && (async (node) => inventory(site, node)),
+    inventory: inventory && (async (node) => inventory(context, node)),
     versions: async (node) => {
       const ofStore = (await cluster.versions?.(node)) ?? [];
       return [...ofStore, ...kubernetesVersionIn(await askApiVersion(cluster, created, node))];
@@ -90,7 +90,10 @@ async function createNodes(request: NodeRequest): Promise<Nodes> {
   return onMachines(request);
 }
 
-function siteOf({ machines, workstation, ...nodes }: Nodes, { platform, programs, run }: NodeRequest): Site {
+function setupContextOf(
+  { machines, workstation, ...nodes }: Nodes,
+  { platform, programs, run }: NodeRequest,
+): SetupContext {
   const refuse = (message: string): never => {
     throw new DrillError("usage", "setup", message);
   };
@@ -102,19 +105,20 @@ function siteOf({ machines, workstation, ...nodes }: Nodes, { platform, programs
     dataBytes: startDataBytes(platform.data),
     nodes: machines,
     node: (name) =>
-      machines.find((machine) => machine.name === name) ?? refuse(`site.node: there is no machine ${name}`),
+      machines.find((machine) => machine.name === name) ?? refuse(`context.node: there is no machine ${name}`),
     workstation: machineOf(workstation, run),
     namespace: nodes.namespace ?? "default",
-    kubectl: nodes.kubectl ?? (async () => refuse("site.kubectl is for members in pods. Run kubectl on a node")),
-    startContainer: nodes.startContainer ?? (async () => refuse("site.startContainer is for members in static pods")),
+    kubectl: nodes.kubectl ?? (async () => refuse("context.kubectl is for members in pods. Run kubectl on a node")),
+    startContainer:
+      nodes.startContainer ?? (async () => refuse("context.startContainer is for members in static pods")),
   };
 }
 
 /** Runs the platform's `setup`, and waits until the members run. What it starts is recorded as the harness's doing. */
-async function setUp(site: Site, created: Nodes, { platform, run }: NodeRequest): Promise<Access> {
+async function setUp(context: SetupContext, created: Nodes, { platform, run }: NodeRequest): Promise<Access> {
   await using attribution = new AsyncDisposableStack();
   for (const { machine } of created.nodes) attribution.use(machine.attributeShellsTo?.("harness"));
-  const access = await platform.setup(site);
+  const access = await platform.setup(context);
 
   const findStopped = (): readonly string[] =>
     initialMembersOf(created).flatMap((node) => {

@@ -44,10 +44,10 @@ export function withBucket(platform: Platform, options: BucketOptions = {}): Pla
       await configureClients(node, remote);
       await platform.install?.(node);
     },
-    setup: async (site) => {
-      await configureClients(site.workstation, remote);
-      await serveBucket(site.workstation, name);
-      return platform.setup(site);
+    setup: async (context) => {
+      await configureClients(context.workstation, remote);
+      await serveBucket(context.workstation, name);
+      return platform.setup(context);
     },
   });
 }

@@ -14,7 +14,7 @@ import {
   type Member,
   type Platform,
   type SecondCluster,
-  type Site,
+  type SetupContext,
 } from "../../api.ts";
 import {
   accessOf,
@@ -70,29 +70,29 @@ export function druid(options: WorkloadOptions = {}): Platform {
     programs: Object.fromEntries(["kubectl", ...IMAGE_PROGRAMS].map((name) => [name, "built-in"])),
     // A recovery under etcd-druid takes minutes, so the drill can afford lower rates and longer timeouts.
     settings: { ...hostedSettings(workloadKind), ...LOW_RATE_SETTINGS },
-    setup: async (site) => setup(site, workloadKind === "objects"),
+    setup: async (context) => setup(context, workloadKind === "objects"),
     inventory: listSafeguards,
   });
 }
 
-async function setup(site: Site, hasApiServers: boolean): Promise<Access> {
+async function setup(context: SetupContext, hasApiServers: boolean): Promise<Access> {
   const ca = await makeAuthority("etcd-ca");
-  await site.node("master-0").run(`mkdir -p ${BACKUP_BUCKET_DIR}`);
-  await loadImage(site);
-  await installChart(site, ca);
+  await context.node("master-0").run(`mkdir -p ${BACKUP_BUCKET_DIR}`);
+  await loadImage(context);
+  await installChart(context, ca);
 
   // Create the `Etcd` resources before etcd-druid starts: once running, it sometimes never reconciled a new one.
-  await Promise.all([MAIN, EVENTS].map(async (cluster) => createEtcdResource(site, ca, cluster)));
+  await Promise.all([MAIN, EVENTS].map(async (cluster) => createEtcdResource(context, ca, cluster)));
   const [SHELL_REPOSITORY = "", SHELL_TAG = ""] = ETCD_IMAGE.split(":");
-  await applyFile(site, new URL("operator.yaml", import.meta.url), { IMAGE, SHELL_REPOSITORY, SHELL_TAG });
+  await applyFile(context, new URL("operator.yaml", import.meta.url), { IMAGE, SHELL_REPOSITORY, SHELL_TAG });
 
-  for (const { members, name } of [MAIN, EVENTS]) await awaitReady(site, name, members.length);
-  if (hasApiServers) await startApiServers(site, ca, `${MAIN.name}-client`, MAIN.members.length);
+  for (const { members, name } of [MAIN, EVENTS]) await awaitReady(context, name, members.length);
+  if (hasApiServers) await startApiServers(context, ca, `${MAIN.name}-client`, MAIN.members.length);
   return accessOf(ca);
 }
 
 /** A runbook turns off reconciliation and the webhook's protection by annotations, and must remove them at its end. */
-async function listSafeguards({ kubectl }: Site): Promise<readonly string[]> {
+async function listSafeguards({ kubectl }: SetupContext): Promise<readonly string[]> {
   const annotations = await kubectl(["get", "etcd", "--output=jsonpath={.items[*].metadata.annotations}"]);
   const safeguards = { suspend: "reconciliation", ignore: "reconciliation", disable: "protection" };
 
@@ -102,14 +102,14 @@ async function listSafeguards({ kubectl }: Site): Promise<readonly string[]> {
 }
 
 /** Packs etcd, etcd-druid and their tools into an image and loads it into the kind node. Docker stores no copy. */
-async function loadImage(site: Site): Promise<void> {
-  const node = site.node("master-0");
-  for (const name of IMAGE_PROGRAMS) await node.copy(site.programs[name] ?? name, `/image/${name}`);
+async function loadImage(context: SetupContext): Promise<void> {
+  const node = context.node("master-0");
+  for (const name of IMAGE_PROGRAMS) await node.copy(context.programs[name] ?? name, `/image/${name}`);
 
   const config = {
     os: "linux",
     architecture: process.arch === "x64" ? "amd64" : process.arch,
-    config: { Entrypoint: ["/druid-stand-in"], Env: ["PATH=/", `DRILL=${site.runId}`] },
+    config: { Entrypoint: ["/druid-stand-in"], Env: ["PATH=/", `DRILL=${context.runId}`] },
     rootfs: { type: "layers", diff_ids: ["sha256:DIGEST"] },
   };
   const manifest = [{ Config: "config.json", RepoTags: [IMAGE], Layers: ["layer.tar"] }];
@@ -120,8 +120,8 @@ async function loadImage(site: Site): Promise<void> {
 }
 
 /** Installs the CRDs, permissions and webhook rules from etcd-druid's Helm chart, without running Helm. */
-async function installChart(site: Site, ca: Authority): Promise<void> {
-  const chart = join(dirname(site.programs["etcd-druid"] ?? ""), "assets");
+async function installChart(context: SetupContext, ca: Authority): Promise<void> {
+  const chart = join(dirname(context.programs["etcd-druid"] ?? ""), "assets");
   const templateGlob = "{charts/crds/templates/*,templates/{clusterrole,rolebinding,serviceaccount,validating-*}}.yaml";
   const manifests = globSync(join(chart, templateGlob)).map((file) =>
     readFileSync(file, "utf8")
@@ -132,18 +132,26 @@ async function installChart(site: Site, ca: Authority): Promise<void> {
       .replaceAll(/(?<=caBundle: ).*/g, btoa(ca.certificate)),
   );
 
-  await apply(site, manifests.join("\n---\n"));
-  await apply(site, [await tlsSecret(ca, "etcd-druid", [`etcd-druid.${NAMESPACE}.svc`])]);
-  await site.kubectl(["wait", "crd", "--all", "--for=condition=Established"]);
+  await apply(context, manifests.join("\n---\n"));
+  await apply(context, [await tlsSecret(ca, "etcd-druid", [`etcd-druid.${NAMESPACE}.svc`])]);
+  await context.kubectl(["wait", "crd", "--all", "--for=condition=Established"]);
 }
 
 /** Creates an `Etcd` custom resource, from which etcd-druid builds a cluster, and the Secrets with its certificates. */
-async function createEtcdResource(site: Site, ca: Authority, { members, name }: SecondCluster): Promise<void> {
-  const clientAddresses = ["127.0.0.1", site.node("master-0").address, `${name}-client`];
+async function createEtcdResource(
+  context: SetupContext,
+  ca: Authority,
+  { members, name }: SecondCluster,
+): Promise<void> {
+  const clientAddresses = ["127.0.0.1", context.node("master-0").address, `${name}-client`];
   const peerAddresses = members.map((pod) => `${pod}.${name}-peer.${NAMESPACE}.svc`);
   const clientSecret = await tlsSecret(ca, `${name}-tls`, clientAddresses);
   const peerSecret = await tlsSecret(ca, `${name}-peer-tls`, peerAddresses);
 
-  await apply(site, [clientSecret, peerSecret]);
-  await applyFile(site, new URL("etcd.yaml", import.meta.url), { IMAGE, NAME: name, MEMBERS: String(members.length) });
+  await apply(context, [clientSecret, peerSecret]);
+  await applyFile(context, new URL("etcd.yaml", import.meta.url), {
+    IMAGE,
+    NAME: name,
+    MEMBERS: String(members.length),
+  });
 }

@@ -46,7 +46,7 @@ export function etcd(input: EtcdOptions = {}): Platform {
     files: filesOf(options, configFile),
     electionTimeoutMs: longestElectionTimeoutMs(etcdFlags),
     data: options.data ?? {},
-    setup: async (site) => setUpEtcd(site, { ...options, dataDir, configFile, flagsOf, cluster, secondCluster }),
+    setup: async (context) => setUpEtcd(context, { ...options, dataDir, configFile, flagsOf, cluster, secondCluster }),
   });
 }
 

@@ -1,7 +1,7 @@
 /** The files on the machines of a new cluster. The machines are fakes, and run nothing. */
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import type { Machine, Site } from "../../api.ts";
+import type { Machine, SetupContext } from "../../api.ts";
 import { etcd } from "./etcd.ts";
 import type { EtcdOptions } from "./options.ts";
 import { etcdConfiguration, etcdUnit, LAYOUT, multiClusterEnv } from "./layout.ts";
@@ -33,7 +33,7 @@ test("writes one setting per line, so that a runbook can edit and append to the 
 });
 
 interface RecordedSetup {
-  readonly site: Site;
+  readonly context: SetupContext;
   /** Each machine's files, by path. */
   readonly files: Readonly<Record<string, Record<string, string>>>;
   /** The variables that any machine exports. */
@@ -67,9 +67,9 @@ async function recordSetup(options: EtcdOptions): Promise<RecordedSetup> {
   const { members, setup, spares = [] } = etcd(options);
   const nodes = [...members, ...spares].map(host);
   const node = (name: string) => nodes.find((candidate) => candidate.name === name);
-  const site = { runId: "r", nodes, node, workstation: host("workstation") } as unknown as Site;
-  await setup(site);
-  return { site, files, variables, secrets, started };
+  const context = { runId: "r", nodes, node, workstation: host("workstation") } as unknown as SetupContext;
+  await setup(context);
+  return { context, files, variables, secrets, started };
 }
 
 describe("a new cluster", () => {
@@ -114,8 +114,8 @@ describe("a new cluster", () => {
 
 test("upgrades a member without the removed settings, unless it already runs another version", async () => {
   const flags = ["--experimental-corrupt-check-time=1h", "--snapshot-count=5"];
-  const { site, files } = await recordSetup({ members: 1, flags });
-  const upgrade = async () => etcd().member.upgrade?.(site.node("n1"));
+  const { context, files } = await recordSetup({ members: 1, flags });
+  const upgrade = async () => etcd().member.upgrade?.(context.node("n1"));
   const own = files["n1"] ?? {};
   const before = own[LAYOUT.configuration];
   expect(await upgrade()).toBe(true);

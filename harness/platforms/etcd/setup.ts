@@ -8,7 +8,7 @@ import {
   type Credentials,
   type KeyPair,
   type Machine,
-  type Site,
+  type SetupContext,
 } from "../../api.ts";
 import {
   ETCDCTL_TLS_VARIABLES,
@@ -51,8 +51,8 @@ interface ClusterSetup extends Omit<EtcdSetup, "authority"> {
   readonly snapshot?: string | undefined;
 }
 
-export async function setUpEtcd(site: Site, options: EtcdSetup): Promise<Access> {
-  const { runId, snapshot, workstation } = site;
+export async function setUpEtcd(context: SetupContext, options: EtcdSetup): Promise<Access> {
+  const { runId, snapshot, workstation } = context;
   const { secondCluster } = options;
 
   // The run's id in the name lets you trace a stray certificate.
@@ -60,17 +60,17 @@ export async function setUpEtcd(site: Site, options: EtcdSetup): Promise<Access>
   const client = await authority.issue({ name: CLIENT_NAME, usages: ["client"] });
   const common = { ...options, authority, client };
 
-  const flagsOf = (node: string): readonly string[] => withQuota(options.flagsOf(node), site.dataBytes);
-  await startCluster(site, { ...common, flagsOf, snapshot, token: runId });
+  const flagsOf = (node: string): readonly string[] => withQuota(options.flagsOf(node), context.dataBytes);
+  await startCluster(context, { ...common, flagsOf, snapshot, token: runId });
 
   if (secondCluster !== undefined) {
     const token = `${runId}-${secondCluster.name}`;
-    await startCluster(site, { ...common, cluster: secondCluster, token, files: {}, authorityKey: "nowhere" });
+    await startCluster(context, { ...common, cluster: secondCluster, token, files: {}, authorityKey: "nowhere" });
   }
 
   await writeCredentials(workstation, client);
   await copyFiles(workstation, options.files);
-  await workstation.export(workstationVariables(site, options));
+  await workstation.export(workstationVariables(context, options));
   return { etcd: client };
 }
 
@@ -85,19 +85,22 @@ function withQuota(flags: readonly string[], dataBytes: number): readonly string
   return needsQuota && !hasQuota ? [...flags, `--quota-backend-bytes=${Math.ceil(2 * dataBytes)}`] : flags;
 }
 
-function workstationVariables(site: Site, { cluster, secondCluster }: EtcdSetup): Readonly<Record<string, string>> {
+function workstationVariables(
+  context: SetupContext,
+  { cluster, secondCluster }: EtcdSetup,
+): Readonly<Record<string, string>> {
   const endpointsOf = ({ members }: ClusterNames): string[] =>
-    members.map((name) => memberAt(site.node(name)).clientUrl);
+    members.map((name) => memberAt(context.node(name)).clientUrl);
   if (secondCluster === undefined) return etcdctlEnvironment(endpointsOf(cluster));
 
   const endpointsByCluster = { [cluster.name]: endpointsOf(cluster), [secondCluster.name]: endpointsOf(secondCluster) };
   return { ...ETCDCTL_TLS_VARIABLES, ...multiClusterEnv(endpointsByCluster) };
 }
 
-async function startCluster(site: Site, setup: ClusterSetup): Promise<void> {
+async function startCluster(context: SetupContext, setup: ClusterSetup): Promise<void> {
   const { auth, cluster, dataDir } = setup;
-  const members = cluster.members.map(site.node);
-  const spares = (cluster.spares ?? []).map(site.node);
+  const members = cluster.members.map(context.node);
+  const spares = (cluster.spares ?? []).map(context.node);
 
   await Promise.all([...members, ...spares].map(async (node) => prepareNode(node, members, setup)));
   await restoreSnapshot(members, setup);

@@ -1,6 +1,6 @@
 /** What the platforms share that run etcd as a StatefulSet, with API servers that use it, as HyperShift and Gardener do. */
 import { readFileSync } from "node:fs";
-import type { Access, Authority, Platform, Site } from "../../api.ts";
+import type { Access, Authority, Platform, SetupContext } from "../../api.ts";
 import { serviceAccountKey } from "../shared.ts";
 
 /** OKD's etcd image. HyperShift's runbook needs bash and etcd's tools in /usr/bin, which registry.k8s.io/etcd lacks. */
@@ -30,21 +30,25 @@ export const LOW_RATE_SETTINGS: Platform["settings"] = {
   clusterProbeTimeoutMs: 3000,
 };
 
-/** Runs `kubectl apply` in the site's namespace, on Kubernetes objects or on YAML text. */
-export async function apply({ kubectl, namespace }: Site, items: readonly object[] | string): Promise<void> {
+/** Runs `kubectl apply` in the cluster's namespace, on Kubernetes objects or on YAML text. */
+export async function apply({ kubectl, namespace }: SetupContext, items: readonly object[] | string): Promise<void> {
   const text = typeof items === "string" ? items : JSON.stringify({ apiVersion: "v1", kind: "List", items });
   await kubectl(["apply", `--namespace=${namespace}`, "-f", "-"], text);
 }
 
 /** Applies a YAML file, after replacing each `${NAME}` in it with `values[NAME]`. */
-export async function applyFile(site: Site, file: URL, values: Readonly<Record<string, string>> = {}): Promise<void> {
+export async function applyFile(
+  context: SetupContext,
+  file: URL,
+  values: Readonly<Record<string, string>> = {},
+): Promise<void> {
   const template = readFileSync(file, "utf8");
   const manifest = template.replaceAll(/\$\{(\w+)\}/g, (text, name: string) => values[name] ?? text);
-  await apply(site, manifest);
+  await apply(context, manifest);
 }
 
 /** Waits until the StatefulSet exists and has this many ready pods. */
-export async function awaitReady({ kubectl, namespace }: Site, name: string, pods: number): Promise<void> {
+export async function awaitReady({ kubectl, namespace }: SetupContext, name: string, pods: number): Promise<void> {
   for (const condition of ["create", `jsonpath={.status.readyReplicas}=${pods}`]) {
     await kubectl(["wait", `statefulset/${name}`, `--namespace=${namespace}`, "--timeout=170s", `--for=${condition}`]);
   }
@@ -69,12 +73,17 @@ export async function tlsSecret(
 }
 
 /** Starts `count` kube-apiserver pods that reach etcd through the Service named `service`. */
-export async function startApiServers(site: Site, ca: Authority, service: string, count: number): Promise<void> {
+export async function startApiServers(
+  context: SetupContext,
+  ca: Authority,
+  service: string,
+  count: number,
+): Promise<void> {
   const name = API_SERVER.statefulSet;
-  const secret = await tlsSecret(ca, name, [site.node("master-0").address], { "sa.key": serviceAccountKey() });
-  await apply(site, [secret]);
+  const secret = await tlsSecret(ca, name, [context.node("master-0").address], { "sa.key": serviceAccountKey() });
+  await apply(context, [secret]);
 
-  const image = await site.kubectl([
+  const image = await context.kubectl([
     "get",
     "pods",
     "--namespace=kube-system",
@@ -83,8 +92,8 @@ export async function startApiServers(site: Site, ca: Authority, service: string
   ]);
 
   const values = { API_SERVER_IMAGE: image, API_SERVERS: String(count), ETCD_URL: `https://${service}:2379` };
-  await applyFile(site, new URL("api-servers.yaml", import.meta.url), values);
-  await awaitReady(site, name, count);
+  await applyFile(context, new URL("api-servers.yaml", import.meta.url), values);
+  await awaitReady(context, name, count);
 }
 
 /** Issues a certificate that etcd and the API servers accept. */

@@ -2,7 +2,14 @@
  * The etcd of a HyperShift hosted control plane, on a kind cluster: a StatefulSet of three members, and API servers
  * that use it. Names, paths and the init container match HyperShift's. Its operator is not installed.
  */
-import { definePlatform, makeAuthority, parseOptions, type Access, type Platform, type Site } from "../../api.ts";
+import {
+  definePlatform,
+  makeAuthority,
+  parseOptions,
+  type Access,
+  type Platform,
+  type SetupContext,
+} from "../../api.ts";
 import {
   accessOf,
   API_SERVER,
@@ -46,17 +53,17 @@ export function hypershift(options: WorkloadOptions = {}): Platform {
       "kubectl-rsh": { file: fileOf("commands/kubectl-rsh") },
     },
     settings: hostedSettings(workloadKind),
-    setup: async (site) => setup(site, workloadKind === "objects" ? MEMBERS.length : 1),
+    setup: async (context) => setup(context, workloadKind === "objects" ? MEMBERS.length : 1),
   });
 }
 
-async function setup(site: Site, apiServers: number): Promise<Access> {
+async function setup(context: SetupContext, apiServers: number): Promise<Access> {
   const ca = await makeAuthority("etcd-ca");
   const service = `etcd-discovery.${NAMESPACE}.svc`;
   const addresses = [
     "localhost",
     "127.0.0.1",
-    site.node("master-0").address,
+    context.node("master-0").address,
     "etcd-client",
     `etcd-client.${NAMESPACE}.svc`,
     `*.${service}`,
@@ -68,7 +75,7 @@ async function setup(site: Site, apiServers: number): Promise<Access> {
     const { certificate, key } = await ca.issue({ name, addresses });
     return resource("Secret", secret, { stringData: { [`${name}.crt`]: certificate, [`${name}.key`]: key } });
   };
-  await apply(site, [
+  await apply(context, [
     resource("Namespace", "clusters"),
     resource("Namespace", NAMESPACE),
     await tlsSecret("etcd-server-tls", "server"),
@@ -77,11 +84,11 @@ async function setup(site: Site, apiServers: number): Promise<Access> {
     resource("ConfigMap", "etcd-ca", { data: { "ca.crt": ca.certificate } }),
   ]);
 
-  await applyFile(site, fileOf("crd.yaml"));
-  await applyFile(site, fileOf("etcd.yaml"), { ETCD_IMAGE });
-  await awaitReady(site, "etcd", MEMBERS.length);
+  await applyFile(context, fileOf("crd.yaml"));
+  await applyFile(context, fileOf("etcd.yaml"), { ETCD_IMAGE });
+  await awaitReady(context, "etcd", MEMBERS.length);
 
-  await startApiServers(site, ca, "etcd-client", apiServers);
-  await applyFile({ ...site, namespace: "clusters" }, fileOf("hosted-cluster.yaml"));
+  await startApiServers(context, ca, "etcd-client", apiServers);
+  await applyFile({ ...context, namespace: "clusters" }, fileOf("hosted-cluster.yaml"));
   return accessOf(ca);
 }

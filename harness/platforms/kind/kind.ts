@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { z } from "zod";
-import { definePlatform, parseOptions, type Platform, type Site } from "../../api.ts";
+import { definePlatform, parseOptions, type Platform, type SetupContext } from "../../api.ts";
 import { fileOfCaller, numberedNames } from "../shared.ts";
 import { imagesOf, MANIFEST_SCHEMA } from "./manifest-images.ts";
 import { issueAccess, KUBEADM_PKI } from "./pki.ts";
@@ -99,9 +99,9 @@ export function kind(options: KindOptions = {}): Platform {
       steadyWithinMs: 90_000,
       ...(controlPlanes > 1 && SEVERAL_CONTROL_PLANES),
     },
-    setup: async (site) => {
-      for (const file of manifests) await site.kubectl(["apply", "--filename=-"], readFileSync(file, "utf8"));
-      return issueAccess(site.node("master-0"));
+    setup: async (context) => {
+      for (const file of manifests) await context.kubectl(["apply", "--filename=-"], readFileSync(file, "utf8"));
+      return issueAccess(context.node("master-0"));
     },
     inventory,
   });
@@ -130,14 +130,14 @@ function encryptionConfig(): string {
   return JSON.stringify({ apiVersion: "apiserver.config.k8s.io/v1", kind: "EncryptionConfiguration", resources });
 }
 
-async function inventory(site: Site, name: string): Promise<readonly string[]> {
-  const node = site.node(name);
+async function inventory(context: SetupContext, name: string): Promise<readonly string[]> {
+  const node = context.node(name);
   // The machine may have a new address.
   const addresses = await node.run("ip -4 -brief address show dev eth0");
   const address = /[\d.]+(?=\/)/.exec(addresses)?.[0] ?? node.address;
 
   const output = "--output=jsonpath={range .items[*]}{.kind} {.metadata.namespace}/{.metadata.name},{end}";
-  const objects = await site.kubectl([
+  const objects = await context.kubectl([
     "get",
     LASTING_KINDS,
     "--all-namespaces",

@@ -7,7 +7,7 @@ import {
   type Machine,
   type Member,
   type Platform,
-  type Site,
+  type SetupContext,
 } from "../../api.ts";
 import {
   awaitPortCommand,
@@ -61,11 +61,11 @@ export function dqlite(options: DqliteOptions = {}): Platform {
       disk: diskBytes === undefined ? undefined : { path: dirname(MEMBER.dataDir), bytes: diskBytes },
     },
     programs: { "dqlite-demo": "built-in", dqlite: "built-in" },
-    setup: async (site) => setup(site, count),
+    setup: async (context) => setup(context, count),
   });
 }
 
-async function setup({ nodes, workstation }: Site, memberCount: number): Promise<Access> {
+async function setup({ nodes, workstation }: SetupContext, memberCount: number): Promise<Access> {
   const members = nodes.slice(0, memberCount);
   await workstation.export({ DQLITE_SERVERS: members.map(dbAddressOf).join(",") });
   for (const node of nodes) await configureNode(node, nodes);

@@ -6,7 +6,7 @@ import {
   type Access,
   type Machine,
   type Platform,
-  type Site,
+  type SetupContext,
 } from "../../api.ts";
 import { MEMBER_COUNT_SCHEMA, numberedNames, WORKLOAD_KIND_SCHEMA, type WorkloadOptions } from "../shared.ts";
 import { DQLITE_SERVICE, MEMBER, snapUnit } from "./dqlite.ts";
@@ -100,19 +100,19 @@ function unitFileOf(service: string): string {
   return `/etc/systemd/system/${service}.service`;
 }
 
-async function formCluster(site: Site): Promise<Access> {
-  for (const node of site.nodes) await node.export({ DB_ADDRESS: `${node.address}:${PORTS.peer}` });
+async function formCluster(context: SetupContext): Promise<Access> {
+  for (const node of context.nodes) await node.export({ DB_ADDRESS: `${node.address}:${PORTS.peer}` });
 
-  const otherNames = site.nodes.slice(1).map(({ name }) => name);
-  await site.node("n1").run(`${SNAP}/form-cluster.sh ${otherNames.join(" ")}`);
+  const otherNames = context.nodes.slice(1).map(({ name }) => name);
+  await context.node("n1").run(`${SNAP}/form-cluster.sh ${otherNames.join(" ")}`);
   return {};
 }
 
-async function setUpKubernetes(site: Site): Promise<Access> {
-  await formCluster(site);
+async function setUpKubernetes(context: SetupContext): Promise<Access> {
+  await formCluster(context);
 
-  const first = site.node("n1");
+  const first = context.node("n1");
   const config = await first.read(KUBECONFIG);
-  await site.workstation.write("/root/.kube/config", config.replace("127.0.0.1", first.address), 0o600);
+  await context.workstation.write("/root/.kube/config", config.replace("127.0.0.1", first.address), 0o600);
   return { api: parseKubeconfig(config) };
 }

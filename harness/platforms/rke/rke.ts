@@ -8,7 +8,7 @@ import {
   type Access,
   type Machine,
   type Platform,
-  type Site,
+  type SetupContext,
 } from "../../api.ts";
 import { etcdctlEnvironment, LAYOUT, memberAt, writeCredentials } from "../etcd/layout.ts";
 import {
@@ -97,12 +97,12 @@ export function rke(options: RkeOptions = {}): Platform {
     },
     install: async (node) =>
       node.run(commandFromFile(new URL("build-images.sh", import.meta.url), { args: buildArgs })),
-    setup: async (site) => setup(site, members, { images, prefix }),
+    setup: async (context) => setup(context, members, { images, prefix }),
   });
 }
 
 async function setup(
-  { nodes, runId, workstation }: Site,
+  { nodes, runId, workstation }: SetupContext,
   count: number,
   options: Pick<ServiceOptions, "images" | "prefix">,
 ): Promise<Access> {

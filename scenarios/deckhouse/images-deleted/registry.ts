@@ -1,5 +1,5 @@
 /** A password-protected image registry, like Deckhouse's. The first master pulls its images from here. */
-import type { Platform, Site } from "drillbook";
+import type { Platform, SetupContext } from "drillbook";
 
 /** The CNCF's registry server. */
 const IMAGE = "registry:2";
@@ -21,15 +21,15 @@ export function withPrivateRegistry(base: Platform): Platform {
       ...base.programs,
       "use-private-registry": { file: new URL("use-private-registry.sh", import.meta.url) },
     },
-    setup: async (site) => {
-      await startRegistry(site);
-      return base.setup(site);
+    setup: async (context) => {
+      await startRegistry(context);
+      return base.setup(context);
     },
   };
 }
 
 /** Starts the registry, and pushes the first node's images to it. As in Deckhouse, all but the static pods get its login from a Secret. */
-async function startRegistry(site: Site): Promise<void> {
+async function startRegistry(context: SetupContext): Promise<void> {
   const config = {
     version: "0.1",
     http: { addr: ":5000" },
@@ -38,7 +38,7 @@ async function startRegistry(site: Site): Promise<void> {
   };
 
   const files = { [`${CONFIG_DIR}/config.yml`]: JSON.stringify(config), [`${CONFIG_DIR}/htpasswd`]: HTPASSWD };
-  const registry = `${await site.startContainer(IMAGE, files)}:5000`;
+  const registry = `${await context.startContainer(IMAGE, files)}:5000`;
 
-  await site.node("master-0").run(`use-private-registry ${registry} ${LOGIN}`, { timeout: "5m" });
+  await context.node("master-0").run(`use-private-registry ${registry} ${LOGIN}`, { timeout: "5m" });
 }
