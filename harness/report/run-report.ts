@@ -3,14 +3,14 @@ import type { Outcome } from "../core/index.ts";
 import type { Ledger } from "../ledger/index.ts";
 import { CHECKS, type DrillResult, type Finding } from "../judge/index.ts";
 import { adviceOf, headlineOf } from "./causes.ts";
-import { limitsOfPass } from "./limits.ts";
 import { objectivesOf, type Objective } from "./objectives.ts";
 import { excerptOf, type Excerpt } from "./excerpt.ts";
 import { factsOf, standInFacts, type Fact } from "./facts.ts";
 import { lastMemberErrors } from "./member-events.ts";
 import { explainOutcome } from "./reasons.ts";
 import { remarksOf } from "./remarks.ts";
-import { describeSkippedPlays, describeStepCoverage, failedStepOf, type FailedStep } from "./steps.ts";
+import { scopeOf } from "./scope.ts";
+import { failedStepOf, type FailedStep } from "./steps.ts";
 import { tipsOf } from "./tips.ts";
 
 /** The content of one run's report. All text is untrusted, so each output format must escape it. */
@@ -59,7 +59,6 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
   const { reasons, notes } = explainOutcome(ledger, result, failedStep, problems);
   const { causes = [] } = result;
   const headline = headlineOf(result, failedStep);
-  const allowedHarm = result.findings.flatMap(({ allowed }) => allowed ?? []);
 
   // A blocked request that may have stopped the runbook makes the run inconclusive. Any other is not the cause.
   const outside = describeOutside(result);
@@ -69,16 +68,7 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
   return {
     result,
     verdict: verdictOf(result),
-    summary: [
-      ...opening,
-      ...allowedHarm,
-      describeEarlierAttempts(ledger),
-      ...limitsOfPass(ledger, result),
-      ...describeSkippedPlays(ledger),
-      ...(result.outcome === "interrupted" || result.person ? [] : describeStepCoverage(ledger)),
-    ]
-      .filter((text) => text !== "")
-      .join(" "),
+    summary: [...opening, ...scopeOf(ledger, result)].filter((text) => text !== "").join(" "),
     advice: adviceOf(result, headline),
     remarks: remarksOf(ledger, result, notes),
     tips: tipsOf(ledger, result, failedChecks),
@@ -106,11 +96,6 @@ function verdictOf({ expected, isRecording, outcome, person }: DrillResult): str
   if (isRecording) return "recorded";
   if (person !== undefined) return `${person.hasRecovered ? "recovered" : outcome} with a person`;
   return expected?.asExpected === true ? `${outcome} as expected` : outcome;
-}
-
-function describeEarlierAttempts({ header: { earlierAttempts } }: Ledger): string {
-  if (earlierAttempts === undefined) return "";
-  return `This is attempt ${earlierAttempts.length + 1}, after ${earlierAttempts.join(", ")} gave no verdict.`;
 }
 
 function describeOutside({ allowOutside, blockedDestinations = [] }: DrillResult): string {

@@ -1,0 +1,23 @@
+/** What a run has tolerated, changed or left untested. It stands in the verdict's first lines, after the figures. */
+import type { DrillResult } from "../judge/index.ts";
+import type { Ledger } from "../ledger/index.ts";
+import { limitsOfPass } from "./limits.ts";
+import { describeSkippedPlays, describeStepCoverage } from "./steps.ts";
+
+/** Returns whole sentences, the most important first. */
+export function scopeOf(ledger: Ledger, result: DrillResult): readonly string[] {
+  const isCoverageKnown = result.outcome !== "interrupted" && result.person === undefined;
+
+  return [
+    ...result.findings.flatMap(({ allowed }) => allowed ?? []),
+    ...describeEarlierAttempts(ledger),
+    ...limitsOfPass(ledger, result),
+    ...describeSkippedPlays(ledger),
+    ...(isCoverageKnown ? describeStepCoverage(ledger) : []),
+  ];
+}
+
+function describeEarlierAttempts({ header: { earlierAttempts } }: Ledger): readonly string[] {
+  if (earlierAttempts === undefined) return [];
+  return [`This is attempt ${earlierAttempts.length + 1}, after ${earlierAttempts.join(", ")} gave no verdict.`];
+}
