@@ -55,9 +55,8 @@ export async function chooseDrill(
     return undefined;
   }
 
-  const user = platform.value === "etcd" ? await chooseUser(interview) : undefined;
   interview.say("");
-  return { platform, disaster, backup, members, user };
+  return { platform, disaster, backup, members };
 }
 
 async function choosePlatform({ flags, interview, runbook }: Context): Promise<PlatformChoice | undefined> {
@@ -173,15 +172,4 @@ async function chooseMembers(
     propose: proposeControlPlanes,
   });
   return count === undefined ? undefined : Number(count);
-}
-
-/** A runbook without `chown` is right for root and wrong for any other user. */
-async function chooseUser(interview: Interview): Promise<"etcd" | "root"> {
-  if (interview.prompts === undefined) {
-    interview.say('User: etcd, as packages install it. If yours runs as root, set user: "root" in drill.ts.');
-    return "etcd";
-  }
-
-  const isRoot = await interview.prompts.confirm("Does your etcd run as root (systemctl show -p User etcd)?");
-  return isRoot ? "root" : "etcd";
 }

@@ -3,8 +3,8 @@ import { hasFeature } from "../cluster/index.ts";
 import { defineDrill, runEnvOf } from "../drill/index.ts";
 import type { OfferedDisaster } from "../fault/index.ts";
 import { druid, etcd, hypershift, kind, microk8s, rke, type Platform } from "../index.ts";
-import { peersIn, renderCode, renderSnapshot, snapshotPathFor, type Backup } from "../runbook/draft/index.ts";
-import { dataDirsIn, type Code } from "../runbook/index.ts";
+import { renderCode, renderSnapshot, snapshotPathFor, type Backup } from "../runbook/draft/index.ts";
+import type { Code } from "../runbook/index.ts";
 import type { Choice } from "./prompts.ts";
 import type { OutlinedRunbook } from "../read/outline.ts";
 
@@ -14,15 +14,6 @@ const DISK_BYTES = 256 * 1024 * 1024;
 
 /** The roles of a member that the fault does not hit. */
 const SPARED_ROLES = ["survivor", "healthy"];
-
-const ENVIRONMENT_FILES = new Set([
-  "/etc/default/etcd",
-  "/etc/sysconfig/etcd",
-  "/etc/etcd.env",
-  "/etc/etcd.conf",
-  "/etc/etcd/etcd.env",
-  "/etc/etcd/etcd.conf",
-]);
 
 /** A platform, by the name of its function. */
 export interface PlatformChoice extends Choice {
@@ -56,7 +47,6 @@ export interface DrillChoice {
   readonly disaster: OfferedDisaster;
   readonly backup: Backup | Code;
   readonly members: number;
-  readonly user: "etcd" | "root" | undefined;
 }
 
 /** @param pathFromDrill makes a path of the command line relative to drill.ts. */
@@ -66,9 +56,8 @@ export function renderDrillModule(
   pathFromDrill: (path: string) => string,
 ): string {
   const { backup, disaster, platform } = choice;
-  const { code, text } = runbook;
-  const hosts = code !== undefined && platform.value === "etcd" ? peersIn(text) : undefined;
-  const members = hosts === undefined ? platform.create().members.slice(0, choice.members) : Object.keys(hosts);
+  const { code } = runbook;
+  const members = platform.create().members.slice(0, choice.members);
 
   const faultName = disaster.fault.name ?? disaster.fault.id;
   const helpers = [code, backup].flatMap((part) =>
@@ -80,7 +69,7 @@ export function renderDrillModule(
   const objectives = { rto: platform.value === "etcd" ? "2m" : "5m", rpo: losesWrites ? "1h" : "0s" };
   const fields = [
     `title: ${JSON.stringify(disaster.title)}`,
-    `cluster: ${platform.value}(${renderValue(clusterOptions(choice, text, hosts))})`,
+    `cluster: ${platform.value}(${renderValue(clusterOptions(choice))})`,
     `fault: ${faultName}(${renderValue(disaster.options)})`,
     ...procedureFields(runbook, choice, members, pathFromDrill),
     `objectives: ${renderValue(objectives)}`,
@@ -142,18 +131,13 @@ function renderValue(value: unknown): string {
   return fields.length === 0 ? "" : `{ ${fields.join(", ")} }`;
 }
 
-function clusterOptions({ disaster, members, platform, user }: DrillChoice, text: string, hosts?: object): object {
+function clusterOptions({ disaster, members, platform }: DrillChoice): object {
   const quota = disaster.needsSmallQuota === true ? platform.smallQuota : undefined;
   if (platform.value === "kind") return { controlPlanes: members, workers: 1, ...quota };
   if (platform.value !== "etcd") return {};
 
-  const dataDirs = dataDirsIn(text);
   return {
-    hosts,
-    members: hosts === undefined ? members : undefined,
-    user,
-    environmentFile: text.match(/\/etc(?:[/.]\w+)+/g)?.find((path) => ENVIRONMENT_FILES.has(path)),
-    dataDir: dataDirs.includes("/var/lib/etcd") ? undefined : dataDirs[0],
+    members,
     diskBytes: disaster.fault.requires?.includes("small-disk") === true ? DISK_BYTES : undefined,
     authorityKey: disaster.needsAuthorityKey === true ? "with-members" : undefined,
     ...quota,

@@ -144,6 +144,15 @@ test("copies the snapshot to each member that may run the script", async () => {
   expect(contentOf("drills/r/drill.ts")).toContain("for host in n2 n3; do");
 });
 
+test("takes no host, address or path of the machines from the runbook", async () => {
+  write("r.sh", `. /etc/default/etcd\n${RESTORE} --data-dir /srv/etcd --initial-cluster db1=https://10.0.0.1:2380`);
+
+  await drillbook("init", "r.sh", "--platform=etcd", "--fault=all-data-lost", "--backup=snapshot");
+
+  expect(contentOf("drills/r/drill.ts")).toContain("cluster: etcd({ members: 3 }),");
+  expect(terminal().out()).toContain("10.0.0.1");
+});
+
 test("says why a command of the draft needs an answer", async () => {
   write("r.md", `On the workstation:${sh("rke cert rotate")}`);
 

@@ -26,8 +26,6 @@ test("takes Enter for a proposal, and asks again where there is none", async () 
   await terminal.choose("all-killed");
   await terminal.waitFor("What happens before the disaster?");
   terminal.type(ENTER);
-  await terminal.waitFor("Does your etcd run as root");
-  terminal.type(ENTER);
 
   expect(await terminal.exitCode).toBe(0);
   expect(readFileSync(join(cwd, "drills/restart/drill.ts"), "utf8")).toContain("All members are killed");

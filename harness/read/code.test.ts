@@ -11,7 +11,7 @@ const at = (name: string): string => join(terminal().cwd, name);
 
 const SCRIPT = `#!/bin/bash
 f() {
-  etcdutl snapshot restore "$1" --initial-cluster db1=https://10.0.0.1:2380,db2=https://10.0.0.2:2380
+  etcdutl snapshot restore "$1" --initial-cluster n1=https://n1:2380,n2=https://n2:2380
 }
 `;
 const PLAYBOOK = `- hosts: db
@@ -22,7 +22,7 @@ const PLAYBOOK = `- hosts: db
 `;
 
 test.each([
-  ["r.sh", SCRIPT, 'script("../../r.sh", { on: "db1", args: ["/var/backups/etcd.db"] })', "r.sh:3: note"],
+  ["r.sh", SCRIPT, 'script("../../r.sh", { on: "n1", args: ["/var/backups/etcd.db"] })', "r.sh:3: note"],
   ["r.yml", PLAYBOOK, 'playbook("../../r.yml", { groups: { "db": "each member" }', "r.yml:5: note"],
   ["r.ts", "export default () => {};", 'runbook: "../../r.ts"', "r.ts (function)"],
 ])("init drafts a drill for %s that leaves nothing open", async (file, text, call, printed) => {

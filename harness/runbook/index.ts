@@ -10,7 +10,6 @@ export {
   type PinnedUrl,
   type RunbookSource,
 } from "./plan/plan-file.ts";
-export { dataDirsIn } from "./commands/mentions.ts";
 export { SAME_SHELL, type Plan } from "./plan/plan.ts";
 export { ask, placeIn, type Question } from "./plan/question.ts";
 export { resolvePlan } from "./plan/resolve.ts";

@@ -8,13 +8,6 @@ import { restoredFileOf } from "./propose-backup.ts";
 
 const BACKUP_FOLDER = "/var/backups";
 
-/** The members of an `--initial-cluster` that is written out, with their addresses. */
-export function peersIn(text: string): Readonly<Record<string, string>> | undefined {
-  const peers = [...text.matchAll(/([a-z][a-z\d.-]*)=https:\/\/(\d+\.\d+\.\d+\.\d+):2380/g)];
-  if (peers.length === 0) return undefined;
-  return Object.fromEntries(peers.map(([, name = "", address = ""]) => [name, address]));
-}
-
 /** Where the code expects its snapshot, if its text says so. */
 export function snapshotPathFor(code: Code): string {
   const file = restoredFileOf(passageOf(code)) ?? "";

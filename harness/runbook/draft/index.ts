@@ -8,4 +8,4 @@ export { acceptPlan, answerQuestions, type Ask } from "./answers.ts";
 export { draftPlan } from "./draft.ts";
 export { findEtcdCalls, findEtcdCallsInProse, type EtcdCall } from "./etcd-calls.ts";
 export { lint, lintMachines } from "./lint.ts";
-export { peersIn, renderCode, renderSnapshot, snapshotPathFor } from "./code.ts";
+export { renderCode, renderSnapshot, snapshotPathFor } from "./code.ts";
