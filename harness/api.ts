@@ -6,6 +6,8 @@ export { definePlatform } from "./cluster/index.ts";
 export type { Access, Member, Platform, SecondCluster, SetupContext } from "./cluster/index.ts";
 export { commandFromFile } from "./core/index.ts";
 export type { Machine } from "./machine/index.ts";
+export { findService, loadSite } from "./site/index.ts";
+export type { Site, SiteHost, SiteService } from "./site/index.ts";
 export { kubeconfig, makeAuthority, parseKubeconfig } from "./store/index.ts";
 export type { Authority, CertificateSubject, Credentials, KeyPair } from "./store/index.ts";
 

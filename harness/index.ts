@@ -57,7 +57,16 @@ export {
 export type { MemberStatus } from "./ledger/index.ts";
 
 // Your own platform
-export { commandFromFile, definePlatform, kubeconfig, makeAuthority, parseKubeconfig, parseOptions } from "./api.ts";
+export {
+  commandFromFile,
+  definePlatform,
+  findService,
+  kubeconfig,
+  loadSite,
+  makeAuthority,
+  parseKubeconfig,
+  parseOptions,
+} from "./api.ts";
 export type {
   Access,
   Authority,
@@ -69,6 +78,9 @@ export type {
   Platform,
   SecondCluster,
   SetupContext,
+  Site,
+  SiteHost,
+  SiteService,
 } from "./api.ts";
 
 // Your own fault

@@ -114,6 +114,7 @@ export const PLATFORM_SCHEMA: z.ZodType = z
       name,
       z.ipv4().regex(/^(?!0\.|127\.|198\.18\.|2(?:2[4-9]|[3-5]\d)\.)/, "is a reserved address."),
     ),
+    site: z.custom((site) => Array.isArray(Object(site).hosts), "expected the result of loadSite()."),
     member: MEMBER_SCHEMA,
     programs: z.record(
       text,

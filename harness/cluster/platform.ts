@@ -1,5 +1,6 @@
 /** The interface of a platform. The built-in platforms use nothing else. See docs/how-to/add-a-platform.md. */
 import type { Machine } from "../machine/index.ts";
+import type { Site } from "../site/index.ts";
 import type { Credentials, StoreName, ClusterSettings } from "../store/index.ts";
 import type { OwnProgram } from "../tools/index.ts";
 
@@ -17,6 +18,8 @@ export interface Platform {
   readonly spares?: readonly string[] | undefined;
   /** The IPv4 addresses that machines have, by name. They exist only in the drill. Not with Docker. Default: any. */
   readonly addresses?: Readonly<Record<string, string>> | undefined;
+  /** What the machines look like, from `loadSite`. Default: none. */
+  readonly site?: Site | undefined;
   readonly member: Member;
   /** Installed in /usr/local/bin of every machine, by name. The ledger records each one's digest. */
   readonly programs: Readonly<Record<string, Program>>;

@@ -9,6 +9,7 @@ export * from "./match-items.ts";
 export * from "./outcome.ts";
 export * from "./own-folder.ts";
 export * from "./printable.ts";
+export * from "./project-paths.ts";
 export * from "./run-context.ts";
 export * from "./run-secrets.ts";
 export * from "./secrets.ts";
@@ -16,6 +17,7 @@ export * from "./shell.ts";
 export * from "./spawner.ts";
 export * from "./text-file.ts";
 export * from "./version.ts";
+export * from "./yaml-file.ts";
 
 /** Caches a pure function's result per argument object, in a WeakMap. Callers must not modify the argument. */
 export function memoize<K extends object, V>(compute: (key: K) => V): (key: K) => V {

@@ -39,7 +39,7 @@ export function parseInput<T>(location: string, schema: z.ZodType<T>, value: unk
 }
 
 /** Lists what is wrong with a value, in the words of `parseInput`. */
-export function issuesOf(schema: z.ZodType, value: unknown): { message: string; path: PropertyKey[] }[] {
+export function issuesOf(schema: z.ZodType, value: unknown): z.core.$ZodIssue[] {
   return schema.safeParse(value, { error: describeZodIssue }).error?.issues ?? [];
 }
 

@@ -2,9 +2,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, parse, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { badInput, exitCodeOf, PROGRAM, printable } from "../core/index.ts";
+import { CONFIG_FILE, badInput, exitCodeOf, PROGRAM, printable } from "../core/index.ts";
 import { isRole } from "../runbook/index.ts";
-import { listScenariosIn, CONFIG_FILE, readProjectConfig } from "../runner/load/catalogue.ts";
+import { listScenariosIn, readProjectConfig } from "../runner/load/catalogue.ts";
 import { withinLimits } from "../runner/load/within-limits.ts";
 import type { Terminal } from "../terminal/index.ts";
 import { chooseDrill, type ChoiceFlags } from "./choices.ts";

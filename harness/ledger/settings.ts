@@ -44,16 +44,19 @@ function settingsInFlags(args: readonly string[]): Map<string, string> {
 function settingsInConfigFile(configuration: string): Map<string, string> {
   const document = tryOr(() => parse(configuration) as Record<string, unknown> | null, null);
   const settings = new Map<string, string>();
+  // etcd's sample file lists many keys without a value.
+  const set = (name: string, value: unknown): void => {
+    if (value !== null) settings.set(name, String(value));
+  };
+
   for (const [name, value] of Object.entries(document ?? {})) {
-    if (typeof value !== "object" || value === null) {
-      settings.set(name, String(value));
+    if (typeof value !== "object" || value === null || Array.isArray(value)) {
+      set(name, value);
       continue;
     }
 
     const prefix = name === "peer-transport-security" ? "peer-" : "";
-    for (const [innerName, innerValue] of Object.entries(value)) {
-      settings.set(prefix + innerName, String(innerValue));
-    }
+    for (const [innerName, innerValue] of Object.entries(value)) set(prefix + innerName, innerValue);
   }
 
   return settings;

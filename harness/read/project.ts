@@ -1,12 +1,18 @@
 /** The files that `read` and `init` may touch. A pull request can bring any path and any link. */
-import { existsSync, lstatSync, mkdirSync, realpathSync, writeFileSync } from "node:fs";
-import { basename, dirname, join, relative, resolve, sep } from "node:path";
-import { execaSync } from "execa";
-import { badInput, codeOf, DrillError, readTextFile, tryOr } from "../core/index.ts";
-import { CONFIG_FILE } from "../runner/load/catalogue.ts";
-
-/** A commit can hold a bare repository, whose configuration would make git start a program. */
-export const SAFE_GIT_OPTIONS = ["-c", "safe.bareRepository=explicit", "-c", "core.fsmonitor=false"] as const;
+import { existsSync, mkdirSync, realpathSync, writeFileSync } from "node:fs";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import {
+  badInput,
+  codeOf,
+  CONFIG_FILE,
+  isGitData,
+  isIgnored,
+  isInside,
+  readTextFile,
+  realPathOf,
+  tryOr,
+  workTreeOf,
+} from "../core/index.ts";
 
 /**
  * The git work tree around the working directory, or else that directory. A file outside it that the command line names
@@ -45,8 +51,7 @@ export class Project {
     const realPath = realPathOf(resolve(this.cwd, path));
     if (realPath === undefined) throw badInput(`${name} leads through a broken link. Remove the link.`);
 
-    const isGitData = realPath.toLowerCase().split(sep).includes(".git");
-    if (isGitData || !this.#folders.some((folder) => isInside(folder, realPath))) {
+    if (isGitData(realPath) || !this.#folders.some((folder) => isInside(folder, realPath))) {
       throw badInput(`${name} leads out of the project. Use a path inside it.`);
     }
     return realPath;
@@ -92,34 +97,4 @@ export class Project {
       return isInside(folder, realPath) && isIgnored(folder) && isIgnored(file);
     });
   }
-}
-
-function isInside(folder: string, path: string): boolean {
-  return relative(folder, path).split(sep)[0] !== "..";
-}
-
-/** Resolves the links in the part of the path that exists. Undefined if one of them dangles or loops. */
-function realPathOf(path: string): string | undefined {
-  const exists = tryOr(() => lstatSync(path), undefined) !== undefined;
-  if (exists) return tryOr(() => realpathSync.native(path), undefined);
-
-  const parent = realPathOf(dirname(path));
-  return parent === undefined ? undefined : join(parent, basename(path));
-}
-
-function workTreeOf(path: string): string | undefined {
-  if (existsSync(join(path, ".git"))) return path;
-  return dirname(path) === path ? undefined : workTreeOf(dirname(path));
-}
-
-function isIgnored(realPath: string): boolean {
-  const workTree = workTreeOf(realPath);
-  if (workTree === undefined || workTree === realPath) return false;
-
-  // In a container, the work tree often belongs to another user.
-  const options = [...SAFE_GIT_OPTIONS, "-c", `safe.directory=${workTree}`];
-  const result = execaSync("git", [...options, "check-ignore", "--quiet", realPath], { cwd: workTree, reject: false });
-  if (result.exitCode === 0 || result.exitCode === 1) return result.exitCode === 0;
-
-  throw new DrillError("environment", "read", `git must tell which files it ignores. ${result.message}`);
 }

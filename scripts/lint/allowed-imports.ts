@@ -9,15 +9,16 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   core: [],
   ledger: ["core"],
   tools: ["core", "ledger"],
+  site: ["core", "ledger"],
   machine: ["core", "ledger", "tools"],
   // store/ and fault/ need backup/ to read dqlite's data folders.
   store: ["core", "backup", "ledger", "tools", "machine"],
-  cluster: ["core", "ledger", "tools", "machine", "store"],
+  cluster: ["core", "site", "ledger", "tools", "machine", "store"],
   // platforms/ imports only api.ts.
   platforms: [],
   workload: ["core", "ledger", "tools", "machine", "store", "cluster"],
   fault: ["core", "backup", "ledger", "tools", "machine", "store", "cluster"],
-  runbook: ["core", "ledger", "tools", "machine", "store", "cluster", "explain"],
+  runbook: ["core", "site", "ledger", "tools", "machine", "store", "cluster", "explain"],
   changes: ["core", "ledger"],
   measure: ["core", "ledger", "changes"],
   explain: ["core", "ledger", "changes", "measure"],
@@ -25,10 +26,11 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   report: ["core", "ledger", "changes", "measure", "judge"],
   history: ["core", "ledger", "judge", "report"],
   // No drill/ and no fault/: an observer does not steer, and does not know what was broken.
-  observe: ["core", "ledger", "machine", "store", "cluster", "workload", "runbook", "changes", "measure"],
+  observe: ["core", "site", "ledger", "machine", "store", "cluster", "workload", "runbook", "changes", "measure"],
   // drill/ needs measure/ to decide as the verdict does when a cluster is healthy, and judge/ to select the checks.
   drill: [
     "core",
+    "site",
     "ledger",
     "tools",
     "machine",
@@ -48,6 +50,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   // No terminal/: the runner only emits events.
   runner: [
     "core",
+    "site",
     "ledger",
     "tools",
     "machine",
@@ -64,8 +67,8 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   ],
   image: ["core", "ledger", "tools", "machine", "backup", "debug", "runner"],
   terminal: ["core", "ledger", "runner"],
-  read: ["core", "ledger", "tools", "store", "cluster", "runbook", "measure", "drill", "runner", "terminal"],
-  init: ["core", "cluster", "fault", "runbook", "drill", "runner", "terminal", "read"],
+  read: ["core", "site", "ledger", "tools", "store", "cluster", "runbook", "measure", "drill", "runner", "terminal"],
+  init: ["core", "site", "cluster", "fault", "runbook", "drill", "runner", "terminal", "read"],
   cli: "everything",
 };
 

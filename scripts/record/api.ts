@@ -16,7 +16,7 @@ const SECTIONS = {
   "Your own fault": /\/(?:define-fault|fault|probes|steps|targets|member-files)\./,
   Faults: /harness\/fault\//,
   Roles: /roles/,
-  "Your own platform": /harness\/(?:cluster|store|api)/,
+  "Your own platform": /harness\/(?:cluster|site|store|api)/,
   "Running drills, and results": /./,
 };
 

@@ -2,7 +2,6 @@
 import { hash, randomUUID } from "node:crypto";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { isNode, LineCounter, parseDocument, visit, type Document, type Node } from "yaml";
 import { z } from "zod";
 import {
   badInput,
@@ -11,7 +10,9 @@ import {
   ownFolder,
   parseDurationMs,
   didYouMean,
+  parseYaml,
   readTextFile,
+  YAML_BOOLEAN,
   type Duration,
 } from "../../core/index.ts";
 import { httpGet } from "../../tools/index.ts";
@@ -25,8 +26,6 @@ export const DURATION_SCHEMA = z
   .regex(/^\d+(?:\.\d+)?(?:ms|s|m|h)$/, "expected a duration such as 90s or 5m.") as z.ZodType<Duration>;
 
 const text = z.string().trim().min(1);
-/** YAML's scalars are read as strings, so that 0700 and 3.10 stay as they are. */
-const flag = z.preprocess((value) => ({ true: true, false: false })[String(value)] ?? value, z.boolean());
 // Node's timers overflow at 24.8 days and then fire at once.
 const MAX_TIMEOUT_MS = 24 * 60 * 60 * 1000;
 const timeout = DURATION_SCHEMA.refine((duration) => {
@@ -57,18 +56,20 @@ const ENTRY = z
     expect: z
       .enum(["failure", "success"])
       .describe("`failure`: the block's last command must fail. `success`: if `run` fails, the runbook is to blame."),
-    mayFail: flag.describe("The drill goes on after a failure, unless the command could not run or was killed."),
-    readOnly: flag.describe("It only looks, so it is not blamed for what a step beside it changes."),
+    mayFail: YAML_BOOLEAN.describe(
+      "The drill goes on after a failure, unless the command could not run or was killed.",
+    ),
+    readOnly: YAML_BOOLEAN.describe("It only looks, so it is not blamed for what a step beside it changes."),
     retry: timeout.describe(
       "With `readOnly`: a command that fails runs again each second, for this long. The verdict counts it.",
     ),
-    backup: flag.describe("In `before`: this entry takes the backup, so later writes may be lost."),
+    backup: YAML_BOOLEAN.describe("In `before`: this entry takes the backup, so later writes may be lost."),
     timeout: timeout.describe("For each command. Default: the RTO, and at least a minute."),
     if: text
       .regex(/^[\w-]+:[\w|-]+$/, "expected CHOICE:VALUE or CHOICE:A|B.")
       .describe("The variants in which it runs: `CHOICE:VALUE` or `CHOICE:A|B`."),
     name: text.describe("The name of its steps. Default: the list item or the heading."),
-    namesCluster: flag.describe("Its last line of output names the cluster that later steps run on."),
+    namesCluster: YAML_BOOLEAN.describe("Its last line of output names the cluster that later steps run on."),
   })
   .partial()
   .refine(({ block, command, run, snapshot, text: quote }) => {
@@ -154,23 +155,9 @@ export function parsePlan(
   planFile: string,
   planText: string | null,
 ): Pick<RunbookSource, "lineOf" | "plan" | "planFile" | "planText"> {
-  const lineCounter = new LineCounter();
-  const document = parseDocument(planText ?? "runbook: none", {
-    schema: "failsafe",
-    lineCounter,
-    prettyErrors: false,
-    logLevel: "error",
-  });
-  const [error] = document.errors;
-  if (error !== undefined) throw badInput(`${planFile}:${lineCounter.linePos(error.pos[0]).line}: ${error.message}.`);
+  const { lineOf, value } = parseYaml(planFile, planText ?? "runbook: none");
 
-  const lineOf = (path: PlanPath): number => {
-    const node: unknown = document.getIn(path, true);
-    if (isNode(node)) return lineCounter.linePos(node.range?.[0] ?? 0).line;
-    return path.length === 0 ? 1 : lineOf(path.slice(0, -1));
-  };
-
-  const { data: plan, error: mistakes } = PLAN.safeParse(valueOf(document, planFile, lineCounter));
+  const { data: plan, error: mistakes } = PLAN.safeParse(value);
   if (plan !== undefined) return { planFile, planText, plan, lineOf };
 
   const messages = mistakes.issues
@@ -191,38 +178,6 @@ function describeIssue(issue: z.core.$ZodIssue): { readonly path: PlanPath; read
   const otherFields = fields.filter((field) => field !== unknownField);
   const hint = didYouMean(unknownField, otherFields) || " Put a text with a comma in quotes.";
   return { path: [...path, unknownField], message: `unknown field "${unknownField}".${hint}` };
-}
-
-/** @throws DrillError `usage` for what the YAML parser accepts, but what has no usable value. */
-function valueOf(document: Document, planFile: string, lineCounter: LineCounter): unknown {
-  const refuse = (node: Node | undefined, message: string): never => {
-    throw badInput(`${planFile}:${lineCounter.linePos(node?.range?.[0] ?? 0).line}: ${message}`);
-  };
-
-  const anchors = new Set<string | undefined>();
-  let lastAlias: Node | undefined;
-  visit(document, {
-    Alias: (_key, alias) => {
-      lastAlias = alias;
-      if (!anchors.has(alias.source)) {
-        refuse(alias, `YAML reads *${alias.source} as an alias. Put it in quotes.`);
-      }
-    },
-    Collection: (key, collection) => {
-      anchors.add(collection.anchor);
-      if (key === "key") refuse(collection, "YAML reads this key as a list or a map. Put it in quotes.");
-    },
-    Scalar: (_key, scalar) => {
-      anchors.add(scalar.anchor);
-      if (String(scalar.value).includes("\0")) refuse(scalar, "The text has a NUL character. Remove it.");
-    },
-  });
-
-  try {
-    return document.toJS();
-  } catch (error) {
-    return refuse(lastAlias, `${messageOf(error)}. Write the values out.`);
-  }
 }
 
 /**

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { z } from "zod";
-import { badInput, DrillError, messageOf, parseInput, tryOr } from "../../core/index.ts";
+import { badInput, CONFIG_FILE, DrillError, messageOf, parseInput, tryOr } from "../../core/index.ts";
 import { namesIn } from "../results/run-folder.ts";
 
 /** A drill's name and location. */
@@ -26,9 +26,6 @@ const DRILL_MODULE_NAMES = ["drill.ts", "drill.js"];
 
 /** Matches a kebab-case name. Drill folders and their cases (the drills within one folder) must have one. */
 export const NAME: RegExp = /^[a-z0-9]+(-[a-z0-9]+)*$/;
-
-/** The project's config file, which is read from the working directory. */
-export const CONFIG_FILE = "drillbook.config.json";
 
 const CONFIG_SCHEMA = z.strictObject({
   /** The folder of the user's own drills, which has one subfolder for each drill.ts. */

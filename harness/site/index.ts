@@ -1,0 +1,4 @@
+/** A site says what a team's machines look like. See docs/reference/site.md. */
+export { loadSite } from "./load-site.ts";
+export { findService, type SiteService } from "./service.ts";
+export type * from "./site.ts";

@@ -1,0 +1,110 @@
+import { existsSync } from "node:fs";
+import { badInput, DrillError, issuesOf, parseYaml, unknownName, type YamlPath } from "../core/index.ts";
+import { SITE_SCHEMA, type SiteYaml } from "./schema.ts";
+import { SiteFolder } from "./site-folder.ts";
+import type { Site, SiteHost } from "./site.ts";
+
+const SITE_FILE = "site.yaml";
+/** A machine has these in its memory, or empties them at boot. */
+const VOLATILE_FOLDERS = ["/dev/", "/proc/", "/run/", "/sys/", "/tmp/", "/var/run/"];
+
+/** A mistake in `site.yaml`. */
+interface Problem {
+  readonly path: YamlPath;
+  readonly message: string;
+}
+
+/**
+ * Loads a site: its `site.yaml`, and each host's files. It reads nothing outside the project.
+ * @param path the site's folder, relative to `base`.
+ * @param base a folder of the project, such as `import.meta.dirname`. Default: the working directory.
+ * @throws DrillError `usage` with the file and line of each mistake.
+ */
+export function loadSite(path: string, base: string = process.cwd()): Site {
+  const folder = new SiteFolder(path, base);
+  const file = folder.nameOf(SITE_FILE);
+  if (!existsSync(folder.locate(SITE_FILE))) throw badInput(`There is no ${file}. See docs/reference/site.md.`);
+
+  const { lineOf, value } = parseYaml(file, folder.readText(SITE_FILE));
+  const placeOf = (yamlPath: YamlPath): string => `${file}:${lineOf(yamlPath)}`;
+  const refuse = (problems: readonly Problem[]): void => {
+    const lines = problems.map((problem) => [placeOf(problem.path), problem.path.join("."), problem.message]);
+    if (lines.length > 0) throw badInput(lines.map((parts) => parts.filter(Boolean).join(": ")).join("\n"));
+  };
+
+  refuse(schemaProblems(value ?? {}));
+  const yaml = SITE_SCHEMA.parse(value);
+  refuse([...hostProblems(yaml), ...folderProblems(yaml, folder), ...setupProblems(yaml, folder)]);
+
+  const hosts = Object.entries(yaml.hosts).map(([name, { address, aliases = [], spare = false }]): SiteHost => ({
+    name,
+    address,
+    aliases,
+    isSpare: spare,
+    files: readHostFiles(name, folder),
+    place: placeOf(["hosts", name]),
+    folder: folder.nameOf(`hosts/${name}`),
+  }));
+
+  const { certificates = [], setup, stubs = [], users = {}, variables = {}, versions = {} } = yaml;
+  const setupPath = setup === undefined ? undefined : folder.locate(setup);
+  return { folder: folder.path, file, versions, hosts, users, certificates, variables, stubs, setup: setupPath };
+}
+
+function schemaProblems(value: unknown): readonly Problem[] {
+  return issuesOf(SITE_SCHEMA, value).map((issue) => {
+    if (issue.code === "unrecognized_keys") return { ...issue, path: [...issue.path, ...issue.keys.slice(0, 1)] };
+    if (issue.code === "invalid_key") return { ...issue, message: issue.issues[0]?.message ?? issue.message };
+    return issue;
+  });
+}
+
+function* hostProblems({ certificates = [], hosts }: SiteYaml): Generator<Problem> {
+  const taken = new Set(["workstation", "localhost"]);
+  for (const [name, { address, aliases = [] }] of Object.entries(hosts)) {
+    for (const word of new Set([name, address, ...aliases].filter((part) => part !== undefined))) {
+      if (taken.has(word)) yield { path: ["hosts", name], message: `another machine has ${word}.` };
+      taken.add(word);
+    }
+  }
+
+  const machines = [...Object.keys(hosts), "workstation"];
+  for (const [index, { on = [] }] of certificates.entries()) {
+    const unknown = on.find((name) => !machines.includes(name));
+    if (unknown === undefined) continue;
+
+    yield { path: ["certificates", index, "on"], message: unknownName("host", unknown, machines) };
+  }
+}
+
+/** The files in a misspelt folder would silently stay off their host. */
+function* folderProblems({ hosts }: SiteYaml, folder: SiteFolder): Generator<Problem> {
+  const unlisted = folder.list("hosts").filter((name) => !(name in hosts) && folder.isFolder(`hosts/${name}`));
+
+  for (const name of unlisted) {
+    yield { path: ["hosts"], message: `lacks ${name}. List it, or remove ${folder.nameOf(`hosts/${name}`)}.` };
+  }
+}
+
+function* setupProblems({ setup }: SiteYaml, folder: SiteFolder): Generator<Problem> {
+  if (setup === undefined) return;
+
+  try {
+    folder.readText(setup);
+  } catch (error) {
+    if (!(error instanceof DrillError)) throw error;
+    yield { path: ["setup"], message: error.message };
+  }
+}
+
+function readHostFiles(name: string, folder: SiteFolder): SiteHost["files"] {
+  const files = folder.readTree(`hosts/${name}`);
+
+  for (const path of Object.keys(files)) {
+    const volatile = VOLATILE_FOLDERS.find((prefix) => path.startsWith(prefix));
+    if (volatile === undefined) continue;
+
+    throw badInput(`${folder.nameOf(`hosts/${name}${path}`)}: no file in ${volatile} outlasts a boot. Move it.`);
+  }
+  return files;
+}

@@ -1,0 +1,76 @@
+/** The schema of `site.yaml`. */
+import { z } from "zod";
+import { YAML_BOOLEAN } from "../core/index.ts";
+
+const text = z.string().trim().min(1);
+const hostName = z.string().regex(/^[a-z\d][a-z\d.-]{0,62}$/, "expected a name such as node-1, in lower case.");
+const alias = z.string().regex(/^[a-z\d][a-z\d.-]{0,252}$/i, "expected a host name such as kv-1.example.com.");
+const userName = z.string().regex(/^[a-z_][\w.-]{0,31}$/, "expected a user name such as ops.");
+const variableName = z.string().regex(/^[A-Za-z_]\w*$/, "expected a name such as ETCDCTL_CACERT.");
+const wholeVersion = z.string().regex(/^\d+\.\d+\.\d+\S*$/, "expected a whole version such as 3.5.21.");
+const machinePath = z
+  .string()
+  .regex(/^(?:\/(?!\.\.?(?:\/|$))[\w.@+-]+)+$/, "expected an absolute path without `..`, such as /etc/kv/ca.pem.");
+
+/** YAML reads `kv-1:` without a value as an empty text. */
+function orEmpty<T>(schema: z.ZodType<T>): z.ZodType<T> {
+  return z.preprocess((value) => (value === "" ? {} : value), schema);
+}
+
+const VERSIONS = z.strictObject({
+  etcd: wholeVersion.describe("The version of etcd and its tools."),
+  etcdctl: wholeVersion.describe("On kind: the version of `etcdctl` and `etcdutl`."),
+  kubernetes: z
+    .string()
+    .regex(/^\d+\.\d+(?:\.\d+)?$/, "expected a version such as 1.34.")
+    .describe("On kind: the version of Kubernetes."),
+});
+
+const HOST = z.strictObject({
+  address: z
+    .ipv4("expected an IPv4 address such as 192.0.2.21.")
+    .regex(/^(?!0\.|127\.|198\.18\.|2(?:2[4-9]|[3-5]\d)\.)/, "is a reserved address.")
+    .describe("Its IPv4 address. It exists only in the drill."),
+  aliases: z.array(alias).describe("Its further host names."),
+  spare: YAML_BOOLEAN.describe("It is set up for a member, and runs none at the start."),
+});
+
+const USER = z.strictObject({
+  sudo: YAML_BOOLEAN.describe("The user may run anything with sudo."),
+});
+
+const CERTIFICATE = z
+  .strictObject({
+    cert: machinePath.describe("Where the certificate is."),
+    key: machinePath.describe("Where its key is."),
+    ca: machinePath.describe("Where the CA's certificate is."),
+    usage: z.enum(["client", "server"]).describe("Default: both."),
+    on: z.array(hostName).describe("The hosts that have it, or `workstation`. Default: all machines."),
+  })
+  .partial()
+  .refine(({ ca, cert, key }) => (cert ?? key ?? ca) !== undefined, "expected cert and key, or ca.")
+  .refine(({ cert, key }) => (cert === undefined) === (key === undefined), "expected both cert and key.");
+
+export const SITE_SCHEMA = z
+  .strictObject({
+    versions: VERSIONS.partial().describe("The versions that the hosts run."),
+    hosts: z
+      .record(hostName, orEmpty(HOST.partial()))
+      .refine((hosts) => Object.keys(hosts).length > 0, "expected at least one host.")
+      .describe("The machines, by host name. Each one's files are in `hosts/NAME/`, at their paths."),
+    users: z.record(userName, orEmpty(USER.partial())).describe("The users who log in, by name."),
+    certificates: z.array(CERTIFICATE).describe("The certificates to make, besides those that etcd's settings name."),
+    variables: z.record(variableName, z.string()).describe("The variables of all shells, such as `ETCDCTL_CACERT`."),
+    stubs: z.array(text).describe("The programs, units and URLs that succeed and do nothing."),
+    setup: text.describe("A script or playbook that runs once the cluster is up, relative to this file."),
+  })
+  .partial()
+  .required({ hosts: true });
+
+/** The content of a `site.yaml`. */
+export type SiteYaml = z.infer<typeof SITE_SCHEMA>;
+
+/** The JSON Schema that is published in docs/. */
+export function siteJsonSchema(): object {
+  return z.toJSONSchema(SITE_SCHEMA);
+}

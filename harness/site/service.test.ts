@@ -1,0 +1,85 @@
+import { expect, test } from "vitest";
+import { findService, type SiteService } from "./service.ts";
+
+const UNIT = "/etc/systemd/system/kv.service";
+
+function serviceOf(texts: Readonly<Record<string, string>>): SiteService | undefined {
+  const files = Object.fromEntries(Object.entries(texts).map(([path, content]) => [path, { content, mode: 0o644 }]));
+  return findService({ name: "kv-1", folder: "site/hosts/kv-1", files }, "etcd");
+}
+
+test("reads flags across lines, comments and quotes", () => {
+  const unit = `[Service]\nExecStart=-/opt/bin/etcd \\\n  --name %H \\\n# --old \\\n  --data-dir="/srv/my data" --pre-vote\n`;
+
+  expect(serviceOf({ [UNIT]: unit })).toMatchObject({
+    name: "kv",
+    place: `site/hosts/kv-1${UNIT}:2`,
+    settings: { name: "kv-1", "data-dir": "/srv/my data", "pre-vote": "true" },
+  });
+});
+
+test("prefers an environment file to Environment=, and splits $NAME into words", () => {
+  const service = serviceOf({
+    "/lib/systemd/system/kv.service": `[Service]
+EnvironmentFile=-/etc/default/%p
+EnvironmentFile=-/etc/missing
+Environment=ETCD_NAME=%H "ETCD_DATA_DIR=/var/lib/kv"
+ExecStart=/usr/bin/etcd $ARGS --wal-dir=\${WAL}/wal
+`,
+    "/etc/default/kv": `# it's a comment\nETCD_NAME="first"\nexport ETCD_DEBUG=1\nARGS='--a=1 --b=2'\nWAL=/fa\\\nst\n`,
+  });
+
+  expect(service?.environmentFiles).toEqual(["/etc/default/kv"]);
+  expect(service?.settings).toEqual({
+    name: "first",
+    "data-dir": "/var/lib/kv",
+    a: "1",
+    b: "2",
+    "wal-dir": "/fast/wal",
+  });
+});
+
+test("applies drop-ins in the order of their names, and resets a key with an empty value", () => {
+  const service = serviceOf({
+    [UNIT]: "[Service]\nUser=root\nExecStart=/usr/bin/etcd --name=unit\n",
+    [`${UNIT}.d/20.conf`]: "[Service]\nExecStart=\nExecStart=/usr/bin/etcd --name=last\n",
+    "/usr/lib/systemd/system/kv.service.d/10.conf": "[Service]\nUser=kv\n",
+    "/usr/lib/systemd/system/kv.service.d/20.conf": "[Service]\nUser=hidden\n",
+  });
+
+  expect(service?.directives).toEqual({ User: ["root", "kv"], ExecStart: ["/usr/bin/etcd --name=last"] });
+});
+
+test("takes only the configuration file's settings if there is one", () => {
+  const service = serviceOf({
+    [UNIT]: "[Service]\nExecStart=/usr/bin/etcd --config-file /etc/kv.yml --name=ignored\n",
+    "/etc/kv.yml":
+      "data-dir: /data\nwal-dir:\nlog-outputs: [stderr, /var/log/kv.log]\npeer-transport-security:\n  cert-file: /p.pem\n  key-file:\n",
+  });
+
+  expect(service?.settings).toEqual({
+    "data-dir": "/data",
+    "log-outputs": "stderr,/var/log/kv.log",
+    "peer-cert-file": "/p.pem",
+  });
+});
+
+test("finds the program inside bash -c", () => {
+  const unit = String.raw`[Service]
+Environment=NAME=one
+ExecStart=/bin/bash -c "GOMAXPROCS=$(nproc) /usr/bin/etcd --name=\"$NAME\""`;
+
+  expect(serviceOf({ [UNIT]: unit })?.command).toEqual(["/usr/bin/etcd", "--name=one"]);
+});
+
+test("finds no service that starts another program", () => {
+  expect(
+    serviceOf({ [UNIT]: "[Service]\nEnvironmentFile=/missing\nExecStart=/usr/bin/docker run etcd\n" }),
+  ).toBeUndefined();
+});
+
+test("names the line that needs a missing file", () => {
+  const unit = "[Service]\nEnvironmentFile=/etc/kv.env\nExecStart=/usr/bin/etcd\n";
+
+  expect(() => serviceOf({ [UNIT]: unit })).toThrow(`${UNIT}:2: the site lacks /etc/kv.env.`);
+});

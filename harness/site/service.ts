@@ -1,0 +1,190 @@
+/** Reads from a host's files how systemd would start a program. It is pure, and runs nothing. */
+import { posix } from "node:path";
+import { parse, type SyntaxNode } from "unbash";
+import { badInput, listOf, parseYaml, unique } from "../core/index.ts";
+import { effectiveSettings } from "../ledger/index.ts";
+import type { SiteHost } from "./site.ts";
+import { parseEnvironmentFile, parseUnit, splitWords, type Directive } from "./unit-syntax.ts";
+
+/** A systemd service of a host, with its drop-ins applied. Paths are those on the machine. */
+export interface SiteService {
+  /** The unit's name without `.service`. */
+  readonly name: string;
+  /** Where its `ExecStart=` is, as `FILE:LINE`. */
+  readonly place: string;
+  /** The unit, and then its drop-ins. */
+  readonly unitFiles: readonly string[];
+  /** Those of `EnvironmentFile=` that the host has. */
+  readonly environmentFiles: readonly string[];
+  /** The file that `--config-file` names. */
+  readonly configFile: string | undefined;
+  /** The values of each key of its sections, in order, with specifiers such as `%H` replaced. */
+  readonly directives: Readonly<Record<string, readonly string[]>>;
+  /** The program and its arguments, with the variables replaced, and without a shell around them. */
+  readonly command: readonly string[];
+  readonly variables: Readonly<Record<string, string>>;
+  /** What the flags, the `ETCD_*` variables or the configuration file set, by the names of the flags. */
+  readonly settings: Readonly<Record<string, string>>;
+}
+
+type Host = Pick<SiteHost, "files" | "folder" | "name">;
+type Variables = SiteService["variables"];
+
+/** In falling precedence (systemd.unit(5)). /lib is a link to /usr/lib. */
+const UNIT_FOLDERS = ["/etc", "/usr/local/lib", "/usr/lib", "/lib"].map((folder) => `${folder}/systemd/system`);
+const SHELLS = ["sh", "bash"];
+
+/**
+ * Finds the service of a host that starts a program, such as `etcd`. Undefined if there is none.
+ * @throws DrillError `usage` if there are several, or if the service needs a file that the host lacks.
+ */
+export function findService(host: Host, program: string): SiteService | undefined {
+  const units = serviceNamesOf(host)
+    .map((name) => readUnit(host, name))
+    .filter(({ command }) => posix.basename(command[0] ?? "") === program);
+
+  if (units.length > 1) {
+    const names = listOf(units.map(({ name }) => `${name}.service`));
+    throw badInput(`${host.folder}: ${names} each start ${program}. Keep the one of the cluster to drill.`);
+  }
+
+  const [unit] = units;
+  return unit && withSettings(host, unit);
+}
+
+function serviceNamesOf({ files }: Host): readonly string[] {
+  const units = Object.keys(files).filter(
+    (path) => UNIT_FOLDERS.includes(posix.dirname(path)) && path.endsWith(".service"),
+  );
+  return unique(units.map((path) => posix.basename(path, ".service")));
+}
+
+interface Unit extends Omit<SiteService, "configFile" | "directives" | "settings"> {
+  readonly directives: readonly Directive[];
+}
+
+function readUnit(host: Host, name: string): Unit {
+  const unitFiles = unitFilesOf(host, name);
+  const written = unitFiles.flatMap((path) => parseUnit(host.folder + path, textOf(host, path)));
+  const directives = inEffect(written).map((directive) => withSpecifiers(directive, host, name));
+  const valuesOf = (key: string): string[] => directives.filter((each) => each.key === key).map(({ value }) => value);
+
+  const environmentFiles = valuesOf("EnvironmentFile")
+    .map((value) => value.replace(/^-/, ""))
+    .filter((path) => path in host.files);
+  const assignments = valuesOf("Environment").flatMap(splitWords);
+  const variables: Record<string, string> = Object.fromEntries(assignments.map((word) => word.split(/=(.*)/s, 2)));
+  // The files win over `Environment=`, whatever their order.
+  for (const path of environmentFiles) Object.assign(variables, parseEnvironmentFile(textOf(host, path)));
+
+  const start = directives.findLast(({ key }) => key === "ExecStart");
+  const command = withoutShell(commandOf(start?.value ?? "", variables), variables);
+  const place = start === undefined ? host.folder : placeOf(start);
+  return { name, place, unitFiles, environmentFiles, directives, command, variables };
+}
+
+/** Drop-ins apply in the order of their names. Of two with the same name, the one in the first folder counts. */
+function unitFilesOf({ files }: Host, name: string): readonly string[] {
+  const candidates = UNIT_FOLDERS.map((folder) => `${folder}/${name}.service`);
+  const units = candidates.filter((path) => path in files);
+
+  const dropInByName = new Map<string, string>();
+  for (const unit of candidates.toReversed()) {
+    const dropIns = Object.keys(files).filter((path) => posix.dirname(path) === `${unit}.d` && path.endsWith(".conf"));
+    for (const path of dropIns) dropInByName.set(posix.basename(path), path);
+  }
+
+  const sortedDropIns = [...dropInByName.keys()].toSorted().flatMap((dropIn) => dropInByName.get(dropIn) ?? []);
+  return [...units.slice(0, 1), ...sortedDropIns];
+}
+
+/** An empty value resets its key. */
+function inEffect(directives: readonly Directive[]): readonly Directive[] {
+  return directives.filter(({ key }, index) =>
+    directives.slice(index).every((later) => later.key !== key || later.value !== ""),
+  );
+}
+
+/** Leaves a specifier that depends on the running machine, such as `%m`. */
+function withSpecifiers(directive: Directive, host: Host, name: string): Directive {
+  const specifiers: Readonly<Record<string, string | undefined>> = {
+    "%%": "%",
+    "%C": "/var/cache",
+    "%E": "/etc",
+    "%H": host.name,
+    "%L": "/var/log",
+    "%N": name,
+    "%S": "/var/lib",
+    "%l": host.name.split(".")[0],
+    "%n": `${name}.service`,
+    "%p": name,
+    "%t": "/run",
+  };
+
+  return { ...directive, value: directive.value.replaceAll(/%./g, (specifier) => specifiers[specifier] ?? specifier) };
+}
+
+/** `$NAME` as a word of its own may become several words, and `${NAME}` stays in its word (systemd.service(5)). */
+function commandOf(execStart: string, variables: Variables): readonly string[] {
+  const words = splitWords(execStart.replace(/^[-+!]+/, ""));
+
+  return words.flatMap((word) => {
+    if (/^\$\w+$/.test(word)) return splitWords(variables[word.slice(1)] ?? "");
+    return word.replaceAll(/\$\$|\$\{(\w+)\}/g, (_, name?: string) => (name ? (variables[name] ?? "") : "$"));
+  });
+}
+
+/** The units of Fedora and RHEL start `bash -c "GOMAXPROCS=$(nproc) /usr/bin/etcd ..."`. */
+function withoutShell(command: readonly string[], variables: Variables): readonly string[] {
+  const [program = "", flag, script = ""] = command;
+  if (!SHELLS.includes(posix.basename(program)) || flag !== "-c") return command;
+
+  const [statement, ...otherStatements] = parse(script).commands;
+  const call: SyntaxNode | undefined = statement?.command;
+  if (call?.type !== "Command" || call.name === undefined || otherStatements.length > 0) return command;
+
+  const words = [call.name, ...call.suffix.filter((part) => part.type === "Word")].flatMap(({ text, value }) => {
+    const expanded = value.replaceAll(/\$\{?(\w+)\}?/g, (whole, name: string) => variables[name] ?? whole);
+    return text.startsWith("$") ? splitWords(expanded) : expanded;
+  });
+  return words[0] === "exec" ? words.slice(1) : words;
+}
+
+function withSettings(host: Host, unit: Unit): SiteService {
+  const { command, place } = unit;
+  const requireFile = (path: string, where: string): void => {
+    if (!(path in host.files)) throw badInput(`${where}: the site lacks ${path}. Copy it to ${host.folder}${path}.`);
+  };
+
+  const directives: Record<string, string[]> = {};
+  for (const directive of unit.directives) {
+    const { key, value } = directive;
+    if (key === "EnvironmentFile" && !value.startsWith("-")) requireFile(value, placeOf(directive));
+    (directives[key] ??= []).push(value);
+  }
+
+  const variables = Object.entries(unit.variables).map(([name, value]) => `${name}=${value}`);
+  const configName = effectiveSettings({ command, variables }).get("config-file");
+  const workingDirectory = directives["WorkingDirectory"]?.at(-1)?.replace(/^-/, "") ?? "/";
+  const configFile = configName ? posix.resolve("/", workingDirectory, configName) : undefined;
+
+  let configuration: string | undefined;
+  if (configFile !== undefined) {
+    requireFile(configFile, place);
+    configuration = textOf(host, configFile);
+    // For the line of a syntax error.
+    parseYaml(host.folder + configFile, configuration);
+  }
+
+  const settings = Object.fromEntries(effectiveSettings({ command, variables, configuration }));
+  return { ...unit, configFile, directives, settings };
+}
+
+function placeOf({ file, line }: Directive): string {
+  return `${file}:${line}`;
+}
+
+function textOf({ files }: Host, path: string): string {
+  const content = files[path]?.content ?? "";
+  return typeof content === "string" ? content : new TextDecoder().decode(content);
+}

@@ -1,0 +1,67 @@
+/** A site, after it was loaded and validated. */
+
+/** What a team's machines look like. It is plain data, and holds the contents of the site's files. */
+export interface Site {
+  /** The absolute path of the site's folder. Undefined for the default machines of a platform. */
+  readonly folder: string | undefined;
+  /** The name of `site.yaml` in messages. */
+  readonly file: string;
+  readonly versions: SiteVersions;
+  /** In the order of `site.yaml`. */
+  readonly hosts: readonly SiteHost[];
+  /** The users who log in, by name. */
+  readonly users: Readonly<Record<string, SiteUser>>;
+  /** The certificates to make, besides those that the members' settings name. */
+  readonly certificates: readonly SiteCertificate[];
+  /** The variables of all shells. */
+  readonly variables: Readonly<Record<string, string>>;
+  /** The programs, units and URLs that succeed and do nothing. */
+  readonly stubs: readonly string[];
+  /** The absolute path of the script or playbook that runs once the cluster is up. It is inside the project. */
+  readonly setup: string | undefined;
+}
+
+export interface SiteVersions {
+  readonly etcd?: string | undefined;
+  readonly etcdctl?: string | undefined;
+  readonly kubernetes?: string | undefined;
+}
+
+/** One machine of a site. */
+export interface SiteHost {
+  readonly name: string;
+  /** Its IPv4 address. Undefined if any will do. */
+  readonly address: string | undefined;
+  /** Its further host names. */
+  readonly aliases: readonly string[];
+  /** Whether it is set up for a member, and runs none at the start. */
+  readonly isSpare: boolean;
+  /** Its own files, by their absolute paths on the machine. */
+  readonly files: Readonly<Record<string, SiteFile>>;
+  /** Where `site.yaml` lists it, as `FILE:LINE`. */
+  readonly place: string;
+  /** The name of its folder in messages, e.g. `site/hosts/kv-1`. */
+  readonly folder: string;
+}
+
+export interface SiteFile {
+  /** A string, unless it is no UTF-8. */
+  readonly content: string | Uint8Array;
+  /** 0o755 or 0o644, since git keeps no more. */
+  readonly mode: number;
+}
+
+export interface SiteUser {
+  readonly sudo?: boolean | undefined;
+}
+
+/** The absolute paths of a certificate, its key and its CA's certificate. */
+export interface SiteCertificate {
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
+  readonly ca?: string | undefined;
+  /** Default: both. */
+  readonly usage?: "client" | "server" | undefined;
+  /** The hosts that have it, or `workstation`. Default: all machines. */
+  readonly on?: readonly string[] | undefined;
+}
