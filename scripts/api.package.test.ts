@@ -55,9 +55,7 @@ test("keeps the examples short, and type-checks them", async () => {
 });
 
 test("recovers a custom platform from a loss of quorum", async (context) => {
-  expect(await run(context, "drillbook run onekube")).toEqual(
-    ending(0, /^PASSED .*\n.*No acknowledged write was lost/m),
-  );
+  expect(await run(context, "drillbook run onekube")).toEqual(ending(0, /^PASSED .*\n.*lost no acknowledged write/m));
 });
 
 test("fails a custom platform with an empty runbook", async (context) => {

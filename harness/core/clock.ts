@@ -84,6 +84,30 @@ export function formatMs(durationMs: number, rounding: Rounding = "nearest"): st
   return `${(round(Number((durationMs / 10).toFixed(6))) / 100).toFixed(2)} s`;
 }
 
+/**
+ * Formats a time that probes have measured. They are about a tenth of a second apart, so it has one decimal, or none if
+ * it is uncertain by a second or more.
+ */
+export function formatProbed(durationMs: number, rounding: Rounding = "nearest", uncertaintyMs = 0): string {
+  const decimals = uncertaintyMs < 1000 ? 1 : 0;
+  const stepMs = 1000 / 10 ** decimals;
+  const steps = ROUNDING_FUNCTIONS[rounding](Number((durationMs / stepMs).toFixed(6)));
+  return `${(steps / 10 ** decimals).toFixed(decimals)} s`;
+}
+
+/** Formats the bounds of a time that probes have measured, rounded outward, e.g. "8.0 to 8.6 s". */
+export function formatProbedRange(lowMs: number, highMs: number): string {
+  const [low] = formatProbed(lowMs, "down", highMs - lowMs).split(" ");
+  return `${low} to ${formatProbed(highMs, "up", highMs - lowMs)}`;
+}
+
+/** Formats an objective as a drill declares it, e.g. "90s" or "2m", without rounding. */
+export function formatLimit(ms: number): string {
+  if (ms > 0 && ms % 3_600_000 === 0) return `${ms / 3_600_000}h`;
+  if (ms > 0 && ms % 60_000 === 0) return `${ms / 60_000}m`;
+  return `${ms / 1000}s`;
+}
+
 /** Returns whether `work` finished in time. After a timeout, `work` keeps running and its errors are ignored. */
 export async function finishesWithin(clock: Clock, work: Promise<unknown>, timeoutMs: number): Promise<boolean> {
   const controller = new AbortController();

@@ -74,7 +74,7 @@ describe("history", () => {
       times(35, (day) =>
         night(Math.min(day, lastDay), { recoveryTimeMs: { low: 0, high: day < 28 ? 1000 : 2000, censored: false } }),
       );
-    expect(shown(slowFrom(34))).toMatch(/slower +from 1.00 s to 2.00 s, flagged on 2026-02-04/);
+    expect(shown(slowFrom(34))).toMatch(/slower +from 1.0 s to 2.0 s, flagged on 2026-02-04/);
     expect(shown(slowFrom(28))).not.toContain("slower");
   });
 

@@ -1,6 +1,7 @@
 /** Renders the history of runs as text, for the terminal and for history.html. */
+import { formatProbed, formatProbedRange } from "../core/index.ts";
 import { attemptNumberOf, recoveryMsOf, type RunRecord } from "../judge/index.ts";
-import { count, describeData, seconds } from "../report/index.ts";
+import { count, describeData } from "../report/index.ts";
 import { ALARM, DAY_MS, dayOf, type Trend } from "./history.ts";
 
 export const CHANGE_DETECTION_NOTE: string = `Changes: the last ${ALARM.recentNights} nights are tested against the ${ALARM.recentNights} to ${ALARM.baselineNights} before, with at most 1 false alarm in ${count(1 / ALARM.falseAlarmRate)} nights per drill.`;
@@ -23,9 +24,7 @@ export function recoveryText(run: RunRecord): string {
   const recoveryMs = recoveryMsOf(run);
   if (run.recoveryTimeMs?.censored === true) return "not recovered";
   if (run.isTimeDisturbed) return "disturbed";
-  return recoveryMs === null
-    ? "not measured"
-    : `${seconds(recoveryMs.low, "down")} to ${seconds(recoveryMs.high, "up")}`;
+  return recoveryMs === null ? "not measured" : formatProbedRange(recoveryMs.low, recoveryMs.high);
 }
 
 export function lossText({ lostWrites }: RunRecord): string {
@@ -40,17 +39,20 @@ export function factRows(trend: Trend, now: Date): [label: string, value: string
   if (failingSince) facts.set("failing since", `${dayOf(failingSince)}; ${lastValid?.messages[0]}`);
   if (change) {
     const direction = change.newMs < change.oldMs ? "faster" : "slower";
-    facts.set(direction, `from ${seconds(change.oldMs)} to ${seconds(change.newMs)}, flagged on ${change.day}`);
+    facts.set(
+      direction,
+      `from ${formatProbed(change.oldMs)} to ${formatProbed(change.newMs)}, flagged on ${change.day}`,
+    );
   }
 
   const figures = `recovery time: ${recoveryText(last)}; lost writes: ${lossText(last)}`;
   facts.set("last run", `${verdictOfAttempt(last, runs)} on ${dayOf(last)}; ${figures}`);
   if (typeof last.runbookMs === "number") {
-    const alertWait = seconds(last.alertWaitMs ?? 0);
-    facts.set("time by part", `Drillbook's wait for the alert ${alertWait}; runbook ${seconds(last.runbookMs)}`);
+    const alertWait = formatProbed(last.alertWaitMs ?? 0);
+    facts.set("time by part", `Drillbook's wait for the alert ${alertWait}; runbook ${formatProbed(last.runbookMs)}`);
   }
   if (typeof last.runbookEndMs === "number") {
-    facts.set("runbook ended", `${seconds(last.runbookEndMs)} after the fault`);
+    facts.set("runbook ended", `${formatProbed(last.runbookEndMs)} after the fault`);
   }
 
   facts.set("data", describeData(last));
@@ -73,8 +75,9 @@ function describeAge({ startedAt }: RunRecord, now: Date): string {
 }
 
 function describeMedian({ high, low, median }: Trend["recoveryMs"]): string {
-  const interval = high === Infinity ? "an interval needs 6 nights" : `95 %: ${seconds(low)} to ${seconds(high)}`;
-  return `${seconds(median)} (${interval})`;
+  const interval =
+    high === Infinity ? "an interval needs 6 nights" : `95 %: ${formatProbed(low)} to ${formatProbed(high)}`;
+  return `${formatProbed(median)} (${interval})`;
 }
 
 /** Renders the trends as text for the terminal. */

@@ -1,9 +1,9 @@
 /** Uses an exact binomial test to decide whether a given percentage of recoveries meets a recovery time objective. */
 import { h } from "hastscript";
-import { formatMs } from "../core/index.ts";
+import { formatMs, formatProbed } from "../core/index.ts";
 import { alertAndRunbookMs, runRecord, type DrillResult } from "../judge/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";
-import { count, describeData, html, RECOVERY_TIME_CAVEAT, renderDocument, seconds } from "../report/index.ts";
+import { count, describeData, html, RECOVERY_TIME_CAVEAT, renderDocument } from "../report/index.ts";
 import { hasVerdict } from "./history.ts";
 import { ALPHA, binomialCdf, medianWithCi } from "./statistics.ts";
 
@@ -103,10 +103,10 @@ function measuredFacts(results: readonly DrillResult[], validRuns: readonly Dril
   const lostWriteCounts = results.flatMap(({ measurements }) => measurements.writes.lost?.low ?? []);
   const disturbedRuns = validRuns.filter(({ measurements }) => measurements.timeDisturbance !== undefined);
 
-  const formatTime = (ms: number): string => (Number.isFinite(ms) ? seconds(ms, "up") : "no successful recovery");
+  const formatTime = (ms: number): string => (Number.isFinite(ms) ? formatProbed(ms, "up") : "no successful recovery");
   const medianOf = (part: keyof ReturnType<typeof alertAndRunbookMs>): string => {
     const { median } = medianWithCi(validRuns.flatMap((run) => alertAndRunbookMs(run)[part] ?? []));
-    return Number.isNaN(median) ? "none" : seconds(median);
+    return Number.isNaN(median) ? "none" : formatProbed(median);
   };
 
   return [

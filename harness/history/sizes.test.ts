@@ -61,3 +61,10 @@ test.for<[string, SizeSample[], string, RegExp]>([
   expect(rendered).toMatchObject({ outcome, markdown: expect.stringMatching(text) as string });
   expect(rendered.svg + rendered.markdown).not.toMatch(/NaN|Infinity|undefined/);
 });
+
+test("renders aligned columns without Markdown for the terminal", () => {
+  const { text } = renderSizes([sample(1, [10]), sample(4, [null], [SLEEP, HEALTH])], 60_000);
+
+  expect(text).toMatch(/^ {2}recovery +10\.0 to 10\.0 s {2}failed$/m);
+  expect(text).not.toMatch(/[\\|]|&#?\w+;/);
+});

@@ -1,8 +1,8 @@
 /** Recovery time against the size of the data: a table, a plot, and up to which size the objective holds. */
-import { formatBytes, worstOutcome } from "../core/index.ts";
+import { formatBytes, formatProbedRange, worstOutcome } from "../core/index.ts";
 import { alertAndRunbookMs, type DrillResult, type RecoveryPart } from "../judge/index.ts";
 import { hasSucceeded, type StepEntry } from "../ledger/index.ts";
-import { markdownTable, mdEscape, seconds } from "../report/index.ts";
+import { markdownTable, mdEscape, seconds, textTable } from "../report/index.ts";
 import { isValidFor, totalRecoveryMs } from "./rto.ts";
 import { medianWithCi } from "./statistics.ts";
 import { renderSizesPlot } from "./sizes-plot.ts";
@@ -27,23 +27,34 @@ interface Point extends SizeSample {
 /** Finds `sleep 5`, `timeout 30s` and `--command-timeout=5s`. It only adds a hint, and decides nothing. */
 const FIXED_WAIT = /(?:\b(?:sleep|timeout)\s+|--[\w-]*timeout[= ])[\d.]+\w*/;
 
-/** Renders `sizes.md` and `sizes.svg`. The outcome is `passed` if every run at every size met the objective. */
-export function renderSizes(
-  samples: readonly SizeSample[],
-  objectiveMs: number,
-): { readonly outcome: Point["outcome"]; readonly markdown: string; readonly svg: string } {
+interface RenderedSizes {
+  /** `passed` if every run at every size met the objective. */
+  readonly outcome: Point["outcome"];
+  /** For the terminal. */
+  readonly text: string;
+  readonly markdown: string;
+  readonly svg: string;
+}
+
+interface Table {
+  readonly columns: readonly string[];
+  readonly rows: readonly (readonly string[])[];
+}
+
+export function renderSizes(samples: readonly SizeSample[], objectiveMs: number): RenderedSizes {
   const points = samples.map((sample) => pointOf(sample, objectiveMs)).sort((a, b) => a.gigabytes - b.gigabytes);
-  const table = tableOf(points);
+  const { columns, rows } = tableOf(points);
   const sentences = [...conclusionOf(points, objectiveMs), ...points.flatMap((point) => breaksAt(point, points))];
   const note = "Recovery is the range of all runs, and no confidence interval. The other times are medians.";
   return {
     outcome: worstOutcome(points.map(({ outcome }) => outcome)) as Point["outcome"],
-    markdown: `${[...sentences.map(mdEscape), table.join("\n"), note].join("\n\n")}\n`,
+    text: `${[...sentences, "", ...textTable([columns, ...rows]), "", note].join("\n")}\n`,
+    markdown: `${[...sentences.map(mdEscape), markdownTable(columns, rows).join("\n"), note].join("\n\n")}\n`,
     svg: renderSizesPlot(points, objectiveMs),
   };
 }
 
-function tableOf(points: readonly Point[]): readonly string[] {
+function tableOf(points: readonly Point[]): Table {
   const row = (label: string, cell: (point: Point) => string): string[] => [label, ...points.map(cell)];
   const medianRow = (
     label: string,
@@ -63,7 +74,7 @@ function tableOf(points: readonly Point[]): readonly string[] {
   }
 
   const columns = row("data", ({ gigabytes }) => `${gigabytes} GB`);
-  return markdownTable(columns, [
+  const rows = [
     medianRow("database", formatBytes, ({ measurements }) => measurements.dataBytes),
     row("valid runs", ({ results, runs }) => `${results.length} of ${runs.length}`),
     row("recovery", describeRange),
@@ -71,7 +82,8 @@ function tableOf(points: readonly Point[]): readonly string[] {
     ...stepRows,
     medianRow("settling", seconds, ({ measurements }) => measurements.parts.at(-1)?.durationMs),
     row("limit: copying the file once", ({ copyMs }) => seconds(copyMs)),
-  ]);
+  ];
+  return { columns, rows };
 }
 
 function stepsOf({ measurements }: DrillResult): RecoveryPart["steps"] {
@@ -86,7 +98,7 @@ function totalStepMs(result: DrillResult, id: string): number | undefined {
 function describeRange({ highMs, lowMs }: Point): string {
   if (highMs === Infinity) return "failed";
   if (highMs < 0) return "not known";
-  return `${seconds(lowMs, "down")} to ${seconds(highMs, "up")}`;
+  return formatProbedRange(lowMs, highMs);
 }
 
 function pointOf(sample: SizeSample, objectiveMs: number): Point {

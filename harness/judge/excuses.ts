@@ -25,6 +25,7 @@ export function applyExcuses(evidence: Evidence, checked: CheckResult): CheckRes
     ...(hasFailed && { isExcused: true }),
     outcome: "inconclusive",
     summary: `${result.summary} ${reason}.`,
+    excuse: `${reason}.`,
   });
 
   const precondition = hasFailed && !isProven ? describeFailedPrecondition(evidence) : null;

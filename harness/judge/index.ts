@@ -8,3 +8,4 @@ export * from "./run-record.ts";
 export * from "./suite.ts";
 export { changesByStep } from "./change-log/index.ts";
 export { attemptNumberOf, isReplaced, mayRetry } from "./retries.ts";
+export { flawOfRecovery, isAboutDeadService, isAboutLostData, sortGravestFirst } from "./gravity.ts";

@@ -138,11 +138,14 @@ const finding = z.strictObject({
    * What a program can decide on, since `summary` may be reworded. Most findings have none.
    * - `host-overloaded`: the check is inconclusive because the host was too slow: the members waited for a CPU,
    *   Drillbook stalled, or the warm-up was poor.
+   * - `lost-writes`: writes of the clients that had to survive are lost.
    * - `lost-at-restart`: the lost writes had survived the recovery.
    */
-  reason: z.exactOptional(z.enum(["host-overloaded", "lost-at-restart"])),
+  reason: z.exactOptional(z.enum(["host-overloaded", "lost-writes", "lost-at-restart"])),
   /** Set if the check had failed, and is inconclusive because the runbook may not be the cause. */
   isExcused: z.exactOptional(z.literal(true)),
+  /** Why the check's result does not count, if that is not its own finding. `summary` ends with it. */
+  excuse: z.exactOptional(text),
   /** The line of the runbook that `summary` cites. */
   line: z.exactOptional(count),
   /** A one-sentence summary, with figures. */

@@ -3,6 +3,7 @@ import { z } from "zod";
 import { matchesVersion, OUTCOMES_WORST_FIRST, worstOutcome } from "../core/index.ts";
 import { CONTROLS, RUNBOOK_KINDS, type CheckId, type LedgerHeader } from "../ledger/index.ts";
 import type { Reason } from "./as-expected.ts";
+import { flawOfRecovery } from "./gravity.ts";
 import { INTERRUPTION, type DrillResult } from "./result.ts";
 
 const text = z.string();
@@ -63,8 +64,10 @@ export const RUN_RECORD = z.object({
 });
 export type RunRecord = z.infer<typeof RUN_RECORD>;
 
-interface RunSetting extends Partial<Pick<RunRecord, "problems" | "version">> {
+export interface RunSetting extends Partial<Pick<RunRecord, "problems" | "version">> {
   readonly header?: LedgerHeader;
+  /** For a failed run: the headline and the line of its verdict. */
+  readonly brief?: string | undefined;
   /** For a run of a corrected runbook: the run of the original one. */
   readonly before?: DrillResult | null;
 }
@@ -79,7 +82,7 @@ const TIMING_PRECONDITIONS: readonly CheckId[] = [
 
 export function runRecord(
   result: DrillResult,
-  { before, header, problems = [], version = null }: RunSetting = {},
+  { before, brief, header, problems = [], version = null }: RunSetting = {},
 ): RunRecord {
   const { control, expected, drillId, measurements, proves, runId, seed } = result;
   const reasons = [...findUnprovenFixes(result, before), ...findWrongVersion(result, version)];
@@ -103,11 +106,11 @@ export function runRecord(
     outcome: worstOutcome(outcomes),
     expectsFailure: expected !== null,
     ...retryFactsOf(result, header),
-    messages: [...(expected?.details ?? whyNotPassed(result)), ...reasons.map((reason) => reason.text)],
+    messages: [...messagesOf(result, brief), ...reasons.map((reason) => reason.text)],
     problems,
     proves,
     runbook: runbookOf(result, header),
-    recoveryTimeMs: isTimeReliable ? measurements.recoveryTimeMs : null,
+    recoveryTimeMs: isTimeReliable ? recoveryTimeOf(result) : null,
     ...(isTimeDisturbed && { isTimeDisturbed }),
     rtoMs: result.objectives.find(({ id }) => id === "rto")?.limit ?? null,
     lostWrites: measurements.writes.lost,
@@ -119,6 +122,18 @@ export function runRecord(
     ...alertAndRunbookMs(result),
     durationMs: Math.round(Object.values(measurements.timeSpentMs).reduce((sum, part) => sum + part)),
   };
+}
+
+/** A cluster that is healthy without its data has not recovered, and its time must enter no trend. */
+function recoveryTimeOf(result: DrillResult): DrillResult["measurements"]["recoveryTimeMs"] {
+  const time = result.measurements.recoveryTimeMs;
+  return flawOfRecovery(result) === undefined ? time : { ...time, high: null, censored: true };
+}
+
+function messagesOf(result: DrillResult, brief: string | undefined): readonly string[] {
+  const { expected } = result;
+  if (brief === undefined || expected?.asExpected === true) return expected?.details ?? whyNotPassed(result);
+  return [brief, ...(expected?.details ?? [])];
 }
 
 function retryFactsOf(

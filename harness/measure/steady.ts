@@ -34,6 +34,8 @@ export interface ProblemsAtEnd {
   readonly ongoing: readonly string[];
   /** Like `ongoing`, plus problems that ended too recently for the cluster to count as steady. */
   readonly late: readonly string[];
+  /** The members whose latest test write has failed. */
+  readonly nodesWithoutWrites: readonly string[];
 }
 
 /** Tracks whether the cluster is steady. Pass entries in ledger order; unrelated kinds are ignored. */
@@ -161,6 +163,7 @@ export function steadyTracker(
   function endProblems(endMs: number): ProblemsAtEnd {
     const ongoing: string[] = [];
     const late: string[] = [];
+    const failingStreams = new Set<ProbeStream | undefined>();
 
     for (const stream of streams) {
       const failure = stream.lastBad;
@@ -171,10 +174,12 @@ export function steadyTracker(
       const isOngoing = stream.streak.length === 0 && failure.sentAtMs > sentAt(stream.lastIncomplete);
       const isRecent = endMs - failure.sentAtMs <= spec.holdForMs + stream.probeTimeoutMs;
       if (isOngoing) ongoing.push(...failure.errors);
+      if (isOngoing) failingStreams.add(stream);
       if (isOngoing || isRecent) late.push(...failure.errors);
     }
 
-    return { ongoing, late };
+    const nodesWithoutWrites = members.filter((node) => failingStreams.has(serviceStreams.get(node)));
+    return { ongoing, late, nodesWithoutWrites };
   }
 
   return { observe, status, hold, endProblems };

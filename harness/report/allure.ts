@@ -82,7 +82,7 @@ export function addRunToAllure(
 }
 
 /** Builds the Allure test of one run, without steps. As in junit.xml, the test's duration is the recovery time. */
-function allureTestOfRun({ advice, logs, problems, remarks, result, summary, tips }: RunReport): TestResult {
+function allureTestOfRun({ advice, logs, problems, remarks, result, stop, summary, tips }: RunReport): TestResult {
   const { environment, measurements, seed, system, timeline } = result;
   const startMs = timeline.injectedAtMs ?? 0;
   const { high } = measurements.recoveryTimeMs;
@@ -92,7 +92,7 @@ function allureTestOfRun({ advice, logs, problems, remarks, result, summary, tip
     .join(", ");
 
   const problemLines = problems.map((problem) => `check ${problem.checkId} ${problem.outcome}: ${problem.summary}`);
-  const reasons = [summary, ...advice, ...logs, ...remarks, ...tips, ...problemLines];
+  const reasons = [summary, ...advice, ...(stop === null ? [] : [stop]), ...logs, ...remarks, ...tips, ...problemLines];
   const identity = { id: result.runId, name: allureTestNameOf(result) };
 
   return {

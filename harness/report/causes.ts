@@ -6,8 +6,8 @@ import type { FailedStep } from "./steps.ts";
 /** For each group of members. result.json has the rest. */
 const MAX_DIFFERENCES = 5;
 
-/** The sentence that opens the summary of a failure. Empty if the failed step says it all. */
-export function headlineOf({ causes = [], troubles = [] }: DrillResult, failedStep: FailedStep | null): string {
+/** The sentence that opens the advice. Empty if the failed step says it all. */
+export function stateOf({ causes = [], troubles = [] }: DrillResult, failedStep: FailedStep | null): string {
   const [cause] = causes;
   if (cause === undefined) return troubles.find(({ quote }) => quote !== null)?.summary ?? "";
 

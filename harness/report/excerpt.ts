@@ -17,7 +17,7 @@ const CONTEXT_LINES = 3;
 
 const CLOSING_FENCE = /^\s*(`{3,}|~{3,})\s*$/;
 
-/** Returns the failed step, or else the line that the cause or a failed check points to. */
+/** Returns the line that the cause points to, or else the failed step, or the line of a failed check. */
 export function excerptOf(
   { header: { runbook } }: Ledger,
   failure: FailedStep | null,
@@ -26,7 +26,8 @@ export function excerptOf(
 ): Excerpt | null {
   if (runbook === null) return null;
 
-  if (failure !== null) {
+  const isCauseElsewhere = cause?.file === runbook.file && `${cause.file}:${cause.line}` !== failure?.at;
+  if (failure !== null && !isCauseElsewhere) {
     const { at, step } = failure;
     const isInOtherFile = step.planLine !== undefined || step.file !== undefined;
     if (isInOtherFile) return { at, lines: step.command?.split("\n") ?? [] };

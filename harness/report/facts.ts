@@ -1,6 +1,8 @@
 /** A report's table of measurements. */
+import { formatLimit, formatProbed } from "../core/index.ts";
 import type { Downtime, DrillResult, Finding, LoadPhase, ObjectiveResult, RecoveryPart } from "../judge/index.ts";
-import { count, describeData, formatLimit, formatRecoveryTime, seconds, UNKNOWN_TEXT } from "./format.ts";
+import { count, describeData, formatRecoveryTime, seconds, UNKNOWN_TEXT } from "./format.ts";
+import { describeFlawedRecovery } from "./objectives.ts";
 import { stepDurationMs } from "./steps.ts";
 
 export interface Fact {
@@ -60,23 +62,27 @@ function recoveryFacts(result: DrillResult): readonly Fact[] {
   const facts: Fact[] = [];
 
   const writableMs = timeAfterFaultMs(timeline.firstServiceAtMs, timeline);
-  if (writableMs !== undefined) facts.push({ label: "writes possible again", value: seconds(writableMs, "up") });
+  if (writableMs !== undefined) facts.push({ label: "writes possible again", value: formatProbed(writableMs, "up") });
 
   const waitsForPod = timeline.podServedAtMs !== undefined;
   const steadyMs = timeAfterFaultMs(timeline.steadyAgainSinceMs, timeline);
   if (waitsForPod && steadyMs !== undefined) {
-    facts.push({ label: "control plane healthy", value: seconds(Math.max(0, steadyMs), "up") });
+    facts.push({ label: "control plane healthy", value: formatProbed(Math.max(0, steadyMs), "up") });
   }
 
   facts.push({ label: waitsForPod ? "a new pod serves" : "full recovery", value: describeRecoveryTime(result) });
 
   const runbookEndMs = timeAfterFaultMs(timeline.runbookEndedAtMs, timeline);
   if (runbookEndMs !== undefined) {
-    facts.push({ label: "runbook ended", value: `${seconds(runbookEndMs, "up")} after the fault`, isInVerdict: true });
+    facts.push({
+      label: "runbook ended",
+      value: `${formatProbed(runbookEndMs, "up")} after the fault`,
+      isInVerdict: true,
+    });
   }
 
   const phases = measurements.parts.map(
-    ({ durationMs, part }) => `${RECOVERY_PART_LABELS[part]} ${seconds(durationMs)}`,
+    ({ durationMs, part }) => `${RECOVERY_PART_LABELS[part]} ${formatProbed(durationMs)}`,
   );
   if (phases.length > 0) facts.push({ label: "time by phase", value: phases.join(" + ") });
   return facts;
@@ -89,10 +95,13 @@ export function timeAfterFaultMs(atMs: number | null, timeline: DrillResult["tim
 }
 
 function describeRecoveryTime(result: DrillResult): string {
+  const flaw = describeFlawedRecovery(result);
+  if (flaw !== undefined) return `none: ${flaw}`;
+
   const time = result.measurements.recoveryTimeMs;
   const text =
     time.censored && time.low !== null
-      ? `not confirmed when observation ended; still missing at ${seconds(time.low, "down")}`
+      ? `not confirmed when observation ended; still missing at ${formatProbed(time.low, "down")}`
       : formatRecoveryTime(time);
   const caveat = time.high === null ? "" : unreliableTimeNote(result);
   return `${text}${objectiveNote(result, "rto")}${caveat}`;
@@ -107,18 +116,19 @@ function downtimeFacts({ measurements: { downtime } }: DrillResult): readonly Fa
 }
 
 function describeDowntime({ isOngoing, totalMs }: Downtime): string {
-  if (isOngoing) return `${seconds(totalMs)}, and still down`;
-  return totalMs === 0 ? "none" : seconds(totalMs);
+  if (isOngoing) return `${formatProbed(totalMs)}, and still down`;
+  return totalMs === 0 ? "none" : formatProbed(totalMs);
 }
 
-function reactionFacts({ assumedReactionMs, measurements }: DrillResult): readonly Fact[] {
+function reactionFacts(result: DrillResult): readonly Fact[] {
+  const { assumedReactionMs, measurements } = result;
   const time = measurements.recoveryTimeMs;
-  if (time.low === null) return [];
+  if (time.low === null || describeFlawedRecovery(result) !== undefined) return [];
   if (assumedReactionMs === null) return [{ label: "not included", value: "the time that people need to react" }];
 
   const high = time.high === null ? null : time.high + assumedReactionMs;
   const totalTime = formatRecoveryTime({ ...time, low: time.low + assumedReactionMs, high });
-  const value = `${totalTime}, if they take ${seconds(assumedReactionMs)} to react (assumed, not measured)`;
+  const value = `${totalTime}, if they take ${formatLimit(assumedReactionMs)} to react (assumed, not measured)`;
   return [{ label: "with people", value, isInVerdict: true }];
 }
 
@@ -159,7 +169,7 @@ function describeLostWriteCounts({ measurements: { writes } }: DrillResult): str
     return `${known} not every member could be read; ${count(acknowledged)} were acknowledged`;
   }
 
-  const lostTimeNote = lost.low === 0 || lostTimeMs === null ? "" : ` (${seconds(lostTimeMs, "up")} of data)`;
+  const lostTimeNote = lost.low === 0 || lostTimeMs === null ? "" : ` (${formatProbed(lostTimeMs, "up")} of data)`;
   const lossText = `${count(lost.low)} of ${count(acknowledged)}${lostTimeNote}`;
   if (lost.low === 0) return lossText;
   if (lostGuaranteed === null) return `${lossText}; how many should have survived is ${UNKNOWN_TEXT}`;

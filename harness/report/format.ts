@@ -1,5 +1,5 @@
 /** Phrases and number formats that all reports share. */
-import { formatAge, formatBytes, type Outcome, type Rounding } from "../core/index.ts";
+import { formatAge, formatBytes, formatProbed, formatProbedRange, type Outcome, type Rounding } from "../core/index.ts";
 import type { DrillResult, RecoveryTime, RunRecord, TimeSpent } from "../judge/index.ts";
 
 /** The caveat shown with every recovery time. */
@@ -34,8 +34,13 @@ export function formatTimeSpent({ runbook, cluster, waits, harness }: TimeSpent)
 
 /** Formats the recovery time as an interval (rounded outward), as a single bound, or as "not measured". */
 export function formatRecoveryTime({ censored, high, low }: RecoveryTime): string {
-  if (censored || high === null) return low === null ? NOT_MEASURED_TEXT : `more than ${seconds(low, "down")}`;
-  return low === null ? `at most ${seconds(high, "up")}` : `${unitlessSeconds(low, "down")} to ${seconds(high, "up")}`;
+  if (censored || high === null) return low === null ? NOT_MEASURED_TEXT : `more than ${formatProbed(low, "down")}`;
+  return low === null ? `at most ${formatProbed(high, "up")}` : formatProbedRange(low, high);
+}
+
+/** The recovery time as one number. Undefined if the cluster did not become healthy. */
+export function formatUpperBound({ high, low }: RecoveryTime): string | undefined {
+  return high === null ? undefined : formatProbed(high, "up", high - (low ?? high));
 }
 
 /** Says how much data the run had, how fast the clients wrote, and how old the backups were. */
@@ -66,24 +71,12 @@ const NOT_MEASURED_TEXT = "not measured";
 
 const ROUNDING_FUNCTIONS = { nearest: Math.round, down: Math.floor, up: Math.ceil } as const;
 
-/** Formats milliseconds as seconds with two decimals, e.g. "7.16 s". */
+/** Formats a time that a clock has measured, such as a step's duration, e.g. "7.16 s". See also `formatProbed`. */
 export function seconds(ms: number, rounding: Rounding = "nearest"): string {
-  return `${unitlessSeconds(ms, rounding)} s`;
-}
-
-/** Formats an objective as a drill declares it, e.g. "90s" or "2m", without rounding. */
-export function formatLimit(ms: number): string {
-  if (ms > 0 && ms % 3_600_000 === 0) return `${ms / 3_600_000}h`;
-  if (ms > 0 && ms % 60_000 === 0) return `${ms / 60_000}m`;
-  return `${ms / 1000}s`;
-}
-
-/** Formats a time like `seconds`, but without the unit. */
-export function unitlessSeconds(ms: number, rounding: Rounding = "nearest"): string {
   // toFixed(6) removes floating-point error, which could otherwise round 1.10 up to 1.11.
   const hundredths = Number((ms / 10).toFixed(6));
   const round = ROUNDING_FUNCTIONS[rounding];
-  return (round(hundredths) / 100).toFixed(2);
+  return `${(round(hundredths) / 100).toFixed(2)} s`;
 }
 
 /** Formats a time as seconds since the fault, or since the start of the run if there was no fault. */
@@ -106,4 +99,14 @@ export function count(value: number | null): string {
 export function formatCountRange(range: { readonly low: number; readonly high: number } | null): string {
   if (range === null) return UNKNOWN_TEXT;
   return range.low === range.high ? count(range.low) : `${count(range.low)} to ${count(range.high)}`;
+}
+
+/** Aligns the columns of a table for a terminal. */
+export function textTable(rows: readonly (readonly string[])[]): readonly string[] {
+  const widthOf = (column: number): number => Math.max(...rows.map((row) => row[column]?.length ?? 0));
+
+  return rows.map((row) => {
+    const cells = row.map((cell, column) => cell.padEnd(widthOf(column)));
+    return `  ${cells.join("  ").trimEnd()}`;
+  });
 }

@@ -1,5 +1,5 @@
 /** Renders and writes reports. */
-export { runReport } from "./run-report.ts";
+export { briefOf, runReport } from "./run-report.ts";
 export { stepDurationMs } from "./steps.ts";
 export { outcomeReasons } from "./suite/describe.ts";
 export { renderSuiteVerdict, writeSuiteReports } from "./suite/suite.ts";
@@ -8,4 +8,4 @@ export { writeReports, writeSkippedReports, type WriteReportsOptions } from "./w
 export { renderDocument } from "./html/document.ts";
 export * as html from "./html/parts.ts";
 export { mdEscape, table as markdownTable } from "./markdown.ts";
-export { count, describeData, formatLimit, formatRecoveryTime, RECOVERY_TIME_CAVEAT, seconds } from "./format.ts";
+export { count, describeData, formatRecoveryTime, RECOVERY_TIME_CAVEAT, seconds, textTable } from "./format.ts";

@@ -16,6 +16,7 @@ export function renderJunit({
   remarks,
   result,
   source,
+  stop,
   summary,
   tips,
 }: RunReport): string {
@@ -35,6 +36,7 @@ export function renderJunit({
   const details = [
     ...advice,
     ...(source?.lines ?? []),
+    ...(stop === null ? [] : [stop]),
     ...(failedStep === null ? [] : [failedStep.output]),
     ...logs,
     ...remarks,

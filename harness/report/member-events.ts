@@ -1,7 +1,8 @@
 /** The starts, stops and errors of the members, as reports show them. */
+import { formatProbed } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import type { Ledger, LedgerEntry } from "../ledger/index.ts";
-import { sinceFault } from "./format.ts";
+import { plainText } from "./plain-text.ts";
 
 interface MemberEvent {
   readonly atMs: number;
@@ -27,19 +28,13 @@ export function toMemberEvent(entry: LedgerEntry): MemberEvent | null {
     text: `${entry.process} on ${entry.node} ${text}`,
   });
   if (entry.kind === "log-line") {
-    return event("error", `exited: ${messageOfLogLine(entry.line)}`);
+    return event("error", `exited: ${plainText(entry.line) || entry.line}`);
   }
   if (entry.event !== "exited") return entry.event === "started" ? event("start", "started") : null;
   if (entry.actor !== null) return event("stop", `was stopped by the ${entry.actor}`);
 
   const status = entry.signal ?? entry.exitCode;
   return status === null || status === 0 ? event("stop", "exited") : event("error", `exited with status ${status}`);
-}
-
-/** Joins `msg` and `error` of a JSON log line, even of one that is cut off. Returns any other line as it is. */
-function messageOfLogLine(line: string): string {
-  const messages = [...line.matchAll(/"(?:msg|error)":"((?:[^"\\]|\\.)*)/g)].map(([, text]) => text);
-  return messages.join(": ").replaceAll('\\"', '"') || line;
 }
 
 export function lastMemberErrors({ entries }: Ledger, { timeline }: DrillResult): readonly string[] {
@@ -55,8 +50,10 @@ export function lastMemberErrors({ entries }: Ledger, { timeline }: DrillResult)
     if (event?.type === "error") lastErrorByKindAndNode.set(`${entry.kind} ${event.node}`, event);
     if (entry.kind === "service-probe" && entry.ok === true) lastWriteMs.set(entry.node, entry.sentAtMs);
   }
+
+  const faultAtMs = timeline.injectedAtMs ?? 0;
   return [...lastErrorByKindAndNode.values()]
     .filter(({ atMs, node }) => atMs >= (lastWriteMs.get(node) ?? 0))
     .toSorted((a, b) => a.atMs - b.atMs)
-    .map(({ atMs, text }) => `${sinceFault(atMs, timeline)}  ${text}`);
+    .map(({ atMs, text }) => `${atMs < faultAtMs ? "" : "+"}${formatProbed(atMs - faultAtMs, "up")}  ${text}`);
 }

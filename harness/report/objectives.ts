@@ -1,6 +1,7 @@
 /** A run at a glance: its objectives and its checks, each met, missed or undecided. */
-import type { DrillResult, ObjectiveResult } from "../judge/index.ts";
-import { count, formatLimit, seconds, UNKNOWN_TEXT } from "./format.ts";
+import { formatLimit, formatProbed } from "../core/index.ts";
+import { flawOfRecovery, isAboutLostData, type DrillResult, type ObjectiveResult } from "../judge/index.ts";
+import { count, formatUpperBound, UNKNOWN_TEXT } from "./format.ts";
 
 export interface Objective {
   readonly label: string;
@@ -24,28 +25,55 @@ export function isRecoveryUndecided({ findings }: DrillResult): boolean {
   return findings.some(({ checkId, outcome }) => checkId === "converged" && outcome === "inconclusive");
 }
 
+const CLAUSE_BY_FLAW = { "lost-data": "but data is lost", "dead-service": "but the service did not hold" };
+
+/** Says why the cluster has not recovered although it became healthy. Undefined if that is not so. */
+export function describeFlawedRecovery(result: DrillResult): string | undefined {
+  const flaw = flawOfRecovery(result);
+  return flaw && `healthy after ${formatUpperBound(result.measurements.recoveryTimeMs)}, ${CLAUSE_BY_FLAW[flaw]}`;
+}
+
 function describeObjective(objective: ObjectiveResult, result: DrillResult): Objective {
-  const { measurements } = result;
   const { id, limit } = objective;
-  const outcome = outcomeOf(objective);
   const note = limit === null ? `no ${id.toUpperCase()}` : `${id.toUpperCase()} ${formatLimit(limit)}`;
+  const row = { outcome: outcomeOf(objective), note };
 
-  if (id === "rto") {
-    const { high, low } = measurements.recoveryTimeMs;
-    if (high !== null) {
-      const scope = result.person && objective.met === null ? "not judged with a person" : "machine time only";
-      return { label: "recovery time", outcome, value: seconds(high, "up"), note: `${note}; ${scope}` };
-    }
+  return id === "rto"
+    ? { label: "recovery time", ...describeTime(row, result) }
+    : { label: "data loss", ...describeLoss(row, result) };
+}
 
-    const state = isRecoveryUndecided(result) ? "not confirmed" : "not recovered";
-    const value = low === null ? "not measured" : `${state} after ${seconds(low, "down")}`;
-    return { label: "recovery time", outcome, value, note };
+type Row = Omit<Objective, "label">;
+
+function describeTime({ note, outcome }: Omit<Row, "value">, result: DrillResult): Row {
+  const flaw = describeFlawedRecovery(result);
+  if (flaw !== undefined) {
+    return { outcome: outcome === "passed" ? "inconclusive" : outcome, value: "none", note: `${flaw}; ${note}` };
   }
 
-  const { acknowledged, lost, lostTimeMs } = measurements.writes;
+  const { recoveryTimeMs } = result.measurements;
+  const time = formatUpperBound(recoveryTimeMs);
+  if (time !== undefined) {
+    const scope = result.person && outcome === "inconclusive" ? "not judged with a person" : "machine time only";
+    return { outcome, value: time, note: `${note}; ${scope}` };
+  }
+
+  const { low } = recoveryTimeMs;
+  const state = isRecoveryUndecided(result) ? "not confirmed" : "not recovered";
+  return { outcome, value: low === null ? "not measured" : `${state} after ${formatProbed(low, "down")}`, note };
+}
+
+function describeLoss({ note, outcome }: Omit<Row, "value">, result: DrillResult): Row {
+  const { acknowledged, lost, lostTimeMs } = result.measurements.writes;
   const value = lost === null ? describeUnknownLoss(result) : `${count(lost.low)} of ${count(acknowledged)} writes`;
-  const span = lost?.low && lostTimeMs !== null ? `${seconds(lostTimeMs, "up")} of data; ` : "";
-  return { label: "data loss", outcome, value, note: span + note };
+  const span = lost?.low && lostTimeMs !== null ? `${formatProbed(lostTimeMs, "up")} of data; ` : "";
+
+  // The RPO covers only the clients' writes, and not the data from before the drill or Kubernetes' objects.
+  const isOtherDataLost =
+    outcome === "passed" && result.findings.some((finding) => finding.outcome === "failed" && isAboutLostData(finding));
+  return isOtherDataLost
+    ? { outcome: "failed", value: `other data, and ${value}`, note: span + note }
+    : { outcome, value, note: span + note };
 }
 
 /** The members that could be read may lack writes, although the total is not known. */

@@ -1,12 +1,12 @@
 /** The caveats that follow a report's summary. */
 import { hasCompleteChangeLog, stepsAt, stepsToBlame } from "../changes/index.ts";
-import { unique } from "../core/index.ts";
+import { formatProbed, plural, unique } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import { entriesOf, type ControlKind, type Ledger } from "../ledger/index.ts";
 import { lastChangeOf, recoveredAtMsOf } from "../measure/index.ts";
 import { gapNote } from "./changes.ts";
-import { keepFirstItems } from "./escape.ts";
-import { seconds, toSentence } from "./format.ts";
+import { toSentence } from "./format.ts";
+import { plainText } from "./plain-text.ts";
 
 /** Lists the caveats. `notes` are those of the result that the summary has not used. */
 export function remarksOf(ledger: Ledger, result: DrillResult, notes: readonly string[]): readonly string[] {
@@ -14,7 +14,7 @@ export function remarksOf(ledger: Ledger, result: DrillResult, notes: readonly s
     controlNote(result),
     expectedFailureNote(result),
     ...(result.expected?.asExpected === true ? result.expected.details : []),
-    ...notes,
+    ...notes.map(plainText),
     disturbanceNote(result),
     gapNote(result),
     harmfulStepNote(ledger, result),
@@ -30,7 +30,10 @@ const MAX_NOTES_OF_CHECKS = 3;
 
 function notesOfChecks({ findings }: DrillResult): readonly string[] {
   const lines = findings.flatMap(({ notes = [] }) => notes.map((note) => `Note: ${note}.`));
-  return keepFirstItems(lines, MAX_NOTES_OF_CHECKS);
+  if (lines.length <= MAX_NOTES_OF_CHECKS) return lines;
+
+  const rest = plural(lines.length - MAX_NOTES_OF_CHECKS, "more note");
+  return [...lines.slice(0, MAX_NOTES_OF_CHECKS), `and ${rest}, in the report`];
 }
 
 /** What a pass shows for each of the extra runs of `--controls`, which omit the fault or the runbook. */
@@ -93,8 +96,9 @@ function harmfulStepNote(ledger: Ledger, { outcome, timeline }: DrillResult): st
 }
 
 /** Describes outages after writes first resumed, e.g. from a restart or `member add`. Null if there were none. */
-function laterOutagesNote(ledger: Ledger, { outcome, timeline }: DrillResult): string | null {
-  if (outcome !== "passed" && outcome !== "failed") return null;
+function laterOutagesNote(ledger: Ledger, { measurements, outcome, timeline }: DrillResult): string | null {
+  const isStillDown = Object.values(measurements.downtime ?? {}).some(({ isOngoing }) => isOngoing);
+  if (outcome !== "passed" || isStillDown) return null;
 
   const { firstServiceAtMs, injectedAtMs, steadyAgainSinceMs } = timeline;
   if (firstServiceAtMs === null || injectedAtMs === null || steadyAgainSinceMs === null) return null;
@@ -119,7 +123,7 @@ function laterOutagesNote(ledger: Ledger, { outcome, timeline }: DrillResult): s
     hasFailedSinceLastWrite = false;
   }
   if (downMs === 0) return null;
-  return `Service was back for good ${seconds(lastOutageEndMs - injectedAtMs, "up")} after the fault. Writes had resumed earlier, but stopped again for ${seconds(downMs)} in total.`;
+  return `Service was back for good ${formatProbed(lastOutageEndMs - injectedAtMs, "up")} after the fault. Writes had resumed earlier, but stopped again for ${formatProbed(downMs)} in total.`;
 }
 
 /** A shorter time without a failed write is part of every recovery. */
@@ -139,5 +143,5 @@ function lateChangeNote(ledger: Ledger, { timeline }: DrillResult): string | nul
   if (quietMs < MIN_QUIET_MS || steps.length === 0) return null;
 
   const places = unique(steps.map(({ file = ledger.header.runbook?.file, line }) => `${file}:${line}`));
-  return `The recovery lasts until the runbook's last change (${places.join(" or ")}), ${seconds(quietMs)} after the last failed write.`;
+  return `The recovery lasts until the runbook's last change (${places.join(" or ")}), ${formatProbed(quietMs)} after the last failed write.`;
 }

@@ -6,7 +6,7 @@ import { ledgerWithLoad } from "../../fixtures/ledgers/with-load.ts";
 import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { judge, type DrillResult, type Finding, type WriteTotals } from "../judge/index.ts";
 import { readLedger } from "../ledger/index.ts";
-import { count, formatRecoveryTime, unitlessSeconds, toSentence } from "./format.ts";
+import { count, formatRecoveryTime, seconds, toSentence } from "./format.ts";
 import { runReport } from "./run-report.ts";
 import { stepOutcome } from "./steps.ts";
 
@@ -36,11 +36,11 @@ test("says in the verdict what stood in, unless the ledger is too old to tell", 
 });
 
 test("rounds bounds outward", () => {
-  expect(unitlessSeconds(1100, "up")).toBe("1.10");
+  expect(seconds(1100, "up")).toBe("1.10 s");
   fc.assert(
     fc.property(fc.double({ min: 0, max: 1e7, noNaN: true }), (ms) => {
-      const low = Number(unitlessSeconds(ms, "down"));
-      const high = Number(unitlessSeconds(ms, "up"));
+      const low = Number.parseFloat(seconds(ms, "down"));
+      const high = Number.parseFloat(seconds(ms, "up"));
       expect(low * 1000).toBeLessThanOrEqual(ms + 1e-4);
       expect(high * 1000).toBeGreaterThanOrEqual(ms - 1e-4);
       expect(high - low).toBeLessThan(0.011);
@@ -49,16 +49,17 @@ test("rounds bounds outward", () => {
 });
 
 test("formats a recovery time as an interval, a bound or not measured", () => {
-  expect(formatRecoveryTime({ low: 8005, high: 8508, censored: false })).toBe("8.00 to 8.51 s");
-  expect(formatRecoveryTime({ low: 299_999, high: null, censored: true })).toBe("more than 299.99 s");
+  expect(formatRecoveryTime({ low: 8005, high: 8508, censored: false })).toBe("8.0 to 8.6 s");
+  expect(formatRecoveryTime({ low: 299_999, high: null, censored: true })).toBe("more than 299.9 s");
+  expect(formatRecoveryTime({ low: 56_300, high: 64_100, censored: false })).toBe("56 to 65 s");
   expect(formatRecoveryTime({ low: null, high: null, censored: false })).toBe("not measured");
 });
 
 test("summarizes a pass with its recovery time and its loss", () => {
   expect(report().summary).toBe(
-    "Recovered in 8.51 s; writes were possible after 4.60 s. No acknowledged write was lost.",
+    "Recovered in 8.6 s, and lost no acknowledged write. Writes were possible after 4.6 s.",
   );
-  expect(fact("full recovery")).toBe("8.00 to 8.51 s (RTO 1m: met)");
+  expect(fact("full recovery")).toBe("8.0 to 8.6 s (RTO 1m: met)");
 });
 
 test("never counts a write without a reply as lost", () => {
@@ -69,14 +70,19 @@ test("never counts a write without a reply as lost", () => {
 test("puts lost writes first, unless the recovery point allows them", () => {
   const lost = { low: 12, high: 134 };
   const bad = withWrites({ lost, lostGuaranteed: { low: 3, high: 3 }, lostTimeMs: 1234 });
-  expect(report({ outcome: "failed", ...bad }).summary).toBe(
-    "12 acknowledged writes were lost. Recovered in 8.51 s; writes were possible after 4.60 s.",
+  const findings: readonly Finding[] = [
+    { checkId: "configuration-kept", outcome: "failed", summary: "n1 has a bad setting.", details: [] },
+    { checkId: "acknowledged-writes-kept", outcome: "failed", reason: "lost-writes", summary: "Lost.", details: [] },
+  ];
+  expect(report({ outcome: "failed", findings, ...bad }).summary).toBe(
+    "12 of 907 acknowledged writes are lost, of which 3 should have survived.",
   );
+  expect(fact("full recovery", { findings })).toBe("none: healthy after 8.6 s, but data is lost");
   expect(fact("acknowledged writes lost", bad)).toContain(
-    "12 of 907 (1.24 s of data); 3 of the lost writes should have survived",
+    "12 of 907 (1.3 s of data); 3 of the lost writes should have survived",
   );
-  expect(report(withWrites({ lost, lostGuaranteed: { low: 0, high: 0 } })).summary).toBe(
-    "Recovered in 8.51 s; writes were possible after 4.60 s. 12 acknowledged writes were lost, as the recovery point allows.",
+  expect(report(withWrites({ lost, lostGuaranteed: { low: 0, high: 0 } })).headline).toBe(
+    "Recovered in 8.6 s, and lost 12 acknowledged writes, as the recovery point allows.",
   );
 });
 
@@ -96,9 +102,9 @@ test("gives the failed step as the reason, with its line and output", () => {
   const ledger = mapEntries(LEDGER, "step", (step) =>
     step.id === "replace-first" ? { ...step, exitCode: 7, outputTail: "\u001b[31mno quorum\u001b[0m\n" } : step,
   );
-  const { failedStep, problems, summary, undecided } = runReport(ledger, judge(ledger));
-  expect(summary).toMatch(/^Step "replace-first" failed on n2: exit 7 \(/);
-  expect(summary).toMatch(/exit 7 \(.*\.md:\d+\)\. Recovered in /);
+  const { failedStep, headline, problems, stop, undecided } = runReport(ledger, judge(ledger));
+  expect(headline).toMatch(/^Step "replace-first" failed on n2: exit 7 \(.*\.md:\d+\)\.$/);
+  expect(stop).toBeNull();
   expect(failedStep?.output).toBe("no quorum");
   expect(problems.map(({ outcome }) => outcome)).toEqual(["failed"]);
   expect(undecided).toEqual([]);
@@ -109,7 +115,7 @@ test("gives the failed check as the reason when no step failed", () => {
     outcome: "failed",
     findings: withFinding("configuration-kept", "failed", "n1 keeps the flag"),
   } as const;
-  expect(report(failed).summary).toMatch(/^n1 keeps the flag\. Recovered in/);
+  expect(report(failed).headline).toBe("n1 keeps the flag.");
 
   const open = { outcome: "inconclusive", findings: withFinding("members-agree", "inconclusive") } as const;
   expect(report(open).summary).toMatch(/^It is so\. Recovered in/);
@@ -150,13 +156,13 @@ test("marks the recovery time as unreliable unless timing-reliable has passed", 
 
 test("adds the time since the fault ended when there is no runbook", () => {
   const timeline = { ...sampleResult().timeline, faultEndedAtMs: 15_000 };
-  expect(report({ runbook: null, timeline }).summary).toContain("8.51 s, 0.57 s after the fault had ended;");
+  expect(report({ runbook: null, timeline }).summary).toContain("8.6 s, 0.6 s after the fault had ended,");
 });
 
 test("shows an assumed reaction time apart from the measured time", () => {
   const assumed = { assumedReactionMs: 300_000 };
   expect(fact("full recovery", assumed)).toBe(fact("full recovery"));
-  expect(fact("with people", assumed)).toMatch(/^308\.00 to 308\.51 s, .*assumed, not measured/);
+  expect(fact("with people", assumed)).toMatch(/^308\.0 to 308\.6 s, .*assumed, not measured/);
 });
 
 test("reports the k6 load for each phase", () => {
@@ -175,7 +181,7 @@ test("lists consequences apart from their cause, except for lost data", () => {
   const ids = ["configuration-kept", "survives-rolling-restart", "acknowledged-writes-kept"] as const;
   const findings = ids.map((checkId): Finding => ({ checkId, outcome: "failed", summary: checkId, details: [] }));
   expect(report({ outcome: "failed", findings })).toMatchObject({
-    problems: [findings[0], findings[2]],
+    problems: [findings[2], findings[0]],
     consequences: [findings[1]],
   });
 });

@@ -3,12 +3,14 @@ import { unique } from "../core/index.ts";
 import { entriesOf, hasSucceeded, type Ledger, type StepEntry } from "../ledger/index.ts";
 import { escapeOutput, keepLastChars } from "./escape.ts";
 import { UNKNOWN_TEXT } from "./format.ts";
+import { plainLines } from "./plain-text.ts";
 
 /** A failed step and the tail of its output. */
 export interface FailedStep {
   readonly step: StepEntry;
   /** The step's location in the runbook, as `file:line`. */
   readonly at: string;
+  /** The last lines that say something. */
   readonly output: string;
 }
 
@@ -55,12 +57,24 @@ export function failedStepOf({ entries, header }: Ledger): FailedStep | null {
   );
   if (step === undefined) return null;
 
-  const output = keepLastChars(escapeOutput(step.outputTail), MAX_OUTPUT_CHARS).replaceAll("\t", "  ").trimEnd();
+  const lines = plainLines(escapeOutput(step.outputTail).replaceAll("\t", "  "));
+  const output = keepLastChars(lines.join("\n"), MAX_OUTPUT_CHARS);
   const at =
     step.planLine === undefined
       ? `${step.file ?? header.runbook?.file}:${step.line}`
       : `${header.runbook?.plan?.file}:${step.planLine}`;
   return { step, at, output };
+}
+
+export function describeFailedStep({ at, step }: FailedStep): string {
+  const subject = step.planLine === undefined ? `Step "${step.id}"` : `The plan's own command for "${step.id}"`;
+  return `${subject} ${describeFailure(step)} (${at}).`;
+}
+
+/** Continues the step's name, e.g. "failed on n1: exit 1". */
+export function describeFailure(step: StepEntry): string {
+  const nodeSuffix = step.node === null ? "" : ` on ${step.node}`;
+  return `failed${nodeSuffix}: ${stepOutcome(step).text}`;
 }
 
 /** Ansible takes a play without hosts for a success, although none of its tasks has run. */

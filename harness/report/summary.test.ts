@@ -31,7 +31,7 @@ const failed = sampleResult({
 
 test("shows the outcome, the measurements and the failed checks", () => {
   const text = textOf(fromMarkdown(summaryOf(sampleResult())));
-  for (const part of ["PASSED: etcd loses its quorum for good", "8.00 to 8.51 s", `${CHECKED} of ${CHECKED} passed`]) {
+  for (const part of ["PASSED: etcd loses its quorum for good", "8.0 to 8.6 s", `${CHECKED} of ${CHECKED} passed`]) {
     expect(text).toContain(part);
   }
 

@@ -2,10 +2,11 @@
  * Renders `summary.md` for a CI job's summary page: the failures, then the numbers, then collapsed details. Untrusted
  * text is escaped, so it cannot create links, HTML elements or table cells.
  */
+import type { Finding } from "../judge/index.ts";
 import { diffLines, diffOfSteps, lastingChanges } from "./changes.ts";
 import { formatSecondsOr } from "./format.ts";
 import { stepDurationMs, stepOutcome } from "./steps.ts";
-import type { RunReport } from "./run-report.ts";
+import { newsOf, type RunReport } from "./run-report.ts";
 import { keepFirstItems } from "./escape.ts";
 import { codeBlock, collapsed, collapsedTable, joinMarkdownBlocks, mdEscape, table } from "./markdown.ts";
 
@@ -37,13 +38,15 @@ export function renderSummary(report: RunReport): string {
 
   return joinMarkdownBlocks([
     `## ${report.verdict.toUpperCase()}: ${mdEscape(result.title)}`,
-    `**${mdEscape(report.summary)}**`,
+    `**${mdEscape(report.headline)}**`,
+    mdEscape(report.context),
     ...report.advice.map(mdEscape),
     codeBlock(report.source?.lines),
+    mdEscape(report.stop ?? ""),
     codeBlock(failedStep?.output.split("\n")),
     codeBlock(report.logs),
     ...[...report.remarks, ...report.tips].map((text) => `> ${mdEscape(text)}`),
-    ...problems.map((item) => `- check ${mdEscape(item.checkId)} **${item.outcome}**: ${mdEscape(item.summary)}`),
+    ...problems.map((finding) => describeProblem(finding, report)),
     collapsedTable("Details", ["check", "detail"], details),
     table(["measurement", "value"], factRows).join("\n"),
     collapsedTable("Other checks that did not pass", ["check", "outcome", "reason"], otherCheckRows),
@@ -52,4 +55,10 @@ export function renderSummary(report: RunReport): string {
     collapsed("Left different", codeBlock(diffLines(lastingChanges(result)).map(({ text }) => text))),
     `Fault: ${mdEscape(result.fault.effect)} (${result.fault.proof}). Run ${mdEscape(result.runId)}, seed ${result.seed}, ${mdEscape(result.system)} on ${mdEscape(result.substrate)}.`,
   ]);
+}
+
+function describeProblem(finding: Finding, report: RunReport): string {
+  const heading = `- check ${mdEscape(finding.checkId)} **${finding.outcome}**`;
+  const news = newsOf(finding, report);
+  return news === "" ? heading : `${heading}: ${mdEscape(news)}`;
 }

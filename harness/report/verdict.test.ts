@@ -25,13 +25,14 @@ test("shows the summary, objectives, report and tips of a pass, in this order", 
   );
   expect(verdictOf(sampleResult({ findings })).replace(`${CHECKED - 1} passed`, "N passed")).toMatchInlineSnapshot(`
     "PASSED  etcd loses its quorum for good (etcd-quorum-loss, seed 7)
-    Recovered in 8.51 s; writes were possible after 4.60 s. No acknowledged write was lost.
-      Service was back for good 5.60 s after the fault. Writes had resumed earlier, but stopped again for 0.70 s in total.
+    Recovered in 8.6 s, and lost no acknowledged write.
+      Writes were possible after 4.6 s.
+      Service was back for good 5.6 s after the fault. Writes had resumed earlier, but stopped again for 0.7 s in total.
 
-      ✓ recovery time  8.51 s (RTO 1m; machine time only)
+      ✓ recovery time  8.6 s (RTO 1m; machine time only)
       ✓ data loss      0 of 907 writes (RPO 0s)
       ✓ checks         N passed (1 skipped)
-        runbook ended  7.95 s after the fault
+        runbook ended  8.0 s after the fault
         report         reports/run/report.html
 
     Tip: Try --upgrade.
@@ -45,12 +46,12 @@ test.for([
   [null, "?"],
 ] as const)("marks an objective whose met is %s with %s", ([met, sign]) => {
   const objectives = [{ id: "rto", limit: 90_000, measured: 8508, met }] as const;
-  expect(verdictOf(sampleResult({ objectives: [...objectives] }))).toContain(`${sign} recovery time  8.51 s (RTO 90s`);
+  expect(verdictOf(sampleResult({ objectives: [...objectives] }))).toContain(`${sign} recovery time  8.6 s (RTO 90s`);
 });
 
 test.for([
-  ["Ctrl-C", { message: "stopped at restore.md:31 on n1", stoppedStep: true }, /^Stopped at restore\.md:31 on n1\. /m],
-  ["a kill", { message: "The run was killed" }, /^Stopped after \S+\.md:\d+\. The run was killed\. /m],
+  ["Ctrl-C", { message: "stopped at restore.md:31 on n1", stoppedStep: true }, /^Stopped at restore\.md:31 on n1\.$/m],
+  ["a kill", { message: "The run was killed" }, /^Stopped after \S+\.md:\d+\.\n +The run was killed\. /m],
 ] as const)("names the line and counts no steps after %s", async ([, error, says]) => {
   const recorded = await readLedger(
     join(import.meta.dirname, "../../fixtures/ledgers/recorded/etcd-quorum-loss.passed.ndjson.gz"),
@@ -87,7 +88,7 @@ test.for([
 ] as const)("mentions missing hashes in a pass only if the data was too large: $says", ({ says, store }) => {
   const { header } = LEDGER;
   const spec = { ...header.spec, store };
-  const [, summary = ""] = verdictOf(sampleResult(), PLAIN, { ...LEDGER, header: { ...header, spec } }).split("\n");
+  const [, , summary = ""] = verdictOf(sampleResult(), PLAIN, { ...LEDGER, header: { ...header, spec } }).split("\n");
   expect(summary.includes("The members were compared key by key, not by hash")).toBe(says);
 });
 
@@ -107,7 +108,7 @@ test("shows a failed step's source and last output after the reason", () => {
   const outputTail = `${"first\n".repeat(9)}no \u001b[31mquorum\n`;
   const ledger = mapEntries(LEDGER, "step", (step) => ({ ...step, exitCode: 1, outputTail }));
   const text = verdictOf(sampleResult({ outcome: "failed" }), PLAIN, ledger);
-  expect(text).toMatch(/\nStep .*\n(    \d+ \| .*\n)+(    first\n){4}    no quorum\n/);
+  expect(text).toMatch(/Step .*\n(    \d+ \| .*\n)+    first \(9 times\)\n    no quorum\n/);
 });
 
 test("labels a control run", () => {

@@ -1,11 +1,11 @@
 /** The short verdict at the end of a run, for a terminal: what happened, the objectives, the report, and tips. */
 import { styleText } from "node:util";
 import { printable, type Outcome } from "../core/index.ts";
+import type { Finding } from "../judge/index.ts";
 import { summarizeLastingChanges } from "./changes.ts";
-import { headlineOf } from "./causes.ts";
 import { SIGN_BY_OUTCOME } from "./objectives.ts";
-import { describeFailedStep } from "./reasons.ts";
-import type { RunReport } from "./run-report.ts";
+import { plainText } from "./plain-text.ts";
+import { newsOf, type RunReport } from "./run-report.ts";
 import { keepFirstItems, keepFirstChars, escapeLine } from "./escape.ts";
 
 export interface RenderVerdictOptions {
@@ -15,12 +15,15 @@ export interface RenderVerdictOptions {
   readonly reportFile: string | null;
 }
 
-/** The number of findings to list. The rest are only counted. */
+/** The number of findings to list. The rest are only named. */
 const MAX_FINDINGS = 6;
 /** The length limit for a line of untrusted text. */
 const MAX_TEXT_CHARS = 300;
-/** The maximum number of lines shown of a step's source, a step's output or a check's details. */
+/** The limit for Drillbook's own sentences. They may list harms or what was not tested, of which none should be cut. */
+const MAX_SENTENCES_CHARS = 1500;
+/** The maximum number of lines shown of a step's source or output. */
 const MAX_EXCERPT_LINES = 5;
+const MAX_DETAILS = 3;
 
 const TEXT_STYLE_BY_OUTCOME: Readonly<Record<Outcome | "skipped", Parameters<typeof styleText>[0]>> = {
   passed: ["bold", "green"],
@@ -34,7 +37,12 @@ const TEXT_STYLE_BY_OUTCOME: Readonly<Record<Outcome | "skipped", Parameters<typ
 /** Renders the verdict with a trailing newline. */
 export function renderVerdict(report: RunReport, options: RenderVerdictOptions): string {
   const paragraphs = [
-    [...explanationLines(report, options), ...problemLines(report, options)],
+    [
+      ...openingLines(report, options),
+      ...causeLines(report),
+      ...problemLines(report, options),
+      ...report.remarks.map(sentenceLine),
+    ],
     tableLines(report, options),
     report.tips.map((tip) => `Tip: ${toSafeLine(tip)}`),
   ];
@@ -45,31 +53,34 @@ export function renderVerdict(report: RunReport, options: RenderVerdictOptions):
 
 /** Explains the failure of a drill that is paused. Leaves out the outcome and the figures, which are not final. */
 export function renderCause(report: RunReport): string {
-  const { failedStep, problems, result } = report;
-  const failures =
-    failedStep === null ? problems.slice(0, 1).map(({ summary }) => summary) : [describeFailedStep(failedStep)];
-  const summary = [headlineOf(result, failedStep), ...failures].join(" ").trim();
-
-  const [_heading, ...lines] = explanationLines(
-    { ...report, summary, remarks: [] },
-    { color: false, reportFile: null },
-  );
-  return [...lines, ...report.tips.map((tip) => `Tip: ${toSafeLine(tip)}`)].join("\n");
+  const { failedStep, headline, tips } = report;
+  // After a failed step, the checks have not run yet.
+  const opening = failedStep === null || report.stop === null ? [toSafeLine(headline, MAX_SENTENCES_CHARS)] : [];
+  return [...opening, ...causeLines(report), ...tips.map((tip) => `Tip: ${toSafeLine(tip)}`)].join("\n");
 }
 
-function explanationLines(report: RunReport, options: RenderVerdictOptions): readonly string[] {
-  const { failedStep, result, source } = report;
-  const verdict = colorize(result.outcome, report.verdict.toUpperCase(), options);
-  const output = failedStep?.output.split("\n").filter((line) => line !== "") ?? [];
+function openingLines({ context, headline, result, verdict }: RunReport, options: RenderVerdictOptions): string[] {
+  const outcome = colorize(result.outcome, verdict.toUpperCase(), options);
 
   return [
-    `${verdict}  ${toSafeLine(result.title)} (${toSafeLine(result.drillId)}, seed ${result.seed})`,
-    toSafeLine(report.summary, 2 * MAX_TEXT_CHARS),
-    ...report.advice.map((line) => `  ${toSafeLine(line, 2 * MAX_TEXT_CHARS)}`),
-    ...indent(4, keepFirstItems(source?.lines ?? [], MAX_EXCERPT_LINES)),
+    `${outcome}  ${toSafeLine(result.title)} (${toSafeLine(result.drillId)}, seed ${result.seed})`,
+    toSafeLine(headline, MAX_SENTENCES_CHARS),
+    ...(context === "" ? [] : [sentenceLine(context)]),
+  ];
+}
+
+function causeLines({ advice, failedStep, logs, source, stop }: RunReport): readonly string[] {
+  const output = failedStep?.output.split("\n").filter((line) => line !== "") ?? [];
+  const quote = indent(4, keepFirstItems(source?.lines ?? [], MAX_EXCERPT_LINES));
+  const stopLines = indent(2, stop === null ? [] : [stop]);
+  // A quote follows the sentence that names its line.
+  const isQuoteOfStop = source !== null && source.at === failedStep?.at && stop?.includes(source.at) === true;
+
+  return [
+    ...advice.map(sentenceLine),
+    ...(isQuoteOfStop ? [...stopLines, ...quote] : [...quote, ...stopLines]),
     ...indent(4, output.slice(-MAX_EXCERPT_LINES)),
-    ...indent(2, report.logs),
-    ...indent(2, report.remarks),
+    ...indent(2, logs),
   ];
 }
 
@@ -77,17 +88,19 @@ function problemLines(report: RunReport, options: RenderVerdictOptions): readonl
   const { consequences, problems, source } = report;
   const lines: string[] = [];
 
-  for (const [index, { checkId, details, outcome, summary }] of problems.slice(0, MAX_FINDINGS).entries()) {
-    const heading = `  check ${toSafeLine(checkId)} ${colorize(outcome, outcome, options)}`;
-    const isRepetition = report.summary.startsWith(summary);
-    lines.push(isRepetition ? heading : `${heading}: ${toSafeLine(summary)}`);
-    if (index === 0 && source === null) lines.push(...indent(4, keepFirstItems(details, MAX_EXCERPT_LINES)));
+  for (const [index, finding] of problems.slice(0, MAX_FINDINGS).entries()) {
+    const heading = `  check ${toSafeLine(finding.checkId)} ${colorize(finding.outcome, finding.outcome, options)}`;
+    const news = newsOf(finding, report);
+    lines.push(news === "" ? heading : `${heading}: ${toSafeLine(news)}`);
+
+    const details = finding.details.map(plainText).filter((detail) => !report.headline.includes(detail));
+    if (index === 0 && source === null) lines.push(...indent(4, keepFirstItems(details, MAX_DETAILS)));
   }
 
-  if (problems.length > MAX_FINDINGS) lines.push(`  and ${problems.length - MAX_FINDINGS} more, in the report`);
-  if (consequences.length > 0) {
-    lines.push(`  failed as a result: ${consequences.map(({ checkId }) => checkId).join(", ")}`);
-  }
+  const idsOf = (findings: readonly Finding[]): string => toSafeLine(findings.map(({ checkId }) => checkId).join(", "));
+  if (problems.length > MAX_FINDINGS)
+    lines.push(`  further checks that did not pass: ${idsOf(problems.slice(MAX_FINDINGS))}`);
+  if (consequences.length > 0) lines.push(`  failed as a result: ${idsOf(consequences)}`);
   return lines;
 }
 
@@ -115,11 +128,15 @@ function indent(spaces: number, lines: readonly string[]): readonly string[] {
   return lines.map((line) => " ".repeat(spaces) + toSafeLine(line));
 }
 
+function sentenceLine(text: string): string {
+  return `  ${toSafeLine(text, MAX_SENTENCES_CHARS)}`;
+}
+
 function formatRow(sign: string, label: string, text: string): string {
   return `  ${sign} ${label.padEnd(14)} ${text}`;
 }
 
 /** Truncates untrusted text and escapes it, so that it prints as one line. */
 function toSafeLine(text: string, maxChars = MAX_TEXT_CHARS): string {
-  return printable(escapeLine(keepFirstChars(text, maxChars)));
+  return printable(escapeLine(keepFirstChars(text, maxChars).replaceAll(/[\n\t]/g, " ")));
 }

@@ -72,9 +72,9 @@ async function runForSizes(
   { cwd, stderr, stdout }: Terminal,
 ): Promise<number> {
   const { runSeries } = await import("../../image/run-drills.ts");
-  const { markdown, outcome, reportDir } = await runSeries("sizes", { drill, options }, caller);
+  const { outcome, reportDir, text } = await runSeries("sizes", { drill, options }, caller);
 
-  stdout.write(markdown);
+  stdout.write(printableLines(text));
   stderr.write(`\nWrote sizes.md and sizes.svg to ${printableLines(pathForDisplay(reportDir, cwd))}.\n`);
   return exitCodeOf(outcome);
 }

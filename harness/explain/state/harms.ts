@@ -2,15 +2,10 @@
 import { stepsOf, type Difference } from "../../changes/index.ts";
 import type { Diagnosis, FailedRun } from "../diagnosis.ts";
 
-/** The summary opens the verdict. The check lists all. */
-const MAX_NAMED_HARMS = 2;
-
 /** Names each harm once, for the first node that has it. */
 export function blameHarms(harms: readonly Difference[]): Pick<Diagnosis, "harms" | "steps" | "summary"> {
   const texts = [...Map.groupBy(harms, ({ name }) => name).values()].map(([first]) => first?.text);
-  const rest = texts.length > MAX_NAMED_HARMS ? `; and ${texts.length - MAX_NAMED_HARMS} more` : "";
-
-  return { summary: `${texts.slice(0, MAX_NAMED_HARMS).join("; ")}${rest}.`, steps: stepsOf(harms), harms };
+  return { summary: `${texts.join("; ")}.`, steps: stepsOf(harms), harms };
 }
 
 /** Without steps, a cause would only repeat the check's finding. */

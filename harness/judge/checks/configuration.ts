@@ -6,6 +6,18 @@ import type { Evidence } from "../evidence.ts";
 import { restartGapReason } from "../gaps.ts";
 import { findUnrestartedNodes } from "./restarted-members.ts";
 
+/** The summary names one harm. What shuts clients out, or gives away the cluster, comes before any other. */
+const GRAVEST_KINDS: readonly Difference["kind"][] = [
+  "address-lost",
+  "token-refused",
+  "secret-on-worker",
+  "key-readable",
+  "data-readable",
+  "role-granted",
+  "ca-added",
+  "file-writable",
+];
+
 export function judgeConfigurationKept(evidence: Evidence): CheckResult {
   const {
     allowed = [],
@@ -38,7 +50,7 @@ function failIfHarmed(
   details: readonly string[],
   evidence: Evidence,
 ): CheckResult | undefined {
-  const [first] = harmful;
+  const first = GRAVEST_KINDS.flatMap((grave) => harmful.filter(({ kind }) => kind === grave))[0] ?? harmful[0];
   if (first === undefined) return undefined;
 
   const names = unique(harmful.map(({ name }) => name));

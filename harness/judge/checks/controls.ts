@@ -1,5 +1,5 @@
 /** Checks for control runs, which omit the fault or the runbook to show that the drill's result depends on both. */
-import { formatMs, unique } from "../../core/index.ts";
+import { formatMs, formatProbed, unique } from "../../core/index.ts";
 import type { CheckId, LedgerEntry, StepEntry } from "../../ledger/index.ts";
 import { endsRecoveryWait, longestProbeGap, healthWithoutRunbook, type Recovery } from "../../measure/index.ts";
 import { spanAfterFault } from "../excuses.ts";
@@ -354,6 +354,6 @@ function judgeStayedDown(evidence: Evidence, sinceMs: number): CheckResult {
 }
 
 function describeDowntime({ recoveryTimeMs: { low, high } }: Pick<Recovery, "recoveryTimeMs">): string {
-  if (high !== null) return `steady again ${formatMs(high, "up")} after the injection`;
-  return low === null ? "never down" : `not steady again for at least ${formatMs(low, "down")}`;
+  if (high !== null) return `steady again ${formatProbed(high, "up")} after the injection`;
+  return low === null ? "never down" : `not steady again for at least ${formatProbed(low, "down")}`;
 }

@@ -1,5 +1,5 @@
 /** Checks for lost, resurrected and duplicated writes. */
-import { formatMs, plural } from "../../core/index.ts";
+import { formatLimit, formatProbed, plural } from "../../core/index.ts";
 import { countUniqueKeys, type WriteAudit, type InvalidRead } from "../write-audit.ts";
 import { broken, failed, inconclusive, passed, proven, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import { describeLoss, printable, type Evidence } from "../evidence.ts";
@@ -50,6 +50,7 @@ export const DATA_CHECKS = {
       "etcd promises that every completed operation is durable, and that an operation is complete once the client has its answer.",
     source: ETCD_GUARANTEES_URL,
     appliesTo: FULL_RUNS,
+    causes: ["loss-within-objective"],
     ignoresUnansweredWrites: true,
     judge: (evidence) => {
       const { audit } = evidence;
@@ -197,8 +198,9 @@ export const DATA_CHECKS = {
       const { rpoMs } = spec.objectives;
       const lostCount = audit.lost.length;
       const forbiddenLossCount = audit.lost.filter((lostWrite) => !lostWrite.afterRecoveryPoint).length;
-      const objectiveText = rpoMs === null ? "the runbook promises to keep nothing" : `the RPO is ${formatMs(rpoMs)}`;
-      const loss = `${lostCount} acknowledged writes are lost (${formatMs(lostTimeMs(audit.lost, timeline.injectedAtMs), "up")} of data)`;
+      const objectiveText =
+        rpoMs === null ? "the runbook promises to keep nothing" : `the RPO is ${formatLimit(rpoMs)}`;
+      const loss = `${lostCount} acknowledged writes are lost (${formatProbed(lostTimeMs(audit.lost, timeline.injectedAtMs), "up")} of data)`;
       if (forbiddenLossCount > 0) {
         const summary = `${loss}, of which ${forbiddenLossCount} should have survived; ${objectiveText}.`;
         return proven(summary);
@@ -245,7 +247,7 @@ function lossFailure(evidence: Evidence, lostWrites: readonly LostWrite[], misse
       : "";
 
   const summary = `${lostWrites.length} of ${acknowledged} acknowledged writes are lost but should have survived.${backupNote}`;
-  return proven(summary, [...lostWrites.map(describeLoss), ...missedPuts]);
+  return { ...proven(summary, [...lostWrites.map(describeLoss), ...missedPuts]), reason: "lost-writes" };
 }
 
 /** Whether every write that had to survive was still there after the recovery. */

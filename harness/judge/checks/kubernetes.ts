@@ -108,7 +108,9 @@ function kubernetesCheck(
 
       const { atMs, holds, problems } = last;
       if (holds === null) return inconclusive(`It could not be observed: ${problems[0]}.`, problems);
-      return failed(`The API is back, but ${problems[0]}.`, problems, {
+
+      const opening = isApiBack ? "The API is back, but" : "The cluster did not recover:";
+      return failed(`${opening} ${problems[0]}.`, problems, {
         fromMs: Math.max(first.sentAtMs, atMs - LAST_TRIES_MS),
         untilMs: atMs,
       });

@@ -188,7 +188,7 @@ export const MEMBER_CHECKS = {
       const describeAlarms = ({ node, alarms }: MemberStatus): string[] =>
         (alarms ?? []).filter((alarm) => /^[A-Z][A-Z_]*$/.test(alarm)).map((alarm) => `${node} reports ${alarm}`);
       const alarms = quietPeriodProblems(evidence, (statuses) => statuses.flatMap(describeAlarms));
-      if (alarms.length > 0) return failed("The recovered cluster has an alarm.", alarms);
+      if (alarms.length > 0) return failed("The cluster has an alarm.", alarms);
       return passIfReported(evidence, "alarms", "No member reported an alarm after the recovery or after the restart.");
     },
   },

@@ -186,14 +186,14 @@ const planted: readonly PlantedBugCase[] = [
     "the recovery exceeds the RTO",
     withSpec(healthy, { objectives: { ...healthy.header.spec.objectives, rtoMs: 5000 } }),
     "failed",
-    /between 7.94 s and 8.0/,
+    /took 7\.9 to 8\.1 s/,
   ],
   [
     "recovery-time-within-objective",
     "the RTO lies within the measured interval",
     withSpec(healthy, { objectives: { ...healthy.header.spec.objectives, rtoMs: 7975 } }),
     "inconclusive",
-    /between/,
+    /7\.9 to 8\.1 s/,
   ],
   [
     "recovery-time-within-objective",

@@ -1,5 +1,5 @@
 /** Checks that the cluster serves clients again, through every member. */
-import { formatMs, plural, unique } from "../../core/index.ts";
+import { formatMs, listOf, plural, unique } from "../../core/index.ts";
 import type { PromisedService } from "../../ledger/index.ts";
 import type { Span } from "../../measure/index.ts";
 import { excusableSpan, spanAfterFault } from "../excuses.ts";
@@ -47,8 +47,13 @@ export const SERVICE_CHECKS = {
         return inconclusive("The wait for convergence was cut short.", status.problems);
       }
       if (endProblems.late.length > 0) {
-        const ongoingProblems = [...describeMembersOfOtherClusters(evidence), ...endProblems.ongoing];
-        const [mainProblem = `it was not steady for ${holdText} by the end of the wait`] = ongoingProblems;
+        const strays = describeMembersOfOtherClusters(evidence);
+        const ongoingProblems = [...strays, ...endProblems.ongoing];
+        const mainProblem =
+          strays[0] ??
+          describeOutage(endProblems.nodesWithoutWrites, evidence) ??
+          ongoingProblems[0] ??
+          `it was not steady for ${holdText} by the end of the wait`;
         const details = ongoingProblems.length > 0 ? ongoingProblems : endProblems.late;
         const span = hasWrongMembers(evidence) ? undefined : excusableSpan(evidence, spanAfterFault(evidence));
         return failed(`The cluster did not recover: ${mainProblem}.`, details, span);
@@ -221,6 +226,14 @@ function judgeNodeWrites({ all, spec }: Evidence, node: string, { fromMs, untilM
   const failingForMs = lastProbe.sentAtMs - (failureStreak[0]?.sentAtMs ?? lastProbe.sentAtMs);
   const message = `none of the last ${failureStreak.length} writes in ${formatMs(failingForMs)} was acknowledged (${lastProbe.reason ?? "no reason is recorded"})`;
   return { verdict: failingForMs >= spec.serviceProbe.timeoutMs ? "none" : "unknown", detail: message };
+}
+
+function describeOutage(nodesWithoutWrites: readonly string[], { nodes }: Evidence): string | undefined {
+  if (nodesWithoutWrites.length === 0) return undefined;
+  if (nodesWithoutWrites.length === 1) return `${nodesWithoutWrites[0]} takes no writes`;
+
+  const areAllDown = nodes.every((node) => nodesWithoutWrites.includes(node));
+  return areAllDown ? "no member takes writes" : `${listOf(nodesWithoutWrites)} take no writes`;
 }
 
 /** Whether the wait ended with members of different clusters, or a wrong number of them. More time mends neither. */

@@ -1,5 +1,5 @@
 /** Checks whether the recovery time is reliable and meets the RTO. */
-import { formatMs } from "../../core/index.ts";
+import { formatLimit, formatMs, formatProbed, formatProbedRange } from "../../core/index.ts";
 import { alertRule, loopLag, MAX_HOLD_GAP_MS, type Span } from "../../measure/index.ts";
 import { failed, inconclusive, passed, type Checks, type CheckResult, type DrillFacts } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
@@ -27,7 +27,7 @@ export const TIME_CHECKS = {
     judge: (evidence) => {
       const { low, high, censored } = evidence.recovery.recoveryTimeMs;
       const rtoMs = evidence.spec.objectives.rtoMs;
-      const objectiveText = `the objective is ${formatMs(rtoMs)}`;
+      const objectiveText = `the objective is ${formatLimit(rtoMs)}`;
       if (low === null) return inconclusive(`No recovery time was measured; ${objectiveText}.`);
 
       const reliability = judgeTimeReliability(evidence);
@@ -35,8 +35,7 @@ export const TIME_CHECKS = {
         return inconclusive(`The recovery time cannot be trusted; ${objectiveText}.`, [reliability.summary]);
       }
 
-      const lowText = formatMs(low, "down");
-      const durationText = high === null ? `more than ${lowText}` : `between ${lowText} and ${formatMs(high, "up")}`;
+      const durationText = high === null ? `more than ${formatProbed(low, "down")}` : formatProbedRange(low, high);
       const summary = `The recovery took ${durationText}; ${objectiveText}.`;
       if (low > rtoMs) return judgeMiss(evidence, low - rtoMs, summary);
       if (censored) return inconclusive(summary, [], ["never-steady-again"]);

@@ -103,7 +103,7 @@ test("orders the sections and collapses those that passed", () => {
 
 test("shows the numbers of the result", () => {
   const whole = textOf(parsed(renderPage(LEDGER, sampleResult()))).replace(/\s+/g, " ");
-  for (const part of ["8.00 to 8.51 s", "0 of 907 (RPO", "211 refused; 123 got no reply"]) {
+  for (const part of ["8.0 to 8.6 s", "0 of 907 (RPO", "211 refused; 123 got no reply"]) {
     expect(whole).toContain(part);
   }
 });
@@ -116,7 +116,7 @@ test("opens with the failed step's source and output, and shows each step's resu
   const { line } = ledger.entries.find((step) => step.kind === "step" && step.id === "replace-first") as StepEntry;
   const [fence = "", command = ""] = RUNBOOK_RECORD.text.split("\n").slice(line - 1);
   expect(byId(html, "failure")).toContain(`${line} | ${fence} ${line + 1} | ${command}`);
-  expect(byId(html, "failure")).toContain("Output of replace-first it failed ");
+  expect(byId(html, "failure")).toContain("Its output it failed ");
 
   const blocks = elements(parsed(html)).filter((element) => String(element.properties["className"]) === "block");
   const texts = blocks.map((element) => textOf(element).replace(/\s+/g, " "));

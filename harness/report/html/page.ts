@@ -52,10 +52,11 @@ export function renderPage(ledger: Ledger, result: DrillResult): string {
   });
 }
 
-function renderBanner({ objectives, remarks, result, summary, verdict }: RunReport): Element {
+function renderBanner({ context, headline, objectives, remarks, result, verdict }: RunReport): Element {
   const startMinute = result.startedAt.slice(0, 16).replace("T", " ");
   return banner(result.outcome, verdict, result.title, [
-    h("p.meaning", summary),
+    h("p.meaning", h("strong", headline)),
+    h("p", context),
     h("ul.objectives", objectives.map(renderObjective)),
     list("remarks", remarks),
     h("p.brand", `Drillbook · ${result.drillId} · seed ${result.seed} · ${startMinute} UTC`),
@@ -81,12 +82,12 @@ function renderSource({ after = [], at, before = [], lines }: NonNullable<RunRep
   ]);
 }
 
-function failureSection({ advice, failedStep, logs, problems, source }: RunReport): Element | null {
+function failureSection({ advice, failedStep, logs, problems, source, stop }: RunReport): Element | null {
   const excerpt = (caption: string, text: string): Element => h("div", [note(caption), preformatted(text)]);
   const parts = [
     list("cautions", advice),
     source === null ? null : renderSource(source),
-    failedStep === null ? null : h(".error", excerpt(`Output of ${failedStep.step.id}`, failedStep.output || "(none)")),
+    failedStep === null ? null : h(".error", excerpt(stop ?? "Its output", failedStep.output || "(no output)")),
     logs.length === 0 ? null : h(".error", excerpt("Last errors of the members", logs.join("\n"))),
     ...problems.map(renderFinding),
   ].filter((part) => part !== null);

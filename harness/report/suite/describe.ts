@@ -1,5 +1,5 @@
 /** The phrases and the order that all reports on several runs share. */
-import { listOf, OUTCOMES_WORST_FIRST } from "../../core/index.ts";
+import { formatProbed, listOf, OUTCOMES_WORST_FIRST } from "../../core/index.ts";
 import {
   attemptNumberOf,
   forbiddenSkipsOf,
@@ -8,7 +8,7 @@ import {
   type SuiteDrill,
   type SuiteResult,
 } from "../../judge/index.ts";
-import { count, describeData, formatRecoveryTime, seconds, UNKNOWN_TEXT } from "../format.ts";
+import { count, describeData, formatRecoveryTime, UNKNOWN_TEXT } from "../format.ts";
 
 /** Sorts drills by outcome: failures first, skipped drills last. */
 export function sortWorstFirst(drills: readonly SuiteDrill[]): readonly SuiteDrill[] {
@@ -104,7 +104,7 @@ export function describeRecoveryTime({ recovery: { bound, medianMs, runs }, runs
   const boundText =
     bound === null
       ? "no upper bound"
-      : `at least ${Math.floor(bound.share * 100)} of 100 recoveries take at most ${seconds(bound.atMostMs, "up")} (95 % confidence)`;
+      : `at least ${Math.floor(bound.share * 100)} of 100 recoveries take at most ${formatProbed(bound.atMostMs, "up")} (95 % confidence)`;
   return `median ${median} of ${runs} runs; ${boundText}${data}`;
 }
 

@@ -31,7 +31,7 @@ const suite = suiteOf(
 describe("the reports of several drills", () => {
   test("give each drill's outcome and reason, including drills that did not run", () => {
     for (const text of [renderSuiteSummary(suite), renderSuitePage(suite), renderSuiteVerdict(suite)]) {
-      expect(text).toMatch(/8\.00 to 8\.51 s/);
+      expect(text).toMatch(/8\.0 to 8\.6 s/);
       expect(text).toMatch(/4 drills: 1 failed, 1 inconclusive, 1 passed, 1 skipped/);
       expect(text).toMatch(/It was not run/);
       expect(text).toMatch(/no bridge/);
@@ -47,7 +47,7 @@ describe("the reports of several drills", () => {
 
   test("count no write without a reply as lost", () => {
     expect(suite.drills[0]?.lostWrites?.high).toBeGreaterThan(0);
-    expect(renderSuiteSummary(suite)).toContain("| a | passed | 8.00 to 8.51 s | 0 |");
+    expect(renderSuiteSummary(suite)).toContain("| a | passed | 8.0 to 8.6 s | 0 |");
   });
 
   test("escape untrusted text", () => {
@@ -65,8 +65,7 @@ describe("the reports of several drills", () => {
 
 test("give the median and an upper bound for several runs", () => {
   const runs = [1, 2].map((seed) => runRecord(sampleResult({ drillId: "a", seed }), run));
-  const messages =
-    "median 8.00 to 8.51 s of 2 runs; at least 22 of 100 recoveries take at most 8.51 s (95 % confidence)";
+  const messages = "median 8.0 to 8.6 s of 2 runs; at least 22 of 100 recoveries take at most 8.6 s (95 % confidence)";
   expect(renderSuiteVerdict(suiteOf(["a"], runs, 2))).toContain(messages);
   expect(renderSuiteVerdict(suiteOf(["a"], runs, 3))).toContain("no upper bound");
 });

@@ -4,6 +4,7 @@ import { addTestCase, newJunitReport } from "../junit.ts";
 import { joinMarkdownBlocks, mdEscape, table } from "../markdown.ts";
 import { escapeLine } from "../escape.ts";
 import { writeReport } from "../files.ts";
+import { textTable } from "../format.ts";
 import {
   describeRecoveryTime,
   describeRun,
@@ -28,12 +29,7 @@ export function renderSuiteVerdict(suite: SuiteResult): string {
     lines.push(...outcomeReasons(drill).map((reason) => `    ${reason}`));
   }
 
-  const rows = interruptionTable(suite);
-  const widthOf = (column: number): number => Math.max(...rows.map((row) => row[column]?.length ?? 0));
-  for (const row of rows) {
-    const cells = row.map((cell, column) => cell.padEnd(widthOf(column)));
-    lines.push(`  ${cells.join("  ").trimEnd()}`);
-  }
+  lines.push(...textTable(interruptionTable(suite)));
 
   return `${lines.join("\n")}\n`;
 }

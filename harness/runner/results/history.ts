@@ -3,10 +3,11 @@ import { existsSync, globSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { badInput, messageOf, PROGRAM } from "../../core/index.ts";
 import { renderHistory, renderHistoryPage, renderMetrics, trendsOf } from "../../history/index.ts";
-import { RUN_RECORD, runRecord, type RunRecord } from "../../judge/index.ts";
+import { RUN_RECORD, type RunRecord } from "../../judge/index.ts";
 import { historyDir } from "../load/catalogue.ts";
 import { judgeStoredRun } from "./stored-run.ts";
 import { isRunId, LEDGER_FILE, namesIn, RESULT_FILE, writeAtomically } from "./run-folder.ts";
+import { recordOf } from "./record.ts";
 
 /** A run without a result was killed if its ledger has been silent for this long. It may have run on another host. */
 const SILENCE_MS = 15 * 60_000;
@@ -90,7 +91,7 @@ async function addRun(runId: string, { cwd, note, out }: HistoryOptions): Promis
     return undefined;
   }
 
-  const record = runRecord(result, { header: ledger.header });
+  const record = recordOf({ ledger, result });
   if (record.runId !== runId || !runId.includes(record.drillId)) {
     throw new Error(`its ledger is that of ${record.runId}.`);
   }

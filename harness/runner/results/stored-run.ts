@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError, pathForDisplay } from "../../core/index.ts";
-import { judge, lostKeysText, runRecord, serializeResult, type DrillResult } from "../../judge/index.ts";
+import { judge, lostKeysText, serializeResult, type DrillResult } from "../../judge/index.ts";
 import {
   ledgerDigest,
   readLedger,
@@ -15,6 +15,7 @@ import { renderVerdict, runReport, writeReports } from "../../report/index.ts";
 import { readJsonOrNull } from "./past-runs.ts";
 import type { RunEnd } from "../reporter.ts";
 import { LEDGER_FILE, LOST_KEYS_FILE, RECORD_FILE, RESULT_FILE, writeAtomically } from "./run-folder.ts";
+import { recordOf } from "./record.ts";
 
 /** A run's ledger, and the result (verdict and measurements) computed from it. */
 export interface JudgedRun {
@@ -66,7 +67,7 @@ export async function assertLedgerUnchanged(runDir: string): Promise<void> {
 function writeResult(runDir: string, { ledger, result, resultText }: JudgedRun): void {
   const lostKeysFileText = lostKeysText(ledger);
   writeIfChanged(join(runDir, RESULT_FILE), resultText);
-  writeIfChanged(join(runDir, RECORD_FILE), `${JSON.stringify(runRecord(result, ledger), null, 2)}\n`);
+  writeIfChanged(join(runDir, RECORD_FILE), `${JSON.stringify(recordOf({ ledger, result }), null, 2)}\n`);
   if (lostKeysFileText === "") rmSync(join(runDir, LOST_KEYS_FILE), { force: true });
   else writeIfChanged(join(runDir, LOST_KEYS_FILE), lostKeysFileText);
 }

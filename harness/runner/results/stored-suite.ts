@@ -6,7 +6,6 @@ import {
   isReplaced,
   judgeSuite,
   parseSuite,
-  runRecord,
   serializeSuite,
   type DrillResult,
   type RunRecord,
@@ -17,6 +16,7 @@ import type { Events } from "../events.ts";
 import type { Summary } from "../reporter.ts";
 import { makeRunFolder, SUITE_FILE, writeAtomically } from "./run-folder.ts";
 import { judgeStoredRun, type JudgedRun } from "./stored-run.ts";
+import { recordOf } from "./record.ts";
 
 /**
  * Writes a new suite's folder next to those of its runs. A write error only warns.
@@ -77,7 +77,7 @@ export async function judgeStoredSuite(
     }
 
     await onRunJudged(runDir, judgedRun);
-    runs.push(runRecord(result, { ...run, header: judgedRun.ledger.header, before: previousResult }));
+    runs.push(recordOf(judgedRun, { ...run, before: previousResult }));
     if (!isReplaced(run, storedRuns)) previousResult = result;
   }
 

@@ -86,12 +86,12 @@ export async function compareRunbooks(
 function describeSide({ ledger, result }: JudgedRun, checkout: string): RunPair[Side] {
   // The comment names files as the repository does, not as the temporary checkout does.
   const inRepository = (text: string): string => text.replaceAll(`${checkout}/`, "");
-  const { advice, summary } = runReport(ledger, result);
+  const { advice, stop, summary } = runReport(ledger, result);
 
   return {
     result,
     summary: inRepository(summary),
-    advice: advice.map(inRepository),
+    advice: [...advice, ...(stop === null ? [] : [stop])].map(inRepository),
     runbook: ledger.header.runbook?.text ?? "",
   };
 }

@@ -27,7 +27,8 @@ export interface RtoResult {
 
 export interface SizesResult {
   readonly outcome: Outcome;
-  readonly markdown: string;
+  /** For the terminal. */
+  readonly text: string;
   /** Holds sizes.md and sizes.svg. */
   readonly reportDir: string;
 }
@@ -84,8 +85,8 @@ export async function measureSizes(name: string, options: RtoOptions, caller: Ca
     samples.push({ gigabytes, runs, copyMs: await timeOneCopy(gigabytes * 1e9) });
   }
 
-  const { markdown, outcome, svg } = renderSizes(samples, objective);
+  const { markdown, outcome, svg, text } = renderSizes(samples, objective);
   writeAtomically(join(out, "sizes.svg"), svg);
   writeAtomically(join(out, "sizes.md"), `${markdown}\n![Recovery time against the size of the data](sizes.svg)\n`);
-  return { outcome, markdown, reportDir: out };
+  return { outcome, text, reportDir: out };
 }

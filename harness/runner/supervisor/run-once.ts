@@ -8,6 +8,7 @@ import { newRunId } from "../results/run-folder.ts";
 import type { Session } from "../session.ts";
 import { NeedsContainersError, writeSkippedRun } from "./skipped-run.ts";
 import type { FinishedRun } from "./finish-run.ts";
+import { recordOf } from "../results/record.ts";
 
 /** What sets a run apart from the session's options. By default it is the drill itself, with its runbook as written. */
 export type RunSpec = Pick<RunRequest, "drill" | "seed"> & Partial<RunRequest>;
@@ -81,7 +82,7 @@ async function reportEnd(session: Session, run: FinishedRun, place: SuitePlace):
   const { verdictsOf } = await import("../results/stored-run.ts");
 
   const { connectionHelp, ledger, problems, result, runDir } = run;
-  const record = runRecord(result, { ...place, header: ledger.header, problems: [...problems] });
+  const record = recordOf({ ledger, result }, { ...place, problems: [...problems] });
   const runEnd: RunEnd = {
     runId: result.runId,
     drillId: result.drillId,

@@ -17,7 +17,7 @@ export const pkiLost: Mistake = {
     if (writes.length === 0 && hasCompleteChangeLog(run.ledger)) return undefined;
 
     return {
-      summary: "The API is back, but the old kubeconfig is not accepted.",
+      summary: "The old kubeconfig is not accepted.",
       steps: stepsOf(writes.map((write) => originOf(run, write))),
       action: "made a new CA.",
       fix: `back up ${PKI}, and put it back before kubeadm init.`,

@@ -1,0 +1,67 @@
+/** Ranks failed checks by how grave their harm is. Lost data and a dead service come before a setting. */
+import type { CheckId } from "../ledger/index.ts";
+import type { DrillResult, Finding } from "./result.ts";
+
+const LOST_DATA: readonly CheckId[] = [
+  "acknowledged-writes-kept",
+  "loss-within-objective",
+  "second-start-harmless",
+  "read-back-complete",
+  "objects-intact",
+];
+
+const DEAD_SERVICE: readonly CheckId[] = [
+  "credentials-accepted",
+  "converged",
+  "new-pods-run",
+  "services-routed",
+  "survives-rolling-restart",
+  "every-member-writes",
+];
+
+const WRONG_DATA: readonly CheckId[] = [
+  "members-agree",
+  "restart-keeps-data",
+  "no-stale-values",
+  "transactions-atomic",
+  "no-duplicate-writes",
+  "linearizable",
+];
+
+/** Any other check comes after these, in the order of the checks. */
+const GRAVEST_FIRST: readonly CheckId[] = [
+  ...LOST_DATA,
+  ...DEAD_SERVICE,
+  "second-cluster-unharmed",
+  ...WRONG_DATA,
+  "damage-repaired",
+  "every-step-ran",
+  "watches-complete",
+  "revision-monotonic",
+];
+
+export function sortGravestFirst(findings: readonly Finding[]): readonly Finding[] {
+  const rankOf = ({ checkId }: Finding): number =>
+    GRAVEST_FIRST.includes(checkId) ? GRAVEST_FIRST.indexOf(checkId) : GRAVEST_FIRST.length;
+  return findings.toSorted((first, second) => rankOf(first) - rankOf(second));
+}
+
+export function isAboutLostData({ checkId }: Finding): boolean {
+  return LOST_DATA.includes(checkId);
+}
+
+export function isAboutDeadService({ checkId }: Finding): boolean {
+  return DEAD_SERVICE.includes(checkId);
+}
+
+/**
+ * Why a cluster that became healthy again has not recovered all the same, so that its time is no recovery time.
+ * Undefined if it has recovered, or never became healthy.
+ */
+export function flawOfRecovery({ findings, measurements }: DrillResult): "lost-data" | "dead-service" | undefined {
+  if (measurements.recoveryTimeMs.high === null) return undefined;
+
+  const failures = findings.filter(({ isExcused, outcome }) => outcome === "failed" || isExcused);
+  if (failures.some(isAboutLostData)) return "lost-data";
+  return failures.some(isAboutDeadService) ? "dead-service" : undefined;
+}

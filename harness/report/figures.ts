@@ -1,0 +1,72 @@
+/** The recovery time and the lost writes in words. A failed run has them only in its table. */
+import { formatProbed } from "../core/index.ts";
+import { flawOfRecovery, type DrillResult } from "../judge/index.ts";
+import type { Ledger } from "../ledger/index.ts";
+import { timeAfterFaultMs, unreliableTimeNote } from "./facts.ts";
+import { count, formatUpperBound } from "./format.ts";
+import { isRecoveryUndecided } from "./objectives.ts";
+
+/** The first sentence is the headline of a pass. */
+export function describeFigures(ledger: Ledger, result: DrillResult): readonly string[] {
+  const loss = describeLoss(ledger, result);
+
+  // Without the runbook, the store may be steady at once while the damage remains.
+  const control = result.findings.find(({ checkId }) => checkId === "did-not-converge");
+  if (control?.outcome === "passed") return [control.summary, ...lossSentence(loss)];
+  if (flawOfRecovery(result) !== undefined) return [];
+
+  const recovery = describeRecovery(result);
+  if (recovery === undefined) return [...describeMissingRecovery(result), ...lossSentence(loss)];
+
+  return [loss === undefined ? `${recovery}.` : `${recovery}, and lost ${loss}.`, ...describeFirstWrite(result)];
+}
+
+function lossSentence(loss: string | undefined): readonly string[] {
+  return loss === undefined ? [] : [`The cluster lost ${loss}.`];
+}
+
+function describeRecovery(result: DrillResult): string | undefined {
+  const { measurements, runbook, timeline } = result;
+  const time = formatUpperBound(measurements.recoveryTimeMs);
+  if (time === undefined) return undefined;
+
+  const settling = measurements.parts.find(({ part }) => part === "settling");
+  const selfHealingNote =
+    runbook !== null || timeline.faultEndedAtMs === null || settling === undefined
+      ? ""
+      : `, ${formatProbed(settling.durationMs, "up")} after the fault had ended`;
+  return `Recovered in ${time}${unreliableTimeNote(result)}${selfHealingNote}`;
+}
+
+function describeMissingRecovery(result: DrillResult): readonly string[] {
+  const { low } = result.measurements.recoveryTimeMs;
+  if (low === null) return [];
+
+  const unsteadyState = isRecoveryUndecided(result)
+    ? "The recovery was not confirmed"
+    : "The cluster had not recovered";
+  const state = result.timeline.steadyAgainSinceMs === null ? unsteadyState : "No new pod served";
+  return [`${state} after ${formatProbed(low, "down")}.`];
+}
+
+/** Says nothing if the first write came too close to the recovery for the probes to tell them apart. */
+function describeFirstWrite({ measurements, timeline }: DrillResult): readonly string[] {
+  const writableMs = timeAfterFaultMs(timeline.firstServiceAtMs, timeline);
+  if (writableMs === undefined || writableMs >= (measurements.recoveryTimeMs.low ?? 0)) return [];
+
+  return [`Writes were possible after ${formatProbed(writableMs, "up")}.`];
+}
+
+/** Continues "lost". Undefined if the loss is not known. */
+function describeLoss({ header }: Ledger, { measurements }: DrillResult): string | undefined {
+  const { lost, lostGuaranteed } = measurements.writes;
+  if (lost === null) return undefined;
+  if (lost.low === 0) return "no acknowledged write";
+
+  const noun = lost.low === 1 ? "write" : "writes";
+  if (lostGuaranteed?.low !== 0) return `${count(lost.low)} acknowledged ${noun}`;
+
+  return header.spec.recoveryPoint.kind === "backup"
+    ? `${count(lost.low)} ${noun} made after the backup`
+    : `${count(lost.low)} acknowledged ${noun}, as the recovery point allows`;
+}

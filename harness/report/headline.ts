@@ -1,0 +1,141 @@
+/** The one sentence that opens a verdict: the worst thing that has happened. */
+import {
+  isAboutDeadService,
+  isAboutLostData,
+  sortGravestFirst,
+  type DrillResult,
+  type Finding,
+} from "../judge/index.ts";
+import { entriesOf, type CheckId, type Ledger } from "../ledger/index.ts";
+import { describeFigures } from "./figures.ts";
+import { count, OUTCOME_MEANING, toSentence } from "./format.ts";
+import { plainText, sentencesOf } from "./plain-text.ts";
+import { describeFailedStep, type FailedStep } from "./steps.ts";
+
+export interface Opening {
+  readonly headline: string;
+  /** The sentences that belong to the headline, such as why a failure proves nothing. */
+  readonly rest: readonly string[];
+  /** The result's notes that are not used here. */
+  readonly notes: readonly string[];
+}
+
+export function openingOf(ledger: Ledger, result: DrillResult, failedStep: FailedStep | null): Opening {
+  const { notes, texts } = explainOutcome(ledger, result, failedStep);
+
+  // A blocked request that may have stopped the runbook makes the run inconclusive. Any other is not the cause.
+  const outside = describeOutside(result);
+  const isOutsideFirst = result.outcome === "inconclusive" && result.blockedDestinations !== undefined;
+  const orderedTexts = isOutsideFirst ? [outside, ...texts] : [...texts, outside];
+
+  const sentences = orderedTexts.flatMap((text) => sentencesOf(plainText(text)));
+  const [headline = OUTCOME_MEANING[result.outcome], ...rest] = sentences;
+  return { headline, rest, notes };
+}
+
+interface Explanation {
+  readonly texts: readonly string[];
+  readonly notes: readonly string[];
+}
+
+function explainOutcome(ledger: Ledger, result: DrillResult, failedStep: FailedStep | null): Explanation {
+  const { interruption, notes, outcome, person } = result;
+  if (interruption && interruption.secondStart !== "not known") {
+    return { texts: [interruption.summary, `The first start was interrupted after ${interruption.after}.`], notes };
+  }
+
+  const figures = describeFigures(ledger, result);
+  if (outcome === "passed" || person?.hasRecovered) return { texts: figures, notes };
+  if (outcome === "failed") return { texts: [describeWorstHarm(result, failedStep)], notes };
+  if (outcome === "interrupted") {
+    return {
+      texts: [describeInterruption(ledger, notes), "This says nothing about the runbook.", ...figures],
+      notes: [],
+    };
+  }
+
+  // A step that a busy host or the plan has stopped is also the reason for the notes, such as a missing fault.
+  const stop = result.findings.find(({ checkId, isExcused }) => checkId === "every-step-ran" && isExcused);
+  if (outcome === "inconclusive" && stop !== undefined && failedStep !== null) {
+    return { texts: [describeFailedStep(failedStep), stop.excuse ?? "", ...figures], notes };
+  }
+
+  const [firstNote, ...otherNotes] = notes;
+  const reason = firstNote ?? findingWithoutVerdict(result)?.summary;
+  const reasons = reason === undefined ? [] : [toSentence(reason)];
+  if (outcome === "broken") reasons.push(OUTCOME_MEANING.broken);
+  return { texts: [...reasons, ...figures], notes: otherNotes };
+}
+
+/** The check that keeps a broken or inconclusive run from a verdict. A failure that was excused says the most. */
+function findingWithoutVerdict({ findings, outcome }: DrillResult): Finding | undefined {
+  const candidates = findings.filter((finding) => finding.outcome === outcome);
+  return sortGravestFirst(candidates).find(({ isExcused }) => isExcused) ?? candidates[0];
+}
+
+function describeWorstHarm(result: DrillResult, failedStep: FailedStep | null): string {
+  const failures = sortGravestFirst(result.findings.filter(({ outcome }) => outcome === "failed"));
+  const [worst] = failures;
+  if (worst === undefined)
+    return result.expected === null ? OUTCOME_MEANING.failed : "No check failed, although the drill expects that.";
+  if (worst.checkId === "every-step-ran" && failedStep !== null) return describeFailedStep(failedStep);
+
+  const [finding = ""] = sentencesOf(plainText(worst.summary));
+  const harm = toSentence(describeLostWrites(result, worst) ?? finding);
+  const mayHideOutage = isAboutLostData(worst) && worst.reason !== "lost-at-restart";
+  const outage = mayHideOutage ? failures.find(isAboutDeadService) : undefined;
+  return outage === undefined
+    ? harm
+    : `${harm.slice(0, -1)}, and ${OUTAGE_CLAUSES[outage.checkId] ?? "the service is down"}.`;
+}
+
+/** Counts as the verdict's table does. Undefined unless the finding is about the clients' lost writes. */
+function describeLostWrites({ measurements }: DrillResult, { checkId, reason }: Finding): string | undefined {
+  const { acknowledged, lost, lostAtLeast = 0, lostGuaranteed } = measurements.writes;
+  const lostCount = lost?.low ?? lostAtLeast;
+  if (checkId !== "acknowledged-writes-kept" || reason !== "lost-writes") return undefined;
+
+  const bound = lost === null ? "at least " : "";
+  const loss = `${bound}${count(lostCount)} of ${count(acknowledged)} acknowledged writes ${lostCount === 1 ? "is" : "are"} lost`;
+  const isPartlyAllowed = lostGuaranteed !== null && lostGuaranteed.low < lostCount;
+  return isPartlyAllowed ? `${loss}, of which ${count(lostGuaranteed.low)} should have survived` : loss;
+}
+
+/** Continues a sentence about lost data. */
+const OUTAGE_CLAUSES: Partial<Record<CheckId, string>> = {
+  converged: "the cluster did not recover",
+  "credentials-accepted": "the old credentials are not accepted",
+  "new-pods-run": "new pods do not run",
+  "services-routed": "a Service does not work",
+  "survives-rolling-restart": "the cluster did not survive a restart",
+  "every-member-writes": "a member stopped taking writes",
+};
+
+/** Names the step that was running. If the run was killed, the ledger has only the last step that ended. */
+function describeInterruption(ledger: Ledger, notes: readonly string[]): string {
+  const [error] = entriesOf(ledger, "run-error");
+  // A note begins with its phase, and "run" tells the reader nothing.
+  const message = error?.phase === "run" ? error.message : notes[0];
+  const reason = toSentence(message ?? "The run was interrupted");
+
+  const step = entriesOf(ledger, "step").findLast(({ startMs }) => startMs !== null);
+  if (step === undefined || error?.stoppedStep || entriesOf(ledger, "runbook").at(-1)?.event === "ended") {
+    return reason;
+  }
+
+  return `Stopped after ${step.file ?? ledger.header.runbook?.file}:${step.line}. ${reason}`;
+}
+
+function describeOutside({ allowOutside, blockedDestinations = [] }: DrillResult): string {
+  if (allowOutside) {
+    return "The machines were allowed to reach the outside (allowOutside).";
+  }
+
+  const destination = blockedDestinations.at(-1);
+  if (destination === undefined) {
+    return "";
+  }
+
+  // Never advise `allowOutside`: the destination may be the real cluster, and the command may delete its data.
+  return `Drillbook blocked a request to ${destination}. If that is a machine of your cluster, map it to a machine of the drill. If not, skip the command.`;
+}
