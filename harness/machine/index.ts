@@ -36,7 +36,7 @@ export { atNormalPriority, raiseHarnessPriority, inNewSession } from "./process/
 export * from "./process/private-folder.ts";
 export * from "./process/registry.ts";
 export { privateEvidenceDirOf, runsFolder, runStateFolder, stateFolder, workDirOf } from "./process/paths.ts";
-export { UNSET_LIST_VARIABLE } from "./shell-driver.ts";
+export { UNSET_LIST_VARIABLE, VARIABLES_FILE } from "./shell-driver.ts";
 export { HostError } from "./host-error.ts";
 export { inotifyProblem, kernelVersionProblem, trafficControlProblem, type KernelProblem } from "./kernel.ts";
 export { BootError } from "./boot-error.ts";

@@ -1,4 +1,6 @@
 /** What the harness and shell-driver.sh agree on. */
+import { shellQuote } from "../core/index.ts";
+import type { Disk } from "./disk/disk.ts";
 import { programText } from "./program-text.ts";
 
 /** This environment variable lists the variables to unset in a shell and its ssh sessions. */
@@ -12,8 +14,17 @@ export function shellDriver(): string {
   return programText(new URL("shell-driver.sh", import.meta.url));
 }
 
-/** The ~/.bashrc that gives these variables to shells that come through SSH. */
-export function bashrcOf(environment: Readonly<Record<string, string>>): string {
-  const exports = Object.entries(environment).map(([variable, value]) => `export ${variable}='${value}'\n`);
-  return `${exports.join("")}unset $${UNSET_LIST_VARIABLE}\n`;
+/** Sets the machine's variables. The ~/.bashrc of each user but root sources it. */
+export const VARIABLES_FILE = "/etc/.drillbook-variables";
+
+/** Gives these variables to shells that come through SSH. */
+export async function writeVariables(disk: Disk, environment: Readonly<Record<string, string>>): Promise<void> {
+  const exportOf = ([name, value]: readonly [string, string]): string => `export ${name}=${shellQuote(value)}\n`;
+  const scriptOf = (variables: readonly (readonly [string, string])[]): string =>
+    `${variables.map(exportOf).join("")}unset $${UNSET_LIST_VARIABLE}\n`;
+
+  const ofRoot = Object.entries(environment);
+  const ofEveryone = ofRoot.filter(([name]) => name !== "HOME" && name !== "USER");
+  await disk.write("/root/.bashrc", scriptOf(ofRoot));
+  await disk.write(VARIABLES_FILE, scriptOf(ofEveryone));
 }

@@ -119,7 +119,7 @@ export const ROLE_VARIABLE: RegExp = /^([A-Z][A-Z\d_]*?)_(?:NAME|ADDRESS|CLIENT_
 
 /** Converts a runbook's name for a machine to a variable prefix, e.g. `replacement-1` to `REPLACEMENT_1`. */
 export function variablePrefix(role: string): string {
-  return role.toUpperCase().replaceAll("-", "_");
+  return role.toUpperCase().replaceAll(/[.-]/g, "_");
 }
 
 /** Builds variables such as `SURVIVOR_NAME=n2`. An unassigned role gets none, so a runbook that uses it fails. */

@@ -3,9 +3,11 @@ import { assert, describe, expect, it } from "vitest";
 import { registerSubstrateTests } from "../../../fixtures/machine/contract.ts";
 import { withNode, type SubstrateUnderTest } from "../../../fixtures/machine/contract/under-test.ts";
 import { canFreeze, startFreezingContainer } from "../../../fixtures/machine/freezing-container.ts";
+import { scratchRun } from "../../../fixtures/machine/scratch-run.ts";
 import { messageOf } from "../../core/index.ts";
 import { labelledProcesses, formatProcess } from "../process/labelled-processes.ts";
 import { SUBSTRATES } from "../kinds.ts";
+import { runOn } from "../run-on.ts";
 import { killContainer, listRunResources, removeContainer, runDocker, type DockerResources } from "./engine.ts";
 
 const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
@@ -31,6 +33,17 @@ describe.skipIf(typeof hostSupport === "string")(
   `containers${typeof hostSupport === "string" ? ` (${hostSupport})` : ""}`,
   () => {
     registerSubstrateTests(backend);
+
+    it("runs a program of the host's /usr/bin that the image lacks", async () => {
+      await using scratch = scratchRun();
+      await using substrate = await backend.open(scratch);
+      const programs = { git: "/usr/bin/git" };
+      const workstation = await substrate.createWorkstation({ name: "workstation", programs });
+
+      const output = await runOn(workstation, "git --version", { ...scratch.run, timeoutMs: 30_000 });
+
+      expect(output).toMatch(/^git version/);
+    });
 
     it("removes its containers and network, and leaves those of another run", async () => {
       await withNode(backend, async (_node, otherRun) => {

@@ -10,7 +10,7 @@ import { sessionPrefix, startRootShell } from "../namespaces/enter.ts";
 import { createSwitchPort } from "../namespaces/network.ts";
 import { processIds, readProc, readProcList } from "../process/labelled-processes.ts";
 import type { StartListener } from "../process/process-start.ts";
-import { bashrcOf } from "../shell-driver.ts";
+import { writeVariables } from "../shell-driver.ts";
 import { shellSession } from "../shell-session.ts";
 import type { MachineDriver, NodeDriver } from "../substrate.ts";
 import type { KindNode } from "./kind.ts";
@@ -63,10 +63,9 @@ export function kindMachine(getNode: () => KindNode): MachineDriver {
     environment,
     disk,
     commandPrefix: (variables) => sessionPrefix({ initPid: getNode().pid }, { ...environment, ...variables }),
-    // Shells that come through SSH read the file.
     export: async (variables) => {
       Object.assign(environment, variables);
-      await disk.write("/root/.bashrc", bashrcOf(environment));
+      await writeVariables(disk, environment);
     },
     openSession: async (variables, options) => {
       const target = { initPid: getNode().pid };

@@ -18,7 +18,7 @@ import { folderRoot, processRoot, type Root } from "../disk/resolve.ts";
 import { sendSignal, waitUntilSuspended } from "../process/labelled-processes.ts";
 import { SYSTEM_PATH } from "../process/paths.ts";
 import { redactLogs, readLogFrom, serviceLogPath } from "../process/process-log.ts";
-import { bashrcOf, shellDriver } from "../shell-driver.ts";
+import { shellDriver, writeVariables } from "../shell-driver.ts";
 import { shellSession, type ShellConnection } from "../shell-session.ts";
 import type { NodeDriver, NodeOptions, SessionOptions, ShellSession } from "../substrate.ts";
 import type { BootedMachine, BootOptions } from "./boot.ts";
@@ -27,7 +27,7 @@ import { enterMachinePrefix, sessionPrefix, startRootShell, type ShellTarget } f
 import { pidsInCgroup } from "./group.ts";
 import { rebootRequested } from "./journal.ts";
 import type { SwitchPort } from "./network.ts";
-import { configureHelpers, linkPrograms } from "./programs.ts";
+import { configureHelpers, copyMissingPrograms, linkPrograms } from "./programs.ts";
 import { Services } from "./services.ts";
 import { mountDisk, type MountedDisk } from "./small-disk.ts";
 
@@ -129,7 +129,7 @@ export class ManagedMachine implements AsyncDisposable {
     await populateDisk(this.#disk, name, run.runId, key);
     const hostLines = [...addressByHost].map(([host, address]) => `${address} ${host}\n`);
     await this.#disk.write("/etc/hosts", `127.0.0.1 localhost\n${hostLines.join("")}`);
-    await this.#writeBashrc();
+    await writeVariables(this.#disk, this.#environment);
 
     if (smallDisk !== undefined) {
       this.#smallDisk = this.#mounts.use(await mountDisk(this.#storedRoot, smallDisk));
@@ -138,6 +138,7 @@ export class ManagedMachine implements AsyncDisposable {
     await configureHelpers(this.#disk, this.#libraries);
 
     await this.#boot();
+    await copyMissingPrograms(this.#disk, programs);
   }
 
   /** Lists what was started from a shell or over ssh and still runs, as `NODE: PID COMMAND`. */
@@ -179,7 +180,7 @@ export class ManagedMachine implements AsyncDisposable {
       environment: this.#environment,
       export: async (variables) => {
         Object.assign(this.#environment, variables);
-        await this.#writeBashrc();
+        await writeVariables(this.#disk, this.#environment);
       },
       commandPrefix: (variables) => sessionPrefix(this.#shellTarget(), this.#shellEnvironment(variables)),
       openSession: async (variables, options) => this.#openSession(variables, options),
@@ -333,10 +334,6 @@ export class ManagedMachine implements AsyncDisposable {
 
   #shellEnvironment(variables: Variables): Variables {
     return { ...SHELL_ENVIRONMENT, [RUN_LABEL_VARIABLE]: this.#shared.run.runId, ...this.#environment, ...variables };
-  }
-
-  async #writeBashrc(): Promise<void> {
-    await this.#disk.write("/root/.bashrc", bashrcOf(this.#environment));
   }
 
   async #removeFolder(): Promise<void> {

@@ -4,10 +4,12 @@ import { access, chmod, constants, copyFile, link, mkdir, symlink } from "node:f
 import { dirname, join } from "node:path";
 import { DrillError } from "../../core/index.ts";
 import type { Disk } from "../disk/disk.ts";
-import { SYSTEM_PATH } from "../process/paths.ts";
 
 /** Matches names that are safe as a file name and as a shell argument. */
 export const SAFE_NAME_PATTERN: RegExp = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
+
+/** A machine without Docker has the host's programs in these folders. Its /usr/local is its own. */
+const SYSTEM_FOLDERS = new Set(["/usr/bin", "/usr/sbin", "/bin", "/sbin"]);
 
 /**
  * Links the programs into `folder`.
@@ -29,8 +31,7 @@ export async function linkPrograms(
     if (hasLibraries) libraryFolders.add(dirname(file));
 
     const destination = join(folder, "bin", name);
-    const isVisibleOnMachine = hasLibraries || SYSTEM_PATH.split(":").includes(dirname(file));
-    if (isVisibleOnMachine) {
+    if (hasLibraries || SYSTEM_FOLDERS.has(dirname(file))) {
       await symlink(file, destination);
     } else {
       await linkOrCopy(file, destination);
@@ -38,6 +39,17 @@ export async function linkPrograms(
   }
 
   return [...libraryFolders];
+}
+
+/** With Docker, a machine's /usr is that of an image, so a link to the host's program may lead nowhere. */
+export async function copyMissingPrograms(disk: Disk, programs: Readonly<Record<string, string>>): Promise<void> {
+  for (const [name, source] of Object.entries(programs)) {
+    const path = `/usr/local/bin/${name}`;
+    if (disk.exists(path)) continue;
+
+    await disk.remove(path);
+    await disk.copyIn(source, path);
+  }
 }
 
 async function requireProgram(name: string, path: string): Promise<void> {
