@@ -1,7 +1,8 @@
 import { badInput, parseInput, unknownName } from "../core/index.ts";
 import { STORES } from "../store/index.ts";
 import { PLATFORM_SCHEMA } from "./platform-schema.ts";
-import type { Member, Platform } from "./platform.ts";
+import type { Platform } from "./platform.ts";
+import { refuseStubsOfPlatform } from "./site/stubs.ts";
 
 /**
  * Declares a platform without starting anything. To vary another, spread it: `{ ...kind(), name: "mine" }`.
@@ -12,6 +13,8 @@ export function definePlatform(platform: Platform): Platform {
 
   const [problem] = problemsOf(platform);
   if (problem !== undefined) throw badInput(`definePlatform: ${problem}`);
+
+  refuseStubsOfPlatform(platform);
   return platform;
 }
 
@@ -56,15 +59,11 @@ function* podProblems({ kind, member, members, spares = [], workloadKind }: Plat
   }
   if (kind?.workers && !("staticPod" in runsAs)) yield "kind.workers: is for members in static pods.";
 
-  const prefix = requiredPrefixOf(member);
-  if (prefix === undefined) return;
+  if ("staticPod" in runsAs && spares.length > 0) yield "spares: kind has none.";
+  if (!("statefulSet" in runsAs)) return;
 
+  // A StatefulSet names its pods.
+  const prefix = runsAs.statefulSet;
   const isNumbered = members.every((name, index) => name === `${prefix}-${index}`);
   if (spares.length > 0 || !isNumbered) yield `members: expected ${prefix}-0, ${prefix}-1... and no spares.`;
-}
-
-/** A StatefulSet names its pods, and kind its nodes. */
-function requiredPrefixOf({ runsAs }: Member): string | undefined {
-  if ("statefulSet" in runsAs) return runsAs.statefulSet;
-  return "staticPod" in runsAs ? "master" : undefined;
 }

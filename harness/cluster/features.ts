@@ -72,7 +72,8 @@ export function nodeNamesOf({ members, spares = [] }: Pick<Platform, "members" |
 
 /** Kubernetes' worker nodes. */
 export function workerNamesOf({ kind }: Platform): readonly string[] {
-  return Array.from({ length: kind?.workers ?? 0 }, (_, index) => `worker-${index}`);
+  const { workers = 0 } = kind ?? {};
+  return typeof workers === "number" ? Array.from({ length: workers }, (_, index) => `worker-${index}`) : workers;
 }
 
 export function electionTimeoutMsOf(platform: Platform): number {

@@ -2,7 +2,7 @@
 import { DrillError, formatMs, waitUntil, type RunContext } from "../core/index.ts";
 import { createKindCluster, type KindCluster, type MachineDriver } from "../machine/index.ts";
 import { kubeconfig, parseKubeconfig } from "../store/index.ts";
-import { hasFeature } from "./features.ts";
+import { hasFeature, workerNamesOf } from "./features.ts";
 import type { NodeRequest } from "./nodes.ts";
 
 /** As `kubeadm init` advises. */
@@ -13,13 +13,14 @@ const RESTART_TIMEOUT_MS = 330_000;
 /** Creates a kind cluster, and a workstation on which root is its administrator. */
 export async function startKind(
   { platform, programs, run, substrate }: NodeRequest,
-  nodeCount: number,
+  controlPlanes: readonly string[],
 ): Promise<{ readonly cluster: KindCluster; readonly workstation: MachineDriver }> {
   const { kind: _kind, ...workstationPrograms } = programs;
   const workstation = await substrate.createWorkstation({ name: "workstation", programs: workstationPrograms });
 
   const { engine, network } = substrate;
-  const options = { ...platform.kind, nodeCount, engine, network, programs, run, hosts: [workstation] };
+  const nodes = { controlPlanes, workers: workerNamesOf(platform) };
+  const options = { ...platform.kind, ...nodes, engine, network, programs, run, hosts: [workstation] };
   // On kubeadm, the drill sets up while the nodes get ready, and then waits for its application.
   const cluster = await createKindCluster({ ...options, awaitsNodes: !hasFeature(platform, "kubeadm") });
 

@@ -16,7 +16,7 @@ import type { RunsAsStatefulSet } from "./platform.ts";
 
 export async function asStatefulSet(request: NodeRequest, namespace: string): Promise<Nodes> {
   const { cleanup, groups, onStart, platform, run } = request;
-  const { cluster, workstation } = await startKind({ ...request, platform: withAuditLog(platform) }, 1);
+  const { cluster, workstation } = await startKind({ ...request, platform: withAuditLog(platform) }, ["master-0"]);
   const driver = kindMachine(() => cluster);
   const machine = machineOf(driver, run);
   await machine.run(INSTALL_KUBECONFIG);

@@ -24,7 +24,7 @@ const PKI_DIR = "/etc/kubernetes/pki";
 
 export async function asStaticPods(request: NodeRequest): Promise<Nodes> {
   const { cleanup, groups, platform, run } = request;
-  const { cluster, workstation } = await startKind(request, platform.members.length);
+  const { cluster, workstation } = await startKind(request, platform.members);
   const { engine, network } = cluster;
 
   const nodes = cluster.nodes.map((kindNode) => {

@@ -125,6 +125,7 @@ export const PLATFORM_SCHEMA: z.ZodType = z
     ),
     commands: z.array(text),
     standIns: z.array(text),
+    notApplied: z.array(text),
     electionTimeoutMs: z.number().min(1000),
     settings: SETTINGS_SCHEMA,
     clusterName: name,
@@ -135,7 +136,7 @@ export const PLATFORM_SCHEMA: z.ZodType = z
         images: z.array(text),
         podImages: z.array(text.regex(/^[^@]+$/, "a loaded image loses its digest. Name it by its tag.")),
         version: text,
-        workers: z.int().min(0).max(9),
+        workers: z.union([z.int().min(0).max(9), z.array(name).max(9)]),
         files: z.record(path, z.string()),
       })
       .partial(),

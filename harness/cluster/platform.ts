@@ -12,7 +12,7 @@ export interface Platform {
   readonly store: StoreName;
   /** Whether the drill's clients write keys to the store, or objects to each node's API server. Default: `keys`. */
   readonly workloadKind?: "keys" | "objects" | undefined;
-  /** The nodes that run a member at the start. kind names its nodes `master-0`...; a StatefulSet its pods `NAME-0`... */
+  /** The nodes that run a member at the start. A StatefulSet names its pods `NAME-0`... */
   readonly members: readonly string[];
   /** Machines that have the programs and no member. Default: none. */
   readonly spares?: readonly string[] | undefined;
@@ -20,6 +20,8 @@ export interface Platform {
   readonly addresses?: Readonly<Record<string, string>> | undefined;
   /** What the machines look like, from `loadSite`. Default: none. */
   readonly site?: Site | undefined;
+  /** What the site says and this platform leaves out, for the verdict's first lines. Default: nothing. */
+  readonly notApplied?: readonly string[] | undefined;
   readonly member: Member;
   /** Installed in /usr/local/bin of every machine, by name. The ledger records each one's digest. */
   readonly programs: Readonly<Record<string, Program>>;
@@ -79,8 +81,8 @@ export interface KindSettings {
   readonly podImages?: readonly string[] | undefined;
   /** The version of Kubernetes, as in `kind()`. `--with kubernetes=` replaces it. Default: 1.37. */
   readonly version?: string | undefined;
-  /** For static pods: the number of workers, named `worker-0`... Default: 0. */
-  readonly workers?: number | undefined;
+  /** For static pods: the workers' names, or their number if they are `worker-0`... Default: 0. */
+  readonly workers?: number | readonly string[] | undefined;
   /** Files that only root can read, put on each control plane before kubeadm runs: content by absolute path. */
   readonly files?: Readonly<Record<string, string>> | undefined;
 }

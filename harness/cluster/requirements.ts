@@ -9,6 +9,7 @@ import {
   kindNodeImage,
   KUBERNETES,
   LOAD_BALANCER_IMAGE,
+  programGroupOf,
   refuseOldVersion,
   type OwnProgram,
 } from "../tools/index.ts";
@@ -62,7 +63,8 @@ export function pinnedVersions(platform: Platform): Readonly<Record<string, stri
   const versions = hasFeature(platform, "pods") ? versionsOnKind(platform) : {};
 
   for (const [name, source] of Object.entries(programs)) {
-    if (source !== "built-in" && "version" in source) versions[name] = source.version;
+    // The programs of a group, such as etcd and its tools, have one version.
+    if (source !== "built-in" && "version" in source) versions[programGroupOf(name).name] = source.version;
   }
   return versions;
 }
@@ -87,6 +89,7 @@ export function requiredCapabilities(platform: Platform): readonly Capability[] 
   if (hasFeature(platform, "containers")) capabilities.push("own-engines");
   if (hasFeature(platform, "small-disk")) capabilities.push("own-disks");
   if (platform.addresses !== undefined) capabilities.push("own-addresses");
+  if (Object.keys(platform.site?.users ?? {}).some((name) => name !== "root")) capabilities.push("several-users");
   return capabilities;
 }
 

@@ -12,6 +12,7 @@ import { onMachines } from "./on-machines.ts";
 import { asStatefulSet } from "./on-stateful-set.ts";
 import { asStaticPods } from "./on-static-pods.ts";
 import type { Access, Platform, SetupContext } from "./platform.ts";
+import { withSite } from "./site/with-site.ts";
 import { startDataBytes, writeRandomData } from "./start-data.ts";
 
 const START_TIMEOUT_MS = 30_000;
@@ -25,7 +26,7 @@ export async function startCluster(platform: Platform, options: StartOptions): P
 
   await using cleanup = new AsyncDisposableStack();
   const { report, starts } = trackMemberStarts();
-  const request = { ...options, platform, groups, cleanup, onStart: report };
+  const request = { ...options, platform: withSite(platform), groups, cleanup, onStart: report };
   const created = await createNodes(request);
   for (const group of groups) {
     for (const node of nodesOfGroup(created, group)) recordNode(node, { run, recorder: group.recorder });

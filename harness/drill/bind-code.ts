@@ -65,7 +65,7 @@ function bindPart(part: RunbookPart, code: Code, drill: Drill, env: RunEnv): Bou
 
   const defaultTimeoutMs = Math.max(60_000, millisecondsOf(drill.objectives.rto));
   const timeoutMs = code.timeout ? millisecondsOf(code.timeout) : defaultTimeoutMs;
-  return { ...code, part, case: drill.case, hostsByGroup, timeoutMs };
+  return { ...code, trackedFiles: drill.trackedFiles, part, case: drill.case, hostsByGroup, timeoutMs };
 }
 
 /** Adds the code to the Markdown runbook, or makes a runbook of it. */

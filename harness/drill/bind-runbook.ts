@@ -1,10 +1,11 @@
 /** Validates a user's runbook against a drill's machines, and applies the objectives from its plan. */
-import { hasFeature, nodeNamesOf, offerOf, workerNamesOf } from "../cluster/index.ts";
+import { hasFeature, nodeNamesOf, offerOf, replacedAddressesOf, workerNamesOf } from "../cluster/index.ts";
 import { millisecondsOf } from "../core/index.ts";
 import type { MemberStatus } from "../ledger/index.ts";
 import {
   ask,
   placeIn,
+  REPOSITORY_FOLDER,
   resolvePlan,
   runbookFromPlan,
   stepsOf,
@@ -39,6 +40,7 @@ export function runEnvOf(
     workers,
     members,
     addresses,
+    replacedAddresses: replacedAddressesOf(platform),
     allowOutside,
     dataDir: hasFeature(platform, "machines") ? platform.member.dataDir : undefined,
     files,
@@ -103,7 +105,7 @@ export function bindRunbook(
     : null;
 
   return {
-    runbook,
+    runbook: { ...runbook, workstationFolder: drill.trackedFiles && REPOSITORY_FOLDER },
     drill: {
       ...drill,
       roles: bindUsedRoles,

@@ -29,7 +29,9 @@ export interface DrillDefinition
         | "objectives"
         | "platform"
         | "runbook"
+        | "siteSetup"
         | "title"
+        | "trackedFiles"
         | "verify"
       >
     > {

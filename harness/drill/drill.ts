@@ -13,7 +13,7 @@ import type {
 } from "../ledger/index.ts";
 import type { Capability } from "../machine/index.ts";
 import type { UserCheck } from "../observe/user-checks/user-check.ts";
-import type { CodeCall } from "../runbook/index.ts";
+import type { Code, CodeCall, TrackedFiles } from "../runbook/index.ts";
 import type { RoleBinder, ClusterSettings } from "../store/index.ts";
 
 /** One disaster and its recovery, end to end. */
@@ -37,6 +37,10 @@ export interface Drill {
   readonly code?: CodeCall;
   /** Code that runs before the fault. */
   readonly backup?: CodeCall;
+  /** What the workstation gets of the user's repository. Set when a run is prepared. @internal */
+  readonly trackedFiles?: TrackedFiles | undefined;
+  /** The `setup` of her site, loaded. @internal */
+  readonly siteSetup?: Code | undefined;
   /**
    * Runs the backup steps twice, a few seconds apart, so that a runbook which picks the older backup fails. If only the
    * second run fails, the drill is inconclusive. Default: false.

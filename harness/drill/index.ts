@@ -28,3 +28,4 @@ export { bindCode, loadDrillCode } from "./bind-code.ts";
 export { defineCases, defineDrill, type DeclaredDrill, type DrillDefinition } from "./define-drill.ts";
 export type { UserCheck, UserCheckContext } from "../observe/user-checks/user-check.ts";
 export { fetchHelpTexts, inspectLoad, refuseUnknownFlags } from "./preflight.ts";
+export { needsAnsible, withSiteFiles } from "./site.ts";

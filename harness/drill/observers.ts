@@ -8,6 +8,7 @@ import { watchKubernetes } from "../observe/kubernetes/watch.ts";
 import { watchInventory } from "../observe/machines/inventory.ts";
 import { watchLeftRunning } from "../observe/machines/left-running.ts";
 import { watchMachineState } from "../observe/machines/record.ts";
+import { watchStubs } from "../observe/machines/stubs.ts";
 import { watchLogs } from "../observe/members/logs.ts";
 import { watchMembers } from "../observe/members/watch.ts";
 import type { Observer } from "../observe/observer.ts";
@@ -26,6 +27,7 @@ interface ListedObserver {
 const OBSERVERS: readonly ListedObserver[] = [
   // The logs also explain a cluster that never becomes steady.
   { when: "booted", start: watchLogs },
+  { when: "booted", start: watchStubs },
   // The user's checks may change the cluster, so after the restart they follow all others.
   { when: "steady", start: watchUserChecks },
   { when: "steady", start: watchRoleGrants },

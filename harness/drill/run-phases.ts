@@ -3,12 +3,13 @@ import type { Cluster, StartOptions, Platform } from "../cluster/index.ts";
 import { DrillError, messageOf, type RunContext } from "../core/index.ts";
 import { hasSucceeded, type LedgerFeed, type Recorder } from "../ledger/index.ts";
 import type { Substrate } from "../machine/index.ts";
+import { withWorkers } from "../observe/context.ts";
 import { FileLog } from "../observe/files/file-log.ts";
 import { observedMachines } from "../observe/files/observed-machines.ts";
 import { monitorCpuWait } from "../observe/host/processor-wait.ts";
 import { ObserverGroup } from "../observe/observer-group.ts";
 import type { RecoveryState } from "../observe/observer.ts";
-import { checkPlaybooks, openRunbook, type Runbook } from "../runbook/index.ts";
+import { checkPlaybooks, openRunbook, prepareWorkstation, runSetup, type Runbook } from "../runbook/index.ts";
 import { settleAllOrThrow, startProbes, storeOf, type RoleBinding } from "../store/index.ts";
 import { awaitRecovery } from "./await-recovery.ts";
 import { BackupSearch } from "./backups.ts";
@@ -138,6 +139,7 @@ async function provision(
   const ctx = { ...context, changeLog, cleanup, observers, probes, runbook, substrate };
   await startObservers(ctx, "booted");
 
+  await prepareWorkstation(cluster.workstation, drill.trackedFiles, drill.platform.site, run);
   if (runbook !== null) await checkPlaybooks(runbook, cluster.workstation, run);
   return ctx;
 }
@@ -150,6 +152,10 @@ function createChangeLog({ cluster, drill, ledger, run }: Context): FileLog {
 async function reachSteadyState(ctx: RunningDrill, { versions }: RunPhasesOptions): Promise<void> {
   enterPhase(ctx, "steady-state");
   await assertSteadyBeforeFault(ctx);
+  if (ctx.drill.siteSetup !== undefined) {
+    await runSetup(ctx.drill.siteSetup, withWorkers(ctx.cluster), ctx.run);
+    await assertSteadyBeforeFault(ctx);
+  }
   await recordVersions(ctx, versions);
 
   await chooseLeader(ctx);

@@ -18,6 +18,7 @@ import { hasShopWithoutPods, OBJECTS_WITHIN_MS } from "../observe/kubernetes/obj
 import { storeOf, type RoleBinder } from "../store/index.ts";
 import type { LoadScript } from "../workload/index.ts";
 import { drillName, type Drill, type DrillSettings } from "./drill.ts";
+import { siteSpecOf } from "./site.ts";
 import { WATCH_EVENT_TIMEOUT_MS } from "./read-back.ts";
 import { secondClusterCheckSpec } from "./second-cluster.ts";
 import { minimumWorkload } from "./settings.ts";
@@ -48,6 +49,7 @@ export function buildSpec(
     ...(drill.allowOutside && { allowOutside: true }),
     expected: expectedOutcome(drill, control),
     standIns: drill.platform.standIns ?? [],
+    ...siteSpecOf(drill),
     store: storeSpecOf(drill.platform),
     checks: checksOf({ ...drillFactsOf(drill, control, settings, load?.spec ?? null), interruptAfter }),
     recoveryPoint: drill.recoveryPoint,

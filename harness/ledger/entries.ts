@@ -501,6 +501,8 @@ export const ENTRY_SCHEMAS = {
       /** Equal for equal destinations. The judge compares this, because the text may be filtered. */
       destinationId: id,
     },
+    /** A stub of the site has run on some machine, at this time or earlier. Each is recorded once. */
+    "stub-ran": { name: authored },
     /** Rolling restart progress: one member restarted, or the final wait for steady state ended. */
     restart: {
       event: z.enum(["restarted", "failed", "all-restarted", "steady-again", "not-steady"]),

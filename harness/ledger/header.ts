@@ -266,6 +266,10 @@ const spec = z.strictObject({
   allowOutside: z.literal(true).exactOptional(),
   /** What the platform has in place of the real thing. Older ledgers do not say. */
   standIns: z.array(authored).exactOptional(),
+  /** What the user's site says, and the drill has left out. */
+  notApplied: z.array(authored).exactOptional(),
+  /** The versions of the servers that her site names, by program. */
+  siteVersions: z.record(safe, authored).exactOptional(),
   /** The expected outcome. Always a pass for the extra runs of `--controls` and for a user-supplied runbook. */
   expected,
   /** The features that the datastore lacks, e.g. watches in dqlite. Checks that need one are skipped. */

@@ -73,6 +73,8 @@ export interface MachineDriver {
 }
 
 export interface SessionOptions {
+  /** The folder in which the shell starts. Default: /root. */
+  readonly folder?: string | undefined;
   /** Receives stderr, which is complete once the session is disposed. Default: stderr is part of each block's output. */
   readonly onStderr?: (chunk: Uint8Array) => void;
 }

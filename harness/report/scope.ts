@@ -2,6 +2,7 @@
 import type { DrillResult } from "../judge/index.ts";
 import type { Ledger } from "../ledger/index.ts";
 import { limitsOfPass } from "./limits.ts";
+import { describeSiteGaps } from "./site.ts";
 import { describeSkippedPlays, describeStepCoverage } from "./steps.ts";
 
 /** Returns whole sentences, the most important first. */
@@ -10,6 +11,7 @@ export function scopeOf(ledger: Ledger, result: DrillResult): readonly string[] 
 
   return [
     ...result.findings.flatMap(({ allowed }) => allowed ?? []),
+    ...describeSiteGaps(ledger),
     ...describeEarlierAttempts(ledger),
     ...limitsOfPass(ledger, result),
     ...describeSkippedPlays(ledger),

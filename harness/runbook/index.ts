@@ -18,11 +18,13 @@ export { withScriptInlined } from "./plan/step-script.ts";
 export { ETCDCTL_VARIABLES, runbookFromPlan, takesBackup } from "./plan/steps.ts";
 export { expandMachineNames, type RunEnv } from "./plan/values.ts";
 export * from "./code/api.ts";
-export { formOf, isRole, loadCode, type Code } from "./code/code.ts";
+export { formOf, isRole, loadCode, type Code, type TrackedFiles } from "./code/code.ts";
 export { digestOf, partsOf } from "./code/folder.ts";
 export { passageOf } from "./code/outline.ts";
 export type { FromFunction, MachineFacts, ToFunction } from "./code/function-messages.ts";
 export type { StepStart } from "./code/step-log.ts";
+export { prepareWorkstation, runSetup } from "./code/site-setup.ts";
+export { scriptsIn, trackedFilesOf } from "./code/tracked-files.ts";
 export { openRunbook } from "./code/open.ts";
 export { checkPlaybooks } from "./code/playbook.ts";
 export { allItemsOf, groupsNamedBy } from "./code/playbook-tasks.ts";
@@ -30,7 +32,7 @@ export { findMissingImports } from "./code/check-playbook.ts";
 export { snippetsOf } from "./code/snippets.ts";
 export { checkCode } from "./code/check-code.ts";
 export type { BoundCode } from "./code/runner.ts";
-export { expand, newTempFolder } from "./code/terminal.ts";
+export { expand, FOLDER as REPOSITORY_FOLDER, newTempFolder } from "./code/terminal.ts";
 export { RESTORE_SHELL_STATE } from "./follow/shell-state.ts";
 export {
   followUnattended,

@@ -9,6 +9,8 @@ export interface Runbook extends Omit<RunbookRecord, "redactions">, StepListener
   readonly steps: readonly RunbookStep[];
   /** The machines' variables that the runbook's shells must not have. */
   readonly unset: readonly string[];
+  /** The folder in which the workstation's shell starts. Default: root's home. */
+  readonly workstationFolder?: string | undefined;
   /** The parts that are code. Their steps are known only as they run. */
   readonly code?: readonly BoundCode[];
   /** Set by `openRunbook`. */

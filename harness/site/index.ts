@@ -2,3 +2,4 @@
 export { loadSite } from "./load-site.ts";
 export { findService, type SiteService } from "./service.ts";
 export type * from "./site.ts";
+export { baseNameOf } from "./stubs.ts";

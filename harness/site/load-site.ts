@@ -1,8 +1,10 @@
 import { existsSync } from "node:fs";
 import { badInput, DrillError, issuesOf, parseYaml, unknownName, type YamlPath } from "../core/index.ts";
+import { parseKubeadm } from "./kubeadm.ts";
 import { SITE_SCHEMA, type SiteYaml } from "./schema.ts";
 import { SiteFolder } from "./site-folder.ts";
-import type { Site, SiteHost } from "./site.ts";
+import type { Site, SiteHost, SiteStub } from "./site.ts";
+import { parseStub, stubProblem } from "./stubs.ts";
 
 const SITE_FILE = "site.yaml";
 /** A machine has these in its memory, or empties them at boot. */
@@ -34,21 +36,36 @@ export function loadSite(path: string, base: string = process.cwd()): Site {
 
   refuse(schemaProblems(value ?? {}));
   const yaml = SITE_SCHEMA.parse(value);
-  refuse([...hostProblems(yaml), ...folderProblems(yaml, folder), ...setupProblems(yaml, folder)]);
+  refuse([...hostProblems(yaml), ...folderProblems(yaml, folder), ...fileProblems(yaml, folder)]);
 
-  const hosts = Object.entries(yaml.hosts).map(([name, { address, aliases = [], spare = false }]): SiteHost => ({
+  const hosts = Object.entries(yaml.hosts).map(([name, { address, aliases = [], role, spare = false }]): SiteHost => ({
     name,
     address,
     aliases,
     isSpare: spare,
+    role,
     files: readHostFiles(name, folder),
     place: placeOf(["hosts", name]),
     folder: folder.nameOf(`hosts/${name}`),
   }));
 
-  const { certificates = [], setup, stubs = [], users = {}, variables = {}, versions = {} } = yaml;
-  const setupPath = setup === undefined ? undefined : folder.locate(setup);
-  return { folder: folder.path, file, versions, hosts, users, certificates, variables, stubs, setup: setupPath };
+  const stubs = (yaml.stubs ?? []).map((text, index) => parseStub(text, placeOf(["stubs", index])));
+  refuse(stubProblems(stubs, hosts));
+
+  const { certificates = [], kubeadm, setup, trackedFiles, users = {}, variables = {}, versions = {} } = yaml;
+  return {
+    folder: folder.path,
+    file,
+    versions,
+    hosts,
+    users,
+    certificates,
+    variables,
+    stubs,
+    trackedFiles: trackedFiles?.map((listed, index) => ({ path: listed, place: placeOf(["trackedFiles", index]) })),
+    kubeadm: kubeadm === undefined ? undefined : parseKubeadm(folder.nameOf(kubeadm), folder.readText(kubeadm)),
+    setup: setup === undefined ? undefined : folder.locate(setup),
+  };
 }
 
 function schemaProblems(value: unknown): readonly Problem[] {
@@ -86,15 +103,25 @@ function* folderProblems({ hosts }: SiteYaml, folder: SiteFolder): Generator<Pro
   }
 }
 
-function* setupProblems({ setup }: SiteYaml, folder: SiteFolder): Generator<Problem> {
-  if (setup === undefined) return;
+function* fileProblems(yaml: SiteYaml, folder: SiteFolder): Generator<Problem> {
+  for (const field of ["kubeadm", "setup"] as const) {
+    const path = yaml[field];
 
-  try {
-    folder.readText(setup);
-  } catch (error) {
-    if (!(error instanceof DrillError)) throw error;
-    yield { path: ["setup"], message: error.message };
+    try {
+      if (path !== undefined) folder.readText(path);
+    } catch (error) {
+      if (!(error instanceof DrillError)) throw error;
+      yield { path: [field], message: error.message };
+    }
   }
+}
+
+function stubProblems(stubs: readonly SiteStub[], hosts: readonly SiteHost[]): readonly Problem[] {
+  return stubs.flatMap((stub, index) => {
+    const isRepeated = stubs.slice(0, index).some(({ name }) => name === stub.name);
+    const message = isRepeated ? `${stub.name} is a stub already. Remove it.` : stubProblem(stub, hosts);
+    return message === undefined ? [] : { path: ["stubs", index], message };
+  });
 }
 
 function readHostFiles(name: string, folder: SiteFolder): SiteHost["files"] {

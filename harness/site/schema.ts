@@ -33,10 +33,15 @@ const HOST = z.strictObject({
     .describe("Its IPv4 address. It exists only in the drill."),
   aliases: z.array(alias).describe("Its further host names."),
   spare: YAML_BOOLEAN.describe("It is set up for a member, and runs none at the start."),
+  role: z.enum(["control-plane", "worker"]).describe("On kind: its role. Default: `control-plane`."),
 });
 
 const USER = z.strictObject({
   sudo: YAML_BOOLEAN.describe("The user may run anything with sudo."),
+  kubeconfig: YAML_BOOLEAN.describe("On kind: the user has an administrator's `~/.kube/config`."),
+  keys: z
+    .array(z.string().regex(/^(?:~\/)?[\w./][\w./@+-]*$/, "expected a path such as ~/.ssh/production."))
+    .describe("The paths on the workstation at which commands expect the user's private key."),
 });
 
 const CERTIFICATE = z
@@ -62,6 +67,10 @@ export const SITE_SCHEMA = z
     certificates: z.array(CERTIFICATE).describe("The certificates to make, besides those that etcd's settings name."),
     variables: z.record(variableName, z.string()).describe("The variables of all shells, such as `ETCDCTL_CACERT`."),
     stubs: z.array(text).describe("The programs, units and URLs that succeed and do nothing."),
+    trackedFiles: z
+      .array(text)
+      .describe("The paths of the repository that the workstation gets. Default: all, or none with `allowOutside`."),
+    kubeadm: text.describe("On kind: the file with kubeadm's ClusterConfiguration, relative to this file."),
     setup: text.describe("A script or playbook that runs once the cluster is up, relative to this file."),
   })
   .partial()

@@ -16,7 +16,11 @@ export interface Site {
   /** The variables of all shells. */
   readonly variables: Readonly<Record<string, string>>;
   /** The programs, units and URLs that succeed and do nothing. */
-  readonly stubs: readonly string[];
+  readonly stubs: readonly SiteStub[];
+  /** The paths of the repository that the workstation gets, each with its `FILE:LINE`. Default: all, or none with `allowOutside`. */
+  readonly trackedFiles?: readonly { readonly path: string; readonly place: string }[] | undefined;
+  /** For kind. Default: kubeadm's defaults. */
+  readonly kubeadm?: SiteKubeadm | undefined;
   /** The absolute path of the script or playbook that runs once the cluster is up. It is inside the project. */
   readonly setup: string | undefined;
 }
@@ -36,6 +40,8 @@ export interface SiteHost {
   readonly aliases: readonly string[];
   /** Whether it is set up for a member, and runs none at the start. */
   readonly isSpare: boolean;
+  /** Its role in Kubernetes. Default: `control-plane`. */
+  readonly role?: "control-plane" | "worker" | undefined;
   /** Its own files, by their absolute paths on the machine. */
   readonly files: Readonly<Record<string, SiteFile>>;
   /** Where `site.yaml` lists it, as `FILE:LINE`. */
@@ -53,6 +59,46 @@ export interface SiteFile {
 
 export interface SiteUser {
   readonly sudo?: boolean | undefined;
+  /** Whether she has root's ~/.kube/config, on each machine where root has one. */
+  readonly kubeconfig?: boolean | undefined;
+  /** Further paths of her private key on the workstation. */
+  readonly keys?: readonly string[] | undefined;
+}
+
+/** A program, a unit or a URL that succeeds and does nothing. */
+export interface SiteStub {
+  readonly kind: "program" | "unit" | "url";
+  /** A program's name or absolute path, a unit's name with its type, or a URL without its path. */
+  readonly name: string;
+  /** Where `site.yaml` lists it, as `FILE:LINE`. */
+  readonly place: string;
+}
+
+/** What a ClusterConfiguration of kubeadm says. */
+export interface SiteKubeadm {
+  /** Without the `v`. */
+  readonly kubernetesVersion: string | undefined;
+  /** etcd's folder. */
+  readonly dataDir: string | undefined;
+  /** The API server's further names. */
+  readonly certSANs: readonly string[];
+  readonly etcd: KubeadmComponent;
+  readonly apiServer: KubeadmComponent;
+  readonly controllerManager: KubeadmComponent;
+  readonly scheduler: KubeadmComponent;
+  /** The names of the other fields that are set, and the kinds of the file's other documents. */
+  readonly otherFields: readonly string[];
+}
+
+export interface KubeadmComponent {
+  readonly extraArgs: readonly { readonly name: string; readonly value: string }[];
+  readonly extraVolumes: readonly {
+    readonly name: string;
+    readonly hostPath: string;
+    readonly mountPath: string;
+    readonly readOnly?: boolean | undefined;
+    readonly pathType?: string | undefined;
+  }[];
 }
 
 /** The absolute paths of a certificate, its key and its CA's certificate. */

@@ -25,5 +25,11 @@ export { makeImages } from "./kind-images.ts";
 export { DEFAULT_KUBERNETES, etcdOfKubeadm, kindNodeImage, LOAD_BALANCER_IMAGE } from "./kind-versions.ts";
 export { IMAGES_DIR, localHost } from "./program.ts";
 export type { OwnProgram, ProgramSourceId, ResolvedProgram, ToolHost } from "./program.ts";
-export { installedPrograms, refuseOldVersion, resolvePrograms, type ResolveOptions } from "./resolve.ts";
+export {
+  installedPrograms,
+  programGroupOf,
+  refuseOldVersion,
+  resolvePrograms,
+  type ResolveOptions,
+} from "./resolve.ts";
 export { PROXY_VARIABLES } from "./proxy.ts";

@@ -155,7 +155,8 @@ async function findNextMinorRelease(
   return undefined;
 }
 
-function programGroupOf(name: string): ProgramGroup {
+/** @throws DrillError `usage` for a program that Drillbook does not provide. */
+export function programGroupOf(name: string): ProgramGroup {
   const group = PROGRAM_GROUPS.find(({ programs }) => programs.some((program) => program.name === name));
   if (group === undefined) {
     const names = PROGRAM_GROUPS.flatMap(({ programs }) => programs.map((program) => program.name));

@@ -4,6 +4,7 @@ import { runDrill, type Reporter } from "../../harness/index.ts";
 import { removeRunResources, type EngineAddress } from "../../harness/machine/containers/engine.ts";
 import { makeRunNetwork } from "../../harness/machine/containers/run-network.ts";
 import { createKindCluster } from "../../harness/machine/index.ts";
+import { numberedNames } from "../../harness/platforms/shared.ts";
 import { findEngine, resolvePrograms } from "../../harness/tools/index.ts";
 import { measureRounds, resultRow } from "./figures.ts";
 
@@ -71,7 +72,11 @@ async function secondsToCreate({ nodeCount, workers }: Shape, engine: EngineAddr
   // As in a drill, a look-up of an outside name fails at once. Waiting for a name server would flatter the drill.
   const network = { ...open, containerFlags: [...open.containerFlags, "--dns=127.0.0.1", "--dns-search=."] };
 
+  const nodes = {
+    controlPlanes: numberedNames("master-", nodeCount, 0),
+    workers: numberedNames("worker-", workers, 0),
+  };
   const startMs = run.clock.nowMs();
-  await createKindCluster({ engine, network, nodeCount, programs, run, workers });
+  await createKindCluster({ ...nodes, engine, network, programs, run });
   return (run.clock.nowMs() - startMs) / 1000;
 }

@@ -25,10 +25,10 @@ export interface KindOptions {
   /** The Docker engine. Null is an error, because kind needs Docker. */
   readonly engine: EngineAddress | null;
   readonly programs: Readonly<Record<string, string>>;
-  /** The number of control plane nodes. Default: 1. */
-  readonly nodeCount?: number;
-  /** Default: 0. */
-  readonly workers?: number | undefined;
+  /** The host names of the control planes. Default: `master-0`. */
+  readonly controlPlanes?: readonly string[];
+  /** The host names of the workers. Default: none. */
+  readonly workers?: readonly string[];
   /** The version of Kubernetes. Default: `DEFAULT_KUBERNETES`. */
   readonly version?: string | undefined;
   /** What each control plane has before kubeadm runs: content by absolute path. Default: nothing. */
@@ -84,23 +84,20 @@ interface Setup extends KindOptions {
   readonly kubeconfig: string;
 }
 
-const ROLES = {
-  "control-plane": { namePrefix: "master", firstAddress: 11 },
-  worker: { namePrefix: "worker", firstAddress: 21 },
-};
+const FIRST_ADDRESS_BY_ROLE = { "control-plane": 11, worker: 21 };
 const LOAD_BALANCER_ADDRESS = 100;
 
 interface PlannedNode extends KindContainer {
-  readonly role: keyof typeof ROLES;
+  readonly role: keyof typeof FIRST_ADDRESS_BY_ROLE;
 }
 
 /** Creates a kind cluster. @throws DrillError `environment` if kind fails. */
 export async function createKindCluster(options: KindOptions): Promise<KindCluster> {
-  const { files = {}, hosts = [], nodeCount = 1, podImages = [], run, workers = 0 } = options;
+  const { controlPlanes = ["master-0"], files = {}, hosts = [], podImages = [], run, workers = [] } = options;
   const setup = await prepareSetup(options);
   const { clusterName, engine, folder, kubeconfig, network } = setup;
 
-  const plannedNodes = [...planNodes(setup, "control-plane", nodeCount), ...planNodes(setup, "worker", workers)];
+  const plannedNodes = [...planNodes(setup, "control-plane", controlPlanes), ...planNodes(setup, "worker", workers)];
   const loadBalancer = {
     name: "api",
     container: `${clusterName}-external-load-balancer`,
@@ -124,7 +121,7 @@ export async function createKindCluster(options: KindOptions): Promise<KindClust
   const [firstNode] = nodes;
   if (firstNode === undefined) throw new RangeError("a cluster needs a control plane");
 
-  const apiHost = nodeCount === 1 ? firstNode : loadBalancer;
+  const apiHost = controlPlanes.length === 1 ? firstNode : loadBalancer;
   return {
     ...firstNode,
     nodes,
@@ -152,14 +149,16 @@ async function prepareSetup(options: KindOptions): Promise<Setup> {
   return { ...options, engine, network, clusterName, folder, kubeconfig: join(folder, "kubeconfig") };
 }
 
-function planNodes({ clusterName, network }: Setup, role: PlannedNode["role"], count: number): PlannedNode[] {
-  const { firstAddress, namePrefix } = ROLES[role];
-
-  return Array.from({ length: count }, (_, index) => ({
+function planNodes(
+  { clusterName, network }: Setup,
+  role: PlannedNode["role"],
+  names: readonly string[],
+): PlannedNode[] {
+  return names.map((name, index) => ({
     role,
-    name: `${namePrefix}-${index}`,
+    name,
     container: `${clusterName}-${role}${index === 0 ? "" : index + 1}`,
-    address: network.address(firstAddress + index),
+    address: network.address(FIRST_ADDRESS_BY_ROLE[role] + index),
   }));
 }
 

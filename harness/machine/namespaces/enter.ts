@@ -70,10 +70,20 @@ function carryVariables(environment: Readonly<Record<string, string>>): {
 export async function startRootShell(
   target: ShellTarget,
   environment: Readonly<Record<string, string>>,
-  { onStderr }: SessionOptions = {},
+  { folder = "/root", onStderr }: SessionOptions = {},
 ): Promise<ShellConnection> {
   const { envFlag, hostEnvironment } = carryVariables(environment);
-  const bashCommand = ["env", "--chdir=/root", envFlag, "bash", "--noprofile", "--norc", "-c", shellDriver(), "bash"];
+  const bashCommand = [
+    "env",
+    `--chdir=${folder}`,
+    envFlag,
+    "bash",
+    "--noprofile",
+    "--norc",
+    "-c",
+    shellDriver(),
+    "bash",
+  ];
   const shell = await spawnProgram(["bash", ...sessionArguments(target), ...bashCommand], {
     env: hostEnvironment,
     mergesStderr: onStderr === undefined,

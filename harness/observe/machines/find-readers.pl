@@ -37,7 +37,7 @@ sub files_in {
 # They could read everything before the fault. A line that a runbook adds lacks the mark, so its user still counts.
 sub list_administrators {
     open my $sudoers, "<", "/etc/sudoers" or return;
-    return map { /^(\w+) .* # drillbook-administrator$/ } <$sudoers>;
+    return map { /^(\S+) .* # drillbook-administrator$/ } <$sudoers>;
 }
 
 sub list_users {

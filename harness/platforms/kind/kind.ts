@@ -1,19 +1,30 @@
 /** kubeadm's control plane on kind: etcd and an API server as static pods on each node. */
-import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { z } from "zod";
-import { definePlatform, parseOptions, type Platform, type SetupContext } from "../../api.ts";
-import { fileOfCaller, numberedNames } from "../shared.ts";
+import {
+  definePlatform,
+  loadSite,
+  parseOptions,
+  type Machine,
+  type Platform,
+  type SetupContext,
+  type Site,
+} from "../../api.ts";
+import { fileOfCaller } from "../shared.ts";
+import { controlPlaneOf } from "./control-plane.ts";
 import { imagesOf, MANIFEST_SCHEMA } from "./manifest-images.ts";
+import { nodesOf } from "./nodes.ts";
 import { issueAccess, KUBEADM_PKI } from "./pki.ts";
 
 /** The options of `kind()`. */
 export interface KindOptions {
-  /** The number of control plane nodes, named master-0... Three need 1.4 GiB and half a CPU core. Default: 1. */
+  /** What your machines look like: a site's folder (docs/reference/site.md), or a loaded one. Default: our machines. */
+  readonly site?: string | Site;
+  /** The number of control plane nodes, named master-0... Three need 1.4 GiB and half a CPU core. Default: 1, or all of the site. */
   readonly controlPlanes?: 1 | 3;
-  /** The number of workers, named worker-0... Default: 1. */
+  /** The number of workers, named worker-0... Default: 1, or all of the site. */
   readonly workers?: number;
-  /** The version of Kubernetes, from 1.34 on: `1.36`, or `1.36.4` if `kindest/node` has that. Default: 1.37. */
+  /** The version of Kubernetes, from 1.34 on: `1.36`, or `1.36.4` if `kindest/node` has that. Default: the site's, or 1.37. */
   readonly version?: string;
   /** Encrypts Secrets in etcd, with the key in /etc/kubernetes/enc/enc.yaml on each control plane. Default: false. */
   readonly encryptSecrets?: boolean;
@@ -27,15 +38,6 @@ export interface KindOptions {
 
 const DIR = "/etc/kubernetes";
 
-/** The paths of https://kubernetes.io/docs/tasks/administer-cluster/encrypt-data/. */
-const ENCRYPTION_DIR = `${DIR}/enc`;
-const ENCRYPTION_FILE = `${ENCRYPTION_DIR}/enc.yaml`;
-const ENCRYPTION_PATCH = {
-  apiServer: {
-    extraArgs: { "encryption-provider-config": ENCRYPTION_FILE },
-    extraVolumes: [{ name: "enc", hostPath: ENCRYPTION_DIR, mountPath: ENCRYPTION_DIR, pathType: "DirectoryOrCreate" }],
-  },
-};
 /** Objects that no recovery should delete. Not listed are nodes, pods and leases, which come and go with the masters. */
 const LASTING_KINDS = "deployments,daemonsets,services,configmaps,secrets,serviceaccounts,clusterrolebindings";
 
@@ -54,61 +56,77 @@ const SEVERAL_CONTROL_PLANES: Platform["settings"] = {
  * @throws DrillError `usage` for an unknown option.
  */
 export function kind(options: KindOptions = {}): Platform {
-  const {
-    controlPlanes = 1,
-    encryptSecrets = false,
-    etcdFlags = {},
-    images = [],
-    manifests = [],
-    version,
-    workers = 1,
-  } = parseKindOptions(options, fileOfCaller());
+  const { site: wholeSite, ...parsed } = parseKindOptions(options, fileOfCaller());
+  const { encryptSecrets = false, etcdFlags = {}, images = [], manifests = [] } = parsed;
+  const { controlPlaneHosts, members, notApplied, site, workers } = nodesOf(wholeSite, parsed);
+  const controlPlane = controlPlaneOf(site?.kubeadm, { encryptSecrets, etcdFlags, hosts: controlPlaneHosts });
 
-  const patch = {
-    kind: "ClusterConfiguration",
-    etcd: { local: { extraArgs: etcdFlags } },
-    ...(encryptSecrets && ENCRYPTION_PATCH),
-  };
+  const { etcd, etcdctl = etcd } = site?.versions ?? {};
+  // The flags are checked against an etcd of the tools' version, and the site's need not be the members'.
+  const flagsToCheck = etcdctl === undefined ? controlPlane.etcdFlags : {};
 
   return definePlatform({
     name: "kind",
     standIns: ["kind's containers for nodes, without kubeadm's checks of the kernel"],
     store: "etcd",
     workloadKind: "objects",
-    members: numberedNames("master-", controlPlanes, 0),
+    members,
+    site,
+    notApplied: [...notApplied, ...controlPlane.notApplied],
     member: {
       runsAs: { staticPod: "etcd" },
-      dataDir: "/var/lib/etcd",
+      dataDir: controlPlane.dataDir,
       configFile: `${DIR}/manifests/etcd.yaml`,
       pki: KUBEADM_PKI,
     },
     kind: {
-      config: { kubeadmConfigPatches: [JSON.stringify(patch)] },
-      version,
+      config: { kubeadmConfigPatches: [JSON.stringify(controlPlane.patch)] },
+      version: parsed.version ?? minorVersionOf(site),
       workers,
       podImages: [...new Set([...images, ...manifests.flatMap(imagesOf)])],
-      files: encryptSecrets ? { [ENCRYPTION_FILE]: encryptionConfig() } : {},
+      files: controlPlane.files,
     },
-    programs: { kubectl: "built-in", crictl: "built-in", etcdctl: "built-in", etcdutl: "built-in" },
-    etcdFlags: Object.entries(etcdFlags).map(([name, value]) => `--${name}=${value}`),
+    programs: { kubectl: "built-in", crictl: "built-in", ...etcdToolsOf(etcdctl) },
+    etcdFlags: Object.entries(flagsToCheck).map(([name, value]) => `--${name}=${value}`),
     settings: {
       // Poll the members' status less often, because each poll also hashes all of Kubernetes' own data.
       clusterProbePeriodMs: 500,
       // The cluster must stay healthy for longer than usual: the kubelet takes seconds to notice a changed manifest.
       holdForMs: 10_000,
       steadyWithinMs: 90_000,
-      ...(controlPlanes > 1 && SEVERAL_CONTROL_PLANES),
+      ...(members.length > 1 && SEVERAL_CONTROL_PLANES),
     },
+    install: site && (async (node) => installHost(node, site)),
     setup: async (context) => {
+      await context.workstation.export(site?.variables ?? {});
       for (const file of manifests) await context.kubectl(["apply", "--filename=-"], readFileSync(file, "utf8"));
-      return issueAccess(context.node("master-0"));
+      return issueAccess(context.node(members[0] ?? ""));
     },
     inventory,
   });
 }
 
-function parseKindOptions(options: KindOptions, file: z.ZodType<string>): KindOptions {
-  return parseOptions("kind", options, {
+/** kind has an image for each minor version, and not for each patch release. */
+function minorVersionOf(site: Site | undefined): string | undefined {
+  const version = site?.versions.kubernetes ?? site?.kubeadm?.kubernetesVersion;
+  return version?.split(".", 2).join(".");
+}
+
+/** Without a version, the tools fit the members. */
+function etcdToolsOf(version: string | undefined): Platform["programs"] {
+  return { etcdctl: version === undefined ? "built-in" : { version }, etcdutl: "built-in" };
+}
+
+async function installHost(node: Machine, { hosts, variables }: Site): Promise<void> {
+  const files = hosts.find(({ name }) => name === node.name)?.files ?? {};
+
+  for (const [path, { content, mode }] of Object.entries(files)) await node.write(path, content, mode);
+  await node.export(variables);
+}
+
+function parseKindOptions(input: KindOptions, file: z.ZodType<string>): Omit<KindOptions, "site"> & { site?: Site } {
+  const { site, ...options } = parseOptions("kind", input, {
+    site: z.union([z.string().min(1), z.looseObject({ hosts: z.array(z.unknown()) })]).optional(),
     workers: z.int().min(0).max(9).optional(),
     version: z
       .string()
@@ -122,12 +140,9 @@ function parseKindOptions(options: KindOptions, file: z.ZodType<string>): KindOp
       .record(z.string().regex(/^[a-z][\w-]*$/), z.string(), "expected a flag's name without dashes.")
       .optional(),
   });
-}
 
-function encryptionConfig(): string {
-  const providers = [{ secretbox: { keys: [{ name: "key1", secret: randomBytes(32).toString("base64") }] } }];
-  const resources = [{ resources: ["secrets"], providers }];
-  return JSON.stringify({ apiVersion: "apiserver.config.k8s.io/v1", kind: "EncryptionConfiguration", resources });
+  if (site === undefined) return options;
+  return { ...options, site: typeof site === "string" ? loadSite(site, file.parse(".")) : site };
 }
 
 async function inventory(context: SetupContext, name: string): Promise<readonly string[]> {

@@ -7,6 +7,16 @@ import type { CodeForm } from "../../ledger/index.ts";
 import type { CodeCall } from "./api.ts";
 import { parsePlaybook } from "./playbook-syntax.ts";
 
+/** The files of the user's repository that the workstation gets. */
+export interface TrackedFiles {
+  /** The git work tree or, outside git, the runbook's folder. It has no links. */
+  readonly root: string;
+  /** Files and links, relative to `root`. */
+  readonly paths: readonly string[];
+  /** Whether no other file of `root` may reach a machine, not even one beside a script. */
+  readonly isStrict: boolean;
+}
+
 /** Code that has been read from its file. `file` is its path for messages. */
 export interface Code extends CodeCall {
   readonly form: CodeForm;
@@ -14,6 +24,8 @@ export interface Code extends CodeCall {
   readonly text: string;
   /** The folder of `cwd` on this computer. */
   readonly root: string;
+  /** Set if the drill has the user's site. The code then runs at its place among these files. */
+  readonly trackedFiles?: TrackedFiles | undefined;
 }
 
 /** The form of a runbook. Null for Markdown and its plan. */

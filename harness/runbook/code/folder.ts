@@ -1,6 +1,6 @@
 /** The files around a script, a playbook or a function: which are copied with it, and which are part of it. */
 import { hash } from "node:crypto";
-import { globSync, readdirSync, statSync } from "node:fs";
+import { globSync, lstatSync, readdirSync } from "node:fs";
 import { basename, join, matchesGlob, relative } from "node:path";
 import { readTextFile, tryOr } from "../../core/index.ts";
 import type { Code } from "./code.ts";
@@ -19,25 +19,31 @@ export function isLeftOut(path: string): boolean {
 
 /** Whether the folder has more than 20,000 files or 1 GB to copy. */
 export function isTooLarge(folder: string): boolean {
-  let files = 0;
+  return exceedsLimits(filesIn(folder));
+}
+
+/** The same for these files. */
+export function exceedsLimits(files: Iterable<string>): boolean {
+  let count = 0;
   let bytes = 0;
 
-  for (const size of fileSizesIn(folder)) {
-    files++;
-    bytes += size;
-    if (files > MAX_FILES || bytes > MAX_BYTES) return true;
+  for (const file of files) {
+    count++;
+    bytes += lstatSync(file).size;
+    if (count > MAX_FILES || bytes > MAX_BYTES) return true;
   }
   return false;
 }
 
-function* fileSizesIn(folder: string): Generator<number> {
+/** The paths below a folder that are copied with it, other than folders. Follows no link. */
+export function* filesIn(folder: string): Generator<string> {
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
     const path = join(folder, entry.name);
 
     if (!entry.isDirectory()) {
-      yield entry.isFile() ? statSync(path).size : 0;
+      yield path;
     } else if (!isLeftOut(path)) {
-      yield* fileSizesIn(path);
+      yield* filesIn(path);
     }
   }
 }

@@ -17,6 +17,8 @@ import {
   expand,
   fileOf,
   FOLDER,
+  folderOf,
+  moveFilesCommand,
   newTempFolder,
   onEachMachine,
   pathOnMachine,
@@ -58,10 +60,16 @@ export async function checkPlaybooks(runbook: Runbook, workstation: MachineDrive
 
 async function checkPlaybook(code: BoundCode, machine: MachineDriver, run: RunContext): Promise<void> {
   const tempFolder = newTempFolder();
-  const folder = `${tempFolder}/files`;
+  // Loading may change files, so it gets a copy.
+  const base = `${tempFolder}/copy`;
+  const folder = folderOf(code, base);
   const vars = JSON.stringify(code.vars ?? {});
   const ansible = await prepareAnsible(code, { machine, tempFolder, folder, vars, hostOf: (name) => ({ name }) });
-  await copyFolder(code, machine, folder, run);
+  await copyFolder(code, machine, `${tempFolder}/files`, run);
+
+  const limits = { timeoutMs: LOAD_TIMEOUT_MS, signal: run.signal };
+  if (code.trackedFiles !== undefined) await runOn(machine, `cp -a ${FOLDER} ${base}`, limits);
+  await runOn(machine, moveFilesCommand(tempFolder, folder), limits);
 
   const variables = Object.entries(code.env ?? {}).map(([name, value]) => `${name}=${value}`);
   const words = ["env", `--chdir=${folder}`, ...variables, ...ansible, "--list-hosts", ...(code.args ?? [])];
@@ -69,13 +77,12 @@ async function checkPlaybook(code: BoundCode, machine: MachineDriver, run: RunCo
   const command = `${words.map(shellQuote).join(" ")} </dev/null >/dev/null`;
 
   const chunks: Buffer[] = [];
-  const limits = { timeoutMs: LOAD_TIMEOUT_MS, signal: run.signal };
   await using session = await machine.openSession({});
   const result = await session.run(command, { ...limits, output: (chunk) => void chunks.push(Buffer.from(chunk)) });
   await runOn(machine, `rm -rf ${tempFolder}`, limits);
 
   if (result.status === "timed-out") throw loadError(code, `It did not end within ${LOAD_TIMEOUT_MS / 1000} s.`);
-  if (result.exitCode !== 0) throw loadError(code, Buffer.concat(chunks).toString().replaceAll(folder, FOLDER));
+  if (result.exitCode !== 0) throw loadError(code, Buffer.concat(chunks).toString().replaceAll(base, FOLDER));
 }
 
 async function runPlaybook(code: BoundCode, options: RunOptions): Promise<Ending> {
@@ -85,7 +92,7 @@ async function runPlaybook(code: BoundCode, options: RunOptions): Promise<Ending
   const ansible = await prepareAnsible(code, {
     machine,
     tempFolder,
-    folder: FOLDER,
+    folder: folderOf(code),
     vars: expand(JSON.stringify(vars), machine, options),
     hostOf: (name) => findHost(name, code, options),
   });

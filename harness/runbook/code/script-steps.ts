@@ -9,7 +9,7 @@ import type { Code } from "./code.ts";
 import { linesOf, scriptLines, topLevelOf, type Lines } from "./outline.ts";
 import { backgroundStatementsOf, isForSh, type Trace } from "./script-tracer.ts";
 import type { Step, StepLog } from "./step-log.ts";
-import { fileOf, FOLDER, pathOnMachine } from "./terminal.ts";
+import { fileOf, folderOf, pathOnMachine } from "./terminal.ts";
 
 /** The script itself or one of its background jobs, with the subshells that it waits for. */
 interface Lane {
@@ -108,7 +108,7 @@ export class ScriptSteps implements Disposable {
   }
 
   #readSourcedFile(file: string, source: string): void {
-    const text = tryOr(() => this.#machine.disk.readText(posix.resolve(FOLDER, source)), "");
+    const text = tryOr(() => this.#machine.disk.readText(posix.resolve(folderOf(this.#code), source)), "");
     this.#backgroundStatements.set(file, backgroundStatementsOf(text));
   }
 

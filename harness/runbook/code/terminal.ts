@@ -1,7 +1,8 @@
 /** Runs a script or Ansible on a machine as a person does: in a terminal, in a copy of its folder. */
 import { randomBytes } from "node:crypto";
+import { realpathSync } from "node:fs";
 import { dirname, join, posix, relative } from "node:path";
-import { shellQuote, type RunContext } from "../../core/index.ts";
+import { isInside, shellQuote, type RunContext } from "../../core/index.ts";
 import { runOn, UNSET_LIST_VARIABLE, type BlockResult, type MachineDriver } from "../../machine/index.ts";
 import { ETCDCTL_VARIABLES } from "../plan/steps.ts";
 import type { Code } from "./code.ts";
@@ -10,18 +11,27 @@ import { openGate } from "./gate.ts";
 import { Prompts } from "./prompts.ts";
 import type { BoundCode, RunOptions } from "./runner.ts";
 import type { Step } from "./step-log.ts";
+import { filterOf } from "./tracked-files.ts";
 
-/** Where the machine has the code's folder. A backup and its runbook share it. */
+/** Where the machine has the code's folder, or the tracked files around it. A backup and its runbook share it. */
 export const FOLDER = "/root/runbook";
 
-/** The path of the code's file on the machine. */
-export function pathOnMachine({ path, root }: Code, folder: string = FOLDER): string {
-  return posix.join(folder, relative(root, path));
+/** The folder on the machine in which the code runs. @param base stands for `FOLDER`. */
+export function folderOf({ root, trackedFiles }: Code, base: string = FOLDER): string {
+  if (trackedFiles === undefined) return base;
+
+  const realRoot = realpathSync(root);
+  return isInside(trackedFiles.root, realRoot) ? posix.join(base, relative(trackedFiles.root, realRoot)) : base;
 }
 
-/** The path for messages of a file on the machine. Undefined if it is not from the code's folder. */
+/** The path of the code's file on the machine. */
+export function pathOnMachine(code: Code, folder: string = folderOf(code)): string {
+  return posix.join(folder, relative(code.root, code.path));
+}
+
+/** The path for messages of a file on the machine. Undefined if it is not below `FOLDER`. */
 export function fileOf(code: Code, path: string): string | undefined {
-  const absolute = posix.resolve(FOLDER, path);
+  const absolute = posix.resolve(folderOf(code), path);
   if (!absolute.startsWith(`${FOLDER}/`)) return undefined;
   return join(dirname(code.file), posix.relative(posix.dirname(pathOnMachine(code)), absolute));
 }
@@ -32,14 +42,23 @@ export function newTempFolder(): string {
 }
 
 /** Copies the code's folder to the machine. A link stays a link, so it brings along no other file of the host. */
-export async function copyFolder(
-  { root }: Code,
-  machine: MachineDriver,
-  target: string,
-  run: RunContext,
-): Promise<void> {
-  const filter = (path: string): boolean => path === root || (!isLeftOut(path) && path !== dirname(run.evidenceDir));
-  await machine.disk.copyIn(root, target, { keepLinks: true, filter });
+export async function copyFolder(code: Code, machine: MachineDriver, target: string, run: RunContext): Promise<void> {
+  const isCopied = (path: string): boolean => !isLeftOut(path) && path !== dirname(run.evidenceDir);
+  await machine.disk.copyIn(code.root, target, { keepLinks: true, filter: strictFilterOf(code) ?? isCopied });
+}
+
+/** Passes only the code's own file and those that the site lists. Undefined unless the drill asks for that. */
+function strictFilterOf({ path, root, trackedFiles }: Code): ((path: string) => boolean) | undefined {
+  if (trackedFiles?.isStrict !== true) return undefined;
+
+  const realRoot = realpathSync(root);
+  const listed = trackedFiles.paths.map((file) => join(root, relative(realRoot, join(trackedFiles.root, file))));
+  return filterOf([path, ...listed]);
+}
+
+/** The command that lays a copy in `tempFolder` over a folder. */
+export function moveFilesCommand(tempFolder: string, folder: string): string {
+  return `mkdir -p ${shellQuote(folder)}; cp -al --remove-destination ${tempFolder}/files/. ${shellQuote(folder)}`;
 }
 
 /** Puts in the values of the drill's variables. */
@@ -98,7 +117,8 @@ export async function runInTerminal(code: BoundCode, program: Program, options: 
   await using session = await machine.openSession({ [UNSET_LIST_VARIABLE]: ETCDCTL_VARIABLES.join(" ") });
   const limits = { timeoutMs: code.timeoutMs, signal: log.signal, output };
 
-  const enterFolder = `cp -al --remove-destination ${tempFolder}/files/. ${FOLDER}; cd ${FOLDER}; rm .keep`;
+  const folder = folderOf(code);
+  const enterFolder = `${moveFilesCommand(tempFolder, folder)}; cd ${shellQuote(folder)}; rm .keep`;
   const entered = await session.run(enterFolder, limits);
   if (entered.exitCode !== 0) return entered;
   await changeLog?.skip();

@@ -264,11 +264,12 @@ export class MachineShells implements AsyncDisposable {
     const existingShell = this.#open.get(key);
     if (existingShell !== undefined) return existingShell;
 
-    const { unset } = this.#options.runbook;
+    const { unset, workstationFolder } = this.#options.runbook;
     const environment = { ...variablesOf(this.currentTarget) };
     if (!isSnapshot && unset.length > 0) environment[UNSET_LIST_VARIABLE] = unset.join(" ");
 
-    const session = this.#stack.use(await machine.openSession(environment));
+    const folder = name === WORKSTATION_ROLE ? workstationFolder : undefined;
+    const session = this.#stack.use(await machine.openSession(environment, { folder }));
     runSecrets.addVariables({ ...machine.environment, ...environment });
     if (this.#endedShells.delete(key)) await restoreShellState(session, this.#options.run);
 

@@ -23,6 +23,8 @@ export interface RunEnv {
   readonly allowOutside?: boolean | undefined;
   /** The machines' addresses by name, if the platform chooses them. */
   readonly addresses?: Readonly<Record<string, string>> | undefined;
+  /** The site's addresses that the machines do not have, each with the name of its machine. */
+  readonly replacedAddresses?: Readonly<Record<string, string>> | undefined;
   /** The choices that the drill leaves to the operator. */
   readonly choices?: Choices | undefined;
   readonly variant?: Variant | undefined;
@@ -99,7 +101,9 @@ export function withValues(rows: readonly Row[], source: RunbookSource, env: Run
   const filled: Row[] = [];
   for (const written of rows) {
     const row =
-      written.how === "skipped" ? written : { ...markReplaced(written, source), command: fillValues(written, source) };
+      written.how === "skipped"
+        ? written
+        : { ...markReplaced(written, source), command: fillValues(written, source, env) };
     const earlierOnMachine = filled.filter(({ on }) => on === row.on);
     const unset = findUnsetVariables(row, earlierOnMachine);
 
@@ -166,9 +170,9 @@ interface Substitution {
 }
 
 /** Substitutes all values in one pass, longest key first, so that substituted text is never replaced again. */
-function fillValues({ command, how }: Row, source: RunbookSource): string {
+function fillValues({ command, how }: Row, source: RunbookSource, env: RunEnv | null): string {
   const text = how === "replaced" ? toRolePlaceholders(command, source) : command;
-  const substitutions = [...valueSubstitutions(source), ...hostSubstitutions(source)];
+  const substitutions = [...valueSubstitutions(source), ...hostSubstitutions(source, env)];
   if (substitutions.length === 0) return text;
 
   substitutions.sort((a, b) => b.key.length - a.key.length);
@@ -193,8 +197,10 @@ function valueSubstitutions(source: RunbookSource): readonly Substitution[] {
 }
 
 /** A host in a URL and an IP address become the machine's address. Any other host becomes its name. */
-function hostSubstitutions({ plan: { machines = {}, values = {} } }: RunbookSource): readonly Substitution[] {
-  return Object.entries(machines).flatMap(([key, target]) => {
+function hostSubstitutions({ plan }: RunbookSource, env: RunEnv | null): readonly Substitution[] {
+  const { machines, values = {} } = plan;
+
+  return Object.entries({ ...env?.replacedAddresses, ...machines }).flatMap(([key, target]) => {
     const isSingleMachine = !/[ ,?]/.test(target);
     if (!looksLikeHost(key) || !isSingleMachine || key in values) return [];
 

@@ -15,6 +15,7 @@ import {
   loadDrillCode,
   runbookKindOf,
   runEnvOf,
+  withSiteFiles,
   type Drill,
 } from "../../drill/index.ts";
 import type { RunbookKind } from "../../ledger/index.ts";
@@ -54,7 +55,7 @@ export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
   const declaredDrill = { ...loadedDrill, platform: withVersions(loadedDrill.platform, request.with) };
   const isOwnRecovery = request.runbook !== undefined || request.practice === true;
   const runbookKind = runbookKindOf(declaredDrill, request.runbookKind, isOwnRecovery);
-  const drill = drillWithRunbook(declaredDrill, runbookKind);
+  const drill = withFilesOfSite(drillWithRunbook(declaredDrill, runbookKind), request);
 
   // This throws if the control does not apply.
   controlSpec(drill, request.control, request.pastRecovery);
@@ -68,6 +69,11 @@ export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
   const loadForRequest = request.practice ? loadBackup : loadRunbook;
   const loaded = drill.runbook === null ? { drill, runbook: null } : loadForRequest(drill, request);
   return { ...loaded, runbookKind, load, reload: () => reloadRunbook(drill, loaded.drill, request) };
+}
+
+function withFilesOfSite(drill: Drill, request: WorkerRequest): Drill {
+  const ownFile = drill.runbook === null ? request.drill.file : runbookFileOf(request.drill, drill);
+  return withSiteFiles(drill, request.runbook ?? ownFile, (path) => shortenPath(path, process.cwd()));
 }
 
 function reloadRunbook(declaredDrill: Drill, runningDrill: Drill, request: WorkerRequest): Runbook {

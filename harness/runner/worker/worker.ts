@@ -9,6 +9,7 @@ import {
 } from "../../cluster/index.ts";
 import { DrillError, execWithoutBlocking, messageOf, redact, runSecrets } from "../../core/index.ts";
 import type { Pause } from "../../debug/pause.ts";
+import { needsAnsible } from "../../drill/index.ts";
 import { RunFilter, type Choice } from "../../ledger/index.ts";
 import {
   capabilitiesOfCommands,
@@ -112,7 +113,7 @@ function readyMessageOf({ drill, load, runbook, runbookKind }: PreparedRun): Mes
   const systemPrograms = request.substrate === "process" ? SYSTEM_PROGRAMS : [];
   const programs = [...systemPrograms, ...requiredPrograms(platform)];
   if (load !== null) programs.push("k6");
-  if (runbook?.code?.some(({ form }) => form === "playbook")) programs.push("ansible-playbook");
+  if (needsAnsible(drill, runbook)) programs.push("ansible-playbook");
   return {
     kind: "ready",
     programs,

@@ -1,0 +1,85 @@
+/** What a site gives on every platform, on plain machines. */
+import { expect, test } from "vitest";
+import { startTestCluster } from "../../fixtures/live/etcd-cluster.ts";
+import { platformProgramsOrSkip, programsOrSkip } from "../../fixtures/live/programs.ts";
+import { runProject, writeRepository } from "../../fixtures/sites/run-project.ts";
+import { writeFiles } from "../../fixtures/sites/write-files.ts";
+import { definePlatform, etcd, loadSite } from "../index.ts";
+
+function drillWith(fields: string): string {
+  return `import { defineDrill, definePlatform, etcd, kill, loadSite, playbook } from "drillbook";
+    export default defineDrill({
+      title: "own",
+      cluster: definePlatform({ ...etcd({ members: 1 }), site: loadSite("../../site", import.meta.dirname) }),
+      fault: kill({ targets: "all", temporary: null }),
+      ${fields}
+    });`;
+}
+
+const SITE = `
+hosts:
+  n1: { aliases: [kv.example.test] }
+users:
+  ops: { sudo: true, keys: [~/.ssh/production] }
+  guest:
+stubs:
+  - apt-get
+  - /opt/bin/page
+  - never-called
+  - patroni.service
+  - patroni.timer
+  - patroni.socket
+  - https://hooks.example.test/T000/secret
+  - http://192.0.2.99:9093
+  - https://never.example.test
+setup: prepare.sh
+`;
+
+const START = "- { hosts: all, gather_facts: false, become: true, tasks: [{ command: /opt/from-setup/start }] }\n";
+
+test("runs a playbook at its place in the repository, after a setup that is a playbook", async (context) => {
+  await programsOrSkip(context, "etcd", "sudo", "ansible-playbook");
+  const copy = "{ src: ../tools/start, dest: /opt/from-setup/, mode: '755' }";
+  const tracked = {
+    "site/site.yaml": "hosts: { n1: {} }\nsetup: prepare.yml\n",
+    "site/prepare.yml": `- { hosts: all, gather_facts: false, tasks: [{ copy: ${copy} }] }\n`,
+    "drills/own/drill.ts": drillWith('runbook: playbook("../../plays/restore.yml")'),
+    "plays/restore.yml": "- import_playbook: ../shared/start.yml\n",
+    "shared/start.yml": START,
+    "tools/start": "#!/bin/sh\nsystemctl start etcd\n",
+  };
+
+  expect(await runProject(await writeRepository(tracked))).toMatch(/^PASSED/m);
+});
+
+test("is broken before the fault if the setup fails", async (context) => {
+  await programsOrSkip(context, "etcd", "sudo");
+  const tracked = {
+    "site/site.yaml": "hosts: { n1: {} }\nsetup: prepare.sh\n",
+    "site/prepare.sh": "echo no licence >&2\nexit 3\n",
+    "drills/own/drill.ts": drillWith('runbook: "restore.sh"'),
+    "drills/own/restore.sh": "ssh n1 systemctl start etcd\n",
+  };
+
+  const verdict = await runProject(await writeRepository(tracked));
+
+  expect(verdict).toMatch(/^BROKEN[^]*site\/prepare\.sh, failed[^]*no licence/m);
+});
+
+test("gives a replacement the site's names, users and stubs, also after a reboot", async (context) => {
+  const site = loadSite(".", writeFiles({ "site.yaml": SITE, "prepare.sh": "" }));
+  const platform = definePlatform({ ...etcd({ members: 1 }), site });
+  await using cleanup = new AsyncDisposableStack();
+  const programs = await platformProgramsOrSkip(context, platform);
+  const { cluster } = await startTestCluster(platform, { cleanup, programs });
+  const node = cluster.nodes[0] ?? expect.unreachable();
+
+  await node.machine.deleteMachine("fault");
+  await node.machine.installMachine();
+  await node.machine.reboot?.([]);
+  await node.run("systemctl start multi-user.target");
+
+  await node.run("ssh ops@kv.example.test 'sudo apt-get update && curl --fail https://hooks.example.test'");
+  await node.run("curl --fail 192.0.2.99:9093 && systemctl is-active patroni");
+  await expect(node.run("ssh hooks.example.test true")).rejects.toThrow("Could not resolve hostname");
+});

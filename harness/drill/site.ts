@@ -1,0 +1,45 @@
+/** What a drill takes from the user's repository for its site: the tracked files, and `setup`. */
+import { badInput } from "../core/index.ts";
+import type { DrillSpec } from "../ledger/index.ts";
+import { loadCode, scriptsIn, stepsOf, trackedFilesOf, type Runbook } from "../runbook/index.ts";
+import type { Drill } from "./drill.ts";
+
+/**
+ * Adds the tracked files and the loaded `setup` to a drill whose site is the user's.
+ * @throws DrillError `usage` for a mistake in either.
+ */
+export function withSiteFiles(drill: Drill, runbookFile: string, formatPath: (path: string) => string): Drill {
+  const { site } = drill.platform;
+  const trackedFiles = trackedFilesOf(site, runbookFile, drill.allowOutside);
+  if (site?.setup === undefined) return { ...drill, trackedFiles };
+
+  const setup = { ...loadCode(site.setup, formatPath(site.setup)), trackedFiles };
+  if (setup.form === "function") throw badInput(`${site.file}: setup: expected a script or a playbook.`);
+  return { ...drill, trackedFiles, siteSetup: setup };
+}
+
+/** What a ledger's header needs to say where the machines differ from the user's site. */
+export function siteSpecOf({ allowOutside, platform }: Drill): Pick<DrillSpec, "notApplied" | "siteVersions"> {
+  const { notApplied = [], site } = platform;
+  if (site?.folder === undefined) return {};
+
+  const { etcd, kubernetes = site.kubeadm?.kubernetesVersion } = site.versions;
+  const lacksFiles = allowOutside === true && site.trackedFiles === undefined;
+  return {
+    notApplied: lacksFiles
+      ? [...notApplied, "the tracked files, since allowOutside copies only trackedFiles"]
+      : notApplied,
+    siteVersions: { ...(etcd && { etcd }), ...(kubernetes && { kubernetes }) },
+  };
+}
+
+/** With the user's site, Markdown and `make` can call Ansible too. It is fetched only if something may. */
+export function needsAnsible({ siteSetup, trackedFiles }: Drill, runbook: Runbook | null): boolean {
+  const code = [...(runbook?.code ?? []), ...(siteSetup ? [siteSetup] : [])];
+  if (code.some(({ form }) => form === "playbook")) return true;
+  if (trackedFiles === undefined) return false;
+
+  const steps = runbook === null ? [] : stepsOf(runbook);
+  const texts = [...steps, ...code].map(({ text }) => text);
+  return [...texts, ...scriptsIn(trackedFiles)].some((text) => text.includes("ansible-playbook"));
+}

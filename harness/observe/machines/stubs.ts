@@ -1,0 +1,21 @@
+import { stubsRunOn } from "../../cluster/index.ts";
+import { machinesOf, type ObserverContext } from "../context.ts";
+import type { Observer } from "../observer.ts";
+
+/** Records each of the site's stubs once it has run. */
+export function watchStubs({ cluster, drill, ledger, run }: ObserverContext): Observer {
+  const unseen = new Set(drill.platform.site?.stubs);
+  if (unseen.size === 0) return {};
+
+  const record = (): void => {
+    for (const { disk } of machinesOf(cluster).values()) {
+      for (const stub of stubsRunOn(disk, [...unseen])) {
+        unseen.delete(stub);
+        ledger.record({ kind: "stub-ran", atMs: run.clock.nowMs(), name: stub.name });
+      }
+    }
+  };
+
+  // The fault may delete a machine, and a paused drill shows its verdict so far.
+  return { beforeFault: record, afterRunbook: record, [Symbol.asyncDispose]: async () => record() };
+}

@@ -1,0 +1,23 @@
+/** Where the drill's machines differed from the user's site. */
+import { listOf, matchesVersion } from "../core/index.ts";
+import { entriesOf, type Ledger } from "../ledger/index.ts";
+
+export function describeSiteGaps(ledger: Ledger): readonly string[] {
+  const stubs = entriesOf(ledger, "stub-ran").map(({ name }) => name);
+  const notApplied = [...otherVersionsOf(ledger), ...(ledger.header.spec.notApplied ?? [])];
+
+  const sentences: string[] = [];
+  if (stubs.length > 0) sentences.push(`Not tested, since a stub ran instead: ${listOf(stubs)}.`);
+  if (notApplied.length > 0) sentences.push(`Not applied from the site: ${notApplied.join("; ")}.`);
+  return sentences;
+}
+
+/** The site's versions that the servers did not have. */
+function otherVersionsOf(ledger: Ledger): readonly string[] {
+  const servers = entriesOf(ledger, "server-version");
+
+  return Object.entries(ledger.header.spec.siteVersions ?? {}).flatMap(([name, wanted]) => {
+    const other = servers.find((server) => server.name === name && !matchesVersion(server.version, wanted));
+    return other === undefined ? [] : `${name} ${wanted} (${other.version} ran)`;
+  });
+}

@@ -1,0 +1,92 @@
+/** Prepares the workstation from the user's repository, and runs her site's `setup`. */
+import { join } from "node:path";
+import { DrillError, messageOf, redact, shellQuote, type RunContext } from "../../core/index.ts";
+import { runOn, type MachineDriver } from "../../machine/index.ts";
+import type { Site } from "../../site/index.ts";
+import { variablesOf } from "../follow/follow.ts";
+import type { Target } from "../follow/follow-options.ts";
+import type { Code, TrackedFiles } from "./code.ts";
+import { interpreterOf } from "./outline.ts";
+import { copyFolder, FOLDER, folderOf, moveFilesCommand, newTempFolder, pathOnMachine } from "./terminal.ts";
+import { filterOf } from "./tracked-files.ts";
+
+const COMMAND_TIMEOUT_MS = 60_000;
+const SETUP_TIMEOUT_MS = 600_000;
+const MAX_OUTPUT_LINES = 10;
+
+/** Copies the tracked files, and puts the run's key where the site's users have theirs. A link stays a link. */
+export async function prepareWorkstation(
+  workstation: MachineDriver,
+  trackedFiles: TrackedFiles | undefined,
+  site: Site | undefined,
+  { signal }: RunContext,
+): Promise<void> {
+  if (trackedFiles === undefined || site === undefined) return;
+
+  const { paths, root } = trackedFiles;
+  const filter = filterOf(paths.map((path) => join(root, path)));
+  await workstation.disk.copyIn(root, FOLDER, { keepLinks: true, filter });
+
+  // The schema allows no character that the shell would interpret, but for a leading `~`.
+  for (const path of Object.values(site.users).flatMap(({ keys = [] }) => keys)) {
+    const key = "/root/.ssh/id_ed25519";
+    const command = `cd ${FOLDER}; [ ${path} -ef ${key} ] || install -D -m 600 ${key} ${path}`;
+    await runOn(workstation, command, { signal, timeoutMs: COMMAND_TIMEOUT_MS });
+  }
+}
+
+/**
+ * Runs a script or a playbook on the workstation, in a copy of its folder. It has no steps: it is no part of the runbook.
+ * @throws DrillError `environment` if it fails.
+ */
+export async function runSetup(code: Code, cluster: Target["cluster"], run: RunContext): Promise<void> {
+  const { workstation } = cluster;
+  const tempFolder = newTempFolder();
+  const inventory = `${tempFolder}/inventory`;
+  await copyFolder(code, workstation, `${tempFolder}/files`, run);
+  await workstation.disk.write(inventory, cluster.nodes.map(({ name }) => `${name}\n`).join(""));
+
+  const variables = Object.entries(variablesOf({ bindings: [], cluster })).map((pair) => pair.join("="));
+  const words = ["env", ...variables, ...programOf(code, inventory), pathOnMachine(code)];
+  const commands = [
+    moveFilesCommand(tempFolder, folderOf(code)),
+    `cd ${shellQuote(folderOf(code))}`,
+    // Ansible refuses a pipe that does not block.
+    `${words.map(shellQuote).join(" ")} >${tempFolder}/output 2>&1`,
+  ];
+
+  await using attribution = new AsyncDisposableStack();
+  for (const { machine } of cluster.nodes) attribution.use(machine.attributeShellsTo?.("harness"));
+
+  try {
+    await runOn(workstation, ["# setup", ...commands].join("\n"), { signal: run.signal, timeoutMs: SETUP_TIMEOUT_MS });
+  } catch (cause) {
+    run.signal.throwIfAborted();
+
+    const output = lastLinesOf(workstation, `${tempFolder}/output`) || messageOf(cause);
+    throw new DrillError("environment", "setup", `the site's setup, ${code.file}, failed:\n${output}`, { cause });
+  }
+}
+
+function programOf(code: Code, inventory: string): readonly string[] {
+  if (code.form === "script") {
+    const { options, program } = interpreterOf(code);
+    return [program, ...options];
+  }
+
+  return [
+    // Without this, a play for an unknown group is skipped and the playbook ends green.
+    "ANSIBLE_HOST_PATTERN_MISMATCH=error",
+    "ANSIBLE_NOCOLOR=1",
+    // An open connection would count as a process that was left running.
+    "ANSIBLE_SSH_ARGS=-o ControlMaster=no",
+    "ansible-playbook",
+    `--inventory=${inventory}`,
+    "--extra-vars=ansible_python_interpreter=/usr/bin/python3",
+  ];
+}
+
+function lastLinesOf({ disk }: MachineDriver, path: string): string {
+  const text = disk.exists(path) ? redact(disk.readText(path)) : "";
+  return text.trim().split("\n").slice(-MAX_OUTPUT_LINES).join("\n");
+}

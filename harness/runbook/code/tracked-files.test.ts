@@ -1,0 +1,80 @@
+import { existsSync, readdirSync, readlinkSync, renameSync, rmSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { execaSync } from "execa";
+import { expect, test } from "vitest";
+import { scratchRun } from "../../../fixtures/machine/scratch-run.ts";
+import { writeRepository } from "../../../fixtures/sites/run-project.ts";
+import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { folderDisk, type MachineDriver } from "../../machine/index.ts";
+import { loadSite } from "../../site/index.ts";
+import { loadCode } from "./code.ts";
+import { prepareWorkstation } from "./site-setup.ts";
+import { copyFolder, FOLDER } from "./terminal.ts";
+import { trackedFilesOf } from "./tracked-files.ts";
+
+const SITE = "hosts: { n1: {} }\n";
+const FILES = { "docs/restore.md": "", "keys/production": "canary", "restore.sh": "", "tools/a.sh": "" };
+
+function listed(project: string, allowOutside = false) {
+  return trackedFilesOf(loadSite("site", project), join(project, "docs/restore.md"), allowOutside);
+}
+
+/** Copying needs only a machine's disk. */
+function machineIn(folder: string): MachineDriver {
+  return { disk: folderDisk(folder) } as MachineDriver;
+}
+
+test("lists what git tracks and still exists", async () => {
+  const project = await writeRepository({ ...FILES, "site/site.yaml": SITE }, { ".env": "canary" });
+  rmSync(join(project, "restore.sh"));
+
+  expect(listed(project)?.paths).toEqual(["docs/restore.md", "keys/production", "site/site.yaml", "tools/a.sh"]);
+});
+
+test("lists only the runbook's folder outside git", () => {
+  const project = writeFiles({ ...FILES, "site/site.yaml": SITE });
+
+  expect(listed(project)).toMatchObject({ root: join(project, "docs"), paths: ["restore.md"] });
+});
+
+test("lists nothing with allowOutside unless the site names it", async () => {
+  expect(listed(await writeRepository({ ...FILES, "site/site.yaml": SITE }), true)?.paths).toEqual([]);
+});
+
+test("refuses a listed path without tracked files, with its line", async () => {
+  const project = await writeRepository({ ...FILES, "site/site.yaml": `${SITE}trackedFiles:\n  - tools/\n  - tool\n` });
+
+  expect(() => listed(project)).toThrow("site.yaml:4: trackedFiles: no tracked file is at tool.");
+});
+
+test("copies no unlisted file beside a script with allowOutside", async () => {
+  const project = await writeRepository({ ...FILES, "site/site.yaml": `${SITE}trackedFiles: [tools]\n` });
+  const code = { ...loadCode(join(project, "restore.sh"), "restore.sh"), trackedFiles: listed(project, true) };
+  const disk = writeFiles({});
+  await using scratch = scratchRun();
+
+  await copyFolder(code, machineIn(disk), "/copy", scratch.run);
+
+  expect(readdirSync(join(disk, "copy"), { recursive: true, encoding: "utf8" }).toSorted()).toEqual([
+    "restore.sh",
+    "tools",
+    "tools/a.sh",
+  ]);
+});
+
+test("copies links as links, also one that has replaced a tracked folder", async () => {
+  const project = await writeRepository({ ...FILES, "site/site.yaml": SITE });
+  const outside = writeFiles({ secret: "canary" });
+  symlinkSync(join(outside, "secret"), join(project, "link"));
+  execaSync("git", ["add", "link"], { cwd: project });
+  renameSync(join(project, "keys"), join(outside, "keys"));
+  symlinkSync(join(outside, "keys"), join(project, "keys"));
+  const disk = writeFiles({});
+  await using scratch = scratchRun();
+
+  await prepareWorkstation(machineIn(disk), listed(project), loadSite("site", project), scratch.run);
+
+  expect(readlinkSync(join(disk, FOLDER, "link"))).toBe(join(outside, "secret"));
+  expect(readlinkSync(join(disk, FOLDER, "keys"))).toBe(join(outside, "keys"));
+  expect(existsSync(join(disk, FOLDER, ".git"))).toBe(false);
+});

@@ -1,0 +1,92 @@
+/** The files of the user's repository that the workstation gets if the drill has a site. */
+import { lstatSync, realpathSync } from "node:fs";
+import { dirname, join, posix, relative } from "node:path";
+import { execaSync } from "execa";
+import {
+  badInput,
+  DrillError,
+  isGitData,
+  isInside,
+  readTextFile,
+  SAFE_GIT_OPTIONS,
+  tryOr,
+  workTreeOf,
+} from "../../core/index.ts";
+import type { Site } from "../../site/index.ts";
+import type { TrackedFiles } from "./code.ts";
+import { exceedsLimits, filesIn } from "./folder.ts";
+
+/**
+ * Lists the files for a runbook. Undefined unless the site is the user's.
+ * @param allowOutside the files may hold real keys, so then only those count that the site lists.
+ * @throws DrillError `usage` if the site lists a path without files, or if there is too much to copy.
+ */
+export function trackedFilesOf(
+  site: Site | undefined,
+  runbookFile: string,
+  allowOutside = false,
+): TrackedFiles | undefined {
+  if (site?.folder === undefined) return undefined;
+
+  const folder = tryOr(() => realpathSync(dirname(runbookFile)), site.folder);
+  const workTree = workTreeOf(folder);
+  const root = workTree ?? folder;
+
+  const listed = site.trackedFiles ?? (allowOutside ? [] : undefined);
+  const candidates = workTree === undefined ? filesOutsideGit(root) : filesInGit(root);
+  const wanted = listed?.flatMap((entry) => requireFiles(entry, candidates, root)) ?? candidates;
+
+  const paths = [...new Set(wanted)].filter((path) => isFileOrLink(join(root, path)));
+  if (exceedsLimits(paths.map((path) => join(root, path)))) {
+    const problem = "there are over 20,000 files or 1 GB to copy to the workstation";
+    throw badInput(`${site.file}: ${problem}. List the paths that the runbook needs under trackedFiles.`);
+  }
+  return { root, paths, isStrict: allowOutside };
+}
+
+/** Returns a filter for `Disk.copyIn` that passes these files, and the folders above them. */
+export function filterOf(files: readonly string[]): (path: string) => boolean {
+  const paths = new Set<string>();
+
+  for (const file of files) {
+    for (let path = file; !paths.has(path); path = dirname(path)) paths.add(path);
+  }
+  return (path) => paths.has(path);
+}
+
+/** The texts of the Makefiles and shell scripts. A link may lead anywhere, so it is not read. */
+export function scriptsIn({ paths, root }: TrackedFiles): readonly string[] {
+  const files = paths.filter((path) => /(?:makefile|\.mk|\.sh|\.bash)$/i.test(path)).map((path) => join(root, path));
+  return files.flatMap((file) => tryOr(() => (realpathSync(file) === file ? readTextFile(file) : []), []));
+}
+
+function filesInGit(workTree: string): readonly string[] {
+  // In a container, the work tree often belongs to another user.
+  const args = [...SAFE_GIT_OPTIONS, "-c", "safe.directory=*", "ls-files", "-z", "--recurse-submodules"];
+  const { failed, message, stdout } = execaSync("git", args, { cwd: workTree, reject: false });
+  if (failed) throw new DrillError("environment", "prepare", `git must list the tracked files. ${message}`);
+
+  return stdout.split("\0").filter((path) => path !== "");
+}
+
+function filesOutsideGit(folder: string): readonly string[] {
+  return [...filesIn(folder)].map((file) => relative(folder, file)).filter((path) => !isGitData(path));
+}
+
+function requireFiles(
+  { path, place }: NonNullable<Site["trackedFiles"]>[number],
+  candidates: readonly string[],
+  root: string,
+): readonly string[] {
+  const files = candidates.filter((candidate) => isInside(posix.join("/", path), `/${candidate}`));
+  if (files.length > 0) return files;
+
+  const rootName = relative(process.cwd(), root) || ".";
+  throw badInput(`${place}: trackedFiles: no tracked file is at ${path}. Paths start at ${rootName}/.`);
+}
+
+/** Git also lists a file that was deleted since the last commit. */
+function isFileOrLink(path: string): boolean {
+  const stats = tryOr(() => lstatSync(path), undefined);
+  return stats !== undefined && (stats.isFile() || stats.isSymbolicLink());
+}
