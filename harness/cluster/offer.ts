@@ -1,9 +1,9 @@
-/** What a runbook can call on a platform's machines. It is known before anything starts. */
+/** What a runbook finds on a platform's machines. It is known before anything starts. */
 import { readdirSync } from "node:fs";
 import { tryOr } from "../core/index.ts";
 import { DOCKER_ONLY, mayHostMachines, SYSTEM_PROGRAMS, type SubstrateKind } from "../machine/index.ts";
 import { programsOfImage } from "../tools/index.ts";
-import { hasFeature } from "./features.ts";
+import { hasFeature, nodeNamesOf, workerNamesOf } from "./features.ts";
 import type { Platform } from "./platform.ts";
 import { requiredCapabilities, requiredPrograms } from "./requirements.ts";
 
@@ -14,6 +14,18 @@ export interface Offer {
   readonly installed: ReadonlySet<string>;
   /** See `Platform.commands`. */
   readonly commands: readonly string[];
+  /** Whether `installed` has all of the platform's files and units. If not, only its programs are known. */
+  readonly listsFiles: boolean;
+  /** The machines' names, aliases and given addresses, each with its machine. */
+  readonly hosts: ReadonlyMap<string, string>;
+  /** The users who log in, and those of the site's units. */
+  readonly users: ReadonlySet<string>;
+  /** The programs, units and URLs that succeed and do nothing. */
+  readonly stubs: readonly string[];
+  /** Whether the site has a `setup`, which may add anything. */
+  readonly hasSetup: boolean;
+  /** What describes the machines: her site, the defaults of a platform that takes a site, or the platform's code. */
+  readonly origin: "site" | "defaults" | "platform";
 }
 
 /** @param substrate counts only if the platform can run on it. */
@@ -26,11 +38,49 @@ export function offerOf(platform: Platform, substrate: SubstrateKind = "process"
   const workstation = substrate === "process" && !needsDocker(platform) ? programsOfHost() : programsOfImage(image);
   const node = hasFeature(platform, "pods") ? programsOfImage("kind-node") : workstation;
 
+  const { site } = platform;
+  const origin = originOf(platform);
+
   return {
-    system: { workstation, node },
-    installed: new Set([...paths, ...(platform.files ?? [])]),
+    // Her playbooks can be called from Markdown.
+    system: { workstation: origin === "site" ? workstation.union(new Set(["ansible-playbook"])) : workstation, node },
+    installed: new Set([...paths, ...(platform.files ?? []), ...filesOf(site)]),
     commands: platform.commands ?? [],
+    listsFiles: platform.files !== undefined,
+    hosts: hostsOf(platform),
+    users: new Set([...Object.keys(site?.users ?? {}), ...serviceUsersOf(site)]),
+    stubs: site?.stubs.map(({ name }) => name) ?? [],
+    hasSetup: site?.setup !== undefined,
+    origin,
   };
+}
+
+function originOf(platform: Platform): Offer["origin"] {
+  if (platform.site?.folder !== undefined) return "site";
+  return platform.files === undefined ? "platform" : "defaults";
+}
+
+function filesOf(site: Platform["site"]): readonly string[] {
+  const ofHosts = site?.hosts.flatMap(({ files }) => Object.keys(files)) ?? [];
+  const certificates = site?.certificates.flatMap(({ ca, cert, key }) => [ca, cert, key]) ?? [];
+  return [...ofHosts, ...certificates.filter((path) => path !== undefined)];
+}
+
+function serviceUsersOf(site: Platform["site"]): readonly string[] {
+  const files = site?.hosts.flatMap((host) => Object.entries(host.files)) ?? [];
+  const units = files.flatMap(([path, { content }]) => (path.includes("/systemd/") ? [String(content)] : []));
+  return units.flatMap((unit) => unit.match(/(?<=^\s*User\s*=\s*)[\w.-]+/gm) ?? []);
+}
+
+function hostsOf(platform: Platform): Offer["hosts"] {
+  const others = [...workerNamesOf(platform), ...(platform.secondCluster?.members ?? [])];
+  const hosts = new Map(["workstation", ...nodeNamesOf(platform), ...others].map((name) => [name, name]));
+
+  for (const { address, aliases, name } of platform.site?.hosts ?? []) {
+    for (const alias of aliases) hosts.set(alias, name);
+    if (address !== undefined) hosts.set(address, name);
+  }
+  return hosts;
 }
 
 function needsDocker(platform: Platform): boolean {

@@ -10,11 +10,15 @@ import {
   expandMachineNames,
   formOf,
   groupsNamedBy,
+  hiddenSnippetsOf,
+  listNeeds,
   loadCode,
+  snippetsOf,
   type BoundCode,
   type Code,
   type Runbook,
   type RunEnv,
+  type Snippet,
 } from "../runbook/index.ts";
 import type { Drill } from "./drill.ts";
 
@@ -24,16 +28,24 @@ export interface Places {
   readonly formatPath: (path: string) => string;
 }
 
+interface DrillCode {
+  readonly code: readonly BoundCode[];
+  /** What keeps the code from running, or may. */
+  readonly diagnostics: readonly Diagnostic[];
+  /** The drill's machines, and what its backup may add to them. */
+  readonly env: RunEnv;
+}
+
 /**
  * Loads the drill's backup, and `runbookFile` unless it is Markdown.
- * @returns the code, and what keeps it from running. @throws DrillError `usage` for a missing file.
+ * @throws DrillError `usage` for a missing file.
  */
 export function loadDrillCode(
   drill: Drill,
   runbookFile: string,
   env: RunEnv,
   { drillFile, formatPath }: Places,
-): { readonly code: readonly BoundCode[]; readonly diagnostics: readonly Diagnostic[] } {
+): DrillCode {
   const { backup } = drill;
   const load = (path: string, call: Drill["code"]): Code => loadCode(path, formatPath(path), call);
 
@@ -44,12 +56,18 @@ export function loadDrillCode(
   }
   if (formOf(runbookFile) !== null) code.push(bindPart("recovery", load(runbookFile, drill.code), drill, env));
 
-  const diagnostics = code.flatMap((bound) => checkCode(bound, bound.part, env));
+  const envAfterBackup = { ...env, backupSnippets: snippetsOfPart(code, "preparation") };
+  const diagnostics = code.flatMap((bound) => checkCode(bound, bound.part, envAfterBackup));
   if (code[0]?.part === "recovery" && (drill.recoveryPoint.kind === "backup" || drill.earlierBackup)) {
     const place = { file: formatPath(drillFile), line: 1 };
     diagnostics.push({ ...ask("no-backup", place), fix: 'Give it "backup".' });
   }
-  return { code, diagnostics };
+  return { code, diagnostics, env: envAfterBackup };
+}
+
+function snippetsOfPart(code: readonly BoundCode[], part: RunbookPart): readonly Snippet[] {
+  const own = code.filter((bound) => bound.part === part);
+  return own.flatMap((bound) => [...hiddenSnippetsOf(bound, part), ...snippetsOf(bound, part)]);
 }
 
 function bindPart(part: RunbookPart, code: Code, drill: Drill, env: RunEnv): BoundCode {
@@ -70,7 +88,11 @@ function bindPart(part: RunbookPart, code: Code, drill: Drill, env: RunEnv): Bou
 
 /** Adds the code to the Markdown runbook, or makes a runbook of it. */
 export function bindCode(
-  { drill, runbook: markdown }: { readonly drill: Drill; readonly runbook?: Runbook },
+  {
+    drill,
+    runbook: markdown,
+    snippets = [],
+  }: { readonly drill: Drill; readonly runbook?: Runbook; readonly snippets?: readonly Snippet[] },
   code: readonly BoundCode[],
   env: RunEnv,
 ): { readonly drill: Drill; readonly runbook: Runbook } {
@@ -89,8 +111,12 @@ export function bindCode(
   };
   const needsRoles = backupMentionsRole(drill, code, env);
 
+  const allSnippets = [...snippetsOfPart(code, "preparation"), ...snippets, ...snippetsOfPart(code, "recovery")];
+  const hosts = Object.fromEntries(code.flatMap((bound) => Object.entries(bound.hosts ?? {})));
+  const needs = listNeeds(allSnippets, env, hosts);
+
   return {
-    runbook: { ...runbook, code, changes: [...(markdown?.changes ?? []), ...(drill.mayChange ?? [])] },
+    runbook: { ...runbook, code, needs, changes: [...(markdown?.changes ?? []), ...(drill.mayChange ?? [])] },
     drill: {
       ...drill,
       preparation: drill.preparation ?? (needsRoles ? drill.fault.predictedRoles : null) ?? null,

@@ -22,7 +22,7 @@ import type { Drill } from "./drill.ts";
 
 /** Lists the machines, role names (e.g. `survivor`) and programs that a runbook can use. */
 export function runEnvOf(
-  { allowOutside, backup, choices, fault, preparation, variant, roles, platform }: Drill,
+  { allowOutside, backup, choices, fault, preparation, variant, roles, platform, trackedFiles }: Drill,
   substrate?: SubstrateKind,
 ): RunEnv {
   const { addresses, files, members } = platform;
@@ -43,8 +43,9 @@ export function runEnvOf(
     replacedAddresses: replacedAddressesOf(platform),
     allowOutside,
     dataDir: hasFeature(platform, "machines") ? platform.member.dataDir : undefined,
-    files,
+    files: hasFeature(platform, "pods") ? undefined : files,
     isAllDataDestroyed: fault.destroysAllData === true,
+    trackedPaths: trackedFiles?.paths,
     hasBackup: backup !== undefined,
     offer: offerOf(platform, substrate),
     choices,
@@ -88,7 +89,7 @@ export function bindRunbook(
   source: RunbookSource,
   plan: Plan,
   env: RunEnv,
-): { readonly drill: Drill; readonly runbook: Runbook } {
+): { readonly drill: Drill; readonly runbook: Runbook } & Pick<Plan, "snippets"> {
   const { promises = {} } = source.plan;
   const { rpo = drill.objectives.rpo, rto = drill.objectives.rto, members = drill.membership.voters, quota } = promises;
   // Use the RTO as the step timeout, since a slower step fails the drill anyway.
@@ -106,6 +107,7 @@ export function bindRunbook(
 
   return {
     runbook: { ...runbook, workstationFolder: drill.trackedFiles && REPOSITORY_FOLDER },
+    snippets: plan.snippets,
     drill: {
       ...drill,
       roles: bindUsedRoles,

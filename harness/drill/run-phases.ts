@@ -18,6 +18,7 @@ import { assertSteadyBeforeFault } from "./convergence.ts";
 import { watchCopies } from "./copies.ts";
 import type { Drill } from "./drill.ts";
 import { chooseLeader, injectFault, type InjectedFault } from "./inject.ts";
+import { LackWatch } from "./lacks.ts";
 import { startObservers } from "./observers.ts";
 import { tryRejoinWithOldData } from "./old-data.ts";
 import { buildSpec, type SpecOptions } from "./spec.ts";
@@ -83,14 +84,17 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
   enterPhase(options, "preflight");
   if (!(await validateCommands(drill, options))) return;
 
-  // 1. Start a cluster, and wait until it is steady.
+  // 1. Start a cluster, wait until it is steady, and ask its machines for what the runbook needs.
   await using cleanup = new AsyncDisposableStack();
   const ctx = await provision(drill, options, cleanup);
   await reachSteadyState(ctx, options);
+  const lacks = ctx.runbook && cleanup.use(new LackWatch(ctx, ctx.runbook));
+  await lacks?.checkMachines();
   const clients = startClients(ctx, options);
 
   // 2. Take the backup.
   const preparation = await takeBackup(ctx, options);
+  await lacks?.checkSteps();
   if (preparation === undefined) return;
 
   // 3. Inject the fault, and prove it.
@@ -98,6 +102,7 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
 
   // 4. Wait for the alert, and follow the runbook.
   const recovery = await recover(ctx, preparation);
+  await lacks?.checkSteps();
 
   // 5. Wait until the cluster is steady again, and read every key.
   const state = await converge(ctx, clients, fault, recovery);

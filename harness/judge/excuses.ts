@@ -101,6 +101,11 @@ function describeFailedPrecondition(evidence: Evidence): string | null {
   }
   if (isStoppedByBlock(evidence)) return "a request to the outside was blocked";
 
+  const [lack] = evidence.all("lack");
+  if (lack !== undefined) {
+    return `line ${lack.line} has missed the ${lack.need} "${lack.name}", which the machines never had`;
+  }
+
   const stop = evidence.all("step").find(isFailedStep);
   if (stop?.repeated) return "the backup steps worked once, and failed only when `earlierBackup` repeated them";
   if (stop?.planLine !== undefined && stop.node !== null) {

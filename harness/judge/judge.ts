@@ -185,6 +185,9 @@ function reasonsAgainstPass(evidence: Evidence, outcomes: readonly Outcome[]): r
   }
 
   for (const { outcome, phase, message } of all("run-error")) addReason(outcome, `${phase}: ${message}`);
+  for (const { advice, file, line } of all("lack")) {
+    if (advice !== undefined) addReason("broken", `${file}:${line}: ${advice}`);
+  }
   for (const problem of ledgerProblems(evidence)) addReason("broken", `The ledger is inconsistent: ${problem}.`);
   for (const contradiction of unsupportedFeaturesOf(ledger).contradicted) addReason("broken", contradiction);
   if (all("end").length === 0) addReason("interrupted", "The ledger is incomplete: the run did not finish.");

@@ -503,6 +503,17 @@ export const ENTRY_SCHEMAS = {
     },
     /** A stub of the site has run on some machine, at this time or earlier. Each is recorded once. */
     "stub-ran": { name: authored },
+    /** The runbook needs something that the machines never had. */
+    lack: {
+      /** `refused`: the machines were asked before the fault. Otherwise a step has missed it, and the runbook has stopped or not. */
+      effect: z.enum(["refused", "stopped", "went-on"]),
+      need: z.enum(["program", "host", "user", "unit", "file", "url"]),
+      name: marked(text, "quoted"),
+      file: authored,
+      line: id,
+      /** For `refused`: what is missing, with both readings and their answers. */
+      advice: authored.exactOptional(),
+    },
     /** Rolling restart progress: one member restarted, or the final wait for steady state ended. */
     restart: {
       event: z.enum(["restarted", "failed", "all-restarted", "steady-again", "not-steady"]),
@@ -692,6 +703,7 @@ export type RestartEntry = EntryByKind["restart"];
 export type RoleEntry = EntryByKind["role"];
 export type ServiceProbeEntry = EntryByKind["service-probe"];
 export type ServiceReadEntry = EntryByKind["service-read"];
+export type NeedKind = EntryByKind["lack"]["need"];
 export type StepEntry = EntryByKind["step"];
 export type RunErrorEntry = EntryByKind["run-error"];
 export type UpgradeEntry = EntryByKind["upgrade"];

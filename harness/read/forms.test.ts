@@ -70,11 +70,11 @@ test.for([
   expect(diagnostics.map(({ line, rule }) => `${line} ${rule}`)).toEqual(expect.arrayContaining(expected));
 });
 
-test("leaves to the run what only a plan could answer for a script", async () => {
+test("leaves to the run what a script without set -e may get over", async () => {
   const { diagnostics } = await read({ "r.sh": COMMANDS });
 
   const rules = withSeverity(diagnostics, "question").map(({ rule }) => rule);
-  expect(rules).toEqual(["unknown-host", "unknown-address", "missing-program", "unsaved-snapshot"]);
+  expect(rules).toEqual(["unknown-host", "unknown-address", "unknown-user", "missing-program", "unsaved-snapshot"]);
 });
 
 test("lists a here-document's commands, and checks them against the machine that runs them", async () => {
@@ -119,7 +119,7 @@ test.for([
   { task: "import_tasks: rejoin.yml", severities: [] },
   { task: "copy: { dest: /a, content: log to 192.0.2.8 }", severities: ["doubt"] },
   { task: "wait_for: { host: 192.0.2.8 }", severities: ["question"] },
-  { task: "service: { name: kv, state: stopped }", severities: ["doubt"] },
+  { task: "service: { name: kv, state: stopped }", severities: ["question"] },
   { task: "command: curl --cert /pki/{{ inventory_hostname }}.pem n1", severities: [] },
   { task: "include_tasks: optional.yml", severities: ["doubt"] },
   { task: "ping:\n- import_playbook: ../above.yml", severities: ["doubt"] },

@@ -8,7 +8,7 @@ import {
   withSeverity,
   type Diagnostic,
 } from "../core/index.ts";
-import { drillPlan, loadDrillCode, runEnvOf, type Drill } from "../drill/index.ts";
+import { drillPlan, loadDrillCode, runEnvOf, withSiteFiles, type Drill } from "../drill/index.ts";
 import { acceptPlan, answerQuestions, draftPlan, lintMachines, type Ask, type Backup } from "../runbook/draft/index.ts";
 import {
   download,
@@ -49,10 +49,10 @@ class PlanEditor {
   readonly #project: Project;
   source: RunbookSource;
 
-  constructor(source: RunbookSource, drill: Drill | null, project: Project) {
+  constructor(source: RunbookSource, drill: Drill | null, env: RunEnv | null, project: Project) {
     this.source = source;
     this.#drill = drill;
-    this.#env = drill && runEnvOf(drill);
+    this.#env = env;
     this.#project = project;
   }
 
@@ -111,7 +111,9 @@ export async function readMarkdown(context: ReadContext): Promise<number> {
   const loaded = await loadRunbookSource(command.file, project);
   const drill = entry && (await loadDrill(entry));
 
-  const editor = new PlanEditor(loaded, drill, project);
+  const { diagnostics: backup, env } = loadBackupCode(drill, context);
+
+  const editor = new PlanEditor(loaded, drill, env, project);
   if (command.write) editor.save(editor.draft(command.backup));
   if (command.ask !== undefined) await editor.askUntilDone(command.ask, command.backup);
   const confirmed = command.accept === true ? editor.accept() : [];
@@ -122,7 +124,6 @@ export async function readMarkdown(context: ReadContext): Promise<number> {
   const { source } = editor;
   const { file } = source;
   const plan = editor.planOf();
-  const backup = checkBackupCode(drill, context);
   const doubts = [...withSeverity(backup, "doubt"), ...plan.doubts];
   const questions = [...withSeverity(backup, "question"), ...plan.questions];
   const status = hasPlan ? statusOf(plan, backup) : "no-plan";
@@ -158,12 +159,17 @@ export async function readMarkdown(context: ReadContext): Promise<number> {
 }
 
 /** The drill of a Markdown runbook may take its backup with a script or a playbook. */
-function checkBackupCode(drill: Drill | null, { command, entry, project }: ReadContext): readonly Diagnostic[] {
-  if (drill === null || entry === null) return [];
+function loadBackupCode(
+  drill: Drill | null,
+  { command, entry, project }: ReadContext,
+): { readonly diagnostics: readonly Diagnostic[]; readonly env: RunEnv | null } {
+  if (drill === null || entry === null) return { diagnostics: [], env: null };
 
   const places = { drillFile: entry.file, formatPath: (path: string) => project.nameOf(path) };
   const runbook = resolve(project.cwd, command.file);
-  return withinLimits(command.file, () => loadDrillCode(drill, runbook, runEnvOf(drill), places)).diagnostics;
+  return withinLimits(command.file, () =>
+    loadDrillCode(drill, runbook, runEnvOf(withSiteFiles(drill, runbook, places.formatPath)), places),
+  );
 }
 
 function needsAnswers({ questions }: Plan): boolean {

@@ -63,7 +63,9 @@ function explainOutcome(ledger: Ledger, result: DrillResult, failedStep: FailedS
   const [firstNote, ...otherNotes] = notes;
   const reason = firstNote ?? findingWithoutVerdict(result)?.summary;
   const reasons = reason === undefined ? [] : [toSentence(reason)];
-  if (outcome === "broken") reasons.push(OUTCOME_MEANING.broken);
+  // A lack may also mean that the runbook is stale.
+  const isLack = entriesOf(ledger, "lack").some(({ effect }) => effect !== "went-on");
+  if (outcome === "broken" && !isLack) reasons.push(OUTCOME_MEANING.broken);
   return { texts: [...reasons, ...figures], notes: otherNotes };
 }
 

@@ -1,6 +1,7 @@
 /** What a run has tolerated, changed or left untested. It stands in the verdict's first lines, after the figures. */
 import type { DrillResult } from "../judge/index.ts";
 import type { Ledger } from "../ledger/index.ts";
+import { describeLacks } from "./lacks.ts";
 import { limitsOfPass } from "./limits.ts";
 import { describeSiteGaps } from "./site.ts";
 import { describeSkippedPlays, describeStepCoverage } from "./steps.ts";
@@ -12,6 +13,7 @@ export function scopeOf(ledger: Ledger, result: DrillResult): readonly string[] 
   return [
     ...result.findings.flatMap(({ allowed }) => allowed ?? []),
     ...describeSiteGaps(ledger),
+    ...describeLacks(ledger),
     ...describeEarlierAttempts(ledger),
     ...limitsOfPass(ledger, result),
     ...describeSkippedPlays(ledger),

@@ -2,6 +2,7 @@
 import type { RunbookPart, RunbookRecord, StepEntry, Variant } from "../ledger/index.ts";
 import type { BoundCode, OpenCode } from "./code/runner.ts";
 import type { PartOptions, StepListener } from "./follow/follow-options.ts";
+import type { PlacedNeed } from "./needs/need.ts";
 
 /** A runbook with its steps. */
 export interface Runbook extends Omit<RunbookRecord, "redactions">, StepListener {
@@ -13,6 +14,8 @@ export interface Runbook extends Omit<RunbookRecord, "redactions">, StepListener
   readonly workstationFolder?: string | undefined;
   /** The parts that are code. Their steps are known only as they run. */
   readonly code?: readonly BoundCode[];
+  /** What its text expects on the machines. */
+  readonly needs?: readonly PlacedNeed[];
   /** Set by `openRunbook`. */
   readonly runners?: Partial<Record<RunbookPart, OpenCode>>;
   /** Follows a part in place of `followUnattended`, for a person. Returns whether the drill may count on its steps. */

@@ -14,7 +14,7 @@ import { fileOfCaller } from "../shared.ts";
 import { controlPlaneOf } from "./control-plane.ts";
 import { imagesOf, MANIFEST_SCHEMA } from "./manifest-images.ts";
 import { nodesOf } from "./nodes.ts";
-import { issueAccess, KUBEADM_PKI } from "./pki.ts";
+import { issueAccess, KUBEADM_PKI, KUBEADM_PKI_FILES } from "./pki.ts";
 
 /** The options of `kind()`. */
 export interface KindOptions {
@@ -37,6 +37,21 @@ export interface KindOptions {
 }
 
 const DIR = "/etc/kubernetes";
+
+/** What kubeadm and kind's image put on a control plane. */
+const NODE_FILES = [
+  ...KUBEADM_PKI_FILES,
+  ...["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"].map(
+    (name) => `${DIR}/manifests/${name}.yaml`,
+  ),
+  "/etc/systemd/system/kubelet.service",
+  "/etc/systemd/system/containerd.service",
+  "/etc/containerd/config.toml",
+  "/etc/default/kubelet",
+  "/var/lib/kubelet",
+  "/kind/kubeadm.conf",
+  "/opt/cni",
+];
 
 /** Objects that no recovery should delete. Not listed are nodes, pods and leases, which come and go with the masters. */
 const LASTING_KINDS = "deployments,daemonsets,services,configmaps,secrets,serviceaccounts,clusterrolebindings";
@@ -88,6 +103,7 @@ export function kind(options: KindOptions = {}): Platform {
     },
     programs: { kubectl: "built-in", crictl: "built-in", ...etcdToolsOf(etcdctl) },
     etcdFlags: Object.entries(flagsToCheck).map(([name, value]) => `--${name}=${value}`),
+    files: [...NODE_FILES, ...Object.keys(controlPlane.files)],
     settings: {
       // Poll the members' status less often, because each poll also hashes all of Kubernetes' own data.
       clusterProbePeriodMs: 500,

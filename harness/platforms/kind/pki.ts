@@ -4,18 +4,30 @@ import { makeAuthority, type Access, type Authority, type Machine, type Platform
 const DIR = "/etc/kubernetes";
 const CLIENT_NAME = "drillbook";
 
+const AUTHORITIES = ["ca", "front-proxy-ca", "etcd/ca"];
 const API_CERTIFICATES = ["apiserver", "apiserver-etcd-client", "apiserver-kubelet-client", "front-proxy-client"];
 const ETCD_CERTIFICATES = ["etcd/server", "etcd/peer", "etcd/healthcheck-client"];
 const KUBECONFIGS = ["admin", "super-admin", "controller-manager", "scheduler", "kubelet"];
 
 export const KUBEADM_PKI: Platform["member"]["pki"] = {
-  authorities: ["ca", "front-proxy-ca", "etcd/ca"].map((name) => `${DIR}/pki/${name}.crt`),
+  authorities: AUTHORITIES.map((name) => `${DIR}/pki/${name}.crt`),
   certificates: [
     ...[...API_CERTIFICATES, ...ETCD_CERTIFICATES].map((name) => `${DIR}/pki/${name}.crt`),
     ...KUBECONFIGS.map((name) => `${DIR}/${name}.conf`),
     "/var/lib/kubelet/pki/kubelet-client-current.pem",
   ],
 };
+
+/** The files of the certificates and their keys, and the kubeconfigs. */
+export const KUBEADM_PKI_FILES: readonly string[] = [
+  ...[...AUTHORITIES, ...API_CERTIFICATES, ...ETCD_CERTIFICATES].flatMap((name) => [
+    `${DIR}/pki/${name}.crt`,
+    `${DIR}/pki/${name}.key`,
+  ]),
+  ...KUBECONFIGS.map((name) => `${DIR}/${name}.conf`),
+  `${DIR}/pki/sa.key`,
+  `${DIR}/pki/sa.pub`,
+];
 
 /** These certificates lie on no machine, so neither a fault nor a runbook changes them. */
 export async function issueAccess(node: Machine): Promise<Access> {

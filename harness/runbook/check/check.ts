@@ -1,11 +1,12 @@
 /** The checker of commands. It reads the calls of Markdown, scripts and playbooks alike, and starts nothing. */
-import type { Diagnostic } from "../../core/index.ts";
 import type { Call } from "../commands/list-calls.ts";
-import { checkFiles, checkServices, checkSettings } from "./files.ts";
-import { checkAddresses, checkHosts, checkLogins } from "./hosts.ts";
-import { checkProgram } from "./programs.ts";
-import type { CommandRule } from "./rule-names.ts";
-import type { Context, Hits, Snippet, Surroundings } from "./rule.ts";
+import { checkAppends, checkSettings } from "./files.ts";
+import { checkAddresses, checkLogins, checkMembers } from "./hosts.ts";
+import { checkLacks } from "./lacks.ts";
+import { checkUsage } from "./programs.ts";
+import type { CommandDiagnostic } from "./rule-names.ts";
+import type { Context, Hits, Surroundings } from "./rule.ts";
+import type { Snippet } from "../commands/snippet.ts";
 import { checkSnapshots } from "./snapshots.ts";
 import { checkTerminal } from "./terminal.ts";
 
@@ -14,7 +15,7 @@ export function checkSnippet(
   snippet: Snippet,
   earlier: readonly Snippet[],
   surroundings: Surroundings,
-): readonly Diagnostic<CommandRule>[] {
+): readonly CommandDiagnostic[] {
   const { env } = surroundings;
   const snippets = [...earlier, snippet];
   const context = env && { ...surroundings, env, snippet, snippets, calls: snippets.flatMap(({ calls }) => calls) };
@@ -27,12 +28,12 @@ export function checkSnippet(
 }
 
 function* checkAgainstDrill(call: Call, context: Context): Hits {
-  // A platform that does not list its files may have any host, user, file and service.
+  yield* checkLacks(call, context);
+
+  // Another platform may have any names and settings.
   if (context.env.files !== undefined) {
-    for (const check of [checkHosts, checkLogins, checkFiles, checkSettings, checkServices]) {
-      yield* check(call, context);
-    }
+    for (const check of [checkMembers, checkLogins, checkAppends, checkSettings]) yield* check(call, context);
   }
 
-  for (const check of [checkAddresses, checkProgram, checkSnapshots]) yield* check(call, context);
+  for (const check of [checkAddresses, checkUsage, checkSnapshots]) yield* check(call, context);
 }

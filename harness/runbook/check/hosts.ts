@@ -1,80 +1,66 @@
-/** Checks the hosts, addresses and users that a call names. */
-import { unique } from "../../core/index.ts";
-import { argumentsOf, type Words } from "../commands/calls.ts";
-import { readSsh } from "../commands/inner-script.ts";
-import { programOf, type Call } from "../commands/list-calls.ts";
+/** Checks the members, addresses and URLs that a call names. */
+import type { Call } from "../commands/list-calls.ts";
 import { addressesIn, domainsIn, membersIn } from "../commands/mentions.ts";
-import { WORKSTATION_ROLE } from "../runbook.ts";
+import { describeLack } from "../needs/describe-lack.ts";
+import { needsAt } from "../needs/list-needs.ts";
 import { severityOf, type Context, type Hits } from "./rule.ts";
 
-const LOGIN_PROGRAMS = ["ssh", "scp", "rsync"];
+/** A client may do without one of its URLs, and a member's name need not be a host's. */
+export function* checkMembers({ data, text }: Call, { env, hosts }: Context): Hits {
+  const knownHosts = new Set(["localhost", ...env.nodes, ...(env.offer?.hosts.keys() ?? []), ...Object.keys(hosts)]);
 
-export function* checkHosts(call: Call, { env, hosts, text }: Context): Hits {
-  const knownHosts = new Set([WORKSTATION_ROLE, "localhost", ...env.nodes, ...Object.keys(hosts)]);
-  const logins = loginHostsOf(call);
-  const names = unique([...logins, ...loopHostsOf(call), ...membersIn(`${call.text}\n${call.data}`)]);
+  const content = `${text}\n${data}`;
 
-  for (const subject of names) {
+  for (const subject of membersIn(content)) {
     const mayBeOutside = env.allowOutside === true && subject.includes(".");
     if (knownHosts.has(subject) || mayBeOutside || !/[a-z]/i.test(subject)) continue;
 
-    // A client may do without one of its URLs, and a member's name need not be a host's.
-    const isLogin = LOGIN_PROGRAMS.includes(programOf(call)) && logins.includes(subject);
-    const mayResolve = env.allowOutside === true || text.includes("/etc/hosts") || /hostname[= ]/i.test(text);
-    const severity = severityOf(call.isCertain && isLogin && !mayResolve);
-    yield { rule: "unknown-host", severity, subject, message: `No machine is called "${subject}".` };
+    const hit = {
+      rule: "unknown-host",
+      severity: "doubt",
+      subject,
+      message: `No machine is called "${subject}".`,
+    } as const;
+    if (env.offer?.origin !== "site") {
+      yield hit;
+    } else if (content.includes(`//${subject}`)) {
+      // Her site is the truth, so the drill shows what a stale name does.
+      yield { ...hit, isLack: true };
+    }
   }
-}
-
-function loginHostsOf({ text, words }: Call): Words {
-  // `text` lacks the remote command, which tells a variable of options from a destination.
-  const sshArguments = words[0] === "ssh" ? [words.slice(1)] : argumentsOf(["ssh"], text);
-  const destinations = sshArguments.map((args) => readSsh(args).destination);
-  const copiedPaths = argumentsOf(["scp", "rsync"], text).flat();
-
-  return [
-    ...destinations.flatMap((word) => /^(?:\w+@)?(\w[\w.-]*)$/.exec(word)?.[1] ?? []),
-    ...copiedPaths.flatMap((word) => /(?:^|@)([\w.-]+):/.exec(word)?.[1] ?? []),
-  ];
-}
-
-/** The hosts of `for host in a b; do ssh $host ...`. */
-function loopHostsOf(call: Call): Words {
-  if (!LOGIN_PROGRAMS.includes(programOf(call))) return [];
-
-  const loops = call.parents.filter((parent) => parent.type === "For");
-  return loops.flatMap(({ name, wordlist = [] }) => {
-    const ending = programOf(call) === "ssh" ? `(?:[ ".]|$)` : `[\\w."-]*:`;
-    const isHost = new RegExp(String.raw`[ "@]\$\{?${RegExp.escape(name.value)}\b\}?${ending}`).test(call.text);
-    return isHost ? wordlist.map(({ text }) => text).filter((word) => /^[a-z][\w.-]*$/.test(word)) : [];
-  });
 }
 
 /** An address in a command is a question in any branch. In a file's content or a test, nothing may ever call it. */
-export function* checkAddresses({ data, node, text }: Call, { env, hosts }: Context): Hits {
-  if (env.allowOutside === true) return;
+export function* checkAddresses(call: Call, context: Context): Hits {
+  const { data, node, text } = call;
+  const { addresses = {}, allowOutside, offer } = context.env;
+  if (allowOutside === true) return;
 
-  const knownAddresses = new Set([...Object.keys(hosts), ...Object.values(env.addresses ?? {})]);
-  for (const subject of addressesIn(`${text}\n${data}`)) {
-    if (knownAddresses.has(subject)) continue;
+  const known = new Set([...Object.keys(context.hosts), ...(offer?.hosts.keys() ?? []), ...Object.values(addresses)]);
+  for (const subject of addressesIn(`${text}\n${data}`).filter((address) => !known.has(address))) {
+    const hit = { rule: "unknown-address", subject, message: `No machine has the address ${subject}.` } as const;
+    const isInCommand = node.type === "Command" && text.includes(subject);
 
-    const severity = severityOf(node.type === "Command" && text.includes(subject));
-    yield { rule: "unknown-address", severity, subject, message: `No machine has the address ${subject}.` };
+    if (offer?.origin !== "site") {
+      yield { ...hit, severity: severityOf(isInCommand) };
+      continue;
+    }
+
+    // Her site is the truth, so the drill shows what a stale address does, as among the peers of a restore.
+    const need = needsAt(call, context).find(({ kind, name }) => kind === "host" && name === subject);
+    const { fix } = describeLack({ kind: "host", name: subject, form: context.snippet.form }, offer);
+    yield { ...hit, severity: severityOf(need?.isCertain === true && !offer.hasSetup), fix, isLack: true };
   }
 }
 
-/** Checks how a call reaches a host: as which user, in which domain, and with TLS or without. */
-export function* checkLogins({ data, isCertain, text }: Call): Hits {
+/** Checks how a call reaches a host: in which domain, and with TLS or without. */
+export function* checkLogins({ data, isCertain, text }: Call, { env }: Context): Hits {
   const severity = severityOf(isCertain);
   const content = `${text}\n${data}`;
 
-  for (const word of argumentsOf(LOGIN_PROGRAMS, text).flat()) {
-    const subject = /^([\w-]+)@/.exec(word)?.[1] ?? "root";
-    const message = `Only root can log in to the drill's machines, not ${subject}.`;
-    if (subject !== "root") yield { rule: "unknown-user", severity, subject, message };
-  }
-
   for (const subject of domainsIn(content)) {
+    if (env.offer?.hosts.keys().some((host) => host.endsWith(subject)) === true) continue;
+
     yield {
       rule: "unknown-domain",
       severity,

@@ -1,3 +1,5 @@
+import type { Diagnostic } from "../../core/index.ts";
+
 /** The rules of the checker. Each form of runbook says how a person answers them. */
 export type CommandRule =
   | "endless-command"
@@ -9,7 +11,7 @@ export type CommandRule =
   | "unknown-domain"
   | "plain-http"
   | "unknown-file"
-  | "missing-path"
+  | "outside-url"
   | "missing-service"
   | "other-data-dir"
   | "no-environment-file"
@@ -18,3 +20,8 @@ export type CommandRule =
   | "missing-command"
   | "snapshot-of-nothing"
   | "unsaved-snapshot";
+
+export interface CommandDiagnostic extends Diagnostic<CommandRule> {
+  /** Set if the machines lack something. Then it has its fix, and its severity holds in every form of runbook. */
+  readonly isLack?: true;
+}

@@ -1,21 +1,8 @@
 /** What each form of runbook gives the checker, and what the checker gives each rule. */
-import type { Diagnostic } from "../../core/index.ts";
-import type { RunbookPart } from "../../ledger/index.ts";
 import type { Call } from "../commands/list-calls.ts";
+import type { Snippet } from "../commands/snippet.ts";
 import type { RunEnv } from "../plan/values.ts";
-import type { CommandRule } from "./rule-names.ts";
-
-/** Shell code that runs as one: a command of a Markdown runbook, a script, or a playbook's task. */
-export interface Snippet {
-  readonly file: string;
-  readonly part: RunbookPart;
-  /** Its machine or role, as the drill names it. Undefined if only a run can tell. */
-  readonly machine: string | undefined;
-  /** Set if it is typed into a container's shell, whose programs are not known. */
-  readonly isInContainer?: boolean;
-  readonly text: string;
-  readonly calls: readonly Call[];
-}
+import type { CommandDiagnostic } from "./rule-names.ts";
 
 /** What holds for all snippets of a runbook. */
 export interface Surroundings {
@@ -42,7 +29,7 @@ export interface Context extends Surroundings {
 }
 
 /** The diagnostics of a rule, to which the checker adds the call's place. */
-export type Hits = Iterable<Omit<Diagnostic<CommandRule>, "file" | "line">>;
+export type Hits = Iterable<Omit<CommandDiagnostic, "file" | "line">>;
 
 /** What is certain to stop the runbook is a question. Anything else is a doubt. */
 export function severityOf(isCertain: boolean): "question" | "doubt" {

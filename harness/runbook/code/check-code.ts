@@ -4,24 +4,19 @@ import type { RunbookPart } from "../../ledger/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../../store/index.ts";
 import { checkSnippet } from "../check/check.ts";
 import type { CommandRule } from "../check/rule-names.ts";
-import type { Snippet, Surroundings } from "../check/rule.ts";
-import { callsIn } from "../commands/list-calls.ts";
+import type { Surroundings } from "../check/rule.ts";
 import { expandMachineNames, machineNames, OWN_VARIABLE, type RunEnv } from "../plan/values.ts";
 import { checkPlaybook } from "./check-playbook.ts";
 import { checkScript, readScript, type Script } from "./check-script.ts";
 import type { Code } from "./code.ts";
 import { isTooLarge } from "./folder.ts";
 import { isShellScript } from "./outline.ts";
-import { snippetsOf } from "./snippets.ts";
-
-const ADD_PROGRAM = `Add it to the platform's "programs", or to its "commands" if its setup installs it.`;
+import { hiddenSnippetsOf, snippetsOf } from "./snippets.ts";
 
 /** How drill.ts answers a rule. Code has no plan that could answer the others, so they are left to the run. */
 const FIXES: Readonly<Partial<Record<CommandRule, string>>> = {
   "unanswered-prompt": 'Give the reply in "answers".',
-  "unknown-host": 'Name one so with etcd({ hosts }), or map it in "hosts".',
   "unknown-address": 'Give it to one with etcd({ hosts }), or map it in "hosts".',
-  "missing-program": ADD_PROGRAM,
   "program-elsewhere": "Run it on one of those.",
   "missing-command": "Use one of those.",
   "snapshot-of-nothing": 'Give the drill a "backup", or a fault that spares a member.',
@@ -80,17 +75,15 @@ function* checkCommands(code: Code, script: Script | undefined, part: RunbookPar
   const hasSnapshot = env.hasBackup === true || isGivenSnapshot(code, env);
   const surroundings = { env, text, hosts, hasSnapshot, hasAnswers: Object.keys(answers).length > 0 };
 
-  // The files that a script sources count as earlier commands, since they may define its functions.
-  const sourced = script?.sourced ?? "";
-  const earlier: Snippet[] = [
-    { file: code.file, part, machine: undefined, text: sourced, calls: callsIn({ text: sourced, line: 1 }) },
-  ];
+  const earlier = part === "recovery" ? [...(env.backupSnippets ?? [])] : [];
+  earlier.push(...hiddenSnippetsOf(code, part));
 
   for (const snippet of snippetsOf(code, part)) {
     for (const found of checkSnippet(snippet, earlier, surroundings)) {
-      const fix = FIXES[found.rule];
-      const isLeftToRun = fix === undefined || mayRunAnyway(found, code, script, surroundings);
-      yield isLeftToRun ? { ...found, severity: "doubt" } : { ...found, fix };
+      const fix = found.isLack ? found.fix : FIXES[found.rule];
+      const isLeftToRun =
+        found.severity === "doubt" || (!found.isLack && mayRunAnyway(found, code, script, surroundings));
+      yield isLeftToRun || fix === undefined ? { ...found, severity: "doubt", fix: undefined } : { ...found, fix };
     }
     earlier.push(snippet);
   }
@@ -109,7 +102,6 @@ function mayRunAnyway(
   const isIncluded = file !== code.file;
 
   switch (rule) {
-    case "missing-program":
     case "missing-command":
       return mayBeFunction;
     case "program-elsewhere":

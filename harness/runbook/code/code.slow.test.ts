@@ -156,8 +156,6 @@ describe.for(["bash", "sh"])("a script for %s", (shell) => {
     ["times out at the line that hangs", "true\nsleep 100", ":3 timed-out", { timeoutMs: 1500 }],
     ["reports a syntax error", "true\n\nfi", ":4 2"],
     ["breaks the run if it lacks a reply", 'echo "Sure?"\nread a', lacks(3)],
-    ["breaks the run if it lacks a program", "vendor-tool restore\ntrue", lacks(2)],
-    ["breaks the run if it lacks a host", "ssh unknown true", lacks(2)],
     ["breaks the run if it lacks a file", "cat /etc/ssl/etcd/ca.pem", lacks(2)],
     ["fails at a file that it has removed itself", "touch /etc/own.pem\nrm /etc/own.pem\ncat /etc/own.pem", ":4 1"],
     ["fails at a file that it has left on another machine", "touch /opt/own.db\nssh n1 cat /opt/own.db", ":3 1"],
@@ -352,7 +350,6 @@ describe("a playbook", () => {
     ["times out at the line that hangs", play("pause: { minutes: 5 }"), ":4 timed-out", { timeoutMs: 6000 }],
     ["breaks the run if it lacks a reply", play("pause: { prompt: Sure }"), lacks(4)],
     ["breaks the run if it lacks a variable", play("debug: { msg: '{{ snapshot }}' }"), lacks(4)],
-    ["breaks the run if it lacks a program", play("command: vendor-tool"), lacks(4)],
     [
       "breaks the run if it lacks a collection",
       play("community.general.ufw: "),

@@ -1,10 +1,14 @@
 /** The commands of a script or a playbook, as the checker takes them. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { shellQuote } from "../../core/index.ts";
 import type { RunbookPart } from "../../ledger/index.ts";
-import type { Snippet } from "../check/rule.ts";
+import type { Snippet } from "../commands/snippet.ts";
 import { callsIn } from "../commands/list-calls.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
+import { readScript } from "./check-script.ts";
 import type { Code } from "./code.ts";
+import { partsOf } from "./folder.ts";
 import { maskTemplates } from "./jinja.ts";
 import { fieldsOf, isShellScript, textOf, type Item } from "./outline.ts";
 import { allItemsOf, fileOf, type PlacedItem } from "./playbook-tasks.ts";
@@ -15,16 +19,36 @@ const PRINTING_MODULES = new Set(["debug", "fail"]);
 /** One snippet for a shell script, and one for each task of a playbook and of the files that it includes. */
 export function snippetsOf(code: Code, part: RunbookPart): readonly Snippet[] {
   const { file, form, on: machine = WORKSTATION_ROLE, text } = code;
-  if (form === "playbook") return allItemsOf(code).flatMap((item) => snippetOfTask(item, code, part) ?? []);
+  if (form === "playbook") return allItemsOf(code).flatMap((item) => snippetOfItem(item, code, part) ?? []);
+  if (!isShellScript(code)) return [];
 
-  return isShellScript(code) ? [{ file, part, machine, text, calls: callsIn({ text, line: 1 }) }] : [];
+  const parts = [...partsOf(code).keys()];
+  return [
+    { file, part, form: "code", machine, hasFile: finderOf(code), parts, text, calls: callsIn({ text, line: 1 }) },
+  ];
 }
 
-function snippetOfTask(item: PlacedItem, code: Code, part: RunbookPart): Snippet | undefined {
-  const { fields, module, scriptLine } = item;
-  if (module === "" || PRINTING_MODULES.has(module)) return undefined;
+/** What the code does besides its own commands. It is not checked, and may provide what those commands need. */
+export function hiddenSnippetsOf(code: Code, part: RunbookPart): readonly Snippet[] {
+  const { env = {}, file, form } = code;
+  const isUnread = form !== "playbook" && !isShellScript(code);
+  const text = isShellScript(code) ? readScript(code).sourced : "";
 
-  const template = shellCodeOf(item);
+  const calls = callsIn({ text, line: 1 }).map((call) => ({ ...call, isReached: false }));
+  return [{ file, part, form: "code", machine: undefined, isOpaque: isUnread || "PATH" in env, text, calls }];
+}
+
+function finderOf({ root }: Code): Snippet["hasFile"] {
+  return (path) => existsSync(join(root, path));
+}
+
+function snippetOfItem(item: PlacedItem, code: Code, part: RunbookPart): Snippet | undefined {
+  const { fields, module, scriptLine } = item;
+  const isOpaque = item.isUnread || /PATH|^\{\{/.test(textOf(fields["environment"]));
+  const isSilent = module === "" || PRINTING_MODULES.has(module);
+  if (isSilent && !isOpaque) return undefined;
+
+  const template = isSilent ? "" : shellCodeOf(item);
   const text = maskTemplates(template);
   const isCertain = item.isCertain && !("failed_when" in fields) && !template.includes("{%");
 
@@ -33,7 +57,18 @@ function snippetOfTask(item: PlacedItem, code: Code, part: RunbookPart): Snippet
     ...(scriptLine === undefined && { line: item.line, lastLine: item.line }),
     isCertain: isCertain && call.isCertain,
   }));
-  return { file: fileOf(item, code), part, machine: machineOf(item, code), text, calls };
+  const place = { file: fileOf(item, code), part, machine: machineOf(item, code), hasFile: finderOf(code) };
+  return { ...place, form: "code", mayFail: mayBeLeftOut(item, code), isOpaque, text, calls };
+}
+
+/** Whether Ansible may skip the task without a condition: for its tags, its group, or a file that it looks for first. */
+function mayBeLeftOut(item: PlacedItem, code: Code): boolean {
+  const args = { ...item.args, ...fieldsOf(item.fields["args"]) };
+  const isSelected = (code.args ?? []).some((word) => /^(?:-[tl]|--(?:tags|skip-tags|limit|start-at-task))/.test(word));
+
+  const hasEmptyGroup = Object.entries(code.groups ?? {}).some(([name, on]) => on === "" && item.hosts?.includes(name));
+  const isOptIn = textOf(item.fields["tags"]).includes("never");
+  return isSelected || hasEmptyGroup || isOptIn || ["creates", "removes", "chdir"].some((name) => name in args);
 }
 
 function shellCodeOf({ args, fields, module }: Item): string {

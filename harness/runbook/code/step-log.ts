@@ -5,7 +5,7 @@ import type { StepEntry } from "../../ledger/index.ts";
 import { attemptSuffix, isInterruptedAt, type StartOptions } from "../follow/follow-options.ts";
 import { openStepOutput, TAIL_CHARACTERS, type StepOutput } from "../follow/step-output.ts";
 import type { Code } from "./code.ts";
-import { findLack, LACKING, LACKING_AT_FAILURE } from "./lacks.ts";
+import { findMissingInput } from "./missing-inputs.ts";
 
 /** What runs, and where. Steps with the same `unit` belong to one top-level command, task or `step()`; "" is none. */
 export interface StepStart extends Pick<StepEntry, "id" | "line"> {
@@ -143,11 +143,7 @@ export class StepLog {
 
   /** Ends the run as broken, since the runbook is not to blame for what the drill lacks. */
   lacks({ file = this.#code.file, line, node }: StepStart, what: string): void {
-    const problem = `${file}:${line} needs what the drill does not give it on ${node}: ${what}.`;
-    // These are the words of ssh and curl.
-    const fix = what.includes("resolve host") ? ' Map the name in "hosts".' : "";
-
-    const message = `${problem}${fix} See docs/how-to/drill-a-script.md`;
+    const message = `${file}:${line} needs what the drill does not give it on ${node}: ${what}. See docs/how-to/drill-a-script.md`;
     this.#lack.abort(new DrillError("environment", "runbook", redact(message)));
   }
 
@@ -157,9 +153,8 @@ export class StepLog {
 
     for (const step of ending?.failed ?? []) {
       step.exitCode ??= ending?.exitCode ?? null;
-      this.#checkOutput(step, LACKING);
       // What a second start misses, the first may have moved.
-      if (!this.#options.isSecondStart && !this.#options.isRepetition) this.#checkOutput(step, LACKING_AT_FAILURE);
+      if (!this.#options.isSecondStart && !this.#options.isRepetition) this.#checkOutput(step);
     }
 
     if (!this.#options.run.signal.aborted) this.#recordPending(ending);
@@ -203,7 +198,6 @@ export class StepLog {
         step.exitCode = exitCode;
         step.endMs = clock.nowMs();
         if (!state.isRepeat) void this.#options.changeLog?.settle(step.endMs);
-        this.#checkOutput(step, LACKING);
         if (exitCode !== 0 && !isHandled) return;
 
         if (state.isRepeat) {
@@ -295,11 +289,11 @@ export class StepLog {
     return { outputTail: tail, outputBytes: bytes, redactions, outputFile: error === null ? path : null };
   }
 
-  #checkOutput({ start, tail }: Step, messages: readonly RegExp[]): void {
+  #checkOutput({ start, tail }: Step): void {
     const changes = this.#options.changeLog?.changes;
-    if (findLack(tail, messages, changes) !== undefined) {
+    if (findMissingInput(tail, changes) !== undefined) {
       const redacted = redact(Buffer.from(tail, "latin1").toString());
-      this.lacks(start, findLack(redacted, messages, changes) ?? "something whose name is a secret");
+      this.lacks(start, findMissingInput(redacted, changes) ?? "something whose name is a secret");
       return;
     }
 

@@ -29,6 +29,8 @@ export interface Call {
   readonly isReached: boolean;
   /** Whether its program is a function of the code. */
   readonly isFunction: boolean;
+  /** Set if it gives a script to another shell. That script's calls follow it in the list. */
+  readonly hasInnerCalls?: true;
 }
 
 /** What a script inherits from the command that runs it. */
@@ -89,7 +91,7 @@ function callsAt(part: Reached, source: Source, actingText: string, caller: Call
     input: script === input ? undefined : input,
   });
   const outerNodes = ownNodes.filter((own) => !script.nodes.includes(own));
-  return [{ ...call, text: textOf(outerNodes), data: "" }, ...innerCalls];
+  return [{ ...call, text: textOf(outerNodes), data: "", hasInnerCalls: true }, ...innerCalls];
 }
 
 /** The words and redirections of a node, without the commands in its body. */
@@ -129,6 +131,11 @@ function standardInputOf(
 /** The name of the call's program, without its folder. */
 export function programOf({ words: [program = ""] }: Call): string {
   return posix.basename(program);
+}
+
+/** The variables that the call assigns or exports, each as it is written, such as `PATH=/opt/bin`. */
+export function assignmentsOf({ node }: Call): Words {
+  return ownNodesOf(node).flatMap((part) => (part.type === "Assignment" ? part.text : []));
 }
 
 /** The files into which the call's output is redirected. */

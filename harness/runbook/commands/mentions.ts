@@ -9,10 +9,6 @@ const IP_ADDRESS = /(?<![\w.])(\d{1,3}(?:\.\d{1,3}){3})(?![\w.${…]|\/\d)/g;
 /** Wildcards, loopback and masks name no other host. */
 const NO_HOST_PREFIXES = ["0.", "127.", "255."];
 
-const CERTIFICATE_FLAG = /--(?:cacert|cert|key)[= ]["']?(\/[\w./-]+)(?![\w./…-])/g;
-const CERTIFICATE_VARIABLE = /ETCDCTL_(?:CACERT|CERT|KEY)=["']?(\/[\w./-]+)(?![\w./…-])/g;
-const ETCD_CONFIG_FILE = /(?<![\w/])(\/etc\/[\w/.-]*etcd[\w.-]*)(?=["'\s]|$)/g;
-
 const REMOVED_FOLDER = /\brm (?:-f )?-\w*[rR]\w* (?:-\w+ )*"?(\/[\w./-]*)/g;
 const MOVED_OR_ASSIGNED_PATH = /(?:\bmv (?:-\w+ )*|DATA(?:_DIR)?=)"?(\/[\w./-]*)/g;
 /** The system's folders, folders for other things than data, and files. etcd's default folder is NAME.etcd. */
@@ -37,11 +33,6 @@ export function addressesIn(command: string): readonly string[] {
 /** The domains after a variable, as in `ssh $HOST.example.com`. */
 export function domainsIn(command: string): readonly string[] {
   return captures(command, /(?:@|\/\/|\bssh )"?\$\{?\w+\}?((?:\.[a-z][\w-]*)+)/g);
-}
-
-/** The paths of certificates and of etcd's configuration. */
-export function etcdFilesIn(command: string): readonly string[] {
-  return inOrderOf(command, captures(command, CERTIFICATE_FLAG, CERTIFICATE_VARIABLE, ETCD_CONFIG_FILE));
 }
 
 /** Whether the command writes the file or makes the folder, on any machine. */

@@ -169,6 +169,7 @@ function addMachine(words: string, { document, env, source }: Draft): void {
 function answer(question: Question, draft: Draft): void {
   const { document } = draft;
   const { rule, subject = "", topic } = question;
+  if (question.isLack && isSiteMeantToAnswer(draft.env)) return;
 
   if (topic === "machine") {
     addMachine(subject, draft);
@@ -189,6 +190,12 @@ function answer(question: Question, draft: Draft): void {
   } else if (topic === "backup") {
     addSnapshot(draft);
   }
+}
+
+/** An answer in the plan would hide that the site is incomplete. Only the names and paths of `etcd()` are our invention. */
+function isSiteMeantToAnswer(env: RunEnv | null): boolean {
+  const origin = env?.offer?.origin;
+  return origin === "site" || (origin === "defaults" && env?.files === undefined);
 }
 
 function blockOf({ line, path }: Question, { passages }: Draft): Passage | undefined {

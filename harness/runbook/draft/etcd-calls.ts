@@ -1,7 +1,7 @@
 /** Finds the calls that `read` checks against the `--help` of etcd's programs. */
 import { posix } from "node:path";
 import type { Diagnostic } from "../../core/index.ts";
-import type { Snippet } from "../check/rule.ts";
+import type { Snippet } from "../commands/snippet.ts";
 import type { Words } from "../commands/calls.ts";
 import { lookedUpBy } from "../commands/flow.ts";
 import { callsIn, programOf, type Call } from "../commands/list-calls.ts";

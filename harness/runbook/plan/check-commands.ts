@@ -2,12 +2,14 @@
 import type { Diagnostic } from "../../core/index.ts";
 import { checkSnippet } from "../check/check.ts";
 import type { CommandRule } from "../check/rule-names.ts";
-import type { Snippet, Surroundings } from "../check/rule.ts";
+import type { Surroundings } from "../check/rule.ts";
+import type { Snippet } from "../commands/snippet.ts";
 import { callsIn } from "../commands/list-calls.ts";
 import { isGivenSnapshot, isLeftToRun } from "./check-snapshots.ts";
 import type { PlannedCommand } from "./check-row.ts";
 import { UNANSWERED, type RunbookSource } from "./plan-file.ts";
 import { GIVE_VALUE, REPLACE_COMMAND, type Question } from "./question.ts";
+import { WORKSTATION_ROLE } from "../runbook.ts";
 import type { Row } from "./row.ts";
 import { looksLikeHost, type RunEnv } from "./values.ts";
 
@@ -28,7 +30,7 @@ const ANSWERS: Readonly<Record<CommandRule, Answer>> = {
   "unknown-domain": WITH_VALUE,
   "plain-http": WITH_VALUE,
   "unknown-file": WITH_VALUE,
-  "missing-path": WITH_COMMAND,
+  "outside-url": WITH_COMMAND,
   "missing-service": WITH_COMMAND,
   "other-data-dir": {
     topic: "value",
@@ -46,13 +48,17 @@ const ANSWERS: Readonly<Record<CommandRule, Answer>> = {
 };
 
 /** A command of the plan, as the checker takes it. */
-export function snippetOf({ command: text, line, on, part, shells }: Row, { file }: RunbookSource): Snippet {
+export function snippetOf(row: Row, { file }: RunbookSource, env: RunEnv | null): Snippet {
+  const { command: text, line, on, part, shells } = row;
   const isMachineKnown = on !== null && on !== UNANSWERED && shells.length === 0;
   const isInContainer = shells.some((opener) => !["ssh", "sudo", "su"].includes(opener.split(" ")[0] ?? ""));
 
   // A later command may call a function that this one defines.
   const calls = callsIn({ text, line }).map((call) => ({ ...call, isReached: true }));
-  return { file, part, machine: isMachineKnown ? on : undefined, isInContainer, text, calls };
+  const machine = isMachineKnown ? on : undefined;
+  const isOnWorkstation = on === WORKSTATION_ROLE && !shells.some((opener) => opener.startsWith("ssh "));
+  const hasFile = (path: string): boolean => isOnWorkstation && env?.trackedPaths?.includes(path) === true;
+  return { file, part, form: "markdown", machine, isInContainer, mayFail: isLeftToRun(row), hasFile, text, calls };
 }
 
 /** The checker's questions and doubts about one command of the plan. */
@@ -66,15 +72,17 @@ export function checkCommand(
   const hasSnapshot = hasPreparation || (env !== null && isGivenSnapshot(planned, env));
   const surroundings: Surroundings = { env, text: source.text, hosts: {}, hasSnapshot, hasAnswers: false };
 
-  const open = checkSnippet(snippet, earlier, surroundings).filter((found) => !isAnswered(found, planned));
+  const providers = [...(env?.backupSnippets ?? []), ...earlier];
+  const open = checkSnippet(snippet, providers, surroundings).filter((found) => !isAnswered(found, planned));
   const repeats = Map.groupBy(open, ({ rule, severity, subject }) => `${rule} ${severity} ${subject}`);
   const firsts = [...repeats.values()].flatMap((group) => group.slice(0, 1));
 
   return firsts.map((found) => {
-    const answer = answerTo(found, env);
+    const answer = answerTo(found);
     const line = row.isOwnText ? found.line : place.line;
     const subject = answer.topic === "command" ? written : found.subject;
-    return { ...found, ...place, ...answer, line, subject, severity: severityInPlan(found, answer, env) };
+    const question = { ...found, ...place, topic: answer.topic, line, subject };
+    return found.isLack ? question : { ...question, fix: answer.fix, severity: severityInPlan(found, answer, env) };
   });
 }
 
@@ -85,8 +93,9 @@ function severityInPlan({ severity }: Diagnostic, { topic }: Answer, env: RunEnv
   return env?.files === undefined ? "doubt" : "question";
 }
 
-function answerTo({ rule, subject = "" }: Diagnostic<CommandRule>, env: RunEnv | null): Answer {
-  if (rule === "unknown-file") return { ...WITH_VALUE, fix: `They have ${env?.files?.join(", ")}. ${GIVE_VALUE}` };
+function answerTo({ rule, subject = "" }: Diagnostic<CommandRule>): Answer {
+  // Another path can replace that of a certificate or of etcd's settings.
+  if (rule === "unknown-file" && !/\.(?:crt|key|pem)$|^(?!\/etc\/kubernetes).*etcd/.test(subject)) return WITH_COMMAND;
 
   // In commands, "machines" replaces only words that cannot be anything but a host.
   return rule === "unknown-host" && !looksLikeHost(subject) ? WITH_VALUE : ANSWERS[rule];
@@ -100,8 +109,6 @@ function isAnswered({ rule, subject = "" }: Diagnostic<CommandRule>, { row, sour
       return source.plan.machines?.[subject] === UNANSWERED;
     case "other-data-dir":
       return Object.values(source.plan.values ?? {}).includes(subject);
-    case "missing-path":
-      return !row.isOwnText;
     case "snapshot-of-nothing":
     case "unsaved-snapshot":
       return isLeftToRun(row);

@@ -1,6 +1,6 @@
 /** Checks that the plan gives a command what it needs: values, variables, and an entry that fits it. */
 import { ROLE_VARIABLE, variablePrefix } from "../../store/index.ts";
-import type { Snippet } from "../check/rule.ts";
+import type { Snippet } from "../commands/snippet.ts";
 import { hasSubcommand } from "../commands/calls.ts";
 import { programOf, type Call } from "../commands/list-calls.ts";
 import { usesSnapshot } from "../commands/snapshots.ts";
@@ -31,9 +31,7 @@ export function* checkRow(planned: PlannedCommand, env: RunEnv | null): Iterable
   const [error] = parseCommand(planned.row.command).errors ?? [];
   if (error !== undefined) yield { ...ask("syntax", planned.place, { quote: error.message }), severity: "doubt" };
 
-  if (env?.files === undefined) return;
-  yield* checkScripts(planned, env.files);
-  yield* checkEtcdctlVariables(planned);
+  if (env?.files !== undefined) yield* checkEtcdctlVariables(planned);
 }
 
 function withoutComment({ command }: Row): string {
@@ -84,17 +82,6 @@ function* checkEntry({ place, row: { command, entry }, written: subject }: Plann
   if (readOnly && isDeleting(command)) yield ask("not-read-only", place, { subject });
   if (definesAlias(command)) yield ask("alias", place, { subject });
   if (retry !== undefined && (!readOnly || runsScript(command))) yield ask("cannot-retry", place, { subject });
-}
-
-/** The scripts beside a Markdown runbook are not on the machines. An earlier command that mentions one may write it. */
-function* checkScripts({ earlier, place, row, written }: PlannedCommand, files: readonly string[]): Iterable<Question> {
-  if (!row.isOwnText) return;
-
-  for (const [name] of withoutComment(row).matchAll(/(?<=^|\s)\.\/[\w./-]+\.sh\b/g)) {
-    const isMentioned = earlier.some(({ command }) => command.includes(name.slice(2)));
-    const isInstalled = files.some((file) => file.includes(name.slice(1)));
-    if (!isMentioned && !isInstalled) yield ask("missing-script", place, { subject: written, name });
-  }
 }
 
 /** etcdctl needs its certificates, and exits if it gets both a flag and its variable (etcd's pkg/flags). */

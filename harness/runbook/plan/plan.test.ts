@@ -69,7 +69,7 @@ test.each([
   ["rm <x>", 'values: { <x>: "?" }', "What stands for <x>"],
   ["rm <成员名>", "", "What is <成员名>?"],
   ["mv /etc/kubernetes/manifests /root", "", "have no /etc/kubernetes"],
-  ["./verify.sh", "", "have no ./verify.sh"],
+  ["./verify.sh", "", 'have no program "./verify.sh"'],
   ["journalctl -fu etcd", "", "never ends"],
   ["sudo vi a", "", "waits for a person"],
   ["aws s3 cp a b", "", 'no program "aws"'],

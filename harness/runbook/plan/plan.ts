@@ -1,5 +1,6 @@
 /** Applies a plan to its runbook. Guesses nothing: what the plan does not account for is a question. */
 import type { Diagnostic } from "../../core/index.ts";
+import type { Snippet } from "../commands/snippet.ts";
 import { alignBlocks } from "./align.ts";
 import { shellsAfter } from "../commands/shells.ts";
 import type { Command } from "../commands/split.ts";
@@ -16,6 +17,8 @@ export interface Plan extends Review {
   readonly questions: readonly Question[];
   /** What may keep it from running, though only a run can tell. */
   readonly doubts: readonly Diagnostic[];
+  /** The commands that run in the drill's variant, as the checker takes them. */
+  readonly snippets: readonly Snippet[];
 }
 
 /** As `on`: the machines of the command before, and the shell that it has opened or runs in. */
@@ -45,7 +48,7 @@ interface Context {
 }
 
 /** Lists the plan's commands, before values are put in. Never throws. */
-export function buildPlan(source: RunbookSource): Omit<Plan, "doubts"> {
+export function buildPlan(source: RunbookSource): Omit<Plan, "doubts" | "snippets"> {
   const passages = followedPassages(source);
   const context: Context = {
     source,

@@ -1,6 +1,6 @@
 /** Why a plan cannot run yet. Code decides on a question's `rule`; its sentence is made only to be shown. */
 import { didYouMean, unknownName, type Diagnostic } from "../../core/index.ts";
-import type { CommandRule } from "../check/rule-names.ts";
+import type { CommandDiagnostic, CommandRule } from "../check/rule-names.ts";
 import { excerpt } from "../markdown/passages.ts";
 import type { PlanPath, RunbookSource } from "./plan-file.ts";
 
@@ -176,11 +176,6 @@ const WORDINGS = {
     "Skip it, and give the name a value.",
   ),
   syntax: about<Quote>("answer", ({ quote }) => `The command cannot be parsed: ${quote}.`),
-  "missing-script": about<Subject & Name>(
-    "command",
-    ({ name }) => `The drill's machines have no ${name}.`,
-    REPLACE_COMMAND,
-  ),
   "flag-and-variable": about<Subject & Name>(
     "answer",
     ({ subject, name }) => `The plan gives the shell $${subject}, and etcdctl then refuses ${name}.`,
@@ -198,7 +193,7 @@ type Wordings = typeof WORDINGS;
 type DetailsOf<Rule extends keyof Wordings> = Parameters<Wordings[Rule]["message"]>[0];
 
 /** A diagnostic about a Markdown runbook, with the way in which its plan answers it. */
-export interface Question extends Diagnostic<keyof Wordings | CommandRule>, Place {
+export interface Question extends Diagnostic<keyof Wordings | CommandRule>, Pick<CommandDiagnostic, "isLack">, Place {
   readonly topic: Topic;
 }
 

@@ -1,6 +1,6 @@
 /** Applies a plan to its runbook and its drill, and collects the open questions, before anything starts. */
 import { withSeverity } from "../../core/index.ts";
-import type { Snippet } from "../check/rule.ts";
+import type { Snippet } from "../commands/snippet.ts";
 import { checkCommand, snippetOf } from "./check-commands.ts";
 import { checkRow } from "./check-row.ts";
 import { checkRestore } from "./check-snapshots.ts";
@@ -23,9 +23,10 @@ export function resolvePlan(source: RunbookSource, env: RunEnv | null): Plan {
 
   const running = rows.filter(({ command, how }) => how !== "skipped" && !command.startsWith(UNANSWERED));
   const snippets: Snippet[] = [];
+  const chosenSnippets: Snippet[] = [];
   for (const [index, row] of running.entries()) {
     const entryPath = row.path.slice(0, 2);
-    const snippet = snippetOf(row, source);
+    const snippet = snippetOf(row, source, env);
     snippets.push(snippet);
 
     if (env !== null) {
@@ -33,6 +34,9 @@ export function resolvePlan(source: RunbookSource, env: RunEnv | null): Plan {
       if (!runsInVariant({ onlyIf: conditionOf(row.entry) }, env.variant ?? null)) continue;
       found.push(...unknownMachines(row, env, placeIn(source, entryPath)));
     }
+
+    // Drillbook's own snapshot needs nothing of her machines, but it makes a file.
+    chosenSnippets.push(row.entry.snapshot === undefined ? snippet : { ...snippet, mayFail: true });
     if (row.entry.snapshot !== undefined) continue;
 
     const written = plan.rows[rows.indexOf(row)]?.command ?? "";
@@ -58,7 +62,7 @@ export function resolvePlan(source: RunbookSource, env: RunEnv | null): Plan {
 
   // A doubt needs no answer.
   const doubts = withSeverity(open, "doubt").map((doubt) => ({ ...doubt, fix: undefined }));
-  return { ...plan, rows, questions, doubts };
+  return { ...plan, rows, questions, doubts, snippets: chosenSnippets };
 }
 
 function withoutDuplicates(questions: readonly Question[]): readonly Question[] {

@@ -2,6 +2,7 @@
 import type { Offer } from "../../cluster/index.ts";
 import type { Choices, Variant, RunbookPart } from "../../ledger/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../../store/index.ts";
+import type { Snippet } from "../commands/snippet.ts";
 import { shellsAfter, withoutTerminalFlag } from "../commands/shells.ts";
 import { syntaxNodes } from "../commands/split.ts";
 import { excerpt } from "../markdown/passages.ts";
@@ -28,13 +29,17 @@ export interface RunEnv {
   /** The choices that the drill leaves to the operator. */
   readonly choices?: Choices | undefined;
   readonly variant?: Variant | undefined;
-  /** The paths of the cluster's files on a machine. If omitted, the runbook's paths and hosts are not checked. */
+  /** The paths of the cluster's files on a plain machine. If omitted, the members' names and settings are not checked. */
   readonly files?: readonly string[] | undefined;
   /** Whether the fault leaves no member with usable data. */
   readonly isAllDataDestroyed?: boolean;
   /** Whether the drill takes a backup by itself, and not through the runbook's plan. */
   readonly hasBackup?: boolean;
-  /** The programs of the machines. If omitted, they are not checked. */
+  /** The commands of that backup. They may provide what the runbook needs. */
+  readonly backupSnippets?: readonly Snippet[] | undefined;
+  /** The files of the user's repository that the workstation has, relative to its working directory. */
+  readonly trackedPaths?: readonly string[] | undefined;
+  /** What the machines have. If omitted, that is not checked. */
   readonly offer?: Offer | undefined;
 }
 

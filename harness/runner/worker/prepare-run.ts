@@ -91,7 +91,8 @@ function reloadRunbook(declaredDrill: Drill, runningDrill: Drill, request: Worke
 function loadBackup(drill: Drill, request: WorkerRequest): LoadedRunbook {
   const loaded = loadRunbook(drill, request);
   const code = loaded.runbook.code?.filter(({ part }) => part === "preparation") ?? [];
-  return { ...loaded, runbook: { ...loaded.runbook, code, steps: stepsOf(loaded.runbook, "preparation") } };
+  const needs = loaded.runbook.needs?.filter(({ part }) => part === "preparation") ?? [];
+  return { ...loaded, runbook: { ...loaded.runbook, code, needs, steps: stepsOf(loaded.runbook, "preparation") } };
 }
 
 function loadRunbook(drill: Drill, request: WorkerRequest, consequence = "nothing was started"): LoadedRunbook {
@@ -100,10 +101,13 @@ function loadRunbook(drill: Drill, request: WorkerRequest, consequence = "nothin
 
   const file = request.runbook ?? runbookFileOf(request.drill, drill);
   const formatPath = (path: string): string => shortenPath(path, process.cwd());
-  const runEnv = runEnvOf(drill, request.substrate);
 
   const places = { drillFile: request.drill.file, formatPath };
-  const { code, diagnostics } = withinLimits(formatPath(file), () => loadDrillCode(drill, file, runEnv, places));
+  const {
+    code,
+    diagnostics,
+    env: runEnv,
+  } = withinLimits(formatPath(file), () => loadDrillCode(drill, file, runEnvOf(drill, request.substrate), places));
   const questions = withSeverity(diagnostics, "question");
   if (questions.length > 0) throw unusableRunbook(listDiagnostics(questions));
 

@@ -1,0 +1,237 @@
+/** On real machines: what stops a drill before its fault, and which stops are not the runbook's failure. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test, type TestContext } from "vitest";
+import { sourceOf } from "../../fixtures/in-memory/runbook.ts";
+import { programsOrSkip } from "../../fixtures/live/programs.ts";
+import type { Cluster } from "../cluster/index.ts";
+import { DrillError, seededRandom, systemClock } from "../core/index.ts";
+import { etcd } from "../index.ts";
+import type { LedgerEntry } from "../ledger/index.ts";
+import { openProcessSubstrate, runOn, SYSTEM_PROGRAMS, type Substrate } from "../machine/index.ts";
+import { FileLog } from "../observe/files/file-log.ts";
+import { observedMachines } from "../observe/files/observed-machines.ts";
+import {
+  followRunbook,
+  listNeeds,
+  loadCode,
+  openRunbook,
+  resolvePlan,
+  runbookFromPlan,
+  snippetsOf,
+  type Runbook,
+  type RunEnv,
+} from "../runbook/index.ts";
+import type { ClusterNode } from "../store/index.ts";
+import { LackWatch } from "./lacks.ts";
+
+const ENV: RunEnv = { nodes: ["n1"], members: ["n1"], roles: { preparation: [], recovery: [] } };
+
+const folder = mkdtempSync(join(tmpdir(), "drillbook-lacks-"));
+const run = {
+  runId: `lacks-${process.pid}`,
+  clock: systemClock(),
+  random: seededRandom(1),
+  signal: new AbortController().signal,
+  workDir: join(folder, "work"),
+  evidenceDir: join(folder, "evidence"),
+};
+let substrate: Substrate;
+let started: Promise<Cluster> | undefined;
+
+beforeAll(async () => {
+  substrate = await openProcessSubstrate({ run, recorder: { record: () => {}, flush: () => {} } });
+});
+afterAll(async () => {
+  await substrate[Symbol.asyncDispose]();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+async function startMachines(context: TestContext): Promise<Cluster> {
+  const programs = await programsOrSkip(context, ...SYSTEM_PROGRAMS, "ansible-playbook");
+  const machine = await substrate.createNode({ name: "n1", programs });
+  const workstation = await substrate.createWorkstation({ name: "workstation", programs });
+
+  const nodes = [{ name: "n1", initialRole: "member", peerUrl: "", process: "etcd", machine } as ClusterNode];
+  return { nodes, workstation, roleEnvironment: () => ({}) } as Partial<Cluster> as Cluster;
+}
+
+function markdownOf(commands: string): Runbook {
+  const source = sourceOf(`\`\`\`sh\nsync\n${commands}\n\`\`\`\n`, "steps: [{ block: sync, on: n1 }]");
+  const plan = resolvePlan(source, ENV);
+  return { ...runbookFromPlan(source, plan, ENV, 30_000), needs: listNeeds(plan.snippets, ENV, {}) };
+}
+
+function codeOf(file: string, text: string, on?: string): Runbook {
+  const path = join(mkdtempSync(join(folder, "code-")), file);
+  writeFileSync(path, text);
+
+  const loaded = { ...loadCode(path, file), ...(on !== undefined && { on }) };
+  const code = { ...loaded, part: "recovery", case: null, timeoutMs: 60_000, hostsByGroup: { all: ["n1"] } } as const;
+  const needs = listNeeds(snippetsOf(code, "recovery"), ENV, {});
+  return { file, text, sha256: "", steps: [], unset: [], code: [code], needs };
+}
+
+/** In each form, the commands begin at line 3. */
+const FORMS = {
+  Markdown: markdownOf,
+  bash: (commands: string) => codeOf("r.sh", `#!/bin/bash\nset -e\n${commands}\n`, "n1"),
+  sh: (commands: string) => codeOf("r.sh", `#!/bin/sh\nset -e\n${commands}\n`, "n1"),
+};
+
+function playbookOf(task: string): Runbook {
+  return codeOf("r.yml", `- hosts: all\n  tasks:\n  - ${task}\n`);
+}
+
+/** Commands on n1. `setup` runs before the machines are asked, and `fault` afterwards. */
+interface Around {
+  readonly setup?: string;
+  readonly fault?: string;
+}
+
+/** @returns `passed`, `failed`, or the message of a broken run; and the lacks in the ledger. */
+async function drill(context: TestContext, unopened: Runbook, { fault = "true", setup = "true" }: Around = {}) {
+  const cluster = await (started ??= startMachines(context));
+  const onNode = async (command: string) =>
+    runOn((cluster.nodes[0] as ClusterNode).machine, command, { ...run, timeoutMs: 30_000 });
+
+  const entries: LedgerEntry[] = [];
+  let listener: ((entry: LedgerEntry) => void) | undefined;
+  const ledger = {
+    record: (entry: LedgerEntry) => {
+      entries.push(entry);
+      listener?.(entry);
+    },
+    flush: () => {},
+    subscribe: (added: (entry: LedgerEntry) => void) => {
+      listener = added;
+      return new DisposableStack();
+    },
+  };
+
+  await onNode(setup);
+  const machines = observedMachines(cluster);
+  using changeLog = new FileLog({ machines, dataFilesIn: () => [], clock: run.clock, recorder: ledger });
+  await using runbook = await openRunbook(unopened, { run });
+  using lacks = new LackWatch({ changeLog, cluster, drill: { platform: etcd() }, ledger, run }, runbook);
+
+  let ending: string;
+  try {
+    await lacks.checkMachines();
+    await onNode(fault);
+    await changeLog.start();
+
+    const options = { runbook, cluster, changeLog, run, recorder: ledger, bindings: [], variant: null };
+    const isSuccess = await followRunbook({ ...options, part: "recovery" });
+    await lacks.checkSteps();
+    ending = isSuccess ? "passed" : "failed";
+  } catch (error) {
+    if (!(error instanceof DrillError)) throw error;
+    ending = error.message;
+  }
+  return { ending, entries, lacks: entries.filter((entry) => entry.kind === "lack") };
+}
+
+describe.for(Object.entries(FORMS))("in %s", ([, runbookOf]) => {
+  test("lists all that is missing at once, and runs no step", async (context) => {
+    const commands = [
+      "ssh ops@kv-9 true",
+      "systemctl stop kv ssh",
+      "cat /etc/kv/env /etc/passwd",
+      "curl https://hooks.example.test/a",
+      "vendor-tool",
+      "tools/after.sh",
+    ];
+
+    const { ending, entries, lacks } = await drill(context, runbookOf(commands.join("\n")));
+
+    expect(ending).toContain("lack 7 things");
+    expect(entries).toEqual(lacks);
+    expect(lacks.map(({ advice, line }) => `:${line}: ${advice}`)).toEqual(
+      ["3: .*kv-9", "3: .*ops", '4: .*"kv"', "5: .*/etc/kv/env", "6: .*hooks", "7: .*vendor-tool", "8: .*after.sh"].map(
+        (item) => expect.stringMatching(`:${item}.*Either .* site.*Or the runbook is stale`),
+      ),
+    );
+  });
+
+  test.for([
+    ["vendor-tool", 'program "vendor-tool"'],
+    ["sudo vendor-tool", 'program "vendor-tool"'],
+    ["timeout 5 vendor-tool", 'program "vendor-tool"'],
+    ["ssh workstation vendor-tool", 'program "vendor-tool"'],
+    ["/srv/vendor/tool", 'program "/srv/vendor/tool"'],
+    ["ssh kv-9 true", 'host "kv-9"'],
+    ["ssh ops@workstation true", 'user "ops"'],
+    ["sudo -u ops true", 'user "ops"'],
+    ["chown ops: /root", 'user "ops"'],
+    ["systemctl stop kv", 'unit "kv.service"'],
+    ["systemctl enable kv", 'unit "kv.service"'],
+  ])("is broken if %j stops in a branch", async ([command, lack], context) => {
+    const { ending } = await drill(context, runbookOf(`if [ -d /etc ]; then ${command}; fi`));
+
+    expect(ending).toContain(`:3 stopped on n1 for the ${lack}`);
+  });
+
+  test("records a lack that the runbook gets over", async (context) => {
+    const { ending, lacks } = await drill(context, runbookOf("vendor-tool || true\nsync"));
+
+    expect(ending).toBe("passed");
+    expect(lacks).toMatchObject([{ effect: "went-on", need: "program", name: "vendor-tool", line: 3 }]);
+  });
+
+  const MAKE_UNIT = "printf '[Service]\\nExecStart=/bin/true' >/etc/systemd/system/own.service";
+  const REMOVE_UNIT = "rm /etc/systemd/system/own.service; systemctl daemon-reload";
+  const MAKE_PROGRAM = "cp /bin/true /usr/local/bin/own";
+  const REMOVE_PROGRAM = "rm /usr/local/bin/own";
+
+  test.for<readonly [string, string, Around]>([
+    ["a unit that the fault has removed", "systemctl start own", { setup: MAKE_UNIT, fault: REMOVE_UNIT }],
+    ["a program that the fault has removed", "own", { setup: MAKE_PROGRAM, fault: REMOVE_PROGRAM }],
+    ["a program that it has removed", `${REMOVE_PROGRAM}\nown`, { setup: MAKE_PROGRAM }],
+    ["a unit that it has made and removed", `${MAKE_UNIT}\n${REMOVE_UNIT}\nsystemctl start own`, {}],
+    [
+      "a user that it has removed",
+      "sed -i /^own:/d /etc/passwd\nsudo -u own true",
+      { setup: "echo own:x:7:7::/: >>/etc/passwd" },
+    ],
+    ["a program outside its PATH", "(PATH=/nowhere; date)", {}],
+  ])("fails at %s", async ([, commands, around], context) => {
+    const { ending, lacks } = await drill(context, runbookOf(commands), around);
+
+    expect({ ending, lacks }).toEqual({ ending: "failed", lacks: [] });
+  });
+});
+
+test("finds a host in ssh's configuration, and a program in a login shell's PATH", async (context) => {
+  const setup = `printf 'Host jump\\n  HostName workstation\\n' >/root/.ssh/config
+    mkdir -p /opt/team; cp /bin/true /opt/team/team-tool; echo 'PATH=$PATH:/opt/team' >/root/.bash_profile`;
+
+  const { ending } = await drill(context, markdownOf("ssh jump true\nbash -lc team-tool"), { setup });
+
+  expect(ending).toBe("passed");
+});
+
+test("is broken if a script reports its lack in a function", async (context) => {
+  const { ending } = await drill(context, FORMS.bash("die() { exit 9; }\nvendor-tool || die"));
+
+  expect(ending).toContain(':4 stopped on n1 for the program "vendor-tool"');
+});
+
+test.for([
+  ["command: vendor-tool", 'program "vendor-tool"'],
+  ["systemd: { name: kv, state: started }", 'unit "kv.service"'],
+  ["file: { path: /root, owner: ops }", 'user "ops"'],
+])("is broken if the task %j stops under a condition", async ([task, lack], context) => {
+  const { ending } = await drill(context, playbookOf(`${task}\n    when: true`));
+
+  expect(ending).toContain(`:3 stopped on n1 for the ${lack}`);
+});
+
+test("is broken if a program that cannot be read stops for a lack", async (context) => {
+  const script = '#!/usr/bin/perl\nsystem("systemctl start kv") == 0 or exit 1;\n';
+
+  const { ending } = await drill(context, codeOf("r.pl", script, "n1"));
+
+  expect(ending).toContain('stopped on n1 for the unit "kv.service"');
+});

@@ -1,0 +1,128 @@
+/** `read` holds a runbook against the site, and names all that is missing at once. */
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { expect, test } from "vitest";
+import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
+import type { Diagnostic } from "../core/index.ts";
+
+const { drillbook, terminal } = setUpCommandLine([]);
+
+type Files = Readonly<Record<string, string>>;
+
+const ON_SITE = 'kind({ site: "../../site" })';
+
+const COMMANDS = `ssh deploy@cp-1 sync
+sudo systemctl restart fluent-bit
+sudo kubeadm init phase certs all --config /etc/kubernetes/team.yaml
+curl -fsS https://pager.example.org/resolve
+vendor-tool
+bin/announce.sh`;
+
+const MARKDOWN = {
+  "r.md": `# Recover\n\`\`\`sh\n${COMMANDS}\n\`\`\`\n`,
+  "r.plan.yaml": "runbook: r.md\nsteps: [{ block: deploy, on: master-0 }]",
+};
+const SCRIPT = { "r.sh": `set -e\nssh master-0 bash -s <<EOF\nset -e\n${COMMANDS}\nEOF` };
+
+const COMPLETE_SITE = {
+  "site/site.yaml": `hosts: { master-0: { aliases: [cp-1] } }
+users: { deploy: }
+stubs: [fluent-bit.service, vendor-tool, "https://pager.example.org"]`,
+  "site/hosts/master-0/etc/kubernetes/team.yaml": "",
+  "site/hosts/master-0/root/bin/announce.sh": "",
+};
+
+/** Reads the first of the files. @returns its questions and doubts about commands, each as `SEVERITY RULE`. */
+async function read(files: Files, cluster: string, { drillFields = "", flags = [] as readonly string[] } = {}) {
+  const [runbook = ""] = Object.keys(files);
+  const drill = `import { defineDrill, etcd, kind, loseData } from "drillbook";
+export default defineDrill({ title: "t", cluster: ${cluster}, fault: loseData({ targets: "all" }), runbook: "../../${runbook}", ${drillFields} });`;
+  const project = { ...files, "drills/d/drill.ts": drill, "drillbook.config.json": '{ "scenarios": "drills" }' };
+
+  for (const [name, text] of Object.entries(project)) {
+    const path = join(terminal().cwd, name);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, text);
+  }
+
+  await drillbook("read", runbook, "--format=json", ...flags);
+  expect(terminal().err()).toBe("");
+
+  const { diagnostics } = JSON.parse(terminal().out()) as { diagnostics: readonly Diagnostic[] };
+  const open = diagnostics.filter(({ rule, severity }) => rule !== "unconfirmed" && severity !== "note");
+  return { found: open.map(({ rule, severity }) => `${severity} ${rule}`), fixes: open.map(({ fix }) => fix) };
+}
+
+const ALL_RULES = ["unknown-host", "unknown-user", "missing-service", "unknown-file", "outside-url", "missing-program"];
+
+test.for([
+  { form: "Markdown", files: MARKDOWN },
+  { form: "a script", files: SCRIPT },
+])("lists all that kind lacks for $form, each with both readings", async ({ files }) => {
+  const { fixes, found } = await read(files, "kind()");
+
+  expect(found).toEqual([...ALL_RULES, "missing-program"].map((rule) => `question ${rule}`));
+  for (const fix of fixes) expect(fix).toMatch(/^Either the drill needs a site: .*Or the runbook is stale: /);
+});
+
+test.for([
+  { form: "Markdown", files: MARKDOWN },
+  { form: "a script", files: SCRIPT },
+])("finds nothing in $form once the site has it all", async ({ files }) => {
+  const { found } = await read({ ...files, ...COMPLETE_SITE }, ON_SITE);
+
+  expect(found).toEqual([]);
+});
+
+test("leaves it to the machines if the site has a setup", async () => {
+  const site = { "site/site.yaml": "hosts: { master-0: }\nsetup: prepare.sh", "site/prepare.sh": "sync" };
+
+  const { found } = await read({ ...MARKDOWN, ...site }, ON_SITE);
+
+  expect(found).toEqual([...ALL_RULES, "missing-program"].map((rule) => `doubt ${rule}`));
+});
+
+test("drafts no answer that would hide an incomplete site", async () => {
+  await read({ ...MARKDOWN, "site/site.yaml": "hosts: { master-0: }" }, ON_SITE, { flags: ["--write"] });
+
+  expect(readFileSync(join(terminal().cwd, "r.plan.yaml"), "utf8")).not.toMatch(/values|machines|run:/);
+});
+
+test.for([
+  ["ssh 192.0.2.9 sync", ["question unknown-address"]],
+  ["ssh 192.0.2.1 sync", []],
+  ["ssh master-0 etcdctl member update 1 --peer-urls https://192.0.2.9:2380", ["doubt unknown-address"]],
+] as const)("holds the address in %j against the site", async ([command, expected]) => {
+  const site = { "site/site.yaml": "hosts: { master-0: { address: 192.0.2.1 } }" };
+
+  const { found } = await read({ "r.sh": command, ...site }, ON_SITE);
+
+  expect(found).toEqual(expected);
+});
+
+test("finds a script among the workstation's tracked files", async () => {
+  const files = {
+    "r.md": "```sh\nbin/other.sh\n```\n",
+    "r.plan.yaml": "runbook: r.md\nsteps: [{ block: other, on: workstation }]",
+    "site/site.yaml": "hosts: { master-0: }",
+    "bin/other.sh": "sync",
+  };
+
+  const { found } = await read(files, ON_SITE);
+
+  expect(found).toEqual([]);
+});
+
+test("counts what a backup script makes for a Markdown runbook", async () => {
+  const files = {
+    "r.md": "```sh\nsystemctl stop backup.timer\n```\n",
+    "r.plan.yaml": "runbook: r.md\nsteps: [{ block: backup, on: n1 }]",
+    "backup.sh": "ssh n1 systemd-run --unit backup --on-active 1 sync",
+  };
+
+  const { found } = await read(files, "etcd()", {
+    drillFields: 'backup: "../../backup.sh", objectives: { rpo: "1h" }',
+  });
+
+  expect(found).toEqual(["doubt missing-service"]);
+});

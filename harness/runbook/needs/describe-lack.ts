@@ -1,0 +1,76 @@
+/** Words a lack, with its two readings and the answer to each. Drillbook cannot know which one is right. */
+import type { Offer } from "../../cluster/index.ts";
+import type { Diagnostic } from "../../core/index.ts";
+import type { NeedKind } from "../../ledger/index.ts";
+import type { Need, PlacedNeed } from "./need.ts";
+
+type Answers = Readonly<Record<NeedKind, string>>;
+
+const IN_SITE: Answers = {
+  program: 'install it in "setup", or list it under "stubs"',
+  host: 'add it under "hosts", or to a host\'s "aliases"',
+  user: 'add it under "users"',
+  unit: 'add its file to a host, or list it under "stubs"',
+  file: 'add it to a host, or make it in "setup"',
+  url: 'list it under "stubs"',
+};
+
+const IN_PLATFORM: Answers = {
+  program: 'add it to "programs", or to "commands" if "setup" installs it',
+  host: "give a machine that name",
+  user: 'add it in "setup"',
+  unit: 'install it in "setup"',
+  file: 'make it in "setup"',
+  url: 'serve it in "setup"',
+};
+
+const REPLACE_COMMAND = 'give the command "run" or "skip" in the plan';
+const REPLACE_WORD = 'replace the name under "values" in the plan';
+
+const IN_PLAN: Answers = {
+  program: REPLACE_COMMAND,
+  host: 'map it under "machines" in the plan',
+  user: REPLACE_WORD,
+  unit: REPLACE_COMMAND,
+  file: REPLACE_WORD,
+  url: REPLACE_COMMAND,
+};
+
+export function describeLack(
+  need: Need & Pick<PlacedNeed, "form">,
+  offer: Pick<Offer, "origin">,
+): Required<Pick<Diagnostic, "fix" | "message">> {
+  const fix = `Either ${incompleteReading(need, offer)}. Or ${staleReading(need)}.`;
+  return { message: messageOf(need), fix };
+}
+
+function messageOf({ kind, name }: Need): string {
+  switch (kind) {
+    case "host":
+      return `No machine is called "${name}".`;
+    case "url":
+      return `The drill's machines cannot reach ${name}.`;
+    case "file":
+      return `The drill's machines have no ${name}.`;
+    case "unit":
+      return `The drill's machines have no service "${name.replace(/\.service$/, "")}".`;
+    case "program":
+    case "user":
+      return `The drill's machines have no ${kind} "${name}".`;
+  }
+}
+
+function incompleteReading({ kind, name }: Need, { origin }: Pick<Offer, "origin">): string {
+  if (origin === "platform") return `the platform is incomplete: ${IN_PLATFORM[kind]}`;
+
+  // A script with a path is a file. Only the workstation has those that git tracks.
+  const answer = kind === "program" && name.includes("/") ? IN_SITE.file : IN_SITE[kind];
+  return origin === "site" ? `the site is incomplete: ${answer}` : `the drill needs a site: there, ${answer}`;
+}
+
+function staleReading({ form, kind }: Need & Pick<PlacedNeed, "form">): string {
+  if (form === "markdown") return `the runbook is stale: correct it, or ${IN_PLAN[kind]}`;
+  return kind === "host"
+    ? 'the runbook is stale: correct it, or map it in the drill\'s "hosts"'
+    : "the runbook is stale: correct it";
+}

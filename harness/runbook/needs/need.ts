@@ -1,0 +1,39 @@
+import type { NeedKind, RunbookPart } from "../../ledger/index.ts";
+
+/** Something that a command expects on the machines. */
+export interface Need {
+  readonly kind: NeedKind;
+  /** A unit has its suffix, as in `etcd.service`. A URL has only its scheme and host. */
+  readonly name: string;
+}
+
+/** A need of one line of a runbook. */
+export interface PlacedNeed extends Need {
+  readonly file: string;
+  readonly line: number;
+  readonly part: RunbookPart;
+  /** Markdown has a plan, in which she can answer. */
+  readonly form: "markdown" | "code";
+  /** The machine or role on which the command runs. Undefined if only a run can tell. */
+  readonly machine: string | undefined;
+  /** Whether an earlier command may make it. */
+  readonly mayBeProvided: boolean;
+  /** Whether the runbook cannot do without it: the command must run and succeed, and no earlier one may provide it. */
+  readonly isCertain: boolean;
+}
+
+const UNIT_SUFFIX = /\.(?:service|timer|socket|target|path|mount|automount|swap|slice|scope|device)$/;
+
+/** Completes a unit's name as systemctl does. */
+export function unitNeed(name: string): Need {
+  return { kind: "unit", name: UNIT_SUFFIX.test(name) ? name : `${name}.service` };
+}
+
+/** The names of the files that can define a unit. For `etcd@1.service`, the second is `etcd@.service`. */
+export function unitFilesOf(unit: string): readonly string[] {
+  return [unit, unit.replace(/@.*(?=\.\w+$)/, "@")];
+}
+
+export function hostOfUrl(url: string): string {
+  return new URL(url).hostname;
+}

@@ -1,0 +1,253 @@
+/** Finds what one call expects on the machines. A name with a variable in it is left to the run. */
+import { posix } from "node:path";
+import { hasSubcommand, splitOptions, sshOperands, wordsOf, type Words } from "../commands/calls.ts";
+import { isBuiltin, lookedUpBy } from "../commands/flow.ts";
+import { readSsh } from "../commands/inner-script.ts";
+import { assignmentsOf, programOf, type Call } from "../commands/list-calls.ts";
+import { addressesIn } from "../commands/mentions.ts";
+import { usesSnapshot } from "../commands/snapshots.ts";
+import { unitNeed, type Need } from "./need.ts";
+
+export interface CallNeed extends Need {
+  /** A script may stop a unit or copy a file in case there is one. Nobody calls a program or a host that way. */
+  readonly isOftenOptional?: true;
+}
+
+export function needsOf(call: Call): readonly CallNeed[] {
+  const logins = loginsOf(call);
+  const named = (kind: Need["kind"], names: Words): Need[] => names.map((name) => ({ kind, name }));
+  const optional = [
+    ...unitsOf(call).map(unitNeed),
+    ...named("file", systemFilesOf(call)),
+    ...named("url", urlsOf(call)),
+  ];
+
+  return [
+    ...named("program", programsOf(call)),
+    ...named("host", [...logins.flatMap(hostOfLogin), ...loopHostsOf(call)]),
+    ...named("user", [...logins.flatMap(userOfLogin), ...localUsersOf(call)].filter(isUserName)),
+    ...named("file", inputsOf(call)),
+    ...optional.map((need) => ({ ...need, isOftenOptional: true }) as const),
+  ];
+}
+
+/** The values of these options, given as `--option value` or `--option=value`. */
+function valuesOf(options: Words, args: Words): Words {
+  return args.flatMap((word, index) => {
+    if (options.includes(word)) return args[index + 1] ?? [];
+
+    const [option = "", ...value] = word.split("=");
+    return options.includes(option) ? value.join("=") : [];
+  });
+}
+
+/** The arguments that are neither an option nor the value of one of `optionsWithValue`. */
+function operandsOf(args: Words, optionsWithValue: Words = []): Words {
+  return args.filter((word, index) => !word.startsWith("-") && !optionsWithValue.includes(args[index - 1] ?? ""));
+}
+
+const PROGRAM_NAME = /^\w[\w.+-]*$/;
+const LITERAL_PATH = /^[\w./@+-]+$/;
+
+function programsOf({ node, words: [program = ""] }: Call): Words {
+  if (isBuiltin(program) || lookedUpBy(node).length > 0) return [];
+
+  const isPath = program.includes("/") && LITERAL_PATH.test(program) && !program.startsWith("..");
+  return isPath || PROGRAM_NAME.test(program) ? [program] : [];
+}
+
+const COPIERS = new Set(["scp", "rsync"]);
+
+/** The destinations of ssh, scp and rsync, each as `host` or `user@host`. */
+function loginsOf(call: Call): Words {
+  const args = call.words.slice(1);
+  if (programOf(call) === "ssh") return [readSsh(args).destination];
+  if (!COPIERS.has(programOf(call))) return [];
+
+  return operandsOf(args, ["-o", "-e", "-J", "--chown"]).flatMap((word) => /^([^/:=]+):(?!\/\/)/.exec(word)?.[1] ?? []);
+}
+
+function hostOfLogin(login: string): Words {
+  const host = login.replace(/.*@/, "");
+  return /^\w[\w.-]*$/.test(host) && (/[a-z]/i.test(host) || addressesIn(host).length > 0) ? [host] : [];
+}
+
+function userOfLogin(login: string): Words {
+  return login.includes("@") ? [login.replace(/@.*/, "")] : [];
+}
+
+/** The hosts of `for host in a b; do ssh $host ...`. */
+function loopHostsOf(call: Call): Words {
+  const isSsh = programOf(call) === "ssh";
+  if (!isSsh && !COPIERS.has(programOf(call))) return [];
+
+  const loops = call.parents.filter((parent) => parent.type === "For");
+  return loops.flatMap(({ name, wordlist = [] }) => {
+    const variable = String.raw`\$\{?${RegExp.escape(name.value)}\b\}?"?`;
+    const pattern = isSsh ? `^(?:\\S*@)?"?${variable}$` : `^(?:\\S*@)?"?${variable}:`;
+    const isHost = destinationTextsOf(call).some((text) => new RegExp(pattern).test(text));
+    return isHost ? wordlist.flatMap(({ text }) => hostOfLogin(text)) : [];
+  });
+}
+
+/** The words that may name the other machine, with their variables as written. */
+function destinationTextsOf(call: Call): Words {
+  const texts = call.node.type === "Command" ? call.node.args.map(({ text }) => text) : [];
+  const args = texts.slice(texts.length - call.words.length + 1);
+  return programOf(call) === "ssh" ? sshOperands(args).slice(0, 1) : args;
+}
+
+/** The users as whom a call runs something, or to whom it gives a file. */
+function localUsersOf(call: Call): Words {
+  const [wrapper, ...wrapped] = call.node.type === "Command" ? wordsOf(call.node) : [];
+  const sudoOptions = wrapper === "sudo" ? splitOptions(wrapped, ["-u", "-iu", "-g"]).options : [];
+  return [...valuesOf(["-u", "-iu", "--user"], sudoOptions), ...usersInArgumentsOf(call)];
+}
+
+function usersInArgumentsOf(call: Call): Words {
+  const args = call.words.slice(1);
+
+  switch (programOf(call)) {
+    case "ssh":
+      return valuesOf(["-l"], splitOptions(args, ["-l", "-o", "-i", "-p"]).options);
+    case "su":
+      return operandsOf(args, ["-c", "-s", "-g"]).slice(0, 1);
+    case "chown": {
+      const [owner = ""] = operandsOf(args);
+      return args.some((word) => word.startsWith("--reference")) ? [] : [owner.replace(/[:.].*/, "")];
+    }
+    case "install":
+      return valuesOf(["-o", "--owner"], args);
+    default:
+      return [];
+  }
+}
+
+function isUserName(name: string): boolean {
+  return /^[a-z_][\w.-]*$/i.test(name) && name !== "root";
+}
+
+/** `mask` and the queries, such as `is-active`, also work on a unit that does not exist. */
+const UNIT_ACTIONS = new Set(["start", "stop", "restart", "reload", "enable", "disable"]);
+/** With these, systemctl asks another manager than the machine's own. */
+const OTHER_MANAGER = /^(?:--user|--global|--root|--host|--machine|-H|-M)\b/;
+
+function unitsOf(call: Call): Words {
+  // A playbook's module is the builtin `:`, followed by the command that it stands for.
+  const [program = "", ...args] = call.words[0] === ":" ? call.words.slice(1) : call.words;
+  if (posix.basename(program) !== "systemctl" || args.some((word) => OTHER_MANAGER.test(word))) return [];
+
+  const [action = "", ...units] = operandsOf(args, ["-t", "--type", "--job-mode"]);
+  const isFromFile = (unit: string): boolean => !/\.(?:mount|automount|swap|slice|scope|device)$/.test(unit);
+  return UNIT_ACTIONS.has(action) ? units.filter((unit) => /^[a-z][\w@.-]*$/i.test(unit) && isFromFile(unit)) : [];
+}
+
+const CERTIFICATE_OPTIONS = ["--cacert", "--cert", "--key"];
+
+/** The options whose value is a file that the program reads. */
+const FILE_OPTIONS: Readonly<Record<string, Words>> = {
+  curl: CERTIFICATE_OPTIONS,
+  etcd: ["--config-file"],
+  etcdctl: CERTIFICATE_OPTIONS,
+  kubeadm: ["--config"],
+  kubectl: ["--kubeconfig"],
+};
+
+/** Elsewhere, a missing file is data or a backup. That is what the drill is there to find. */
+const SYSTEM_FOLDER = /^\/(?:etc|usr)\//;
+
+function systemFilesOf(call: Call): Words {
+  const paths = fileOperandsOf(call).map(withoutGlob);
+  return paths.filter((path) => SYSTEM_FOLDER.test(path) && LITERAL_PATH.test(path)).map((path) => posix.resolve(path));
+}
+
+function inputsOf(call: Call): Words {
+  const paths = [...settingsFilesOf(call).filter((path) => posix.isAbsolute(path)), ...scriptsOf(call)];
+  return paths.filter((path) => LITERAL_PATH.test(path));
+}
+
+/** The certificates and settings that a call reads. */
+function settingsFilesOf(call: Call): Words {
+  const [program = "", ...args] = call.words;
+  if (program === "source" || program === ".") return args.slice(0, 1);
+
+  // etcdctl reads no certificate for its offline commands, and `kubectl config` creates its file.
+  const isOffline = usesSnapshot("restore", call.text) || hasSubcommand(args, "snapshot status", "version");
+  if (isOffline || (programOf(call) === "kubectl" && args.includes("config"))) return [];
+
+  const ownArgs = args.includes("--") ? args.slice(0, args.indexOf("--")) : args;
+  const options = Object.hasOwn(FILE_OPTIONS, programOf(call)) ? FILE_OPTIONS[programOf(call)] : undefined;
+  return [...valuesOf(options ?? [], ownArgs), ...certificateVariablesOf(call)];
+}
+
+function certificateVariablesOf(call: Call): Words {
+  if (!["export", "etcdctl", undefined].includes(call.words[0])) return [];
+
+  const assignments = assignmentsOf(call).map((text) => text.replaceAll(/["']/g, ""));
+  return valuesOf(["ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY"], assignments);
+}
+
+/** The operands that must exist. Those of `rm -f` or `mkdir` need not. */
+function fileOperandsOf(call: Call): Words {
+  const args = call.words.slice(1);
+  const operands = operandsOf(args);
+
+  switch (programOf(call)) {
+    case "cat":
+    case "cd":
+    case "ls":
+    case "head":
+    case "tail":
+      return operands;
+    case "chmod":
+    case "chown":
+    case "grep":
+    case "sed":
+      // The first operand is the mode, the owner or the pattern.
+      return operandsOf(args, ["-e"]).slice(args.includes("-e") ? 0 : 1);
+    case "cp":
+    case "mv":
+    case "scp": {
+      if (args.some((word) => /^(?:-\w*t|--target|--parents)/.test(word))) return [];
+
+      const target = operands.at(-1) ?? "";
+      return [...operands.slice(0, -1), posix.dirname(target)];
+    }
+    default:
+      return [];
+  }
+}
+
+/** A pattern needs at least its folder. */
+function withoutGlob(path: string): string {
+  return path.replace(/\/[^/]*[*?[].*/, "");
+}
+
+/** The file of `bash FILE`. */
+function scriptsOf(call: Call): Words {
+  const [file = ""] = call.words.slice(1);
+  const isShell = ["sh", "bash"].includes(programOf(call));
+  return isShell && file !== "" && !/^(?:-|\.\.)/.test(file) ? [file] : [];
+}
+
+/** With these options, curl connects to another host than the URL's. */
+const OTHER_ROUTE = /^(?:--resolve|--connect-to|--proxy|--unix-socket|-x)\b/;
+/** After these options, a URL is only data. */
+const DATA_OPTION = /^(?:-[dHFe]|--(?:data|json|header|form|referer|post-data)[\w-]*)$/;
+
+/** The servers outside the cluster that curl and wget call. */
+function urlsOf(call: Call): Words {
+  const args = call.words.slice(1);
+  if (!["curl", "wget"].includes(programOf(call)) || args.some((word) => OTHER_ROUTE.test(word))) return [];
+
+  return args.flatMap((word, index) => {
+    const [, scheme, host = ""] = /^(https?:\/\/)(?:[^/@]*@)?([a-z\d.-]+)(?:[:/?]|$)/i.exec(word) ?? [];
+    return isOutsideName(host) && !DATA_OPTION.test(args[index - 1] ?? "") ? `${scheme}${host}`.toLowerCase() : [];
+  });
+}
+
+/** In Kubernetes, `web.shop` and `web.shop.svc` are a Service. */
+function isOutsideName(host: string): boolean {
+  if (/\.(?:svc|cluster\.local|localhost)$/.test(host)) return false;
+  return /^(?:[\w-]+\.){2,}[a-z]+$|^[\w-]+\.(?:com|net|org|io)$/i.test(host);
+}
