@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { verdictOf } from "../fixtures/live/own-drill.ts";
+import { siteFiles } from "../fixtures/sites/site-files.ts";
 
 /** Restores an earlier backup without a revision bump. Only a script that the runbook calls uses sudo. */
 const PLAIN_RESTORE = {
@@ -15,7 +16,11 @@ etcdutl snapshot restore /var/backups/etcd.db --data-dir /var/lib/etcd --name n1
 systemctl start etcd
 \`\`\`
 `,
-  "stop.sh": "set -e; sudo --non-interactive systemctl stop etcd; rm -r /var/lib/etcd",
+  ...siteFiles({
+    members: 1,
+    user: "root",
+    files: { "/opt/stop.sh": "set -e; sudo --non-interactive systemctl stop etcd; rm -r /var/lib/etcd" },
+  }),
   "runbook.plan.yaml": `runbook: runbook.md
 variables: [ETCDCTL_*, PEER_URL]
 before: [{ block: snapshot save, on: n1, backup: true }]
@@ -24,7 +29,7 @@ promises: { rpo: 1h }`,
 };
 
 test("fails a restore without a revision bump, and names the flag", async (context) => {
-  const cluster = `etcd({ members: 1, user: "root", files: { "/opt/stop.sh": "stop.sh" } })`;
+  const cluster = `etcd({ site: "site" })`;
   const fault = `kill({ targets: "all", temporary: null })`;
   const verdict = await verdictOf(context, `cluster: ${cluster}, fault: ${fault}`, PLAIN_RESTORE);
 

@@ -2,10 +2,13 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { verdictOf } from "../fixtures/live/own-drill.ts";
+import { siteFiles } from "../fixtures/sites/site-files.ts";
+
+const RESTORE_SCRIPT = `etcdutl snapshot restore /var/backups/etcd.db --data-dir /var/lib/etcd --name $(hostname) --initial-cluster $1 --initial-advertise-peer-urls $PEER_URL; chown -R etcd: /var/lib/etcd`;
 
 const COMPANY_FILES = {
   "runbook.md": readFileSync(new URL("../fixtures/runbooks/company.md", import.meta.url), "utf8"),
-  "restore.sh": `etcdutl snapshot restore /var/backups/etcd.db --data-dir /var/lib/etcd --name $(hostname) --initial-cluster $1 --initial-advertise-peer-urls $PEER_URL; chown -R etcd: /var/lib/etcd`,
+  ...siteFiles({ members: 3, files: { "/opt/restore.sh": RESTORE_SCRIPT } }),
   "runbook.plan.yaml": `runbook: runbook.md
 variables: [ETCDCTL_CERT, ETCDCTL_KEY]
 before: [{ block: snapshot save, on: db-1, backup: true }]
@@ -22,7 +25,7 @@ promises: { rpo: 1h, revisions: may-go-back }`,
 };
 
 test.concurrent("passes a company's runbook, and states the harm that its plan allows", async (context) => {
-  const options = `authority: { certificate: "ca.crt", key: "ca.key" }, files: { "/opt/restore.sh": "restore.sh" }, data: { gigabytes: 0.002 }`;
+  const options = `authority: { certificate: "ca.crt", key: "ca.key" }, site: "site", data: { gigabytes: 0.002 }`;
   const flags = `flags: ["--pre-vote", "--warning-apply-duration=1s", "--auto-compaction-retention=1h"]`;
   const verdict = await verdictOf(
     context,
@@ -36,9 +39,10 @@ test.concurrent("passes a company's runbook, and states the harm that its plan a
 });
 
 test.concurrent("names the step and the member's last log line when a step fails over ssh", async (context) => {
-  const drill = `cluster: etcd({ environmentFile: "/etc/default/etcd", dataDir: "/data/etcd" }), fault: kill({ targets: "a-follower", temporary: null }), settings: { convergeWithinMs: 8000 }`;
+  const drill = `cluster: etcd(), fault: kill({ targets: "a-follower", temporary: null }), settings: { convergeWithinMs: 8000 }`;
   const verdict = await verdictOf(context, drill, {
-    "runbook.md": "```sh\nssh $HEALTHY_NAME\nsystemctl stop etcd\nrm -r /data/etcd/member\nsystemctl start etcd\n```",
+    "runbook.md":
+      "```sh\nssh $HEALTHY_NAME\nsystemctl stop etcd\nrm -r /var/lib/etcd/member\nsystemctl start etcd\n```",
     "runbook.plan.yaml":
       "runbook: runbook.md\nvariables: [HEALTHY_NAME]\nsteps: [{ block: ssh, on: workstation, name: Wipe }]",
   });

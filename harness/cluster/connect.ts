@@ -18,6 +18,8 @@ import { mayHash } from "./start-data.ts";
 /** The timeout for a graceful stop. An API server waits up to a minute for open requests. */
 const STOP_TIMEOUT_MS = 75_000;
 
+const NO_CREDENTIALS: Credentials = { authority: "", certificate: "", key: "" };
+
 /** A platform whose `setup` has run. */
 interface StartedPlatform extends NodeRequest {
   readonly created: Nodes;
@@ -53,7 +55,7 @@ export async function connect(group: NodeGroup, started: StartedPlatform): Promi
     secondCluster: null,
     workers,
     workstation,
-    memberCredentials: findCredentials(platform.store, access),
+    memberCredentials: member.tls?.client === false ? undefined : findCredentials(platform.store, access),
     pki: member.pki,
     contents: comparableContents ?? ownKeys(connection, run),
     isFatalLogLine: (line) =>
@@ -69,7 +71,7 @@ async function reachMembers(group: NodeGroup, started: StartedPlatform): Promise
   const exposedUrls = await expose?.(group.members, portsOf(group).client);
 
   return {
-    credentials: credentialsOf(started.platform.store, started),
+    credentials: group.member.tls?.client === false ? NO_CREDENTIALS : credentialsOf(started.platform.store, started),
     urlOf: (node) => exposedUrls?.[group.members.indexOf(node)] ?? nodeNamed(nodes, node).clientUrl,
   };
 }

@@ -47,7 +47,8 @@ function* memberProblems({ member, store }: Platform): Generator<string> {
   if (!STORES[store].runsInContainers && !isService) yield `member.runsAs: ${store} must run as a service.`;
   if (disk === undefined) return;
 
-  const holdsData = `${dataDir}/`.startsWith(`${disk.path}/`);
+  const dataDirs = [dataDir, ...Object.values(member.pathsByNode ?? {}).map((paths) => paths.dataDir)];
+  const holdsData = dataDirs.every((folder) => `${folder}/`.startsWith(`${disk.path}/`));
   if (!isService || !holdsData) yield "member.disk: expected a path at or above the dataDir of a service.";
 }
 

@@ -70,22 +70,24 @@ export function servicesOf({ process }: ClusterNode, { apiServer }: Member): rea
 
 /** Describes a machine or a pod as a node. `processTag` defaults to a flag that only this member's etcd has. */
 export function clusterNode(
-  { run }: NodeRequest,
+  { platform, run }: NodeRequest,
   group: NodeGroup,
   machine: NodeDriver,
   fields: Pick<ClusterNode, "process"> & { readonly processTag?: string; readonly host?: string },
 ): ClusterNode {
   const { host = machine.address, process } = fields;
   const { member, members, store } = group;
-  const { clientUrl, peerUrl } = store.urlsOf(host, portsOf(group));
+  const { clientUrl, peerUrl } = store.urlsOf(host, portsOf(group), member.tls);
+  const { configFile = "", dataDir } = member.pathsByNode?.[machine.name] ?? member;
 
   return {
     ...machineOf(machine, run, peerUrl),
     clientUrl,
     initialRole: members.includes(machine.name) ? "member" : "spare",
-    dataDir: member.dataDir,
+    aliases: platform.site?.hosts.find(({ name }) => name === machine.name)?.aliases,
+    dataDir,
     diskDir: member.disk?.path,
-    configuration: member.configFile ?? "",
+    configuration: configFile,
     process,
     processTag: fields.processTag ?? `--advertise-client-urls=${clientUrl}`,
     machine,

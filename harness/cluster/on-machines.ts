@@ -19,6 +19,7 @@ export async function onMachines(request: NodeRequest): Promise<Nodes> {
     name: "workstation",
     programs,
     addresses: platform.addresses,
+    files: platform.files,
   });
 
   // After an error, let the other machines finish booting before the teardown.
@@ -54,6 +55,7 @@ async function createNode(
     name,
     programs,
     addresses: platform.addresses,
+    files: platform.files,
     recorder,
     hasDocker,
     disk,

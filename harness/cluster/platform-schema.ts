@@ -71,6 +71,8 @@ const MEMBER_SCHEMA = z.strictObject({
   ),
   dataDir: path,
   configFile: path.optional(),
+  pathsByNode: z.record(name, z.strictObject({ dataDir: path, configFile: path.optional() })).optional(),
+  tls: z.strictObject({ client: z.boolean(), peer: z.boolean() }).optional(),
   pki: z.strictObject({ authorities: z.array(path.endsWith(".crt")), certificates: z.array(path) }).optional(),
   ports: z.strictObject({ client: port, peer: port, api: port }).partial().optional(),
   apiServer: oneOf([{ service: text }, { statefulSet: name }], "{ service } or { statefulSet }").optional(),

@@ -8,7 +8,7 @@ import type { OwnProgram } from "../tools/index.ts";
 export interface Platform {
   /** Reports show it, e.g. `k3s`. */
   readonly name: string;
-  /** `etcd` must use TLS. `dqlite` must serve its clients as `dqlite-demo` does, or through an API server. */
+  /** `dqlite` must serve its clients as `dqlite-demo` does, or through an API server. */
   readonly store: StoreName;
   /** Whether the drill's clients write keys to the store, or objects to each node's API server. Default: `keys`. */
   readonly workloadKind?: "keys" | "objects" | undefined;
@@ -45,7 +45,10 @@ export interface Platform {
   readonly kind?: KindSettings | undefined;
   /** etcd's flags, to check against `etcd --help` before the start. etcd itself ignores unknown keys in its file. */
   readonly etcdFlags?: readonly string[] | undefined;
-  /** The files that `setup` puts on a member. If set, `read` asks about other files that a runbook expects. */
+  /**
+   * The files that `setup` puts on a member. If set, `read` asks about other files that a runbook expects. The machines' /usr is
+   * read-only outside /usr/local, unless one of them is there.
+   */
   readonly files?: readonly string[] | undefined;
   /**
    * The start data, which `--data` and `--sizes` replace. Set it, if only to `{}`, if `setup` restores `context.snapshot`.
@@ -106,6 +109,8 @@ export interface Member {
   readonly dataDir: string;
   /** The absolute path of the file with the member's settings. Required, except for a StatefulSet. */
   readonly configFile?: string | undefined;
+  /** For the nodes whose `dataDir` or `configFile` differs, by name. Default: none. */
+  readonly pathsByNode?: Readonly<Record<string, Pick<Member, "configFile" | "dataDir">>> | undefined;
   /**
    * The absolute paths of the certificates, for `expireCertificates`. Each CA is a `NAME.crt` with its `NAME.key` on the
    * members. The others are PEM files or kubeconfigs, and a machine may lack some. Those that etcd's settings name are
@@ -114,6 +119,8 @@ export interface Member {
   readonly pki?: { readonly authorities: readonly string[]; readonly certificates: readonly string[] } | undefined;
   /** Default: 2379 and 2380 for etcd, 8001 and 9001 for dqlite, and 6443 for the API server. */
   readonly ports?: { readonly client?: number; readonly peer?: number; readonly api?: number } | undefined;
+  /** Whether etcd uses TLS on each of its ports. Default: on both. */
+  readonly tls?: { readonly client: boolean; readonly peer: boolean } | undefined;
   /** The API server, if it runs apart from the member: a service on the same machine, or one pod for each member. */
   readonly apiServer?: { readonly service: string } | { readonly statefulSet: string } | undefined;
   /** Mounts a small disk at `path`, at or above `dataDir`, for `fillDisk`. It takes memory; at most 1 GiB. */
@@ -190,7 +197,7 @@ export interface SetupContext {
 
 /** How Drillbook's own clients connect. It is plain data, so a platform cannot change what counts as acknowledged. */
 export interface Access {
-  /** A client of etcd. Required if the store is etcd. */
+  /** A client of etcd. Required if the store is etcd, unless `member.tls` says that it has none. */
   readonly etcd?: Credentials | undefined;
   /** An administrator of the API servers. Required if the workload is `objects`. If set, their keys are not compared. */
   readonly api?: Credentials | undefined;

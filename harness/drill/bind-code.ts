@@ -116,7 +116,13 @@ export function bindCode(
   const needs = listNeeds(allSnippets, env, hosts);
 
   return {
-    runbook: { ...runbook, code, needs, changes: [...(markdown?.changes ?? []), ...(drill.mayChange ?? [])] },
+    runbook: {
+      ...runbook,
+      code,
+      needs,
+      siteVariables: env.siteVariables,
+      changes: [...(markdown?.changes ?? []), ...(drill.mayChange ?? [])],
+    },
     drill: {
       ...drill,
       preparation: drill.preparation ?? (needsRoles ? drill.fault.predictedRoles : null) ?? null,

@@ -3,7 +3,7 @@ import { DrillError } from "../core/index.ts";
 import type { MemberStatus } from "../ledger/index.ts";
 import { statusesOf } from "../observe/context.ts";
 import { variablesOf, type Target } from "../runbook/index.ts";
-import { variablePrefix, type RoleBinder, type RoleBinding } from "../store/index.ts";
+import { variablePrefix, type ClusterNode, type RoleBinder, type RoleBinding } from "../store/index.ts";
 import { roleBinderOf } from "./spec.ts";
 import { findRecoveryPoint } from "./recovery-point.ts";
 import type { Context } from "./stage.ts";
@@ -103,18 +103,24 @@ function recordRoles(
 
   const bindings = [...prepared, ...newRoles];
   // Taken once, so that all shells agree, also if a step moves a machine.
-  const variables = variablesOf({ cluster, bindings, variables: memberIdVariables(bindings, statuses) });
+  const variables = variablesOf({ cluster, bindings, variables: memberIdVariables(bindings, statuses, cluster.nodes) });
   return { cluster, bindings, statuses, variables };
 }
 
 /** Builds variables such as `FAILED_MEMBER_ID`, as `etcdctl member list` prints them. */
-function memberIdVariables(roles: Roles, statuses: Statuses): Readonly<Record<string, string>> {
+function memberIdVariables(
+  roles: Roles,
+  statuses: Statuses,
+  nodes: readonly ClusterNode[],
+): Readonly<Record<string, string>> {
   const members = statuses.flatMap((status) => status.members ?? []);
   const names = [...statuses.map(({ node }) => ({ role: node, node })), ...roles];
 
   const variables: Record<string, string> = {};
   for (const { node, role } of names) {
-    const id = members.find(({ name }) => name === node)?.memberId ?? "";
+    // A site's member need not have its host's name.
+    const peerUrl = nodes.find(({ name }) => name === node)?.peerUrl ?? "";
+    const id = members.find(({ name, peerUrls }) => name === node || peerUrls.includes(peerUrl))?.memberId ?? "";
     if (/^\d+$/.test(id)) variables[`${variablePrefix(role)}_MEMBER_ID`] = BigInt(id).toString(16);
   }
   return variables;

@@ -42,6 +42,8 @@ export function runEnvOf(
     addresses,
     replacedAddresses: replacedAddressesOf(platform),
     allowOutside,
+    member: platform.member,
+    siteVariables: Object.keys(platform.site?.variables ?? {}),
     dataDir: hasFeature(platform, "machines") ? platform.member.dataDir : undefined,
     files: hasFeature(platform, "pods") ? undefined : files,
     isAllDataDestroyed: fault.destroysAllData === true,

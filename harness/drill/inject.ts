@@ -3,11 +3,12 @@ import { electionTimeoutMsOf } from "../cluster/index.ts";
 import { armFault, type ArmedFault, type MachinePath, type Readiness } from "../fault/index.ts";
 import { statusesOf } from "../observe/context.ts";
 import { awaitSteadyBeforeFault } from "./convergence.ts";
+import { holdMembers, type Restartable } from "./own-restarts.ts";
 import { faultToInject } from "./spec.ts";
 import type { Context } from "./stage.ts";
 
 /** A fault that has been injected. Disposing it releases its resources. */
-export interface InjectedFault extends AsyncDisposable, Pick<ArmedFault, "observe" | "oldData"> {
+export interface InjectedFault extends AsyncDisposable, Restartable, Pick<ArmedFault, "observe" | "oldData"> {
   /**
    * Resolves when a temporary fault has ended, or at once if the fault is permanent.
    * @throws any error from ending the fault, or the run's abort reason.
@@ -49,6 +50,7 @@ export async function injectFault(
     await armFault(fault, { cluster, electionTimeoutMs, run, recorder: ledger, feed: ledger, statuses, backupPaths }),
   );
 
+  const holds = await holdMembers(ctx);
   await armedFault.observe("before");
   run.signal.throwIfAborted();
   await armedFault.inject(readiness);
@@ -59,16 +61,27 @@ export async function injectFault(
   const liftTimerController = new AbortController();
   const { temporary } = armedFault;
   const faultLifted = temporary
-    ? run.clock.sleep(temporary.forMs, AbortSignal.any([liftTimerController.signal, run.signal])).then(temporary.lift)
+    ? run.clock
+        .sleep(temporary.forMs, AbortSignal.any([liftTimerController.signal, run.signal]))
+        .then(temporary.lift)
+        .then(holds.release)
     : undefined;
   // If lifting the fault fails, `ended()` rethrows the error later. Until then, avoid an unhandled rejection.
   const liftSettled = faultLifted?.catch(() => undefined);
-  cleanup.defer(async () => liftSettled);
+  cleanup.defer(async () => void (await liftSettled));
   cleanup.defer(() => liftTimerController.abort());
 
   // Wait for the symptom probes if the runbook could otherwise start before they have confirmed the fault.
   if ((spec.detection.kind === "none" || fault.hasSlowSymptoms === true) && drill.runbook !== null) await probesDone;
 
+  const allowRestarts = async (): Promise<readonly string[]> => {
+    if (holds.isEmpty || temporary) return [];
+
+    await probesDone;
+    return holds.release();
+  };
+  const ended = async (): Promise<void> => void (await faultLifted);
+
   const { observe, oldData } = armedFault;
-  return Object.assign(cleanup.move(), { observe, oldData, ended: async () => faultLifted });
+  return Object.assign(cleanup.move(), { observe, oldData, ended, allowRestarts, statusesBefore: statuses });
 }

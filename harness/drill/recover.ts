@@ -7,6 +7,7 @@ import type { RoleBinding } from "../store/index.ts";
 import type { CopyWatcher } from "./copies.ts";
 import { bindRecoveryRoles, selectCluster } from "./bind-roles.ts";
 import { markExpectedStop } from "./expected-stops.ts";
+import { needsRunbook, type Restartable } from "./own-restarts.ts";
 import { awaitEntry, enterPhase, type Context } from "./stage.ts";
 
 /** With `--interrupt`, the runbook stops after this unit, and starts again from the top. */
@@ -20,6 +21,7 @@ export type Interruption = CopyWatcher & { readonly afterUnit: number };
 export async function runRecovery(
   ctx: Context,
   runbook: Runbook,
+  fault: Restartable,
   preparationRoles: readonly RoleBinding[],
   interruption?: Interruption,
 ): Promise<AsyncDisposable | null> {
@@ -28,6 +30,8 @@ export async function runRecovery(
 
   const runbookSelectsCluster = stepsOf(runbook, "recovery").some((step) => step.namesCluster);
   const target = await bindRecoveryRoles(ctx, preparationRoles, runbookSelectsCluster);
+  // Only now, since a member that restarts without its data would look like a survivor.
+  if (!(await needsRunbook(ctx, fault))) return null;
 
   const { ledger, spec, run } = ctx;
   if (spec.control.kind === "no-fault" || spec.control.kind === "no-recovery") return null;

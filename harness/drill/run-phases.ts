@@ -21,6 +21,7 @@ import { chooseLeader, injectFault, type InjectedFault } from "./inject.ts";
 import { LackWatch } from "./lacks.ts";
 import { startObservers } from "./observers.ts";
 import { tryRejoinWithOldData } from "./old-data.ts";
+import { holdMembers } from "./own-restarts.ts";
 import { buildSpec, type SpecOptions } from "./spec.ts";
 import { validateCommands } from "./preflight.ts";
 import { prepare } from "./preparation.ts";
@@ -101,7 +102,7 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
   const fault = await breakCluster(ctx, clients, preparation);
 
   // 4. Wait for the alert, and follow the runbook.
-  const recovery = await recover(ctx, preparation);
+  const recovery = await recover(ctx, fault, preparation);
   await lacks?.checkSteps();
 
   // 5. Wait until the cluster is steady again, and read every key.
@@ -211,12 +212,16 @@ interface Recovery {
   readonly restartLoop: AsyncDisposable | null;
 }
 
-async function recover(ctx: RunningDrill, { interruption, roles, standIns }: Preparation): Promise<Recovery> {
+async function recover(
+  ctx: RunningDrill,
+  fault: InjectedFault,
+  { interruption, roles, standIns }: Preparation,
+): Promise<Recovery> {
   const { cleanup, observers, run, runbook } = ctx;
   const startedAtMs = run.clock.nowMs();
   using steps = watchSteps(ctx);
 
-  const restartLoop = runbook && cleanup.use(await runRecovery(ctx, runbook, roles, interruption));
+  const restartLoop = runbook && cleanup.use(await runRecovery(ctx, runbook, fault, roles, interruption));
   observers.afterRunbook();
   standIns.assertAllSupported();
   return { startedAtMs, hasStepFailed: steps.hasFailed(), restartLoop };
@@ -240,6 +245,7 @@ async function converge(
   { hasStepFailed, restartLoop, startedAtMs }: Recovery,
 ): Promise<RecoveryState> {
   enterPhase(ctx, "convergence");
+  await fault.allowRestarts();
   await fault.ended();
 
   const rtoEndMs = startedAtMs + ctx.spec.objectives.rtoMs + clients.pausedMs();
@@ -285,6 +291,9 @@ async function tryRejoinAndUpgrade(
   { keep }: RunPhasesOptions,
 ): Promise<void> {
   const isKept = keep !== null && (await keep.isWanted());
+  // Both end members, and start them in their own time.
+  if (!isKept) await holdMembers(ctx);
+
   await tryRejoinWithOldData(ctx, oldData, isKept);
   await tryUpgrade(ctx, isKept);
 }

@@ -39,6 +39,7 @@ export function buildSpec(
   { settings, control, runbookKind, load, interruptAfter }: SpecOptions,
 ): DrillSpec {
   const { detection } = drill;
+  const { site } = drill.platform;
   const { unavailableForMs } = settings;
   const { rpo, rto } = drill.objectives;
 
@@ -47,6 +48,7 @@ export function buildSpec(
     runbookKind,
     variant: drill.variant ?? null,
     ...(drill.allowOutside && { allowOutside: true }),
+    ...(site && { hasOwnSite: site.folder !== undefined }),
     expected: expectedOutcome(drill, control),
     standIns: drill.platform.standIns ?? [],
     ...siteSpecOf(drill),

@@ -192,6 +192,13 @@ function reasonsAgainstPass(evidence: Evidence, outcomes: readonly Outcome[]): r
   for (const contradiction of unsupportedFeaturesOf(ledger).contradicted) addReason("broken", contradiction);
   if (all("end").length === 0) addReason("interrupted", "The ledger is incomplete: the run did not finish.");
 
+  if (all("own-restart").some(({ hasHealed, isExpected }) => hasHealed && !isExpected)) {
+    addReason(
+      "inconclusive",
+      "The runbook was not tested: the unit's Restart= healed the cluster before the first step. Choose a fault that needs the runbook, or set controls.selfHealing.",
+    );
+  }
+
   const { runbook } = ledger.header;
   const [unreviewedLine] = runbook?.plan?.unreviewed ?? [];
   if (unreviewedLine !== undefined) {

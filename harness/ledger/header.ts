@@ -264,6 +264,8 @@ const spec = z.strictObject({
   variant: z.record(choiceName, choiceName).nullable(),
   /** Set if the drill let its machines reach the host and its networks. */
   allowOutside: z.literal(true).exactOptional(),
+  /** Whether the machines are those of the user's site, or the defaults. Unset if the platform takes no site. */
+  hasOwnSite: z.boolean().exactOptional(),
   /** What the platform has in place of the real thing. Older ledgers do not say. */
   standIns: z.array(authored).exactOptional(),
   /** What the user's site says, and the drill has left out. */

@@ -118,6 +118,8 @@ export const MEMBER_ENTRIES = taggedSchemas("kind", { atMs })({
     /** The member's peer URLs, or the alarm. Keys have only a count. */
     name: setting.nullable(),
     count: id,
+    /** Set if the authentication is now as before the fault, as when a restore replaces an emptied store. */
+    isAsAtStart: z.literal(true).exactOptional(),
   },
   /** Where members are an operator's pods: somebody other than a controller has changed an object, or run a command in a pod. */
   "object-change": {

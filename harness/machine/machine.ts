@@ -21,7 +21,7 @@ export interface Machine {
   readonly $: Shell;
   /** Reads a text file. @throws if it is missing. */
   read(path: string): Promise<string>;
-  /** Writes a file outside /usr and /run, and creates its folder. @param mode of a new file. Default: 0o644. */
+  /** Writes a file outside /run, and creates its folder. For /usr, see `Platform.files`. @param mode of a new file. Default: 0o644. */
   write(path: string, content: string | Uint8Array, mode?: number): Promise<void>;
   /** Copies a file or folder from this computer to `path`. */
   copy(source: string | URL, path: string): Promise<void>;

@@ -29,6 +29,8 @@ export interface MachineOptions {
   readonly programs: Readonly<Record<string, string>>;
   /** The IPv4 addresses of those machines that have a given one, by name (capability `own-addresses`). Default: none. */
   readonly addresses?: Readonly<Record<string, string>> | undefined;
+  /** The paths of files that the machine will get. If one is below /usr, that becomes the machine's own. Default: none. */
+  readonly files?: readonly string[] | undefined;
 }
 
 export interface NodeOptions extends MachineOptions {
@@ -59,6 +61,8 @@ export interface MachineDriver {
   readonly address: string;
   /** The machine's files. Those of a pod are its volume's. */
   readonly disk: Disk;
+  /** If its /usr is writable: a disk on which /usr has only what differs from the host's. */
+  readonly ownUsr?: Disk | undefined;
   /** Environment variables of every shell on this machine. */
   readonly environment: Readonly<Record<string, string>>;
   /** Adds environment variables for all new shells, including ssh sessions and those on a replacement machine. */
@@ -116,6 +120,8 @@ export interface NodeDriver extends MachineDriver {
   start(service: string, actor: Actor): Promise<void>;
   /** Signals all processes of a running service and records the signal. The unit's restart policy applies. */
   signal(service: string, signal: "SIGCONT" | "SIGKILL" | "SIGSTOP" | "SIGTERM", actor: Actor): Promise<void>;
+  /** Delays what a service's `Restart=` does. Undefined if it has none. Pods do not support this. */
+  holdRestarts?(service: string): Promise<RestartHold | undefined>;
   /** Until disposed, service starts and stops from a shell are recorded as caused by `actor`, not by the runbook. */
   attributeShellsTo?(actor: Actor): AsyncDisposable | undefined;
   isRunning(service: string): boolean;
@@ -123,6 +129,12 @@ export interface NodeDriver extends MachineDriver {
   readLog(service: string, fromByte: number): Promise<Uint8Array>;
   /** Resolves when the service exits, or immediately if it is not running. */
   exited(service: string): Promise<void>;
+}
+
+/** While it lasts, systemd does not restart a service by itself. */
+export interface RestartHold {
+  /** Ends the hold, and waits at most this long for a restart that is due. @returns whether there was one. */
+  release(withinMs: number): Promise<boolean>;
 }
 
 /**

@@ -21,10 +21,14 @@ export interface WorkloadOptions {
   readonly workloadKind?: "keys" | "objects";
 }
 
-/** The schema of a path that is relative to the file that has called the platform's function. Call it right there. */
-export function fileOfCaller(): z.ZodType<string> {
+/** The folder of the file that has called the platform's function. Call it right there. */
+export function folderOfCaller(): string {
   const file = getCallSites(3)[2]?.scriptName ?? "";
-  const folder = dirname(file.startsWith("file:") ? fileURLToPath(file) : file);
+  return dirname(file.startsWith("file:") ? fileURLToPath(file) : file);
+}
+
+/** The schema of a path that is relative to a folder. */
+export function fileIn(folder: string): z.ZodType<string> {
   return z
     .string()
     .min(1)

@@ -2,10 +2,11 @@
 import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { badInput, readTextFile, tryOr } from "../core/index.ts";
+import { drillName } from "../drill/index.ts";
 import { defaultPlanPath, formOf } from "../runbook/index.ts";
 import { availableDrills, SCENARIOS_DIR, type CatalogueEntry } from "../runner/load/catalogue.ts";
 import { selectDrills } from "../runner/load/select-drills.ts";
-import { drillUsesRunbook } from "../runner/load/load-scenario.ts";
+import { drillUsesRunbook, loadScenario } from "../runner/load/load-scenario.ts";
 import { readScenarios } from "../runner/load/read-scenarios.ts";
 import { withinLimits } from "../runner/load/within-limits.ts";
 import { Project } from "./project.ts";
@@ -57,7 +58,10 @@ async function findOwnDrill(file: string, project: Project): Promise<CatalogueEn
     if (entry.file.startsWith(SCENARIOS_DIR) || !mayFollow(entry.file, runbook, project)) continue;
 
     try {
-      if (await drillUsesRunbook(entry, runbook)) return entry;
+      for (const drill of await loadScenario(entry)) {
+        const ofCase = { ...entry, id: drillName(drill) };
+        if (await drillUsesRunbook(ofCase, runbook)) return ofCase;
+      }
     } catch (error) {
       loadErrors.push(error);
     }

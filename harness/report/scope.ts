@@ -16,6 +16,9 @@ export function scopeOf(ledger: Ledger, result: DrillResult): readonly string[] 
     ...describeLacks(ledger),
     ...describeEarlierAttempts(ledger),
     ...limitsOfPass(ledger, result),
+    ...(ledger.header.spec.hasOwnSite === false
+      ? ["The machines were Drillbook's defaults, since the drill has no site."]
+      : []),
     ...describeSkippedPlays(ledger),
     ...(isCoverageKnown ? describeStepCoverage(ledger) : []),
   ];

@@ -12,6 +12,8 @@ export interface Runbook extends Omit<RunbookRecord, "redactions">, StepListener
   readonly unset: readonly string[];
   /** The folder in which the workstation's shell starts. Default: root's home. */
   readonly workstationFolder?: string | undefined;
+  /** The names of the variables that the site gives to all shells, also to those of code. */
+  readonly siteVariables?: readonly string[] | undefined;
   /** The parts that are code. Their steps are known only as they run. */
   readonly code?: readonly BoundCode[];
   /** What its text expects on the machines. */

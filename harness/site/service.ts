@@ -32,7 +32,7 @@ type Variables = SiteService["variables"];
 
 /** In falling precedence (systemd.unit(5)). /lib is a link to /usr/lib. */
 const UNIT_FOLDERS = ["/etc", "/usr/local/lib", "/usr/lib", "/lib"].map((folder) => `${folder}/systemd/system`);
-const SHELLS = ["sh", "bash"];
+const SHELLS = new Set(["sh", "bash"]);
 
 /**
  * Finds the service of a host that starts a program, such as `etcd`. Undefined if there is none.
@@ -137,7 +137,7 @@ function commandOf(execStart: string, variables: Variables): readonly string[] {
 /** The units of Fedora and RHEL start `bash -c "GOMAXPROCS=$(nproc) /usr/bin/etcd ..."`. */
 function withoutShell(command: readonly string[], variables: Variables): readonly string[] {
   const [program = "", flag, script = ""] = command;
-  if (!SHELLS.includes(posix.basename(program)) || flag !== "-c") return command;
+  if (!SHELLS.has(posix.basename(program)) || flag !== "-c") return command;
 
   const [statement, ...otherStatements] = parse(script).commands;
   const call: SyntaxNode | undefined = statement?.command;

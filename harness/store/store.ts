@@ -29,7 +29,7 @@ export interface Store {
   readonly runsInContainers: boolean;
   /** Which of the names in a folder are the store's own files. None, unless it is a data folder or a copy of one. */
   readonly dataFilesIn: (folderName: string, names: readonly string[]) => readonly string[];
-  urlsOf(host: string, ports: Ports): Pick<ClusterNode, "clientUrl" | "peerUrl">;
+  urlsOf(host: string, ports: Ports, tls?: TlsUse): Pick<ClusterNode, "clientUrl" | "peerUrl">;
   /** Prepares the clients of one cluster. Does not wait for its members. */
   connect(options: ConnectOptions): Promise<StoreConnection>;
 }
@@ -55,6 +55,12 @@ export interface Ports {
   readonly client: number;
   readonly peer: number;
   readonly api: number;
+}
+
+/** Whether a member uses TLS on each of its ports. */
+interface TlsUse {
+  readonly client: boolean;
+  readonly peer: boolean;
 }
 
 export interface ConnectOptions {
@@ -228,6 +234,8 @@ export interface TlsAccess {
 export interface ClusterNode extends Machine {
   /** The URL at which clients reach its member. */
   readonly clientUrl: string;
+  /** Its further host names. @internal */
+  readonly aliases?: readonly string[] | undefined;
   /** A spare has the programs installed but runs no member at first. */
   readonly initialRole: "member" | "spare";
   /** The data directory, as an absolute path on the machine. */

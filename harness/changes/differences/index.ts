@@ -116,7 +116,8 @@ function* changedLogins(run: RecordedRun): Generator<Difference> {
   const isExplained = entriesOf(ledger, "start-data-compared").some(({ differences }) =>
     differences.some(({ kind }) => kind === "user" || kind === "role"),
   );
-  if (changes.length === 0 || isExplained || timeline.steadyAgainSinceMs === null) return;
+  const isChanged = changes.length > 0 && changes.at(-1)?.isAsAtStart !== true;
+  if (!isChanged || isExplained || timeline.steadyAgainSinceMs === null) return;
 
   // A poll that began in the outage spans the whole runbook.
   const steps = stepsOf(changes.filter(({ fromMs }) => fromMs >= (timeline.runbookStartedAtMs ?? 0)));

@@ -98,12 +98,11 @@ const withServerAtHand = (ledger: Ledger, name: string, version: string): Ledger
 
 /** Starts all members from configuration files, and changes n1's during the runbook. Null makes it unreadable. */
 const configured = (change: (text: string) => string | null): Ledger => {
-  const flags = ["--quota-backend-bytes=20000000"];
   const members = NODES.map((name) => ({ name, clientUrl: clientUrl(name), peerUrl: peerUrl(name) }));
   return mapStarts((start) => {
     const member = members.find(({ name }) => name === start.node);
     if (member === undefined) return start;
-    const text = etcdConfiguration({ member, initialCluster: members, token: "run-1", flags });
+    const text = `${etcdConfiguration({ member, initialCluster: members, token: "run-1" })}quota-backend-bytes: 20000000\n`;
     const configuration = start.node === "n1" && start.atMs >= 15_000 ? change(text) : text;
     const command = ["/usr/local/bin/etcd", "--config-file=/etc/etcd/etcd.conf.yml"];
     return { ...start, command, ...(configuration === null ? {} : { configuration }) };

@@ -12,9 +12,16 @@ export function judgeRevisionOrder(evidence: Evidence, { mayGoBack }: SpecOf<"re
   if (recoveryStartMs === null) return inconclusive("No fault was injected.");
 
   const { isUndone, recoveryPointRevision } = evidence.audit;
-  // A store that the fault has emptied counts from 1, which is not the runbook's doing.
-  const acks = acknowledgedRevisions(evidence).filter(
-    ({ by, revision }) => !isUndone(by.atMs) || revision > revisionOf(recoveryPointRevision ?? "0"),
+  const allAcks = acknowledgedRevisions(evidence);
+  // A store that the fault has emptied counts from 1, and may pass the backup's revision. That is not the runbook's doing.
+  const wasEmptied = allAcks.some(
+    (ack) =>
+      sentAt(ack) > (timeline.injectedAtMs ?? Infinity) &&
+      isUndone(ack.by.atMs) &&
+      ack.revision <= revisionOf(recoveryPointRevision ?? "0"),
+  );
+  const acks = allAcks.filter(
+    ({ by, revision }) => !isUndone(by.atMs) || (!wasEmptied && revision > revisionOf(recoveryPointRevision ?? "0")),
   );
   const acksBefore = acks.filter(({ by }) => by.atMs < recoveryStartMs);
   const acksAfter = acks.filter((ack) => sentAt(ack) >= recoveryStartMs);

@@ -29,13 +29,29 @@ copy_etc() (
 )
 
 mount_usr() {
-  mount --rbind /usr usr
+  # The folder usr of the disk keeps the machine's own files, and so never the host's.
+  if [[ -d $local_folder/usr-work ]]; then
+    mount -t overlay -o "userxattr,lowerdir=/usr,upperdir=$disk/usr,workdir=$local_folder/usr-work" usr "$disk/usr"
+  else
+    mount --rbind /usr "$disk/usr"
+    make_read_only /usr
+  fi
 
   # The units that the host starts are not the machine's.
-  for wants in usr/lib/systemd/system/*.target.wants; do
-    mount --bind "$local_folder/empty" "$wants"
+  for wants in /usr/lib/systemd/system/*.target.wants; do
+    refuse_link "$wants"
+    mount --bind "$local_folder/empty" "$disk$wants"
+    mount -o remount,bind,ro "$disk$wants"
   done
-  make_read_only /usr
+  refuse_link /usr/local
+}
+
+# A mount would follow a link of the machine to the host.
+refuse_link() {
+  if [[ -d $local_folder/usr-work && $(realpath -m "$disk$1") != "$(realpath "$disk")$1" ]]; then
+    echo "$1 is behind a link" >&2
+    exit 1
+  fi
 }
 
 mount_usr_local() {
@@ -91,9 +107,10 @@ if mkdir "$local_folder/empty" 2>/dev/null; then
   copy_etc
 fi
 
+# An overlay needs its two folders on one mount, so this comes first.
+mount_usr
 mount --rbind "$disk" "$disk"
 cd "$disk"
-mount_usr
 mount_usr_local
 
 while [[ $1 != -- ]]; do

@@ -1,6 +1,7 @@
 /** Creates a new machine's disk: a folder laid out like a fresh server. boot.sh mounts /usr and parts of /etc. */
 import { lstatSync, readlinkSync } from "node:fs";
 import { readFile } from "node:fs/promises";
+import { dirname } from "node:path";
 import type { Disk } from "../disk/disk.ts";
 import { RUN_LABEL_VARIABLE } from "../../core/index.ts";
 import { BLOCKED_NAME_SERVER } from "../outside/firewall.ts";
@@ -42,6 +43,14 @@ const FOLDERS_TO_CREATE = [
 
 /** Symlinks for a merged /usr, standard on Debian and Ubuntu since 2022. */
 const LINKS_TO_USR = ["bin", "sbin", "lib", "lib32", "lib64"];
+
+/** The folders of those files that lie in the part of /usr which comes from the host. */
+export function foldersInUsr(files: readonly string[]): readonly string[] {
+  const realPaths = files.map((path) => (LINKS_TO_USR.includes(path.split("/")[1] ?? "") ? `/usr${path}` : path));
+  return realPaths
+    .filter((path) => path.startsWith("/usr/") && !path.startsWith("/usr/local/"))
+    .map((path) => dirname(path));
+}
 
 /** The systemd units that start at boot. They replace the distribution's own `.wants` folders. */
 const BOOT_UNITS_BY_TARGET = {

@@ -22,7 +22,7 @@ import { shellDriver, writeVariables } from "../shell-driver.ts";
 import { shellSession, type ShellConnection } from "../shell-session.ts";
 import type { NodeDriver, NodeOptions, SessionOptions, ShellSession } from "../substrate.ts";
 import type { BootedMachine, BootOptions } from "./boot.ts";
-import { emptyTmp, populateDisk, SESSIONS_CGROUP, type SshKey } from "./disk.ts";
+import { emptyTmp, foldersInUsr, populateDisk, SESSIONS_CGROUP, type SshKey } from "./disk.ts";
 import { enterMachinePrefix, sessionPrefix, startRootShell, type ShellTarget } from "./enter.ts";
 import { pidsInCgroup } from "./group.ts";
 import { rebootRequested } from "./journal.ts";
@@ -77,6 +77,7 @@ export class ManagedMachine implements AsyncDisposable {
   /** The same for the host's journalctl, which would follow a link in the journal's folder to the host. */
   readonly #journalRoot: Root;
   readonly #disk: Disk;
+  readonly #ownUsrFolders: readonly string[];
   readonly #environment: Record<string, string> = {};
   readonly #shells = new Set<ShellConnection>();
   readonly #mounts = new AsyncDisposableStack();
@@ -92,6 +93,7 @@ export class ManagedMachine implements AsyncDisposable {
     this.#slot = slot;
     this.#shared = shared;
     this.#cgroup = join(shared.group, options.name);
+    this.#ownUsrFolders = foldersInUsr(options.files ?? []);
 
     const own = join(shared.folder, options.name);
     this.#folders = {
@@ -130,6 +132,10 @@ export class ManagedMachine implements AsyncDisposable {
     const hostLines = [...addressByHost].map(([host, address]) => `${address} ${host}\n`);
     await this.#disk.write("/etc/hosts", `127.0.0.1 localhost\n${hostLines.join("")}`);
     await writeVariables(this.#disk, this.#environment);
+
+    // Without root, the overlay could not copy these folders from the host.
+    for (const folder of this.#ownUsrFolders) await this.#disk.makeFolder(folder);
+    if (this.#ownUsrFolders.length > 0) await mkdir(join(local, "usr-work"));
 
     if (smallDisk !== undefined) {
       this.#smallDisk = this.#mounts.use(await mountDisk(this.#storedRoot, smallDisk));
@@ -174,6 +180,7 @@ export class ManagedMachine implements AsyncDisposable {
       engine: () => this.#running?.engine ?? null,
 
       disk: this.#disk,
+      ownUsr: this.#ownUsrFolders.length > 0 ? openDisk(this.#storedRoot) : undefined,
       setAside: async (path, stashName) => moveBetween(this.#storedRoot, path, setAsideRoot, `/${stashName}`),
       moveBack: async (stashName, path) => moveBetween(setAsideRoot, `/${stashName}`, this.#storedRoot, path),
 
@@ -199,6 +206,7 @@ export class ManagedMachine implements AsyncDisposable {
 
       start: async (service, actor) => this.#requireRunning().services.start(service, actor),
       signal: async (service, signal, actor) => this.#signal(service, signal, actor),
+      holdRestarts: async (service) => this.#running?.services.holdRestarts(service),
       attributeShellsTo: (actor) => this.#running?.services.attributeShellsTo(actor),
       isRunning: (service) => this.#running?.services.isRunning(service) ?? false,
       exited: async (service) => this.#running?.services.exited(service),

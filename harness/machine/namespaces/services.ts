@@ -6,7 +6,9 @@ import type { Disk } from "../disk/disk.ts";
 import { isAlive, sendSignal, type ProcessIdentity } from "../process/labelled-processes.ts";
 import { trackProcess, type TrackedProcess } from "../process/process-log.ts";
 import type { ProcessStart } from "../process/process-start.ts";
+import type { RestartHold } from "../substrate.ts";
 import { awaitServiceExit, readServiceExit, type ServiceExit } from "./journal.ts";
+import { holdRestarts } from "./restart-hold.ts";
 import { ServiceLog, type ServiceLogOptions } from "./service-log.ts";
 import { FAST_POLL_MS, ServicePoller } from "./service-poller.ts";
 import {
@@ -62,6 +64,7 @@ export class Services implements AsyncDisposable {
   readonly #lastInvocations = new Map<string, string>();
   readonly #endedInvocations = new Map<string, string>();
   readonly #reportedInvocations = new Map<string, string>();
+  readonly #heldServices = new Set<string>();
 
   #isDisposed = false;
   #shellActor: Actor = "runbook";
@@ -94,7 +97,8 @@ export class Services implements AsyncDisposable {
     try {
       // Reload the unit in case the runbook changed it. The first start does not need that.
       if (this.#lastInvocations.has(name)) await runAsRoot(["systemctl", "daemon-reload"]);
-      await runAsRoot(["systemctl", "start", "--no-block", name]);
+      // `start` would wait for the `RestartSec=` of a service that has exited.
+      await runAsRoot(["systemctl", this.#heldServices.has(name) ? "restart" : "start", "--no-block", name]);
       await pendingStart.promise;
     } catch (error) {
       throw error instanceof DrillError ? error : startError(messageOf(error));
@@ -112,6 +116,13 @@ export class Services implements AsyncDisposable {
     // If the machine went off before the exit is recorded, the record would not show the stop.
     await this.#eventQueue;
     await this.awaitLog(name);
+  }
+
+  /** Delays what a service's `Restart=` does. Undefined if it has none. */
+  async holdRestarts(name: string): Promise<RestartHold | undefined> {
+    const hold = await holdRestarts(name, { ...this.#options, isSameBoot: () => !this.#isDisposed });
+    if (hold !== undefined) this.#heldServices.add(name);
+    return hold;
   }
 
   /** Waits until systemd has started these services. @throws BootError if the boot ends without one. */

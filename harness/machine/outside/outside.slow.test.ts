@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { verdictOf } from "../../../fixtures/live/own-drill.ts";
+import { siteFiles } from "../../../fixtures/sites/site-files.ts";
 
 const FAULT = `fault: kill({ targets: "all", temporary: null })`;
 
@@ -16,10 +17,10 @@ test("does not blame a script whose webhook was blocked", async (context) => {
 });
 
 test("does not blame a Markdown step whose request to an address was blocked", async (context) => {
-  const cluster = `etcd({ members: 1, files: { "/opt/notify.sh": "notify.sh" } })`;
+  const cluster = `etcd({ site: "site" })`;
 
   const verdict = await verdictOf(context, `cluster: ${cluster}, ${FAULT}`, {
-    "notify.sh": "curl --silent 203.0.113.7:8080",
+    ...siteFiles({ members: 1, files: { "/opt/notify.sh": "curl --silent 203.0.113.7:8080" } }),
     "runbook.md": "# Restore\n```sh\nbash /opt/notify.sh\nsystemctl start etcd\n```\n",
     "runbook.plan.yaml": "runbook: runbook.md\nsteps: [{ block: notify, on: n1 }]",
   });

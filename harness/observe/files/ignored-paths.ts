@@ -1,12 +1,12 @@
 /** Which of a machine's paths the change log observes. */
 
-/** /usr and /dev are left out, but for these folders. */
+/** /dev and the host's /usr are left out, but for these folders. */
 export const ROOT_FOLDERS = ["/", "/usr/local", "/dev/shm"];
 
 /** What changes by itself, or as a side effect of any command. A folder stands for all that is in it. */
 const IGNORED_PATHS = [
   // The operating system
-  /^\/(?:dev|proc|sys|usr)$/,
+  /^\/(?:dev|proc|sys)$/,
   /^\/etc\/(?:alternatives|\.pwd\.lock|\.updated)$/,
   /^\/run\/(?:credentials|dbus|lock|log|mount|udev|user)$/,
   /^\/run\/(?:nologin|shm|sshd|sshd\.pid|sudo|utmp|xtables\.lock)$/,

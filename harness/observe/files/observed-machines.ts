@@ -2,6 +2,7 @@ import type { Cluster } from "../../cluster/index.ts";
 import { tryOr } from "../../core/index.ts";
 import type { MachineDriver } from "../../machine/index.ts";
 import { WORKSTATION_ROLE } from "../../runbook/index.ts";
+import { withoutHostFiles } from "./host-files.ts";
 import type { ObservedMachine } from "./machine-files.ts";
 
 /** Every machine that a step can reach. An operator's pod has no shell, and is no machine. */
@@ -18,7 +19,7 @@ export function observedMachines({ nodes, secondCluster, workers = [], workstati
 
   return candidates
     .filter(({ machine }) => machine.commandPrefix !== undefined)
-    .map(({ machine, ...fields }) => ({ ...fields, disk: machine.disk, isOn: () => isOn(machine) }));
+    .map(({ machine, ...fields }) => ({ ...fields, disk: withoutHostFiles(machine), isOn: () => isOn(machine) }));
 }
 
 function isOn({ disk }: MachineDriver): boolean {

@@ -65,12 +65,14 @@ async function watchAuthentication(
   const read = cluster.contents?.authentication;
   if (read === undefined) return undefined;
 
+  let first: Authentication | undefined;
   let last: { readonly state: Authentication; readonly sentAtMs: number } | undefined;
   const poll = async (node: string | undefined): Promise<void> => {
     const sentAtMs = run.clock.nowMs();
     const state = node === undefined ? undefined : await read(node).catch(() => undefined);
     if (state === undefined) return;
 
+    first ??= state;
     const earlier = last ?? { state, sentAtMs };
     last = { state, sentAtMs };
     const change = changeOf(earlier.state, state);
@@ -78,7 +80,16 @@ async function watchAuthentication(
 
     const atMs = run.clock.nowMs();
     const times = { atMs, fromMs: earlier.sentAtMs, untilMs: atMs };
-    ledger.record({ kind: "cluster-change", ...times, subject: "authentication", change, name: null, count: 1 });
+    const isAsAtStart = changeOf(first, state) === undefined;
+    ledger.record({
+      kind: "cluster-change",
+      ...times,
+      subject: "authentication",
+      change,
+      name: null,
+      count: 1,
+      ...(isAsAtStart && { isAsAtStart }),
+    });
   };
 
   await poll(cluster.nodes[0]?.name);

@@ -15,7 +15,7 @@ const RESTART = "systemctl daemon-reload; systemctl reset-failed; systemctl rest
 const STOP = "systemctl kill --signal=KILL etcd || true; systemctl stop etcd";
 const SCHEDULE = { periodMs: 100, timeoutMs: 1000 };
 
-const platform = etcd({ members: 1, user: "etcd" });
+const platform = etcd({ members: 1 });
 const ledger = memoryLedger();
 const lastState = () => ledger.all("member-state").at(-1);
 

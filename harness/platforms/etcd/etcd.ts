@@ -1,26 +1,56 @@
 /** etcd under systemd. */
-import { definePlatform, type Machine, type Platform } from "../../api.ts";
-import { fileOfCaller, numberedNames } from "../shared.ts";
-import { ETCD_SERVICE, LAYOUT } from "./layout.ts";
+import {
+  definePlatform,
+  DrillError,
+  type Machine,
+  type Member,
+  type Platform,
+  type SetupContext,
+  type Site,
+} from "../../api.ts";
+import { folderOfCaller, numberedNames } from "../shared.ts";
+import { defaultSite, type ClusterNames } from "./default-site.ts";
+import { clusterOf, readEtcdSite, type EtcdSite } from "./etcd-site.ts";
+import { LAYOUT } from "./layout.ts";
+import type { EtcdMember } from "./member.ts";
 import { checkMemberFlags, parseEtcdOptions, type EtcdOptions } from "./options.ts";
-import { setUpEtcd, type ClusterNames } from "./setup.ts";
+import { filesOf, installPrograms } from "./prepare-host.ts";
+import { setUpEtcd } from "./setup.ts";
+
+/** etcd's default quota is 2 GiB, and the workload needs room, too. */
+const MAX_BYTES_IN_DEFAULT_QUOTA = 1.7e9;
 
 /**
- * An etcd cluster with TLS and otherwise etcd's defaults. Each member is the service `etcd` on a machine of its own.
- * @throws DrillError `usage` for an unknown option or node, and for a file that is missing.
+ * An etcd cluster under systemd, with a machine for each member. It runs from the units and settings of your `site`.
+ * Without one, each member is the service `etcd`, with TLS and otherwise etcd's defaults.
+ * @throws DrillError `usage` for an unknown option or node, a missing file, and a site that a drill cannot run.
  */
 export function etcd(input: EtcdOptions = {}): Platform {
-  const options = parseEtcdOptions(input, fileOfCaller());
-  const { dataDir = LAYOUT.dataDir, diskBytes, flags = [], hosts, memberFlags = {} } = options;
-  const configFile = options.environmentFile ?? LAYOUT.configuration;
-
-  const cluster = firstClusterOf(options);
-  const secondCluster = secondClusterOf(options);
-  const nodes = [...cluster.members, ...cluster.spares];
-  checkMemberFlags(memberFlags, [...nodes, ...(secondCluster?.members ?? [])]);
-
+  const { site: ownSite, ...options } = parseEtcdOptions(input, folderOfCaller());
+  const { flags = [], memberFlags = {} } = options;
   const flagsOf = (node: string): readonly string[] => [...flags, ...(memberFlags[node] ?? [])];
-  const etcdFlags = [...new Set(nodes.flatMap(flagsOf))];
+
+  const declared = readEtcdSite(ownSite ?? defaultSite(defaultClustersOf(options)), flagsOf);
+  const { first, memberByHost, site } = declared;
+  const clusters =
+    ownSite === undefined ? defaultClustersOf(options) : ([clusterOf(declared, options.members)] as const);
+  const [cluster, secondCluster] = clusters;
+
+  checkMemberFlags(memberFlags, [...memberByHost.keys()]);
+  if (options.auth === true && !first.client.hasTls) {
+    throw new DrillError(
+      "usage",
+      "input",
+      `etcd: auth: the clients log in by certificate, and ${site.file} has no TLS.`,
+    );
+  }
+
+  const etcdFlags = [...new Set([...memberByHost.keys()].flatMap(flagsOf))];
+  const siteInRun = (context: SetupContext): Site => {
+    const addressOf = (host: string): string => context.node(host).address;
+    if (ownSite === undefined) return defaultSite(clusters, { runId: context.runId, addressOf });
+    return { ...ownSite, hosts: ownSite.hosts.map((host) => ({ ...host, address: addressOf(host.name) })) };
+  };
 
   return definePlatform({
     name: "etcd",
@@ -28,44 +58,62 @@ export function etcd(input: EtcdOptions = {}): Platform {
     spares: cluster.spares,
     clusterName: cluster.name,
     store: "etcd",
-    addresses: hosts,
-    secondCluster,
-    member: {
-      runsAs: { service: ETCD_SERVICE },
-      dataDir,
-      configFile,
-      pki: {
-        authorities: options.authorityKey === "with-members" ? [LAYOUT.authority] : [],
-        certificates: [],
-      },
-      disk: diskBytes === undefined ? undefined : { path: dataDir, bytes: diskBytes },
-      upgrade: async (node) => switchToNextVersion(node, configFile),
-    },
-    programs: programsOf(options),
+    site,
+    addresses: addressesOf(site),
+    secondCluster: secondCluster && { name: secondCluster.name, members: secondCluster.members },
+    member: memberOf(declared, options),
+    programs: programsOf(options, site),
+    standIns: ownSite !== undefined && etcdFlags.length > 0 ? [`the site's settings with ${etcdFlags.join(" ")}`] : [],
     etcdFlags,
-    files: filesOf(options, configFile),
-    electionTimeoutMs: longestElectionTimeoutMs(etcdFlags),
+    files: [...filesOf(declared), ...(options.authorityKey === "with-members" ? [LAYOUT.authorityKey] : [])],
+    electionTimeoutMs: longestElectionTimeoutMs(declared),
     data: options.data ?? {},
-    setup: async (context) => setUpEtcd(context, { ...options, dataDir, configFile, flagsOf, cluster, secondCluster }),
+    install: async (node) => installPrograms(node, memberByHost.get(node.name) ?? first),
+    setup: async (context) => {
+      const quotaFlags = quotaFlagsFor(context.dataBytes, first);
+      const inRun = readEtcdSite(siteInRun(context), (node) => [...quotaFlags, ...flagsOf(node)]);
+      return setUpEtcd(context, { ...inRun, options, clusters });
+    },
   });
 }
 
-function firstClusterOf({ hosts, members = 3, name, spares = 0 }: EtcdOptions): Required<ClusterNames> {
-  const prefix = name === undefined ? "n" : `${name}-`;
-  const nodes = hosts ? Object.keys(hosts) : numberedNames(prefix, members + spares);
-  const memberCount = nodes.length - spares;
+function defaultClustersOf(options: EtcdOptions): readonly [ClusterNames, ...ClusterNames[]] {
+  const { members = 3, name, secondCluster, spares = 0 } = options;
+  const nodes = numberedNames(name === undefined ? "n" : `${name}-`, members + spares);
+  const cluster = { name: name ?? "etcd", members: nodes.slice(0, members), spares: nodes.slice(members) };
+  if (secondCluster === undefined) return [cluster];
 
-  return { name: name ?? "etcd", members: nodes.slice(0, memberCount), spares: nodes.slice(memberCount) };
+  const secondMembers = numberedNames(`${secondCluster.name}-`, secondCluster.members);
+  return [cluster, { name: secondCluster.name, members: secondMembers, spares: [] }];
 }
 
-function secondClusterOf({ secondCluster }: EtcdOptions): ClusterNames | undefined {
-  if (secondCluster === undefined) return undefined;
-
-  const { members, name } = secondCluster;
-  return { name, members: numberedNames(`${name}-`, members) };
+function addressesOf({ hosts }: Site): Platform["addresses"] {
+  const entries = hosts.flatMap(({ address, name }) => (address === undefined ? [] : [[name, address] as const]));
+  return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
-function programsOf({ extraVersions = [], image, version }: EtcdOptions): Platform["programs"] {
+function memberOf({ first, memberByHost }: EtcdSite, { authorityKey, diskBytes }: EtcdOptions): Member {
+  const { client, configFile, dataDir, peer, service } = first;
+  const pathsByNode = [...memberByHost].map(([name, member]) => [
+    name,
+    { dataDir: member.dataDir, configFile: member.configFile },
+  ]);
+
+  return {
+    runsAs: { service: service.name },
+    dataDir,
+    configFile,
+    pathsByNode: Object.fromEntries(pathsByNode),
+    ports: { client: client.port, peer: peer.port },
+    tls: { client: client.hasTls, peer: peer.hasTls },
+    pki: { authorities: authorityKey === "with-members" ? [LAYOUT.authority] : [], certificates: [] },
+    disk: diskBytes === undefined ? undefined : { path: dataDir, bytes: diskBytes },
+    upgrade: async (node) => switchToNextVersion(node, memberByHost.get(node.name) ?? first),
+  };
+}
+
+function programsOf(options: EtcdOptions, { versions }: Site): Platform["programs"] {
+  const { extraVersions = [], image, version = image === undefined ? versions.etcd : undefined } = options;
   const programs: Record<string, Platform["programs"][string]> = {
     etcd: "built-in",
     etcdctl: "built-in",
@@ -78,29 +126,37 @@ function programsOf({ extraVersions = [], image, version }: EtcdOptions): Platfo
   return programs;
 }
 
-function filesOf(options: EtcdOptions, configFile: string): readonly string[] {
-  const { authorityKey, dataDir: _dataDir, ...commonFiles } = { ...LAYOUT, configuration: configFile };
-  const files = Object.values(commonFiles);
-
-  if (options.authorityKey === "with-members") files.push(authorityKey);
-  return [...files, ...Object.keys(options.files ?? {})];
+function longestElectionTimeoutMs({ memberByHost }: EtcdSite): number {
+  const timeouts = [...memberByHost.values()].map(({ service }) => Number(service.settings["election-timeout"]) || 0);
+  return Math.max(1000, ...timeouts);
 }
 
-function longestElectionTimeoutMs(flags: readonly string[]): number {
-  const timeouts = flags.flatMap((flag) => /^--election-timeout=(\d+)/.exec(flag)?.[1] ?? []);
-  return Math.max(1000, ...timeouts.map(Number));
+function quotaFlagsFor(dataBytes: number, { service }: EtcdMember): readonly string[] {
+  const needsQuota = dataBytes > MAX_BYTES_IN_DEFAULT_QUOTA && !Number(service.settings["quota-backend-bytes"]);
+  return needsQuota ? [`--quota-backend-bytes=${Math.ceil(2 * dataBytes)}`] : [];
 }
 
 /** Matches settings that etcd 3.6 or 3.7 removed (https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/). */
 const REMOVED_SETTING_LINES = /^(?:experimental-|enable-v2|proxy).*\n/gm;
 
-async function switchToNextVersion(node: Machine, configFile: string): Promise<boolean> {
-  const unit = await node.read(LAYOUT.unit);
-  const upgradedUnit = unit.replace(/^(ExecStart=.*\/etcd)(?= |$)/m, "$1-next");
-  if (upgradedUnit === unit) return false;
+async function switchToNextVersion(node: Machine, { configFile, service }: EtcdMember): Promise<boolean> {
+  const programInCommand = new RegExp(
+    String.raw`^(ExecStart=.*?)${RegExp.escape(service.command[0] ?? "")}(?=\s|$)`,
+    "gm",
+  );
+  let isSwitched = false;
+
+  for (const path of service.unitFiles) {
+    const unit = await node.read(path);
+    const upgradedUnit = unit.replaceAll(programInCommand, "$1/usr/local/bin/etcd-next");
+    if (upgradedUnit === unit) continue;
+
+    await node.write(path, upgradedUnit);
+    isSwitched = true;
+  }
+  if (!isSwitched) return false;
 
   const settings = await node.read(configFile);
-  await node.write(LAYOUT.unit, upgradedUnit);
   await node.write(configFile, settings.replaceAll(REMOVED_SETTING_LINES, ""));
   return true;
 }

@@ -4,14 +4,15 @@ import { parse } from "yaml";
 import type { Machine, SetupContext } from "../../api.ts";
 import { etcd } from "./etcd.ts";
 import type { EtcdOptions } from "./options.ts";
-import { etcdConfiguration, etcdUnit, LAYOUT, multiClusterEnv } from "./layout.ts";
+import { ETCD_UNIT, LAYOUT, multiClusterEnv } from "./layout.ts";
 
 const member = { name: "n1", clientUrl: "https://198.18.50.1:2379", peerUrl: "https://198.18.50.1:2380" };
 const other = { name: "n2", clientUrl: "https://198.18.50.2:2379", peerUrl: "https://198.18.50.2:2380" };
 
-test("writes one setting per line, so that a runbook can edit and append to the file", () => {
+test("writes one setting per line, so that a runbook can edit and append to the file", async () => {
   const flags = ["--snapshot-count=100", "--quota-backend-bytes=20000000"];
-  const text = etcdConfiguration({ member, initialCluster: [member, other], token: "run-1", flags });
+  const { files } = await recordSetup({ members: 2, flags });
+  const text = files["n1"]?.[LAYOUT.configuration] ?? "";
   const lines = text.split("\n");
   expect(lines).toContain("name: n1");
   expect(lines).toContain("initial-cluster: n1=https://198.18.50.1:2380,n2=https://198.18.50.2:2380");
@@ -119,9 +120,9 @@ test("upgrades a member without the removed settings, unless it already runs ano
   const own = files["n1"] ?? {};
   const before = own[LAYOUT.configuration];
   expect(await upgrade()).toBe(true);
-  expect(own[LAYOUT.unit]).toBe(etcdUnit("etcd").replace("/etcd --config", "/etcd-next --config"));
+  expect(own[LAYOUT.unit]).toBe(ETCD_UNIT.replace("/etcd --config", "/etcd-next --config"));
   expect(own[LAYOUT.configuration]).toBe(before?.replace("experimental-corrupt-check-time: 3600000000000\n", ""));
-  own[LAYOUT.unit] = etcdUnit("etcd").replace("/etcd --config", "/etcd-3.6.14 --config");
+  own[LAYOUT.unit] = ETCD_UNIT.replace("/etcd --config", "/etcd-3.6.14 --config");
   expect(await upgrade()).toBe(false);
 });
 

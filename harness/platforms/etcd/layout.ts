@@ -1,9 +1,6 @@
-/** A member's files: its systemd unit, configuration and certificates. */
-import parseMs from "ms";
+/** The files of the default machines: a member's systemd unit, configuration and certificates. */
 import type { Credentials, Machine } from "../../api.ts";
-
-/** The name of etcd's systemd service. */
-export const ETCD_SERVICE = "etcd";
+import { variableNameOf } from "./flags.ts";
 
 /** The paths of a member's files. */
 export const LAYOUT = {
@@ -23,25 +20,20 @@ export const LAYOUT = {
  * etcd's systemd unit. With `Type=notify`, as in etcd's contrib/systemd, `systemctl start` blocks until the member has
  * joined, which it never does without quorum. There is no `Restart=`, so the drill controls how long a member is down.
  */
-export function etcdUnit(user: string, environmentFile?: string): string {
-  const settings =
-    environmentFile === undefined ? ` --config-file=${LAYOUT.configuration}` : `\nEnvironmentFile=${environmentFile}`;
-
-  return `[Unit]
+export const ETCD_UNIT: string = `[Unit]
 Description=etcd key-value store
 Documentation=https://etcd.io
 
 [Service]
 Type=notify
-User=${user}
-ExecStart=/usr/local/bin/etcd${settings}
+User=etcd
+ExecStart=/usr/local/bin/etcd --config-file=${LAYOUT.configuration}
 LimitNOFILE=40000
 TimeoutStartSec=infinity
 
 [Install]
 WantedBy=multi-user.target
 `;
-}
 
 /** A member's name and URLs, from which its entry in `initial-cluster` is built. */
 export interface MemberAddress {
@@ -56,13 +48,10 @@ export interface ConfigurationOptions {
   readonly initialCluster: readonly MemberAddress[];
   /** etcd's `initial-cluster-token`. It gives the cluster a different id from those of other runs. */
   readonly token: string;
-  /** Extra settings, written as command-line flags, e.g. `--snapshot-count=100`. Default: none. */
-  readonly flags?: readonly string[];
 }
 
 /** Generates `etcd.conf.yml` for a member of a new cluster. Other settings keep etcd's defaults. */
-export function etcdConfiguration({ flags = [], initialCluster, member, token }: ConfigurationOptions): string {
-  const extraSettings = flags.map(flagToYaml);
+export function etcdConfiguration({ initialCluster, member, token }: ConfigurationOptions): string {
   const tlsSettings = `  client-cert-auth: true
   trusted-ca-file: ${LAYOUT.authority}
   cert-file: ${LAYOUT.memberCertificate}
@@ -78,52 +67,20 @@ initial-advertise-peer-urls: ${member.peerUrl}
 initial-cluster: ${initialCluster.map((peer) => `${peer.name}=${peer.peerUrl}`).join(",")}
 initial-cluster-state: new
 initial-cluster-token: ${token}
-${extraSettings.join("")}client-transport-security:
+client-transport-security:
 ${tlsSettings}peer-transport-security:
 ${tlsSettings}`;
 }
 
-/** Generates the settings of `etcdConfiguration` as `ETCD_*` variables, for systemd's `EnvironmentFile=`. */
-export function etcdEnvFile({ flags = [], ...options }: ConfigurationOptions): string {
-  const [mainYaml = "", peerYaml = ""] = etcdConfiguration(options).split("peer-transport-security:\n");
-  // The two sections on TLS have the same keys. As variables, those for peers have a prefix.
-  const flatYaml = mainYaml + peerYaml.replaceAll("  ", "peer-");
-  const baseSettings = [...flatYaml.matchAll(/([\w-]+): (.+)/g)].map(([, name = "", value = ""]) => ({ name, value }));
-
-  const settings = [...baseSettings, ...flags.map(parseFlag)];
-  return settings.map(({ name, value }) => `ETCD_${variableNameOf(name)}="${value}"\n`).join("");
-}
-
-function variableNameOf(name: string): string {
-  return name.toUpperCase().replaceAll("-", "_");
-}
-
-function parseFlag(flag: string): { readonly name: string; readonly value: string } {
-  const [, name = "", value = "true"] = /^--([\w-]+)(?:=(.*))?$/.exec(flag) ?? [];
-  return { name, value };
-}
-
-/** Converts a flag to YAML. Durations must be in nanoseconds (etcd, server/embed/config.go). */
-function flagToYaml(flag: string): string {
-  const { name, value } = parseFlag(flag);
-  const isDuration = name !== "auto-compaction-retention" && /^[\d.]+(?:ms|s|m|h)$/.test(value);
-  if (isDuration) return `${name}: ${parseMs(value as parseMs.StringValue) * 1e6}\n`;
-
-  const isList = ["cipher-suites", "log-outputs"].includes(name);
-  return isList ? `${name}: [${value}]\n` : `${name}: ${value}\n`;
-}
-
 /** The environment variables that give etcdctl its endpoints and TLS credentials. */
 export function etcdctlEnvironment(endpoints: readonly string[]): Readonly<Record<string, string>> {
-  return { ETCDCTL_ENDPOINTS: endpoints.join(","), ...ETCDCTL_TLS_VARIABLES };
+  return {
+    ETCDCTL_ENDPOINTS: endpoints.join(","),
+    ETCDCTL_CACERT: LAYOUT.authority,
+    ETCDCTL_CERT: LAYOUT.clientCertificate,
+    ETCDCTL_KEY: LAYOUT.clientKey,
+  };
 }
-
-/** etcdctl's TLS variables, without the endpoints. */
-export const ETCDCTL_TLS_VARIABLES: Readonly<Record<string, string>> = {
-  ETCDCTL_CACERT: LAYOUT.authority,
-  ETCDCTL_CERT: LAYOUT.clientCertificate,
-  ETCDCTL_KEY: LAYOUT.clientKey,
-};
 
 /** The shell variables of a drill with several clusters: `CLUSTERS`, and each one's URLs, e.g. `EVENTS_ENDPOINTS`. */
 export function multiClusterEnv(

@@ -10,7 +10,7 @@ import {
   type SetupContext,
   type Site,
 } from "../../api.ts";
-import { fileOfCaller } from "../shared.ts";
+import { fileIn, folderOfCaller } from "../shared.ts";
 import { controlPlaneOf } from "./control-plane.ts";
 import { imagesOf, MANIFEST_SCHEMA } from "./manifest-images.ts";
 import { nodesOf } from "./nodes.ts";
@@ -71,7 +71,7 @@ const SEVERAL_CONTROL_PLANES: Platform["settings"] = {
  * @throws DrillError `usage` for an unknown option.
  */
 export function kind(options: KindOptions = {}): Platform {
-  const { site: wholeSite, ...parsed } = parseKindOptions(options, fileOfCaller());
+  const { site: wholeSite, ...parsed } = parseKindOptions(options, fileIn(folderOfCaller()));
   const { encryptSecrets = false, etcdFlags = {}, images = [], manifests = [] } = parsed;
   const { controlPlaneHosts, members, notApplied, site, workers } = nodesOf(wholeSite, parsed);
   const controlPlane = controlPlaneOf(site?.kubeadm, { encryptSecrets, etcdFlags, hosts: controlPlaneHosts });

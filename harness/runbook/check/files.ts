@@ -17,12 +17,13 @@ export function* checkAppends(call: Call, { calls, env: { files = [], offer } }:
   }
 }
 
-export function* checkSettings(call: Call, { env: { dataDir }, text }: Context): Hits {
+export function* checkSettings(call: Call, { env: { dataDir, member }, text }: Context): Hits {
   const severity = severityOf(call.isCertain);
   const content = `${call.text}\n${call.data}`;
 
   const subject = dataDirsIn(content).find((path) => path !== dataDir);
-  if (subject !== undefined && dataDir !== undefined && !dataDirsIn(text).includes(dataDir)) {
+  const isShared = Object.values(member?.pathsByNode ?? {}).every((paths) => paths.dataDir === dataDir);
+  if (subject !== undefined && dataDir !== undefined && isShared && !dataDirsIn(text).includes(dataDir)) {
     const message = `The members keep their data in ${dataDir}, not in ${subject}.`;
     yield { rule: "other-data-dir", severity, subject, message };
   }
@@ -33,7 +34,8 @@ export function* checkSettings(call: Call, { env: { dataDir }, text }: Context):
   const parent = call.parents.at(-1);
   const piped = parent?.type === "Pipeline" ? parent.commands.filter((part) => part.type === "Command") : [];
   if ([content, ...piped.flatMap(wordsOf)].some((part) => /(?<![\w${])ETCD_[A-Z]/.test(part))) {
-    const message = "etcd.conf.yml takes no ETCD_ variables. Give the drill `etcd({ environmentFile })`.";
+    const message =
+      "etcd.conf.yml takes no ETCD_ variables. If your etcd reads an environment file, give the drill your site.";
     yield { rule: "no-environment-file", severity, message };
   }
 }

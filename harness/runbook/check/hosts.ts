@@ -69,7 +69,7 @@ export function* checkLogins({ data, isCertain, text }: Call, { env }: Context):
     };
   }
 
-  if (/http:\/\/\S+:23(?:79|80)\b/.test(content)) {
+  if (tlsPortsOf(env).some((port) => new RegExp(String.raw`http://\S+:${port}\b`).test(content))) {
     yield {
       rule: "plain-http",
       severity,
@@ -77,4 +77,9 @@ export function* checkLogins({ data, isCertain, text }: Call, { env }: Context):
       message: "The drill's members speak https://, not http://.",
     };
   }
+}
+
+function tlsPortsOf({ member }: Context["env"]): readonly number[] {
+  const ports = { client: 2379, peer: 2380, ...member?.ports };
+  return (["client", "peer"] as const).filter((side) => member?.tls?.[side] !== false).map((side) => ports[side]);
 }

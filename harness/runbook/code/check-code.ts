@@ -16,7 +16,7 @@ import { hiddenSnippetsOf, snippetsOf } from "./snippets.ts";
 /** How drill.ts answers a rule. Code has no plan that could answer the others, so they are left to the run. */
 const FIXES: Readonly<Partial<Record<CommandRule, string>>> = {
   "unanswered-prompt": 'Give the reply in "answers".',
-  "unknown-address": 'Give it to one with etcd({ hosts }), or map it in "hosts".',
+  "unknown-address": 'Give it to a host of the drill\'s site, or map it in "hosts".',
   "program-elsewhere": "Run it on one of those.",
   "missing-command": "Use one of those.",
   "snapshot-of-nothing": 'Give the drill a "backup", or a fault that spares a member.',

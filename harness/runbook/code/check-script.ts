@@ -162,7 +162,12 @@ function* checkArguments(script: Script): Iterable<Diagnostic> {
 function* checkVariables(script: Script, env: RunEnv): Iterable<Diagnostic> {
   const { code, sourced, unseenSources } = script;
   const assigned = [code.text, sourced].flatMap(syntaxNodes).flatMap(variablesSetBy);
-  const known = new Set([...assigned, ...Object.keys(code.env ?? {}), ...ETCDCTL_VARIABLES]);
+  const known = new Set([
+    ...assigned,
+    ...Object.keys(code.env ?? {}),
+    ...(env.siteVariables ?? []),
+    ...ETCDCTL_VARIABLES,
+  ]);
 
   for (const { isCertain, name, offset } of usesIn(script)) {
     if (!/^[a-z_]/i.test(name) || known.has(name) || isSetByShell(name) || describesMachine(name, env)) continue;

@@ -114,7 +114,8 @@ export async function runInTerminal(code: BoundCode, program: Program, options: 
 
   const block = terminalCommands(code, program, options);
   const output = traceSplitter(onOutput, onTrace);
-  await using session = await machine.openSession({ [UNSET_LIST_VARIABLE]: ETCDCTL_VARIABLES.join(" ") });
+  const unset = ETCDCTL_VARIABLES.filter((name) => !options.runbook.siteVariables?.includes(name));
+  await using session = await machine.openSession({ [UNSET_LIST_VARIABLE]: unset.join(" ") });
   const limits = { timeoutMs: code.timeoutMs, signal: log.signal, output };
 
   const folder = folderOf(code);

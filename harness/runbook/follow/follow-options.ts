@@ -47,7 +47,7 @@ export interface Target {
 
 /** The options for following the preparation or the recovery, in any form. */
 export interface PartOptions extends Target {
-  readonly runbook: StepListener & { readonly file: string };
+  readonly runbook: StepListener & { readonly file: string; readonly siteVariables?: readonly string[] | undefined };
   readonly part: RunbookPart;
   /** The value selected for each choice that steps test with `if`. Null if the runbook has no choices. */
   readonly variant: Variant | null;

@@ -34,7 +34,7 @@ const ANSWERS: Readonly<Record<CommandRule, Answer>> = {
   "missing-service": WITH_COMMAND,
   "other-data-dir": {
     topic: "value",
-    fix: `Give the drill etcd({ dataDir }), or map the path; if it is no data folder, to itself. ${GIVE_VALUE}`,
+    fix: `Give the drill a site with that folder, or map the path; if it is no data folder, to itself. ${GIVE_VALUE}`,
   },
   "no-environment-file": WITH_COMMAND,
   "missing-program": WITH_COMMAND,

@@ -31,7 +31,7 @@ export function* checkRow(planned: PlannedCommand, env: RunEnv | null): Iterable
   const [error] = parseCommand(planned.row.command).errors ?? [];
   if (error !== undefined) yield { ...ask("syntax", planned.place, { quote: error.message }), severity: "doubt" };
 
-  if (env?.files !== undefined) yield* checkEtcdctlVariables(planned);
+  if (env?.files !== undefined) yield* checkEtcdctlVariables(planned, env);
 }
 
 function withoutComment({ command }: Row): string {
@@ -85,13 +85,19 @@ function* checkEntry({ place, row: { command, entry }, written: subject }: Plann
 }
 
 /** etcdctl needs its certificates, and exits if it gets both a flag and its variable (etcd's pkg/flags). */
-function* checkEtcdctlVariables({ earlier, place, row, snippet, source }: PlannedCommand): Iterable<Question> {
+function* checkEtcdctlVariables(
+  { earlier, place, row, snippet, source }: PlannedCommand,
+  env: RunEnv | null,
+): Iterable<Question> {
   const script = [...earlier, row].map(({ command }) => command).join("\n");
   const calls = snippet.calls.filter((call) => programOf(call) === "etcdctl");
 
   const hasCertificate =
     /ETCDCTL_CERT=|etcdctl\.env/.test(script) || /--cert\b/.test(row.command) || isListed("ETCDCTL_CERT", source);
-  if (calls.some(needsCertificate) && !hasCertificate) yield ask("no-certificates", place, { subject: "ETCDCTL_*" });
+  const hasTls = env?.member?.tls?.client !== false;
+  if (hasTls && calls.some(needsCertificate) && !hasCertificate) {
+    yield ask("no-certificates", place, { subject: "ETCDCTL_*" });
+  }
 
   const flags = new Set(calls.flatMap(({ words }) => words.map((word) => word.split("=")[0])));
   for (const variable of ETCDCTL_VARIABLES) {

@@ -10,13 +10,14 @@ import { ask, placeIn, type Place, type Question } from "./question.ts";
 import type { Row } from "./row.ts";
 import { runsInVariant, WORKSTATION_ROLE } from "../runbook.ts";
 import { conditionOf } from "./steps.ts";
-import { expandMachineNames, machineNames, withValues, type RunEnv } from "./values.ts";
+import { expandMachineNames, machineNames, withSiteVariables, withValues, type RunEnv } from "./values.ts";
 
 /**
  * Applies the plan to the runbook, and collects all open questions. Never throws.
  * @param env the drill's machines. If null, the checks that depend on them are left out.
  */
-export function resolvePlan(source: RunbookSource, env: RunEnv | null): Plan {
+export function resolvePlan(given: RunbookSource, env: RunEnv | null): Plan {
+  const source = withSiteVariables(given, env);
   const plan = buildPlan(source);
   const rows = withValues(plan.rows, source, env);
   const found = [...unansweredIn(source.plan, [], source), ...plan.questions];

@@ -9,7 +9,7 @@ import type { Plan } from "./plan.ts";
 import type { Row } from "./row.ts";
 import { WORKSTATION_ROLE, type Runbook, type RunbookStep } from "../runbook.ts";
 import { scriptOf } from "./step-script.ts";
-import { expandMachineNames, isListed, type RunEnv } from "./values.ts";
+import { expandMachineNames, isListed, withSiteVariables, type RunEnv } from "./values.ts";
 
 /** What a drill's machines set for etcdctl, and a real shell lacks. */
 export const ETCDCTL_VARIABLES: readonly string[] = [
@@ -44,7 +44,7 @@ export function runbookFromPlan(source: RunbookSource, plan: Plan, env: RunEnv, 
     sha256: hash("sha256", text),
     steps: stepsFromRows(plan.rows, source, env, timeoutMs),
     values: source.plan.values ?? {},
-    unset: ETCDCTL_VARIABLES.filter((name) => !isListed(name, source)),
+    unset: ETCDCTL_VARIABLES.filter((name) => !isListed(name, withSiteVariables(source, env))),
     changes: promisedChanges(source),
     plan: {
       file: planFile,

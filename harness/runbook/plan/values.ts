@@ -1,5 +1,5 @@
 /** Puts a plan's values into its commands. */
-import type { Offer } from "../../cluster/index.ts";
+import type { Member, Offer } from "../../cluster/index.ts";
 import type { Choices, Variant, RunbookPart } from "../../ledger/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../../store/index.ts";
 import type { Snippet } from "../commands/snippet.ts";
@@ -20,6 +20,10 @@ export interface RunEnv {
   readonly roles: Readonly<Record<RunbookPart, readonly string[]>>;
   /** The members' data folder. Defaults to `/var/lib/etcd`. */
   readonly dataDir?: string | undefined;
+  /** How the members listen, and where each has its data. Default: with TLS on etcd's usual ports. */
+  readonly member?: Pick<Member, "pathsByNode" | "ports" | "tls"> | undefined;
+  /** The names of the variables that the site gives to all shells. */
+  readonly siteVariables?: readonly string[] | undefined;
   /** Whether the runbook may call addresses that no machine has. */
   readonly allowOutside?: boolean | undefined;
   /** The machines' addresses by name, if the platform chooses them. */
@@ -93,6 +97,15 @@ export function isListed(name: string, { plan }: RunbookSource): boolean {
   return (plan.variables ?? []).some(
     (entry) => entry === name || (entry.endsWith("*") && name.startsWith(entry.slice(0, -1))),
   );
+}
+
+/** The site's variables count as if the plan listed them. */
+export function withSiteVariables(source: RunbookSource, env: RunEnv | null): RunbookSource {
+  const { siteVariables = [] } = env ?? {};
+  if (siteVariables.length === 0) return source;
+
+  const variables = [...(source.plan.variables ?? []), ...siteVariables];
+  return { ...source, plan: { ...source.plan, variables } };
 }
 
 /** Puts the values into each command. A machine's variable becomes `{{NAME}}`, which holds in single quotes and over ssh. */

@@ -2,11 +2,15 @@
  * Calls one member over gRPC, without retries (docs/explanation/decisions/clients.md). etcd serves HTTP on the same port
  * (server/embed/serve.go, grpcHandlerFunc).
  */
+import { once } from "node:events";
+import { Agent, get, type IncomingMessage } from "node:http";
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http2";
 import { unescape } from "node:querystring";
+import { text } from "node:stream/consumers";
 import type { Type } from "protobufjs";
 import { tryOr } from "../../core/index.ts";
 import { openHttp2Client, type TlsTarget, type HttpResponse } from "../http2/connections.ts";
+import { currentUrl } from "../moved-hosts.ts";
 import type { TransportFailure } from "../outcomes.ts";
 
 /** A gRPC method, with the types of its messages. */
@@ -36,11 +40,26 @@ export function openChannel(options: TlsTarget): Channel {
       return reply.kind === "whole" ? toGrpcReply(reply, rpc.response) : reply;
     },
     page: async (path, timeoutMs) => {
+      if (options.clientUrl.startsWith("http:")) return pageWithoutTls(currentUrl(options.clientUrl) + path, timeoutMs);
+
       const reply = await http2Client.exchange({ headers: { ":path": path } }, timeoutMs);
       return reply.kind === "whole" && reply.status === 200 ? reply.body.toString("utf8") : null;
     },
     [Symbol.dispose]: () => http2Client[Symbol.dispose](),
   };
+}
+
+/** Without TLS, etcd takes all HTTP/2 for gRPC, and serves its pages only over HTTP/1 (server/embed/serve.go). */
+async function pageWithoutTls(url: string, timeoutMs: number): Promise<string | null> {
+  try {
+    // An agent of its own ignores the proxy settings.
+    const request = get(url, { agent: new Agent(), signal: AbortSignal.timeout(timeoutMs) }).on("error", () => {});
+    const [response] = (await once(request, "response")) as [IncomingMessage];
+    const body = await text(response);
+    return response.statusCode === 200 ? body : null;
+  } catch {
+    return null;
+  }
 }
 
 /**

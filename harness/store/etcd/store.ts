@@ -23,7 +23,10 @@ export const etcdStore: BackingStore = {
   cliSyntax: { programs: { etcd: "flags", etcdctl: "subcommands", etcdutl: "subcommands" } },
   runsInContainers: true,
   dataFilesIn,
-  urlsOf: (host, ports) => ({ clientUrl: `https://${host}:${ports.client}`, peerUrl: `https://${host}:${ports.peer}` }),
+  urlsOf: (host, ports, tls = { client: true, peer: true }) => ({
+    clientUrl: `${tls.client ? "https" : "http"}://${host}:${ports.client}`,
+    peerUrl: `${tls.peer ? "https" : "http"}://${host}:${ports.peer}`,
+  }),
   connect,
 };
 
@@ -93,7 +96,9 @@ function withResolvedPeers(status: MemberStatus, nodes: readonly ClusterNode[]):
   if (status.members === null) return status;
 
   const resolve = (url: string): string => {
-    const node = nodes.find(({ name, peerUrl }) => url === `https://${name}:${new URL(peerUrl).port}`);
+    const node = nodes.find(({ aliases = [], name, peerUrl }) =>
+      [name, ...aliases].some((host) => url === peerUrl.replace(new URL(peerUrl).hostname, host)),
+    );
     return node === undefined ? url : currentUrl(node.peerUrl);
   };
   const members = status.members.map((member) => ({ ...member, peerUrls: member.peerUrls.map(resolve) }));

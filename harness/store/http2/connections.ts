@@ -116,7 +116,7 @@ export interface CallListener {
 
 export interface TlsTarget {
   readonly clientUrl: string;
-  /** Connections share one TLS context, because creating it costs more than a request. */
+  /** Connections share one TLS context, because creating it costs more than a request. Unused for an `http:` URL. */
   readonly credentials: SecureContext;
 }
 
@@ -128,7 +128,7 @@ export interface Http2Link extends Disposable {
 
 /** Opens one HTTP/2 connection. Calls `onClose` when the connection closes or fails. */
 export function openLink({ clientUrl, credentials }: TlsTarget, onClose?: () => void): Http2Link {
-  const { hostname, port } = new URL(currentUrl(clientUrl));
+  const { hostname, port, protocol } = new URL(currentUrl(clientUrl));
   let stage: CallStage = "connecting";
   let session: ClientHttp2Session | undefined;
   let tlsSocket: TLSSocket | undefined;
@@ -150,13 +150,7 @@ export function openLink({ clientUrl, credentials }: TlsTarget, onClose?: () => 
     });
   };
 
-  const startSession = (socket: TLSSocket): void => {
-    if (socket.alpnProtocol !== "h2") {
-      socketErrorCode = "ERR_ALPN";
-      socket.destroy();
-      return;
-    }
-
+  const startSession = (socket: Socket): void => {
     stage = "sent";
     session = connectHttp2(clientUrl, { createConnection: () => socket });
     // Lift the listener limit, since each pending call adds one. Ignore session errors: each stream reports its own.
@@ -186,12 +180,23 @@ export function openLink({ clientUrl, credentials }: TlsTarget, onClose?: () => 
     return stream;
   };
 
-  const tcpSocket = connectTcp({ host: hostname, port: Number(port), noDelay: true }, () => {
+  const shakeHands = (): void => {
     stage = "handshake";
     const socket = connectTls({ socket: tcpSocket, host: hostname, secureContext: credentials, ALPNProtocols: ["h2"] });
-    tlsSocket = socket.once("secureConnect", () => startSession(socket));
-    watchSocket(tlsSocket);
-  });
+    tlsSocket = socket;
+    watchSocket(socket);
+
+    socket.once("secureConnect", () => {
+      if (socket.alpnProtocol === "h2") return startSession(socket);
+
+      socketErrorCode = "ERR_ALPN";
+      socket.destroy();
+    });
+  };
+
+  const tcpSocket: Socket = connectTcp({ host: hostname, port: Number(port), noDelay: true }, () =>
+    protocol === "http:" ? startSession(tcpSocket) : shakeHands(),
+  );
   watchSocket(tcpSocket);
 
   return {

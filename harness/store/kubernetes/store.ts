@@ -22,8 +22,8 @@ export function kubernetesStore(backing: BackingStore): Store {
     cliSyntax: backing.cliSyntax,
     runsInContainers: backing.runsInContainers,
     dataFilesIn: backing.dataFilesIn,
-    urlsOf: (host, ports) => {
-      const urls = backing.urlsOf(host, ports);
+    urlsOf: (host, ports, tls) => {
+      const urls = backing.urlsOf(host, ports, tls);
       return hasClientPort ? urls : { ...urls, clientUrl: `https://${host}:${ports.api}` };
     },
     connect: async (options) => {

@@ -63,8 +63,9 @@ function blame(run: FailedRun, start: MemberState, where: string): Omit<Diagnosi
     };
   }
 
-  const asRoot =
-    run.ledger.header.system === "etcd" ? ' If your etcd runs as root, say so: etcd({ user: "root" }).' : "";
+  const { spec, system } = run.ledger.header;
+  const mayBeOurUser = system === "etcd" && spec.hasOwnSite !== true;
+  const asRoot = mayBeOurUser ? " If your etcd runs as root, give the drill your site." : "";
   const fix = fixWith(`chown -R ${user}:${user} ${path}`) + asRoot;
   const written = dataChangesIn(run, node, path).findLast(
     (change) => change.atMs <= atMs && change.after?.type === "data" && isBelow(change.path, path),

@@ -1,0 +1,33 @@
+/** A machine shares the host's /usr, which is too large to observe. */
+import { posix } from "node:path";
+import { tryOr } from "../../core/index.ts";
+import type { Disk, MachineDriver } from "../../machine/index.ts";
+
+/** The machine's disk, on which /usr lists only the machine's own files. Without any, `/` does not list it. */
+export function withoutHostFiles({ disk, ownUsr }: MachineDriver): Disk {
+  const isShared = (folder: string): boolean => /^\/usr(?:$|\/(?!local(?:$|\/)))/.test(folder);
+
+  return {
+    ...disk,
+    *entries(folder) {
+      if (!isShared(folder)) {
+        for (const entry of disk.entries(folder)) {
+          if (ownUsr !== undefined || posix.join(folder, entry.name) !== "/usr") yield entry;
+        }
+        return;
+      }
+
+      const ownNames = new Set(tryOr(() => ownUsr?.list(folder), undefined));
+      for (const entry of disk.entries(folder)) {
+        if (ownNames.has(entry.name) && isShared(posix.join(folder, entry.name))) yield entry;
+      }
+    },
+    watch: (folder, onChange) => {
+      using watches = new DisposableStack();
+      watches.use(disk.watch(folder, onChange));
+      // A write further down makes a folder the machine's own, and only this watch reports that.
+      if (isShared(folder)) watches.use(ownUsr?.watch(folder, onChange));
+      return watches.move();
+    },
+  };
+}

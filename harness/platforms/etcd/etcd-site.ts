@@ -1,0 +1,52 @@
+/** Finds the members of a site, with the options that vary a drill. */
+import { DrillError, type Site, type SiteHost } from "../../api.ts";
+import type { ClusterNames } from "./default-site.ts";
+import { withFlags } from "./flags.ts";
+import { readMember, type EtcdMember } from "./member.ts";
+import { refuseUnsupported } from "./refuse-unsupported.ts";
+
+/** A site with what its hosts' settings say. */
+export interface EtcdSite {
+  /** Its files include the drill's flags. */
+  readonly site: Site;
+  /** By the name of the host, for each that has an etcd service: also a spare. */
+  readonly memberByHost: ReadonlyMap<string, EtcdMember>;
+  /** All members share its unit's name, its ports and its use of TLS. */
+  readonly first: EtcdMember;
+}
+
+/** @throws DrillError `usage` for a site without etcd, or with something that a drill cannot run. */
+export function readEtcdSite(given: Site, flagsOf: (host: string) => readonly string[]): EtcdSite {
+  const hosts = given.hosts.map((host): SiteHost => {
+    const member = readMember(host);
+    return member === undefined ? host : withFlags(member, flagsOf(host.name));
+  });
+
+  const members = hosts.flatMap((host) => readMember(host) ?? []);
+  const first = members.find(({ host }) => !host.isSpare);
+  if (first === undefined) {
+    const example = `${hosts[0]?.folder}/etc/systemd/system/etcd.service`;
+    const problem = `${given.file}: no member's unit starts the program etcd itself, without a script or a container`;
+    throw new DrillError("usage", "input", `${problem}. Add one such as ${example}.`);
+  }
+
+  const site = { ...given, hosts };
+  refuseUnsupported(members, site);
+  return { site, memberByHost: new Map(members.map((member) => [member.host.name, member])), first };
+}
+
+/**
+ * The cluster of a user's site. A host without an etcd service is a spare, after those that have one.
+ * @param memberCount leaves the further members as spares.
+ */
+export function clusterOf({ memberByHost, site }: EtcdSite, memberCount?: number): ClusterNames {
+  const withService = [...memberByHost.values()].map(({ host }) => host);
+  const candidates = withService.filter(({ isSpare }) => !isSpare).map(({ name }) => name);
+  if (memberCount !== undefined && memberCount > candidates.length) {
+    throw new DrillError("usage", "input", `etcd: members: ${site.file} has only ${candidates.length}.`);
+  }
+
+  const members = candidates.slice(0, memberCount);
+  const all = new Set([...withService, ...site.hosts].map(({ name }) => name));
+  return { name: "etcd", members, spares: [...all].filter((name) => !members.includes(name)) };
+}

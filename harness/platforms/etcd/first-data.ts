@@ -1,0 +1,81 @@
+/** Fills the members' data folders before their first start, if their own settings would not give the right cluster. */
+import { commandFromFile, type Machine } from "../../api.ts";
+import { commandLineOf } from "../shared.ts";
+import { listIn, type EtcdMember } from "./member.ts";
+
+/** A member on its running machine. */
+export interface PlacedMember extends EtcdMember {
+  readonly node: Machine;
+}
+
+const FOUND_MEMBER = new URL("found-member.sh", import.meta.url);
+const START_SNAPSHOT = "/var/start.db";
+const PEER_SETTINGS = ["listen-peer-urls", "peer-auto-tls", "peer-cert-file", "peer-key-file", "peer-trusted-ca-file"];
+
+/** @param snapshot the backup on this computer that the members start from. */
+export async function prepareFirstData(members: readonly PlacedMember[], snapshot: string | undefined): Promise<void> {
+  if (snapshot === undefined && members.every((member) => foundsCluster(member, members))) return;
+
+  if (snapshot === undefined) {
+    await foundCluster(members);
+  } else {
+    await restoreSnapshot(members, snapshot);
+  }
+
+  await Promise.all(
+    members.map(async ({ dataDir, group, node, user }) =>
+      node.run(commandLineOf(["chown", "-R", `${user}:${group}`, dataDir])),
+    ),
+  );
+}
+
+/** The settings of a running cluster may say `existing`, or list members that have left. */
+function foundsCluster({ service }: EtcdMember, members: readonly EtcdMember[]): boolean {
+  const { settings } = service;
+  const isNew = (settings["initial-cluster-state"] || "new") === "new";
+  const listsMembers = listIn(service, "initial-cluster").toSorted().join() === peersOf(members).toSorted().join();
+  const hasSameToken = settings["initial-cluster-token"] === members[0]?.service.settings["initial-cluster-token"];
+
+  return isNew && listsMembers && hasSameToken && Boolean(settings["initial-advertise-peer-urls"]);
+}
+
+function peersOf(members: readonly EtcdMember[]): readonly string[] {
+  return members.flatMap(({ name, peerUrls }) => peerUrls.map((url) => `${name}=${url}`));
+}
+
+/** The flags that etcd and `etcdutl snapshot restore` both take. */
+function membershipFlags({ dataDir, name, peerUrls }: EtcdMember, members: readonly EtcdMember[]): readonly string[] {
+  const token = members[0]?.service.settings["initial-cluster-token"] || "etcd-cluster";
+
+  return [
+    `--name=${name}`,
+    `--data-dir=${dataDir}`,
+    `--initial-advertise-peer-urls=${peerUrls.join(",")}`,
+    `--initial-cluster=${peersOf(members).join(",")}`,
+    `--initial-cluster-token=${token}`,
+  ];
+}
+
+async function foundCluster(members: readonly PlacedMember[]): Promise<void> {
+  const start = async (member: PlacedMember): Promise<void> => {
+    const { client, node, service, workingDir } = member;
+    const peerSettings = PEER_SETTINGS.filter((setting) => service.settings[setting]);
+    const peerFlags = peerSettings.map((setting) => `--${setting}=${service.settings[setting]}`);
+
+    const args = ["start", String(client.port), ...membershipFlags(member, members), ...peerFlags];
+    await node.run(`${commandLineOf(["cd", workingDir])}; ${commandFromFile(FOUND_MEMBER, { args })}`);
+  };
+
+  await Promise.all(members.map(start));
+  await Promise.all(members.map(async ({ node }) => node.run(commandFromFile(FOUND_MEMBER, { args: ["stop"] }))));
+}
+
+async function restoreSnapshot(members: readonly PlacedMember[], snapshot: string): Promise<void> {
+  for (const member of members) {
+    const restore = ["etcdutl", "snapshot", "restore", START_SNAPSHOT, "--skip-hash-check"];
+
+    await member.node.copy(snapshot, START_SNAPSHOT);
+    await member.node.run(commandLineOf([...restore, ...membershipFlags(member, members)]), { timeout: "20m" });
+    await member.node.run(`rm ${START_SNAPSHOT}`);
+  }
+}

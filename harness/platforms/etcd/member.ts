@@ -1,0 +1,127 @@
+/** Reads from a host's unit and settings what a drill must know about its member. */
+import { posix } from "node:path";
+import { DrillError, findService, type SiteHost, type SiteService } from "../../api.ts";
+
+/** A host with an etcd service. Paths are absolute, and those on the machine. */
+export interface EtcdMember {
+  readonly host: SiteHost;
+  readonly service: SiteService;
+  /** etcd's `--name`, which may differ from the host's. */
+  readonly name: string;
+  readonly user: string;
+  readonly group: string;
+  /** The path by which the unit starts etcd. */
+  readonly program: string;
+  readonly workingDir: string;
+  readonly dataDir: string;
+  /** The file in which a person would change a setting. */
+  readonly configFile: string;
+  readonly client: Listener;
+  readonly peer: Listener;
+  /** The URLs by which the other members know it. */
+  readonly peerUrls: readonly string[];
+}
+
+/** Where other machines reach a member. */
+interface Listener {
+  readonly port: number;
+  readonly hasTls: boolean;
+}
+
+const LOOPBACK_HOSTS = new Set(["localhost", "127.0.0.1", "[::1]"]);
+const ANY_ADDRESS_HOSTS = new Set(["0.0.0.0", "[::]"]);
+
+/**
+ * Undefined if no unit of the host starts etcd.
+ * @throws DrillError `usage` if other machines could not reach the member.
+ */
+export function readMember(host: SiteHost): EtcdMember | undefined {
+  const service = findService(host, "etcd");
+  if (service === undefined) return undefined;
+
+  const { command, configFile, directives, environmentFiles, settings, unitFiles } = service;
+  const name = settings["name"] || "default";
+  const user = directives["User"]?.at(-1) ?? "root";
+  const workingDir = directives["WorkingDirectory"]?.at(-1)?.replace(/^-/, "") ?? "/";
+
+  return {
+    host,
+    service,
+    name,
+    user,
+    group: directives["Group"]?.at(-1) ?? user,
+    program: posix.resolve("/usr/local/bin", command[0] ?? ""),
+    workingDir,
+    dataDir: posix.resolve("/", workingDir, settings["data-dir"] || `${name}.etcd`),
+    configFile: configFile ?? environmentFiles.at(-1) ?? unitFiles.at(-1) ?? "",
+    client: listenerOf("listen-client-urls", host, service),
+    peer: listenerOf("listen-peer-urls", host, service),
+    peerUrls: peerUrlsOf(host, service),
+  };
+}
+
+/** The error for a service that a drill cannot run. */
+export function refusal({ place }: SiteService, problem: string): DrillError {
+  return new DrillError("usage", "input", `${place}: ${problem}`);
+}
+
+/** The values of a setting that is a list. */
+export function listIn({ settings }: SiteService, setting: string): readonly string[] {
+  return (settings[setting] ?? "")
+    .split(",")
+    .map((value) => value.trim())
+    .filter(Boolean);
+}
+
+/** All that leads to the host from another machine. */
+export function namesOf({ address, aliases, name }: SiteHost): readonly string[] {
+  return [name, ...aliases, ...(address === undefined ? [] : [address])];
+}
+
+/** The URL at which a drill reaches a listener. */
+export function urlOf({ hasTls, port }: Listener, address: string): string {
+  return `${hasTls ? "https" : "http"}://${address}:${port}`;
+}
+
+function urlsIn(service: SiteService, setting: string): readonly URL[] {
+  return listIn(service, setting).map((text) => {
+    // Go reads `http://:2379` as every address.
+    const url = URL.parse(text.replace("://:", "://0.0.0.0:"));
+    if (url === null) throw refusal(service, `${setting} has ${text}, which is no URL.`);
+    return url;
+  });
+}
+
+function listenerOf(setting: string, host: SiteHost, service: SiteService): Listener {
+  const urls = urlsIn(service, setting).filter(({ protocol }) => protocol.startsWith("http"));
+  const remoteUrls = urls.filter(({ hostname }) => !LOOPBACK_HOSTS.has(hostname));
+  for (const url of remoteUrls) {
+    if (!ANY_ADDRESS_HOSTS.has(url.hostname)) requireOwnHost(url, setting, host, service);
+  }
+
+  const [url] = remoteUrls;
+  if (url === undefined) {
+    throw refusal(service, `etcd listens only on loopback, and the drill comes from another machine. Set ${setting}.`);
+  }
+
+  const hasTls = url.protocol === "https:";
+  return { hasTls, port: Number(url.port || (hasTls ? 443 : 80)) };
+}
+
+function peerUrlsOf(host: SiteHost, service: SiteService): readonly string[] {
+  const setting = "initial-advertise-peer-urls";
+  for (const url of urlsIn(service, setting)) requireOwnHost(url, setting, host, service);
+
+  const advertised = listIn(service, setting);
+  if (advertised.length > 0) return advertised;
+
+  // A member with data ignores the setting, so a running cluster may lack it.
+  return [urlOf(listenerOf("listen-peer-urls", host, service), host.address ?? host.name)];
+}
+
+function requireOwnHost({ hostname }: URL, setting: string, host: SiteHost, service: SiteService): void {
+  if (namesOf(host).some((name) => name.toLowerCase() === hostname)) return;
+
+  const field = /^[\d.]+$/.test(hostname) ? "its address" : "one of its aliases";
+  throw refusal(service, `${setting} has ${hostname}, which ${host.name} lacks. Make it ${field} at ${host.place}.`);
+}

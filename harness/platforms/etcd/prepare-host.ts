@@ -1,0 +1,100 @@
+/** Makes a machine look like a host of the site: its files, certificates, folders and enabled unit. */
+import { posix } from "node:path";
+import { commandFromFile, type Authority, type Machine, type SiteHost } from "../../api.ts";
+import { commandLineOf } from "../shared.ts";
+import { certificatesOfSettings, certificatesOfSite, pathsOf, writeCertificates } from "./certificates.ts";
+import type { EtcdSite } from "./etcd-site.ts";
+import { listIn, type EtcdMember } from "./member.ts";
+
+const PROGRAMS = ["etcd", "etcdctl", "etcdutl"];
+const BUILT_IN_ACCOUNTS = new Set(["root", "etcd"]);
+/** The home of the machines' account `etcd`, which packages give to it. */
+const ETCD_HOME = "/var/lib/etcd";
+
+/** Adds the member's account and its program's path, unless every machine has them. */
+export async function installPrograms(node: Machine, { group, program, user }: EtcdMember): Promise<void> {
+  const folder = posix.dirname(program);
+  const hasAccounts = BUILT_IN_ACCOUNTS.has(user) && BUILT_IN_ACCOUNTS.has(group);
+  if (hasAccounts && folder === "/usr/local/bin") return;
+
+  await node.run(commandFromFile(new URL("install.sh", import.meta.url), { args: [user, group, folder] }));
+}
+
+/** The paths that `installPrograms` and `prepareHost` make on the hosts. */
+export function filesOf({ first, memberByHost, site }: EtcdSite): readonly string[] {
+  const paths = site.hosts.flatMap((host) => {
+    const member = memberByHost.get(host.name);
+    const certificates = [...certificatesOfSite(site, host, first), ...(member ? certificatesOfSettings(member) : [])];
+    const programs = PROGRAMS.map((name) => posix.join(posix.dirname((member ?? first).program), name));
+    const ownPrograms = programs.filter((path) => !path.startsWith("/usr/local/bin/"));
+
+    return [...Object.keys(host.files), ...pathsOf(certificates), ...ownPrograms];
+  });
+  return [...new Set(paths)];
+}
+
+export interface HostSetup extends EtcdSite {
+  readonly authority: Authority;
+  /** Gives it only its unit, and no settings or certificates. */
+  readonly isBare: boolean;
+}
+
+export async function prepareHost(node: Machine, host: SiteHost, setup: HostSetup): Promise<void> {
+  const { authority, first, isBare, memberByHost, site } = setup;
+  const member = memberByHost.get(host.name);
+
+  for (const [path, { content, mode }] of Object.entries(host.files)) {
+    if (!isBare || member?.service.unitFiles.includes(path)) await node.write(path, content, mode);
+  }
+
+  const ofSettings = member === undefined || isBare ? [] : certificatesOfSettings(member);
+  const ofSite = isBare ? [] : certificatesOfSite(site, host, first);
+  await writeCertificates(node, [...ofSite, ...ofSettings], authority);
+  if (member === undefined) return;
+
+  const keys = ofSettings.flatMap(({ key }) => key ?? []);
+  await node.run(packageCommands(member, keys).map(commandLineOf).join("\n"));
+}
+
+/** Does what a package does. With `enable --no-reload`, systemd would read a later drop-in without a daemon-reload. */
+function packageCommands(member: EtcdMember, keys: readonly string[]): readonly (readonly string[])[] {
+  const { dataDir, group, service, user, workingDir } = member;
+  const makeFolder = (mode: string, path: string): string[] => [
+    "install",
+    "-d",
+    "-m",
+    mode,
+    "-o",
+    user,
+    "-g",
+    group,
+    path,
+  ];
+
+  const ownParents = [ETCD_HOME, workingDir].filter((folder) => dataDir.startsWith(`${folder}/`) && !isShared(folder));
+  const logFiles = logFilesOf(member);
+
+  return [
+    ["mkdir", "-p", workingDir, ...logFiles.map((file) => posix.dirname(file))],
+    ...ownParents.map((folder) => makeFolder("755", folder)),
+    makeFolder("700", dataDir),
+    ...logFiles.map((file) => ["install", "-m", "640", "-o", user, "-g", group, "/dev/null", file]),
+    ...keys.map((key) => ["chown", `${user}:${group}`, key]),
+    ["systemctl", "enable", service.name],
+  ];
+}
+
+function isShared(folder: string): boolean {
+  return ["/", "/home", "/mnt", "/opt", "/root", "/srv", "/var", "/var/lib"].includes(folder);
+}
+
+function logFilesOf({ service, workingDir }: EtcdMember): readonly string[] {
+  const streams = ["StandardOutput", "StandardError"].flatMap((key) => service.directives[key]?.at(-1) ?? []);
+  const ofSystemd = streams.flatMap((value) => /^(?:file|append|truncate):(.+)/.exec(value)?.[1] ?? []);
+  const ofEtcd = listIn(service, "log-outputs").filter(
+    (output) => !["default", "stderr", "stdout", "systemd/journal"].includes(output),
+  );
+
+  const files = [...ofSystemd, ...ofEtcd].map((file) => posix.resolve(workingDir, file));
+  return files.filter((file) => !file.startsWith("/dev/"));
+}

@@ -1,0 +1,108 @@
+/** Refuses by name, before anything starts, what a drill cannot run of a site's members. */
+import { posix } from "node:path";
+import type { Site } from "../../api.ts";
+import { refusal, type EtcdMember } from "./member.ts";
+
+const NO_DISCOVERY = "the drill has no discovery service";
+const NO_REVOCATION = "the drill's CA has no revocation list";
+
+/** Settings that must be off, each with the reason. */
+const UNSUPPORTED_SETTINGS = {
+  "auto-tls": "the drill's clients trust only certificates of its CA",
+  "client-crl-file": NO_REVOCATION,
+  "crl-file": NO_REVOCATION,
+  "peer-crl-file": NO_REVOCATION,
+  discovery: NO_DISCOVERY,
+  "discovery-endpoints": NO_DISCOVERY,
+  "discovery-srv": NO_DISCOVERY,
+  "force-new-cluster": "each start would drop the other members",
+  proxy: "a proxy is no member",
+  "wal-dir": "its faults and checks look for the log in the data folder",
+};
+const OFF = /^(?:|0|f|false|off)$/i;
+
+/** Values of a unit's keys, each with the reason. */
+const UNSUPPORTED_DIRECTIVES = [
+  { key: "Type", value: /^(?:forking|oneshot|dbus)$/, reason: "the drill watches the unit's main process" },
+  { key: "DynamicUser", value: /^(?:1|yes|true|on)$/, reason: "the data folder needs an owner that lasts" },
+  { key: "RootDirectory", value: /./, reason: "the drill finds etcd's files at their own paths" },
+  { key: "RootImage", value: /./, reason: "the drill finds etcd's files at their own paths" },
+  { key: "IOSchedulingClass", value: /^(?:1|realtime)$/, reason: "a machine has no real-time priority" },
+  { key: "CPUSchedulingPolicy", value: /^(?:fifo|rr)$/, reason: "a machine has no real-time priority" },
+];
+
+const SYSTEM_FOLDERS = /^\/(?:bin|dev|lib\w*|proc|run|sbin|sys|tmp|usr|var\/run)(?:\/|$)/;
+
+/** @throws DrillError `usage` for the first problem, at the place of the member's `ExecStart=`. */
+export function refuseUnsupported(members: readonly EtcdMember[], site: Site): void {
+  for (const member of members) {
+    const [problem] = [
+      ...settingProblems(member),
+      ...unitProblems(member, site),
+      ...pathProblems(member),
+      ...differences(member, members),
+    ];
+    if (problem !== undefined) throw refusal(member.service, problem);
+  }
+}
+
+function* settingProblems({ client, peer, service: { settings } }: EtcdMember): Generator<string> {
+  for (const [setting, reason] of Object.entries(UNSUPPORTED_SETTINGS)) {
+    if (!OFF.test(settings[setting] ?? "")) yield `a drill cannot run etcd with ${setting}: ${reason}.`;
+  }
+
+  if (settings["auth-token"]?.includes("key=")) {
+    yield "a drill cannot run etcd with auth-token: it makes no keys for JWT.";
+  }
+  if (client.hasTls && !settings["cert-file"]) yield "etcd serves clients by https, and has no cert-file.";
+
+  const hasPeerCertificate = Boolean(settings["peer-cert-file"]) || !OFF.test(settings["peer-auto-tls"] ?? "");
+  if (peer.hasTls && !hasPeerCertificate) yield "etcd serves peers by https, and has no peer-cert-file.";
+}
+
+function* unitProblems({ host, service: { directives, name } }: EtcdMember, site: Site): Generator<string> {
+  if (name.includes("@")) yield `a drill cannot run the template ${name}.service. Give the unit a plain name.`;
+  if (directives["WantedBy"] === undefined) yield `${name}.service has no WantedBy=, and a drill ends with a reboot.`;
+
+  for (const { key, reason, value } of UNSUPPORTED_DIRECTIVES) {
+    const given = directives[key]?.at(-1);
+    if (given !== undefined && value.test(given)) yield `a drill cannot run a unit with ${key}=${given}: ${reason}.`;
+  }
+
+  const known = new Set([
+    ...Object.keys(host.files).map((path) => posix.basename(path)),
+    ...site.stubs.map((stub) => stub.name),
+  ]);
+  for (const key of ["Requires", "Requisite", "BindsTo"]) {
+    const units = directives[key]?.flatMap((value) => value.split(/\s+/)) ?? [];
+    const missing = units.find((unit) => !unit.endsWith(".target") && !known.has(unit));
+    if (missing !== undefined) {
+      yield `${key}= names ${missing}, which the site lacks. Add its file, or list it in stubs.`;
+    }
+  }
+}
+
+function* pathProblems({ dataDir, host, program }: EtcdMember): Generator<string> {
+  if (program in host.files) yield `the drill puts its own etcd at ${program}. Remove ${host.folder}${program}.`;
+  if (dataDir === "/" || SYSTEM_FOLDERS.test(dataDir)) yield `a drill cannot keep etcd's data in ${dataDir}.`;
+}
+
+function* differences(member: EtcdMember, members: readonly EtcdMember[]): Generator<string> {
+  const [first = member] = members;
+  const describe = ({ client, peer, service }: EtcdMember): string =>
+    `${service.name}.service with ${describeListener(client)} and ${describeListener(peer)}`;
+
+  if (describe(member) !== describe(first)) {
+    const both = `${member.host.name} has ${describe(member)}, and ${first.host.name} has ${describe(first)}`;
+    yield `${both}. A drill needs the same unit name, ports and use of TLS on all members.`;
+  }
+
+  const namesake = members.find(({ name }) => name === member.name);
+  if (namesake !== member) {
+    yield `the members on ${namesake?.host.name} and ${member.host.name} have the name ${member.name}.`;
+  }
+}
+
+function describeListener({ hasTls, port }: EtcdMember["client"]): string {
+  return `${hasTls ? "https" : "http"} on ${port}`;
+}

@@ -1,0 +1,87 @@
+/** What `etcd({ site })` derives from a site, and what it refuses. fixtures/sites/sites.slow.test.ts runs such sites. */
+import { expect, test } from "vitest";
+import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { findService, loadSite, type Platform } from "../../api.ts";
+import { etcd } from "./etcd.ts";
+import type { EtcdOptions } from "./options.ts";
+
+const UNIT = "/etc/systemd/system/kv.service";
+
+interface Variation extends EtcdOptions {
+  /** Appended to the command of the first host. */
+  readonly args?: string;
+  /** Appended to the unit of the first host. */
+  readonly lines?: string;
+  readonly files?: Readonly<Record<string, string>>;
+}
+
+function unitOf(number: number, args = "", lines = ""): string {
+  const urls = `--listen-client-urls http://0.0.0.0:4001 --listen-peer-urls http://192.0.2.${number}:7001`;
+  return `[Install]\nWantedBy=multi-user.target\n[Service]\nExecStart=/usr/bin/etcd --name m${number} ${urls} ${args}\n${lines}\n`;
+}
+
+function platformWith({ args, files, lines, ...options }: Variation = {}): Platform {
+  const folder = writeFiles({
+    "site.yaml":
+      "versions: { etcd: 3.5.21 }\nhosts:\n  backup:\n  a: { address: 192.0.2.1 }\n  b: { address: 192.0.2.2 }\n",
+    [`hosts/a${UNIT}`]: unitOf(1, args, lines),
+    [`hosts/b${UNIT}`]: unitOf(2),
+    ...files,
+  });
+  return etcd({ ...options, site: loadSite(".", folder) });
+}
+
+test("takes the members, their unit, ports, folders and version from the site", () => {
+  expect(platformWith({ lines: "WorkingDirectory=/srv" })).toMatchObject({
+    members: ["a", "b"],
+    spares: ["backup"],
+    addresses: { a: "192.0.2.1", b: "192.0.2.2" },
+    programs: { etcd: { version: "3.5.21" } },
+    files: expect.arrayContaining([UNIT, "/usr/bin/etcdctl"]) as string[],
+    member: {
+      runsAs: { service: "kv" },
+      ports: { client: 4001, peer: 7001 },
+      tls: { client: false, peer: false },
+      pathsByNode: { a: { dataDir: "/srv/m1.etcd", configFile: UNIT }, b: { dataDir: "/m2.etcd" } },
+    },
+  });
+});
+
+test("varies a site with members, version and flags, and leaves its unit unchanged", () => {
+  const { members, programs, site, spares } = platformWith({
+    members: 1,
+    version: "3.6.14",
+    flags: ["--snapshot-count=5"],
+  });
+  const host = site?.hosts.find(({ name }) => name === "a");
+
+  expect({ members, spares }).toEqual({ members: ["a"], spares: ["b", "backup"] });
+  expect(programs["etcd"]).toEqual({ version: "3.6.14" });
+  expect(host?.files[UNIT]?.content).toBe(unitOf(1));
+  expect(host && findService(host, "etcd")?.settings).toMatchObject({ "snapshot-count": "5" });
+});
+
+test.for<readonly [Variation, string]>([
+  [{ args: "--discovery-srv example.com" }, `${UNIT}:4: a drill cannot run etcd with discovery-srv`],
+  [{ args: "--wal-dir /fast" }, "with wal-dir"],
+  [{ args: "--data-dir /tmp/etcd" }, "cannot keep etcd's data in /tmp/etcd"],
+  [{ args: "--listen-client-urls http://localhost:4001" }, "listens only on loopback"],
+  [{ args: "--listen-client-urls https://0.0.0.0:4001" }, "has no cert-file"],
+  [{ args: "--listen-client-urls http://0.0.0.0:2379" }, "the same unit name, ports and use of TLS"],
+  [
+    { args: "--initial-advertise-peer-urls http://192.0.2.9:7001" },
+    "has 192.0.2.9, which a lacks. Make it its address",
+  ],
+  [{ args: "--initial-advertise-peer-urls http://a.example.com:7001" }, "one of its aliases"],
+  [{ args: "--name m2" }, "have the name m2"],
+  [{ args: "--snapshot-count 9", flags: ["--snapshot-count=5"] }, "cannot replace --snapshot-count"],
+  [{ lines: "Type=forking" }, "Type=forking"],
+  [{ lines: "[Unit]\nRequires=network-online.target data.mount" }, "names data.mount, which the site lacks"],
+  [{ lines: "[Install]\nWantedBy=" }, "has no WantedBy="],
+  [{ files: { "hosts/a/usr/bin/etcd": "#!/bin/sh\n" } }, "the drill puts its own etcd at /usr/bin/etcd"],
+  [{ files: { [`hosts/a${UNIT}`]: "", [`hosts/b${UNIT}`]: "" } }, "no member's unit starts the program etcd"],
+  [{ members: 3 }, "has only 2"],
+  [{ auth: true }, "has no TLS"],
+])("refuses %j", ([variation, message]) => {
+  expect(() => platformWith(variation)).toThrow(message);
+});
