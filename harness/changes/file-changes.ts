@@ -90,10 +90,24 @@ function netChange(
   history: readonly FileChange[],
   last: FileChange,
 ): FileChange | undefined {
-  const { before: _before, from: _from, isByStore: _isByStore, replaced: _replaced, ...fields } = last;
+  const {
+    before: _before,
+    from: _from,
+    isByStore: _isByStore,
+    removedFiles: _files,
+    replaced: _replaced,
+    ...fields
+  } = last;
   const { after } = last;
   const sameAs = history.findLast(({ change }) => change !== "access")?.sameAs;
-  const net = { ...fields, ...(sameAs && { sameAs }), steps: unique(history.flatMap(({ steps }) => steps)) };
+  const onlyRemoves = history.every(({ removedFiles }) => removedFiles !== undefined);
+  const removal = onlyRemoves && { removedFiles: history.flatMap(({ removedFiles = [] }) => removedFiles) };
+  const net = {
+    ...fields,
+    ...removal,
+    ...(sameAs && { sameAs }),
+    steps: unique(history.flatMap(({ steps }) => steps)),
+  };
 
   if (before === undefined) return after && { ...net, change: "created" };
   if (after === undefined) return { ...net, before, change: "removed" };

@@ -5,6 +5,7 @@ import { entriesOf, type EntryOf, type Ledger } from "../ledger/index.ts";
 export function isByMember(ledger: Ledger, entry: EntryOf<"file-change">): boolean {
   const { atMs, before, change, node, path } = entry;
   if (change === "removed" || change === "moved" || change === "access") return false;
+  if (entry.removedFiles?.some(({ left }) => left === 0)) return false;
 
   const start = entriesOf(ledger, "member-state").findLast((state) => state.node === node && state.startedAtMs <= atMs);
   if (!start?.data || !`${path}/`.startsWith(`${start.data.path}/`)) return false;

@@ -112,7 +112,13 @@ async function drill(context: TestContext, unopened: Runbook, { fault = "true", 
 
   await onNode(setup);
   const machines = observedMachines(cluster);
-  using changeLog = new FileLog({ machines, dataFilesIn: () => [], clock: run.clock, recorder: ledger });
+  using changeLog = new FileLog({
+    machines,
+    dataFilesIn: () => [],
+    dataPartOf: () => undefined,
+    clock: run.clock,
+    recorder: ledger,
+  });
   await using runbook = await openRunbook(unopened, { run });
   using lacks = new LackWatch({ changeLog, cluster, drill: { platform: etcd() }, ledger, run }, runbook);
 

@@ -151,8 +151,14 @@ async function provision(
 }
 
 function createChangeLog({ cluster, drill, ledger, run }: Context): FileLog {
-  const { dataFilesIn } = storeOf(drill.platform);
-  return new FileLog({ machines: observedMachines(cluster), dataFilesIn, clock: run.clock, recorder: ledger });
+  const { dataFilesIn, dataPartOf } = storeOf(drill.platform);
+  return new FileLog({
+    machines: observedMachines(cluster),
+    dataFilesIn,
+    dataPartOf,
+    clock: run.clock,
+    recorder: ledger,
+  });
 }
 
 async function reachSteadyState(ctx: RunningDrill, { versions }: RunPhasesOptions): Promise<void> {

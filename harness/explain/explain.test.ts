@@ -1,10 +1,10 @@
-import { globSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { expect, test } from "vitest";
 import { judge } from "../judge/index.ts";
 import { entriesOf, readLedger, type Ledger, type LedgerEntry } from "../ledger/index.ts";
 import { renderVerdict, runReport } from "../report/index.ts";
-import { MISTAKES } from "./index.ts";
+import { MISTAKES, STATE_IDS } from "./index.ts";
 
 async function recorded(name: string): Promise<Ledger> {
   return readLedger(join(import.meta.dirname, `../../fixtures/verdicts/ledgers/${name}.ndjson.gz`));
@@ -189,13 +189,42 @@ test("blames the restore of an old backup if Drillbook cannot read the files", a
   expect(judge(ledger).causes).toMatchObject([{ mistake: "stale-backup", places: [{ line: 15 }] }]);
 });
 
-test("quotes only the message if a step fails with a line of JSON", async () => {
-  const outputTail = JSON.stringify({ level: "fatal", msg: "conflicting variable", stacktrace: "main.main" });
-  const ledger = edited(await recorded("failed-gate"), (entry) =>
-    entry.kind === "step" ? { ...entry, outputTail } : entry,
-  );
+test("blames no step only because the run has stopped there", async () => {
+  expect(judge(await recorded("failed-gate")).causes).toBeUndefined();
+});
 
-  expect(judge(ledger).causes?.[0]?.summary).toBe('The runbook stopped: "conflicting variable".');
+test("shows the state and the other steps beside a fix", async () => {
+  const verdict = verdictOf(await recorded("each-member-fails-differently"));
+
+  expect(verdict).toMatch(/Fix: [^]*Since the fault: restore\.md:23 wrote the data[^]*Ways out: /);
+});
+
+test("links each state to a section of the docs", () => {
+  const page = readFileSync(join(import.meta.dirname, "../../docs/how-to/bring-a-cluster-back.md"), "utf8");
+  const anchors = page.match(/(?<=^## ).*/gm)?.map((heading) => heading.toLowerCase().replaceAll(" ", "-"));
+  const result = judge(THREE_MISTAKES);
+
+  for (const state of STATE_IDS) {
+    const troubles = [{ state, nodes: [], summary: "Sick.", quote: null, differences: [] }];
+    const link = runReport(THREE_MISTAKES, { ...result, troubles }).advice.at(-1);
+
+    expect(anchors).toContain(link?.split("#")[1]);
+  }
+});
+
+test("advises no reload if the ledger does not show that there was none", async () => {
+  const ledger = edited(await recorded("drop-in-not-loaded"), (entry) => (entry.kind === "units-loaded" ? [] : entry));
+
+  expect(judge(ledger).causes).toMatchObject([{ places: [{ line: 10 }], fix: null }]);
+});
+
+test("objects to the default peer URL if the cluster had more members", async () => {
+  const ledger = edited(await recorded("default-peer-url-alone"), (entry) =>
+    entry.kind === "node" ? [entry, { ...entry, node: "n2", peerUrl: "https://n2:2380" }] : entry,
+  );
+  const membership = judge(ledger).findings.find(({ checkId }) => checkId === "membership-as-promised");
+
+  expect(membership?.summary).toContain("the peer address of no node");
 });
 
 test("tells the errors apart if a restore fails differently on two machines", async () => {

@@ -1,26 +1,33 @@
-/** Explains a failed run: by the known mistakes, and where those leave it open, by what has changed. */
-import { MISTAKES } from "./mistakes/catalogue.ts";
+/** Explains a failed run: by the known mistakes, and where those leave it open, by its states and by what has changed. */
+import { lineOf, stepsOf } from "../changes/index.ts";
 import { clusterDiffers } from "./general/cluster-differs.ts";
 import { memberDiffers } from "./general/member-differs.ts";
-import { stepFails } from "./general/step-fails.ts";
+import { fileTakenAway } from "./general/file-taken-away.ts";
 import { tooSlow } from "./general/too-slow.ts";
 import type { Diagnosis, FailedRun } from "./diagnosis.ts";
 import type { Mistake } from "./mistakes/mistake.ts";
 import { blameHarms } from "./state/harms.ts";
+import { statesOf } from "./states/index.ts";
 
 interface Explanation extends Diagnosis {
   readonly mistake?: Mistake;
 }
 
-/** Every cause that the run has evidence for, causes before consequences. */
-export function explain(run: FailedRun): readonly Explanation[] {
-  const known = knownMistakesOf(run);
+/** Each run takes its machines' addresses from 198.18.0.0/15, unless the user gives her own. */
+const ADDRESS_OF_RUN = /\b198\.1[89]\.\d+\.\d+/;
+
+/** Every cause that the run has evidence for, causes before consequences. The first one's first step is decisive. */
+export function explain(run: FailedRun, mistakes: readonly Mistake[]): readonly Explanation[] {
+  const known = knownMistakesOf(run, mistakes);
   const mainCauses = known.filter(({ mistake }) => !mistake?.isSideEffect);
   const sideEffects = known.filter(({ mistake }) => mistake?.isSideEffect);
 
+  mainCauses.push(...blamesOfStates(run, "cause").filter((cause) => !sharesLine(cause, mainCauses)));
   mainCauses.push(...memberDiffers(run, mainCauses));
-  const lastResort = mainCauses.length === 0 ? (stepFails(run) ?? clusterDiffers(run) ?? tooSlow(run)) : undefined;
-  const causes = [...mainCauses, lastResort, ...sideEffects].filter((cause) => cause !== undefined);
+
+  const lastResort = mainCauses.length === 0 ? lastResortOf(run) : undefined;
+  if (lastResort !== undefined && !sharesLine(lastResort, sideEffects)) mainCauses.push(lastResort);
+  const causes = [...mainCauses, ...sideEffects];
 
   const explainedHarms = new Set(causes.flatMap(({ harms = [] }) => harms));
   const otherHarms = run.harms.filter((harm) => harm.steps.length > 0 && !explainedHarms.has(harm));
@@ -28,14 +35,33 @@ export function explain(run: FailedRun): readonly Explanation[] {
   return [...causes, ...harmsByName.values().map((harms) => ({ ...blameHarms(harms), action: "made it so." }))];
 }
 
-function knownMistakesOf(run: FailedRun): readonly Explanation[] {
+function knownMistakesOf(run: FailedRun, mistakes: readonly Mistake[]): readonly Explanation[] {
   const found = new Map<Mistake, Explanation>();
+  const stateIds = new Set(statesOf(run).flatMap(({ cause, id }) => (cause === undefined ? [] : [id])));
 
-  for (const mistake of MISTAKES) {
+  for (const mistake of mistakes) {
     if (mistake.followsFrom?.some((cause) => found.has(cause))) continue;
+    if (mistake.followsFromStates?.some((id) => stateIds.has(id))) continue;
 
     const diagnosis = mistake.find?.(run);
-    if (diagnosis !== undefined) found.set(mistake, { ...diagnosis, mistake });
+    if (diagnosis === undefined) continue;
+
+    // A fix may quote an old value, which the user cannot paste if it has such an address.
+    const fix = ADDRESS_OF_RUN.test(diagnosis.fix ?? "") ? undefined : diagnosis.fix;
+    found.set(mistake, { ...diagnosis, fix, mistake });
   }
   return [...found.values()];
+}
+
+function blamesOfStates(run: FailedRun, kind: "cause" | "origin"): readonly Diagnosis[] {
+  return statesOf(run).flatMap(({ [kind]: blame, summary }) => (blame?.steps.length ? [{ ...blame, summary }] : []));
+}
+
+function lastResortOf(run: FailedRun): Diagnosis | undefined {
+  return fileTakenAway(run) ?? blamesOfStates(run, "origin")[0] ?? clusterDiffers(run) ?? tooSlow(run);
+}
+
+function sharesLine({ steps }: Diagnosis, others: readonly Diagnosis[]): boolean {
+  const blamedLines = new Set(stepsOf(others).map(lineOf));
+  return steps.some((step) => blamedLines.has(lineOf(step)));
 }

@@ -1,6 +1,8 @@
 /** Explains failures, and knows the mistakes that people make in a recovery. Pure: no clock, files or network. */
 export { MISTAKES } from "./mistakes/catalogue.ts";
 export { explain } from "./explain.ts";
-export { memberTroublesOf } from "./general/member-differs.ts";
+export { stepsBehind } from "./general/member-differs.ts";
+export { statesOf } from "./states/index.ts";
+export { STATE_IDS, type StateId } from "./states/state.ts";
 export type { FailedRun } from "./diagnosis.ts";
 export type { WrittenCommand } from "./mistakes/mistake.ts";

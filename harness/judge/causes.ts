@@ -1,22 +1,23 @@
 /** Says why a run has failed, and at which lines. A wrong line is worse than none. */
 import { differencesOf, stepsToBlame, type Difference } from "../changes/index.ts";
-import { explain, memberTroublesOf, type FailedRun } from "../explain/index.ts";
+import { explain, MISTAKES, statesOf, stepsBehind, type FailedRun } from "../explain/index.ts";
 import { entriesOf, type Ledger, type StepEntry } from "../ledger/index.ts";
 import { isAllowed } from "./checks/configuration.ts";
 import { isFailedStep, type Evidence } from "./evidence.ts";
 import type { DrillResult, Finding, Place } from "./result.ts";
 
-/** The causes of a failed run, and its members in trouble. */
+/** The causes of a failed run, and the states of its cluster. */
 export function explainFailure(
   evidence: Evidence,
   findings: readonly Finding[],
+  mistakes: typeof MISTAKES = MISTAKES,
 ): Pick<DrillResult, "causes" | "troubles"> {
   const { ledger, spec } = evidence;
   const failures = findings.filter(({ outcome }) => outcome === "failed");
   if (failures.length === 0 || spec.control.kind !== "none") return {};
 
   const run = failedRunOf(evidence, failures);
-  const causes = explain(run).map(({ action, fix = null, mistake, steps, summary }) => {
+  const causes = explain(run, mistakes).map(({ action, fix = null, mistake, steps, summary }) => {
     return {
       mistake: mistake?.id ?? null,
       summary,
@@ -26,11 +27,12 @@ export function explainFailure(
       source: mistake?.source ?? null,
     };
   });
-  const troubles = memberTroublesOf(run).map(({ clues, nodes, quote = null, summary }) => ({
-    nodes,
+  const troubles = statesOf(run).map(({ id, members, quote = null, summary }) => ({
+    state: id,
+    nodes: members.map(({ node }) => node),
     summary,
     quote,
-    differences: clues.map(({ action, steps }) => ({ places: placesOf(ledger, steps), action })),
+    differences: stepsBehind(run, members).map(({ action, steps }) => ({ places: placesOf(ledger, steps), action })),
   }));
 
   return { ...(causes.length > 0 && { causes }), ...(troubles.length > 0 && { troubles }) };

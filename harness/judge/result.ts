@@ -3,6 +3,7 @@
  * order, the types and the JSON Schema in docs/.
  */
 import { z } from "zod";
+import { STATE_IDS } from "../explain/index.ts";
 import { OUTCOMES_WORST_FIRST } from "../core/index.ts";
 import { checkId, CONTROLS, ENTRY_SCHEMAS, environment, RUNBOOK_KINDS, store, type Infer } from "../ledger/index.ts";
 import {
@@ -186,11 +187,13 @@ const cause = z.strictObject({
 export type Cause = Infer<typeof cause>;
 
 const trouble = z.strictObject({
+  /** docs/how-to/bring-a-cluster-back.md has the ways out of each state. Results of 0.4 have none. */
+  state: z.enum(STATE_IDS).exactOptional(),
   nodes: z.array(text),
   summary: text,
   /** The words of the store, the kubelet or systemd. Null if their logs have nothing new. */
   quote: text.nullable(),
-  /** How these members differ from before the fault, and the steps that made it so. A difference need not be a cause. */
+  /** What the steps did to these members, one item for each line, the latest first. It need not be a cause. */
   differences: z.array(z.strictObject({ places: z.array(place), action: text })),
 });
 

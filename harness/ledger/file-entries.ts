@@ -27,6 +27,10 @@ const fileState = z.strictObject({
 /** What the change log knows of a file. It never has the contents. */
 export type FileState = Infer<typeof fileState>;
 
+export const dataPart = z.enum(["log", "database", "snapshot"]);
+/** What one of the store's files holds. The log is etcd's WAL, or dqlite's segments. */
+export type DataPart = Infer<typeof dataPart>;
+
 export const FILE_ENTRIES = taggedSchemas("kind", { atMs })({
   /** The files of these machines are observed from now on, or no longer. */
   "change-log": {
@@ -50,6 +54,8 @@ export const FILE_ENTRIES = taggedSchemas("kind", { atMs })({
     after: fileState.exactOptional(),
     /** For `moved`: what was at `path` until then. */
     replaced: fileState.exactOptional(),
+    /** For `data` that has lost files and gained none: how many of each part are gone, and how many are left. */
+    removedFiles: z.array(z.strictObject({ part: dataPart, count: id, left: id })).exactOptional(),
     /** The first few files that had the new contents already, the oldest first. */
     sameAs: z.array(z.strictObject({ node: safe, path: setting })).exactOptional(),
     /** For a large folder: how many paths in it changed in the same way, and have no entry. */

@@ -5,7 +5,7 @@ export { withCorrections } from "./corrections.ts";
 export type { Choice } from "./person.ts";
 export * from "./entries.ts";
 export type { Endpoint, ReadableSecret, ScheduledJob } from "./machine-entries.ts";
-export type { FileState } from "./file-entries.ts";
+export type { DataPart, FileState } from "./file-entries.ts";
 export { KUBERNETES_CHECK_IDS } from "./parts.ts";
 export type { KubernetesCheckId, Infer, ListedMember, MemberStatus, StateHash, StoredLog } from "./parts.ts";
 export { compressLedger, ledgerDigest, resolveLedgerFile } from "./lines.ts";

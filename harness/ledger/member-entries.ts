@@ -1,5 +1,6 @@
 /** The change log's entries about members, units and the cluster. Their `atMs` is when they were recorded, which may be much later. */
 import { z } from "zod";
+import { dataPart } from "./file-entries.ts";
 import { atMs, decimal, id, taggedSchemas, text, type Infer } from "./parts.ts";
 import { marked, safe, setting } from "./privacy.ts";
 
@@ -48,6 +49,8 @@ const dataFolder = z.strictObject({
   ...foundFile,
   /** `empty`: it had no log of the store, so the member starts as a new one. What the member has made itself is ignored. */
   found: z.enum(["missing", "empty", "data"]),
+  /** Set if the folder has some of the store's files, and none of this part. */
+  lacks: dataPart.exactOptional(),
   /** Set if the folder is on no volume of the member's container. `path` then is the container's. */
   isInContainer: z.literal(true).exactOptional(),
   /** In the form of a member's status. Null without data, or if the store has none. */
@@ -108,6 +111,8 @@ export const MEMBER_ENTRIES = taggedSchemas("kind", { atMs })({
     unit: setting,
     event: z.enum(["started", "stopped", "failed"]),
   },
+  /** When systemd has read the files of its units: at a boot, or at a `daemon-reload`. */
+  "units-loaded": { node: safe, loadedAtMs: z.array(atMs) },
   /** The cluster has changed between `fromMs` and `untilMs`. Keys count unless our clients, a lease or Kubernetes changed them. */
   "cluster-change": {
     fromMs: atMs,

@@ -1,43 +1,76 @@
-/** Words the causes of a failure, and its members in trouble. */
-import { listOf } from "../core/index.ts";
+/** Words the facts of a failure: the cluster's state, the steps that led there, and what to do. */
+import { listOf, unique } from "../core/index.ts";
 import type { Cause, DrillResult, Place } from "../judge/index.ts";
-import type { FailedStep } from "./steps.ts";
 
-/** For each group of members. result.json has the rest. */
-const MAX_DIFFERENCES = 5;
+type Trouble = NonNullable<DrillResult["troubles"]>[number];
 
-/** The sentence that opens the advice. Empty if the failed step says it all. */
-export function stateOf({ causes = [], troubles = [] }: DrillResult, failedStep: FailedStep | null): string {
-  const [cause] = causes;
-  if (cause === undefined) return troubles.find(({ quote }) => quote !== null)?.summary ?? "";
+/** result.json has the rest. */
+const MAX_OTHER_STEPS = 4;
 
-  const blamesFailedStep = cause.places.some(({ file, line }) => `${file}:${line}` === failedStep?.at);
-  return cause.mistake === null && blamesFailedStep ? "" : cause.summary;
+const WAYS_OUT = "docs/how-to/bring-a-cluster-back.md";
+
+const HEADING_BY_STATE: Readonly<Record<NonNullable<Trouble["state"]>, string>> = {
+  "outside-unit": "outside-its-unit",
+  "data-missing": "data-is-missing",
+  "stale-process": "never-restarted",
+  exits: "a-member-exits",
+  split: "different-clusters",
+  "no-quorum": "no-quorum",
+  "member-down": "a-member-is-down",
+  "no-writes": "no-writes",
+};
+
+/** The lines below the headline: the state, the decisive step with its fix, the other facts, and the ways out. */
+export function adviceOf({ causes = [], troubles = [] }: DrillResult, headline: string): readonly string[] {
+  const [decisive, ...otherCauses] = causes;
+  const states = troubles.map(({ summary }) => summary);
+  const isNew = (sentence: string): boolean => !headline.toLowerCase().includes(sentence.slice(0, -1).toLowerCase());
+
+  // A state that opens another cause stays with that cause.
+  const state =
+    states.find((summary) => summary === decisive?.summary) ??
+    states.find((summary) => otherCauses.every((cause) => cause.summary !== summary));
+  const opening = unique([state, decisive?.summary].filter((sentence) => sentence !== undefined));
+  const said = new Set([...opening, ...otherCauses.map(({ summary }) => summary)]);
+  const lines = [
+    opening.filter(isNew).join(" "),
+    ...(decisive === undefined ? [] : describeCause(decisive, "")),
+    ...otherCauses.flatMap((cause) =>
+      describeCause(cause, opening.includes(cause.summary) ? "Also: " : `Also: ${cause.summary} `),
+    ),
+    states.filter((sentence) => !said.has(sentence) && isNew(sentence)).join(" "),
+    ...describeOtherSteps(troubles, causes),
+    describeWaysOut(troubles),
+  ];
+  return lines.filter((line) => line !== "");
 }
 
-/** The lines below the summary: what each cause's steps did with its fix, and how the members in trouble differ. */
-export function adviceOf(result: DrillResult, headline: string): readonly string[] {
-  const { causes = [], troubles = [] } = result;
-  const lines = causes.flatMap(describeCause);
-  const said = new Set([headline, ...causes.slice(1).map(({ summary }) => summary)]);
+/** A fix follows its step at once, since it may say "after that line". */
+function describeCause({ action, fix, places }: Cause, leadIn: string): readonly string[] {
+  const blame = `${leadIn}${describePlaces(places)} ${action}`;
+  return fix === null ? [blame] : [blame, `Fix: ${fix}`];
+}
 
-  for (const { differences, quote, summary } of troubles) {
-    if (quote === null && causes.length > 0) continue;
-    if (!said.has(summary)) lines.push(summary);
-    // Beside a fix, the other differences would only distract.
-    if (causes.some(({ fix }) => fix !== null)) continue;
+/** Names each line once. These steps have changed a sick member, and may all be sound. */
+function describeOtherSteps(troubles: readonly Trouble[], causes: readonly Cause[]): readonly string[] {
+  const namedPlaces = new Set(causes.flatMap(({ places }) => places.map(describePlace)));
+  const lines: string[] = [];
 
-    const changes = differences.map(({ action, places }) => `${describePlaces(places)} ${action}.`);
-    const newChanges = changes.filter((change) => !lines.includes(change)).slice(0, MAX_DIFFERENCES);
-    lines.push(...newChanges.map((change) => `Since the fault: ${change}`));
+  for (const { action, places } of troubles.flatMap(({ differences }) => differences)) {
+    const names = places.map(describePlace);
+    if (names.length > 0 && names.every((name) => namedPlaces.has(name))) continue;
+
+    for (const name of names) namedPlaces.add(name);
+    lines.push(`Since the fault: ${describePlaces(places)} ${action}.`);
   }
-  return lines;
+  return unique(lines).slice(0, MAX_OTHER_STEPS);
 }
 
-function describeCause({ action, fix, places, summary }: Cause, index: number): readonly string[] {
-  const blame = `${describePlaces(places)} ${action}`;
-  const line = index === 0 ? blame : `Also: ${summary} ${blame}`;
-  return fix === null ? [line] : [line, `Fix: ${fix}`];
+function describeWaysOut(troubles: readonly Trouble[]): string {
+  const headings = unique(
+    troubles.flatMap(({ state }) => (state === undefined ? [] : [`#${HEADING_BY_STATE[state]}`])),
+  );
+  return headings.length === 0 ? "" : `Ways out: ${WAYS_OUT}${listOf(headings)}`;
 }
 
 function describePlaces(places: readonly Place[]): string {

@@ -2,7 +2,7 @@
 import type { Outcome } from "../core/index.ts";
 import type { Ledger } from "../ledger/index.ts";
 import { CHECKS, sortGravestFirst, type DrillResult, type Finding } from "../judge/index.ts";
-import { adviceOf, stateOf } from "./causes.ts";
+import { adviceOf } from "./causes.ts";
 import { objectivesOf, type Objective } from "./objectives.ts";
 import { excerptOf, type Excerpt } from "./excerpt.ts";
 import { factsOf, standInFacts, type Fact } from "./facts.ts";
@@ -66,7 +66,7 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
   const { headline, notes, rest } = openingOf(ledger, result, failedStep);
   const context = [...rest, ...scopeOf(ledger, result)].join(" ");
   const summary = `${headline} ${context}`.trimEnd();
-  const advice = adviceBelow(headline, result, failedStep);
+  const advice = adviceOf(result, headline);
   const source = excerptOf(ledger, failedStep, problems, result.causes?.[0]?.places[0]);
 
   return {
@@ -92,12 +92,6 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
     undecided: problems === undecidedChecks ? [] : undecidedChecks,
     skipped: findingsWithOutcome("skipped"),
   };
-}
-
-function adviceBelow(headline: string, result: DrillResult, failedStep: FailedStep | null): readonly string[] {
-  const state = stateOf(result, failedStep);
-  const isNew = !headline.toLowerCase().includes(state.slice(0, -1).toLowerCase());
-  return [...(isNew ? [state] : []), ...adviceOf(result, state)];
 }
 
 /** The verdict names the failed step once. */

@@ -4,6 +4,7 @@ import type { RunContext } from "../core/index.ts";
 import type {
   CommandLineStyle,
   DataFolder,
+  DataPart,
   EntryOf,
   StoredKey,
   MemberStatus,
@@ -29,6 +30,8 @@ export interface Store {
   readonly runsInContainers: boolean;
   /** Which of the names in a folder are the store's own files. None, unless it is a data folder or a copy of one. */
   readonly dataFilesIn: (folderName: string, names: readonly string[]) => readonly string[];
+  /** What one of those files holds, by its path. Undefined for a lock, a vote or a temporary file. */
+  readonly dataPartOf: (path: string) => DataPart | undefined;
   urlsOf(host: string, ports: Ports, tls?: TlsUse): Pick<ClusterNode, "clientUrl" | "peerUrl">;
   /** Prepares the clients of one cluster. Does not wait for its members. */
   connect(options: ConnectOptions): Promise<StoreConnection>;
@@ -160,6 +163,8 @@ export interface MemberFiles {
   readonly subfolders: readonly string[];
   /** Whether a member that finds these files continues from them. */
   hasData(names: readonly string[], settings: Settings): boolean;
+  /** The part that a folder lacks, if it has only some of what a member needs. */
+  missingPart(names: readonly string[], settings: Settings): DataPart | undefined;
   /** Reads only a few pages. */
   identify(folder: FolderView): Pick<DataFolder, "clusterId" | "memberId" | "peerUrls" | "revision">;
 }

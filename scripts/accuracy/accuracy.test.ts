@@ -1,12 +1,24 @@
 /** Judges the stored ledgers of the campaign again. The page freezes each score, so review its diff. */
 import { expect, test } from "vitest";
+import { KNOWN_DEFECTS } from "../../fixtures/accuracy/faulty.ts";
+import { INCIDENTS } from "../../fixtures/accuracy/incidents.ts";
 import { RUNBOOKS } from "../../fixtures/accuracy/runbooks.ts";
-import { hasRightOutcome, judgeRecording, type Score } from "../../fixtures/accuracy/score.ts";
+import {
+  decisiveLineWithoutCatalogue,
+  hasRightOutcome,
+  judgeRecording,
+  type Score,
+} from "../../fixtures/accuracy/score.ts";
 import { decisionsOf, withoutCommands } from "../../fixtures/verdicts/without-commands.ts";
 import { accuracyPage, PAGE_FILE } from "./page.ts";
 
+const FIRST_CAMPAIGN = new Set(Object.keys({ ...KNOWN_DEFECTS, ...INCIDENTS }));
+/** Of those 40 mistakes. docs/explanation/failures.md has this figure. */
+const RIGHT_WITHOUT_CATALOGUE = 29;
+
 test("gives each ledger its right outcome and published score, also blanked", { timeout: 180_000 }, async () => {
   const scores = new Map<string, Score>();
+  let rightWithoutCatalogue = 0;
 
   for (const runbook of RUNBOOKS) {
     const run = await judgeRecording(runbook);
@@ -16,7 +28,15 @@ test("gives each ledger its right outcome and published score, also blanked", { 
     expect.soft(run.ledger.header.runbook?.text, `${runbook.name} has changed: record it again`).toBe(runbook.text);
     expect.soft(hasRightOutcome(run.score), `${runbook.name}\n${run.verdict}`).toBe(true);
     expect.soft(decisionsOf(withoutCommands(run.ledger)), `${runbook.name} blanked`).toEqual(decisionsOf(run.ledger));
+    if (runbook.defect === undefined || !FIRST_CAMPAIGN.has(runbook.name)) continue;
+
+    const line = decisiveLineWithoutCatalogue(run.ledger);
+    expect.soft([runbook.defect.line, undefined], `${runbook.name} without the catalogue`).toContain(line);
+    expect.soft(run.score.explanation?.line, `${runbook.name}\n${run.verdict}`).toBe("right");
+    if (line === runbook.defect.line) rightWithoutCatalogue += 1;
   }
+
+  expect(rightWithoutCatalogue).toBe(RIGHT_WITHOUT_CATALOGUE);
 
   await expect(accuracyPage(scores)).toMatchFileSnapshot(PAGE_FILE);
 });

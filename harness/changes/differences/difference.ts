@@ -31,6 +31,8 @@ export interface Difference {
   readonly name: string;
   /** Undefined if it concerns the whole cluster. */
   readonly node?: string;
+  /** For a process that was left: its machine. All such processes are allowed together, so they have no `node`. */
+  readonly host?: string;
   /** The file that differs, or that is the reason. */
   readonly path?: string | undefined;
   /** The member's setting that differs, or that is the reason. */

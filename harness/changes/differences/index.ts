@@ -73,10 +73,11 @@ function* strayProcesses({ ledger }: RecordedRun): Generator<Difference> {
     if (isLoginHelper(process)) continue;
 
     const text = `${process} was started by a step, outside the service manager, which will not start it again`;
-    const [, , path] = process.split(" ");
+    const [label = "", , path] = process.split(" ");
+    const host = label.replace(/:$/, "");
     const forkedAtMs = startedAtMs[index] ?? Infinity;
     const steps = stepsAt(ledger, { sinceMs: forkedAtMs - HALF_TICK_MS, atMs: forkedAtMs + HALF_TICK_MS });
-    yield { kind: "process-left", name: "processes left running", path, text, isHarmful: true, steps };
+    yield { kind: "process-left", name: "processes left running", host, path, text, isHarmful: true, steps };
   }
 }
 

@@ -1,10 +1,11 @@
 /** Explains a cluster that runs, and lacks something: by the steps that changed that part of it. */
 import { clusterChanges, removalOf, stepsOf, stepsThatSet } from "../../changes/index.ts";
-import { listOf, unique } from "../../core/index.ts";
+import { listOf, plural, unique } from "../../core/index.ts";
 import { entriesOf } from "../../ledger/index.ts";
 import { nodeInfosOf } from "../../measure/index.ts";
 import type { Diagnosis, FailedRun } from "../diagnosis.ts";
-import { narrowByOutput } from "../state/cluster.ts";
+import { describeChange } from "../state/clues.ts";
+import { hasStartedEmpty, narrowByOutput } from "../state/cluster.ts";
 import { startedMembers } from "../state/members.ts";
 import { isOn } from "../state/settings.ts";
 import { nodesOf } from "../state/trouble.ts";
@@ -51,32 +52,54 @@ function goneAtRestart(run: FailedRun): Diagnosis | undefined {
   };
 }
 
+/** etcdctl prints the number of deleted keys, and names what it has changed of the authentication. */
+const CONFIRMATION = /^(?:[1-9]\d*|Authentication \w+|(?:User|Role) \S+ (?:deleted|updated))$/m;
+
 function contentsChanged(run: FailedRun): Diagnosis | undefined {
   const summary = run.summaryOf("acknowledged-writes-kept");
   const losses = entriesOf(run.ledger, "start-data-compared")
     .flatMap(({ differences }) => differences)
     .filter(({ change }) => change === "gone" || change === "changed");
-  if (summary === undefined || run.lostWrites.length > 0) return undefined;
+  if (summary === undefined) return undefined;
 
-  const subjects = unique(
-    losses
-      .filter(({ kind }) => kind !== "setting")
-      .map(({ kind }) => (kind === "user" || kind === "role" ? "authentication" : "keys")),
-  );
+  // Writes that came with replaced data are not missing because of a deletion.
+  const hasLostWrites = run.lostWrites.length > 0;
+  const hasNewData = startedMembers(run).some((member) => member.dataWrite !== undefined || hasStartedEmpty(member));
+  if (hasLostWrites && hasNewData) return undefined;
+
+  const lostSubjects = losses.map(({ kind }) => (kind === "key" || kind === "lease" ? "keys" : "authentication"));
+  const subjects = unique([...lostSubjects, ...(hasLostWrites ? (["keys"] as const) : [])]);
   const changes = subjects
     .flatMap((subject) => clusterChanges(run, subject))
     .filter(({ change }) => change !== "added");
-  return changes.length === 0
-    ? undefined
-    : { summary, steps: stepsOf(changes), action: `changed the ${listOf(subjects)}.` };
+  if (changes.length === 0) return undefined;
+
+  const actions = changes.map(({ change, count, subject }) =>
+    subject === "keys" && change === "removed" ? `deleted ${plural(count, "key")}` : `changed the ${subject}`,
+  );
+  return { summary, steps: narrowByOutput(run, stepsOf(changes), CONFIRMATION), action: `${listOf(actions)}.` };
 }
 
 function dataReplaced(run: FailedRun): Diagnosis | undefined {
-  const summary = run.summaryOf("acknowledged-writes-kept", "members-agree", "read-back-complete");
+  const summary = run.summaryOf(
+    "acknowledged-writes-kept",
+    "members-agree",
+    "read-back-complete",
+    "revision-monotonic",
+  );
   const members = startedMembers(run).filter(({ dataWrite }) => dataWrite !== undefined);
-  const isDataWrong = run.lostWrites.length > 0 || run.hasFailed("members-agree", "read-back-complete");
-  if (summary === undefined || members.length === 0 || !isDataWrong) return undefined;
+  const write = members[0]?.dataWrite;
+  if (summary === undefined || write === undefined) return undefined;
+
+  // A restore passes on what its snapshot has, so the step that saved or picked that file is as likely.
+  const hasLostWrites = run.lostWrites.length > 0;
+  const isCopy = members.some(({ restore }) => restore === undefined);
+  const hasOnlyGoneBack = run.hasFailed("revision-monotonic") && !run.hasFailed("acknowledged-writes-kept");
+  const isDataWrong =
+    (hasLostWrites && isCopy) || hasOnlyGoneBack || run.hasFailed("members-agree", "read-back-complete");
+  if (!isDataWrong) return undefined;
 
   const steps = stepsOf(members.map(({ dataWrite, restore }) => restore ?? dataWrite));
-  return { summary, steps, action: `wrote the data that ${nodesOf(members)} started with.` };
+  const action = write.removedFiles ? describeChange(write) : `wrote the data that ${nodesOf(members)} started with`;
+  return { summary, steps, action: `${action}.` };
 }

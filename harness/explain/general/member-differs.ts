@@ -1,35 +1,35 @@
 /** The first layer of an explanation. It needs no catalogue, so it serves the mistake that nobody has foreseen. */
 import { lineOf, stepsOf } from "../../changes/index.ts";
-import { listOf } from "../../core/index.ts";
+import { listOf, unique } from "../../core/index.ts";
+import type { StepEntry } from "../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../diagnosis.ts";
 import { cluesOf, type Clue } from "../state/clues.ts";
-import { membersOf, processEventsOf, type Member } from "../state/members.ts";
-import { describeTrouble, failsAtRestart, groupByTrouble, quoteOf, troublesOf, wordsOf } from "../state/trouble.ts";
-
-interface MemberTrouble {
-  readonly nodes: readonly string[];
-  readonly summary: string;
-  readonly quote: string | undefined;
-  readonly clues: readonly Clue[];
-}
+import { membersOf, processEventsOf, stepsThatStarted, type Member } from "../state/members.ts";
+import { idleStepsBefore } from "../state/steps.ts";
+import { describeTrouble, failsAtRestart, groupByTrouble, hasExited, troublesOf, wordsOf } from "../state/trouble.ts";
+import { statesOf } from "../states/index.ts";
 
 const MAX_NAMED_CLUES = 3;
 /** A shorter term stands in any error by chance. */
 const MIN_TERM_LENGTH = 3;
 
-/** The members that take no writes, grouped by their trouble. */
-export function memberTroublesOf(run: FailedRun): readonly MemberTrouble[] {
-  return groupByTrouble(run, troubledMembers(run)).map((members) => {
-    const clues = members.flatMap((member) => cluesOf(run, member));
-    const alike = [...Map.groupBy(clues, subjectOf).values()];
+/** What the steps did to these members, with one item for each line. The latest comes first. */
+export function stepsBehind(run: FailedRun, members: readonly Member[]): readonly Pick<Clue, "action" | "steps">[] {
+  const clues = members.flatMap((member) => cluesOf(run, member)).filter(({ steps }) => steps.length > 0);
+  const startOf = ({ steps }: Pick<Clue, "steps">): number => steps[0]?.startMs ?? 0;
 
-    return {
-      nodes: members.map(({ node }) => node),
-      summary: describeTrouble(run, members),
-      quote: members[0] && quoteOf(run, members[0]),
-      clues: alike.flatMap((group) => group.slice(0, 1).map((first) => ({ ...first, steps: stepsOf(group) }))),
-    };
-  });
+  return [...Map.groupBy(clues, linesOf).values()]
+    .map((ofLine) => ({ steps: stepsOf(ofLine), action: describeClues(ofLine) }))
+    .toSorted((first, second) => startOf(second) - startOf(first));
+}
+
+function linesOf({ steps }: Clue): string {
+  return unique(steps.map(lineOf)).toSorted().join(" ");
+}
+
+function describeClues(clues: readonly Clue[]): string {
+  const actions = [...Map.groupBy(clues, subjectOf).values()].flatMap(([first]) => first?.action ?? []);
+  return listOf(actions.slice(0, MAX_NAMED_CLUES));
 }
 
 /** A template gives each member a value of its own. The first member's stands for all. */
@@ -50,18 +50,39 @@ export function memberDiffers(run: FailedRun, known: readonly Diagnosis[]): read
   const diagnoses: Diagnosis[] = [];
 
   for (const members of groupByTrouble(run, troubledMembers(run))) {
-    const suspectsByMember = members.map((member) => suspectsOf(run, member, [...known, ...diagnoses]));
+    const suspectsByMember = members.map((member) =>
+      decisiveOf(run, member, suspectsOf(run, member, [...known, ...diagnoses])),
+    );
     const suspects = suspectsByMember.find(({ length }) => length > 0);
     if (suspects === undefined) continue;
 
-    const actions = suspects.slice(0, MAX_NAMED_CLUES).map(({ action }) => action);
+    // The log of a member without a quorum only says that its peers are gone.
+    const noQuorum = statesOf(run).find(({ id }) => id === "no-quorum" && members[0]?.isRunning);
     diagnoses.push({
-      summary: describeTrouble(run, members),
+      summary: noQuorum?.summary ?? describeTrouble(run, members),
       steps: stepsOf(suspectsByMember.flat()),
-      action: `${listOf(actions)}.`,
+      action: `${describeClues(suspects)}.`,
     });
   }
   return diagnoses;
+}
+
+/** The suspects of one line. None if another line is as likely. */
+function decisiveOf(run: FailedRun, member: Member, suspects: readonly Clue[]): readonly Clue[] {
+  const unusual = suspects.filter(({ isUsual }) => !isUsual);
+  const likeliest = unusual.length > 0 ? unusual : suspects;
+  if (new Set(likeliest.map(linesOf)).size > 1) return [];
+
+  return unusual.length === 0 && isFollowedByIdleStep(run, member, stepsOf(likeliest)) ? [] : likeliest;
+}
+
+/** A later step that changed nothing may have been meant to finish the work, and may be the one at fault. */
+function isFollowedByIdleStep(run: FailedRun, { start }: Member, steps: readonly StepEntry[]): boolean {
+  if (start === undefined) return false;
+
+  const endMs = Math.max(...steps.map((step) => step.endMs ?? 0));
+  const starting = stepsThatStarted(run, start);
+  return idleStepsBefore(run, start).some((step) => (step.startMs ?? 0) >= endMs && !starting.includes(step));
 }
 
 function suspectsOf(run: FailedRun, member: Member, earlier: readonly Diagnosis[]): readonly Clue[] {
@@ -80,6 +101,9 @@ function suspectsOf(run: FailedRun, member: Member, earlier: readonly Diagnosis[
     return named.filter(({ isUsual, steps }) => !isUsual && steps.every((step) => !blamedLines.has(lineOf(step))));
   }
   if (named.length > 0) return named;
+
+  // A member that runs may only miss the one that exits.
+  if (member.isRunning && membersOf(run).some((other) => hasExited(run, other))) return [];
 
   // The runbook has stopped halfway, and has not tried to start this member.
   const wasRefused = isNew && trouble?.source !== "member";

@@ -35,7 +35,6 @@ import { joinsAsNew } from "./membership/joins-as-new.ts";
 import { learnerLeft } from "./membership/learner-left.ts";
 import { memberNotAdded } from "./membership/member-not-added.ts";
 import { memberNotRemoved } from "./membership/member-not-removed.ts";
-import { needsQuorum } from "./membership/needs-quorum.ts";
 import { oldMemberListed } from "./membership/old-member-listed.ts";
 import { peerUrlNotUpdated } from "./membership/peer-url-not-updated.ts";
 import { wrongInitialCluster } from "./membership/wrong-initial-cluster.ts";
@@ -55,8 +54,6 @@ import { leftDisabled } from "./services/left-disabled.ts";
 import { leftStopped } from "./kubernetes/left-stopped.ts";
 import { memberNotStarted } from "./services/member-not-started.ts";
 import { notReloaded } from "./services/not-reloaded.ts";
-import { notRestarted } from "./services/not-restarted.ts";
-import { startedByHand } from "./services/started-by-hand.ts";
 import { waitsForQuorum } from "./services/waits-for-quorum.ts";
 import { addressLost } from "./settings/address-lost.ts";
 import { forceNewClusterKept } from "./settings/force-new-cluster-kept.ts";
@@ -77,7 +74,6 @@ export const MISTAKES: readonly Mistake[] = [
   wrongMemberRemoved,
   notReloaded,
   settingIgnored,
-  notRestarted,
   restoreIntoLiveFolder,
   restoreNotUsed,
   startedEmpty,
@@ -114,7 +110,6 @@ export const MISTAKES: readonly Mistake[] = [
 
   // Coming back
   waitsForQuorum,
-  needsQuorum,
   memberNotStarted,
   memberNotRemoved,
   leftStopped,
@@ -130,7 +125,6 @@ export const MISTAKES: readonly Mistake[] = [
   // What is left behind
   forceNewClusterKept,
   dataInTmp,
-  startedByHand,
   leftDisabled,
   authLeftOff,
   settingChanged,

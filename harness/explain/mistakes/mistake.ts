@@ -1,5 +1,6 @@
 import type { Diagnostic } from "../../core/index.ts";
 import type { Diagnosis, FailedRun } from "../diagnosis.ts";
+import type { StateId } from "../states/state.ts";
 
 /** A mistake that people make in a recovery. docs/how-to/add-a-mistake.md shows how to write one. */
 export interface Mistake {
@@ -9,6 +10,8 @@ export interface Mistake {
   readonly source: string;
   /** Mistakes that leave the same evidence. If one of them is found, this one is not named. */
   readonly followsFrom?: readonly Mistake[];
+  /** States that leave the same evidence. If a step has made one of them, this mistake is not named. */
+  readonly followsFromStates?: readonly StateId[];
   /** Set if it neither keeps a member down nor stops the runbook. Such a failure then needs another cause. */
   readonly isSideEffect?: true;
   /** Looks for the mistake in one command, for `read`. It is an error if it is wrong on any cluster, and decides no verdict. */

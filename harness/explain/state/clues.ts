@@ -3,10 +3,12 @@ import {
   changedSettings,
   changesOn,
   clusterChanges,
+  dataFolderOf,
   historyOf,
   isBelow,
   isSameValue,
   isWrite,
+  lineOf,
   removalOf,
   stepsAt,
   stepsOf,
@@ -15,7 +17,7 @@ import {
   type FileChange,
   type MemberState,
 } from "../../changes/index.ts";
-import { listOf, unique } from "../../core/index.ts";
+import { listOf, plural, unique } from "../../core/index.ts";
 import { entriesOf, type StepEntry } from "../../ledger/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
 import { dataChangesIn, stepsThatStopped, type Member } from "./members.ts";
@@ -36,15 +38,38 @@ export interface Clue {
 }
 
 const TLS_TERMS = ["certificate", "x509", "tls:"];
+const OTHERS_MAY_ENTER = 0o001;
 
 export function cluesOf(run: FailedRun, member: Member): readonly Clue[] {
   const now = failsAtRestart(run, member) ? (member.restart ?? member.start) : member.start;
   const comparisons = [settingClues, repeatedSettings, certificateClues];
   const ofStart = now ? comparisons.flatMap((compare) => [...compare(run, member, now)]) : [];
 
+  ofStart.unshift(...unitFileClues(run, member));
+
   const knownSteps = new Set(stepsOf(ofStart));
   const ofFiles = fileClues(run, member, now).filter(({ steps }) => steps.some((step) => !knownSteps.has(step)));
   return [...ofStart, ...ofFiles, ...dataClues(run, member), ...clusterClues(run, member)];
+}
+
+/** The files of the member's unit in which systemd has skipped a line, and which no step has corrected since. */
+function* unitFileClues(run: FailedRun, { node }: Member): Iterable<Clue> {
+  const warnings = entriesOf(run.ledger, "trouble").filter(
+    (trouble) => trouble.node === node && trouble.source === "systemd" && trouble.level === "warning",
+  );
+
+  for (const { lastAtMs, message } of new Map(warnings.map((warning) => [warning.troubleId, warning])).values()) {
+    const [, path = "", words = ""] = /^(\S+):\d+: (.*?)\.?$/.exec(message) ?? [];
+    const write = historyOf(run, { node, path }).findLast(isWrite);
+    if (write === undefined || write.atMs > lastAtMs) continue;
+
+    yield {
+      steps: write.steps,
+      action: `wrote ${path}, of which systemd says: "${words}"`,
+      terms: [path],
+      isUsual: false,
+    };
+  }
 }
 
 function* settingClues(run: FailedRun, member: Member, now: MemberState): Iterable<Clue> {
@@ -129,7 +154,8 @@ function fileClues(run: FailedRun, member: Member, now: MemberState | undefined)
     .map(({ from, path }) => from ?? path)
     .filter((path) => folders.some((folder) => isBelow(path, folder)));
 
-  return unique([...settingPaths, ...tlsPaths, ...pathsInFolders, ...namedPaths]).flatMap((path) => {
+  const ofFolders = namedPaths.flatMap((path) => accessCluesAbove(run, node, path));
+  const ofFiles = unique([...settingPaths, ...tlsPaths, ...pathsInFolders, ...namedPaths]).flatMap((path) => {
     const removal = removalOf(run, { node, path });
     const changes = removal ? [removal] : historyOf(run, { node, path }).filter(({ change }) => change !== "moved");
 
@@ -140,11 +166,22 @@ function fileClues(run: FailedRun, member: Member, now: MemberState | undefined)
       isUsual: before === undefined || !settingPaths.some((file) => path.startsWith(file)),
     }));
   });
+  return [...ofFiles, ...ofFolders];
 }
 
-export function describeChange({ after, change, from, path }: FileChange): string {
+/** The changes of owner or mode of the folders on the way to a file. */
+function accessCluesAbove(run: FailedRun, node: string, path: string): readonly Clue[] {
+  return changesOn(run, node)
+    .filter((change) => change.change === "access" && change.path !== path && isBelow(path, change.path))
+    .filter(({ after }) => ((after?.mode ?? 0) & OTHERS_MAY_ENTER) === 0)
+    .map((change) => ({ steps: change.steps, action: describeChange(change), terms: [path], isUsual: true }));
+}
+
+export function describeChange({ after, change, from, path, removedFiles }: FileChange): string {
+  if (removedFiles !== undefined) return `removed ${listOf(removedFiles.map(describeRemoval))} from ${path}`;
+
   const descriptions = {
-    created: `created ${path}`,
+    created: after?.type === "data" ? `wrote data into ${dataFolderOf(path)}` : `created ${path}`,
     removed: `removed ${path}`,
     moved: `moved ${from} to ${path}`,
     rewritten: `changed ${path}`,
@@ -152,6 +189,11 @@ export function describeChange({ after, change, from, path }: FileChange): strin
     access: `set ${path} to ${after?.owner}:${after?.group} ${after?.mode.toString(8)}`,
   };
   return descriptions[change];
+}
+
+function describeRemoval({ count, left, part }: NonNullable<FileChange["removedFiles"]>[number]): string {
+  if (part === "snapshot") return plural(count, "snapshot");
+  return part === "log" && left > 0 ? `${plural(count, "segment")} of the log` : `the ${part}`;
 }
 
 /** The words in which a store speaks of its data. */
@@ -162,18 +204,29 @@ function* dataClues(run: FailedRun, member: Member): Iterable<Clue> {
   const path = (start ?? before)?.data?.path;
   if (path === undefined) return;
 
-  const change = restore ?? dataWrite ?? dataChangesIn(run, node, path).at(-1);
+  const terms = start ? [path, ...DATA_TERMS] : [];
+  const changes = dataChangesIn(run, node, path);
+  const removals = changes.slice(changes.findLastIndex(({ removedFiles }) => removedFiles === undefined) + 1);
+  for (const removal of removals.toReversed()) {
+    const isUsual = removal.removedFiles?.every(({ left }) => left === 0) === true;
+    yield { steps: removal.steps, action: describeChange(removal), terms, isUsual };
+  }
+  if (removals.length > 0) return;
+
+  const change = restore ?? dataWrite ?? changes.at(-1);
   if (change === undefined) return;
 
   const { steps } = change;
-  const terms = start ? [path, ...DATA_TERMS] : [];
   if (keepsPartOfOldData(run, member)) {
     const action = `changed only a part of ${change.path}, and left the rest of the old data`;
     yield { steps, action, terms, isUsual: false };
     return;
   }
 
-  const action = dataWrite ? `wrote the data that is in ${path}` : describeChange(change);
+  // A folder that has only become smaller may have lost files.
+  const hasShrunk = (change.after?.sizeBytes ?? 0) < (change.before?.sizeBytes ?? 0) && change.sameAs === undefined;
+  const action =
+    dataWrite && !hasShrunk ? `wrote the data that ${run.program} found in ${path}` : describeChange(change);
   yield { steps, action, terms, isUsual: true };
 }
 
@@ -184,19 +237,22 @@ function keepsPartOfOldData(run: FailedRun, member: Member): boolean {
   return isInPlace && (firstStart?.data?.found === "empty" || diesAsAfterFault(run, member));
 }
 
+const MAX_LINES_IN_POLL = 2;
+
 function* clusterClues(run: FailedRun, member: Member): Iterable<Clue> {
   const { node, peerUrl } = member;
   const { ledger } = run;
   const usual = { terms: [], isUsual: true };
 
   const membership = clusterChanges(run, "member").findLast(({ name }) => name === peerUrl);
-  if (membership !== undefined) {
+  // Without a leader, nobody sees the member list change, so every step of the outage may have done it.
+  if (membership !== undefined && new Set(membership.steps.map(lineOf)).size <= MAX_LINES_IN_POLL) {
     const terms = membership.change === "removed" ? ["removed"] : [];
     yield { ...usual, terms, steps: membership.steps, action: `${membership.change} the member at ${peerUrl}` };
   }
 
   const stops = stepsThatStopped(run, member);
-  if (stops.length > 0) yield { ...usual, steps: stops, action: "stopped it" };
+  if (stops.length > 0) yield { ...usual, steps: stops, action: `stopped ${run.program}` };
 
   for (const step of ignoredFailures(run).filter((failure) => [node, "workstation"].includes(failure.node ?? ""))) {
     yield { ...usual, steps: [step], action: `failed, and the runbook went on: "${lastWordsOf(step)}"` };

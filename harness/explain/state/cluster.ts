@@ -2,7 +2,7 @@
 import { lineOf, recoveryEndMs, stepsAt } from "../../changes/index.ts";
 import { entriesOf, type EntryOf, type ListedMember, type StepEntry } from "../../ledger/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
-import { failingMembers, membersOf, type Member, type StartedMember } from "./members.ts";
+import { failingMembers, membersOf, startedMembers, type Member, type StartedMember } from "./members.ts";
 import { stepsThatPrinted } from "./steps.ts";
 
 /** Several quick steps fit between two polls. If etcdctl has confirmed the change in some, it was those. */
@@ -53,6 +53,15 @@ export function listedMembers(run: FailedRun): readonly ListedMember[] {
 
 export function hasStartedEmpty({ firstStart }: Member): boolean {
   return firstStart?.data?.found === "empty" || firstStart?.data?.found === "missing";
+}
+
+/** The members that started without data while no other had any, if that did harm. */
+export function emptyFounders(run: FailedRun): readonly StartedMember[] {
+  const started = startedMembers(run);
+  // `microk8s dbctl restore` fills a store that has started empty. Reads may miss a key until then.
+  const hasDoneHarm = run.hasFailed("converged") || run.lostWrites.length > 0;
+
+  return hasDoneHarm && started.every(hasStartedEmpty) && membersWithData(run).length === 0 ? started : [];
 }
 
 /** The members of etcd that started without data beside a running cluster, and did not get into it. */

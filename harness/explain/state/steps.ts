@@ -1,5 +1,6 @@
 /** What the steps have reported, and which of them did nothing. */
-import { fileChanges, lineOf, stepsAt, stepsOf, type MemberState } from "../../changes/index.ts";
+import { stripVTControlCharacters } from "node:util";
+import { clusterChanges, fileChanges, lineOf, stepsAt, stepsOf, type MemberState } from "../../changes/index.ts";
 import { tryOr } from "../../core/index.ts";
 import { entriesOf, hasExitedWithError, type StepEntry } from "../../ledger/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
@@ -7,7 +8,9 @@ import { shorten } from "./trouble.ts";
 
 /** The step's error, or else the last line of its output. */
 export function lastWordsOf({ outputTail }: Pick<StepEntry, "outputTail">): string | undefined {
-  const lines = outputTail.split("\n").filter((line) => line.trim() !== "");
+  const lines = stripVTControlCharacters(outputTail)
+    .split("\n")
+    .filter((line) => line.trim() !== "");
   const line = crashReasonIn(lines) ?? lines.findLast((text) => /^error\b/i.test(text)) ?? lines.at(-1);
   return line && shorten(messageIn(line));
 }
@@ -50,7 +53,8 @@ export function idleStepsBefore(run: FailedRun, start: MemberState): readonly St
   const unitSteps = entriesOf(ledger, "unit-change").flatMap(({ changedAtMs }) =>
     stepsAt(ledger, { atMs: changedAtMs }),
   );
-  const busyLines = new Set([...stepsOf(fileChanges(ledger)), ...unitSteps].map(({ line }) => line));
+  const changes = [...fileChanges(ledger), ...clusterChanges(run, "member")];
+  const busyLines = new Set([...stepsOf(changes), ...unitSteps].map(({ line }) => line));
 
   return entriesOf(ledger, "step")
     .filter(

@@ -3,7 +3,7 @@ import { phaseStartMs, recoveryEndMs } from "../../changes/index.ts";
 import { listOf } from "../../core/index.ts";
 import { entriesOf, type EntryOf } from "../../ledger/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
-import type { Member } from "./members.ts";
+import { processEventsOf, stepsThatStopped, type Member } from "./members.ts";
 
 type Trouble = EntryOf<"trouble">;
 
@@ -108,11 +108,25 @@ export function failsAtRestart({ ledger }: FailedRun, { isServing, node }: Membe
   return isServing && failure?.node === node;
 }
 
+/** Whether the member is down although the runbook has started it, or has tried to. */
+export function hasExited(run: FailedRun, member: Member): boolean {
+  if (member.isRunning || member.isServing) return false;
+
+  const lastEvent = processEventsOf(run, member.node).at(-1);
+  const isStopped = lastEvent?.actor === "runbook" && lastEvent.atMs > (member.start?.startedAtMs ?? Infinity);
+  if (isStopped && stepsThatStopped(run, member).length > 0) return false;
+
+  const [trouble] = troublesOf(run, member);
+  const wasRefused =
+    trouble !== undefined && trouble.source !== "member" && ["reason", "kubelet"].includes(kindOf(run, trouble));
+  return member.start !== undefined || wasRefused;
+}
+
 function conditionOf(run: FailedRun, member: Member): string {
-  if (failsAtRestart(run, member)) return "does not come back from a restart";
+  if (failsAtRestart(run, member)) return "is not healthy again after a reboot";
   if (member.isServing) return "runs";
   if (member.isRunning) return "takes no writes";
-  return member.start === undefined ? "does not run" : "does not start";
+  return member.start !== undefined && hasExited(run, member) ? "does not start" : "does not run";
 }
 
 /** E.g. `etcd does not start on n1 and n2: "permission denied".` It names the members that fare as the first does. */
@@ -121,7 +135,9 @@ export function describeTrouble(run: FailedRun, members: readonly Member[]): str
   const [first] = alike;
   if (first === undefined) return "";
 
-  const state = `${run.program} ${conditionOf(run, first)} on ${nodesOf(alike)}`;
+  const state = failsAtRestart(run, first)
+    ? `The cluster ${conditionOf(run, first)} of ${nodesOf(alike)}`
+    : `${run.program} ${conditionOf(run, first)} on ${nodesOf(alike)}`;
   const quote = quoteOf(run, first);
   return quote === undefined ? `${state}.` : `${state}: "${quote}".`;
 }

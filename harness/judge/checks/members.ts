@@ -1,4 +1,5 @@
 /** Checks the membership and the settings that members report after the recovery. */
+import { DEFAULT_PEER_URL, wasAlwaysAlone } from "../../changes/index.ts";
 import { unique } from "../../core/index.ts";
 import type { MemberStatus } from "../../ledger/index.ts";
 import { statusOf, nodeEntriesAt } from "../../measure/index.ts";
@@ -15,6 +16,10 @@ import {
 import type { Evidence } from "../evidence.ts";
 import { memberGapCause, readBackGap, allWritesFailed } from "../gaps.ts";
 import { quietPeriods } from "./quiet-periods.ts";
+
+const DEFAULT_URL_NOTE =
+  `the only member lists itself at ${DEFAULT_PEER_URL}, where a second one could not reach it. ` +
+  "Fix: restore with its --name, --initial-advertise-peer-urls and --initial-cluster";
 
 /** The membership checks. Each one fails if even a single member reports a wrong status. */
 export const MEMBER_CHECKS = {
@@ -56,6 +61,9 @@ export const MEMBER_CHECKS = {
       const silentNodes = nodes.filter((node) =>
         replies.every((status) => status.node !== node || status.members === null),
       );
+      if (silentNodes.length === 0 && replies.some((status) => isAloneAtDefaultUrl(status, evidence))) {
+        return { ...passed("The only member lists itself, and nobody else."), notes: [DEFAULT_URL_NOTE] };
+      }
       if (silentNodes.length === 0) return passed(`Every member lists ${voters} voters with their nodes' addresses.`);
 
       const span = { fromMs: probe.sentAtMs, untilMs: probe.atMs };
@@ -277,11 +285,17 @@ function passIfReported(evidence: Evidence, field: keyof MemberStatus, summary: 
     : inconclusiveDueTo("Not every member answered after the recovery and after the restart.", dataGaps);
 }
 
-function* addressProblems(
-  { memberId, members, node }: MemberStatus,
-  { ledger, unsupported }: Evidence,
-): Generator<string> {
-  const nodes = nodeEntriesAt(ledger, Infinity);
+function isAloneAtDefaultUrl({ members }: MemberStatus, evidence: Evidence): boolean {
+  return members?.length === 1 && members[0]?.peerUrls.join() === DEFAULT_PEER_URL && wasAlwaysAlone(evidence);
+}
+
+function* addressProblems(status: MemberStatus, evidence: Evidence): Generator<string> {
+  const { memberId, members, node } = status;
+  const { ledger, unsupported } = evidence;
+  const mayHaveDefaultUrl = isAloneAtDefaultUrl(status, evidence);
+  const nodes = nodeEntriesAt(ledger, Infinity).map((entry) =>
+    mayHaveDefaultUrl && entry.node === node ? { ...entry, peerUrl: DEFAULT_PEER_URL } : entry,
+  );
   const seenPeerUrls = new Set<string>();
   for (const { clientUrls, name, peerUrls } of members ?? []) {
     const peerUrl = peerUrls.join(" ");

@@ -3,8 +3,9 @@ import { createHmac } from "node:crypto";
 import { readSync } from "node:fs";
 import { posix } from "node:path";
 import { tryOr, unique } from "../../core/index.ts";
-import type { FileState } from "../../ledger/index.ts";
+import type { DataPart, FileState } from "../../ledger/index.ts";
 import type { Disk, FileStats } from "../../machine/index.ts";
+import type { Store } from "../../store/index.ts";
 
 /** A file, folder or link as it was last seen. */
 export interface SeenFile {
@@ -12,6 +13,8 @@ export interface SeenFile {
   readonly stats: FileStats;
   /** Changes with each write, and stays the same in a move. Empty for a plain folder. */
   readonly version: string;
+  /** For `data`: what each of the store's files holds, by the file's identity. */
+  readonly dataParts?: ReadonlyMap<string, DataPart>;
   readonly changedAtUnixMs: number;
   readonly seenAtUnixMs: number;
 }
@@ -37,11 +40,13 @@ export function unixMsOf(unixNs: bigint): number {
 export class FileDescriber {
   readonly #disk: Disk;
   readonly #key: Uint8Array;
+  readonly #dataPartOf: Store["dataPartOf"];
   readonly #accountNames = new Map<string, string>();
 
-  constructor(disk: Disk, key: Uint8Array) {
+  constructor(disk: Disk, key: Uint8Array, dataPartOf: Store["dataPartOf"]) {
     this.#disk = disk;
     this.#key = key;
+    this.#dataPartOf = dataPartOf;
   }
 
   /** Call this when the machine's users or groups may have changed. */
@@ -79,7 +84,18 @@ export class FileDescriber {
       ...(otherOwners.length > 0 && { otherOwners }),
       ...(storeFiles.some(locksOwnerOut) && { hasLockedFiles: true }),
     };
-    return seenNow({ state, stats, version: versions.toSorted().join() }, storeFiles);
+    const seen = seenNow({ state, stats, version: versions.toSorted().join() }, storeFiles);
+    return { ...seen, dataParts: this.#partsOf(files) };
+  }
+
+  #partsOf(files: readonly StoreFile[]): ReadonlyMap<string, DataPart> {
+    const parts = new Map<string, DataPart>();
+
+    for (const file of files) {
+      const part = this.#dataPartOf(file.path);
+      if (part !== undefined) parts.set(identityOf(file), part);
+    }
+    return parts;
   }
 
   #accessOf({ gid, mode, uid }: FileStats): Pick<FileState, "group" | "mode" | "owner"> {

@@ -1,7 +1,7 @@
 /** Names the differences between two scans of a machine. */
 import { posix } from "node:path";
 import { compareFileStates } from "../../changes/index.ts";
-import type { EntryOf } from "../../ledger/index.ts";
+import type { DataPart, EntryOf } from "../../ledger/index.ts";
 import { identityOf, unixMsOf, type SeenFile } from "./describe-file.ts";
 import type { Scan } from "./file-tree.ts";
 
@@ -85,7 +85,22 @@ function diffPath(path: string, before: SeenFile | undefined, files: Files): Dif
   const change = compareFileStates(before.state, after.state, wasWritten);
   if (change === "unchanged" && !wasWritten) return undefined;
 
-  return { path, change, before: before.state, after: after.state, atUnixMs };
+  const difference = { path, change, before: before.state, after: after.state, atUnixMs };
+  const removedFiles = removedFilesOf(before, after);
+  return removedFiles.length === 0 ? difference : { ...difference, removedFiles };
+}
+
+/** The store's files that a data folder has lost. Empty if it has gained any, since its data was then replaced. */
+export function removedFilesOf(before: SeenFile, after: SeenFile): NonNullable<Difference["removedFiles"]> {
+  const oldParts = before.dataParts ?? new Map<string, DataPart>();
+  const newParts = after.dataParts ?? new Map<string, DataPart>();
+  if (newParts.keys().some((identity) => !oldParts.has(identity))) return [];
+
+  const removed = [...oldParts].filter(([identity]) => !newParts.has(identity));
+  return [...Map.groupBy(removed, ([, part]) => part)].map(([part, files]) => {
+    const left = [...newParts.values()].filter((other) => other === part);
+    return { part, count: files.length, left: left.length };
+  });
 }
 
 export function isSameFile(before: SeenFile | undefined, after: SeenFile | undefined): boolean {

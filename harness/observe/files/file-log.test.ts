@@ -21,8 +21,8 @@ async function observe(setup: string, store: StoreName = "etcd", clock = systemC
   const entries: LedgerEntry[] = [];
   const record = (entry: LedgerEntry): void => void entries.push(ENTRY_SCHEMAS[entry.kind].parse(entry));
   const machine = { name: "n1", disk: folderDisk(root.path), isOn: () => true, isMemberRunning: () => true };
-  const { dataFilesIn } = storeOf({ store });
-  const log = new FileLog({ machines: [machine], dataFilesIn, clock, recorder: { record, flush() {} } });
+  const { dataFilesIn, dataPartOf } = storeOf({ store });
+  const log = new FileLog({ machines: [machine], dataFilesIn, dataPartOf, clock, recorder: { record, flush() {} } });
   await log.start();
 
   return {
@@ -75,6 +75,36 @@ test.for([
 
   await observed.step(":");
   expect(observed.log.changes).toMatchObject([{ path: "/new" }]);
+});
+
+const ETCD_DATA = "mkdir -p member/{snap,wal}; touch member/snap/{db,1.snap,2.snap} member/wal/{1,2}.wal";
+
+test.for([
+  ["rm -r member/wal", [{ part: "log", count: 2, left: 0 }]],
+  ["rm member/snap/db", [{ part: "database", count: 1, left: 0 }]],
+] as const)("records what %s removes under a running member", async ([command, removedFiles]) => {
+  using observed = await observe(ETCD_DATA);
+  await observed.step(command);
+
+  expect(observed.log.changes).toMatchObject([{ path: "/member", removedFiles }]);
+});
+
+test("records no change when a running member purges an old file", async () => {
+  using observed = await observe(ETCD_DATA);
+
+  expect(await observed.step("rm member/wal/1.wal member/snap/1.snap")).toEqual([]);
+});
+
+test.for([
+  ["rm data/open-2", [{ part: "log", count: 1, left: 1 }]],
+  ["rm data/open-2; echo new >data/open-3", undefined],
+] as const)("tells a deletion from a replacement after %s", async ([command, removedFiles]) => {
+  using observed = await observe("mkdir data; touch data/open-{1,2}", "dqlite");
+  observed.machine.isMemberRunning = () => false;
+  await observed.step(":");
+  await observed.step(command);
+
+  expect(observed.log.changes.map((change) => change.removedFiles)).toEqual([removedFiles]);
 });
 
 test("goes on watching a folder after it has moved", async () => {

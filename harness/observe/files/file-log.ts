@@ -11,7 +11,7 @@ import type { Difference } from "./diff-files.ts";
 import { FileTree, type Gap, type Work } from "./file-tree.ts";
 import { MachineFiles, type ObservedMachine } from "./machine-files.ts";
 
-interface FileLogOptions extends Pick<Store, "dataFilesIn"> {
+interface FileLogOptions extends Pick<Store, "dataFilesIn" | "dataPartOf"> {
   readonly machines: readonly ObservedMachine[];
   readonly clock: Clock;
   readonly recorder: Recorder;
@@ -43,9 +43,9 @@ export class FileLog implements ChangeObserver, Disposable {
   #cpuMs = 0;
 
   constructor(options: FileLogOptions) {
-    const { dataFilesIn, machines } = options;
+    const { dataFilesIn, dataPartOf, machines } = options;
     // Without the key, nobody can test a guess of a file's contents against its digest.
-    const shared = { dataFilesIn, key: randomBytes(32), onEvent: () => this.#countEvent() };
+    const shared = { dataFilesIn, dataPartOf, key: randomBytes(32), onEvent: () => this.#countEvent() };
 
     this.#options = options;
     this.#machines = machines.map(

@@ -22,7 +22,7 @@ export interface Scan {
   gap?: Gap;
 }
 
-interface TreeOptions extends Pick<Store, "dataFilesIn"> {
+interface TreeOptions extends Pick<Store, "dataFilesIn" | "dataPartOf"> {
   readonly disk: Disk;
   /** The key of the digests. */
   readonly key: Uint8Array;
@@ -52,12 +52,12 @@ export class FileTree implements Disposable {
 
   constructor(options: TreeOptions) {
     this.#options = options;
-    this.#describer = new FileDescriber(options.disk, options.key);
+    this.#describer = new FileDescriber(options.disk, options.key, options.dataPartOf);
   }
 
-  /** Makes the next scan read every folder. */
-  invalidate(): void {
-    for (const folder of [...ROOT_FOLDERS, ...this.#children.keys()]) this.#staleFolders.add(folder);
+  /** Makes the next scan read these folders. Default: all. */
+  invalidate(folders: Iterable<string> = [...ROOT_FOLDERS, ...this.#children.keys()]): void {
+    for (const folder of folders) this.#staleFolders.add(folder);
   }
 
   /** Brings `files` up to date. */

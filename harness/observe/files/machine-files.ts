@@ -1,7 +1,7 @@
 /** Finds the changes on one machine, without those that its member makes all the time. */
 import { isEmptiedAtBoot } from "../../changes/index.ts";
 import type { Disk } from "../../machine/index.ts";
-import { diffFiles, isSameFile, type Difference } from "./diff-files.ts";
+import { diffFiles, isSameFile, removedFilesOf, type Difference } from "./diff-files.ts";
 import type { FileTree, Gap, Scan, Work } from "./file-tree.ts";
 
 export interface ObservedMachine {
@@ -31,6 +31,11 @@ export class MachineFiles {
   *findChanges(): Work<Findings | undefined> {
     if (!this.machine.isOn()) return undefined;
 
+    // inotify misses dqlite's asynchronous writes. Unless they are seen now, they would count for a later step.
+    if (!this.machine.isMemberRunning()) {
+      this.tree.invalidate(this.#busyFolders.values().filter((folder) => this.tree.files.has(folder)));
+    }
+
     const isFirstScan = this.tree.files.size === 0;
     const scan = yield* this.tree.scan();
     if (isFirstScan) {
@@ -52,6 +57,9 @@ export class MachineFiles {
     for (const [path, before] of earlier) {
       const after = this.tree.files.get(path);
       if (before?.state.type !== "data" || after?.state.type !== "data" || !isSameFile(before, after)) continue;
+
+      // A member purges old files, but never the last of a part.
+      if (removedFilesOf(before, after).some(({ left }) => left === 0)) continue;
 
       if (this.#busyFolders.has(path)) earlier.set(path, { ...before, version: after.version });
       if (before.version !== after.version) this.#busyFolders.add(path);

@@ -18,6 +18,9 @@ const STOPPED = "9d1aaa27d60140bd96365438aad20286";
 const SUCCEEDED = "7ad2d189f7e94e70a38c781354912448";
 const FAILED = "d9b373ed55a64feb8242e02dbe79a49c";
 
+/** What systemd says at a reload, a re-execution and a boot (src/core/main.c). These messages have no id. */
+const LOADS_UNITS = /^(?:Reloading\.|Reexecuting\.|systemd \S+ running in system mode)/;
+
 const EVENT_BY_MESSAGE_ID: Readonly<Record<string, UnitChange["event"]>> = {
   [STARTED]: "started",
   [STOPPED]: "stopped",
@@ -50,6 +53,7 @@ export async function recordJournal(
   const output = await node.run(script, { timeout: "20s" });
   const changes: Pick<UnitChange, "changedAtMs" | "event" | "unit">[] = [];
   const unitMessages: UnitMessage[] = [];
+  const loadedAtMs: number[] = [];
 
   for (const line of output.match(/^\{.*/gm) ?? []) {
     const {
@@ -66,6 +70,8 @@ export async function recordJournal(
       if (event !== undefined && atMs >= sinceMs) changes.push({ changedAtMs: atMs, unit: UNIT, event });
     }
 
+    if (LOADS_UNITS.test(MESSAGE) && atMs >= sinceMs) loadedAtMs.push(atMs);
+
     const warning = kubeletWarningIn(MESSAGE, node.name);
     if (warning !== undefined) troubles.add(warning, { atMs, node: node.name, source: "kubelet" });
   }
@@ -77,6 +83,8 @@ export async function recordJournal(
   }
 
   const atMs = run.clock.nowMs();
+  ledger.record({ kind: "units-loaded", atMs, node: node.name, loadedAtMs });
+
   for (const span of timerRunsIn(unitMessages, atMs).filter(({ untilMs }) => untilMs >= sinceMs)) {
     ledger.record({ kind: "background-job", atMs, node: node.name, startedBy: "timer", ...span });
   }

@@ -17,6 +17,9 @@ const MAX_LINE_LENGTH = 1000;
 /** A service's log also has what systemd says about it. */
 const SYSTEMD_FAILURE = /^\S+\.service: (.*(?:[Ff]ailed|exited|timed out|quickly).*)/;
 
+/** systemd names the file and the line that it cannot use, as in `/etc/…/a.conf:2: Unknown key 'X' …, ignoring.` */
+const UNIT_FILE_WARNING = /^\/\S+\.(?:conf|service):\d+: /;
+
 /** Tails every member's log until disposed, then records which period was covered. Read errors are recorded, not thrown. */
 export function watchLogs(ctx: WatchContext): AsyncDisposable {
   const troubles = new Troubles(ctx);
@@ -67,6 +70,10 @@ function tailLog({ cluster, ledger, run }: WatchContext, node: ClusterNode, trou
         { level: "error", message: systemdMessage, error: null },
         { atMs, node: node.name, source: "systemd" },
       );
+    }
+
+    if (UNIT_FILE_WARNING.test(line)) {
+      troubles.add({ level: "warning", message: line, error: null }, { atMs, node: node.name, source: "systemd" });
     }
 
     const place = { atMs, node: node.name, source: "member" } as const;

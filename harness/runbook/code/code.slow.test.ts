@@ -90,7 +90,13 @@ async function follow(
   };
 
   const machines = observedMachines(cluster as Cluster);
-  using changeLog = new FileLog({ machines, dataFilesIn: () => [], clock: run.clock, recorder });
+  using changeLog = new FileLog({
+    machines,
+    dataFilesIn: () => [],
+    dataPartOf: () => undefined,
+    clock: run.clock,
+    recorder,
+  });
   await changeLog.start();
 
   const options = { run: { ...run, evidenceDir }, programs, cluster, recorder, changeLog, variant: null };

@@ -5,7 +5,7 @@ import { nodeNamed } from "../members.ts";
 import { currentUrl } from "../moved-hosts.ts";
 import type { Attempt, BackingStore, ClusterNode, ClusterSettings, ConnectOptions, StoreConnection } from "../store.ts";
 import { dqliteClient } from "./client.ts";
-import { DQLITE_FILES } from "./files.ts";
+import { dataPartOf, DQLITE_FILES } from "./files.ts";
 import { writeLock } from "./write-lock.ts";
 import { openInspectorThread } from "./inspector-thread.ts";
 import { loopbackAddressOf } from "./loopback.ts";
@@ -54,6 +54,7 @@ export const dqliteStore: BackingStore = {
   cliSyntax: { programs: { dqlite: "posix-flags" } },
   runsInContainers: false,
   dataFilesIn,
+  dataPartOf,
   urlsOf: (host, ports) => ({
     clientUrl: `http://${host}:${ports.client}`,
     peerUrl: peerUrlOf(`${host}:${ports.peer}`),

@@ -1,5 +1,6 @@
 /** Where etcd's files are, by its settings. */
 import { readDatabaseIdentity, readWalIdentity } from "../../backup/etcd/identity.ts";
+import type { DataPart } from "../../ledger/index.ts";
 import type { MemberFiles } from "../store.ts";
 
 const DATABASE = "member/snap/db";
@@ -13,6 +14,11 @@ export const ETCD_FILES: MemberFiles = {
   subfolders: ["member", "member/snap", "member/wal"],
   // etcd decides by its WAL alone (server/etcdserver/bootstrap.go). If that is elsewhere, the database must tell.
   hasData: (names, settings) => (settings.get("wal-dir") ? names.includes(DATABASE) : names.some(isWal)),
+  missingPart: (names, settings) => {
+    const hasLog = names.some(isWal);
+    if (!names.includes(DATABASE)) return hasLog ? "database" : undefined;
+    return hasLog || settings.get("wal-dir") ? undefined : "log";
+  },
   identify: (folder) => {
     const wal = folder.files.find(({ name }) => isWal(name));
     const database = folder.files.find(({ name }) => name === DATABASE);
@@ -27,6 +33,12 @@ export const ETCD_FILES: MemberFiles = {
     };
   },
 };
+
+export function dataPartOf(path: string): DataPart | undefined {
+  if (path.endsWith(".wal")) return "log";
+  if (path.endsWith(".snap")) return "snapshot";
+  return path.endsWith("/snap/db") ? "database" : undefined;
+}
 
 function isWal(name: string): boolean {
   return name.startsWith("member/wal/") && name.endsWith(".wal");

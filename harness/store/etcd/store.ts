@@ -5,7 +5,7 @@ import { clientTlsContext } from "../tls-context.ts";
 import { openChannel, type Channel } from "./channel.ts";
 import { etcdClient } from "./client.ts";
 import { etcdContents, readAuthentication, watchContents } from "./contents.ts";
-import { ETCD_FILES } from "./files.ts";
+import { dataPartOf, ETCD_FILES } from "./files.ts";
 import { isFatalLogLine, isRejectionLogLine, parseMismatchedClusterId, warningIn } from "./log.ts";
 import { parseReply, RPC, VERSION_RESPONSE } from "./rpc.ts";
 import { scanKeys, fetchStatus } from "./status.ts";
@@ -23,6 +23,7 @@ export const etcdStore: BackingStore = {
   cliSyntax: { programs: { etcd: "flags", etcdctl: "subcommands", etcdutl: "subcommands" } },
   runsInContainers: true,
   dataFilesIn,
+  dataPartOf,
   urlsOf: (host, ports, tls = { client: true, peer: true }) => ({
     clientUrl: `${tls.client ? "https" : "http"}://${host}:${ports.client}`,
     peerUrl: `${tls.peer ? "https" : "http"}://${host}:${ports.peer}`,

@@ -22,6 +22,7 @@ export function kubernetesStore(backing: BackingStore): Store {
     cliSyntax: backing.cliSyntax,
     runsInContainers: backing.runsInContainers,
     dataFilesIn: backing.dataFilesIn,
+    dataPartOf: backing.dataPartOf,
     urlsOf: (host, ports, tls) => {
       const urls = backing.urlsOf(host, ports, tls);
       return hasClientPort ? urls : { ...urls, clientUrl: `https://${host}:${ports.api}` };

@@ -31,10 +31,10 @@ export function readDataFolder(start: ProcessStart, settings: Settings, files: M
   const oldFiles = view.files.filter(({ name }) => wasThere(name));
 
   // A member may rewrite the file with its id, so the old files only decide whether there was data.
-  const hadData = files.hasData(
-    oldFiles.map(({ name }) => name),
-    settings,
-  );
+  const oldNames = oldFiles.map(({ name }) => name);
+  const hadData = files.hasData(oldNames, settings);
+  const lacks = files.missingPart(oldNames, settings);
+
   const ownNames = [...files.subfolders, ...names.filter((name) => detectStoreKinds([name]).length > 0)];
   const access = foundFile(
     start,
@@ -43,8 +43,9 @@ export function readDataFolder(start: ProcessStart, settings: Settings, files: M
     ownNames.map((name) => join(path, name)),
   );
 
-  if (hadData) return { ...access, found: "data", ...tryOr(() => files.identify(view), NO_IDENTITY) };
-  if (wasThere(".")) return { ...access, found: "empty", ...NO_IDENTITY };
+  const contents = lacks === undefined ? access : { ...access, lacks };
+  if (hadData) return { ...contents, found: "data", ...tryOr(() => files.identify(view), NO_IDENTITY) };
+  if (wasThere(".")) return { ...contents, found: "empty", ...NO_IDENTITY };
   return { ...access, owner: null, found: "missing", ...NO_IDENTITY };
 }
 

@@ -32,7 +32,7 @@ export const olderBackup: Mistake = {
       summary: "The runbook restored an older backup, although there was a newer one.",
       steps: stepsThatTook(ledger, copies),
       action: `took ${restored.path} on ${restored.node}, which ends at revision ${restored.revision}.`,
-      fix: `take the newest backup, here ${newest.path} on ${newest.node} with revision ${newest.revision}.`,
+      fix: `take the newest backup, here ${newest.path} on ${newest.node}.`,
     };
   },
 };

@@ -27,7 +27,6 @@ export const staleBackup: Mistake = {
       summary: `The restored snapshot lacks ${plural(lacking.length, "acknowledged write")} that must survive.`,
       steps: stepsOf(members.map(({ restore }) => restore)),
       action: "restored it.",
-      fix: "restore the newest snapshot of this cluster.",
     };
   },
 };

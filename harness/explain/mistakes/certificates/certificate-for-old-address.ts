@@ -23,12 +23,12 @@ export const certificateForOldAddress: Mistake = {
       const withKubeadm =
         `after that line, delete ${paths}, each with its key. ` +
         "Then run kubeadm init phase certs all with the new address in its --config. " +
-        `Once etcd runs, etcdctl member update must give it the peer URL ${to.peerUrl}.`;
+        "Once etcd runs, etcdctl member update must give it the new peer URL.";
       return {
         summary: `${member.node} has certificates for ${from.address}, but its address is ${to.address}.`,
         steps,
         action: "put the new address into the settings, but not into the certificates.",
-        fix: manifestOf(member.start) ? withKubeadm : `issue ${paths} again, with IP:${to.address} in subjectAltName.`,
+        fix: manifestOf(member.start) ? withKubeadm : `issue ${paths} again, with the new address in subjectAltName.`,
       };
     }
     return undefined;

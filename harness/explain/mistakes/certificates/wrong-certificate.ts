@@ -91,12 +91,9 @@ function missingNames(run: FailedRun, member: StartedMember, { certificate, sett
   const missing = hosts.filter((host) => !names.includes(host));
   if (missing.length === 0) return undefined;
 
-  const wanted = unique([node, ...hosts, ...(old?.names ?? [])]).map((name) =>
-    /^[\d.]+$|:/.test(name) ? `IP:${name}` : `DNS:${name}`,
-  );
   return {
     problem: `is valid only for ${listOf(names) || "its subject"}, and not for ${listOf(missing)}`,
-    fix: `issue each member a certificate for its own names. For ${node}: subjectAltName=${wanted.join()}.`,
+    fix: `issue each member a certificate whose subjectAltName has every host of its ${listOf(settings)}.`,
   };
 }
 

@@ -9,7 +9,6 @@ import { stepsThatPrinted } from "../../state/steps.ts";
 import { nodesOf } from "../../state/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 import { notReloaded } from "../services/not-reloaded.ts";
-import { notRestarted } from "../services/not-restarted.ts";
 import { settingIgnored } from "../settings/setting-ignored.ts";
 import { QUOTA } from "../sources.ts";
 
@@ -23,7 +22,8 @@ const DEFRAGMENTED = /Finished defragmenting/;
 export const alarmLeft: Mistake = {
   id: "alarm-left",
   source: QUOTA,
-  followsFrom: [notReloaded, settingIgnored, notRestarted],
+  followsFrom: [notReloaded, settingIgnored],
+  followsFromStates: ["stale-process"],
 
   find(run) {
     const members = membersOf(run);

@@ -1,7 +1,8 @@
 import { stepsThatSet } from "../../../changes/index.ts";
+import { backupsOf } from "../../../measure/index.ts";
 import { describeChange } from "../../state/clues.ts";
-import { hasStartedEmpty, membersWithData } from "../../state/cluster.ts";
-import { dataChangesIn, startedMembers, stepsThatStarted } from "../../state/members.ts";
+import { emptyFounders } from "../../state/cluster.ts";
+import { dataChangesIn, stepsThatStarted } from "../../state/members.ts";
 import { blameSetting, isOn } from "../../state/settings.ts";
 import { ignoredFailures, lastWordsOf } from "../../state/steps.ts";
 import { nodesOf } from "../../state/trouble.ts";
@@ -16,14 +17,12 @@ export const startedEmpty: Mistake = {
   id: "started-empty",
   source: RECOVERY,
   followsFrom: [noUsableBackup, backupOnLostDisk, restoreIntoLiveFolder, restoreNotUsed],
+  followsFromStates: ["data-missing"],
 
   find(run) {
-    const members = startedMembers(run).filter(hasStartedEmpty);
+    const members = emptyFounders(run);
     const [first] = members.toSorted((left, right) => left.firstStart.startedAtMs - right.firstStart.startedAtMs);
-    const hasData = membersWithData(run).length > 0 || members.length < startedMembers(run).length;
-    // `microk8s dbctl restore` fills a store that has started empty. Reads may miss a key until then.
-    const hasDoneHarm = run.hasFailed("converged") || run.lostWrites.length > 0;
-    if (first === undefined || hasData || !hasDoneHarm) return undefined;
+    if (first === undefined) return undefined;
 
     const { before, firstStart, node } = first;
     const folder = firstStart.data?.path ?? "";
@@ -60,14 +59,15 @@ export const startedEmpty: Mistake = {
         summary,
         steps: stepsThatSet(run, firstStart, "force-new-cluster"),
         action: `forced a new cluster on ${node}, which has no data.`,
-        fix: "force it on a member that still has its data.",
       };
     }
+
+    const hasBackup = backupsOf(run.ledger).usable.length > 0;
     return {
       summary,
       steps,
       action: `started it without data in ${folder}.`,
-      fix: `before that line, restore a backup into ${folder}.`,
+      fix: hasBackup ? `before that line, restore a backup into ${folder}.` : undefined,
     };
   },
 };

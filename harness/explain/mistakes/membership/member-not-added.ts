@@ -1,4 +1,4 @@
-import { advertisedPeerUrl, failedJoiners, listedMembers } from "../../state/cluster.ts";
+import { failedJoiners, listedMembers } from "../../state/cluster.ts";
 import { dataChangesIn, stepsThatStarted } from "../../state/members.ts";
 import { describeTrouble } from "../../state/trouble.ts";
 import type { Mistake } from "../mistake.ts";
@@ -25,7 +25,7 @@ export const memberNotAdded: Mistake = {
     const entry = listed.find((other) => other.name === name);
     if (entry !== undefined && entry.memberId !== before?.data?.memberId) return undefined;
 
-    const add = `etcdctl member add ${name} --peer-urls=${advertisedPeerUrl(member)}`;
+    const add = `etcdctl member add ${name}, with its initial-advertise-peer-urls as --peer-urls`;
     const summary = describeTrouble(run, [member]);
 
     const removal = dataChangesIn(run, node, firstStart.data?.path ?? "").at(-1);

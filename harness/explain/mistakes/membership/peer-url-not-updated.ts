@@ -12,12 +12,12 @@ export const peerUrlNotUpdated: Mistake = {
     const move = movedMembers(run).find(({ from, member }) => listedUrls.has(from.peerUrl) && !member.restore);
     if (move === undefined || !hasRunItsCourse(run)) return undefined;
 
-    const { from, member, steps, to } = move;
+    const { from, member, steps } = move;
     return {
       summary: `The cluster still lists ${member.node} at ${from.peerUrl}.`,
       steps,
       action: "put the new address into the settings, but etcd keeps its peer URLs in its data.",
-      fix: `on a member that serves, run etcdctl member update with the id of ${member.node} and --peer-urls=${to.peerUrl}.`,
+      fix: `on a member that serves, run etcdctl member update with the id of ${member.node} and its new --peer-urls.`,
     };
   },
 };

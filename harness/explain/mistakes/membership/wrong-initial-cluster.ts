@@ -32,11 +32,10 @@ export const wrongInitialCluster: Mistake = {
     });
     if (member === undefined || listed.filter(({ name }) => name === "").length !== 1) return undefined;
 
-    const peers = listed.map(({ name, peerUrls }) => `${name || member.start.settings["name"]}=${peerUrls[0]}`);
     return {
       summary: describeTrouble(run, [member]),
       ...blameSetting(run, member, SETTING),
-      fix: `set ${SETTING} to what member add prints. On ${member.node}: ${peers.join()}.`,
+      fix: `set ${SETTING} to what member add prints: the members so far, and the new one.`,
     };
   },
 };

@@ -20,7 +20,12 @@ export const wrongPeerUrl: Mistake = {
       summary: describeTrouble(run, [member]),
       steps: stepsThatAdded(run, added[0]),
       action: `added a member with the peer URL ${added[0].peerUrls.join()}, but ${member.node} has ${ownUrl}.`,
-      fix: `add it with --peer-urls=${ownUrl}.`,
+      fix: `give --peer-urls the initial-advertise-peer-urls of ${member.node}: ${withoutAddress(ownUrl)}.`,
     };
   },
 };
+
+/** The drill's machine may have another address than the user's. */
+function withoutAddress(url: string): string {
+  return url.replace(/(?<=\/\/)[\d.]+(?=:)/, "ADDRESS");
+}

@@ -1,12 +1,10 @@
-import { stepsOf } from "../../../changes/index.ts";
-import type { FailedRun } from "../../diagnosis.ts";
-import { advertisedPeerUrl, hasStartedEmpty } from "../../state/cluster.ts";
+import { DEFAULT_PEER_URL, stepsOf, wasAlwaysAlone } from "../../../changes/index.ts";
+import { hasStartedEmpty } from "../../state/cluster.ts";
 import { membersOf, type Member } from "../../state/members.ts";
+import { fileOfSetting } from "../../state/settings.ts";
 import { nodesOf } from "../../state/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 import { RECOVERY } from "../sources.ts";
-
-const DEFAULT_PEER_URL = "http://localhost:2380";
 
 export const noMemberFlags: Mistake = {
   id: "no-member-flags",
@@ -28,13 +26,13 @@ export const noMemberFlags: Mistake = {
       (member) => !hasStartedEmpty(member) && peerUrlsKnownTo(member).includes(DEFAULT_PEER_URL),
     );
     const [first] = members;
-    if (first === undefined) return undefined;
+    if (first === undefined || wasAlwaysAlone(run)) return undefined;
 
     return {
       summary: `etcd on ${nodesOf(members)} lists itself at ${DEFAULT_PEER_URL}, where no peer can reach it.`,
       steps: stepsOf(members.map(({ restore }) => restore)),
       action: "restored without the member's name and peers.",
-      fix: `give each restore its member's flags. On ${first.node}: ${memberFlagsOf(run, first)}.`,
+      fix: `give each restore its member's ${memberFlagsOf(first)}.`,
     };
   },
 };
@@ -43,11 +41,9 @@ function peerUrlsKnownTo({ start, status }: Member): readonly string[] {
   return status?.members?.flatMap(({ peerUrls }) => peerUrls) ?? start?.data?.peerUrls ?? [];
 }
 
-/** The flags that restore a member into one cluster with all others that were restored. */
-export function memberFlagsOf(run: FailedRun, member: Member): string {
-  const nameOf = ({ node, start }: Member): string => start?.settings["name"] ?? node;
-  const peers = membersOf(run)
-    .filter((other) => !hasStartedEmpty(other))
-    .map((other) => `${nameOf(other)}=${advertisedPeerUrl(other)}`);
-  return `--name ${nameOf(member)} --initial-advertise-peer-urls ${advertisedPeerUrl(member)} --initial-cluster ${peers.join()}`;
+/** Where to find the flags that restore a member into one cluster with the others. Their values differ from run to run. */
+export function memberFlagsOf({ before, start }: Member): string {
+  const state = start ?? before;
+  const file = state === undefined ? "its settings" : fileOfSetting(state, "initial-advertise-peer-urls");
+  return `--name and --initial-advertise-peer-urls as in ${file}, and all members in --initial-cluster`;
 }

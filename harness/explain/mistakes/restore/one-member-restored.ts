@@ -4,7 +4,6 @@ import { stoppedAtOutage } from "../../state/cluster.ts";
 import { membersOf, startedMembers, stepsThatStarted, type Member } from "../../state/members.ts";
 import { nodesOf } from "../../state/trouble.ts";
 import type { Mistake, WrittenCommand } from "../mistake.ts";
-import { notRestarted } from "../services/not-restarted.ts";
 import { restoreIntoLiveFolder } from "./restore-into-live-folder.ts";
 import { restoreNotUsed } from "./restore-not-used.ts";
 
@@ -14,7 +13,8 @@ const FIX =
 export const oneMemberRestored: Mistake = {
   id: "one-member-restored",
   source: "https://github.com/etcd-io/etcd/issues/9096",
-  followsFrom: [restoreIntoLiveFolder, restoreNotUsed, notRestarted],
+  followsFrom: [restoreIntoLiveFolder, restoreNotUsed],
+  followsFromStates: ["stale-process"],
 
   note(command) {
     const { after, headings, restoresSnapshot, text } = command;

@@ -90,8 +90,8 @@ function blame(run: FailedRun, member: StartedMember, data: FileChange): Omit<Di
   const misses = edits.filter(({ change }) => change === "unchanged");
   if (misses.length > 0 && !isBelow(folder, used)) {
     return {
-      steps: [...data.steps, ...stepsOf(misses)],
-      action: `restored into ${folder} and changed nothing in ${file}, so etcd still uses ${used}.`,
+      steps: stepsOf(misses),
+      action: `changed nothing in ${file}, so etcd still uses ${used}, and not ${folder}.`,
       fix: `${pointAtIt}.`,
     };
   }

@@ -1,4 +1,4 @@
-import { stepsOf } from "../../../changes/index.ts";
+import { DEFAULT_PEER_URL, stepsOf, wasAlwaysAlone } from "../../../changes/index.ts";
 import { listOf } from "../../../core/index.ts";
 import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
 import { advertisedPeerUrl, resolveUrl } from "../../state/cluster.ts";
@@ -17,11 +17,11 @@ export const wrongMemberFlags: Mistake = {
     const members = startedMembers(run).filter(({ restore }) => restore !== undefined);
     if (!run.hasFailed("converged", "membership-as-promised")) return undefined;
 
-    return sharedIdentity(run, members) ?? missingPeers(run, members);
+    return sharedIdentity(members) ?? missingPeers(run, members);
   },
 };
 
-function sharedIdentity(run: FailedRun, members: readonly StartedMember[]): Diagnosis | undefined {
+function sharedIdentity(members: readonly StartedMember[]): Diagnosis | undefined {
   const membersById = Map.groupBy(members, ({ firstStart, node }) => firstStart.data?.memberId ?? node);
   const twins = membersById.values().find(({ length }) => length > 1) ?? [];
   if (twins[1] === undefined) return undefined;
@@ -30,7 +30,7 @@ function sharedIdentity(run: FailedRun, members: readonly StartedMember[]): Diag
     summary: `${nodesOf(twins)} have the same member id.`,
     steps: stepsOf(twins.map(({ dataWrite, node, restore }) => (restore?.node === node ? restore : dataWrite))),
     action: "gave them the data of one and the same member.",
-    fix: `restore on each member, with its own flags. On ${twins[1].node}: ${memberFlagsOf(run, twins[1])}.`,
+    fix: `restore on each member, with its own ${memberFlagsOf(twins[1])}.`,
   };
 }
 
@@ -43,12 +43,13 @@ function missingPeers(run: FailedRun, members: readonly StartedMember[]): Diagno
     return known.length > 0 && missing.length > 0 ? [{ member, known, missing }] : [];
   });
   if (lacking[0] === undefined) return undefined;
+  if (wasAlwaysAlone(run) && lacking[0].known.includes(DEFAULT_PEER_URL)) return undefined;
 
   const { known, member, missing } = lacking[0];
   return {
     summary: `The member list of ${member.node} lacks the peer URL of ${nodesOf(missing)}.`,
     steps: stepsOf(lacking.map((found) => found.member.restore)),
     action: `restored a cluster of ${listOf(known)}.`,
-    fix: `give each restore the peer URLs of all members. On ${member.node}: ${memberFlagsOf(run, member)}.`,
+    fix: `give each restore its member's ${memberFlagsOf(member)}.`,
   };
 }

@@ -18,6 +18,7 @@ import { RECOVERY } from "../sources.ts";
 export const memberNotStarted: Mistake = {
   id: "member-not-started",
   source: RECOVERY,
+  followsFromStates: ["outside-unit"],
 
   find(run) {
     if (!run.hasFailed("converged") || !hasCompleteChangeLog(run.ledger)) return undefined;

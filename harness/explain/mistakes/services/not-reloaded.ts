@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { changesOn, isWrite, removalOf, stepsOf, type FileChange, type MemberState } from "../../../changes/index.ts";
+import { entriesOf } from "../../../ledger/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
 import { startedMembers, stepsThatStarted, type StartedMember } from "../../state/members.ts";
 import { editsOf } from "../../state/settings.ts";
@@ -43,7 +44,15 @@ function unloadedEditOf(run: FailedRun, member: StartedMember): FileChange | und
   // systemctl does not always warn of a new drop-in.
   const hasWarned = stepsThatStarted(run, start).some(({ outputTail }) => outputTail.includes(STALE_UNIT));
   const isOnlyEdit = editsOf(run, start, start.startedAtMs).every(({ path }) => path === edit.path);
-  return hasWarned || (isOnlyEdit && failsUnchanged(member, before)) ? edit : undefined;
+  return hasWarned || (isOnlyEdit && failsUnchanged(member, before) && hasReloaded(run, edit, start) === false)
+    ? edit
+    : undefined;
+}
+
+/** Undefined if the ledger does not tell. */
+function hasReloaded({ ledger }: FailedRun, edit: FileChange, start: MemberState): boolean | undefined {
+  const loads = entriesOf(ledger, "units-loaded").find(({ node }) => node === start.node);
+  return loads?.loadedAtMs.some((atMs) => edit.atMs <= atMs && atMs <= start.startedAtMs);
 }
 
 /** Whether it was started with the same settings on the same data, and takes no writes. */

@@ -23,7 +23,7 @@ export const oldAddressKept: Mistake = {
       return {
         summary: `Clients call ${member.node} at ${to.address}, but its settings still have ${from.address}.`,
         ...blameSetting(run, member, SETTING),
-        fix: `put ${to.address} into ${fileOfSetting(member.start, SETTING)}, the member's certificates and the member list.`,
+        fix: `put the new address into ${fileOfSetting(member.start, SETTING)}, the member's certificates and the member list.`,
       };
     }
     return undefined;

@@ -33,5 +33,8 @@ function remedyOf(name: string, before: MemberState | undefined): string {
   if (before === undefined) return `set ${name} as on the other members`;
 
   const oldValue = before.settings[name];
-  return oldValue === undefined ? `remove ${name}` : `keep ${name} at ${oldValue}`;
+  if (oldValue === undefined) return `remove ${name}`;
+
+  // Each member has URLs of its own.
+  return name.endsWith("-urls") ? `keep ${name} as it was` : `keep ${name} at ${oldValue}`;
 }

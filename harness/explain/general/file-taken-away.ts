@@ -1,0 +1,31 @@
+import { removalOf, type FileChange } from "../../changes/index.ts";
+import { entriesOf, type StepEntry } from "../../ledger/index.ts";
+import type { Diagnosis, FailedRun } from "../diagnosis.ts";
+import { describeChange } from "../state/clues.ts";
+import { lastWordsOf } from "../state/steps.ts";
+
+/** Blames the step that took away a file which the failed step misses. To be where the run stopped is no guilt. */
+export function fileTakenAway(run: FailedRun): Diagnosis | undefined {
+  const step = run.failedStep;
+  const removal = step && removalNamedBy(run, step);
+  if (step === undefined || removal === undefined) return undefined;
+
+  return {
+    summary: `The runbook stopped: "${lastWordsOf(step)}".`,
+    steps: removal.steps,
+    action: `${describeChange(removal)}, which line ${step.line} needs.`,
+  };
+}
+
+function removalNamedBy(run: FailedRun, step: StepEntry): FileChange | undefined {
+  const complaint = step.outputTail.split("\n").findLast((line) => /no such file/i.test(line));
+  const paths = complaint?.match(/\/[\w./-]+\w/g) ?? [];
+
+  // A step on the workstation may reach any machine.
+  const nodes = entriesOf(run.ledger, "node").map(({ node }) => node);
+  const machines = step.node === "workstation" ? [step.node, ...nodes] : [step.node ?? ""];
+  const removals = machines.flatMap((node) => paths.map((path) => removalOf(run, { node, path })));
+
+  // In a loop over the machines, a later line has cleaned up on the one before.
+  return removals.find((removal) => removal?.steps.every(({ file, line }) => file !== step.file || line < step.line));
+}

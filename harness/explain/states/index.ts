@@ -1,0 +1,21 @@
+/** Names the states of a sick cluster. Mistakes are endless, and these are few. */
+import { memoize } from "../../core/index.ts";
+import type { FailedRun } from "../diagnosis.ts";
+import { membersOf } from "../state/members.ts";
+import { dataMissing } from "./data.ts";
+import { memberDown, noQuorum, split } from "./membership.ts";
+import { exits, noWrites, outsideUnit, staleProcess } from "./processes.ts";
+import type { State } from "./state.ts";
+
+/** The states of a run, causes before their consequences. */
+export const statesOf = memoize((run: FailedRun): readonly State[] => {
+  const states = [outsideUnit, dataMissing, staleProcess, exits, split, noQuorum].flatMap((find) => find(run));
+
+  // The last two say the least, so they get only the members that no other state has named.
+  for (const find of [memberDown, noWrites]) {
+    const named = new Set(states.flatMap(({ members }) => members));
+    const others = membersOf(run).filter((member) => !named.has(member));
+    states.push(...find(run, others));
+  }
+  return states;
+});

@@ -1,0 +1,154 @@
+/** The states in which the members do not form one working cluster. */
+import { recoveryEndMs, stepsOf } from "../../changes/index.ts";
+import { listOf, plural } from "../../core/index.ts";
+import { entriesOf, type ListedMember } from "../../ledger/index.ts";
+import type { FailedRun } from "../diagnosis.ts";
+import {
+  advertisedPeerUrl,
+  hasRunItsCourse,
+  listedMembers,
+  membersWithData,
+  resolveUrl,
+  stepsThatAdded,
+} from "../state/cluster.ts";
+import { membersOf, oddOnesOut, type Member } from "../state/members.ts";
+import { isOn } from "../state/settings.ts";
+import { nodesOf } from "../state/trouble.ts";
+import { inOwnWords } from "./processes.ts";
+import type { Blame, State } from "./state.ts";
+
+export function split(run: FailedRun): readonly State[] {
+  const running = membersOf(run).filter(({ isRunning }) => isRunning);
+  const state = differentIds(running) ?? severalLeaders(running) ?? refusedByPeers(run, running);
+  if (state === undefined) return [];
+
+  const written = state.members.filter(({ dataWrite }) => dataWrite !== undefined);
+  const steps = stepsOf(written.map(({ dataWrite, restore }) => restore ?? dataWrite));
+  const origin = { steps, action: `wrote the data that ${nodesOf(written)} started with.` };
+
+  // If the runbook has stopped halfway, a later step might have given the others the same data.
+  const isFinal = hasRunItsCourse(run) || written.length === running.length;
+  return [{ id: "split", ...state, origin: isFinal ? origin : undefined }];
+}
+
+type Split = Pick<State, "members" | "summary">;
+
+function differentIds(running: readonly Member[]): Split | undefined {
+  const known = running.filter((member) => clusterIdOf(member) !== undefined);
+  const clusters = [...Map.groupBy(known, clusterIdOf).values()];
+  if (clusters.length < 2) return undefined;
+
+  return {
+    members: oddOnesOut(known, clusterIdOf),
+    summary: `The members are in ${clusters.length} different clusters: ${clusters.map(nodesOf).join("; ")}.`,
+  };
+}
+
+/** A member that waits for its peers answers nobody, so its data must tell. */
+function clusterIdOf({ start, status }: Member): string | undefined {
+  return status?.clusterId ?? start?.data?.clusterId ?? undefined;
+}
+
+/** dqlite has no cluster id, and forced or copied members of etcd keep theirs. */
+function severalLeaders(running: readonly Member[]): Split | undefined {
+  const members = running.filter(
+    ({ isServing, status }) => isServing && status?.leaderId && status.leaderId === status.memberId,
+  );
+  if (members.length < 2) return undefined;
+
+  return { members, summary: `The members are in different clusters: ${nodesOf(members)} each lead their own.` };
+}
+
+/** Both sides log the mismatch. The side that serves is the cluster. */
+function refusedByPeers(run: FailedRun, running: readonly Member[]): Split | undefined {
+  const serving = running.filter(({ isServing }) => isServing);
+  const mismatches = entriesOf(run.ledger, "cluster-id-mismatch").filter(({ atMs }) => atMs <= recoveryEndMs(run));
+  const members = running.filter(
+    ({ isServing, node, start }) =>
+      !isServing && mismatches.some((mismatch) => mismatch.node === node && mismatch.atMs >= (start?.startedAtMs ?? 0)),
+  );
+  if (members.length === 0 || serving.length === 0) return undefined;
+
+  return { members, summary: `The members are in different clusters: ${nodesOf(serving)}; ${nodesOf(members)}.` };
+}
+
+export function noQuorum(run: FailedRun): readonly State[] {
+  const running = membersOf(run).filter(({ isRunning }) => isRunning);
+  if (running.length === 0 || running.some(({ isServing }) => isServing)) return [];
+
+  const voters = votersOf(run);
+  if (running.length > voters.length / 2) return [];
+
+  const names = voters.map((url) => memberAt(run, url)?.node ?? url).toSorted();
+  const listed = `it lists ${plural(voters.length, "voter")} (${listOf(names)})`;
+  const summary = `${run.program} has no quorum: ${listed}, and only ${nodesOf(running)} ${running.length === 1 ? "runs" : "run"}.`;
+  const down = voters.flatMap((url) => memberAt(run, url) ?? []).filter(({ isRunning }) => !isRunning);
+
+  return [{ id: "no-quorum", members: [...running, ...down], summary, origin: additionOfAbsent(run) }];
+}
+
+/** The voters' peer URLs. Empty if they are not known. */
+function votersOf(run: FailedRun): readonly string[] {
+  const listed = listedMembers(run);
+  if (listed.length > 0) return listed.filter(({ isLearner }) => !isLearner).map(({ peerUrls }) => peerUrls.join());
+
+  // etcd answers nobody until it has had a quorum. Its database lists the members, unless the start has dropped them.
+  const start = membersWithData(run)[0]?.start;
+  return start === undefined || isOn(start, "force-new-cluster") ? [] : (start.data?.peerUrls ?? []);
+}
+
+export function memberDown(run: FailedRun, others: readonly Member[]): readonly State[] {
+  const down = others.filter(({ isRunning, isServing }) => !isRunning && !isServing);
+  const voters = listedMembers(run).filter(({ isLearner }) => !isLearner);
+  const listed = down.filter((member) => voters.some((voter) => memberListedAs(run, voter) === member));
+
+  const states: State[] = [];
+  if (listed.length > 0) {
+    const role = listed.length === 1 ? "a voter" : "voters";
+    const summary = `The cluster still lists ${nodesOf(listed)} as ${role}, but ${run.program} does not run there.`;
+    states.push({ id: "member-down", members: listed, summary });
+  }
+
+  const stray = listedMembers(run).find((entry) => isNobody(run, entry));
+  if (stray !== undefined) {
+    const url = stray.peerUrls.join();
+    const summary = `The cluster lists a member at ${url}, and none has that address.`;
+    states.push({ id: "member-down", members: [], summary, origin: additionOf(run, stray) });
+  }
+
+  const unlisted = down.filter((member) => !listed.includes(member));
+  return [...states, ...inOwnWords(run, "member-down", unlisted)];
+}
+
+/** Whether the entry is of a member that has never joined, and of no machine. */
+function isNobody(run: FailedRun, entry: ListedMember): boolean {
+  const url = resolveUrl(run, entry.peerUrls.join());
+  const isOfMachine = entriesOf(run.ledger, "node").some(({ peerUrl }) => peerUrl === url);
+  return isUnstarted(run, entry) && !isOfMachine && memberListedAs(run, entry) === undefined;
+}
+
+/** etcd learns a member's name when that member joins. dqlite has no names. */
+function isUnstarted({ program }: FailedRun, { name }: ListedMember): boolean {
+  return program === "etcd" && name === "";
+}
+
+/** The step that added a voter which no step has tried to start. */
+function additionOfAbsent(run: FailedRun): Blame | undefined {
+  const absent = listedMembers(run).find(
+    (entry) => isUnstarted(run, entry) && !entry.isLearner && memberListedAs(run, entry)?.start === undefined,
+  );
+  return absent && additionOf(run, absent);
+}
+
+function additionOf(run: FailedRun, entry: ListedMember): Blame {
+  return { steps: stepsThatAdded(run, entry), action: `added the member at ${entry.peerUrls.join()}.` };
+}
+
+function memberListedAs(run: FailedRun, { peerUrls }: ListedMember): Member | undefined {
+  return memberAt(run, peerUrls.join());
+}
+
+function memberAt(run: FailedRun, peerUrl: string): Member | undefined {
+  const url = resolveUrl(run, peerUrl);
+  return membersOf(run).find((member) => url === member.peerUrl || url === resolveUrl(run, advertisedPeerUrl(member)));
+}

@@ -1,0 +1,116 @@
+/** The states of a member's process. */
+import {
+  changesOn,
+  dataFolderOf,
+  differencesOf,
+  isBelow,
+  isWrite,
+  stepsOf,
+  type Difference,
+  type FileChange,
+} from "../../changes/index.ts";
+import { listOf } from "../../core/index.ts";
+import type { FailedRun } from "../diagnosis.ts";
+import { hasRunItsCourse, listedMembers } from "../state/cluster.ts";
+import { dataChangesIn, failingMembers, manifestOf, membersOf, type Member } from "../state/members.ts";
+import { editsOf } from "../state/settings.ts";
+import {
+  describeTrouble,
+  failsAtRestart,
+  groupByTrouble,
+  hasExited,
+  nodesOf,
+  quoteOf,
+  troublesOf,
+} from "../state/trouble.ts";
+import type { State } from "./state.ts";
+
+export function outsideUnit(run: FailedRun): readonly State[] {
+  const { program } = run;
+  const isMemberProcess = ({ kind, path }: Difference): boolean =>
+    kind === "process-left" && path?.split("/").at(-1) === program;
+  const strays = differencesOf(run).filter(isMemberProcess);
+  const members = membersOf(run).filter(({ node }) => strays.some(({ host }) => host === node));
+  if (members.length === 0) return [];
+
+  const summary = `${program} runs outside systemd on ${nodesOf(members)}, so nothing will start it again.`;
+  const harms = run.harms.filter(isMemberProcess);
+  const cause = { steps: stepsOf(strays), action: "started it, and it did not end.", harms };
+
+  // The plan may allow such a process.
+  const hasDoneHarm = harms.length > 0 || members.some(({ isServing }) => !isServing);
+  return [{ id: "outside-unit", members, summary, cause: hasDoneHarm ? cause : undefined }];
+}
+
+export function staleProcess(run: FailedRun): readonly State[] {
+  // After any other failure, a later step might have restarted it.
+  if (!run.hasFailed("converged", "damage-repaired") || !hasRunItsCourse(run)) return [];
+
+  const members = membersOf(run).filter((member) => unreadChangeOf(run, member) !== undefined);
+  const changes = members.map((member) => unreadChangeOf(run, member));
+  const path = changes[0]?.path;
+  if (path === undefined) return [];
+
+  const summary = `${run.program} on ${nodesOf(members)} was never restarted, so it is older than ${path}.`;
+  const cause = { steps: stepsOf(changes), action: `changed ${path}, which it reads only when it starts.` };
+  return [{ id: "stale-process", members, summary, cause }];
+}
+
+/** The change of a member's data, settings or certificates after which it ran on. */
+function unreadChangeOf(run: FailedRun, { before, isRunning, isServing, node, start }: Member): FileChange | undefined {
+  if (before === undefined || start !== undefined || !isRunning) return undefined;
+
+  const folder = before.data?.path ?? "";
+  const data = dataChangesIn(run, node, folder).at(-1);
+  const isNewData = data?.after?.type === "data" && data.removedFiles === undefined;
+  if (isNewData && dataFolderOf(data.path) === folder) return data;
+
+  // The kubelet restarts a pod whose manifest changes. And a member may only lack its peers.
+  if (isServing || manifestOf(before) !== undefined || failingMembers(run).length > 0) return undefined;
+
+  // etcd reads its own certificate again for each connection, but not its CA. dqlite has one certificate, beside its data.
+  const isReadOnce = ({ path }: FileChange): boolean =>
+    before.tlsFiles.some((file) => file.path === path && file.holds === "authority") ||
+    (before.data !== null && isBelow(path, folder) && path.endsWith(".crt"));
+  return [...editsOf(run, before), ...changesOn(run, node).filter(isReadOnce)].find(isWrite);
+}
+
+export function exits(run: FailedRun): readonly State[] {
+  const exitsAtRestart = (member: Member): boolean =>
+    failsAtRestart(run, member) && troublesOf(run, member)[0]?.level === "fatal";
+
+  const members = membersOf(run).filter((member) => hasExited(run, member) || exitsAtRestart(member));
+  return inOwnWords(run, "exits", members);
+}
+
+/** The members that run, and take no writes for a reason that is no other state. */
+export function noWrites(run: FailedRun, others: readonly Member[]): readonly State[] {
+  const members = others.filter((member) => (member.isRunning && !member.isServing) || failsAtRestart(run, member));
+  const refusal = `${run.program} takes no writes on`;
+
+  const alarmed = members.filter(({ status }) => (status?.alarms ?? []).length > 0);
+  if (alarmed.length > 0) {
+    const alarms = listOf(alarmed.flatMap(({ status }) => status?.alarms ?? []));
+    return [{ id: "no-writes", members, summary: `${refusal} ${nodesOf(members)}, and reports ${alarms}.` }];
+  }
+
+  const learnerIds = new Set(listedMembers(run).flatMap(({ isLearner, memberId }) => (isLearner ? [memberId] : [])));
+  const learners = members.filter(({ status }) => learnerIds.has(status?.memberId ?? ""));
+  if (learners.length > 0 && learners.length === members.length) {
+    return [
+      { id: "no-writes", members, summary: `${refusal} ${nodesOf(members)}, which the cluster lists without a vote.` },
+    ];
+  }
+
+  return inOwnWords(run, "no-writes", members);
+}
+
+/** One state for each group of members whose logs say the same. */
+export function inOwnWords(run: FailedRun, id: State["id"], members: readonly Member[]): readonly State[] {
+  return groupByTrouble(run, members).map((alike) => ({
+    id,
+    members: alike,
+    summary: describeTrouble(run, alike),
+    quote: alike[0] && quoteOf(run, alike[0]),
+  }));
+}
