@@ -8,6 +8,7 @@ import type { OldData, SetAsideData } from "../fault/index.ts";
 import type { OldDataAttempt, OldDataEntry } from "../ledger/index.ts";
 import { statusesOf } from "../observe/context.ts";
 import { readProcessLog, stopMember, type ClusterNode } from "../store/index.ts";
+import { holdMembers } from "./own-restarts.ts";
 import { enterPhase, type Context } from "./stage.ts";
 
 /** A member restarted on old data is watched for two election timeouts plus this. If rejected, it exits in 2 s. */
@@ -18,6 +19,7 @@ const POLL_EVERY_MS = 500;
 const OPERATION_TIMEOUT_MS = 1000;
 const MAX_REJECTION_LOG_LINES = 3;
 const MAX_LINE_LENGTH = 1000;
+const RECOVERED_DATA = "recovered-data";
 
 /** The timeout for a graceful stop, in which a member transfers leadership and closes its files. */
 const STOP_WITHIN_MS = 10_000;
@@ -27,8 +29,8 @@ interface RevivedMember {
   readonly node: ClusterNode;
   /** The log's size before the restart. Null if the member could not start because its configuration is gone. */
   readonly logStartOffset: number | null;
-  /** The files of the node's current member, which were moved aside to make room for the old data. */
-  readonly setAsidePaths: readonly string[];
+  /** What the node's current member has, in place of which the old member got its own. */
+  readonly replaced: { readonly hasData?: boolean; readonly configuration?: string | undefined };
 }
 
 /**
@@ -47,6 +49,8 @@ export async function tryRejoinWithOldData(ctx: Context, oldData: OldData | null
     record(ctx, null, { event: "none", detail: "after this fault, the drill does not start lost members again" });
     return;
   }
+
+  await holdMembers(ctx);
 
   const lostNodeNames = oldData.kind === "set-aside" ? [oldData.node] : oldData.nodes;
   const nodes = ctx.cluster.nodes.filter(({ name }) => lostNodeNames.includes(name));
@@ -74,10 +78,6 @@ function record({ ledger, run }: Context, node: ClusterNode | null, event: OldDa
   ledger.record({ kind: "old-data", atMs: run.clock.nowMs(), ...member, isRunning: null, refusals: [], ...event });
 }
 
-function setAsideNameOf(path: string): string {
-  return `recovered${path.replaceAll("/", "-")}`;
-}
-
 /** Stops the member that the runbook put on this node, and starts it on the data and settings from before the fault. */
 async function swapInOldData(ctx: Context, node: ClusterNode, oldData: SetAsideData): Promise<RevivedMember> {
   const { configuration, dataDir, machine, process } = node;
@@ -85,14 +85,17 @@ async function swapInOldData(ctx: Context, node: ClusterNode, oldData: SetAsideD
   await stopMember(node, ctx.run, STOP_WITHIN_MS);
 
   // The data folder and the configuration exist only if the runbook put a new member on this machine.
-  const setAsidePaths = [dataDir, configuration].filter((path) => machine.disk.exists(path));
-  for (const path of setAsidePaths) await machine.setAside(path, setAsideNameOf(path));
+  const replaced = {
+    hasData: machine.disk.exists(dataDir),
+    configuration: machine.disk.exists(configuration) ? machine.disk.readText(configuration) : undefined,
+  };
+  if (replaced.hasData) await machine.setAside(dataDir, RECOVERED_DATA);
   await machine.moveBack(oldData.setAsideAs, dataDir);
   await machine.disk.write(configuration, oldData.configuration);
 
   const logStartOffset = (await readProcessLog(machine, process)).length;
   await machine.start(process, "harness");
-  return { node, logStartOffset, setAsidePaths };
+  return { node, logStartOffset, replaced };
 }
 
 /** Starts the member of a powered-off machine with its old unit and data. Null if the runbook reused the machine. */
@@ -104,13 +107,13 @@ async function startLostMember(ctx: Context, node: ClusterNode): Promise<Revived
   }
   if (!machine.disk.exists(configuration)) {
     record(ctx, node, { event: "nothing-to-start", detail: `${configuration} no longer exists` });
-    return { node, logStartOffset: null, setAsidePaths: [] };
+    return { node, logStartOffset: null, replaced: {} };
   }
 
   const logStartOffset = (await readProcessLog(machine, process)).length;
   record(ctx, node, { event: "starting", detail: "from its unit, with its old data" });
   await machine.start(process, "harness");
-  return { node, logStartOffset, setAsidePaths: [] };
+  return { node, logStartOffset, replaced: {} };
 }
 
 /** Records how members restarted on pre-fault data behave, until each has exited or accepted a write, or time is up. */
@@ -148,7 +151,7 @@ async function tryWriteAndLocalRead({ cluster, run }: Context, { name }: Cluster
 }
 
 /** Kills a member that runs on pre-fault data. Records any rejection that it logged, and puts moved files back. */
-async function stopRevivedMember(ctx: Context, { logStartOffset, node, setAsidePaths }: RevivedMember): Promise<void> {
+async function stopRevivedMember(ctx: Context, { logStartOffset, node, replaced }: RevivedMember): Promise<void> {
   if (logStartOffset === null) return;
 
   const { machine, process } = node;
@@ -162,9 +165,10 @@ async function stopRevivedMember(ctx: Context, { logStartOffset, node, setAsideP
   record(ctx, node, { event: "ended", detail: isRunning ? "it still runs" : "it has exited", isRunning, refusals });
 
   await machine.signal(process, "SIGKILL", "harness");
-  if (setAsidePaths.length > 0) await machine.exited(process);
-  for (const path of setAsidePaths) {
-    await machine.disk.remove(machine.disk.realPath(path));
-    await machine.moveBack(setAsideNameOf(path), path);
-  }
+  if (replaced.configuration !== undefined) await machine.disk.write(node.configuration, replaced.configuration);
+  if (!replaced.hasData) return;
+
+  await machine.exited(process);
+  await machine.disk.remove(machine.disk.realPath(node.dataDir));
+  await machine.moveBack(RECOVERED_DATA, node.dataDir);
 }

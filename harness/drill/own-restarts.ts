@@ -7,8 +7,11 @@ import type { Context } from "./stage.ts";
 
 /** With a longer `RestartSec=`, the runbook does not wait for the restart. */
 const RESTART_WITHIN_MS = 60_000;
-/** Restarted members need an election, and after a split vote another. */
-const SETTLE_ELECTION_TIMEOUTS = 6;
+/**
+ * Restarted members need an election or two. A member that keeps exiting uses up its starts, and systemd refuses further
+ * ones for 10 s (`StartLimitIntervalSec=`). A person would arrive after that.
+ */
+const SETTLE_ELECTION_TIMEOUTS = 10;
 
 /** An injected fault, after which members may restart. */
 export interface Restartable {
@@ -56,10 +59,11 @@ export async function holdMembers({ cluster, drill }: Context): Promise<MemberHo
  * @returns false if the cluster has healed although the drill does not expect that. The runbook then has nothing to show.
  */
 export async function needsRunbook(ctx: Context, fault: Restartable): Promise<boolean> {
+  const { drill, ledger, run, spec } = ctx;
+  const sinceMs = run.clock.nowMs();
   const nodes = await fault.allowRestarts();
   if (nodes.length === 0) return true;
 
-  const { drill, ledger, run, spec } = ctx;
   const { steady } = await awaitSteadyBeforeFault(ctx, 0, {
     withinMs: SETTLE_ELECTION_TIMEOUTS * spec.electionTimeoutMs,
   });
@@ -67,7 +71,7 @@ export async function needsRunbook(ctx: Context, fault: Restartable): Promise<bo
   const hasHealed = steady && revisionIn(await statusesOf(ctx)) >= revisionIn(fault.statusesBefore);
   const isExpected = drill.controls.selfHealing !== null || spec.control.kind !== "none";
 
-  ledger.record({ kind: "own-restart", atMs: run.clock.nowMs(), nodes: [...nodes], hasHealed, isExpected });
+  ledger.record({ kind: "own-restart", atMs: run.clock.nowMs(), sinceMs, nodes: [...nodes], hasHealed, isExpected });
   return !hasHealed || isExpected;
 }
 

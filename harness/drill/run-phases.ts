@@ -21,7 +21,6 @@ import { chooseLeader, injectFault, type InjectedFault } from "./inject.ts";
 import { LackWatch } from "./lacks.ts";
 import { startObservers } from "./observers.ts";
 import { tryRejoinWithOldData } from "./old-data.ts";
-import { holdMembers } from "./own-restarts.ts";
 import { buildSpec, type SpecOptions } from "./spec.ts";
 import { validateCommands } from "./preflight.ts";
 import { prepare } from "./preparation.ts";
@@ -297,9 +296,6 @@ async function tryRejoinAndUpgrade(
   { keep }: RunPhasesOptions,
 ): Promise<void> {
   const isKept = keep !== null && (await keep.isWanted());
-  // Both end members, and start them in their own time.
-  if (!isKept) await holdMembers(ctx);
-
   await tryRejoinWithOldData(ctx, oldData, isKept);
   await tryUpgrade(ctx, isKept);
 }

@@ -40,6 +40,7 @@ export function buildSpec(
 ): DrillSpec {
   const { detection } = drill;
   const { site } = drill.platform;
+  const takesSite = site !== undefined || hasFeature(drill.platform, "kubeadm");
   const { unavailableForMs } = settings;
   const { rpo, rto } = drill.objectives;
 
@@ -48,7 +49,7 @@ export function buildSpec(
     runbookKind,
     variant: drill.variant ?? null,
     ...(drill.allowOutside && { allowOutside: true }),
-    ...(site && { hasOwnSite: site.folder !== undefined }),
+    ...(takesSite && { hasOwnSite: site?.folder !== undefined }),
     expected: expectedOutcome(drill, control),
     standIns: drill.platform.standIns ?? [],
     ...siteSpecOf(drill),

@@ -4,6 +4,7 @@ import type { OperationOutcome, UpgradedMember } from "../ledger/index.ts";
 import { currentMembers } from "../observe/context.ts";
 import { readProcessLog, type ClusterNode } from "../store/index.ts";
 import { drillName } from "./drill.ts";
+import { holdMembers } from "./own-restarts.ts";
 import { enterPhase, type Context } from "./stage.ts";
 
 /** How long an upgraded member may take to accept a write. This includes a leader election. */
@@ -30,6 +31,7 @@ export async function tryUpgrade(ctx: Context, keepCluster: boolean): Promise<vo
   }
 
   const members = await currentMembers(ctx);
+  await holdMembers(ctx);
   // Kill the members, since a graceful stop spends 7 s on leadership transfer. Acknowledged writes are already on disk.
   await Promise.all(members.map(async ({ machine, process }) => machine.signal(process, "SIGKILL", "harness")));
   await Promise.all(members.map(async ({ machine, process }) => machine.exited(process)));

@@ -321,8 +321,8 @@ export const ENTRY_SCHEMAS = {
     },
     /** The simulated monitoring alert has fired, which starts the runbook. */
     detection: { rule: authored },
-    /** The `Restart=` of these members has acted before the runbook. `hasHealed`: the cluster then served with its data. */
-    "own-restart": { nodes: z.array(safe), hasHealed: z.boolean(), isExpected: z.boolean() },
+    /** The `Restart=` of these members has acted; the runbook waited from `sinceMs`. `hasHealed`: the cluster then served with its data. */
+    "own-restart": { sinceMs: atMs, nodes: z.array(safe), hasHealed: z.boolean(), isExpected: z.boolean() },
     /** Each node's status just before the runbook's preparation or recovery starts. */
     diagnosis: { part: runbookPart, statuses: z.array(memberStatus) },
     /** Assigns a node to a role in the runbook, such as `survivor`. A role assigned before the fault keeps its node. */

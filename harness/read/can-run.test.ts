@@ -1,5 +1,5 @@
 /** "Nothing is open" means that the runbook can run, on every platform and in every form. */
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
@@ -125,6 +125,29 @@ describe("Markdown", () => {
       ]);
     },
   );
+
+  test("finds the runbook's drill among several cases", async () => {
+    const drill = `import { defineCases, etcd, kill } from "drillbook";
+export default defineCases({ title: "t", cluster: etcd(), fault: kill({ targets: "all" }) }, { a: { runbook: "a.sh" }, b: { runbook: "r.md" } });`;
+    write({ ...markdownOf("true", "n1"), "a.sh": "true", "drill.ts": drill });
+
+    await expectReading("r.md", READY, "--accept");
+    expect(terminal().out()).toContain("Checked against the drill d.b.");
+  });
+
+  test.each([
+    { name: "yaml", host: "kv1", command: "etcdctl --endpoints http://192.0.2.31:4001 member list", printed: READY },
+    { name: "debian", host: "deb1", command: "etcdctl member list; echo $ETCDCTL_CACERT", printed: READY },
+    { name: "debian", host: "deb1", command: "curl http://192.0.2.11:2379/health", printed: "speak https://" },
+    { name: "flags", host: "db1", command: "etcdctl member list", printed: "ETCDCTL_*" },
+  ])("takes TLS and variables from the site $name for `$command`", async ({ command, host, name, printed }) => {
+    write({ ...markdownOf(command, host), "drill.ts": drillOf('etcd({ site: "site" })', '"r.md"') });
+    cpSync(new URL(`../../fixtures/sites/${name}`, import.meta.url), join(terminal().cwd, "drills/d/site"), {
+      recursive: true,
+    });
+
+    await expectReading("r.md", printed, "--accept");
+  });
 
   test("prints the error of a drill that does not load, and confirms nothing", async () => {
     const files = markdownOf("true", "n1");

@@ -3,7 +3,7 @@ import type { DrillResult } from "../judge/index.ts";
 import type { Ledger } from "../ledger/index.ts";
 import { describeLacks } from "./lacks.ts";
 import { limitsOfPass } from "./limits.ts";
-import { describeSiteGaps } from "./site.ts";
+import { describeDefaultMachines, describeOwnRestarts, describeSiteGaps } from "./site.ts";
 import { describeSkippedPlays, describeStepCoverage } from "./steps.ts";
 
 /** Returns whole sentences, the most important first. */
@@ -16,9 +16,8 @@ export function scopeOf(ledger: Ledger, result: DrillResult): readonly string[] 
     ...describeLacks(ledger),
     ...describeEarlierAttempts(ledger),
     ...limitsOfPass(ledger, result),
-    ...(ledger.header.spec.hasOwnSite === false
-      ? ["The machines were Drillbook's defaults, since the drill has no site."]
-      : []),
+    ...describeOwnRestarts(ledger),
+    ...describeDefaultMachines(ledger),
     ...describeSkippedPlays(ledger),
     ...(isCoverageKnown ? describeStepCoverage(ledger) : []),
   ];

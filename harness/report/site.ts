@@ -1,5 +1,5 @@
 /** Where the drill's machines differed from the user's site. */
-import { listOf, matchesVersion } from "../core/index.ts";
+import { formatProbed, listOf, matchesVersion } from "../core/index.ts";
 import { entriesOf, type Ledger } from "../ledger/index.ts";
 
 export function describeSiteGaps(ledger: Ledger): readonly string[] {
@@ -10,6 +10,23 @@ export function describeSiteGaps(ledger: Ledger): readonly string[] {
   if (stubs.length > 0) sentences.push(`Not tested, since a stub ran instead: ${listOf(stubs)}.`);
   if (notApplied.length > 0) sentences.push(`Not applied from the site: ${notApplied.join("; ")}.`);
   return sentences;
+}
+
+export function describeDefaultMachines({ header }: Ledger): readonly string[] {
+  return header.spec.hasOwnSite === false
+    ? ["The machines were Drillbook's defaults, since the drill has no site."]
+    : [];
+}
+
+export function describeOwnRestarts(ledger: Ledger): readonly string[] {
+  const beforeRunbook = entriesOf(ledger, "own-restart").filter(
+    ({ hasHealed, isExpected }) => !hasHealed || isExpected,
+  );
+
+  return beforeRunbook.map(({ atMs, nodes, sinceMs }) => {
+    const wait = formatProbed(atMs - sinceMs);
+    return `The runbook waited ${wait} while the unit's Restart= acted on ${listOf(nodes)}.`;
+  });
 }
 
 /** The site's versions that the servers did not have. */

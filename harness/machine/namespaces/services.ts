@@ -269,7 +269,7 @@ export class Services implements AsyncDisposable {
     this.#logOf(name).noteStart(firstSeen.command);
 
     this.#enqueue(async () => {
-      const actor = pendingStart?.actor ?? (await this.#whoStartedAfter(previousInvocation));
+      const actor = pendingStart?.actor ?? (await this.#whoStartedAfter(name, previousInvocation));
       recordStart(service, actor, await settledStart);
       pendingStart?.resolve();
     });
@@ -302,11 +302,16 @@ export class Services implements AsyncDisposable {
   }
 
   /** Who caused a start that the harness did not ask for. Null if systemd restarted the service. */
-  async #whoStartedAfter(previousInvocation: string | undefined): Promise<Actor | null> {
+  async #whoStartedAfter(name: string, previousInvocation: string | undefined): Promise<Actor | null> {
     if (previousInvocation === undefined) return this.#shellActor;
 
     const previousExit = await this.#syncAndReadExit(previousInvocation);
-    return previousExit?.willRestart === true ? null : this.#shellActor;
+    if (previousExit?.willRestart !== true) return this.#shellActor;
+
+    // The restart may have run into the start limit. A start by hand then resets the count.
+    const showCount = ["systemctl", "show", "--value", "--property=NRestarts", name];
+    const restartCount = await this.#options.runAsRoot(showCount).catch(() => "");
+    return restartCount.trim() === "0" ? this.#shellActor : null;
   }
 
   #onExit(service: RunningService): void {

@@ -17,6 +17,8 @@ export interface MachineFacts extends Pick<Machine, "address" | "name" | "peerUr
   /** What runs a program there. Empty if the machine is off or has no shell. */
   readonly prefix: readonly string[];
   readonly kubeconfig: string | undefined;
+  /** The names of the variables that the site gives to all shells. */
+  readonly siteVariables?: readonly string[] | undefined;
 }
 
 /** `key` names a step, and `file` is an absolute path. An `end` without an exit code leaves the step out. */

@@ -147,7 +147,13 @@ class FunctionSteps {
   }
 }
 
-function describeMachines({ bindings, cluster, statuses = [], variables }: RunOptions): readonly MachineFacts[] {
+function describeMachines({
+  bindings,
+  cluster,
+  runbook,
+  statuses = [],
+  variables,
+}: RunOptions): readonly MachineFacts[] {
   const workstation = { name: WORKSTATION_ROLE, machine: cluster.workstation, peerUrl: "", initialRole: "spare" };
 
   return [workstation, ...cluster.nodes].map(({ initialRole, machine, name, peerUrl }) => ({
@@ -159,6 +165,7 @@ function describeMachines({ bindings, cluster, statuses = [], variables }: RunOp
     roles: bindings.filter(({ node }) => node === name).map(({ role }) => role),
     prefix: tryOr(() => machine.commandPrefix?.(variables) ?? [], []),
     kubeconfig: kubeconfigOf(name, cluster),
+    siteVariables: runbook.siteVariables,
   }));
 }
 
