@@ -88,6 +88,12 @@ test("drafts no answer that would hide an incomplete site", async () => {
   expect(readFileSync(join(terminal().cwd, "r.plan.yaml"), "utf8")).not.toMatch(/values|machines|run:/);
 });
 
+test("drafts a machine for a host in a branch, on etcd's default machines", async () => {
+  await read({ "r.md": "On n1:\n```sh\nssh etcd-2 sync || true\n```\n" }, "etcd()", { flags: ["--write"] });
+
+  expect(readFileSync(join(terminal().cwd, "r.plan.yaml"), "utf8")).toContain("etcd-2: n2");
+});
+
 test.for([
   ["ssh 192.0.2.9 sync", ["question unknown-address"]],
   ["ssh 192.0.2.1 sync", []],
@@ -124,5 +130,5 @@ test("counts what a backup script makes for a Markdown runbook", async () => {
     drillFields: 'backup: "../../backup.sh", objectives: { rpo: "1h" }',
   });
 
-  expect(found).toEqual(["doubt missing-service"]);
+  expect(found).toEqual([]);
 });

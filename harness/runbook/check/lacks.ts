@@ -30,8 +30,8 @@ export function* checkLacks(call: Call, context: Context): Hits {
   for (const need of needsAt(call, context)) {
     const presence = presenceOf(need, offer);
     if (presence === "present" || presence === "unknown") continue;
-    // Most runbooks make files of their own, and those deserve no word.
-    if (need.kind === "file" && need.mayBeProvided) continue;
+    // Many runbooks make files and units of their own, and those deserve no word.
+    if (need.mayBeProvided && (need.kind === "file" || need.kind === "unit")) continue;
 
     const subject = need.name;
     const severity = severityOf(need.isCertain && presence === "absent" && !offer.hasSetup);

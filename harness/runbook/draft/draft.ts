@@ -61,7 +61,9 @@ export function draftPlan(
     addMachines(draft);
     const plan = planOf(currentSource());
     const questions = plan.questions.filter((question) => backup !== "none" || question.topic !== "backup");
-    for (const question of inAnswerOrder(questions)) {
+    // A name needs its value in a branch, too.
+    const names = plan.doubts.filter(({ isLack, topic }) => isLack && topic !== "command");
+    for (const question of inAnswerOrder([...questions, ...names])) {
       if (!answerWithBackup(question, plan, draft)) answer(question, draft);
     }
 

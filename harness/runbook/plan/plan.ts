@@ -1,5 +1,4 @@
 /** Applies a plan to its runbook. Guesses nothing: what the plan does not account for is a question. */
-import type { Diagnostic } from "../../core/index.ts";
 import type { Snippet } from "../commands/snippet.ts";
 import { alignBlocks } from "./align.ts";
 import { shellsAfter } from "../commands/shells.ts";
@@ -16,7 +15,7 @@ export interface Plan extends Review {
   readonly rows: readonly Row[];
   readonly questions: readonly Question[];
   /** What may keep it from running, though only a run can tell. */
-  readonly doubts: readonly Diagnostic[];
+  readonly doubts: readonly Question[];
   /** The commands that run in the drill's variant, as the checker takes them. */
   readonly snippets: readonly Snippet[];
 }
