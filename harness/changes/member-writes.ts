@@ -2,7 +2,7 @@
 import { entriesOf, type EntryOf, type Ledger } from "../ledger/index.ts";
 
 /** Whether a running member has made this change in its own data folder. */
-export function isByMember(ledger: Ledger, entry: EntryOf<"file-change">): boolean {
+export function isByMember(ledger: Pick<Ledger, "entries">, entry: EntryOf<"file-change">): boolean {
   const { atMs, before, change, node, path } = entry;
   if (change === "removed" || change === "moved" || change === "access") return false;
   if (entry.removedFiles?.some(({ left }) => left === 0)) return false;

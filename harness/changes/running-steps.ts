@@ -30,8 +30,10 @@ export function stepsAt(ledger: Ledger, { atMs, node, sinceMs = atMs }: Moment):
   if (isInGap) return [];
 
   const running = timedSteps(ledger).filter((step) => step.startMs <= atMs && sinceMs <= workEndOf(ledger, step));
+  const isWaiting = ({ awaitsJobs, waitingSinceMs = Infinity }: TimedStep): boolean =>
+    awaitsJobs === true || waitingSinceMs <= sinceMs;
   // Unit 0 stands for a whole script or playbook.
-  const mutating = running.filter((step) => step.mutates && !step.awaitsJobs && step.unit !== 0);
+  const mutating = running.filter((step) => step.mutates && !isWaiting(step) && step.unit !== 0);
   const candidates = mutating.length > 0 ? mutating : running;
 
   const localFirst = candidates.toSorted((first, second) => Number(second.node === node) - Number(first.node === node));

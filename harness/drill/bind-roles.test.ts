@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { survivorAndLost } from "../../scenarios/etcd/member-back-from-the-dead/roles.ts";
-import { survivorAndReplacements, type RoleBinder } from "../store/index.ts";
-import { bindRoles } from "./bind-roles.ts";
+import { failedAndHealthy, survivorAndReplacements, type RoleBinder } from "../store/index.ts";
+import { bindRoles, withoutIdleSpares } from "./bind-roles.ts";
 
 const VIEWS = [unreachableStatus("n1"), healthyStatus("n2"), unreachableStatus("n3")];
 
@@ -25,6 +25,11 @@ test("lets a binder use the preparation's roles", () => {
     ["survivor", "n2"],
     ["lost-1", "n1"],
   ]);
+});
+
+test("finds the failed member beside a spare that has no role", () => {
+  const candidates = withoutIdleSpares(VIEWS, ["n3"], []);
+  expect(bindRoles(failedAndHealthy, candidates).map(({ node }) => node)).toEqual(["n1", "n2"]);
 });
 
 describe("bindRoles", () => {

@@ -81,7 +81,9 @@ function recordRoles(
   statuses: Statuses,
   why: string,
 ): Target {
-  const assignedRoles = bindRoles(roleBinderOf(drill, spec.control), statuses, prepared);
+  const spares = cluster.nodes.filter(({ initialRole }) => initialRole === "spare").map(({ name }) => name);
+  const candidates = withoutIdleSpares(statuses, spares, prepared);
+  const assignedRoles = bindRoles(roleBinderOf(drill, spec.control), candidates, prepared);
   const reassignedRole = prepared.find(({ node, role }) =>
     assignedRoles.some((binding) => binding.role === role && (binding.node ?? node) !== node),
   );
@@ -105,6 +107,14 @@ function recordRoles(
   // Taken once, so that all shells agree, also if a step moves a machine.
   const variables = variablesOf({ cluster, bindings, variables: memberIdVariables(bindings, statuses, cluster.nodes) });
   return { cluster, bindings, statuses, variables };
+}
+
+/** A spare that has no role from before the fault would look like a lost member. A person knows that it never was one. */
+export function withoutIdleSpares(statuses: Statuses, spares: readonly string[], prepared: Roles): Statuses {
+  const isIdleSpare = ({ answered, node }: MemberStatus): boolean =>
+    !answered && spares.includes(node) && prepared.every((binding) => binding.node !== node);
+
+  return statuses.filter((status) => !isIdleSpare(status));
 }
 
 /** Builds variables such as `FAILED_MEMBER_ID`, as `etcdctl member list` prints them. */

@@ -18,6 +18,7 @@ import {
 } from "../runbook/index.ts";
 import type { SubstrateKind } from "../machine/index.ts";
 import { EMPTY_STATUS, variablePrefix, type RoleBinder } from "../store/index.ts";
+import { withoutIdleSpares } from "./bind-roles.ts";
 import type { Drill } from "./drill.ts";
 
 /** Lists the machines, role names (e.g. `survivor`) and programs that a runbook can use. */
@@ -34,7 +35,8 @@ export function runEnvOf(
   const preparedRoles = preparation?.(statuses) ?? [];
   const rolesKnownInAdvance = preparation === null ? (fault.predictedRoles?.(statuses) ?? []) : preparedRoles;
 
-  const recoveryRoleNames = [...preparedRoles, ...roles(statuses, preparedRoles)].map(({ role }) => role);
+  const candidates = withoutIdleSpares(statuses, platform.spares ?? [], preparedRoles);
+  const recoveryRoleNames = [...preparedRoles, ...roles(candidates, preparedRoles)].map(({ role }) => role);
   return {
     nodes: [...nodes, ...workers],
     workers,

@@ -78,7 +78,8 @@ export class LackWatch implements Disposable {
    */
   async checkSteps(): Promise<void> {
     const steps = this.#steps.splice(0);
-    const stops = steps.filter((step) => !hasSucceeded(step));
+    // What follows a step that was passed over may fail for its lack, too.
+    const stops = steps.filter((step) => !hasSucceeded(step) || step.passedOver !== undefined);
 
     // The plan has answered for a step that may fail.
     const unanswered = steps.filter((step) => stops.includes(step) || (step.expect ?? "handled") === "handled");

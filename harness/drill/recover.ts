@@ -49,6 +49,7 @@ export async function runRecovery(
     findCluster,
     recorder: { record: (entry) => ledger.record(markExpectedStop(entry, spec)), flush: () => ledger.flush() },
     changeLog: ctx.changeLog,
+    leeway: ctx.leeway,
     run,
     ...(interruption && { interruption }),
   });

@@ -19,6 +19,7 @@ import { watchCopies } from "./copies.ts";
 import type { Drill } from "./drill.ts";
 import { chooseLeader, injectFault, type InjectedFault } from "./inject.ts";
 import { LackWatch } from "./lacks.ts";
+import { RecoveryLeeway } from "./leeway.ts";
 import { startObservers } from "./observers.ts";
 import { tryRejoinWithOldData } from "./old-data.ts";
 import { buildSpec, type SpecOptions } from "./spec.ts";
@@ -136,12 +137,13 @@ async function provision(
 
   const context: Context = { drill, settings, spec, cluster, run, ledger, hasLoad: Boolean(options.load) };
   const changeLog = runbook === null ? undefined : cleanup.use(createChangeLog(context));
+  const leeway = runbook === null ? undefined : cleanup.use(new RecoveryLeeway(context));
   const probes = cleanup.use(startProbes({ ...context, recorder: ledger }));
   // Record the teardown phase even after an early exit, so that the recovery is not blamed for stopping the processes.
   cleanup.defer(() => ledger.record({ kind: "phase", atMs: run.clock.nowMs(), phase: "teardown" }));
 
   const observers = cleanup.use(new ObserverGroup());
-  const ctx = { ...context, changeLog, cleanup, observers, probes, runbook, substrate };
+  const ctx = { ...context, changeLog, cleanup, leeway, observers, probes, runbook, substrate };
   await startObservers(ctx, "booted");
 
   await prepareWorkstation(cluster.workstation, drill.trackedFiles, drill.platform.site, run);

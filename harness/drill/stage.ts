@@ -4,7 +4,7 @@ import type { LedgerEntry, Phase } from "../ledger/index.ts";
 import type { Substrate } from "../machine/index.ts";
 import type { ObserverContext } from "../observe/context.ts";
 import type { ObserverGroup } from "../observe/observer-group.ts";
-import type { Runbook } from "../runbook/index.ts";
+import type { Leeway, Runbook } from "../runbook/index.ts";
 import type { Probes } from "../store/index.ts";
 import type { Drill, DrillSettings } from "./drill.ts";
 
@@ -12,6 +12,8 @@ import type { Drill, DrillSettings } from "./drill.ts";
 export interface Context extends ObserverContext {
   readonly drill: Drill;
   readonly settings: DrillSettings;
+  /** Undefined without a runbook. */
+  readonly leeway?: Leeway | undefined;
 }
 
 /** The context, with what the drill has started. */

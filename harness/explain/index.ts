@@ -2,6 +2,7 @@
 export { MISTAKES } from "./mistakes/catalogue.ts";
 export { explain } from "./explain.ts";
 export { stepsBehind } from "./general/member-differs.ts";
+export { lastWordsOf } from "./state/steps.ts";
 export { statesOf } from "./states/index.ts";
 export { STATE_IDS, type StateId } from "./states/state.ts";
 export type { FailedRun } from "./diagnosis.ts";

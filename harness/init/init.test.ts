@@ -24,12 +24,12 @@ test("drafts a kubeadm restore that leaves nothing open, and shows each proposal
   const repair = sh("etcdutl snapshot restore /b/etcd-<TIME>.db\nmv etcd.yaml /etc/kubernetes/manifests/");
   write(
     "r.md",
-    `# Our only control plane\n## Make a copy${copy}## The data is damaged${repair}${sh("kubectl get ns")}`,
+    `# Our only control plane\n## Make a copy\nOn the master:${copy}## The data is damaged\nOn the master:${repair}${sh("kubectl get ns")}`,
   );
 
   expect(await drillbook("init", "r.md")).toBe(0);
 
-  for (const proposal of [/Platform: kind.*\n.*:9:/, /Disaster: all-corrupt.*\n.*:6:/, /Backup: 4.*\n.*:4:/]) {
+  for (const proposal of [/Platform: kind.*\n.*:11:/, /Disaster: all-corrupt.*\n.*:7:/, /Backup: 5.*\n.*:5:/]) {
     expect(terminal().out()).toMatch(proposal);
   }
   expect(contentOf("drills/r/drill.ts")).toMatch(/controlPlanes: 1[^]*rpo: "1h"/);
@@ -62,6 +62,61 @@ test.each([
 
   expect(await drillbook("init", "r.md", ...flags.split(" "))).toBe(2);
   expect(terminal().err()).toContain(message);
+});
+
+describe("a page with several procedures", () => {
+  const backup = `## Backups\nOn n1:${sh(SAVE)}`;
+  const quorum = `## Quorum is lost\n### Restore\nOn n1:${sh(`${RESTORE}\nsystemctl start etcd`)}`;
+  const printer = `## The printer is stuck\n### Restore\nOn n2:${sh("rm -r /var/spool/cups")}`;
+  const quota = `## NOSPACE alarm\nOn n3:${sh("etcdctl defrag")}`;
+
+  test("drafts the only section that states a disaster, with the page's backup", async () => {
+    write("ops.md", `# Operations\n${backup}${printer}${quorum}`);
+
+    expect(await drillbook("init", "ops.md")).toBe(0);
+
+    expect(terminal().out()).toContain("Section: quorum-is-lost");
+    expect(contentOf("ops.plan.yaml")).toMatch(/before:\n.*snapshot save.*\nsteps:\n.*snapshot restore.*\nskip:/);
+    expect(await drillbook("read", "ops.md", "--accept")).toBe(0);
+  });
+
+  test("lists the sections if two state a disaster, unless --fault decides", async () => {
+    write("ops.md", `# Operations\n${quorum}${quota}`);
+
+    expect(await drillbook("init", "ops.md")).toBe(3);
+    expect(terminal().out()).toContain("ops.md#nospace-alarm");
+    expect(existsSync(at("drills"))).toBe(false);
+
+    expect(await drillbook("init", "ops.md", "--platform=etcd", "--fault=quota-full")).toBe(0);
+    expect(contentOf("ops.plan.yaml")).not.toContain("snapshot restore");
+  });
+
+  test("gives a second section its own drill and plan", async () => {
+    write("ops.md", `# Operations\n${quorum}${quota}`);
+
+    await drillbook("init", "ops.md#quorum-is-lost");
+    await drillbook("init", "ops.md#NOSPACE alarm", "--platform=etcd");
+    await drillbook("init", "ops.md#quorum-is-lost");
+
+    expect(readdirSync(at("drills"))).toEqual(["ops", "ops-nospace-alarm"]);
+    expect(contentOf("drills/ops-nospace-alarm/drill.ts")).toContain("ops.nospace-alarm.plan.yaml");
+    expect(await drillbook("read", "ops.nospace-alarm.plan.yaml", "--accept")).toBe(0);
+  });
+
+  test("takes steps that mention the trouble for one procedure", async () => {
+    write("ops.md", `# Ops\n## Confirm that quorum is lost${sh("ls")}## Remove the failed member${sh("rm a")}`);
+
+    await drillbook("init", "ops.md", "--platform=etcd");
+
+    expect(terminal().out()).not.toContain("Section:");
+  });
+
+  test("refuses a heading that the page lacks", async () => {
+    write("ops.md", quorum);
+
+    expect(await drillbook("init", "ops.md#quorum-lost")).toBe(2);
+    expect(terminal().err()).toContain("quorum-is-lost");
+  });
 });
 
 describe("a backup of dqlite", () => {

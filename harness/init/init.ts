@@ -3,11 +3,14 @@ import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, parse, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { CONFIG_FILE, badInput, exitCodeOf, PROGRAM, printable } from "../core/index.ts";
-import { isRole } from "../runbook/index.ts";
+import { outlineOfSection } from "../runbook/draft/index.ts";
+import { defaultPlanPath, isRole, type Section } from "../runbook/index.ts";
 import { listScenariosIn, readProjectConfig } from "../runner/load/catalogue.ts";
 import { withinLimits } from "../runner/load/within-limits.ts";
 import type { Terminal } from "../terminal/index.ts";
 import { chooseDrill, type ChoiceFlags } from "./choices.ts";
+import { chooseHeading, findSection, hasOtherPlan, splitLink } from "./choose-section.ts";
+import { Interview } from "./interview.ts";
 import { renderDrillModule, type DrillChoice } from "./drill-module.ts";
 import { CancelledError, promptsFor } from "./prompts.ts";
 import { Project } from "../read/project.ts";
@@ -43,12 +46,15 @@ export async function init(runbook: string | undefined, flags: InitFlags, termin
   }
 }
 
-async function createFiles(file: string | undefined, { ci, ...flags }: InitFlags, terminal: Terminal): Promise<number> {
+async function createFiles(link: string | undefined, { ci, ...flags }: InitFlags, terminal: Terminal): Promise<number> {
   const { cwd } = terminal;
+  const { file, heading } = link === undefined ? {} : splitLink(link, cwd);
   if (file === undefined && Object.keys(flags).length > 0) throw badInput("All options but --ci need a runbook.");
 
   const project = new Project(cwd, [file, flags.backup]);
-  const runbook = file === undefined ? undefined : loadOutline(file, readRunbookText(file, project), cwd);
+  const page = file === undefined ? undefined : loadOutline(file, readRunbookText(file, project), cwd);
+  const runbook = page && (await selectProcedure(page, heading, flags, { project, terminal }));
+  if (page !== undefined && runbook === undefined) return EXIT_OPEN_QUESTIONS;
 
   const config = readProjectConfig(cwd) ?? { scenarios: "drills", builtIn: true };
   const drillsDir = resolve(cwd, config.scenarios);
@@ -88,8 +94,42 @@ interface Context {
   readonly scenarioDir: string;
 }
 
-function drillNameOf({ code, file }: OutlinedRunbook): string {
-  const fileName = parse(file).name;
+/** A runbook, or one section of it. */
+interface Procedure extends OutlinedRunbook {
+  readonly section?: Section;
+  /** Set if the page has a plan for something else. The drill then names this one in place of the page. */
+  readonly ownPlan?: string;
+}
+
+/** @returns undefined if the section stays open. */
+async function selectProcedure(
+  page: OutlinedRunbook,
+  givenHeading: string | undefined,
+  { fault }: ChoiceFlags,
+  { project, terminal }: Pick<Context, "project" | "terminal">,
+): Promise<Procedure | undefined> {
+  const isSettled = page.code !== undefined || existsSync(resolve(terminal.cwd, defaultPlanPath(page.file)));
+  if (givenHeading === undefined && isSettled) return page;
+
+  const interview = new Interview(page, terminal);
+  const heading = givenHeading ?? (await chooseHeading(page, fault, interview));
+  if (heading === undefined) {
+    interview.say("", "Nothing was written. Name the section, or run init in a terminal.");
+    return undefined;
+  }
+
+  const section = findSection(page, heading);
+  if (section === undefined) return page;
+
+  const procedure = { ...page, section, outline: outlineOfSection(page.outline, section) };
+  if (!hasOtherPlan(page, section, project)) return procedure;
+
+  const { dir, name } = parse(page.file);
+  return { ...procedure, ownPlan: join(dir, `${name}.${section.anchor}.plan.yaml`) };
+}
+
+function drillNameOf({ code, file, ownPlan }: Procedure): string {
+  const fileName = ownPlan === undefined ? parse(file).name : basename(ownPlan, ".plan.yaml");
   const isMainOfRole = code !== undefined && isRole(code) && fileName === "main";
   const name = isMainOfRole ? basename(dirname(dirname(code.path))) : fileName;
 
@@ -108,13 +148,18 @@ function addFile(path: string, content: string, { project, terminal }: Context):
 }
 
 /** @param choice undefined if the drill exists. */
-async function addDrill(runbook: OutlinedRunbook, choice: DrillChoice | undefined, context: Context): Promise<void> {
+async function addDrill(runbook: Procedure, choice: DrillChoice | undefined, context: Context): Promise<void> {
   const { scenarioDir, terminal } = context;
-  const { code, file } = runbook;
+  const { code, ownPlan, section } = runbook;
+  const file = ownPlan ?? runbook.file;
 
   const pathFromDrill = (path: string): string => relative(scenarioDir, resolve(terminal.cwd, path));
-  const drillModule = choice && withinLimits(file, () => renderDrillModule(runbook, choice, pathFromDrill));
+  const drillModule =
+    choice && withinLimits(file, () => renderDrillModule({ ...runbook, file }, choice, pathFromDrill));
   addFile(join(scenarioDir, "drill.ts"), drillModule ?? "", context);
+  if (ownPlan !== undefined) {
+    addFile(resolve(terminal.cwd, ownPlan), `runbook: ${JSON.stringify(basename(runbook.file))}\n`, context);
+  }
   terminal.stdout.write("\n");
 
   const command = { file, format: "text", write: false } as const;
@@ -125,7 +170,7 @@ async function addDrill(runbook: OutlinedRunbook, choice: DrillChoice | undefine
 
   const prompts = promptsFor(terminal);
   const backup = typeof choice?.backup === "object" ? undefined : choice?.backup;
-  const exitCode = await read({ ...command, write: true, backup, ask: prompts?.ask }, terminal);
+  const exitCode = await read({ ...command, write: true, choices: { backup, section }, ask: prompts?.ask }, terminal);
   if (exitCode === 0 || prompts === undefined) return;
 
   const isRight = await prompts.confirm("Does the plan do all that the runbook says?");

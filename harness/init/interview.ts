@@ -12,6 +12,7 @@ interface Question {
   /** What the answer is called, such as `Platform`. */
   readonly label: string;
   readonly text: string;
+  /** What the answer follows on the command line, such as `--platform`, or `FILE#` without a blank. */
   readonly flag: string;
   /** The flag's value. */
   readonly given: string | undefined;
@@ -47,10 +48,11 @@ export class Interview {
     }
 
     if (proposal === undefined) {
-      const answers = formatChoices(choices).map((choice) => `    ${flag} ${choice}`);
+      const answers = formatChoices(choices).map((choice) => `    ${flag}${flag.endsWith("#") ? "" : " "}${choice}`);
       this.say(`${label}: open. ${text}`, ...evidence, ...answers);
     } else {
-      this.say(`${label}: ${proposal.value} (${proposal.description}). ${flag} chooses another.`, ...evidence);
+      const usage = flag.endsWith("#") ? `${flag}HEADING` : flag;
+      this.say(`${label}: ${proposal.value} (${proposal.description}). ${usage} chooses another.`, ...evidence);
     }
     return proposal?.value;
   }

@@ -1,26 +1,31 @@
 /** Decides whether a step failed because the drill's network is closed. */
 import { unique } from "../core/index.ts";
 import type { EntryOf, StepEntry } from "../ledger/index.ts";
-import { isFailedStep, type Evidence } from "./evidence.ts";
+import { isFailedStep, passedOverSteps, type Evidence } from "./evidence.ts";
 
 type BlockedRequest = EntryOf<"blocked-request">;
 
 /** A request is refused at once, so a step that goes on for longer has got over it. etcdctl gives up after this time. */
 const MAX_FAILURE_DELAY_MS = 5000;
 
-/** Whether a blocked request may have stopped the runbook. */
+/** Whether a blocked request may have stopped the runbook, or made a step fail that the drill has passed over. */
 export function isStoppedByBlock(evidence: Evidence): boolean {
+  if (passedOverSteps(evidence).some((step) => endsAtBlock(step, evidence))) return true;
+
   const stoppingStep = evidence.all("step").find(isFailedStep);
   if (stoppingStep === undefined || stoppingStep.exitCode === 0) return false;
 
-  const requests = requestsOfSteps(evidence);
-  const ownRequest = requests.findLast((request) => isDuring(stoppingStep, request));
-  if (ownRequest !== undefined && endOf(stoppingStep) - ownRequest.atMs <= MAX_FAILURE_DELAY_MS) return true;
+  if (endsAtBlock(stoppingStep, evidence)) return true;
 
   // Code can keep a failure for its end, as with `|| status=1`. Then its exit code alone proves nothing.
   const isCode = stoppingStep.number !== undefined;
   const startMs = evidence.timeline.runbookStartedAtMs ?? Infinity;
-  return isCode && requests.some(({ atMs }) => atMs >= startMs) && areMembersBack(evidence);
+  return isCode && requestsOfSteps(evidence).some(({ atMs }) => atMs >= startMs) && areMembersBack(evidence);
+}
+
+function endsAtBlock(step: StepEntry, evidence: Evidence): boolean {
+  const ownRequest = requestsOfSteps(evidence).findLast((request) => isDuring(step, request));
+  return ownRequest !== undefined && endOf(step) - ownRequest.atMs <= MAX_FAILURE_DELAY_MS;
 }
 
 /** Lists what steps tried to reach, also if the runbook went on. */

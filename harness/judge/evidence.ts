@@ -103,6 +103,11 @@ export function isFailedStep(step: StepEntry): boolean {
   return step.status !== "not-chosen" && !hasSucceeded(step);
 }
 
+/** The steps that failed before the runbook's first change, and after which the drill went on without the plan's leave. */
+export function passedOverSteps({ all }: Evidence): readonly StepEntry[] {
+  return all("step").filter(({ passedOver }) => passedOver !== undefined);
+}
+
 export function spanOfStep({ atMs, startMs }: StepEntry): Span {
   return { fromMs: startMs ?? atMs, untilMs: atMs };
 }

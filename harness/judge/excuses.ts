@@ -3,7 +3,7 @@ import type { StepEntry } from "../ledger/index.ts";
 import { backupsOf, backupStartOf, replayPreFaultProbes, type Span } from "../measure/index.ts";
 import { isStoppedByBlock } from "./blocked-requests.ts";
 import type { CheckResult } from "./check.ts";
-import { isFailedStep, spanOfStep, type Evidence } from "./evidence.ts";
+import { isFailedStep, passedOverSteps, spanOfStep, type Evidence } from "./evidence.ts";
 import { faultProof } from "./fault-proof.ts";
 import { cpuWaitLimitMs, describeDisturbance, findOverload, findPoorWarmUp, type Noise } from "./noise.ts";
 import { hasRefusedStart } from "./refused-start.ts";
@@ -50,10 +50,11 @@ function findExplainingNoise(evidence: Evidence, { isProven, outcome, period }: 
   const atBackup = overloadIn(spanOfBackupLag(evidence));
   if (atBackup) return { ...atBackup, text: `the backup fell behind while ${atBackup.text}` };
 
-  // What a runbook leaves undone proves no more than the step that stopped it.
-  const stop = isProven ? undefined : evidence.all("step").find(isFailedStep);
-  const atStop = stop && slownessIn(excusableSpanOfStep(evidence, stop));
-  return atStop && { ...atStop, text: `a step failed, and ${atStop.text}` };
+  // What a runbook leaves undone proves no more than the steps that failed.
+  const stop = evidence.all("step").find(isFailedStep);
+  const failedSteps = isProven ? [] : [...passedOverSteps(evidence), ...(stop ? [stop] : [])];
+  const [atStep] = failedSteps.flatMap((step) => slownessIn(excusableSpanOfStep(evidence, step)) ?? []);
+  return atStep && { ...atStep, text: `a step failed, and ${atStep.text}` };
 }
 
 /** The span in which slowness can explain that the cluster is down. Undefined if a member has refused to start. */

@@ -22,6 +22,7 @@ import { ledgerProblems } from "./excuses.ts";
 import { faultProof } from "./fault-proof.ts";
 import type { Gap } from "./gaps.ts";
 import { describeTimeDisturbance, possibleDelayMs } from "./noise.ts";
+import { passedOverOf, recoveryWithoutSteps } from "./passed-over.ts";
 import { hasPerson, PERSON_TOOK_PART, personOf } from "./person.ts";
 import {
   RESULT_SCHEMA_VERSION,
@@ -51,7 +52,10 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
   });
 
   const outcomes = findings.flatMap(({ outcome }) => (outcome === "skipped" ? [] : [outcome]));
-  const reasons = reasonsAgainstPass(evidence, outcomes);
+  const otherReasons = reasonsAgainstPass(evidence, outcomes);
+  const withoutSteps = otherReasons.length === 0 ? recoveryWithoutSteps(evidence, findings) : undefined;
+  const reasons: readonly Reason[] =
+    withoutSteps === undefined ? otherReasons : [{ outcome: "inconclusive", text: withoutSteps }];
   const overallOutcome = worstOutcome([...outcomes, ...reasons.map(({ outcome }) => outcome)]);
 
   const gapsOf = (finding: Finding): readonly Gap[] => gapsByFinding.get(finding) ?? [];
@@ -89,6 +93,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
     ...explanation,
     ...(interruption && { interruption }),
     ...personOf(outcomes, reasons),
+    ...passedOverOf(evidence, withoutSteps !== undefined),
     ...(header.isRecording && { isRecording: true }),
     expected,
     startedAt: header.startedAt,

@@ -254,6 +254,15 @@ const DRILL_RESULT_SCHEMA = z.strictObject({
   outcome,
   /** Set if the cluster did not become healthy before the fault, so that the run says nothing about the recovery. */
   wasUnsteadyBeforeFault: z.exactOptional(z.literal(true)),
+  /** Set if a command failed before the runbook's first change, and the drill went on without the plan's leave. */
+  passedOver: z.exactOptional(
+    z.strictObject({
+      /** The first such command, with its error. */
+      summary: text,
+      /** Whether nothing else keeps the run from passing. */
+      hasRecovered: z.boolean(),
+    }),
+  ),
   /** Why the run failed, causes before their consequences. Omitted if the ledger shows none. */
   causes: z.exactOptional(z.array(cause)),
   /** The members of a failed run that take no writes, grouped by their trouble. Omitted if there are none. */

@@ -473,8 +473,15 @@ export const ENTRY_SCHEMAS = {
       retries: id.exactOptional(),
       /** The line in the plan, if the command is the plan's own. Its failure then is not the runbook's. */
       planLine: id.exactOptional(),
-      /** The exit code that the plan expects, if not 0. `handled`: the step failed, and the code went on. */
+      /** The exit code that the plan expects, if not 0. `handled`: the step failed, and the run went on. */
       expect: z.enum(["failure", "any", "handled"]).exactOptional(),
+      /**
+       * Set if the step failed before the runbook's first change, and the drill went on without the plan's leave. `entry`
+       * would give that leave. It replaces the entry at `planLine`, or follows it if it `isNew`.
+       */
+      passedOver: z.strictObject({ entry: authored, planLine: id, isNew: z.boolean() }).exactOptional(),
+      /** From this time on, the step's member waited for a quorum, and the block began on the next machine. */
+      waitingSinceMs: atMs.exactOptional(),
       /** Steps with the same number run at the same time on their machines. */
       parallel: id.exactOptional(),
       /** False if the plan declares the step read-only. */

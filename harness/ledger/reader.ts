@@ -23,10 +23,10 @@ export interface Ledger {
   readonly tornTail: boolean;
 }
 
-const groupByKind = memoize((ledger: Ledger) => Map.groupBy(ledger.entries, ({ kind }) => kind));
+const groupByKind = memoize((ledger: Pick<Ledger, "entries">) => Map.groupBy(ledger.entries, ({ kind }) => kind));
 
 /** The entries of one kind, in recording order. */
-export function entriesOf<K extends EntryKind>(ledger: Ledger, kind: K): readonly EntryOf<K>[] {
+export function entriesOf<K extends EntryKind>(ledger: Pick<Ledger, "entries">, kind: K): readonly EntryOf<K>[] {
   return (groupByKind(ledger).get(kind) ?? []) as EntryOf<K>[];
 }
 

@@ -1,5 +1,5 @@
 /** The arguments, output formats and exit codes of `read`. */
-import type { Ask, Backup } from "../runbook/draft/index.ts";
+import type { Ask, DraftChoices } from "../runbook/draft/index.ts";
 import type { CatalogueEntry } from "../runner/load/catalogue.ts";
 import type { Project } from "./project.ts";
 import { toAnnotation, toJson, toSarif } from "./formats.ts";
@@ -18,8 +18,8 @@ export interface ReadArguments {
   readonly failOn?: "error" | "note";
   readonly write: boolean;
   readonly accept?: boolean;
-  /** With `write`: what a new plan does before the fault. */
-  readonly backup?: Backup | undefined;
+  /** With `write`: what a person has chosen for a new plan. */
+  readonly choices?: DraftChoices;
   /** With `write`: asks a person, whose reply starts as the suggestion. */
   readonly ask?: Ask | undefined;
 }

@@ -9,7 +9,14 @@ import {
   type Diagnostic,
 } from "../core/index.ts";
 import { drillPlan, loadDrillCode, runEnvOf, withSiteFiles, type Drill } from "../drill/index.ts";
-import { acceptPlan, answerQuestions, draftPlan, lintMachines, type Ask, type Backup } from "../runbook/draft/index.ts";
+import {
+  acceptPlan,
+  draftPlan,
+  lintMachines,
+  Questioner,
+  type Ask,
+  type DraftChoices,
+} from "../runbook/draft/index.ts";
 import {
   download,
   NotCachedError,
@@ -38,7 +45,7 @@ import {
 } from "./command.ts";
 import { formatMistake } from "./formats.ts";
 import { findMistakesInMarkdown, pinnedStoreVersion } from "./mistakes.ts";
-import { backupRunsOf, contentOf, planSummary, planTable } from "./table.ts";
+import { backupRunsOf, contentOf, leewayNotes, planSummary, planTable } from "./table.ts";
 
 const UNCONFIRMED = { rule: "unconfirmed", severity: "question" } as const;
 
@@ -63,10 +70,10 @@ class PlanEditor {
   }
 
   /** Returns the plan's text with what it lacks. */
-  draft(backup?: Backup): string {
+  draft(choices?: DraftChoices): string {
     const { file } = this.source;
     return withinLimits(file, () =>
-      draftPlan(this.source, basename(file), this.#env, (source) => this.planOf(source), backup),
+      draftPlan(this.source, basename(file), this.#env, (source) => this.planOf(source), choices),
     );
   }
 
@@ -80,16 +87,16 @@ class PlanEditor {
     this.#project.write(this.source.planFile, planText);
   }
 
-  async askUntilDone(ask: Ask, backup: Backup | undefined): Promise<void> {
-    const asked = new Set<string>();
+  async askUntilDone(ask: Ask, earlier: RunbookSource, choices?: DraftChoices): Promise<void> {
+    const questioner = new Questioner(ask, this.#env, earlier.plan);
     let askedBefore: number;
 
     // An answer can raise a new question.
     do {
-      askedBefore = asked.size;
-      this.save(await answerQuestions(this.source, this.planOf(), asked, ask, this.#env));
-      this.save(this.draft(backup));
-    } while (asked.size > askedBefore);
+      askedBefore = questioner.askedCount;
+      this.save(await questioner.answer(this.source, this.planOf()));
+      this.save(this.draft(choices));
+    } while (questioner.askedCount > askedBefore);
   }
 
   /** Confirms the text, unless a question needs an answer first. @returns the questions that this has settled. */
@@ -114,8 +121,8 @@ export async function readMarkdown(context: ReadContext): Promise<number> {
   const { diagnostics: backup, env } = loadBackupCode(drill, context);
 
   const editor = new PlanEditor(loaded, drill, env, project);
-  if (command.write) editor.save(editor.draft(command.backup));
-  if (command.ask !== undefined) await editor.askUntilDone(command.ask, command.backup);
+  if (command.write) editor.save(editor.draft(command.choices));
+  if (command.ask !== undefined) await editor.askUntilDone(command.ask, loaded, command.choices);
   const confirmed = command.accept === true ? editor.accept() : [];
 
   const hasPlan = editor.source.planText !== null;
@@ -136,7 +143,7 @@ export async function readMarkdown(context: ReadContext): Promise<number> {
   const { callsEtcd, checkedWith, mistakes: inText } = await findMistakesInMarkdown(source, plan.rows, version);
   const mistakes = [...inText, ...withinLimits(file, () => lintMachines(source, plan))];
 
-  const summary = [planSummary(plan, source), drillNote(entry, drill)];
+  const summary = [planSummary(plan, source), ...leewayNotes(plan, drill), drillNote(entry, drill)];
   if (callsEtcd) summary.push(flagsNote(checkedWith, version));
 
   const commandLines = await commandLinesFor(context);

@@ -35,14 +35,15 @@ export async function findMistakesInMarkdown(
   const ownRows = rows.filter(({ isOwnText }) => isOwnText);
   const plannedByLine = new Map(ownRows.map(({ command, line }) => [line, command]));
 
+  const passages = withinLimits(file, () => passagesOf(text, file));
   const etcdCalls = withinLimits(file, () => {
-    const commands = passagesOf(text, file).flatMap((passage) => passage.commands);
+    const commands = passages.flatMap((passage) => passage.commands);
     const calls = commands.flatMap(({ line, text: written }) =>
       callsIn({ line, text: plannedByLine.get(line) ?? written }),
     );
     return [...findEtcdCalls({ file, calls }), ...findEtcdCallsInProse(text, file)];
   });
-  const mistakes = withinLimits(file, () => lint(text, file));
+  const mistakes = withinLimits(file, () => lint(text, file, passages, rows));
   return withUnknownCommands(mistakes, etcdCalls, version);
 }
 

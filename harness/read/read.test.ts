@@ -37,6 +37,21 @@ test.each([
   expect(terminal().out().includes("Flags were")).toBe(hasNote);
 });
 
+test.for([
+  { fields: {}, hasNotes: true },
+  { fields: { expect: "success", parallel: "never" }, hasNotes: false },
+])("says where the drill may go on as a person would, with $fields: $hasNotes", async ({ fields, hasNotes }) => {
+  const steps = ["ls", "systemctl start"].map((block) => ({ block, on: "each member", ...fields }));
+  writeFileSync(at("r.md"), sh("ls") + sh("systemctl start etcd"));
+  writeFileSync(at("r.plan.yaml"), JSON.stringify({ runbook: "r.md", steps }));
+  await drillbook("init");
+
+  await drillbook("read", "r.md", "--drill=quorum-loss");
+
+  expect(terminal().out().includes("From line 2 until its first change")).toBe(hasNotes);
+  expect(terminal().out().includes("waits for a quorum in the blocks at lines 2 and 5")).toBe(hasNotes);
+});
+
 test("annotates mistakes and unconfirmed text with --format github", async () => {
   writeFileSync(at("r.md"), `First.\n${sh("oc a\netcdutl snapshot restore a.db --skip-hash-check")}`);
   writeFileSync(at("r.plan.yaml"), PLAN);

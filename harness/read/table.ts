@@ -1,6 +1,7 @@
 /** Formats a plan's commands for `read`. */
-import type { Drill } from "../drill/index.ts";
-import { passagesOf, type Plan, type Row, type RunbookSource } from "../runbook/index.ts";
+import { listOf } from "../core/index.ts";
+import { mayPassOverFailures, runEnvOf, type Drill } from "../drill/index.ts";
+import { leewayOf, passagesOf, type Plan, type Row, type RunbookSource } from "../runbook/index.ts";
 import type { Numbered } from "./changes.ts";
 
 function machineLabelOf({ how, shells, on, part }: Row, backupRun = "before"): string {
@@ -57,6 +58,25 @@ export function planSummary({ rows }: Plan, { plan }: RunbookSource): string {
 
   const sections = Object.keys(plan.skip ?? {}).map((section) => `"${section}"`);
   return sections.length === 0 ? summary : `${summary} Skipped sections: ${sections.join(", ")}.`;
+}
+
+/** Where the drill may go on as a person would. Only the run can tell whether it does. */
+export function leewayNotes(plan: Plan, drill: Drill | null): readonly string[] {
+  if (drill === null) return [];
+
+  const { passOverFrom, inTurn } = leewayOf(plan, runEnvOf(drill));
+  const notes: string[] = [];
+
+  if (passOverFrom !== undefined && mayPassOverFailures(drill)) {
+    notes.push(
+      `From line ${passOverFrom} until its first change, the runbook goes on after a failure, but cannot pass then.`,
+    );
+  }
+  if (inTurn.length > 0) {
+    const blocks = `${inTurn.length === 1 ? "block at line" : "blocks at lines"} ${listOf(inTurn.map(String))}`;
+    notes.push(`If a start waits for a quorum in the ${blocks}, the next machine begins meanwhile.`);
+  }
+  return notes;
 }
 
 /** The plan's commands with their machines, and all other text of the runbook. */

@@ -2,6 +2,7 @@
 import type { DrillResult } from "../judge/index.ts";
 import type { Ledger } from "../ledger/index.ts";
 import { describeLacks } from "./lacks.ts";
+import { describePassedOver, describeWaitingStarts } from "./departures.ts";
 import { limitsOfPass } from "./limits.ts";
 import { describeDefaultMachines, describeOwnRestarts, describeSiteGaps } from "./site.ts";
 import { describeSkippedPlays, describeStepCoverage } from "./steps.ts";
@@ -11,6 +12,7 @@ export function scopeOf(ledger: Ledger, result: DrillResult): readonly string[] 
   const isCoverageKnown = result.outcome !== "interrupted" && result.person === undefined;
 
   return [
+    ...describePassedOver(result),
     ...result.findings.flatMap(({ allowed }) => allowed ?? []),
     ...describeSiteGaps(ledger),
     ...describeLacks(ledger),
@@ -19,6 +21,7 @@ export function scopeOf(ledger: Ledger, result: DrillResult): readonly string[] 
     ...describeOwnRestarts(ledger),
     ...describeDefaultMachines(ledger),
     ...describeSkippedPlays(ledger),
+    ...describeWaitingStarts(ledger),
     ...(isCoverageKnown ? describeStepCoverage(ledger) : []),
   ];
 }

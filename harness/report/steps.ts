@@ -96,7 +96,8 @@ export function describeStepCoverage({ entries, header }: Ledger): readonly stri
   const total = steps.length + Math.max(0, preparationSteps + recoverySteps - recorded.length);
   const started = steps.filter(({ status }) => status !== "skipped");
   const skipped = plan.exceptions.filter(({ how }) => how === "skipped").length;
-  const asWritten = started.filter(({ replaced, retries }) => replaced === undefined && retries === undefined).length;
+  const asWritten = started.filter(isAsWritten).length;
+  const tolerated = started.filter((step) => hasSucceeded(step) && step.exitCode !== 0);
 
   const sections = plan.skippedSections.length === 1 ? "section" : "sections";
   const countByDeparture = {
@@ -104,7 +105,9 @@ export function describeStepCoverage({ entries, header }: Ledger): readonly stri
     retried: started.filter(({ retries }) => retries !== undefined).length,
     skipped,
     "never reached": total - started.length,
-    "failed and tolerated": started.filter((step) => hasSucceeded(step) && step.exitCode !== 0).length,
+    "failed and tolerated": tolerated.filter(({ passedOver }) => passedOver === undefined).length,
+    "failed and passed over": tolerated.filter(({ passedOver }) => passedOver !== undefined).length,
+    "waited for a quorum": started.filter(({ waitingSinceMs }) => waitingSinceMs !== undefined).length,
     "in parallel": started.filter(({ parallel }) => parallel !== undefined).length,
     [`${sections} skipped`]: plan.skippedSections.length,
   };
@@ -114,4 +117,8 @@ export function describeStepCoverage({ entries, header }: Ledger): readonly stri
     .map(([departure, count]) => `${count} ${departure}`);
   const note = departures.length === 0 ? "" : ` (${departures.join(", ")})`;
   return [`${asWritten} of ${total + skipped} commands ran as written${note}.`];
+}
+
+function isAsWritten({ passedOver, replaced, retries, waitingSinceMs }: StepEntry): boolean {
+  return [passedOver, replaced, retries, waitingSinceMs].every((departure) => departure === undefined);
 }

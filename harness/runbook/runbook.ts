@@ -49,6 +49,10 @@ export interface RunbookStep extends Pick<
   readonly timeoutMs: number;
   /** For how long the step runs again after a failure. Default: it runs once. */
   readonly retryMs?: number;
+  /** The entry that would allow it to fail. Without one, a failure that the plan does not expect always stops the runbook. */
+  readonly leave?: NonNullable<StepEntry["passedOver"]>;
+  /** Steps with the same number are a block that runs on one machine after another, unless a start waits for a quorum. */
+  readonly inTurn?: number;
   /** The step's last line of output names the cluster that later steps run on. */
   readonly namesCluster: boolean;
   /** Set for Drillbook's own snapshot, which has a shell of its own with all variables. */

@@ -11,7 +11,7 @@ export function addInitCommand(program: Command, { exitWith, terminal }: Command
     )
     .argument(
       "[runbook]",
-      "your runbook, script, playbook or .ts file; for Markdown, a draft NAME.plan.yaml is written beside it",
+      "your runbook, script, playbook or .ts file; for Markdown, a draft NAME.plan.yaml is written beside it, and FILE#heading drafts only that section",
     )
     .option("--platform <name>", "how the cluster is set up, such as etcd or kind")
     .option("--fault <name>", "the disaster, such as quorum-loss or all-data-lost")

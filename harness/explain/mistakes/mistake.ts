@@ -1,4 +1,5 @@
 import type { Diagnostic } from "../../core/index.ts";
+import type { RunbookPart } from "../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../diagnosis.ts";
 import type { StateId } from "../states/state.ts";
 
@@ -25,6 +26,8 @@ export interface WrittenCommand {
   readonly text: string;
   /** The outermost first. */
   readonly headings: readonly string[];
+  /** Where the plan runs it. Undefined if no plan does. */
+  readonly part: RunbookPart | undefined;
   readonly savesSnapshot: boolean;
   readonly restoresSnapshot: boolean;
   readonly earlier: readonly OtherCommand[];
@@ -39,4 +42,4 @@ export interface WrittenCommand {
   readonly laterText: string;
 }
 
-type OtherCommand = Pick<WrittenCommand, "headings" | "restoresSnapshot" | "savesSnapshot">;
+type OtherCommand = Pick<WrittenCommand, "headings" | "part" | "restoresSnapshot" | "savesSnapshot">;

@@ -13,6 +13,7 @@ import { checkCommands, statusOf, type CommandNote } from "../../measure/index.t
 import { broken, failed, inconclusive, passed, proven, skipped, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { excusableSpanOfStep } from "../excuses.ts";
+import { judgePassedOver } from "../passed-over.ts";
 import { judgeSecondStart } from "../second-start.ts";
 
 export const RUNBOOK_CHECKS = {
@@ -150,6 +151,9 @@ function judgeSteps(evidence: Evidence): CheckResult {
   if (!steps.some(({ part }) => part === "recovery")) {
     return failed("In this variant the runbook has no step: it cannot recover anything.");
   }
+
+  const passedOver = judgePassedOver(evidence);
+  if (passedOver !== undefined) return passedOver;
 
   const variantNote = stepCount === steps.length ? "" : `; ${stepCount - steps.length} are of other variants`;
   const tolerated = steps.filter(hasExitedWithError);

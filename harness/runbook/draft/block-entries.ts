@@ -1,13 +1,12 @@
 /** Guesses the entry of a code block, and those of its commands. */
-import { leadingCall } from "../commands/calls.ts";
 import { COMMON_PROGRAMS } from "../commands/lines.ts";
 import type { Command } from "../commands/split.ts";
 import { sentencesOf, type Passage } from "../markdown/passages.ts";
 import { UNANSWERED, type Entry } from "../plan/plan-file.ts";
-import { isReadOnly } from "./checks.ts";
+import { isReadOnly, isStatusQuery } from "./checks.ts";
 import { machineOfCommand } from "./machines.ts";
 import { isConditional, settingsCommand } from "./prose.ts";
-import { quoteOf, shortQuote } from "./quotes.ts";
+import { quoteOf, shortQuote } from "../plan/quotes.ts";
 import { hasWord, wordList } from "./words.ts";
 
 const ASKS_FOR_SETTINGS = wordList(`
@@ -41,7 +40,8 @@ export function blockEntries(
   if (isConditional(sentence)) return [{ block, on: UNANSWERED }];
 
   const entry: Entry = { block, on: memberNamesOf(commands)[0] ?? on };
-  if (runsInParallel(text, on, leadIn)) entry.parallel = "machines";
+  if (/at the same time|simultaneous|in parallel/i.test(leadIn)) entry.parallel = "machines";
+  if (/\bone (?:\w+ )?at a time/i.test(sentence) && !/\b(?:not|never)\b/i.test(sentence)) entry.parallel ??= "never";
   if (expectsFailure(leadIn)) entry.expect = "failure";
   if (commands.every(isReadOnly)) entry.readOnly = true;
 
@@ -106,23 +106,6 @@ function isSettings(code: string, sentence: string): boolean {
   return hasKeys && hasWord(sentence, ASKS_FOR_SETTINGS) && !/output|see\b/i.test(sentence);
 }
 
-function runsInParallel(code: string, on: string, leadIn: string): boolean {
-  if (/at the same time|simultaneous|in parallel/i.test(leadIn)) return true;
-
-  // The start of the first member returns only once it has a quorum.
-  const startsEtcd = code.includes("systemctl start etcd") && !code.includes(" restart ");
-  const isOnSeveral = /^(?:all|each|every|both)\b|,/.test(on);
-  return startsEtcd && isOnSeveral && !/one (?:at a time|by one|after)/i.test(leadIn);
-}
-
 function expectsFailure(leadIn: string): boolean {
   return hasWord(leadIn, ANNOUNCES_FAILURE) || /expect\b.*\b(?:error|no such)/i.test(leadIn);
-}
-
-/** Whether the command's exit code is only an answer, such as "not running". */
-function isStatusQuery({ text }: Command): boolean {
-  if (/[;&]/.test(text)) return false;
-
-  const [program = "", action] = leadingCall(text);
-  return program === "systemctl" ? action === "status" : ["pgrep", "pidof", "journalctl"].includes(program);
 }

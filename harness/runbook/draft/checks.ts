@@ -1,12 +1,14 @@
 /** Guesses which commands only look, and which of them a person repeats until the cluster is up. */
 import { posix } from "node:path";
 import { argumentsOf, hasSubcommand, leadingCall, sshOperands, wordsOf } from "../commands/calls.ts";
+import { isLogout, shellsAfter } from "../commands/shells.ts";
 import { parseCommand, type Command } from "../commands/split.ts";
 import { runsScript } from "../commands/traits.ts";
 import type { Passage } from "../markdown/passages.ts";
 import { wordList } from "./words.ts";
 
-const READING_PROGRAMS = new Set(["source", "export", "ls", "df", "du", "cat", "journalctl"]);
+const PROBES = new Set(["ping", "ps", "ss"]);
+const READING_PROGRAMS = new Set(["source", "export", "cd", "echo", "ls", "df", "du", "cat", "journalctl", ...PROBES]);
 const KUBECTL_READS = ["get", "describe", "logs", "cluster-info", "wait", "rollout status"];
 const ETCDCTL_READS = ["endpoint", "member list", "alarm list", "get"];
 const READING_SUBCOMMANDS = new Map([
@@ -47,7 +49,29 @@ function startsSomething({ text }: Command): boolean {
   );
 }
 
-function asksCluster(command: Command): boolean {
+/** Whether the command asks the cluster or a machine how it is, and so may fail in an outage. */
+export function looksAtCluster(command: Pick<Command, "text">): boolean {
+  const [program = ""] = leadingCall(command.text);
+  return asksCluster(command) || isStatusQuery(command) || (PROBES.has(program) && isReadOnly(command));
+}
+
+/** Whether the command only looks, or prepares its shell. */
+export function changesNothing(command: Pick<Command, "text">): boolean {
+  const { text } = command;
+  const isAssignment = /^\w+=[^\s(]*$/.test(text);
+  const isLogin = shellsAfter({ command: text, shells: [] }).length > 0;
+  return isAssignment || isLogin || isLogout(text) || isReadOnly(command) || isStatusQuery(command);
+}
+
+/** Whether the command's exit code is only an answer, such as "not running". */
+export function isStatusQuery({ text }: Pick<Command, "text">): boolean {
+  if (/[;&]/.test(text)) return false;
+
+  const [program = "", action] = leadingCall(text);
+  return program === "systemctl" ? action === "status" : ["pgrep", "pidof", "journalctl"].includes(program);
+}
+
+function asksCluster(command: Pick<Command, "text">): boolean {
   const { text } = command;
   const callsClient = argumentsOf(["curl", ...READING_SUBCOMMANDS.keys()], text).length > 0;
   return callsClient && isReadOnly(command) && !runsScript(text) && !text.includes("snapshot status");

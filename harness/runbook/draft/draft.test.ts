@@ -25,11 +25,16 @@ test.each([
   ["## Workers", { on: "Workers" }],
   ["## Clean up on all nodes", { on: "all nodes" }],
   ["On all nodes, at the same time in three terminals:", { parallel: "machines" }],
+  ["On all nodes, one at a time:", { parallel: "never" }],
+  [`## Stop\nOn etcd-1:${sh("rm b")}Then:`, { on: "etcd-1" }],
+  [`## Stop\nOn etcd-1:${sh("rm b")}## Clean`, { on: "the unnamed machine" }],
+  [`## Stop${sh("rm c")}On etcd-1:${sh("rm b")}## Clean`, { on: "the unnamed machine in Clean" }],
+  [`## Stop${sh("ssh etcd-1 rm b")}Then:`, { on: "the unnamed machine" }],
   ["The command must fail:", { expect: "failure" }],
   ["**Never** run this:", { on: "?" }],
   [`Log in:${sh("ssh etcd-1")}Stop the member of cluster2:`, { on: "same shell" }],
   [`# R\n## Restore\n### Log in${sh("ssh etcd-1")}### Clean`, { on: "same shell" }],
-  ["D1/D2 决策后：", { on: "the node" }],
+  ["D1/D2 决策后：", { on: "the unnamed machine" }],
 ])("drafts the block after %j with %j", (words, fields) =>
   expect(draft(words + sh("rm a")).steps?.at(-1)).toMatchObject(fields),
 );
@@ -41,6 +46,9 @@ test.each([
   ["Finally, clean up with `rm -rf /a` on all nodes.", "?"],
   ["Wait ten minutes.", "?"],
   ["`./etcdctl member add a`", "./etcdctl member add a"],
+  ["`TMPDIR=/b etcdutl defrag`", "TMPDIR=/b etcdutl defrag"],
+  ["`/opt/bin/etcdctl defrag`", "/opt/bin/etcdctl defrag"],
+  ["`kvctl repair --all`", "?"],
   ["1. [Stop the members](#stop)", undefined],
 ])("drafts the paragraph %j with run: %j", (words, run) => expect(draft(sh("ls") + words).steps?.[1]?.run).toBe(run));
 
@@ -56,6 +64,17 @@ test.each([
   [sh("etcdctl member remove $(etcdctl member list | grep <host> | cut -d, -f1)"), "?"],
   [sh("etcdctl --endpoints <host>:2379 member remove 1"), "$NODE_NAME"],
 ])("drafts <host> around the removal in %j as %s", (text, value) => expect(draft(text).values?.["<host>"]).toBe(value));
+
+test("suggests no machine for blocks that name none, even if there is one member", () => {
+  const env = { ...ENV, nodes: ["n1"], members: ["n1"] };
+  const text = `## Stop${sh("rm a")}## Check${sh("kubectl get nodes")}`;
+  const planText = draftPlan(sourceOf(text, null), "r.md", env, (source) => resolvePlan(source, env));
+
+  expect(parsePlan("r.plan.yaml", planText).plan.machines).toEqual({
+    "the unnamed machine": "?",
+    "the unnamed machine with kubectl": "?",
+  });
+});
 
 test("skips sample output, a rollback and all tabs but the last", () => {
   const tab = (name: string): string => `{{< tab header="${name}" lang="bash" >}}\nrm ${name}\n{{< /tab >}}\n`;
@@ -80,7 +99,7 @@ test.each([
   ["Copy it to each member:", "scp a $HOST:", { run: "?" }],
   ["Start them:", "etcd --name m1 &\netcd --name m2 &", { on: "m2" }],
   ["On each node, look:", "ssh n1 ls\nssh n2 ls", { on: "workstation" }],
-  [`${sh("kubectl get a")}Then:`, "rm -r /var/lib/etcd", { on: "the node" }],
+  [`${sh("kubectl get a")}Then:`, "rm -r /var/lib/etcd", { on: "the unnamed machine" }],
 ])("drafts the last entry for the prose %j and the block %j with %j", (words, commands, fields) =>
   expect(draft(words + sh(commands)).steps?.at(-1)).toMatchObject(fields),
 );
@@ -130,17 +149,22 @@ test.each([
   ],
   ["echo 'force-new-cluster: true' >>a\nsystemctl start etcd", ["force-new-cluster-kept"]],
   ["echo 'force-new-cluster: true' >>a\nsystemctl start etcd\nsed -i /force-new-cluster/d a", []],
+  ["echo ETCD_FORCE_NEW_CLUSTER=true >>/etc/kv/env\nsystemctl start etcd\nsed -i '$d' /etc/kv/env", []],
 ])("reports for %j the rules %j", (commands, rules) =>
   expect(lint(sh(commands), "r.md").map(({ rule }) => rule)).toEqual(rules),
 );
 
 test.for([
-  { heading: "Keep a copy", isNoted: true },
-  { heading: "1. Save the survivor's data", isNoted: false },
-])("notes a missing bump after a save under $heading: $isNoted", ({ heading, isNoted }) => {
-  const runbook = `## ${heading}\n\n${sh("etcdctl snapshot save a.db")}\n## Recover\n\n${sh("etcdutl snapshot restore a.db")}`;
+  { list: "before", isNoted: true },
+  { list: "steps", isNoted: false },
+])("notes a missing bump if the plan has the save under $list: $isNoted", ({ isNoted, list }) => {
+  const text = `## 1. Keep a copy${sh("etcdctl snapshot save a.db")}## 2. Recover${sh("etcdutl snapshot restore a.db")}`;
+  const save = { block: "save", on: "n1" };
+  const restore = { block: "restore", on: "n1" };
+  const plan = list === "before" ? { before: [save], steps: [restore] } : { steps: [save, restore] };
+  const { rows } = resolvePlan(sourceOf(text, plan), ENV);
 
-  expect(lint(runbook, "r.md").some(({ rule }) => rule === "no-revision-bump")).toBe(isNoted);
+  expect(lint(text, "r.md", undefined, rows).some(({ rule }) => rule === "no-revision-bump")).toBe(isNoted);
 });
 
 test("finds a subcommand after flags, and ignores a container named etcdctl", () => {

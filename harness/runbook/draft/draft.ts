@@ -3,17 +3,21 @@ import { Document, visit } from "yaml";
 import { savedFilesOf } from "../plan/check-snapshots.ts";
 import { copiesData, globOf, isLiteralPath, usesSnapshot } from "../commands/snapshots.ts";
 import { parsePlan, UNANSWERED, type Entry, type RunbookSource } from "../plan/plan-file.ts";
-import { followedPassages, SAME_SHELL, type Plan } from "../plan/plan.ts";
+import { buildPlan, followedPassages, SAME_SHELL, type Plan } from "../plan/plan.ts";
 import type { Question } from "../plan/question.ts";
 import type { Passage } from "../markdown/passages.ts";
+import type { Section } from "../markdown/sections.ts";
+import { PLACEHOLDER } from "../commands/split.ts";
 import { ETCDCTL_VARIABLES } from "../plan/steps.ts";
 import { machineNames, OWN_VARIABLE, type RunEnv } from "../plan/values.ts";
 import { formatPlan, insert, parsePlanDocument, setNew } from "./document.ts";
-import { guessEntries } from "./entries.ts";
+import { guessEntries, UNNAMED } from "./entries.ts";
+import { askAboutLooks } from "./looks.ts";
 import { suggestMachine } from "./machines.ts";
-import { quoteOf } from "./quotes.ts";
+import { quoteOf } from "../plan/quotes.ts";
+import type { NumberedText } from "./numbered-text.ts";
 import { chooseSections, type Backup } from "./sections.ts";
-import { outlineOf } from "./evidence.ts";
+import { outlineOf, outlineOfSection } from "./evidence.ts";
 import { proposeBackup, restoredFileOf } from "./propose-backup.ts";
 
 /** Common values of runbooks, each with what stands for it on a drill's machines. */
@@ -36,10 +40,20 @@ const REMOVAL = /\b(?:remove-node|member remove|delete nodes?)\b[^]*/;
 /** An answer can raise a new question, such as one about a value's host. */
 const MAX_ROUNDS = 4;
 
+/** Where Drillbook saves its snapshot if the runbook has a placeholder for the file. */
+const SNAPSHOT_FILE = "/var/backups/etcd.db";
+
+/** What a person has chosen for a new plan. */
+export interface DraftChoices {
+  /** What it does before the fault. Default: what the runbook states. */
+  readonly backup?: Backup | undefined;
+  /** Default: the whole page. */
+  readonly section?: Section | undefined;
+}
+
 /**
  * Drafts a new plan, or adds what an existing one lacks.
  * @param runbook the runbook's path, relative to the plan.
- * @param backup what a new plan does before the fault. Default: what the runbook states.
  * @returns the plan's text.
  */
 export function draftPlan(
@@ -47,11 +61,18 @@ export function draftPlan(
   runbook: string,
   env: RunEnv | null,
   planOf: (source: RunbookSource) => Plan,
-  backup?: Backup,
+  choices: DraftChoices = {},
 ): string {
-  const document =
-    source.planText === null ? newPlan(source, runbook, env, backup) : parsePlanDocument(source.planText);
+  const { backup, section } = choices;
+  // A second plan for one page begins as a file that only names the page.
+  const isNew = source.planText === null || (section !== undefined && source.plan.steps === undefined);
+  const document = isNew ? newPlan(source, runbook, env, choices) : parsePlanDocument(source.planText ?? "");
   const currentSource = (): RunbookSource => ({ ...source, ...parsePlan(source.planFile, formatPlan(document)) });
+
+  if (isNew) {
+    const drafted = currentSource();
+    askAboutLooks(document, buildPlan(drafted).rows, drafted);
+  }
 
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const current = currentSource();
@@ -102,12 +123,14 @@ function divideEntries(
   return { before: before.with(before.indexOf(backup), { ...backup, backup: true }), steps };
 }
 
-function newPlan(source: RunbookSource, runbook: string, env: RunEnv | null, chosen: Backup | undefined): Document {
-  const outline = outlineOf(source.file, source.text);
+function newPlan(source: RunbookSource, runbook: string, env: RunEnv | null, choices: DraftChoices): Document {
+  const { section } = choices;
+  const page = outlineOf(source.file, source.text);
+  const outline = section === undefined ? page : outlineOfSection(page, section);
   const proposed = env?.hasBackup === true ? undefined : proposeBackup(outline, env?.isAllDataDestroyed).value;
-  const backup = chosen ?? proposed;
+  const backup = choices.backup ?? proposed;
 
-  const { backupLines, skip } = chooseSections(outline.passages, env, backup);
+  const { backupLines, skip } = chooseSections(outline.passages, env, backup, section);
   const guesses = guessEntries(followedPassages({ ...source, plan: { runbook, skip } }));
   const document = new Document({
     runbook,
@@ -163,7 +186,8 @@ function addMachines(draft: Draft): void {
 }
 
 function addMachine(words: string, { document, env, source }: Draft): void {
-  const suggestion = suggestMachine(words, source.text, source.plan.machines ?? {}, env);
+  const isNamed = !words.startsWith(UNNAMED);
+  const suggestion = isNamed ? suggestMachine(words, source.text, source.plan.machines ?? {}, env) : undefined;
   setNew(document, ["machines", words], suggestion ?? UNANSWERED);
 }
 
@@ -280,16 +304,25 @@ function answerWithBackup(
 function addSnapshot({ document, guesses }: Pick<Draft, "document" | "guesses">): void {
   if (document.has("before")) return;
 
-  const file = restoredFileOf({ commands: [...guesses.keys()].flatMap(({ commands }) => commands) }) ?? "";
-  const snapshot = isLiteralPath(file) ? file : UNANSWERED;
+  const steps = [...guesses].map(([{ commands, kind, line }, entries]) => ({
+    entries,
+    commands: kind === "code" ? [...commands] : entries.map(({ run = "" }): NumberedText => ({ line, text: run })),
+  }));
+  const snapshot = snapshotFor(restoredFileOf({ commands: steps.flatMap(({ commands }) => commands) }) ?? "");
 
-  const restores = [...guesses].flatMap(([{ commands }, entries]) =>
+  const restores = steps.flatMap(({ commands, entries }) =>
     commands.some(({ text }) => usesSnapshot("restore", text)) ? entries : [],
   );
   const machines = new Set(restores.flatMap((entry) => entry.on ?? []));
   const on = machines.has(SAME_SHELL) || machines.size === 0 ? UNANSWERED : [...machines].join(", ");
 
   insert(document, ["before"], [{ snapshot, on }]);
+}
+
+/** For a placeholder, `answerWithBackup` puts in the file, so nobody is asked for both. */
+function snapshotFor(restored: string): string {
+  if (isLiteralPath(restored)) return restored;
+  return restored.search(PLACEHOLDER) >= 0 ? SNAPSHOT_FILE : UNANSWERED;
 }
 
 /** etcdctl refuses a flag whose variable is set, so the shells of a runbook with `--endpoints` cannot have that one. */

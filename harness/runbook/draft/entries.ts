@@ -9,14 +9,19 @@ import { blockEntries } from "./block-entries.ts";
 import { checksAfterStart } from "./checks.ts";
 import { findMachine, machineOfCommand } from "./machines.ts";
 import { findProseStep } from "./prose.ts";
-import { shortQuote } from "./quotes.ts";
+import { shortQuote } from "../plan/quotes.ts";
 
-const REMOTE_PROGRAMS = new Set(["oc", "d8", "helm", "ssh", "scp"]);
+const API_CLIENTS = new Set(["oc", "d8", "helm"]);
+
+/** How the draft calls a machine that the text does not name. A person must say which one it is. */
+export const UNNAMED = "the unnamed machine";
 
 /** Where the last block that runs has left off. */
 interface LastBlock {
   readonly passage: Passage;
   readonly on: string;
+  /** Whether the text has named that machine. */
+  readonly isNamed: boolean;
   readonly shells: readonly string[];
 }
 
@@ -24,6 +29,7 @@ interface LastBlock {
 export function guessEntries(passages: readonly Passage[]): ReadonlyMap<Passage, readonly Entry[]> {
   const entriesByPassage = new Map<Passage, readonly Entry[]>();
   const checks = checksAfterStart(passages);
+  const names = new MachineNames();
   let last: LastBlock | undefined;
   // The paragraphs since the last block or heading, nearest first.
   let prose: string[] = [];
@@ -37,8 +43,9 @@ export function guessEntries(passages: readonly Passage[]): ReadonlyMap<Passage,
     if (kind === "text" && !text.startsWith("|")) prose.unshift(text);
 
     const named = namedMachine(passage, prose);
-    const machine = guessMachine(passage, named, last);
+    const stated = statedMachine(passage, named, last);
     const shells = named === undefined ? shellsStillOpen(passage, prose, last) : [];
+    const machine = names.choose(passage, stated);
     const on = shells.length > 0 ? SAME_SHELL : machine;
 
     if (kind === "text") {
@@ -51,7 +58,10 @@ export function guessEntries(passages: readonly Passage[]): ReadonlyMap<Passage,
     entriesByPassage.set(passage, entries);
     prose = [];
     if (entries[0]?.skip === undefined) {
-      last = { passage, on: lastMachineOf(entries) ?? machine, shells: shellsAfterBlock(passage, shells) };
+      const lastMachine = lastMachineOf(entries) ?? machine;
+      const isNamed = lastMachine !== machine || (stated !== undefined && !hasOnlySsh(passage));
+      last = { passage, on: lastMachine, isNamed, shells: shellsAfterBlock(passage, shells) };
+      names.use(lastMachine);
     }
   }
   return entriesByPassage;
@@ -84,7 +94,9 @@ function namedMachine({ commands: [first], info = "", items }: Passage, prose: r
   return ofCommand ?? findMachine([title, ...prose, ...items.toReversed()]);
 }
 
-function guessMachine(passage: Passage, named: string | undefined, last: LastBlock | undefined): string {
+/** The machine that the text gives a passage: by its own words, by an earlier block of its section, or by its headings. */
+function statedMachine(passage: Passage, named: string | undefined, last: LastBlock | undefined): string | undefined {
+  // It does not matter where `ssh` is typed.
   if (startsWithLogin(passage)) return "workstation";
 
   if (named !== undefined) {
@@ -92,16 +104,51 @@ function guessMachine(passage: Passage, named: string | undefined, last: LastBlo
     return reachesHosts && /^(?:all|each|every|an?) /.test(named) ? "workstation" : named;
   }
 
-  const guess = inheritedMachine(passage, last);
-  const isWrongPlace = guess === "workstation" && passage.commands.some(needsNode);
-  return guess === undefined || isWrongPlace ? "the node" : guess;
+  const continuesSection = last?.isNamed === true && isSameSection(last.passage, passage);
+  const inherited = continuesSection ? last.on : findMachine(passage.headings.toReversed());
+  if (inherited === undefined) return hasOnlySsh(passage) ? "workstation" : undefined;
+
+  return /\bworkstation\b/i.test(inherited) && passage.commands.some(needsNode) ? undefined : inherited;
 }
 
-function inheritedMachine(passage: Passage, last: LastBlock | undefined): string | undefined {
-  if (last !== undefined && isSameSection(last.passage, passage)) return last.on;
+/** Gives each machine one name, so that a person is asked for it once. */
+class MachineNames {
+  readonly #spellings = new Map<string, string>();
+  /** The blocks between two named machines share an unnamed one. */
+  #unnamed: string | undefined = UNNAMED;
+  #hasUnnamed = false;
 
-  const ofHeadings = findMachine(passage.headings.toReversed());
-  return ofHeadings ?? (hasOnly(passage, runsAnywhere) ? "workstation" : last?.on);
+  choose(passage: Passage, stated: string | undefined): string {
+    if (stated !== undefined) return this.#firstSpellingOf(stated);
+    if (hasOnly(passage, usesOnlyApi) && passage.commands.some(callsApi)) return `${UNNAMED} with kubectl`;
+
+    const heading = (headingOf(passage) ?? "").replaceAll(/[^\p{L}\p{N} ]/gu, "").trim();
+    return this.#unnamed ?? `${UNNAMED} in ${heading || `line ${passage.line}`}`;
+  }
+
+  /** Call it for each block that runs. */
+  use(name: string): void {
+    if (name === `${UNNAMED} with kubectl` || name === "workstation") return;
+
+    if (name.startsWith(UNNAMED)) {
+      this.#unnamed = name;
+      this.#hasUnnamed = true;
+    } else if (this.#hasUnnamed) {
+      this.#unnamed = undefined;
+    }
+  }
+
+  /** "All nodes" and "each node" are the same. A host is also replaced in commands, so its spelling counts. */
+  #firstSpellingOf(words: string): string {
+    if (/[\d,]/.test(words) || words === "workstation") return words;
+
+    const key = words
+      .toLowerCase()
+      .replace(/^the /, "")
+      .replace(/^(?:all|each|every) (?:the )?(.*?)s?$/, "each $1");
+    if (!this.#spellings.has(key)) this.#spellings.set(key, words);
+    return this.#spellings.get(key) ?? words;
+  }
 }
 
 /** The shells that the last block has left open, if the passage seems to go on in them. */
@@ -127,13 +174,26 @@ function startsWithLogin({ commands }: Passage): boolean {
   return command.startsWith("ssh ") && shellsAfter({ command, shells: [] }).length > 0;
 }
 
-/** Whether the command only assigns a variable, or reaches the cluster over the network. */
-function runsAnywhere({ text }: Command): boolean {
-  if (/^(?:export )?\w+=[^\s(]*$/.test(text)) return true;
+function hasOnlySsh(passage: Passage): boolean {
+  return startsWithLogin(passage) || hasOnly(passage, ({ text }) => text.startsWith("ssh "));
+}
 
-  const call = text.replace(/^\w+=\$\(|^cat <<.*\| */, "");
-  const [program = ""] = leadingCall(call);
-  return program.startsWith("kubectl") || REMOTE_PROGRAMS.has(program);
+/** Whether the command only assigns a variable, or reaches the cluster over the network. */
+function runsAnywhere(command: Command): boolean {
+  return usesOnlyApi(command) || ["ssh", "scp"].includes(programOf(command));
+}
+
+function usesOnlyApi(command: Command): boolean {
+  return /^(?:export )?\w+=[^\s(]*$/.test(command.text) || callsApi(command);
+}
+
+function callsApi(command: Command): boolean {
+  const program = programOf(command);
+  return program.startsWith("kubectl") || API_CLIENTS.has(program);
+}
+
+function programOf({ text }: Command): string {
+  return leadingCall(text.replace(/^\w+=\$\(|^cat <<.*\| */, ""))[0] ?? "";
 }
 
 /** Whether the command uses a node's own files or services. */

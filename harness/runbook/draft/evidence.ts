@@ -4,6 +4,7 @@ import { actingCommandsOf } from "../code/outline.ts";
 import { withoutMessages } from "../commands/messages.ts";
 import { passagesOf } from "../markdown/markdown.ts";
 import { sentencesOf, stripMarkup, type Passage } from "../markdown/passages.ts";
+import { isInSection, type Section } from "../markdown/sections.ts";
 import type { NumberedText } from "./numbered-text.ts";
 import { isInAside, withPaths } from "./sections.ts";
 
@@ -43,6 +44,18 @@ export function weigh<Value>(...ranks: readonly (readonly Clue<Value>[])[]): Pro
 export function outlineOf(file: string, text: string, code?: Code): Outline {
   const lines = text.split("\n").map((line, index) => ({ line: index + 1, text: line }));
   return code === undefined ? outlineOfMarkdown(passagesOf(text, file), lines) : outlineOfCode(code, lines);
+}
+
+/** Takes the section for the runbook. The rest of the page may still have its backup, and tell its platform. */
+export function outlineOfSection(page: Outline, section: Section): Outline {
+  const passages = page.passages.filter((passage) => isInSection(section, passage));
+
+  return {
+    ...page,
+    commands: passages.flatMap(({ commands }) => commands).map(actingPartOf),
+    titles: page.lines.filter(({ line }) => line === section.line),
+    statements: [...page.titles, ...page.statements.filter((statement) => isInSection(section, statement))],
+  };
 }
 
 function outlineOfMarkdown(passages: readonly Passage[], lines: readonly NumberedText[]): Outline {

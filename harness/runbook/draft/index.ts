@@ -1,11 +1,12 @@
 /** Everything that guesses: the drafter of plans, and the linter. Only `init` and `read` may import it. */
-export { outlineOf, type Outline, type Proposal } from "./evidence.ts";
+export { outlineOf, outlineOfSection, type Outline, type Proposal } from "./evidence.ts";
 export { proposeBackup, savingBlocksOf } from "./propose-backup.ts";
-export type { Backup } from "./sections.ts";
+export { proceduresOf, proposeSection } from "./propose-section.ts";
+export { sectionsOutside, type Backup } from "./sections.ts";
 export { proposeDisaster } from "./propose-disaster.ts";
 export { proposeControlPlanes, proposePlatform, whyNotDrillable } from "./propose-platform.ts";
-export { acceptPlan, answerQuestions, type Ask } from "./answers.ts";
-export { draftPlan } from "./draft.ts";
+export { acceptPlan, Questioner, type Ask } from "./answers.ts";
+export { draftPlan, type DraftChoices } from "./draft.ts";
 export { findEtcdCalls, findEtcdCallsInProse, type EtcdCall } from "./etcd-calls.ts";
 export { lint, lintMachines } from "./lint.ts";
 export { renderCode, renderSnapshot, snapshotPathFor } from "./code.ts";

@@ -8,6 +8,7 @@ import { passagesOf } from "../markdown/markdown.ts";
 import { sentencesOf, type Passage } from "../markdown/passages.ts";
 import type { RunbookSource } from "../plan/plan-file.ts";
 import { followedPassages, type Plan } from "../plan/plan.ts";
+import type { Row } from "../plan/row.ts";
 import { matchesIn, type NumberedText } from "./numbered-text.ts";
 import { findMachine } from "./machines.ts";
 import { noteMistakes } from "./mistakes.ts";
@@ -84,11 +85,15 @@ const NOTE_LEVEL_RULES: Readonly<Record<string, LintRule>> = {
   "static-pods-not-restarted": findRenewalWithoutRestart,
 };
 
-/** Applies all lint rules to a runbook's text. Returns at most one finding per rule and line. */
+/**
+ * Applies all lint rules to a runbook's text. Returns at most one finding per rule and line.
+ * @param rows what its plan runs, if it has one.
+ */
 export function lint(
   source: string,
   file: string,
   passages: readonly Passage[] = passagesOf(source, file),
+  rows: readonly Row[] = [],
 ): readonly Diagnostic[] {
   const lines = source.split("\n").map((text, index) => ({ line: index + 1, text }));
   const input = {
@@ -103,7 +108,7 @@ export function lint(
     const messageByLine = new Map(applyRule(input).map(({ line, message }) => [line, message]));
     return [...messageByLine].map(([line, message]): Diagnostic => ({ file, line, rule, severity, message }));
   });
-  return [...findings, ...noteMistakes(passages, file)];
+  return [...findings, ...noteMistakes(passages, file, rows)];
 }
 
 /** Finds blocks that the plan runs on other machines than the paragraph before them names. */

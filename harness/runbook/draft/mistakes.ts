@@ -5,14 +5,16 @@ import { callsIn, commandLinesOf } from "../commands/list-calls.ts";
 import { usesSnapshot } from "../commands/snapshots.ts";
 import type { Command } from "../commands/split.ts";
 import type { Passage } from "../markdown/passages.ts";
+import type { Row } from "../plan/row.ts";
 import { findMachine } from "./machines.ts";
 
-export function noteMistakes(passages: readonly Passage[], file: string): readonly Diagnostic[] {
+export function noteMistakes(passages: readonly Passage[], file: string, rows: readonly Row[]): readonly Diagnostic[] {
   const commands = passages.flatMap((passage) =>
     passage.commands.flatMap(unfold).map((command) => ({
       ...command,
       passage,
       headings: passage.headings,
+      part: rows.find(({ block, how }) => block === passage.line && how !== "skipped")?.part,
       savesSnapshot: usesSnapshot("save", command.text),
       restoresSnapshot: usesSnapshot("restore", command.text),
     })),

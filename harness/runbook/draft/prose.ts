@@ -1,5 +1,6 @@
 /** Guesses which paragraphs are steps. English only; `read` shows the others until a person confirms them. */
 import { COMMON_PROGRAMS } from "../commands/lines.ts";
+import { callsIn, programOf } from "../commands/list-calls.ts";
 import { excerpt, sentencesOf, stripMarkup, type Passage } from "../markdown/passages.ts";
 import { hasWord, leadingWord, wordList } from "./words.ts";
 
@@ -43,6 +44,10 @@ export function findProseStep(paragraph: Passage, following: readonly Passage[])
   const commands = inlineCommandsOf(text).filter((command) => !isInBlock(command));
 
   const isOnlyCommand = /^(?:\d+[.)] |[-*] )?(?:(?:then |next )?run:? )?`[^`]+`\W*$/i.test(text);
+  // With a program that is not known, it may be output as well, so a person decides.
+  const mayBeCommand = /^(?:\d+[.)] )?`[a-z./][\w./-]* [^`]+`$/.test(text) && inlineCommandsOf(text).length === 0;
+  if (mayBeCommand) return { quote: excerpt(sentencesOf(text)[0] ?? ""), command: undefined };
+
   const introducesList = text.endsWith(":") && (below.length > 1 || following[0]?.kind === "text");
 
   const isStep = (sentence: string): boolean => {
@@ -59,12 +64,16 @@ export function findProseStep(paragraph: Passage, following: readonly Passage[])
 }
 
 function inlineCommandsOf(paragraph: string): readonly string[] {
-  const spans = paragraph.matchAll(/(?:`|<pre>|<code>)\s*(?=(([\w./-]+) .+?)(?:`|<\/))/g);
+  const spans = paragraph.matchAll(/(?:`|<pre>|<code>)\s*(?=([\w./-]+[ =].+?)(?:`|<\/))/g);
 
-  return [...spans].flatMap(([, command = "", program = ""]) => {
-    const isScript = /^\.\/\w+$/.test(program);
-    return isScript || COMMON_PROGRAMS.has(program) ? [command] : [];
-  });
+  return [...spans].map(([, command = ""]) => command).filter(callsKnownProgram);
+}
+
+function callsKnownProgram(command: string): boolean {
+  const [call] = callsIn({ line: 1, text: command });
+  if (call === undefined || call.words.length < 2) return /^sudo ./.test(command);
+
+  return /^(?:sudo|\.\/\w+) /.test(command) || COMMON_PROGRAMS.has(programOf(call));
 }
 
 /** The sentence from each place on where an imperative may stand: at a clause's start, and after each lead-in. */

@@ -1,6 +1,7 @@
 /** Guesses which sections of a runbook a drill follows. */
 import { copiesData, mayRestoreBackupOf, usesSnapshot } from "../commands/snapshots.ts";
 import { sectionOf, type Passage } from "../markdown/passages.ts";
+import { isInSection, sectionsOf, type Section } from "../markdown/sections.ts";
 import { UNANSWERED } from "../plan/plan-file.ts";
 import type { RunEnv } from "../plan/values.ts";
 import { hasWord, wordList } from "./words.ts";
@@ -34,18 +35,30 @@ interface Sections {
   readonly backupLines: ReadonlySet<number>;
 }
 
-export function chooseSections(passages: readonly Passage[], env: RunEnv | null, choice: Backup | undefined): Sections {
-  const located = withPaths(passages);
+/** @param section the only one to follow, apart from the backup's. Default: the whole page. */
+export function chooseSections(
+  passages: readonly Passage[],
+  env: RunEnv | null,
+  choice: Backup | undefined,
+  section?: Section,
+): Sections {
+  const page = withPaths(passages);
+  const backup =
+    typeof choice === "number" ? page.findLast(({ kind, line }) => kind === "code" && line <= choice) : undefined;
+  const backupLines = new Set(backup && passagesOfBackup(backup, page).map(({ line }) => line));
+
+  const located = page.filter((passage) => section === undefined || isInSection(section, passage));
   const blocks = located.filter(({ kind }) => kind === "code");
-  const backup = typeof choice === "number" ? blocks.findLast(({ line }) => line <= choice) : undefined;
-  const backupLines = new Set(backup && passagesOfBackup(backup, located).map(({ line }) => line));
   const otherTopology = otherTopologyOf(blocks, env);
   const restores = otherTopology === undefined ? restoreSections(blocks) : [];
 
-  const skip: Record<string, string> = {};
+  const outside = section === undefined ? [] : sectionsOutside(section, passages, backupLines);
+  const skip = Object.fromEntries(outside.map((name) => [name, "outside the drilled section"]));
+
+  // Skipping a heading above the backup or the section would skip these.
+  const keptHeadings = new Set([backup?.path, section?.headings].flat());
   for (const { kind, line, path } of located) {
-    // Skipping a heading above the backup would skip the backup.
-    const skippable = path.filter((heading) => backup?.path.includes(heading) !== true);
+    const skippable = path.filter((heading) => !keptHeadings.has(heading));
     if (skippable.length === 0) continue;
 
     const aside = skippable.find(isAside);
@@ -63,8 +76,27 @@ export function chooseSections(passages: readonly Passage[], env: RunEnv | null,
   }
 
   const followedBlocks = blocks.filter(({ path }) => !path.some((heading) => heading in skip));
-  for (const section of allButLastTabs(followedBlocks)) skip[section] = UNANSWERED;
+  for (const tab of allButLastTabs(followedBlocks)) skip[tab] = UNANSWERED;
   return { skip, backupLines };
+}
+
+/** The names under which a plan skips all but this section, the text above it, and the passages at `keptLines`. */
+export function sectionsOutside(
+  section: Section,
+  passages: readonly Passage[],
+  keptLines: ReadonlySet<number> = new Set(),
+): readonly string[] {
+  const sections = sectionsOf(passages);
+  const others = sections.filter(
+    (other) =>
+      !isInSection(section, other) && ![section.line, ...keptLines].some((line) => isInSection(other, { line })),
+  );
+  const outermost = others.filter((inner) => !others.some((outer) => outer !== inner && isInSection(outer, inner)));
+
+  return outermost.map(({ headings }) => {
+    const isUnique = sections.filter((other) => other.headings.at(-1) === headings.at(-1)).length === 1;
+    return headings.slice(isUnique ? -1 : -2).join(" > ");
+  });
 }
 
 export function withPaths(passages: readonly Passage[]): readonly Located[] {

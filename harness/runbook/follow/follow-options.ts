@@ -33,6 +33,20 @@ export interface ChangeObserver {
   skip(): Promise<void>;
 }
 
+/**
+ * Resolves with true once the machine's member, which the block has started, runs and waits for peers. Resolves with false
+ * if the cluster had a quorum when the block began, or once the signal aborts.
+ */
+export type QuorumWatch = (machine: MachineDriver, signal: AbortSignal) => Promise<boolean>;
+
+/** Where a Markdown runbook may go on as a person would. Code never does. */
+export interface Leeway {
+  /** Whether the runbook may go on after the step that has just failed, since it has changed nothing so far. */
+  mayPassOver(): Promise<boolean>;
+  /** Call it when a block for several machines begins. */
+  watchQuorum(): QuorumWatch;
+}
+
 /** The cluster that the steps operate on. */
 export interface Target {
   /** The node for each role (a machine name in the runbook, e.g. `survivor`). A role without a node is "unbound". */
@@ -56,6 +70,8 @@ export interface PartOptions extends Target {
   readonly recorder: Recorder;
   readonly run: RunContext;
   readonly changeLog?: ChangeObserver | undefined;
+  /** Default: none. */
+  readonly leeway?: Leeway | undefined;
   /** Follows the whole part a second time, in new shells, after this pause. */
   readonly repeatAfter?: (() => Promise<void>) | undefined;
   /** With `--debug`: 2 or more, once a person has gone on after a failure. */

@@ -283,6 +283,51 @@ test.each([
   expect(results).toEqual(goesOn);
 });
 
+describe("when the first command fails before any change", () => {
+  const leeway = { mayPassOver: async () => true, watchQuorum: () => async () => false };
+  const failsFirst = (result: BlockResult): Script => {
+    return (block) => (block === "command 1" ? result : RAN);
+  };
+
+  test("goes on, and records the entry that would allow it", async () => {
+    await followRunbook(options(["on=n1", "on=n1"], failsFirst({ status: "ran", exitCode: 1 }), { leeway }));
+
+    expect(steps()).toMatchObject([
+      { exitCode: 1, passedOver: { entry: "{ block: command 1, on: n1, mayFail: true }", isNew: false } },
+      { exitCode: 0 },
+    ]);
+  });
+
+  test.for<[string, string, BlockResult]>([
+    ["its program is misspelt", "on=n1", { status: "ran", exitCode: 127 }],
+    ["it times out", "on=n1", { status: "timed-out", exitCode: null }],
+    ["the plan expects a success", "on=n1 expect=success", { status: "ran", exitCode: 1 }],
+    ["it is the plan's own", "on=n1 run=command+1", { status: "ran", exitCode: 1 }],
+  ])("stops if %s", async ([, fence, result]) => {
+    expect(await followRunbook(options([fence, "on=n1"], failsFirst(result), { leeway }))).toBe(false);
+  });
+
+  test("stops if it is also the last", async () => {
+    const script = failsFirst({ status: "ran", exitCode: 1 });
+    expect(await followRunbook(options(["on=n1"], script, { leeway }))).toBe(false);
+  });
+});
+
+test("fails if a start that has waited for a quorum fails in the end", async () => {
+  const secondStart = Promise.withResolvers<BlockResult>();
+  const leeway = { mayPassOver: async () => false, watchQuorum: () => async () => true };
+  const script: Script = async () => {
+    if (!log.some((line) => line.startsWith("n3: "))) return secondStart.promise;
+
+    secondStart.resolve({ status: "ran", exitCode: 1 });
+    return RAN;
+  };
+
+  expect(await followRunbook(options(["on=n1,n3", "on=n2"], script, { leeway }))).toBe(false);
+  expect(steps().find(({ node }) => node === "n1")).toMatchObject({ exitCode: 1, waitingSinceMs: 0 });
+  expect(steps().at(-1)?.status).toBe("skipped");
+});
+
 test("starts parallel steps together, and the next step after them", async () => {
   const bothStarted = Promise.withResolvers<BlockResult>();
   const script: Script = async () => {

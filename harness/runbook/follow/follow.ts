@@ -15,6 +15,7 @@ import {
   type StartOptions,
   type Target,
 } from "./follow-options.ts";
+import { atOnce, inTurn, type Lane } from "./machine-order.ts";
 import { withRetries } from "./retry.ts";
 import {
   runsInVariant,
@@ -93,7 +94,7 @@ export async function followUnattended(options: Start): Promise<boolean> {
   if (runner !== undefined) return followCode(runner, options);
 
   await using shells = new MachineShells(options);
-  return await followSteps(options, { steps: stepsOf(runbook, part), shells });
+  return await followSteps(options, { steps: stepsOf(runbook, part), shells, isUnattended: true });
 }
 
 async function followCode(runner: OpenCode, options: Start): Promise<boolean> {
@@ -142,12 +143,16 @@ export function variablesOf({ bindings, cluster, variables }: Target): Readonly<
 interface Course {
   readonly steps: readonly RunbookStep[];
   readonly shells: MachineShells;
+  /** Set if no person is there to decide about a failure. */
+  readonly isUnattended?: true;
   /** Called for each step that ran. */
   readonly onStepEnd?: (step: RunbookStep, isSuccess: boolean) => void;
 }
 
-export async function followSteps(options: Start, { onStepEnd, shells, steps: allSteps }: Course): Promise<boolean> {
-  const { interruption, isSecondStart, recorder, run } = options;
+export async function followSteps(options: Start, course: Course): Promise<boolean> {
+  const { interruption, isSecondStart, leeway, recorder, run } = options;
+  const { isUnattended, onStepEnd, shells } = course;
+  const waitingSinceMsByStep = new Map<RunbookStep, number>();
   const record = (entry: StepEntry): void => recorder.record({ ...entry, ...(isSecondStart && { again: true }) });
   let hasFailed = false;
 
@@ -166,8 +171,11 @@ export async function followSteps(options: Start, { onStepEnd, shells, steps: al
 
     if (isSecondStart) await interruption?.look();
     const shell = await shells.on(machine, step.isSnapshot);
-    const entry = await runStep(step, shell, options);
-    record(entry);
+    const ended = await runStep(step, shell, options);
+    const entry = isUnattended ? await passOverIfHarmless(step, ended, options) : ended;
+
+    const waitingSinceMs = waitingSinceMsByStep.get(step);
+    record(waitingSinceMs === undefined ? entry : { ...entry, waitingSinceMs });
     onStepEnd?.(step, hasSucceeded(entry));
     if (options.savesShellState && !step.isSnapshot) await saveShellState(shell.session, run);
 
@@ -180,29 +188,36 @@ export async function followSteps(options: Start, { onStepEnd, shells, steps: al
     }
   };
 
-  const parallelGroups = Map.groupBy(allSteps, (step) => step.parallel ?? step);
-  for (const steps of parallelGroups.values()) {
-    if (!hasFailed && isInterruptedAt(steps[0]?.unit ?? 0, options)) break;
-    await onMachinesAtOnce(steps, shells.currentTarget, follow);
+  const followInTurn = async (lanes: readonly Lane[]): Promise<void> => {
+    const awaitWaiting = hasFailed ? undefined : leeway?.watchQuorum();
+
+    await inTurn(lanes, follow, async (step, signal) => {
+      const machine = machineFor(step.role, shells.currentTarget)?.machine;
+      const isWaiting = machine !== undefined && (await awaitWaiting?.(machine, signal)) === true;
+      if (isWaiting) waitingSinceMsByStep.set(step, run.clock.nowMs());
+      return isWaiting;
+    });
+  };
+
+  const groups = Map.groupBy(course.steps, (step) => step.parallel ?? step.inTurn ?? step);
+  for (const steps of groups.values()) {
+    const [first] = steps;
+    if (!hasFailed && isInterruptedAt(first?.unit ?? 0, options)) break;
+
+    const lanes = [...Map.groupBy(steps, ({ role }) => machineFor(role, shells.currentTarget)?.name).values()];
+    await (first?.inTurn === undefined ? atOnce(lanes, follow) : followInTurn(lanes));
   }
   return !hasFailed;
 }
 
-/** Follows each machine's steps in order, and all machines at the same time. */
-async function onMachinesAtOnce(
-  steps: readonly RunbookStep[],
-  target: Target,
-  follow: (step: RunbookStep) => Promise<void>,
-): Promise<void> {
-  const stepsByMachine = Map.groupBy(steps, ({ role }) => machineFor(role, target)?.name);
-  const lanes = stepsByMachine.values().map(async (machineSteps) => {
-    for (const step of machineSteps) await follow(step);
-  });
+/** A command that fails before the runbook's first change may be a look at the outage. A person would go on. */
+async function passOverIfHarmless({ leave }: RunbookStep, entry: StepEntry, options: Start): Promise<StepEntry> {
+  const { isSecondStart, leeway, run } = options;
+  const wouldSucceedWithLeave = !hasSucceeded(entry) && hasSucceeded({ ...entry, expect: "any" });
+  if (leave === undefined || !wouldSucceedWithLeave || isSecondStart) return entry;
+  if ((await leeway?.mayPassOver()) !== true) return entry;
 
-  // Let every machine end its step before an error closes the shells.
-  for (const result of await Promise.allSettled(lanes)) {
-    if (result.status === "rejected") throw result.reason;
-  }
+  return { ...entry, atMs: run.clock.nowMs(), expect: "handled", passedOver: leave };
 }
 
 /** The machine for a runbook role (e.g. `survivor`) and its name in the ledger. Null if there are none or several. */
@@ -361,7 +376,9 @@ function notRunEntry(step: RunbookStep, status: "skipped" | "not-chosen", atMs: 
 function commonFields(step: RunbookStep, atMs: number) {
   const {
     command: _command,
+    inTurn: _inTurn,
     isSnapshot: _isSnapshot,
+    leave: _leave,
     namesCluster: _names,
     retryMs: _retry,
     text: _text,

@@ -51,14 +51,18 @@ const ENTRY = z
     repeat: text.describe("For `text`: a heading or list item above, whose steps run again."),
     with: z.record(text, text).describe("For `repeat`: words to exchange, e.g. `{ etcd-2: etcd-3 }`."),
     parallel: z
-      .enum(["machines", "with previous"])
-      .describe("Runs on all machines at once, or beside the entry above."),
+      .enum(["machines", "with previous", "never"])
+      .describe(
+        "Runs on all machines at once, or beside the entry above. `never`: a start that waits for a quorum holds up the next machine.",
+      ),
     expect: z
       .enum(["failure", "success"])
-      .describe("`failure`: the block's last command must fail. `success`: if `run` fails, the runbook is to blame."),
-    mayFail: YAML_BOOLEAN.describe(
-      "The drill goes on after a failure, unless the command could not run or was killed.",
-    ),
+      .describe(
+        "`failure`: the block's last command must fail. `success`: a failure always stops the runbook, and is its fault even with `run`.",
+      ),
+    mayFail: z
+      .union([YAML_BOOLEAN, z.literal(UNANSWERED)], "expected true or false.")
+      .describe("The drill goes on after a failure and can pass, unless the command could not run or was killed."),
     readOnly: YAML_BOOLEAN.describe("It only looks, so it is not blamed for what a step beside it changes."),
     retry: timeout.describe(
       "With `readOnly`: a command that fails runs again each second, for this long. The verdict counts it.",

@@ -321,7 +321,6 @@ function planOwnCommand({ entry, path }: Placed, context: Context): void {
 
 interface NewRow extends Pick<Row, "command" | "entry" | "line" | "path"> {
   readonly passage: Passage;
-  /** The place of the command's own entry, if it has one below its block's. */
   readonly commandPath?: PlanPath | undefined;
 }
 
@@ -329,7 +328,9 @@ function addRow({ command, entry, line, passage, path, commandPath = path }: New
   const { questions, rows, source } = context;
   const part = path[0] === "before" ? "preparation" : "recovery";
   const quote = quoteIn(entry) ?? "";
-  const place = { line, block: passage.line, path, part, entry, name: entry.name ?? nameOf(passage, context) } as const;
+  const name = entry.name ?? nameOf(passage, context);
+  const paths = commandPath === path ? { path } : { path, commandPath };
+  const place = { line, block: passage.line, ...paths, part, entry, name } as const;
 
   if (entry.skip !== undefined) {
     rows.push({ ...place, on: null, shells: [], command: entry.skip, how: "skipped", isOwnText: false, quote });

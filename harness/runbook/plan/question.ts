@@ -125,10 +125,21 @@ const WORDINGS = {
   // A `?` in the plan.
   "unanswered-backup-machines": about("answer", () => "Which machines have the backup?"),
   "unanswered-backup-file": about("answer", () => "Which file is the backup?"),
-  "unanswered-machine": about<Name>("answer", ({ name }) => `Which machine is meant by "${name}"?`),
+  "unanswered-machine": about<Name & Lines>("answer", ({ name, lines }) => {
+    const use = `${lines.length === 1 ? "line" : "lines"} ${lines.join(", ")}`;
+    return `Which machine is meant by "${name}"${lines.length === 0 ? "" : ` (${use})`}?`;
+  }),
   "unanswered-value": about<Name>("answer", ({ name }) => `What stands for ${name} in the drill?`),
   "unanswered-skip": about<Name>("answer", ({ name }) => `"${name}" is left out.`, "Say why, or follow it instead."),
   "unanswered-on": about<Quote>("answer", ({ quote }) => `"${quote}": Where does it run?`),
+  "unanswered-may-fail": about<Lines>(
+    "answer",
+    ({ lines }) =>
+      lines.length === 1
+        ? `Line ${lines.join()} is a check before the first change. May it fail in this disaster?`
+        : `Lines ${lines.join(", ")} are checks before the first change. May they fail in this disaster?`,
+    'Give each "mayFail" true if a person would go on, or else false.',
+  ),
   "unanswered-run": about<Quote>(
     "answer",
     ({ quote }) => `"${quote}": What does a person run here?`,

@@ -1,9 +1,10 @@
 /** Applies a plan to its runbook and its drill, and collects the open questions, before anything starts. */
-import { withSeverity } from "../../core/index.ts";
+import { unique, withSeverity } from "../../core/index.ts";
 import type { Snippet } from "../commands/snippet.ts";
 import { checkCommand, snippetOf } from "./check-commands.ts";
 import { checkRow } from "./check-row.ts";
 import { checkRestore } from "./check-snapshots.ts";
+import { unansweredLeavesIn } from "./leave.ts";
 import { UNANSWERED, type Entry, type PlanPath, type RunbookSource } from "./plan-file.ts";
 import { buildPlan, type Plan } from "./plan.ts";
 import { ask, placeIn, type Place, type Question } from "./question.ts";
@@ -20,7 +21,7 @@ export function resolvePlan(given: RunbookSource, env: RunEnv | null): Plan {
   const source = withSiteVariables(given, env);
   const plan = buildPlan(source);
   const rows = withValues(plan.rows, source, env);
-  const found = [...unansweredIn(source.plan, [], source), ...plan.questions];
+  const found = [...unansweredIn(source.plan, [], source, rows), ...unansweredLooks(rows, source), ...plan.questions];
 
   const running = rows.filter(({ command, how }) => how !== "skipped" && !command.startsWith(UNANSWERED));
   const snippets: Snippet[] = [];
@@ -75,21 +76,43 @@ function withoutDuplicates(questions: readonly Question[]): readonly Question[] 
   return [...groups.values()].flatMap((duplicates) => duplicates.slice(0, 1));
 }
 
-/** Asks for each `?` in the plan. */
-function unansweredIn(value: unknown, path: PlanPath, source: RunbookSource): readonly Question[] {
+/** One question stands for every `mayFail: "?"`. */
+function unansweredLooks(rows: readonly Row[], source: RunbookSource): readonly Question[] {
+  const [path] = unansweredLeavesIn(source.plan);
+  if (path === undefined) return [];
+
+  const lines = unique(rows.filter(({ entry }) => entry.mayFail === UNANSWERED).map(({ line }) => line));
+  return [ask("unanswered-may-fail", placeIn(source, path), { lines })];
+}
+
+/** Asks for each other `?` in the plan. */
+function unansweredIn(
+  value: unknown,
+  path: PlanPath,
+  source: RunbookSource,
+  rows: readonly Row[],
+): readonly Question[] {
   if (typeof value !== "object" || value === null) return [];
 
   return Object.entries(value).flatMap(([key, field]) => {
+    if (key === "mayFail") return [];
+
     const fieldPath = [...path, Array.isArray(value) ? Number(key) : key];
     return field === UNANSWERED
-      ? askForField(key, value, placeIn(source, fieldPath))
-      : unansweredIn(field, fieldPath, source);
+      ? askForField(key, value, placeIn(source, fieldPath), rows)
+      : unansweredIn(field, fieldPath, source, rows);
   });
 }
 
-function askForField(key: string, entry: Entry, place: Place): Question {
+/** Names the first line of each block that runs there. */
+export function askForMachine(name: string, place: Place, rows: readonly Row[]): Question {
+  const ownRows = rows.filter(({ block, entry }) => entry.on === name && block > 0);
+  return ask("unanswered-machine", place, { name, lines: unique(ownRows.map(({ line }) => line)) });
+}
+
+function askForField(key: string, entry: Entry, place: Place, rows: readonly Row[]): Question {
   const list = place.path?.[0];
-  if (list === "machines") return ask("unanswered-machine", place, { name: key });
+  if (list === "machines") return askForMachine(key, place, rows);
   if (list === "values") return ask("unanswered-value", place, { name: key });
   if (list === "skip") return ask("unanswered-skip", place, { name: key });
   if (list === "before" && entry.snapshot !== undefined) {

@@ -8,6 +8,8 @@ export interface Row {
   readonly block: number;
   /** The place of that block's or paragraph's entry in the plan. */
   readonly path: PlanPath;
+  /** The place of the command's own entry, if it has one below its block's. */
+  readonly commandPath?: PlanPath;
   readonly name: string;
   readonly part: RunbookPart;
   /** The drill's machines, separated by commas. Null if they are not known or the command is skipped. */

@@ -1,9 +1,11 @@
 /** Turns a plan into steps, one for each command on each machine that runs it. */
 import { hash } from "node:crypto";
 import { posix } from "node:path";
-import { millisecondsOf } from "../../core/index.ts";
+import { millisecondsOf, unique } from "../../core/index.ts";
 import type { StepCondition } from "../../ledger/index.ts";
 import { variablePrefix } from "../../store/index.ts";
+import { shellsAfter } from "../commands/shells.ts";
+import { leaveFor } from "./leave.ts";
 import type { Entry, RunbookSource } from "./plan-file.ts";
 import type { Plan } from "./plan.ts";
 import type { Row } from "./row.ts";
@@ -84,13 +86,58 @@ function stepsFromRows(rows: readonly Row[], source: RunbookSource, env: RunEnv,
       if (first.part === "recovery" && !isSameBlock(first, previous)) unit++;
     }
 
-    const numbers: { parallel?: number; unit?: number } = {};
-    if (first.entry.parallel !== undefined || next?.entry.parallel === "with previous") numbers.parallel = parallel;
+    const numbers: { parallel?: number; inTurn?: number; unit?: number } = {};
+    if (runsInParallel(first, next)) numbers.parallel = parallel;
+    else if (mayWaitForQuorum(first, env)) numbers.inTurn = parallel;
     if (unit > 0) numbers.unit = unit;
 
-    for (const row of onEachMachine(group, env)) steps.push({ ...stepOf(row, source, timeoutMs), ...numbers });
+    for (const row of onEachMachine(group, env)) {
+      const leave = mayBePassedOver(row, groups) && { leave: leaveFor(row, source) };
+      steps.push({ ...stepOf(row, source, timeoutMs), ...numbers, ...leave });
+    }
   }
   return steps;
+}
+
+/** Where a drill may go on as a person would. */
+interface PlannedLeeway {
+  /** The first line that may be passed over if it fails. */
+  readonly passOverFrom: number | undefined;
+  /** The first line of each block in which a start may wait for a quorum. */
+  readonly inTurn: readonly number[];
+}
+
+export function leewayOf({ rows }: Plan, env: RunEnv): PlannedLeeway {
+  const groups = groupsOf(rows);
+  const firstRows = groups.map(([first]) => first);
+  const inTurn = firstRows.filter(
+    (row, index) => !runsInParallel(row, firstRows[index + 1]) && mayWaitForQuorum(row, env),
+  );
+
+  return {
+    passOverFrom: groups.flat().find((row) => mayBePassedOver(row, groups))?.line,
+    inTurn: unique(inTurn.map(({ line }) => line)),
+  };
+}
+
+function runsInParallel({ entry }: Row, next: Row | undefined): boolean {
+  return (entry.parallel ?? "never") !== "never" || next?.entry.parallel === "with previous";
+}
+
+function mayWaitForQuorum({ entry, on, part }: Row, env: RunEnv): boolean {
+  return part === "recovery" && entry.parallel === undefined && expandMachineNames(on ?? "", env).length > 1;
+}
+
+/** Whether the drill may go on if the command fails before the runbook's first change. */
+function mayBePassedOver(row: Row, groups: readonly Group[]): boolean {
+  const { entry, part, planLine, shells } = row;
+  const isSettledByPlan = entry.expect !== undefined || entry.mayFail === true || planLine !== undefined;
+  // The later commands would have no shell, or no cluster.
+  const isNeeded = shellsAfter(row).length !== shells.length || entry.namesCluster === true;
+  const last = groups.at(-1)?.at(-1);
+  const isLast = row.line === last?.line && isSameBlock(row, last);
+
+  return part === "recovery" && !isSettledByPlan && !isNeeded && !isLast;
 }
 
 /** Commands that all run on one machine before any runs on the next. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { MemberStatus } from "../../ledger/index.ts";
 import { healthyStatus, unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
-import { failedAndHealthy, leaderAsFailed } from "./roles.ts";
+import { failedAndHealthy, leaderAsFailed, spareMachines } from "./roles.ts";
 
 const holding = (node: string, hash: string | null): MemberStatus => ({
   ...healthyStatus(node),
@@ -25,6 +25,14 @@ describe("the failed member", () => {
     ["nobody where a hash is missing", [holding("n1", "a"), holding("n2", "b"), holding("n3", null)], [null, null]],
     ["the one without a member id", [{ ...healthyStatus("n1"), memberId: null }, healthyStatus("n2")], ["n1", "n2"]],
   ])("is %s", (_, statuses, expected) => expect(bound(statuses)).toEqual(expected));
+});
+
+test("does not take a spare that has its role for a second failed member", () => {
+  const spare = { ...unreachableStatus("n3"), reason: "connection-refused" } as const;
+  const prepared = spareMachines([healthyStatus("n1"), healthyStatus("n2"), spare]);
+
+  const roles = failedAndHealthy([healthyStatus("n1"), unreachableStatus("n2"), spare], prepared);
+  expect(roles.map(({ node }) => node)).toEqual(["n2", "n1"]);
 });
 
 test("picks the leader as failed in a healthy cluster", () => {

@@ -4,6 +4,8 @@ import type { RoleBinder, RoleBinding } from "../store.ts";
 
 type Statuses = readonly MemberStatus[];
 
+const SPARE_ROLE = "new";
+
 const sortedByNode = (statuses: Statuses): Statuses => statuses.toSorted((a, b) => (a.node < b.node ? -1 : 1));
 const joinNodeNames = (statuses: Statuses): string => statuses.map(({ node }) => node).join(", ");
 const isLeader = (status: MemberStatus): boolean => reportsMemberId(status) && status.memberId === status.leaderId;
@@ -93,14 +95,21 @@ export const spareMachines: RoleBinder = (statuses) => {
   // A spare machine refuses connections. A node that fails in another way may be a slow member, so assign no roles.
   const maybeSlowNode = otherStatuses.find(({ reason }) => reason !== "connection-refused");
 
-  return numberedRoles("new", otherStatuses, maybeSlowNode && { node: null, reason: describeStatus(maybeSlowNode) });
+  return numberedRoles(
+    SPARE_ROLE,
+    otherStatuses,
+    maybeSlowNode && { node: null, reason: describeStatus(maybeSlowNode) },
+  );
 };
 
 /**
  * Assigns the role `failed` to the only unreachable member or, if all respond, to the only one with a different data
  * hash. Assigns `healthy` to the first other member. If the choice is ambiguous, the roles stay unassigned.
  */
-export const failedAndHealthy: RoleBinder = (statuses) => {
+export const failedAndHealthy: RoleBinder = (allStatuses, earlierBindings = []) => {
+  const spares = earlierBindings.filter(({ role }) => role.startsWith(`${SPARE_ROLE}-`));
+  const statuses = allStatuses.filter(({ node }) => spares.every((spare) => spare.node !== node));
+
   const downStatuses = statuses.filter((status) => !reportsMemberId(status));
   if (downStatuses.length > 1) {
     return assignRoles(statuses, `more than one does not answer: ${joinNodeNames(downStatuses)}`);

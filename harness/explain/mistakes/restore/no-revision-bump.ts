@@ -49,13 +49,13 @@ export const noRevisionBump: Mistake = {
   },
 };
 
-/** Whether the snapshot is taken in the same procedure: under the same heading, or as a numbered step. */
-function savesFirst({ earlier, headings }: WrittenCommand): boolean {
+/** Whether the recovery itself takes the snapshot. Where no plan says so, both must stand under one heading. */
+function savesFirst({ earlier, headings, part }: WrittenCommand): boolean {
   return earlier.some((save) => {
-    const heading = save.headings.at(-1) ?? "";
-    if (!save.savesSnapshot || /back ?up|nightly/i.test(heading)) return false;
+    if (!save.savesSnapshot || save.part !== part) return false;
 
-    return heading === (headings.at(-1) ?? "") || /^(?:step )?\d/i.test(heading);
+    const heading = save.headings.at(-1);
+    return part !== undefined || (heading === headings.at(-1) && !/back ?up|nightly/i.test(heading ?? ""));
   });
 }
 

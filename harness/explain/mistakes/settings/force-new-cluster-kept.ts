@@ -16,6 +16,11 @@ export const forceNewClusterKept: Mistake = {
     const writesFlag = ANY_SPELLING.test(text) && />>|\bsed |\btee /.test(text) && !/\/d\b|false|grep/.test(text);
     if (!writesFlag || !/start|manifests/.test(`${text}\n${after}`) || ANY_SPELLING.test(after)) return undefined;
 
+    // What a later edit of that file removes, only a run can tell.
+    const files = text.match(/(?<=[\s>])\/[\w.-]+\/[\w./-]+/g) ?? [];
+    const edits = after.split("\n").filter((line) => /\b(?:sed|perl|awk|grep -v|yq|vim?|nano) /.test(line));
+    if (edits.some((edit) => files.some((file) => edit.includes(file)))) return undefined;
+
     const proseMayRemoveIt = ANY_SPELLING.test(laterText) || /\b(?:flag|revert|undo)\b/i.test(laterText);
     const mayReplaceFile = /\b(?:cp|mv|rm) /.test(after);
     return {

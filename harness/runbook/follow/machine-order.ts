@@ -1,0 +1,70 @@
+/** The orders in which a block for several machines can run. */
+import type { RunbookStep } from "../runbook.ts";
+
+/** The steps of one machine. */
+export type Lane = readonly RunbookStep[];
+
+type Follow = (step: RunbookStep) => Promise<void>;
+
+/** Resolves with true once the running step waits for a quorum, and with false once the signal aborts. */
+type AwaitWaiting = (step: RunbookStep, signal: AbortSignal) => Promise<boolean>;
+
+/** Follows each machine's steps in order, and all machines at the same time. */
+export async function atOnce(lanes: readonly Lane[], follow: Follow): Promise<void> {
+  await awaitAll(
+    lanes.map(async (lane) => {
+      for (const step of lane) await follow(step);
+    }),
+  );
+}
+
+/**
+ * Follows one machine after another. If a step waits for a quorum, it goes on running, and the other machines are brought
+ * to the same command, as a person would do in further terminals. The rest follows when all of those have ended.
+ */
+export async function inTurn(lanes: readonly Lane[], follow: Follow, awaitWaiting: AwaitWaiting): Promise<void> {
+  const begunSteps: Promise<void>[] = [];
+  const rest: Lane[] = [];
+  let commandCount = Infinity;
+
+  try {
+    for (const lane of lanes) {
+      let begunCount = 0;
+
+      for (const step of lane.slice(0, commandCount)) {
+        const ended = follow(step);
+        begunSteps.push(ended);
+        begunCount++;
+
+        if (await waitsBefore(ended, async (signal) => awaitWaiting(step, signal))) {
+          commandCount = begunCount;
+          break;
+        }
+      }
+      if (begunCount < lane.length) rest.push(lane.slice(begunCount));
+    }
+  } finally {
+    await awaitAll(begunSteps);
+  }
+
+  if (rest.length > 0) await inTurn(rest, follow, awaitWaiting);
+}
+
+async function waitsBefore(
+  ended: Promise<void>,
+  awaitWaiting: (signal: AbortSignal) => Promise<boolean>,
+): Promise<boolean> {
+  const watch = new AbortController();
+  try {
+    return await Promise.race([ended.then(() => false), awaitWaiting(watch.signal)]);
+  } finally {
+    watch.abort();
+  }
+}
+
+/** Lets every machine end its step before an error closes the shells. */
+async function awaitAll(steps: readonly Promise<void>[]): Promise<void> {
+  for (const result of await Promise.allSettled(steps)) {
+    if (result.status === "rejected") throw result.reason;
+  }
+}

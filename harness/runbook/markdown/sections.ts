@@ -1,0 +1,46 @@
+/** The sections of a page, as a link such as `restore.md#quorum-loss` names them. */
+import { hasQuote, type Passage } from "./passages.ts";
+
+/** A heading with all that is below it. */
+export interface Section {
+  /** As on GitHub: `quorum-loss` for "Quorum loss". */
+  readonly anchor: string;
+  /** The headings above it, and its own. */
+  readonly headings: readonly string[];
+  readonly line: number;
+  /** The line of the next heading that is not below it. */
+  readonly endLine: number;
+}
+
+export function sectionsOf(passages: readonly Passage[]): readonly Section[] {
+  const starts = passages.filter(isHeading);
+  const countByAnchor = new Map<string, number>();
+
+  return starts.map(({ headings, line }, index) => {
+    const anchor = anchorOf(headings.at(-1) ?? "");
+    const earlierCount = countByAnchor.get(anchor) ?? 0;
+    countByAnchor.set(anchor, earlierCount + 1);
+
+    const next = starts.slice(index + 1).find((other) => other.headings.length <= headings.length);
+    const endLine = next?.line ?? Infinity;
+    return { anchor: earlierCount === 0 ? anchor : `${anchor}-${earlierCount}`, headings, line, endLine };
+  });
+}
+
+export function anchorOf(heading: string): string {
+  return heading
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\p{N} _-]/gu, "")
+    .replaceAll(" ", "-");
+}
+
+export function isInSection({ endLine, line: startLine }: Section, { line }: { readonly line: number }): boolean {
+  return startLine <= line && line < endLine;
+}
+
+function isHeading({ headings, kind, tab, text }: Passage): boolean {
+  const heading = headings.at(-1);
+  return (
+    kind === "markup" && tab === null && heading !== undefined && hasQuote(text, heading) && !text.includes("<!--")
+  );
+}
