@@ -7,16 +7,16 @@ const ENV: RunEnv = { nodes: ["n1", "n2"], members: ["n1", "n2"], roles: { prepa
 const sh = (text: string): string => `\n\n\`\`\`sh\n${text}\n\`\`\`\n\n`;
 const planOf = (source: RunbookSource) => resolvePlan(source, ENV);
 
-/** Drafts the plan, and gives the first choice to each question that has choices. */
+/** Drafts the plan, and answers each question with its suggestion, or else its first choice. */
 async function interview(text: string, earlierPlan: object | null = null) {
   const earlier = sourceOf(text, earlierPlan);
   const drafted = { ...earlier, ...parsePlan("r.plan.yaml", draftPlan(earlier, "r.md", ENV, planOf)) };
   const questions: string[] = [];
 
   const questioner = new Questioner(
-    async (question, _suggestion, choices) => {
+    async (question, suggestion, choices) => {
       questions.push(question);
-      return choices[0] ?? "a";
+      return suggestion || (choices[0] ?? "a");
     },
     ENV,
     earlier.plan,
@@ -41,7 +41,7 @@ test("asks once for a machine and for a placeholder that have two spellings", as
   expect(plan.values).toEqual({ "<old-dir>": "a", "<OLD_DIR>": "a" });
 });
 
-test("does not ask for a snapshot's file if the runbook has a placeholder for it", async () => {
+test("asks only once for a snapshot's file that has a placeholder", async () => {
   const { plan, questions } = await interview(`On n1:${sh("etcdutl snapshot restore /b/<DATE>.db")}`);
 
   expect(plan.values).toEqual({ "/b/<DATE>.db": plan.before?.[0]?.snapshot });
