@@ -11,7 +11,7 @@ const ROOT = dirname(import.meta.dirname);
 const MAX_PICTURE_BYTES = 150_000;
 const USAGE = `Usage: npm run sample -- [--start] [--kubeadm RUN]
   --start        run \`npm start\`, for its output and reports/sample/
-  --kubeadm RUN  a failed run of kubeadm-restore.plain, for its verdict and the picture; needs chromium`;
+  --kubeadm RUN  the failed run of the kubeadm tutorial, for its verdict and the picture; needs chromium`;
 
 const { kubeadm, start } = parseScriptOptions(USAGE, { kubeadm: "" }, ["start"]);
 if (!start && kubeadm === "") throw new Error(USAGE);

@@ -33,6 +33,14 @@ const TEXT_BY_ACTION: Readonly<Record<Action, Omit<Item<Action>, "value">>> = {
   stop: { label: "Stop and get the verdict" },
 };
 
+const CHECK_AGAIN = { label: "Check again", hint: "after what you have done in a shell" };
+
+const PLACE_BY_REASON: Readonly<Partial<Record<Pause["reason"], string>>> = {
+  "failed-step": "at a failed step",
+  "failed-checks": "after failed checks",
+  "failed-drill": "before the cleanup of a failed drill",
+};
+
 export function personAt(terminal: InteractiveTerminal): Person {
   return async (pause, signal) => {
     const prompting = { terminal, signal };
@@ -58,12 +66,12 @@ async function practise({ machines, message, runId }: Pause, { signal, terminal 
 async function askUntilChosen(pause: Pause, prompting: Prompting): Promise<Choice> {
   const { signal, terminal } = prompting;
   const { choices, machines, message, reason, runId } = pause;
-  const place = reason === "failed-drill" ? "before the cleanup of a failed drill" : "at a failed step";
-  terminal.stdout.write(`\nPAUSED ${place}\n${printableLines(message)}\n`);
+  terminal.stdout.write(`\nPAUSED ${PLACE_BY_REASON[reason]}\n${printableLines(message)}\n`);
 
   const files = pause.files.filter((file) => existsSync(resolve(terminal.cwd, file)));
   const actions: readonly Action[] = files.length === 0 ? ["shell", ...choices] : ["shell", "edit", ...choices];
-  const items = actions.map((value) => ({ value, ...TEXT_BY_ACTION[value] }));
+  const texts = reason === "failed-checks" ? { ...TEXT_BY_ACTION, retry: CHECK_AGAIN } : TEXT_BY_ACTION;
+  const items = actions.map((value) => ({ value, ...texts[value] }));
 
   for (;;) {
     const action = await choose("What next?", items, prompting);

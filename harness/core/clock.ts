@@ -105,7 +105,7 @@ export function formatProbedRange(lowMs: number, highMs: number): string {
 export function formatLimit(ms: number): string {
   if (ms > 0 && ms % 3_600_000 === 0) return `${ms / 3_600_000}h`;
   if (ms > 0 && ms % 60_000 === 0) return `${ms / 60_000}m`;
-  return `${ms / 1000}s`;
+  return ms > 0 && ms < 1000 ? `${ms}ms` : `${ms / 1000}s`;
 }
 
 /** Returns whether `work` finished in time. After a timeout, `work` keeps running and its errors are ignored. */

@@ -77,13 +77,13 @@ test("corrects two mistakes of a runbook on one cluster", async () => {
   expectNothingLeft();
 });
 
-test("finds a missing revision bump after a skipped step, and pauses before the cleanup", async () => {
+test("finds a missing revision bump after a skipped step, and pauses after the checks", async () => {
   project.edit("restore.md", BUMP_FLAGS, "--skip-hash-check");
   project.edit("restore.md", "systemctl start etcd", 'systemctl start etcd\nexit 1\ntest -f "$snapshot"');
   await using terminal = inTerminal("run", "restore", "--debug", ...RUN_FLAGS);
 
   await terminal.choose("Skip");
-  await terminal.waitFor("PAUSED before the cleanup");
+  await terminal.waitFor("PAUSED after failed checks");
 
   await using shell = inTerminal("shell", "n1");
   await shell.enter('echo "etcd is $(systemctl is-active etcd)"');
@@ -95,6 +95,41 @@ test("finds a missing revision bump after a skipped step, and pauses before the 
   expect(await terminal.exitCode).toBe(1);
   expect(await shell.exitCode).toBe(0);
   expectNothingLeft();
+});
+
+test("goes on after failed checks, and gives only the shell an editor and a pager", async (context) => {
+  await programsOrSkip(context, "busybox");
+  project.edit("restore.md", BUMP_FLAGS, "--skip-hash-check");
+  await using terminal = inTerminal("run", "restore", "--debug", ...RUN_FLAGS);
+
+  await terminal.waitFor("PAUSED after failed checks");
+  await terminal.waitFor("restored without a revision bump");
+  await terminal.choose("Check again");
+  await terminal.waitFor("PAUSED after failed checks");
+
+  await terminal.choose("Open a shell");
+  await terminal.choose("n1");
+  // The host may lend the machine a vi and a less of its own.
+  await terminal.enter("tools=${PATH##*:}; echo $tools >/tmp/tools; $tools/vi --help; $tools/less --help; exit");
+  await terminal.waitFor("Usage: vi");
+  await terminal.waitFor("Usage: less");
+
+  project.edit("restore.md", "--skip-hash-check", BUMP_FLAGS);
+  project.edit("restore.md", CHOWN_LINE, `${CHOWN_LINE}test ! -e "$(cat /tmp/tools)"\n`);
+  await terminal.choose("Start again");
+  expect(await terminal.waitFor("WITH A PERSON"), terminal.text()).toMatch(/RECOVERED WITH A PERSON$/);
+  expect(await terminal.exitCode).toBe(4);
+  expectNothingLeft();
+});
+
+test("pauses before the cleanup if only a late check fails", async () => {
+  project.edit("restore.md", CHOWN_LINE, `${CHOWN_LINE}chmod a+w /etc/etcd/etcd.conf.yml\n`);
+  await using terminal = inTerminal("run", "restore", "--debug", ...RUN_FLAGS);
+
+  await terminal.waitFor("PAUSED before the cleanup");
+  await terminal.choose("Stop");
+  await terminal.waitFor("FAILED WITH A PERSON");
+  expect(await terminal.exitCode).toBe(1);
 });
 
 test.for([

@@ -2,9 +2,10 @@
 import type { Cluster } from "../cluster/index.ts";
 import { messageOf, unique, type RunContext } from "../core/index.ts";
 import { toRunbookRecord, withWorkers } from "../drill/index.ts";
-import type { Choice, Recorder, RunFilter } from "../ledger/index.ts";
+import type { Choice, Recorder, RunFilter, StepEntry } from "../ledger/index.ts";
 import {
   checkPlaybooks,
+  followRunbook,
   followUnattended,
   openRunbook,
   type FollowOptions,
@@ -21,9 +22,21 @@ interface DebuggerOptions {
   readonly filter: RunFilter;
   readonly person: Person;
   /** Judges the ledger as it is now, and explains the failure. */
-  readonly causeSoFar: () => Promise<string>;
+  readonly causeSoFar: (reason: Pause["reason"]) => Promise<string>;
+  /** See `ShellOptions`. */
+  readonly busybox?: string | undefined;
   /** Reads the runbook and its plan again. Throws if they cannot be followed. */
   readonly reload: () => Runbook;
+}
+
+/** Where a pause takes place, and how it ends. */
+interface PausePlace {
+  readonly target: Target;
+  readonly options: FollowOptions;
+  /** Their machines are offered first. */
+  readonly failures?: readonly StepEntry[];
+  /** Prepares what she has chosen. If it throws, the drill stays paused. */
+  readonly resume: (choice: Choice, runbook: Runbook) => Promise<void>;
 }
 
 export class Debugger implements AsyncDisposable {
@@ -34,7 +47,9 @@ export class Debugger implements AsyncDisposable {
   readonly #openRunbooks = new AsyncDisposableStack();
   /** With her edits. */
   #runbook: Runbook | undefined;
-  #target: Target | undefined;
+  /** The part of the runbook that was followed last. */
+  #followed: FollowOptions | undefined;
+  #attemptCount = 1;
 
   constructor(options: DebuggerOptions) {
     this.#options = options;
@@ -50,7 +65,7 @@ export class Debugger implements AsyncDisposable {
 
     while (!(await attempts.next())) {
       ledger.record({ kind: "paused", atMs: run.clock.nowMs(), at: options.part });
-      const choice = await this.#askUntilUsable(attempts, options);
+      const choice = await this.#askAtStep(attempts, options);
 
       ledger.record({ kind: "resumed", atMs: run.clock.nowMs(), choice });
       if (choice === "stop") {
@@ -62,6 +77,33 @@ export class Debugger implements AsyncDisposable {
     return true;
   };
 
+  /**
+   * Pauses after the cluster has failed its checks, and follows the runbook again if she wants that.
+   * @returns whether to repeat the checks.
+   */
+  readonly pauseAfterChecks = async (): Promise<boolean> => {
+    const { causeSoFar, ledger, run } = this.#options;
+    const followed = this.#followed;
+    if (this.hasStopped || followed?.part !== "recovery") return false;
+
+    ledger.record({ kind: "paused", atMs: run.clock.nowMs(), at: "checks" });
+    const reason = "failed-checks";
+    const question = { reason, message: await causeSoFar(reason), choices: ["restart", "retry", "stop"] } as const;
+    const choice = await this.#askUntilUsable(question, {
+      target: followed,
+      options: followed,
+      resume: async () => {},
+    });
+    ledger.record({ kind: "resumed", atMs: run.clock.nowMs(), choice });
+
+    if (choice === "restart") {
+      ledger.record({ kind: "phase", atMs: run.clock.nowMs(), phase: "runbook" });
+      await followRunbook({ ...followed, runbook: this.#runbook ?? followed.runbook, attempt: this.#attemptCount });
+    }
+    this.hasStopped ||= choice === "stop";
+    return choice !== "stop";
+  };
+
   /** Lets her look at the cluster of a failed drill. */
   async pauseBeforeCleanup(cluster: Cluster): Promise<void> {
     const { causeSoFar, person, run } = this.#options;
@@ -69,7 +111,7 @@ export class Debugger implements AsyncDisposable {
     await using _shells = await serveShells(shellOptions);
 
     const machines = machinesWithShell(shellOptions.target).map(({ name }) => name);
-    const message = await causeSoFar();
+    const message = await causeSoFar("failed-drill");
     await person(
       { runId: run.runId, reason: "failed-drill", message, choices: ["stop"], machines, files: [] },
       run.signal,
@@ -77,8 +119,9 @@ export class Debugger implements AsyncDisposable {
   }
 
   shellOptionsFor(cluster: Cluster): ShellOptions {
-    const target = this.#target ?? { cluster: withWorkers(cluster), bindings: [] };
-    return { run: this.#options.run, target, runbook: this.#runbook };
+    const target = this.#followed ?? { cluster: withWorkers(cluster), bindings: [] };
+    const { busybox, run } = this.#options;
+    return { run, target, busybox, runbook: this.#runbook };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -87,29 +130,40 @@ export class Debugger implements AsyncDisposable {
 
   #begin(options: FollowOptions): FollowOptions {
     this.#runbook ??= options.runbook;
-    this.#target = options;
+    this.#followed = options;
     return { ...options, runbook: this.#runbook, savesShellState: true };
   }
 
-  /** Asks until she stops, or goes on with a runbook that can be followed. */
-  async #askUntilUsable(attempts: Attempts, options: FollowOptions): Promise<Choice> {
-    const { causeSoFar, filter, person, run } = this.#options;
+  async #askAtStep(attempts: Attempts, options: FollowOptions): Promise<Choice> {
+    const { causeSoFar, filter } = this.#options;
     const { choices, failures, lack, target } = attempts;
-    await using _shells = await serveShells({ run, target, runbook: this.#runbook });
+    const message = lack === undefined ? await causeSoFar("failed-step") : filter.text(lack.message);
+
+    const resume: PausePlace["resume"] = async (choice, runbook) => attempts.resume(choice, runbook);
+    return this.#askUntilUsable({ reason: "failed-step", message, choices }, { target, options, failures, resume });
+  }
+
+  /** Asks until she stops, or goes on with a runbook that can be followed. */
+  async #askUntilUsable(
+    question: Pick<Pause, "choices" | "message" | "reason">,
+    { failures = [], options, resume, target }: PausePlace,
+  ): Promise<Choice> {
+    const { busybox, filter, person, run } = this.#options;
+    await using _shells = await serveShells({ run, target, busybox, runbook: this.#runbook });
 
     const hasFailed = (name: string): number => Number(failures.some(({ node }) => node === name));
     const names = machinesWithShell(target).map(({ name }) => name);
     const machines = names.toSorted((first, second) => hasFailed(second) - hasFailed(first));
     const files = filesOf(options.runbook);
-    let message = lack === undefined ? await causeSoFar() : filter.text(lack.message);
+    let { message } = question;
 
     for (;;) {
-      const pause: Pause = { runId: run.runId, reason: "failed-step", message, choices, machines, files };
+      const pause: Pause = { ...question, runId: run.runId, message, machines, files };
       const choice = await person(pause, run.signal);
       if (choice === "stop") return choice;
 
       try {
-        await attempts.resume(choice, await this.#reload(options));
+        await resume(choice, await this.#reload(options));
         return choice;
       } catch (error) {
         run.signal.throwIfAborted();
@@ -125,6 +179,7 @@ export class Debugger implements AsyncDisposable {
 
     ledger.record({ kind: "runbook-edited", atMs: run.clock.nowMs(), runbook: toRunbookRecord(runbook) });
     this.#runbook = runbook;
+    this.#attemptCount++;
     return runbook;
   }
 }

@@ -11,6 +11,8 @@ import { machinesWithShell, serveShells } from "./shell-server.ts";
 import type { TypedCommand } from "./typed-commands.ts";
 
 interface PracticeOptions {
+  /** See `ShellOptions`. */
+  readonly busybox?: string | undefined;
   readonly title: string;
   readonly runDir: string;
   readonly original: Original | undefined;
@@ -69,6 +71,7 @@ export class Practice implements Disposable {
       run,
       target,
       faultAtMs: this.#faultAtMs,
+      busybox: this.#options.busybox,
       onCommand: (command) => {
         // Any program can print a mark, and the filter trusts the name of a step's machine.
         if (machines.includes(command.machine)) onCommand(command);

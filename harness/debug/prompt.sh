@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # For a person's shell, and each that she opens from it with ssh or sudo: sets the prompt, and marks each command in the
-# terminal's output for typed-commands.ts. The lines before this text set __drillbook_machine and __drillbook_fault_at.
+# terminal's output for typed-commands.ts. The lines before this text set __drillbook_machine, __drillbook_fault_at and
+# __drillbook_tools.
 
 # Usage: __drillbook_mark start|end STATUS
 __drillbook_mark() {
@@ -22,7 +23,9 @@ __drillbook_clock() {
 }
 
 if [ -n "${BASH-}" ] && [ -n "${PS1-}" ]; then
-  : "${__drillbook_machine=}" "${__drillbook_fault_at=}"
+  : "${__drillbook_machine=}" "${__drillbook_fault_at=}" "${__drillbook_tools=}"
+  # The machine's own vi and less come first.
+  PATH=$PATH:$__drillbook_tools
   unset HISTFILE
   # The marks quote the history, so a command that starts with a space stays in this shell.
   HISTCONTROL=ignorespace

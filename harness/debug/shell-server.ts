@@ -1,6 +1,7 @@
 /** In the worker: gives a person shells on the machines, while the drill is paused or kept. */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { createServer, type Socket } from "node:net";
 import { StringDecoder } from "node:string_decoder";
 import { badInput, listOf, messageOf, shellQuote, type RunContext } from "../core/index.ts";
@@ -24,6 +25,8 @@ export interface ShellOptions {
   readonly target: Target;
   /** The shells get its variables. Default: only those of the drill. */
   readonly runbook?: Runbook | undefined;
+  /** The host's path of BusyBox, which gives the shells `vi` and `less`. Default: only what the machines have. */
+  readonly busybox?: string | undefined;
   /** The prompt shows the time since then. Default: no clock. */
   readonly faultAtMs?: number;
   readonly onCommand?: (command: TypedCommand) => void;
@@ -31,6 +34,8 @@ export interface ShellOptions {
 
 /** Login shells read it, so it also reaches those of `ssh` and `sudo -i`. */
 const PROMPT_FILE = "/etc/profile.d/drillbook.sh";
+/** Only a person's shell has it on its PATH, and it is gone when the runbook goes on. The change log ignores the name. */
+const TOOLS_FOLDER = "/var/lib/.drillbook-tools";
 /** The longest delay of Node's timers: 24 days. */
 const NO_TIMEOUT_MS = 2 ** 31 - 1;
 const RESIZE_TIMEOUT_MS = 2000;
@@ -49,11 +54,10 @@ export async function serveShells(options: ShellOptions): Promise<AsyncDisposabl
 
   // A machine that the fault has deleted has no disk.
   const machines = machinesWithShell(options.target);
-  await Promise.allSettled(
-    machines.map(async ({ machine, name }) => machine.disk.write(PROMPT_FILE, promptScript(name, options))),
-  );
+  await Promise.allSettled(machines.map(async (machine) => prepareMachine(machine, options)));
   cleanup.defer(async () => {
-    await Promise.allSettled(machines.map(async ({ machine }) => machine.disk.remove(PROMPT_FILE)));
+    const paths = [PROMPT_FILE, TOOLS_FOLDER];
+    await Promise.allSettled(machines.flatMap(({ machine }) => paths.map(async (path) => machine.disk.remove(path))));
   });
 
   const endBySocket = new Map<Socket, Promise<void>>();
@@ -69,12 +73,26 @@ export async function serveShells(options: ShellOptions): Promise<AsyncDisposabl
   return cleanup.move();
 }
 
+async function prepareMachine({ machine: { disk }, name }: NamedMachine, options: ShellOptions): Promise<void> {
+  await disk.write(PROMPT_FILE, promptScript(name, options));
+  if (options.busybox === undefined) return;
+
+  // BusyBox acts as the program whose name it is called by.
+  await disk.write(`${TOOLS_FOLDER}/vi`, await readFile(options.busybox), 0o755);
+  await disk.symlink("vi", `${TOOLS_FOLDER}/less`);
+}
+
 function promptScript(machine: string, { faultAtMs, run }: ShellOptions): string {
   const runStartUnixMs = Date.now() - run.clock.nowMs();
   const faultAt = faultAtMs === undefined ? "" : Math.round((runStartUnixMs + faultAtMs) / 1000);
 
   const script = readFileSync(new URL("prompt.sh", import.meta.url), "utf8");
-  return [`__drillbook_machine=${shellQuote(machine)}`, `__drillbook_fault_at=${faultAt}`, script].join("\n");
+  const variables = [
+    `__drillbook_machine=${shellQuote(machine)}`,
+    `__drillbook_fault_at=${faultAt}`,
+    `__drillbook_tools=${TOOLS_FOLDER}`,
+  ];
+  return [...variables, script].join("\n");
 }
 
 /** Never rejects: nothing that goes wrong with a shell ends the drill. */

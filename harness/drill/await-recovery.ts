@@ -29,6 +29,12 @@ export async function awaitRecovery(
     return { isSteady: steady, mayRestart: steady };
   }
 
+  let graceEndMs = Infinity;
+  using _subscription = ctx.ledger.subscribe((entry) => {
+    if (entry.kind === "failure-proven") graceEndMs = entry.atMs + (entry.graceMs ?? Infinity);
+  });
+  const isGraceOver = (): boolean => ctx.run.clock.nowMs() >= graceEndMs;
+
   let isObserved = false;
   const [{ steady }, { holds }] = await Promise.all([
     awaitSteady(ctx, {
@@ -36,9 +42,10 @@ export async function awaitRecovery(
       holdForMs,
       extendUntilMs,
       isReady: () => isObserved,
+      isCutShort: () => isObserved && isGraceOver(),
       isTimed,
     }),
-    service.awaitWorking("after-convergence").finally(() => (isObserved = true)),
+    service.awaitWorking("after-convergence", isGraceOver).finally(() => (isObserved = true)),
   ]);
   return { isSteady: steady, mayRestart: steady && holds === true };
 }

@@ -23,6 +23,8 @@ export interface SteadyWaitOptions {
   readonly voters?: number;
   /** The wait also lasts until this returns true. */
   readonly isReady?: () => boolean;
+  /** The wait ends early, steady or not, once this returns true. */
+  readonly isCutShort?: () => boolean;
   /** Set if the wait ends the recovery time. Its hold then begins again after a gap in the probes. */
   readonly isTimed?: boolean;
   /** While members make progress, the wait goes on beyond `withinMs`, up to this time on the run's clock. */
@@ -52,12 +54,15 @@ export async function awaitSteady(ctx: Context, options: SteadyWaitOptions): Pro
     return hold.gaps.length - firstGapCount < MAX_HOLD_RESTARTS;
   };
 
-  const hasHeld = await awaitWhileProgressing(ctx, options, (entry) => {
+  let hasHeld = false;
+  await awaitWhileProgressing(ctx, options, (entry) => {
     tracker.observe(entry);
 
     // Re-evaluate only after a probe result. Other entries cannot change the answer, and evaluating is expensive.
     if (entry.kind !== "service-probe" && entry.kind !== "cluster-probe") return false;
-    return isSteady() && !needsLongerHold();
+
+    hasHeld = isSteady() && !needsLongerHold();
+    return hasHeld || options.isCutShort?.() === true;
   });
 
   const steady = hasHeld || isSteady();

@@ -13,6 +13,7 @@ import { watchLogs } from "../observe/members/logs.ts";
 import { watchMembers } from "../observe/members/watch.ts";
 import type { Observer } from "../observe/observer.ts";
 import { watchUserChecks } from "../observe/user-checks/watch.ts";
+import { watchForProvenFailure } from "./proven-failure.ts";
 import { watchSecondCluster } from "./second-cluster.ts";
 import type { RunningDrill } from "./stage.ts";
 
@@ -43,6 +44,7 @@ const OBSERVERS: readonly ListedObserver[] = [
   { when: "steady", start: watchMembers },
   { when: "steady", start: watchMachineState },
   { when: "steady", start: watchSecondCluster },
+  { when: "steady", start: watchForProvenFailure },
 ];
 
 export async function startObservers(ctx: RunningDrill, state: ListedObserver["when"]): Promise<void> {

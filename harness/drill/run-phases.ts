@@ -44,6 +44,8 @@ export interface RunPhasesOptions extends SpecOptions {
   readonly versions?: Readonly<Record<string, string>> | undefined;
   /** The parsed runbook, or null if the drill has none. */
   readonly runbook: Runbook | null;
+  /** With `--debug`: lets a person go on after failed checks. @returns whether to repeat them. */
+  readonly pauseAfterChecks?: (() => Promise<boolean>) | undefined;
   /** Lets a person inspect the cluster before teardown, with `--keep` and `--debug`. Otherwise null. */
   readonly keep: {
     readonly isWanted: () => Promise<boolean>;
@@ -102,11 +104,11 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
   const fault = await breakCluster(ctx, clients, preparation);
 
   // 4. Wait for the alert, and follow the runbook.
-  const recovery = await recover(ctx, fault, preparation);
+  const recovery = await recover(ctx, fault, preparation, options);
   await lacks?.checkSteps();
 
   // 5. Wait until the cluster is steady again, and read every key.
-  const state = await converge(ctx, clients, fault, recovery);
+  const state = await converge(ctx, clients, fault, { ...recovery, pauseAfterChecks: options.pauseAfterChecks });
   await stopClientsAndRead(ctx, clients, state);
 
   // 6. Reboot each machine, and read again.
@@ -214,7 +216,7 @@ async function breakCluster(
 
 interface Recovery {
   readonly startedAtMs: number;
-  readonly hasStepFailed: boolean;
+  readonly course: Course;
   /** See `runRecovery`. */
   readonly restartLoop: AsyncDisposable | null;
 }
@@ -223,40 +225,68 @@ async function recover(
   ctx: RunningDrill,
   fault: InjectedFault,
   { interruption, roles, standIns }: Preparation,
+  { pauseAfterChecks }: RunPhasesOptions,
 ): Promise<Recovery> {
   const { cleanup, observers, run, runbook } = ctx;
   const startedAtMs = run.clock.nowMs();
-  using steps = watchSteps(ctx);
+  const course = cleanup.use(watchCourse(ctx));
 
   const restartLoop = runbook && cleanup.use(await runRecovery(ctx, runbook, fault, roles, interruption));
-  observers.afterRunbook();
+  // A person may still follow the runbook again.
+  if (pauseAfterChecks === undefined) observers.afterRunbook();
   standIns.assertAllSupported();
-  return { startedAtMs, hasStepFailed: steps.hasFailed(), restartLoop };
+  return { startedAtMs, course, restartLoop };
 }
 
-/** A step no longer counts as failed once a person has resumed the runbook. */
-function watchSteps({ ledger }: Context): Disposable & { hasFailed(): boolean } {
-  let hasFailed = false;
+/** What has failed since the fault. It no longer counts once a person has gone on. */
+interface Course extends Disposable {
+  hasStepFailed: boolean;
+  isFailureProven: boolean;
+}
+
+function watchCourse({ ledger }: Context): Course {
   const subscription = ledger.subscribe((entry) => {
-    hasFailed ||= entry.kind === "step" && entry.status !== "not-chosen" && !hasSucceeded(entry);
-    if (entry.kind === "resumed" && entry.choice !== "stop") hasFailed = false;
+    course.hasStepFailed ||= entry.kind === "step" && entry.status !== "not-chosen" && !hasSucceeded(entry);
+    course.isFailureProven ||= entry.kind === "failure-proven";
+
+    if (entry.kind !== "resumed") return;
+
+    if (entry.choice !== "stop") course.hasStepFailed = false;
+    // To check again undoes no proof.
+    if (entry.choice === "restart") course.isFailureProven = false;
   });
 
-  return { hasFailed: () => hasFailed, [Symbol.dispose]: () => subscription[Symbol.dispose]() };
+  const course = {
+    hasStepFailed: false,
+    isFailureProven: false,
+    [Symbol.dispose]: () => subscription[Symbol.dispose](),
+  };
+  return course;
 }
 
 async function converge(
   ctx: RunningDrill,
   clients: Clients,
   fault: InjectedFault,
-  { hasStepFailed, restartLoop, startedAtMs }: Recovery,
+  { course, pauseAfterChecks, restartLoop, startedAtMs }: Recovery & Pick<RunPhasesOptions, "pauseAfterChecks">,
 ): Promise<RecoveryState> {
   enterPhase(ctx, "convergence");
   await fault.allowRestarts();
   await fault.ended();
 
-  const rtoEndMs = startedAtMs + ctx.spec.objectives.rtoMs + clients.pausedMs();
-  const state = await awaitRecovery(ctx, { hasStepFailed, rtoEndMs });
+  const check = async (): Promise<RecoveryState> => {
+    const rtoEndMs = startedAtMs + ctx.spec.objectives.rtoMs + clients.pausedMs();
+    return awaitRecovery(ctx, { hasStepFailed: course.hasStepFailed, rtoEndMs });
+  };
+  let state = await check();
+
+  if (pauseAfterChecks !== undefined) {
+    while ((!state.mayRestart || course.isFailureProven) && (await pauseAfterChecks())) {
+      enterPhase(ctx, "convergence");
+      state = await check();
+    }
+    ctx.observers.afterRunbook();
+  }
 
   await clients.load?.stop();
   await ctx.observers.afterRecovery();

@@ -32,7 +32,7 @@ export function slowDownWhenNeeded(
 
   const subscription = ctx.ledger.subscribe((entry) => {
     if (entry.kind === "paused") {
-      if (entry.at === "recovery") recoveryPausedAtMs = entry.atMs;
+      if (entry.at !== "preparation") recoveryPausedAtMs = entry.atMs;
 
       isPaused = true;
       probes.setPeriod(PAUSED_PROBE_PERIOD_MS, PAUSED_PROBE_PERIOD_MS);

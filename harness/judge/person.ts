@@ -2,6 +2,7 @@
 import type { Outcome } from "../core/index.ts";
 import type { CheckId } from "../ledger/index.ts";
 import { isFailedStep, type Evidence } from "./evidence.ts";
+import { isRepeatedAfterChecks } from "./recovery-point.ts";
 import type { DrillResult } from "./result.ts";
 
 /** Keeps the run from passing, whatever its checks say. */
@@ -31,6 +32,9 @@ export function whySkippedForPerson(id: CheckId, { all, ledger }: Evidence): str
   }
   if (id === "loss-within-objective" && pauses.some(({ at }) => at === "preparation")) {
     return "Not judged, since the backup aged during a pause.";
+  }
+  if (id === "watches-complete" && isRepeatedAfterChecks(ledger)) {
+    return "Not judged, since the watches also saw the runbook's failed attempt.";
   }
   if (id === "every-step-ran" && !all("step").some(isFailedStep)) {
     return "Not judged, since a person chose the steps.";

@@ -30,10 +30,32 @@ export interface RecoveryPoint {
 export function rollbackEndMs(ledger: Ledger, timeline: Timeline): number | null {
   const { control, recoveryPoint } = ledger.header.spec;
   const { injectedAtMs, runbookEndedAtMs, runbookStartedAtMs } = timeline;
-  if (runbookStartedAtMs === null || recoveryPoint.kind !== "backup" || control.kind !== "none") {
-    return runbookStartedAtMs;
-  }
+  const isRepeated = isRepeatedAfterChecks(ledger);
+  const isRestore = recoveryPoint.kind === "backup" && control.kind === "none";
+  if (runbookStartedAtMs === null || !(isRestore || isRepeated)) return runbookStartedAtMs;
 
+  const { allStoppedAtMs, firstStartMs } = memberStopsOf(ledger, runbookStartedAtMs, runbookEndedAtMs);
+  if (isRepeated) return Math.max(allStoppedAtMs.at(-1) ?? 0, runbookStartedAtMs);
+
+  const backupRevision = revisionOf(minBackupRevision(ledger) ?? "0");
+  const firstWriteToEmptiedStore = acknowledgedWrites(ledger).find(
+    ({ revision, sentAtMs }) => sentAtMs > (injectedAtMs ?? Infinity) && revisionOf(revision) < backupRevision,
+  );
+  const emptyAtMs = firstWriteToEmptiedStore?.atMs ?? Infinity;
+
+  const stoppedAtMs =
+    allStoppedAtMs.find((atMs) => atMs > emptyAtMs) ?? allStoppedAtMs.find((atMs) => atMs <= firstStartMs);
+  return Math.max(stoppedAtMs ?? 0, runbookStartedAtMs);
+}
+
+interface MemberStops {
+  /** The moments up to the runbook's end at which no member ran. */
+  readonly allStoppedAtMs: readonly number[];
+  /** When the runbook first started a member. */
+  readonly firstStartMs: number;
+}
+
+function memberStopsOf(ledger: Ledger, runbookStartedAtMs: number, runbookEndedAtMs: number | null): MemberStops {
   const members = new Set(entriesOf(ledger, "log-scan").map(({ node, process }) => `${node}/${process}`));
   const running = new Set<string>();
   const allStoppedAtMs: number[] = [];
@@ -49,16 +71,13 @@ export function rollbackEndMs(ledger: Ledger, timeline: Timeline): number | null
     }
     if (running.size === 0) allStoppedAtMs.push(atMs);
   }
+  return { allStoppedAtMs, firstStartMs };
+}
 
-  const backupRevision = revisionOf(minBackupRevision(ledger) ?? "0");
-  const firstWriteToEmptiedStore = acknowledgedWrites(ledger).find(
-    ({ revision, sentAtMs }) => sentAtMs > (injectedAtMs ?? Infinity) && revisionOf(revision) < backupRevision,
-  );
-  const emptyAtMs = firstWriteToEmptiedStore?.atMs ?? Infinity;
-
-  const stoppedAtMs =
-    allStoppedAtMs.find((atMs) => atMs > emptyAtMs) ?? allStoppedAtMs.find((atMs) => atMs <= firstStartMs);
-  return Math.max(stoppedAtMs ?? 0, runbookStartedAtMs);
+/** Whether a person has followed the runbook again after failed checks. The failed attempt is then part of the disaster. */
+export function isRepeatedAfterChecks(ledger: Ledger): boolean {
+  const pause = entriesOf(ledger, "paused").find(({ at }) => at === "checks");
+  return pause !== undefined && entriesOf(ledger, "step").some(({ atMs }) => atMs > pause.atMs);
 }
 
 function acknowledgedWrites(ledger: Ledger): readonly (OperationEntry & { readonly revision: string })[] {

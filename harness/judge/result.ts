@@ -139,10 +139,11 @@ const finding = z.strictObject({
    * What a program can decide on, since `summary` may be reworded. Most findings have none.
    * - `host-overloaded`: the check is inconclusive because the host was too slow: the members waited for a CPU,
    *   Drillbook stalled, or the warm-up was poor.
+   * - `cut-short`: the check had not held when a proven failure ended the wait. It might have later.
    * - `lost-writes`: writes of the clients that had to survive are lost.
    * - `lost-at-restart`: the lost writes had survived the recovery.
    */
-  reason: z.exactOptional(z.enum(["host-overloaded", "lost-writes", "lost-at-restart"])),
+  reason: z.exactOptional(z.enum(["host-overloaded", "cut-short", "lost-writes", "lost-at-restart"])),
   /** Set if the check had failed, and is inconclusive because the runbook may not be the cause. */
   isExcused: z.exactOptional(z.literal(true)),
   /** Why the check's result does not count, if that is not its own finding. `summary` ends with it. */

@@ -12,7 +12,7 @@ export function withCorrections(ledger: Ledger): Ledger {
     entries = entries.map((entry) => (entry.kind === "step" ? change(entry) : entry));
   };
 
-  for (const entry of ledger.entries) {
+  for (const entry of asOneRecovery(ledger.entries)) {
     if (entry.kind === "resumed" && entry.choice !== "stop") mapSteps(asHandled);
 
     if (entry.kind === "runbook-edited" && runbook !== null) {
@@ -23,6 +23,24 @@ export function withCorrections(ledger: Ledger): Ledger {
   }
 
   return { ...ledger, header: { ...ledger.header, runbook }, entries };
+}
+
+/** After failed checks, a person may repeat them or the whole runbook. Only the last checks and the last end count. */
+function asOneRecovery(entries: readonly LedgerEntry[]): readonly LedgerEntry[] {
+  if (!entries.some((entry) => entry.kind === "paused" && entry.at === "checks")) return entries;
+
+  const lastWait = entries.findLast((entry) => entry.kind === "phase" && entry.phase === "convergence");
+  const [_firstStart, ...laterEvents] = entries.filter(
+    (entry) => entry.kind === "runbook" && entry.part === "recovery",
+  );
+  const lastEvent = laterEvents.at(-1);
+  const lastWaitAtMs = lastWait?.atMs ?? 0;
+
+  return entries.filter((entry) => {
+    if (entry.kind === "kubernetes-check" || entry.kind === "failure-proven") return entry.atMs >= lastWaitAtMs;
+    if (entry.kind !== "runbook" || !laterEvents.includes(entry)) return true;
+    return entry === lastEvent && entry.event === "ended";
+  });
 }
 
 function asHandled(step: StepEntry): StepEntry {

@@ -422,6 +422,12 @@ export const ENTRY_SCHEMAS = {
       reason: z.enum(["kubeconfig-refused"]).exactOptional(),
       problems: z.array(text),
     },
+    /** The clients' record proves that this check fails, while the drill still waits for the recovery. */
+    "failure-proven": {
+      check: z.enum(["revision-monotonic"]),
+      /** Set if the drill waits only this much longer for the other checks. */
+      graceMs: z.number().exactOptional(),
+    },
     /** On kubeadm: whether the shop answered a client outside the cluster, through any node. */
     "application-probe": { sentAtMs: atMs, ok: z.boolean() },
     /** On kubeadm: the drill has raised the revision to this value, far above the backup's. */

@@ -4,12 +4,12 @@ import { atMs, taggedSchemas, type Infer } from "./parts.ts";
 import { HEADER } from "./header.ts";
 
 const choice = z.enum(["retry", "restart", "skip", "stop"]);
-/** How a person ends a pause. `restart` follows the runbook from its top, and `stop` goes on to the verdict. */
+/** How a person ends a pause. `restart` follows the runbook from its top, and `stop` goes on to the verdict. After failed checks, `retry` repeats them. */
 export type Choice = Infer<typeof choice>;
 
 export const PERSON_ENTRIES = taggedSchemas("kind", { atMs })({
-  /** The drill waits for a person, who may change anything. The ledger ends with a pause before the `cleanup`. */
-  paused: { at: z.enum(["preparation", "recovery", "cleanup"]) },
+  /** The drill waits for a person, who may change anything. `checks`: the cluster has not recovered after the runbook. The ledger ends with a pause before the `cleanup`. */
+  paused: { at: z.enum(["preparation", "recovery", "checks", "cleanup"]) },
   resumed: { choice },
   /** The runbook to which the steps refer from here on: an edited one, or the draft of a practice. */
   "runbook-edited": { runbook: HEADER.shape.runbook.unwrap() },

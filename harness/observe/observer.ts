@@ -35,7 +35,8 @@ export interface RecoveryState {
 export interface ObservedService {
   /** After this time, `awaitWorking` gives up. */
   readonly withinMs: number;
-  awaitWorking(pass: ReadBackPass): Promise<ServiceState>;
+  /** @param isCutShort asked before each try. If true, that try is the last. */
+  awaitWorking(pass: ReadBackPass, isCutShort?: () => boolean): Promise<ServiceState>;
 }
 
 export interface ServiceState {

@@ -1,5 +1,6 @@
 /** The one sentence that opens a verdict: the worst thing that has happened. */
 import {
+  flawOfRecovery,
   isAboutDeadService,
   isAboutLostData,
   sortGravestFirst,
@@ -46,7 +47,9 @@ function explainOutcome(ledger: Ledger, result: DrillResult, failedStep: FailedS
 
   const figures = describeFigures(ledger, result);
   if (outcome === "passed" || person?.hasRecovered) return { texts: figures, notes };
-  if (outcome === "failed") return { texts: [describeWorstHarm(result, failedStep)], notes };
+  if (outcome === "failed") {
+    return { texts: [describeWorstHarm(result, failedStep), ...describeGrace(ledger, result)], notes };
+  }
   if (outcome === "interrupted") {
     return {
       texts: [describeInterruption(ledger, notes), "This says nothing about the runbook.", ...figures],
@@ -60,13 +63,20 @@ function explainOutcome(ledger: Ledger, result: DrillResult, failedStep: FailedS
     return { texts: [describeFailedStep(failedStep), stop.excuse ?? "", ...figures], notes };
   }
 
-  const [firstNote, ...otherNotes] = notes;
-  const reason = firstNote ?? findingWithoutVerdict(result)?.summary;
+  const finding = findingWithoutVerdict(result);
+  const isNoteFirst = finding === undefined || hasReasonInNotes(ledger, result);
+  const reason = isNoteFirst ? notes[0] : finding.summary;
   const reasons = reason === undefined ? [] : [toSentence(reason)];
   // A lack may also mean that the runbook is stale.
   const isLack = entriesOf(ledger, "lack").some(({ effect }) => effect !== "went-on");
   if (outcome === "broken" && !isLack) reasons.push(OUTCOME_MEANING.broken);
-  return { texts: [...reasons, ...figures], notes: otherNotes };
+  return { texts: [...reasons, ...figures], notes: notes.slice(isNoteFirst ? 1 : 0) };
+}
+
+/** Whether the first note says more than a check. That a person took part, for example, explains no broken check. */
+function hasReasonInNotes(ledger: Ledger, { notes, outcome, person }: DrillResult): boolean {
+  if (outcome === "broken" && entriesOf(ledger, "run-error").length > 0) return true;
+  return outcome === "inconclusive" && notes.length > (person === undefined ? 0 : 1);
 }
 
 /** The check that keeps a broken or inconclusive run from a verdict. A failure that was excused says the most. */
@@ -78,17 +88,37 @@ function findingWithoutVerdict({ findings, outcome }: DrillResult): Finding | un
 function describeWorstHarm(result: DrillResult, failedStep: FailedStep | null): string {
   const failures = sortGravestFirst(result.findings.filter(({ outcome }) => outcome === "failed"));
   const [worst] = failures;
-  if (worst === undefined)
-    return result.expected === null ? OUTCOME_MEANING.failed : "No check failed, although the drill expects that.";
+  if (worst === undefined) {
+    return result.expected === null ? OUTCOME_MEANING.failed : "No check failed, but the drill expects one to.";
+  }
   if (worst.checkId === "every-step-ran" && failedStep !== null) return describeFailedStep(failedStep);
+
+  // What a short wait has seen of a dead service is graver than the failure that has ended the wait.
+  const glimpse = sortGravestFirst(result.findings).find(({ reason }) => reason === "cut-short");
+  const isGrave = isAboutLostData(worst) || isAboutDeadService(worst);
+  if (!isGrave && glimpse !== undefined && isAboutDeadService(glimpse)) return glimpse.summary;
+
+  // Members serve on from deleted files. After their restart they are not read back, so no check counts the loss.
+  const missingData = result.troubles?.find(({ state }) => state === "data-missing");
+  const wasHealthy = flawOfRecovery(result) === "dead-service";
+  if (missingData !== undefined && wasHealthy) return withOutage(missingData.summary, worst);
 
   const [finding = ""] = sentencesOf(plainText(worst.summary));
   const harm = toSentence(describeLostWrites(result, worst) ?? finding);
   const mayHideOutage = isAboutLostData(worst) && worst.reason !== "lost-at-restart";
   const outage = mayHideOutage ? failures.find(isAboutDeadService) : undefined;
-  return outage === undefined
-    ? harm
-    : `${harm.slice(0, -1)}, and ${OUTAGE_CLAUSES[outage.checkId] ?? "the service is down"}.`;
+  return outage === undefined ? harm : withOutage(harm, outage);
+}
+
+function withOutage(sentence: string, { checkId }: Finding): string {
+  return `${sentence.slice(0, -1)}, and ${OUTAGE_CLAUSES[checkId] ?? "the service is down"}.`;
+}
+
+function describeGrace(ledger: Ledger, { findings }: DrillResult): readonly string[] {
+  const graceMs = entriesOf(ledger, "failure-proven").at(-1)?.graceMs;
+  if (graceMs === undefined || findings.every(({ reason }) => reason !== "cut-short")) return [];
+
+  return [`Once the failure was proven, the other checks got only ${graceMs / 1000} s.`];
 }
 
 /** Counts as the verdict's table does. Undefined unless the finding is about the clients' lost writes. */

@@ -1,6 +1,12 @@
 /** A run at a glance: its objectives and its checks, each met, missed or undecided. */
 import { formatLimit, formatProbed } from "../core/index.ts";
-import { flawOfRecovery, isAboutLostData, type DrillResult, type ObjectiveResult } from "../judge/index.ts";
+import {
+  flawOfRecovery,
+  isAboutDeadService,
+  isAboutLostData,
+  type DrillResult,
+  type ObjectiveResult,
+} from "../judge/index.ts";
 import { count, formatUpperBound, UNKNOWN_TEXT } from "./format.ts";
 
 export interface Objective {
@@ -20,9 +26,12 @@ export function objectivesOf(result: DrillResult): readonly Objective[] {
   return [...objectives.map((objective) => describeObjective(objective, result)), describeChecks(result)];
 }
 
-/** Whether the probes leave open if the cluster has recovered. */
+/** Whether the probes or a short wait leave open if the cluster has recovered. */
 export function isRecoveryUndecided({ findings }: DrillResult): boolean {
-  return findings.some(({ checkId, outcome }) => checkId === "converged" && outcome === "inconclusive");
+  if (findings.some(({ checkId, outcome }) => checkId === "converged" && outcome === "inconclusive")) return true;
+
+  const outages = findings.filter(isAboutDeadService);
+  return outages.some(({ reason }) => reason === "cut-short") && outages.every(({ outcome }) => outcome !== "failed");
 }
 
 const CLAUSE_BY_FLAW = { "lost-data": "but data is lost", "dead-service": "but the service did not hold" };

@@ -41,7 +41,7 @@ export interface RunReport {
   /** Each member's last error, unless the member accepted a write afterwards. Empty if the run passed, or `advice` quotes them. */
   readonly logs: readonly string[];
   readonly facts: readonly Fact[];
-  /** The checks that decided the outcome, the gravest first. Checks that failed only as a result of these are in `consequences`. */
+  /** The checks that decided the outcome, the gravest first, and those that they cut short. Checks that failed only as a result of these are in `consequences`. */
   readonly problems: readonly Finding[];
   /** The checks that failed as a result of another failed check. */
   readonly consequences: readonly Finding[];
@@ -60,7 +60,9 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
   const consequenceIds = new Set(findingsWithOutcome("failed").flatMap(({ checkId }) => CHECKS[checkId].causes ?? []));
   const consequences = findingsWithOutcome("failed").filter(({ checkId }) => consequenceIds.has(checkId));
   const rootCauses = sortGravestFirst(failedChecks.filter((finding) => !consequences.includes(finding)));
-  const problems = failedChecks.length === 0 && result.outcome === "inconclusive" ? undecidedChecks : rootCauses;
+  const cutShort = undecidedChecks.filter(({ reason }) => reason === "cut-short");
+  const isUndecided = failedChecks.length === 0 && result.outcome === "inconclusive";
+  const problems = isUndecided ? undecidedChecks : [...rootCauses, ...cutShort];
 
   const failedStep = result.outcome === "passed" ? null : failedStepOf(ledger);
   const { headline, notes, rest } = openingOf(ledger, result, failedStep);
@@ -89,7 +91,7 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
     facts: [...factsOf(result), ...standInFacts(ledger.header.spec.standIns)],
     problems,
     consequences,
-    undecided: problems === undecidedChecks ? [] : undecidedChecks,
+    undecided: undecidedChecks.filter((finding) => !problems.includes(finding)),
     skipped: findingsWithOutcome("skipped"),
   };
 }

@@ -9,13 +9,14 @@ export function tipsOf(ledger: Ledger, result: DrillResult, failedChecks: readon
 
 function revisionBumpHint(
   { header }: Ledger,
-  { causes = [], system }: DrillResult,
+  { causes = [], findings, system }: DrillResult,
   failedChecks: readonly Finding[],
 ): string | null {
   const failedIds = new Set(failedChecks.map(({ checkId }) => checkId));
   if (!failedIds.has("revision-monotonic") || system === "microk8s") return null;
   // Lost data takes the revision back too, and Kubernetes does not restart its watches.
   if (failedIds.has("acknowledged-writes-kept") || failedIds.has("services-routed")) return null;
+  if (findings.some(({ reason }) => reason === "cut-short")) return null;
   if (causes.some(({ mistake }) => mistake !== "no-revision-bump")) return null;
 
   const promise = header.runbook?.form

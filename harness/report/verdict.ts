@@ -98,8 +98,8 @@ function problemLines(report: RunReport, options: RenderVerdictOptions): readonl
   }
 
   const idsOf = (findings: readonly Finding[]): string => toSafeLine(findings.map(({ checkId }) => checkId).join(", "));
-  if (problems.length > MAX_FINDINGS)
-    lines.push(`  further checks that did not pass: ${idsOf(problems.slice(MAX_FINDINGS))}`);
+  const unlisted = problems.slice(MAX_FINDINGS);
+  if (unlisted.length > 0) lines.push(`  further checks that did not pass: ${idsOf(unlisted)}`);
   if (consequences.length > 0) lines.push(`  failed as a result: ${idsOf(consequences)}`);
   return lines;
 }

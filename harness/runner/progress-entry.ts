@@ -10,6 +10,7 @@ const SENT_KINDS = [
   "step",
   "paused",
   "resumed",
+  "failure-proven",
   "restart",
   "old-data",
   "upgrade",
@@ -19,10 +20,10 @@ const SENT_KINDS = [
 
 /** A ledger entry that shows progress, or the start of a step. Steps come without their output. */
 export type ProgressEntry =
-  | Extract<LedgerEntry, { readonly kind: (typeof SENT_KINDS)[number] | "service-probe" }>
+  | Extract<LedgerEntry, { readonly kind: (typeof SENT_KINDS)[number] | "service-probe" | "kubernetes-check" }>
   | ({ readonly kind: "step-started" } & Required<Pick<StepEntry, "file" | "id" | "line" | "node">>);
 
-/** Whether this kind of ledger entry always goes to reporters. Service probes go only when they change. */
+/** Whether this kind of ledger entry always goes to reporters. Service probes and Kubernetes' checks go only when they change. */
 export function isAlwaysForwarded(entry: LedgerEntry): entry is LedgerEntry & ProgressEntry {
   return (SENT_KINDS as readonly string[]).includes(entry.kind);
 }

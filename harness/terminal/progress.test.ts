@@ -1,6 +1,6 @@
 import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
-import type { StepEntry } from "../ledger/index.ts";
+import { KUBERNETES_CHECK_IDS, type StepEntry } from "../ledger/index.ts";
 import type { ProgressEntry } from "../runner/progress-entry.ts";
 import { Progress } from "./progress.ts";
 import type { OutputStream } from "./terminal.ts";
@@ -161,6 +161,24 @@ test.for([
     expect(output.text()).toContain(`start (restore.md:20) on n1 · ${status}`);
   },
 );
+
+test("shows a proven failure at once, and which checks are awaited", async () => {
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const output = stream(false);
+  using progress = new Progress(output.stream, { mode: "lines" });
+  const attempt = { kind: "kubernetes-check", atMs: 2, sentAtMs: 1, problems: [] } as const;
+
+  progress.entry({ kind: "phase", atMs: 0, phase: "convergence" });
+  for (const check of KUBERNETES_CHECK_IDS) progress.entry({ ...attempt, check, holds: null });
+  for (const check of KUBERNETES_CHECK_IDS.slice(2)) progress.entry({ ...attempt, check, holds: true });
+  progress.entry({ kind: "failure-proven", atMs: 3, check: "revision-monotonic", graceMs: 30_000 });
+  await vi.advanceTimersByTimeAsync(0);
+  expect(output.text()).toContain("✗ The revision went back, so revision-monotonic fails. The other checks get 30 s.");
+
+  await vi.advanceTimersByTimeAsync(30_000);
+  expect(output.text()).toContain("Waiting for new pods and Services");
+});
 
 const HOSTILE_DRILL: readonly ProgressEntry[] = [
   { kind: "phase", atMs: 0, phase: "runbook" },

@@ -1,6 +1,6 @@
 /** Shows a run's phases and steps: as a live list in a terminal, and as one line each in a log. */
-import { formatMs, printable, printableLines } from "../core/index.ts";
-import type { Phase } from "../ledger/index.ts";
+import { formatMs, listOf, printable, printableLines } from "../core/index.ts";
+import { KUBERNETES_CHECK_IDS, type KubernetesCheckId, type Phase } from "../ledger/index.ts";
 import type { ProgressEntry } from "../runner/progress-entry.ts";
 import { placeOf, StepLines } from "./step-lines.ts";
 import { truncate, type OutputStream, type Terminal } from "./terminal.ts";
@@ -41,6 +41,17 @@ const LABEL_BY_MAIN_PHASE: Readonly<Partial<typeof LABEL_BY_PHASE>> = {
   convergence: "Checking the cluster",
 };
 
+/** Continues "Waiting for". */
+const AWAITED_BY_CHECK: Readonly<Record<KubernetesCheckId, string>> = {
+  "new-pods-run": "new pods",
+  "services-routed": "Services",
+  "pods-match-api": "the listed pods",
+  "node-leases-renewed": "the nodes' leases",
+  "api-caches-current": "the API's caches",
+  "objects-intact": "the restored objects",
+  "credentials-accepted": "the old credentials",
+};
+
 interface ProgressOptions {
   readonly mode: ProgressMode;
   /** Shows every phase and command. Default: false. */
@@ -68,6 +79,8 @@ export class Progress implements Disposable {
   readonly #options: ProgressOptions;
   readonly #isLive: boolean;
   readonly #isUpByNode = new Map<string, boolean>();
+  /** Kubernetes' checks that have been tried in this phase, and do not hold yet. */
+  readonly #awaitedChecks = new Set<KubernetesCheckId>();
   readonly #steps: StepLines;
   #phase: CurrentPhase | undefined;
   #runningStep: string | undefined;
@@ -132,6 +145,10 @@ export class Progress implements Disposable {
       case "service-probe":
         if (entry.ok !== null) this.#isUpByNode.set(entry.node, entry.ok);
         break;
+      case "kubernetes-check":
+        if (entry.holds === true) this.#awaitedChecks.delete(entry.check);
+        else this.#awaitedChecks.add(entry.check);
+        break;
       default:
         this.#showDetails(entry);
     }
@@ -145,6 +162,8 @@ export class Progress implements Disposable {
 
   #enterPhase(name: Phase, atMs: number): void {
     this.#activity = LABEL_BY_PHASE[name] ?? this.#activity;
+    this.#awaitedChecks.clear();
+
     const mayBeSkipped = name === "rejoin" || name === "upgrade";
     // The members are not probed in these phases.
     if (mayBeSkipped || name === "teardown") this.#isUpByNode.clear();
@@ -185,7 +204,7 @@ export class Progress implements Disposable {
 
     const { drillId, mode, usualDurationMs } = this.#options;
     const upCount = [...this.#isUpByNode.values()].filter(Boolean).length;
-    const parts = [this.#runningStep ?? this.#activity];
+    const parts = [this.#runningStep ?? describeAwaited(this.#awaitedChecks) ?? this.#activity];
     if (this.#isUpByNode.size > 0) parts.push(`${upCount} of ${this.#isUpByNode.size} members up`);
     parts.push(describeTime(elapsedMs, usualDurationMs));
     const text = parts.join(" · ");
@@ -229,6 +248,16 @@ export class Progress implements Disposable {
   }
 }
 
+function describeAwaited(checks: ReadonlySet<KubernetesCheckId>): string | undefined {
+  const labels = KUBERNETES_CHECK_IDS.filter((check) => checks.has(check)).map((check) => AWAITED_BY_CHECK[check]);
+  if (labels.length === 0) return undefined;
+
+  // Until the API answers, no check holds.
+  return labels.length === KUBERNETES_CHECK_IDS.length
+    ? "Waiting for Kubernetes' API"
+    : `Waiting for ${listOf(labels)}`;
+}
+
 function describeTime(elapsedMs: number, usualMs: number | undefined): string {
   if (usualMs === undefined) return `${Math.round(elapsedMs / 1000)} s so far`;
   if (elapsedMs < usualMs) return `about ${Math.ceil((usualMs - elapsedMs) / 1000)} s left`;
@@ -252,6 +281,10 @@ function detailsOf(entry: ProgressEntry): readonly string[] {
     return [entry.targets.length === 0 ? entry.fault : `${entry.fault} on ${entry.targets.join(", ")}`];
   }
   if (entry.kind === "fault" && entry.event === "lifted") return ["the fault has ended"];
+  if (entry.kind === "failure-proven") {
+    const grace = entry.graceMs === undefined ? "" : ` The other checks get ${entry.graceMs / 1000} s.`;
+    return [`✗ The revision went back, so ${entry.check} fails.${grace}`];
+  }
   if (entry.kind === "restart" && (entry.event === "failed" || entry.event === "not-steady")) {
     return [`✗ ${entry.node ?? "the cluster"}: ${entry.detail}`];
   }

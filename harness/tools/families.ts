@@ -342,6 +342,16 @@ const SUDO: ProgramGroup = {
   },
 };
 
+/** `vi` and `less` for a person's shell. It is linked statically, so it runs on every machine. */
+const BUSYBOX: ProgramGroup = {
+  name: "busybox",
+  programs: [{ name: "busybox", versionArguments: ["--help"], versionPattern: /^BusyBox v([\d.]+)/ }],
+  minimum: { version: "1.35", reason: "older ones were not tried" },
+  sources: ["debian"],
+  isOptional: true,
+  debian: { release: "trixie", reason: "it needs no library", packages: ["busybox-static"], libraries: [] },
+};
+
 /** All external programs that Drillbook can provide, grouped by project. */
 export const PROGRAM_GROUPS: readonly ProgramGroup[] = [
   ETCD,
@@ -359,4 +369,5 @@ export const PROGRAM_GROUPS: readonly ProgramGroup[] = [
   ANSIBLE,
   OPENSSH,
   SUDO,
+  BUSYBOX,
 ];

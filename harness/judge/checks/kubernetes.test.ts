@@ -37,3 +37,17 @@ test("passes and names a former member whose Node is left", () => {
 
   expect(findingOf(ledger, check)).toMatchObject({ outcome: "passed", allowed: expect.stringContaining("lists n3") });
 });
+
+test.for([
+  { lastTryAtMs: 21_100, summary: "The revision went back, and 2 s later master-0 starts no pods." },
+  { lastTryAtMs: 20_000, summary: "It was not tried for 150.00 s." },
+])("says only what it saw if the tries end at $lastTryAtMs, after a proven failure", ({ lastTryAtMs, summary }) => {
+  const check = "new-pods-run";
+  const attempt = { kind: "kubernetes-check", check, holds: false, problems: ["master-0 starts no pods"] } as const;
+  const ledger = withEntries(withCheck(healthyLedger(), { id: check, withinMs: 150_000 }), [
+    { kind: "failure-proven", atMs: 19_000, check: "revision-monotonic", graceMs: 2000 },
+    { ...attempt, atMs: lastTryAtMs, sentAtMs: lastTryAtMs },
+  ]);
+
+  expect(findingOf(ledger, check)).toMatchObject({ outcome: "inconclusive", summary });
+});

@@ -1,6 +1,6 @@
 /** Checks that Kubernetes works above its API. Each passes once it has held, and fails if it has not held in time. */
 import { formatMs, listOf } from "../../core/index.ts";
-import type { KubernetesCheckId } from "../../ledger/index.ts";
+import type { EntryOf, KubernetesCheckId } from "../../ledger/index.ts";
 import { oldRevisionPassedAtMs } from "../../measure/index.ts";
 import {
   failed,
@@ -13,6 +13,8 @@ import {
   type CheckResult,
   type Checks,
 } from "../check.ts";
+import type { Evidence } from "../evidence.ts";
+import { cutShortResult } from "../grace.ts";
 
 const STALE_WATCHES = "https://github.com/kubernetes/kubernetes/issues/118501";
 
@@ -73,6 +75,13 @@ function heldResult(summary: string, staleNodes: readonly string[] = []): CheckR
   return { ...passed(summary), allowed: `Kubernetes still lists ${listOf(staleNodes)}, which the datastore does not.` };
 }
 
+function judgeShortTry(evidence: Evidence, last: EntryOf<"kubernetes-check"> | undefined): CheckResult | undefined {
+  if (last?.holds !== false) return undefined;
+
+  const { atMs, problems } = last;
+  return cutShortResult(evidence, { atMs, problem: problems[0] ?? "it does not hold", details: problems });
+}
+
 function parametersOf(withinMs: number | undefined): { readonly withinMs: number } | null {
   return withinMs === undefined ? null : { withinMs };
 }
@@ -85,7 +94,8 @@ function kubernetesCheck(
     ...fields,
     appliesTo: FULL_RUNS,
     explainsGaps: ["never-steady-again", "never-restarted"],
-    judge: ({ all, ledger, spec, timeline }, { id, withinMs }) => {
+    judge: (evidence, { id, withinMs }) => {
+      const { all, ledger, spec, timeline } = evidence;
       if (id === "objects-intact" && spec.recoveryPoint.kind === "nothing") {
         return skipped("The runbook promises to keep no data.");
       }
@@ -103,7 +113,9 @@ function kubernetesCheck(
       // The drill's own clients use the old credentials, so their refusal keeps the cluster from recovering.
       if (!isApiBack && (id !== "credentials-accepted" || last?.holds !== false)) return notRecoveredResult();
       if (first === undefined || last === undefined || last.sentAtMs - first.sentAtMs < withinMs) {
-        return inconclusive(`It was not tried for ${formatMs(withinMs)}.`, last?.problems);
+        return (
+          judgeShortTry(evidence, last) ?? inconclusive(`It was not tried for ${formatMs(withinMs)}.`, last?.problems)
+        );
       }
 
       const { atMs, holds, problems } = last;

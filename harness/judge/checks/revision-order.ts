@@ -4,6 +4,7 @@ import { isFirstOfRequest, type EntryOf, type OperationEntry } from "../../ledge
 import { inconclusive, passed, proven, type CheckResult, type SpecOf } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import type { WriteEntry } from "../key-histories.ts";
+import { isRepeatedAfterChecks } from "../recovery-point.ts";
 import { revisionOf, type Revision } from "../revision.ts";
 
 export function judgeRevisionOrder(evidence: Evidence, { mayGoBack }: SpecOf<"revision-monotonic">): CheckResult {
@@ -20,8 +21,10 @@ export function judgeRevisionOrder(evidence: Evidence, { mayGoBack }: SpecOf<"re
       isUndone(ack.by.atMs) &&
       ack.revision <= revisionOf(recoveryPointRevision ?? "0"),
   );
+  // Nor is the failed attempt that a person has repeated.
+  const isDisregarded = wasEmptied || isRepeatedAfterChecks(evidence.ledger);
   const acks = allAcks.filter(
-    ({ by, revision }) => !isUndone(by.atMs) || (!wasEmptied && revision > revisionOf(recoveryPointRevision ?? "0")),
+    ({ by, revision }) => !isUndone(by.atMs) || (!isDisregarded && revision > revisionOf(recoveryPointRevision ?? "0")),
   );
   const acksBefore = acks.filter(({ by }) => by.atMs < recoveryStartMs);
   const acksAfter = acks.filter((ack) => sentAt(ack) >= recoveryStartMs);

@@ -1,11 +1,21 @@
 /** Checks that the cluster serves clients again, through every member. */
 import { formatMs, listOf, plural, unique } from "../../core/index.ts";
 import type { PromisedService } from "../../ledger/index.ts";
-import type { Span } from "../../measure/index.ts";
+import type { ProblemsAtEnd, Span } from "../../measure/index.ts";
 import { excusableSpan, spanAfterFault } from "../excuses.ts";
-import { ALL_RUN_KINDS, failed, inconclusive, passed, proven, FULL_RUNS, type Checks } from "../check.ts";
+import {
+  ALL_RUN_KINDS,
+  failed,
+  inconclusive,
+  passed,
+  proven,
+  FULL_RUNS,
+  type CheckResult,
+  type Checks,
+} from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { memberGapCause, readBackGap, allWritesFailed } from "../gaps.ts";
+import { cutShortResult } from "../grace.ts";
 import { judgeLoadThresholds } from "./load-thresholds.ts";
 import { quietPeriods } from "./quiet-periods.ts";
 
@@ -46,18 +56,7 @@ export const SERVICE_CHECKS = {
       if (!recovery.waitCompleted || !reachedConvergencePhase) {
         return inconclusive("The wait for convergence was cut short.", status.problems);
       }
-      if (endProblems.late.length > 0) {
-        const strays = describeMembersOfOtherClusters(evidence);
-        const ongoingProblems = [...strays, ...endProblems.ongoing];
-        const mainProblem =
-          strays[0] ??
-          describeOutage(endProblems.nodesWithoutWrites, evidence) ??
-          ongoingProblems[0] ??
-          `it was not steady for ${holdText} by the end of the wait`;
-        const details = ongoingProblems.length > 0 ? ongoingProblems : endProblems.late;
-        const span = hasWrongMembers(evidence) ? undefined : excusableSpan(evidence, spanAfterFault(evidence));
-        return failed(`The cluster did not recover: ${mainProblem}.`, details, span);
-      }
+      if (endProblems.late.length > 0) return judgeUnsteadyEnd(evidence, endProblems);
 
       const whenClause = status.sawFailedProbe ? " towards the end of the wait" : "";
       const summary = `The probes saw nothing wrong${whenClause}, but not enough for a whole hold.`;
@@ -226,6 +225,24 @@ function judgeNodeWrites({ all, spec }: Evidence, node: string, { fromMs, untilM
   const failingForMs = lastProbe.sentAtMs - (failureStreak[0]?.sentAtMs ?? lastProbe.sentAtMs);
   const message = `none of the last ${failureStreak.length} writes in ${formatMs(failingForMs)} was acknowledged (${lastProbe.reason ?? "no reason is recorded"})`;
   return { verdict: failingForMs >= spec.serviceProbe.timeoutMs ? "none" : "unknown", detail: message };
+}
+
+function judgeUnsteadyEnd(evidence: Evidence, { late, nodesWithoutWrites, ongoing }: ProblemsAtEnd): CheckResult {
+  const strays = describeMembersOfOtherClusters(evidence);
+  const ongoingProblems = [...strays, ...ongoing];
+  const details = ongoingProblems.length > 0 ? ongoingProblems : late;
+  const problem =
+    strays[0] ??
+    describeOutage(nodesWithoutWrites, evidence) ??
+    ongoingProblems[0] ??
+    `it was not steady for ${formatMs(evidence.spec.holdForMs)} by the end of the wait`;
+
+  const summary = `The cluster did not recover: ${problem}.`;
+  if (hasWrongMembers(evidence)) return failed(summary, details);
+
+  const wait = spanAfterFault(evidence);
+  const cutShort = cutShortResult(evidence, { atMs: wait.untilMs, problem, details });
+  return cutShort ?? failed(summary, details, excusableSpan(evidence, wait));
 }
 
 function describeOutage(nodesWithoutWrites: readonly string[], { nodes }: Evidence): string | undefined {

@@ -53,7 +53,8 @@ export async function watchKubernetes(ctx: ObserverContext): Promise<Observer> {
     },
     service: {
       withinMs: ctx.settings.kubernetesWithinMs,
-      awaitWorking: async (pass) => (pass === "after-restart" ? observeAfterReboot(setup) : observeUntilAllHold(setup)),
+      awaitWorking: async (pass, isCutShort) =>
+        pass === "after-restart" ? observeAfterReboot(setup) : observeUntilAllHold(setup, isCutShort),
     },
     // The read-back need not wait for the last requests. The second call does, and throws their error.
     afterRecovery: () => void shopClient.stop().catch(() => {}),
@@ -186,15 +187,18 @@ async function tryUntilServing(
 }
 
 /** Tries each check until it has held, or the time is up. It changes only objects of its own. */
-async function observeUntilAllHold(setup: Setup): Promise<ServiceState> {
+async function observeUntilAllHold(setup: Setup, isCutShort = () => false): Promise<ServiceState> {
   const { ledger, run, settings } = setup.ctx;
   const pending = new Set(KUBERNETES_CHECK_IDS);
   let deadlineMs: number | undefined;
   let arePodsRequested = false;
+  // With `--debug`, the checks may run several times.
+  setup.firstRenewals.clear();
 
   while (pending.size > 0) {
     const sentAtMs = run.clock.nowMs();
     deadlineMs ??= sentAtMs + settings.kubernetesWithinMs;
+    const isLastTry = sentAtMs > deadlineMs || isCutShort();
 
     const scene = await sceneOf(setup, [SHOP, FRESH]);
     const refusal: string | undefined = arePodsRequested ? undefined : await requestPods(scene.call, setup.podSettings);
@@ -212,7 +216,7 @@ async function observeUntilAllHold(setup: Setup): Promise<ServiceState> {
     await Promise.all([...pending].map(look));
 
     await run.clock.sleep(PAUSE_MS, run.signal);
-    if (sentAtMs > deadlineMs) break;
+    if (isLastTry) break;
   }
   return { holds: pending.size === 0, problems: [...pending] };
 }

@@ -8,7 +8,6 @@ import { newRunId } from "../results/run-folder.ts";
 import type { Session } from "../session.ts";
 import { NeedsContainersError, writeSkippedRun } from "./skipped-run.ts";
 import type { FinishedRun } from "./finish-run.ts";
-import { recordOf } from "../results/record.ts";
 
 /** What sets a run apart from the session's options. By default it is the drill itself, with its runbook as written. */
 export type RunSpec = Pick<RunRequest, "drill" | "seed"> & Partial<RunRequest>;
@@ -78,7 +77,7 @@ function normalizeAbort(error: unknown, signal: AbortSignal): unknown {
 }
 
 async function reportEnd(session: Session, run: FinishedRun, place: SuitePlace): Promise<RunAttempt> {
-  const { runRecord } = await import("../../judge/index.ts");
+  const { recordOf } = await import("../results/record.ts");
   const { verdictsOf } = await import("../results/stored-run.ts");
 
   const { connectionHelp, ledger, problems, result, runDir } = run;

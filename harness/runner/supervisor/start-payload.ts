@@ -1,5 +1,6 @@
 /** Finds or builds what a worker has asked for. In its namespaces, the worker has no network. */
-import { resolvePrograms, type ResolvedProgram } from "../../tools/index.ts";
+import { messageOf } from "../../core/index.ts";
+import { resolvePrograms, type ResolvedProgram, type ResolveOptions } from "../../tools/index.ts";
 import type { MessageOf, StartPayload } from "../worker/messages.ts";
 import type { RunRequest } from "../request.ts";
 import type { Session } from "../session.ts";
@@ -33,7 +34,22 @@ export async function prepareStartPayload(
   }
 
   const load = await checkLoad(ready, programs, signal);
-  return { programs, load, data, ...hostSetup };
+  const hasShells = request.debug || request.keep || request.practice;
+  const busybox = hasShells ? await findBusybox(fetchOptions) : undefined;
+  return { programs, load, data, busybox, ...hostSetup };
+}
+
+/** A shell is of use without it, so its lack stops no drill. */
+async function findBusybox(options: ResolveOptions): Promise<string | undefined> {
+  try {
+    const [busybox] = await resolvePrograms(["busybox"], options);
+    return busybox?.path;
+  } catch (error) {
+    if (options.signal?.aborted) throw error;
+
+    options.progress(`The shells may lack vi and less: ${messageOf(error)}`);
+    return undefined;
+  }
 }
 
 async function checkData(

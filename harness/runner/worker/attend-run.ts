@@ -2,7 +2,7 @@
 import type { Cluster } from "../../cluster/index.ts";
 import type { RunContext } from "../../core/index.ts";
 import { Debugger } from "../../debug/debugger.ts";
-import type { Person } from "../../debug/pause.ts";
+import type { Pause, Person } from "../../debug/pause.ts";
 import { Practice } from "../../debug/practice.ts";
 import { machinesWithShell, serveShells } from "../../debug/shell-server.ts";
 import type { RunPhasesOptions } from "../../drill/index.ts";
@@ -17,6 +17,7 @@ interface AttendOptions {
   readonly ledger: Recorder & LedgerFeed;
   readonly filter: RunFilter;
   readonly person: Person;
+  readonly busybox: string | undefined;
   /** After this, nothing that happens to the cluster changes the verdict. */
   readonly endLedger: () => Promise<void>;
   readonly keepCluster: (machines: readonly string[]) => Promise<void>;
@@ -25,7 +26,7 @@ interface AttendOptions {
 /** Logs are polled, so a member's last words reach the ledger after the step that it made fail. */
 const LAST_WORDS_WITHIN_MS = 1500;
 
-type Hooks = Pick<Runbook, "follow"> & Pick<RunPhasesOptions, "keep">;
+type Hooks = Pick<Runbook, "follow"> & Pick<RunPhasesOptions, "keep" | "pauseAfterChecks">;
 
 /** `cleanup` ends what the hooks start. */
 export function attendRun(prepared: PreparedRun, options: AttendOptions, cleanup: AsyncDisposableStack): Hooks {
@@ -37,14 +38,14 @@ export function attendRun(prepared: PreparedRun, options: AttendOptions, cleanup
     return { follow: practice.follow, keep: null };
   }
 
-  const judgeNow = async () => {
+  const judgeNow = async (endsWait = false) => {
     const { judgeSoFar } = await import("./cause-so-far.ts");
     ledger.flush();
-    return judgeSoFar(request.runDir, run.clock.nowMs());
+    return judgeSoFar(request.runDir, run.clock.nowMs(), endsWait);
   };
-  const causeSoFar = async (): Promise<string> => {
+  const causeSoFar = async (reason: Pause["reason"]): Promise<string> => {
     await run.clock.sleep(LAST_WORDS_WITHIN_MS, run.signal);
-    return (await judgeNow()).cause;
+    return (await judgeNow(reason === "failed-checks")).cause;
   };
   const session = cleanup.use(new Debugger({ ...options, reload, causeSoFar }));
 
@@ -62,7 +63,8 @@ export function attendRun(prepared: PreparedRun, options: AttendOptions, cleanup
 
   if (request.debug) {
     const isWanted = async (): Promise<boolean> => !session.hasStopped && (await judgeNow()).hasFailed;
-    return { follow: session.followWithPauses, keep: { isWanted, hold: pauseBeforeCleanup } };
+    const { followWithPauses, pauseAfterChecks } = session;
+    return { follow: followWithPauses, pauseAfterChecks, keep: { isWanted, hold: pauseBeforeCleanup } };
   }
   if (request.keep) return { follow: session.follow, keep: { isWanted: async () => true, hold: keepUntilCleaned } };
   return { keep: null };

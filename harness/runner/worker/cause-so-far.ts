@@ -8,12 +8,13 @@ interface Judgement {
   readonly cause: string;
 }
 
-/** Judges the ledger on disk as if the run ended now. */
-export async function judgeSoFar(runDir: string, atMs: number): Promise<Judgement> {
-  const lastEntries: readonly LedgerEntry[] = [
+/** Judges the ledger on disk as if the run ended now. @param endsWait set if the wait for the recovery is over. */
+export async function judgeSoFar(runDir: string, atMs: number, endsWait: boolean): Promise<Judgement> {
+  const lastEntries: LedgerEntry[] = [
     { kind: "change-log", atMs, event: "ended", nodes: [] },
     { kind: "members-watched", atMs, gaps: [] },
   ];
+  if (endsWait) lastEntries.unshift({ kind: "phase", atMs, phase: "read-back" });
 
   const { ledger, result } = await judgeRun(runDir, lastEntries);
   return { hasFailed: result.outcome === "failed", cause: renderCause(runReport(ledger, result)) };

@@ -16,6 +16,8 @@ export interface StartPayload extends HostSetup {
   /** The k6 script to run during the drill, or null if there is none. */
   readonly load: LoadScript | null;
   readonly data?: CheckedData | undefined;
+  /** The path of the editor and pager for a person's shells. It is not among the `programs`, which a runbook gets. */
+  readonly busybox?: string | undefined;
 }
 
 /** A message from the supervisor to the worker. */

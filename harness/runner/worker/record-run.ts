@@ -89,7 +89,11 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
   }
 
   await using cleanup = new AsyncDisposableStack();
-  const { follow, keep } = attendRun(prepared, { ...worker, run, ledger, endLedger }, cleanup);
+  const { follow, ...pauses } = attendRun(
+    prepared,
+    { ...worker, run, ledger, endLedger, busybox: payload.busybox },
+    cleanup,
+  );
 
   await runPhases(drill, {
     ...specOptions,
@@ -101,7 +105,7 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
       substrate.open({ engine, image, run, recorder: ledger, allowOutside: drill.allowOutside }),
     programs: Object.fromEntries(programs.map(({ name, path }) => [name, path])),
     runbook: runbook && { ...runbook, follow, onStepStart: (step) => forwardStepStart(step, worker) },
-    keep,
+    ...pauses,
   });
   await closeLedger();
 }
@@ -129,11 +133,18 @@ function requestedSettings(drill: Drill, { rate, reaction }: WorkerRequest): Dri
 function forwardProgress(ledger: OpenLedger, runbookFile: string, { filter, send }: WorkerContext): Disposable {
   const file = filter.text(runbookFile, "authored");
   const isUpByNode = new Map<string, boolean | null>();
+  const holdsByCheck = new Map<string, boolean | null>();
 
   return ledger.subscribe((entry) => {
+    if (entry.kind === "phase") holdsByCheck.clear();
+
     if (entry.kind === "service-probe") {
       const hasChanged = isUpByNode.get(entry.node) !== entry.ok;
       isUpByNode.set(entry.node, entry.ok);
+      if (hasChanged) void send({ kind: "entry", entry });
+    } else if (entry.kind === "kubernetes-check") {
+      const hasChanged = holdsByCheck.get(entry.check) !== entry.holds;
+      holdsByCheck.set(entry.check, entry.holds);
       if (hasChanged) void send({ kind: "entry", entry });
     } else if (entry.kind === "step") {
       void send({ kind: "entry", entry: { file, ...entry, outputTail: "" } });
