@@ -33,8 +33,8 @@ export function whySkippedForPerson(id: CheckId, { all, ledger }: Evidence): str
   if (id === "loss-within-objective" && pauses.some(({ at }) => at === "preparation")) {
     return "Not judged, since the backup aged during a pause.";
   }
-  if (id === "watches-complete" && isRepeatedAfterChecks(ledger)) {
-    return "Not judged, since the watches also saw the runbook's failed attempt.";
+  if ((id === "watches-complete" || id === "loss-within-objective") && isRepeatedAfterChecks(ledger)) {
+    return "Not judged, since it would count the runbook's failed attempt and the pause after it.";
   }
   if (id === "every-step-ran" && !all("step").some(isFailedStep)) {
     return "Not judged, since a person chose the steps.";
