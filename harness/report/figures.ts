@@ -1,7 +1,7 @@
 /** The recovery time and the lost writes in words. A failed run has them only in its table. */
 import { formatProbed } from "../core/index.ts";
 import { flawOfRecovery, type DrillResult } from "../judge/index.ts";
-import type { Ledger } from "../ledger/index.ts";
+import { entriesOf, type Ledger } from "../ledger/index.ts";
 import { timeAfterFaultMs, unreliableTimeNote } from "./facts.ts";
 import { count, formatUpperBound } from "./format.ts";
 import { isRecoveryUndecided } from "./objectives.ts";
@@ -18,7 +18,10 @@ export function describeFigures(ledger: Ledger, result: DrillResult): readonly s
   const recovery = describeRecovery(result);
   if (recovery === undefined) return [...describeMissingRecovery(result), ...lossSentence(loss)];
 
-  return [loss === undefined ? `${recovery}.` : `${recovery}, and lost ${loss}.`, ...describeFirstWrite(result)];
+  return [
+    loss === undefined ? `${recovery}.` : `${recovery}, and lost ${loss}.`,
+    ...describeFirstWrite(ledger, result),
+  ];
 }
 
 function lossSentence(loss: string | undefined): readonly string[] {
@@ -50,9 +53,13 @@ function describeMissingRecovery(result: DrillResult): readonly string[] {
 }
 
 /** Says nothing if the first write came too close to the recovery for the probes to tell them apart. */
-function describeFirstWrite({ measurements, timeline }: DrillResult): readonly string[] {
+function describeFirstWrite(ledger: Ledger, { measurements, timeline }: DrillResult): readonly string[] {
   const writableMs = timeAfterFaultMs(timeline.firstServiceAtMs, timeline);
   if (writableMs === undefined || writableMs >= (measurements.recoveryTimeMs.low ?? 0)) return [];
+
+  // What an empty cluster takes before the runbook is part of the disaster.
+  const firstWriteMs = timeline.firstServiceAtMs ?? Infinity;
+  if (entriesOf(ledger, "own-restart").some(({ atMs, hasHealed }) => !hasHealed && firstWriteMs <= atMs)) return [];
 
   return [`Writes were possible after ${formatProbed(writableMs, "up")}.`];
 }
