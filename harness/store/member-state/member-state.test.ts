@@ -53,6 +53,17 @@ test("finds a container's data through its volume, and notices a folder on no vo
   expect(stateOf(disk, "etcd --data-dir=/restored", { mounts }).data).toMatchObject({ isInContainer: true });
 });
 
+test("names the part that a data folder lacks", async ({ disk }) => {
+  await disk.write(`/only-log/${WAL}`, "");
+  await disk.write("/only-database/member/snap/db", "");
+  await disk.write("/only-vote/metadata1", "");
+
+  expect(stateOf(disk, "etcd --data-dir=/only-log").data?.lacks).toBe("database");
+  expect(stateOf(disk, "etcd --data-dir=/only-database").data?.lacks).toBe("log");
+  expect(stateOf(disk, "etcd --data-dir=/only-database --wal-dir=/wal").data?.lacks).toBeUndefined();
+  expect(stateOf(disk, "kine --storage-dir=/only-vote", {}, DQLITE_FILES).data?.lacks).toBe("log");
+});
+
 test("tells a certificate's names, and that its key and its CA are others", async ({ disk }) => {
   const authority = await makeAuthority("old");
   const stranger = await makeAuthority("new");
