@@ -3,6 +3,7 @@ import { Command, CommanderError } from "commander";
 import { drillbookVersion, DrillError, EXIT_USAGE, exitCodeOf } from "../core/index.ts";
 import { printError, type Terminal } from "../terminal/index.ts";
 import { EXIT_CODES_HELP, type CommandContext, type TestOverrides } from "./command.ts";
+import { addCaptureCommand } from "./commands/capture.ts";
 import { addCleanCommand } from "./commands/clean.ts";
 import { addCompareCommand } from "./commands/compare.ts";
 import { addDoctorCommand } from "./commands/doctor.ts";
@@ -21,6 +22,7 @@ import { addShellCommand } from "./commands/shell.ts";
 
 /** In the order of the help. */
 const COMMANDS = [
+  addCaptureCommand,
   addInitCommand,
   addReadCommand,
   addRunCommand,

@@ -7,6 +7,7 @@ import { defineCommands, runCommandLine } from "./command-line.ts";
 
 /** Any other command gets the folder of a drill for each argument that it requires. */
 const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
+  capture: ["--print"],
   init: ["restore.md"],
   read: ["restore.md"],
   run: ["own"],

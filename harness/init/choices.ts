@@ -14,12 +14,13 @@ import {
 import { loadCode, type Code } from "../runbook/index.ts";
 import { withinLimits } from "../runner/load/within-limits.ts";
 import type { Terminal } from "../terminal/index.ts";
+import { chooseMachines, type MachineFlags, type Machines } from "./choose-machines.ts";
 import { PLATFORMS, type DrillChoice, type PlatformChoice } from "./drill-module.ts";
 import { Interview } from "./interview.ts";
 import type { Project } from "../read/project.ts";
 import type { OutlinedRunbook } from "../read/outline.ts";
 
-export interface ChoiceFlags {
+export interface ChoiceFlags extends MachineFlags {
   readonly platform?: string;
   readonly fault?: string;
   readonly backup?: string;
@@ -46,9 +47,10 @@ export async function chooseDrill(
   const context = { flags, interview, project, runbook };
 
   const platform = await choosePlatform(context);
-  const disaster = platform && (await chooseDisaster(platform, context));
+  const machines = platform === undefined ? {} : await chooseMachines(platform.value, { flags, interview, terminal });
+  const disaster = platform && (await chooseDisaster(platform, machines, context));
   const backup = await chooseBackup(platform, disaster, context);
-  const members = platform && (await chooseMembers(platform, disaster, context));
+  const members = platform && (await chooseMembers(platform, machines, disaster, context));
 
   if (platform === undefined || disaster === undefined || backup === undefined || members === undefined) {
     interview.say("", "Nothing was written. Answer what is open with its flag, or run init in a terminal.");
@@ -56,7 +58,7 @@ export async function chooseDrill(
   }
 
   interview.say("");
-  return { platform, disaster, backup, members };
+  return { platform, machines, disaster, backup, members };
 }
 
 async function choosePlatform({ flags, interview, runbook }: Context): Promise<PlatformChoice | undefined> {
@@ -77,10 +79,15 @@ async function choosePlatform({ flags, interview, runbook }: Context): Promise<P
   return PLATFORMS.find(({ value }) => value === name);
 }
 
-async function chooseDisaster(platform: PlatformChoice, context: Context): Promise<OfferedDisaster | undefined> {
-  const disasters = disastersOf(platform.create()).filter(
-    ({ needsSmallQuota = false }) => !needsSmallQuota || platform.smallQuota !== undefined,
-  );
+async function chooseDisaster(
+  platform: PlatformChoice,
+  machines: Machines,
+  context: Context,
+): Promise<OfferedDisaster | undefined> {
+  const cluster = platform.create(machines);
+  const disasters = disastersOf(cluster)
+    .filter(({ needsSmallQuota = false }) => !needsSmallQuota || platform.smallQuota !== undefined)
+    .filter(({ needsPeers = false }) => !needsPeers || cluster.members.length > 1);
   const names = disasters.map(({ name }) => name);
 
   const chosen = await context.interview.settle({
@@ -145,10 +152,16 @@ function loadBackup(file: string, project: Project): Code {
 
 async function chooseMembers(
   platform: PlatformChoice,
+  machines: Machines,
   disaster: OfferedDisaster | undefined,
   { flags, interview }: Context,
 ): Promise<number | undefined> {
   const given = flags.controlPlanes;
+  if (machines.site !== undefined) {
+    if (given !== undefined) throw badInput("Leave out --control-planes: the site says how many there are.");
+    return platform.create(machines).members.length;
+  }
+
   if (platform.value !== "kind") {
     if (given !== undefined) throw badInput("--control-planes is for the platform kind.");
     return 3;

@@ -5,6 +5,7 @@ import type { OfferedDisaster } from "../fault/index.ts";
 import { druid, etcd, hypershift, kind, microk8s, rke, type Platform } from "../index.ts";
 import { renderCode, renderSnapshot, snapshotPathFor, type Backup } from "../runbook/draft/index.ts";
 import type { Code } from "../runbook/index.ts";
+import type { Machines } from "./choose-machines.ts";
 import type { Choice } from "./prompts.ts";
 import type { OutlinedRunbook } from "../read/outline.ts";
 
@@ -18,7 +19,7 @@ const SPARED_ROLES = ["survivor", "healthy"];
 /** A platform, by the name of its function. */
 export interface PlatformChoice extends Choice {
   /** Makes it with all that a disaster may need. */
-  readonly create: () => Platform;
+  readonly create: (machines?: Machines) => Platform;
   /** The options that give it a small quota, if it has any. */
   readonly smallQuota?: object;
 }
@@ -27,23 +28,32 @@ export const PLATFORMS: readonly PlatformChoice[] = [
   {
     value: "etcd",
     description: "etcd under systemd",
-    create: () => etcd({ diskBytes: DISK_BYTES, authorityKey: "with-members" }),
+    create: createEtcd,
     smallQuota: { flags: [`--quota-backend-bytes=${QUOTA_BYTES}`] },
   },
   {
     value: "kind",
     description: "kubeadm, with etcd in static pods",
-    create: () => kind({ controlPlanes: 3 }),
+    create: (machines) => kind({ ...machines, ...(machines?.site === undefined && { controlPlanes: 3 }) }),
     smallQuota: { etcdFlags: { "quota-backend-bytes": QUOTA_BYTES } },
   },
-  { value: "microk8s", description: "a model of MicroK8s", create: microk8s },
-  { value: "rke", description: "a model of RKE 1, which has no rke command", create: rke },
-  { value: "hypershift", description: "a hosted control plane of HyperShift", create: hypershift },
-  { value: "druid", description: "Gardener's etcd-druid", create: druid },
+  { value: "microk8s", description: "a model of MicroK8s", create: () => microk8s() },
+  { value: "rke", description: "a model of RKE 1, which has no rke command", create: () => rke() },
+  { value: "hypershift", description: "a hosted control plane of HyperShift", create: () => hypershift() },
+  { value: "druid", description: "Gardener's etcd-druid", create: () => druid() },
 ];
+
+function createEtcd(machines: Machines = {}): Platform {
+  // The small disk has one path for all members.
+  const { dataDir, pathsByNode = {} } = etcd(machines).member;
+  const hasOneDataDir = Object.values(pathsByNode).every((paths) => paths.dataDir === dataDir);
+
+  return etcd({ ...machines, authorityKey: "with-members", ...(hasOneDataDir && { diskBytes: DISK_BYTES }) });
+}
 
 export interface DrillChoice {
   readonly platform: PlatformChoice;
+  readonly machines: Machines;
   readonly disaster: OfferedDisaster;
   readonly backup: Backup | Code;
   readonly members: number;
@@ -57,7 +67,7 @@ export function renderDrillModule(
 ): string {
   const { backup, disaster, platform } = choice;
   const { code } = runbook;
-  const members = platform.create().members.slice(0, choice.members);
+  const members = platform.create(choice.machines).members.slice(0, choice.members);
 
   const faultName = disaster.fault.name ?? disaster.fault.id;
   const helpers = [code, backup].flatMap((part) =>
@@ -69,7 +79,7 @@ export function renderDrillModule(
   const objectives = { rto: platform.value === "etcd" ? "2m" : "5m", rpo: losesWrites ? "1h" : "0s" };
   const fields = [
     `title: ${JSON.stringify(disaster.title)}`,
-    `cluster: ${platform.value}(${renderValue(clusterOptions(choice))})`,
+    `cluster: ${platform.value}(${renderValue(clusterOptions(choice, pathFromDrill))})`,
     `fault: ${faultName}(${renderValue(disaster.options)})`,
     ...procedureFields(runbook, choice, members, pathFromDrill),
     `objectives: ${renderValue(objectives)}`,
@@ -110,12 +120,12 @@ function* procedureFields(
 
 /** A script runs on a member that the fault spares, if a role names one at that time. */
 function placesOfScripts(
-  { disaster: { fault, name, title }, platform }: DrillChoice,
+  { disaster: { fault, name, title }, machines, platform }: DrillChoice,
   [first = "", ...others]: readonly string[],
 ): { backup: string; recovery: string } {
   if (others.length === 0) return { backup: first, recovery: first };
 
-  const drill = defineDrill({ title, cluster: platform.create(), fault });
+  const drill = defineDrill({ title, cluster: platform.create(machines), fault });
   const { roles } = runEnvOf({ ...drill, id: name });
   const choose = (known: readonly string[]): string => SPARED_ROLES.find((role) => known.includes(role)) ?? first;
   return { backup: choose(roles.preparation), recovery: choose(roles.recovery) };
@@ -131,13 +141,22 @@ function renderValue(value: unknown): string {
   return fields.length === 0 ? "" : `{ ${fields.join(", ")} }`;
 }
 
-function clusterOptions({ disaster, members, platform }: DrillChoice): object {
+function clusterOptions(
+  { disaster, machines, members, platform }: DrillChoice,
+  pathFromDrill: (path: string) => string,
+): object {
+  const { version } = machines;
+  const folder = machines.site?.folder;
+  const size = platform.value === "kind" ? { controlPlanes: members, workers: 1 } : { members };
+  const layout = folder === undefined ? size : { site: pathFromDrill(folder) };
+
   const quota = disaster.needsSmallQuota === true ? platform.smallQuota : undefined;
-  if (platform.value === "kind") return { controlPlanes: members, workers: 1, ...quota };
+  if (platform.value === "kind") return { ...layout, version, ...quota };
   if (platform.value !== "etcd") return {};
 
   return {
-    members,
+    ...layout,
+    version,
     diskBytes: disaster.fault.requires?.includes("small-disk") === true ? DISK_BYTES : undefined,
     authorityKey: disaster.needsAuthorityKey === true ? "with-members" : undefined,
     ...quota,

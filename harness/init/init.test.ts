@@ -1,6 +1,7 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { parse } from "yaml";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 import { FAULT_TYPES, faultType } from "../fault/fault-type.ts";
 import { disastersOf, noFault } from "../fault/index.ts";
@@ -206,6 +207,64 @@ test("takes no host, address or path of the machines from the runbook", async ()
 
   expect(contentOf("drills/r/drill.ts")).toContain("cluster: etcd({ members: 3 }),");
   expect(terminal().out()).toContain("10.0.0.1");
+});
+
+describe("the machines", () => {
+  const flags = ["--platform=etcd", "--fault=all-killed", "--backup=none"];
+
+  function writeSite(folder: string, layout = "debian"): void {
+    cpSync(join(import.meta.dirname, "../../fixtures/sites", layout), at(folder), { recursive: true });
+  }
+
+  test.each([
+    ["site", [], '{ site: "../../site" }', "deb1"],
+    ["site", ["--site=defaults", "--cluster-version=v3.6.14"], '{ members: 3, version: "3.6.14" }', "n1"],
+    ["ops/prod", ["--site=ops/prod"], '{ site: "../../ops/prod" }', "deb1"],
+    ["ops/prod", [], "{ members: 3 }", "n1"],
+  ])("come with a site in %s and %j from etcd(%s)", async (folder, siteFlags, options, firstMember) => {
+    writeSite(folder);
+    write("r.sh", "true");
+
+    expect(await drillbook("init", "r.sh", ...flags, ...siteFlags), terminal().err()).toBe(0);
+
+    expect(contentOf("drills/r/drill.ts")).toContain(`cluster: etcd(${options}),`);
+    expect(contentOf("drills/r/drill.ts")).toContain(`on: "${firstMember}"`);
+  });
+
+  test("of kind come from the site, whatever the runbook says of control planes", async () => {
+    write("site/site.yaml", "versions: { kubernetes: 1.34.4 }\nhosts: { cp: {} }");
+    write("r.sh", "# On all three masters\ntrue");
+
+    expect(await drillbook("init", "r.sh", "--platform=kind", "--fault=quorum-loss")).toBe(2);
+    expect(await drillbook("init", "r.sh", "--platform=kind", "--fault=all-corrupt", "--backup=none")).toBe(0);
+
+    expect(contentOf("drills/r/drill.ts")).toContain('cluster: kind({ site: "../../site" }),');
+    expect(terminal().out()).toContain("Kubernetes 1.34.4, as the site says");
+  });
+
+  test.each([
+    ["--site=missing", "missing/site.yaml"],
+    ["--cluster-version=3.5", "expected a whole version"],
+  ])("cannot be chosen with %s", async (flag, message) => {
+    write("r.sh", "true");
+
+    expect(await drillbook("init", "r.sh", ...flags, flag)).toBe(2);
+    expect(terminal().err()).toContain(message);
+    expect(existsSync(at("drills"))).toBe(false);
+  });
+
+  test("of a site get a draft that translates no stale host, path or URL", async () => {
+    writeSite("site", "flags");
+    const stale = "rm -rf /var/lib/etcd\netcdctl --endpoints http://192.0.2.21:2379 endpoint health";
+    write("r.md", `On db-1:${sh("true")}On 192.0.2.22:${sh("true")}On 192.0.2.99:${sh(stale)}`);
+
+    await drillbook("init", "r.md", ...flags);
+
+    const { machines, values = {}, variables } = parse(contentOf("r.plan.yaml")) as Record<string, object | undefined>;
+    expect(machines).toEqual({ "db-1": "?", "192.0.2.22": "db2", "192.0.2.99": "?" });
+    expect(new Set(Object.values(values))).toEqual(new Set(["?"]));
+    expect(variables).toBeUndefined();
+  });
 });
 
 test("says why a command of the draft needs an answer", async () => {

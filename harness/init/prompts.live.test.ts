@@ -22,6 +22,9 @@ test("takes Enter for a proposal, and asks again where there is none", async () 
 
   expect(await terminal.waitFor("└")).toContain("restart.sh:2: systemctl restart etcd");
   terminal.type(ENTER);
+  await terminal.choose("defaults");
+  await terminal.waitFor("Which version of etcd do you run");
+  terminal.type(ENTER);
   await terminal.choose("(choose one)");
   await terminal.choose("all-killed");
   await terminal.waitFor("What happens before the disaster?");
@@ -29,6 +32,31 @@ test("takes Enter for a proposal, and asks again where there is none", async () 
 
   expect(await terminal.exitCode).toBe(0);
   expect(readFileSync(join(cwd, "drills/restart/drill.ts"), "utf8")).toContain("All members are killed");
+});
+
+test("captures the hosts that a person names, and takes their version", async () => {
+  const cwd = createProject();
+  const unit = "[Service]\nExecStart=/usr/bin/etcd".replaceAll(/^/gm, "|");
+  const answer = [
+    "drillbook capture",
+    "role etcd",
+    "name db",
+    "version etcd 3.6.14",
+    "file /etc/systemd/system/etcd.service",
+    unit,
+    "end",
+  ];
+  writeFileSync(join(cwd, "ssh"), `#!/bin/sh\ncat >/dev/null\necho '${answer.join("\n")}'`, { mode: 0o755 });
+
+  const flags = ["--platform=etcd", "--fault=all-killed", "--backup=none"];
+  await using terminal = openTerminal([...INIT, ...flags], { cwd, env: { PATH: `${cwd}:${process.env["PATH"]}` } });
+  await terminal.choose("capture");
+  await terminal.waitFor("Which hosts?");
+  terminal.type(`db${ENTER}`);
+  await terminal.waitFor("etcd 3.6.14, as the site says");
+
+  expect(await terminal.exitCode).toBe(0);
+  expect(readFileSync(join(cwd, "drills/restart/drill.ts"), "utf8")).toContain('etcd({ site: "../../site" })');
 });
 
 test("writes nothing after Ctrl-C at a question", async () => {

@@ -83,3 +83,13 @@ export type SiteYaml = z.infer<typeof SITE_SCHEMA>;
 export function siteJsonSchema(): object {
   return z.toJSONSchema(SITE_SCHEMA);
 }
+
+/** Whether a host may have this address. */
+export function isHostAddress(word: string): boolean {
+  return HOST.shape.address.safeParse(word).success;
+}
+
+/** Whether a host may have this further name. */
+export function isAlias(word: string): boolean {
+  return alias.safeParse(word).success;
+}

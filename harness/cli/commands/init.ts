@@ -7,13 +7,18 @@ export function addInitCommand(program: Command, { exitWith, terminal }: Command
     .command("init")
     .summary("create a drill for your runbook, or an example drill")
     .description(
-      "Creates drillbook.config.json and a drill. Proposes the platform, the disaster and the backup from lines of the runbook, and asks. Without a terminal, what the runbook does not state needs its flag: init then lists the choices, writes nothing and exits with 3. Overwrites nothing.",
+      "Creates drillbook.config.json and a drill. Proposes the platform, the disaster and the backup from lines of the runbook, and asks, also for your machines and their version. Without a terminal, what the runbook does not state needs its flag: init then lists the choices, writes nothing and exits with 3. Overwrites nothing.",
     )
     .argument(
       "[runbook]",
       "your runbook, script, playbook or .ts file; for Markdown, a draft NAME.plan.yaml is written beside it, and FILE#heading drafts only that section",
     )
     .option("--platform <name>", "how the cluster is set up, such as etcd or kind")
+    .option(
+      "--site <folder>",
+      "for etcd and kind: your machines, as capture writes them, or defaults (default: ./site, if it exists)",
+    )
+    .option("--cluster-version <version>", "the version of etcd or, for kind, of Kubernetes (default: the site's)")
     .option("--fault <name>", "the disaster, such as quorum-loss or all-data-lost")
     .option(
       "--backup <what>",

@@ -20,14 +20,18 @@ import { chooseSections, type Backup } from "./sections.ts";
 import { outlineOf, outlineOfSection } from "./evidence.ts";
 import { proposeBackup, restoredFileOf } from "./propose-backup.ts";
 
-/** Common values of runbooks, each with what stands for it on a drill's machines. */
-const SUGGESTED_VALUES = [
+/** Common values of runbooks, each with what stands for it on the default machines. */
+const DEFAULT_MACHINE_VALUES = [
   { pattern: /^http:\/\/$/, value: "https://" },
   { pattern: /^\.\w/, value: "" },
   { pattern: /^\W*(?:priv(?:ate)?|ssh)[_-]?key\W*$/i, value: "/root/.ssh/id_ed25519" },
   { pattern: /^\/.*\bca\.(?:crt|pem)$/, value: "/etc/etcd/pki/ca.crt" },
   { pattern: /^\/.*key(?:\.pem)?$/, value: "/etc/etcd/pki/client.key" },
   { pattern: /^\/.*\.(?:crt|pem)$/, value: "/etc/etcd/pki/client.crt" },
+] as const;
+
+/** Common placeholders of runbooks, each with the variable that stands for it. */
+const PLACEHOLDER_VALUES = [
   { pattern: /^\W*(?:\w+[_-])?(?:member[_-]?id|id)\W*$/i, value: "$FAILED_MEMBER_ID" },
   { pattern: /^\W*(?:own[_-])?peer[_-]?url\W*$/i, value: "$PEER_URL" },
   { pattern: /^\W*(?:(?:node|host|member)[_-]?name|host)\W*$/i, value: "$NODE_NAME" },
@@ -202,11 +206,12 @@ function answer(question: Question, draft: Draft): void {
   } else if (rule === "no-loss-allowed") {
     setNew(document, ["promises", "rpo"], "1h");
   } else if (rule === "no-certificates") {
-    insert(document, ["variables"], etcdctlVariablesFor(draft.source));
+    if (!hasSite(draft.env)) insert(document, ["variables"], etcdctlVariablesFor(draft.source));
   } else if (rule === "unknown-user") {
     replaceUserWithRoot(subject, draft);
   } else if (rule === "other-data-dir") {
-    setNew(document, ["values", subject], draft.env?.dataDir ?? UNANSWERED);
+    const dataDir = hasSite(draft.env) ? undefined : draft.env?.dataDir;
+    setNew(document, ["values", subject], dataDir ?? UNANSWERED);
   } else if (topic === "value" || topic === "variable") {
     setNew(document, ["values", subject], suggestValue(subject, blockOf(question, draft), draft) ?? UNANSWERED);
   } else if (topic === "block") {
@@ -216,6 +221,11 @@ function answer(question: Question, draft: Draft): void {
   } else if (topic === "backup") {
     addSnapshot(draft);
   }
+}
+
+/** With the user's site, a draft translates no path, host or URL: a stale runbook would then fit the machines. */
+function hasSite(env: RunEnv | null): boolean {
+  return env?.offer?.origin === "site";
 }
 
 /** An answer in the plan would hide that the site is incomplete. Only the names and paths of `etcd()` are our invention. */
@@ -239,7 +249,8 @@ function suggestValue(name: string, block: Passage | undefined, { env, passages 
   // Whether a real shell has such a variable, only a person knows.
   if (OWN_VARIABLE.test(name)) return undefined;
 
-  const value = SUGGESTED_VALUES.find(({ pattern }) => pattern.test(name))?.value;
+  const suggestions = hasSite(env) ? PLACEHOLDER_VALUES : [...DEFAULT_MACHINE_VALUES, ...PLACEHOLDER_VALUES];
+  const value = suggestions.find(({ pattern }) => pattern.test(name))?.value;
   if (value === undefined) return undefined;
   if (value === "$FAILED_MEMBER_ID" && env?.roles.recovery.includes("failed") === false) return undefined;
   if (!OWN_VARIABLE.test(value.slice(1))) return value;

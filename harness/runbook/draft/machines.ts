@@ -79,6 +79,8 @@ function suggestHost(
   env: RunEnv,
 ): string | undefined {
   if (env.nodes.includes(host)) return host;
+  // The plan's answer also replaces the host in commands, which would hide that a name or an address is stale.
+  if (env.offer?.origin === "site") return env.offer.hosts.get(host);
 
   const name = isAddress(host) ? nameBeside(host, text) : undefined;
   if (name !== undefined && !isAddress(name)) return known[name] ?? suggestHost(name, text, known, env);

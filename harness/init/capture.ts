@@ -1,0 +1,43 @@
+/** `capture`: writes a site, prints what has changed, and says whether a drill can run it. */
+import { join } from "node:path";
+import { DrillError, listOf, printableLines } from "../core/index.ts";
+import { etcd, kind } from "../index.ts";
+import { EXIT_OPEN_QUESTIONS } from "../read/command.ts";
+import { captureSite, loadSite, type Capture } from "../site/index.ts";
+import type { Terminal } from "../terminal/index.ts";
+
+/** @returns the exit code. @throws DrillError `usage` if a host cannot be captured. */
+export async function capture(hosts: readonly string[], folder: string, terminal: Terminal): Promise<number> {
+  const { cwd, environment, stdout } = terminal;
+  const say = (...lines: readonly string[]): void => void stdout.write(`${printableLines(lines.join("\n"))}\n`);
+
+  const { changes, notes, platform, withheld } = await captureSite(hosts, { folder, cwd, environment });
+
+  for (const { change, path } of changes) say(`${change} ${join(folder, path)}`);
+  if (changes.length === 0) say(`${folder} is up to date.`);
+
+  for (const note of notes) say("", note);
+  if (withheld.length > 0) {
+    say("", `The values of ${listOf(withheld)} stayed on the hosts. If you fill one in, the next capture keeps it.`);
+  }
+  if (changes.length > 0) say("", "Read these files before you commit them: a secret in an unusual place can get in.");
+
+  const refusal = whyNotRunnable(platform, folder, cwd);
+  if (refusal !== undefined) {
+    say("", "The site cannot be drilled yet:", refusal);
+    return EXIT_OPEN_QUESTIONS;
+  }
+
+  return 0;
+}
+
+function whyNotRunnable(platform: Capture["platform"], folder: string, cwd: string): string | undefined {
+  try {
+    const createPlatform = { etcd, kind }[platform];
+    createPlatform({ site: loadSite(folder, cwd) });
+    return undefined;
+  } catch (error) {
+    if (error instanceof DrillError && error.code === "usage") return error.message;
+    throw error;
+  }
+}

@@ -1,0 +1,111 @@
+/** Which machines a new drill gets. They never come from the runbook, which would then be tested against itself. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { badInput, PROGRAM } from "../core/index.ts";
+import { loadSite, type Site } from "../site/index.ts";
+import type { Terminal } from "../terminal/index.ts";
+import { capture } from "./capture.ts";
+import type { Interview } from "./interview.ts";
+
+const USUAL_FOLDER = "site";
+
+const CAPTURE = { value: "capture", description: "read your machines through ssh, and write a site" };
+const FOLDER = { value: "FOLDER", description: "a site that you have (docs/reference/site.md)" };
+const DEFAULTS = { value: "defaults", description: "Drillbook's own machines, whose paths and units may differ" };
+
+/** The program whose version decides, for each platform that takes a site. */
+const PROGRAM_BY_PLATFORM: Readonly<Record<string, VersionedProgram | undefined>> = {
+  etcd: { key: "etcd", name: "etcd", example: "3.5.21" },
+  kind: { key: "kubernetes", name: "Kubernetes", example: "1.36" },
+};
+
+interface VersionedProgram {
+  /** Its key in a site's `versions`. */
+  readonly key: keyof Site["versions"];
+  readonly name: string;
+  readonly example: string;
+}
+
+export interface MachineFlags {
+  readonly site?: string;
+  readonly clusterVersion?: string;
+}
+
+/** The options of `etcd()` and `kind()` that say what the machines are. */
+export interface Machines {
+  readonly site?: Site;
+  readonly version?: string;
+}
+
+interface Context {
+  readonly flags: MachineFlags;
+  readonly interview: Interview;
+  readonly terminal: Terminal;
+}
+
+/** @throws DrillError `usage` for a site that cannot be captured or loaded. */
+export async function chooseMachines(platform: string, context: Context): Promise<Machines> {
+  const { flags, terminal } = context;
+  const program = PROGRAM_BY_PLATFORM[platform];
+  if (program === undefined) {
+    if ((flags.site ?? flags.clusterVersion) === undefined) return {};
+    throw badInput("--site and --cluster-version are for the platforms etcd and kind.");
+  }
+
+  const folder = await chooseSiteFolder(context);
+  const site = folder === undefined ? undefined : loadSite(folder, terminal.cwd);
+  const version = await chooseVersion(program, site, context);
+
+  return { ...(site && { site }), ...(version !== undefined && { version }) };
+}
+
+/** @returns undefined for the default machines. */
+async function chooseSiteFolder({ flags, interview, terminal }: Context): Promise<string | undefined> {
+  const { prompts } = interview;
+  const hasSite = existsSync(join(terminal.cwd, USUAL_FOLDER, "site.yaml"));
+  const found = hasSite ? { value: USUAL_FOLDER, description: "the site of this project" } : undefined;
+
+  if (flags.site !== undefined || prompts === undefined) {
+    const answer = flags.site ?? found?.value ?? DEFAULTS.value;
+    if (answer !== DEFAULTS.value) {
+      interview.say(`Machines: those of the site in ${answer}.`);
+      return answer;
+    }
+
+    const ways = `For yours, run ${PROGRAM} capture HOST..., or name a site with --site.`;
+    interview.say(`Machines: defaults (${DEFAULTS.description}). ${ways}`);
+    return undefined;
+  }
+
+  const choices = [found ?? CAPTURE, FOLDER, DEFAULTS];
+  const answer = await prompts.choose("Which machines does the drill get?", choices, found?.value);
+  if (answer === DEFAULTS.value) return undefined;
+  if (answer === FOLDER.value) return prompts.ask("Which folder has the site?", "", []);
+
+  if (answer === CAPTURE.value) {
+    const hosts = await prompts.ask("Which hosts? Name each as for ssh, with spaces between them.", "", []);
+    await capture(hosts.trim().split(/[\s,]+/), USUAL_FOLDER, terminal);
+  }
+  return USUAL_FOLDER;
+}
+
+/** @returns undefined if the site has the version, or the default applies. */
+async function chooseVersion(
+  { example, key, name }: VersionedProgram,
+  site: Site | undefined,
+  { flags, interview }: Context,
+): Promise<string | undefined> {
+  const ofSite = site?.versions[key];
+  const question = `Which version of ${name} do you run, such as ${example}? Leave it empty for Drillbook's default.`;
+  const reply = flags.clusterVersion ?? (ofSite === undefined ? await interview.prompts?.ask(question, "", []) : "");
+  const version = reply?.trim().replace(/^v/, "") || undefined;
+
+  if (version !== undefined) {
+    interview.say(`Version: ${name} ${version}.`);
+  } else if (ofSite === undefined) {
+    interview.say(`Version: Drillbook's default of ${name}, whose commands may differ. --cluster-version names yours.`);
+  } else {
+    interview.say(`Version: ${name} ${ofSite}, as the site says.`);
+  }
+  return version;
+}

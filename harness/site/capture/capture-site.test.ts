@@ -1,0 +1,226 @@
+/** What becomes of a host's answer. An `ssh` that prints a file stands for the host, which may say anything. */
+import { chmodSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { parse, stringify } from "yaml";
+import { readFiles } from "../../../fixtures/sites/read-files.ts";
+import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { captureSite, type Capture } from "./capture-site.ts";
+
+type Files = Readonly<Record<string, string>>;
+
+const UNIT = "/etc/systemd/system/kv.service";
+const DROP_IN = `${UNIT}.d/limits.conf`;
+const SETTINGS = "/etc/kv.env";
+
+function answerOf(facts: readonly string[], files: Files = {}): string {
+  const fileLines = Object.entries(files).flatMap(([path, text]) => [`file ${path}`, text.replaceAll(/^/gm, "|")]);
+  return ["Welcome!", "drillbook capture", ...facts, ...fileLines, "end"].join("\n");
+}
+
+function memberAnswer(number: number, files: Files = {}, version = "3.5.21"): string {
+  const facts = ["role etcd", `version etcd ${version}`, `name kv-${number}`, `address 203.0.113.${number}`];
+  return answerOf(facts, {
+    [UNIT]: `[Service]\nEnvironmentFile=${SETTINGS}\nExecStart=/usr/bin/etcd`,
+    [SETTINGS]: `ETCD_INITIAL_ADVERTISE_PEER_URLS=https://192.0.2.${number}:2380`,
+    ...files,
+  });
+}
+
+function createProject(siteFiles: Files = {}): {
+  readonly root: string;
+  readonly site: string;
+  readonly capture: (answerByHost: Files) => Promise<Capture>;
+} {
+  const inSite = Object.entries(siteFiles).map(([path, text]) => [`project/site/${path}`, text]);
+  const root = writeFiles({ "project/drillbook.config.json": "{}", ...Object.fromEntries(inSite) });
+
+  const capture = async (answerByHost: Files): Promise<Capture> => {
+    const bin = writeFiles({ ssh: '#!/bin/sh\ncat >/dev/null; cat "${0%/*}/$2"', ...answerByHost });
+    chmodSync(join(bin, "ssh"), 0o755);
+
+    const environment = { PATH: `${bin}:${process.env["PATH"]}` };
+    return captureSite(Object.keys(answerByHost), { folder: "site", cwd: join(root, "project"), environment });
+  };
+  return { root, site: join(root, "project/site"), capture };
+}
+
+test("writes each host's names, its peer address and its files", async () => {
+  const { capture, site } = createProject();
+  const byName = { [SETTINGS]: "ETCD_INITIAL_ADVERTISE_PEER_URLS=https://peer-2.internal:2380" };
+
+  await capture({ "ops@kv-1.example.com": memberAnswer(1), "198.51.100.2": memberAnswer(2, byName) });
+
+  const files = readFiles(site);
+  expect(parse(files["site.yaml"] ?? "")).toEqual({
+    versions: { etcd: "3.5.21" },
+    hosts: {
+      "kv-1": { address: "192.0.2.1", aliases: ["kv-1.example.com"] },
+      "kv-2": { address: "203.0.113.2", aliases: ["peer-2.internal"] },
+    },
+  });
+  expect(files[`hosts/kv-2${SETTINGS}`]).toBe(`${byName[SETTINGS]}\n`);
+});
+
+test("changes nothing in a second capture, whatever the order of the hosts", async () => {
+  const { capture } = createProject();
+  const first = { "kv-1.example.com": memberAnswer(1) };
+  const second = { "198.51.100.2": memberAnswer(2) };
+  await capture({ ...first, ...second });
+
+  expect((await capture({ ...second, ...first })).changes).toEqual([]);
+});
+
+test("shows a drift, and keeps what was written by hand", async () => {
+  const { capture, site } = createProject({
+    "site.yaml": "# Ours\nhosts:\n  kv-1:\n  kv-9: { spare: true } # cold\nstubs:\n  - apt-get\n",
+    "hosts/kv-1/opt/backup.sh": "true\n",
+  });
+  const withheld = { [SETTINGS]: "ETCD_NAME=a\nREGION=<withheld>\nARGS=-a" };
+  await capture({ "kv-1": memberAnswer(1, { ...withheld, [DROP_IN]: "[Service]" }) });
+  writeFileSync(join(site, "hosts/kv-1", SETTINGS), "ETCD_NAME=a\nREGION=north east\nARGS=-a\n");
+
+  const drifted = { [SETTINGS]: "ETCD_NAME=b\nREGION=<withheld>\nARGS=" };
+  const result = await capture({ "kv-1": memberAnswer(1, drifted, "3.6.14") });
+
+  const files = readFiles(site);
+  expect(result.withheld).toEqual(["REGION"]);
+  expect(result.changes).toContainEqual({ path: `hosts/kv-1${DROP_IN}`, change: "removed" });
+  expect(files[`hosts/kv-1${SETTINGS}`]).toBe("ETCD_NAME=b\nREGION=north east\nARGS=\n");
+  expect(files["hosts/kv-1/opt/backup.sh"]).toBe("true\n");
+  expect(files["site.yaml"]).toMatch(/# Ours[^]*kv-9: \{ spare: true \} # cold\nstubs:\n  - apt-get[^]*etcd: 3\.6\.14/);
+});
+
+test("keeps a unit below /lib where the site has it", async () => {
+  const { capture } = createProject({ "hosts/kv-1/lib/a.service": "[Unit]\n" });
+
+  const { changes } = await capture({ "kv-1": memberAnswer(1, { "/usr/lib/a.service": "[Service]" }) });
+
+  expect(changes).toContainEqual({ path: "hosts/kv-1/lib/a.service", change: "changed" });
+});
+
+test("takes the oldest of several versions, and says so", async () => {
+  const { capture, site } = createProject();
+
+  const { notes } = await capture({ a: memberAnswer(1, {}, "3.5.10"), b: memberAnswer(2, {}, "3.5.9") });
+
+  expect(readFiles(site)["site.yaml"]).toContain("etcd: 3.5.9");
+  expect(notes).toEqual(["The hosts have etcd 3.5.9 and 3.5.10. The site has 3.5.9."]);
+});
+
+test.for([
+  ["a path with ..", memberAnswer(2, { "/../kv-1/etc/kv.env": "x" }), "plain absolute path"],
+  ["a relative path", memberAnswer(2, { "etc/kv.env": "x" }), "plain absolute path"],
+  ["a file of git", memberAnswer(2, { "/etc/.GitIgnore": "*" }), "plain absolute path"],
+  ["a drill", memberAnswer(2, { "/etc/drill.ts": "x" }), "expected a unit or settings"],
+  ["a file in a file", memberAnswer(2, { [`${SETTINGS}/x`]: "x" }), "inside another"],
+  ["a terminal escape", memberAnswer(2, { "/etc/x": "\u001B[2K" }), "control character"],
+  ["a path for a name", memberAnswer(2).replace("name kv-2", "name ../.."), "expected a host name"],
+  ["YAML for a version", memberAnswer(2, {}, "3.5.1 setup: x"), "expected a version"],
+  ["the name of the other host", memberAnswer(1), "are both kv-1"],
+  ["the name of a listed host", memberAnswer(3), "the site has already"],
+  ["no end", memberAnswer(2).replace(/end$/, ""), "not complete"],
+  ["two megabytes", memberAnswer(2, { "/etc/x": "x".repeat(2e6) }), "not captured"],
+  ["a node of Kubernetes", answerOf(["role worker", "name w"]), "one or the other"],
+] as const)("writes nothing if a host answers with %s", async ([, answer, message]) => {
+  const { capture, root } = createProject({ "site.yaml": "hosts:\n  kv-3:\n" });
+  const before = readFiles(root);
+
+  await expect(capture({ good: memberAnswer(1), evil: answer })).rejects.toThrow(message);
+
+  expect(readFiles(root)).toEqual(before);
+});
+
+test("gives a listed host's answer neither the folder nor the name of another", async () => {
+  const { capture, site } = createProject({ "site.yaml": "hosts:\n  kv-1:\n  kv-2:\n" });
+
+  const { changes } = await capture({ "kv-2": memberAnswer(1) });
+
+  expect(changes.filter(({ path }) => path.startsWith("hosts/kv-1"))).toEqual([]);
+  expect(readFiles(site)["site.yaml"]).not.toContain("aliases");
+});
+
+test.for(["hosts/kv-1", "hosts/kv-1/etc", "site.yaml"])("writes nothing through a link at %s", async (link) => {
+  const { capture, root, site } = createProject({ "hosts/kv-1/etc/motd": "", "../deploy/empty": "" });
+  rmSync(join(site, link), { recursive: true, force: true });
+  symlinkSync(join(root, "project/deploy", link === "site.yaml" ? "empty" : ""), join(site, link));
+  const before = readFiles(root);
+
+  await expect(capture({ "kv-1": memberAnswer(1) })).rejects.toThrow("through a link");
+
+  expect(readFiles(root)).toEqual(before);
+});
+
+test("removes nothing outside a host's folder, whatever captured.yaml lists", async () => {
+  const { capture, site } = createProject({ "captured.yaml": "kv-1: { files: [/../../notes.md] }", "notes.md": "x" });
+  mkdirSync(join(site, "hosts/kv-1"), { recursive: true });
+
+  await expect(capture({ "kv-1": memberAnswer(1) })).rejects.toThrow("plain absolute path");
+});
+
+test("passes no option to ssh as a host", async () => {
+  await expect(createProject().capture({ "-oProxyCommand=id": "" })).rejects.toThrow("is not HOST or USER@HOST");
+});
+
+function controlPlaneAnswer(name: string, schedulerFlags: readonly string[]): string {
+  const pod = (container: object, volumes: readonly object[] = []): string =>
+    stringify({ spec: { containers: [{ image: "registry.example/any:v1.34.4", ...container }], volumes } });
+  const dataVolume = { name: "etcd-data", hostPath: { path: "/srv/etcd" } };
+  const logVolume = { name: "log", hostPath: { path: "/var/log/api", type: "DirectoryOrCreate" } };
+
+  return answerOf(["role control-plane", "version etcdctl 3.5.21", `name ${name}`], {
+    "/etc/kubernetes/manifests/etcd.yaml": pod(
+      {
+        command: ["etcd", "--data-dir=/var/lib/etcd", `--name=${name}`, "--snapshot-count=500"],
+        volumeMounts: [{ name: "etcd-data", mountPath: "/var/lib/etcd" }],
+      },
+      [dataVolume],
+    ),
+    "/etc/kubernetes/manifests/kube-apiserver.yaml": pod(
+      {
+        command: ["kube-apiserver", `--advertise-address=192.0.2.${name.at(-1)}`, "--secure-port=6443"],
+        volumeMounts: [{ name: "log", mountPath: "/log" }],
+      },
+      [logVolume],
+    ),
+    "/etc/kubernetes/manifests/kube-controller-manager.yaml": pod({ command: ["kube-controller-manager"] }),
+    "/etc/kubernetes/manifests/kube-scheduler.yaml": pod({ command: ["kube-scheduler", ...schedulerFlags] }),
+  });
+}
+
+test("writes what differs from kubeadm's defaults, and keeps the other fields", async () => {
+  const { capture, site } = createProject({
+    "kubeadm.yaml": stringify({
+      apiServer: { certSANs: ["api.example.com"] },
+      controllerManager: { extraArgs: [{ name: "v", value: "4" }] },
+    }),
+  });
+
+  const { notes } = await capture({
+    "cp-2": controlPlaneAnswer("cp-2", []),
+    "cp-1": controlPlaneAnswer("cp-1", ["--bind-address=0.0.0.0", "--leader-elect=true"]),
+    "w-1": answerOf(["role worker", "address ", "name w-1", "address 192.0.2.9"]),
+  });
+
+  const files = readFiles(site);
+  expect(Object.keys(files)).toEqual(["kubeadm.yaml", "site.yaml"]);
+  expect(parse(files["site.yaml"] ?? "")).toEqual({
+    versions: { kubernetes: "1.34.4", etcdctl: "3.5.21" },
+    kubeadm: "kubeadm.yaml",
+    hosts: {
+      "cp-1": { address: "192.0.2.1" },
+      "cp-2": { address: "192.0.2.2" },
+      "w-1": { address: "192.0.2.9", role: "worker" },
+    },
+  });
+  expect(parse(files["kubeadm.yaml"] ?? "")).toEqual({
+    etcd: { local: { dataDir: "/srv/etcd", extraArgs: [{ name: "snapshot-count", value: "500" }] } },
+    apiServer: {
+      certSANs: ["api.example.com"],
+      extraVolumes: [{ name: "log", hostPath: "/var/log/api", mountPath: "/log", pathType: "DirectoryOrCreate" }],
+    },
+    controllerManager: {},
+    scheduler: { extraArgs: [{ name: "bind-address", value: "0.0.0.0" }] },
+  });
+  expect(notes).toEqual([expect.stringContaining("cp-2 differ from those of cp-1")]);
+});

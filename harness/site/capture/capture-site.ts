@@ -1,0 +1,154 @@
+/** Writes a site from running machines, or brings it up to date. What a person has added to it stays. */
+import { isIP } from "node:net";
+import { isDeepStrictEqual } from "node:util";
+import type { Document } from "yaml";
+import { badInput, listOf, parseInput, unique } from "../../core/index.ts";
+import { SITE_SCHEMA, type SiteYaml } from "../schema.ts";
+import { SiteFolder } from "../site-folder.ts";
+import { parseAnswer, type Answer } from "./answer.ts";
+import { askHost, checkDestination } from "./ask-host.ts";
+import { hostOf, identifyHosts, type CapturedHost, type Reply } from "./identity.ts";
+import { controlPlaneOf, EMPTY_KUBEADM_CONFIGURATION, updateKubeadmConfiguration } from "./kubeadm.ts";
+import { readRecord, writeRecord, type CaptureRecord } from "./record.ts";
+import { setValue } from "./set-value.ts";
+import { SiteUpdate, type FileChange } from "./site-update.ts";
+import { fillWithheld, withheldNamesIn } from "./withheld.ts";
+
+const SITE_FILE = "site.yaml";
+const KUBEADM_FILE = "kubeadm.yaml";
+
+interface CaptureOptions {
+  /** The site's folder, relative to `cwd`. */
+  readonly folder: string;
+  readonly cwd: string;
+  /** The variables for ssh. */
+  readonly environment: NodeJS.ProcessEnv;
+}
+
+export interface Capture {
+  /** The platform that can run the site. */
+  readonly platform: "etcd" | "kind";
+  readonly changes: readonly FileChange[];
+  /** The variables, flags and keys whose values stayed on the hosts. */
+  readonly withheld: readonly string[];
+  /** Where the hosts differ in something that a site has once. */
+  readonly notes: readonly string[];
+}
+
+/**
+ * @param destinations each is `HOST` or `USER@HOST`.
+ * @throws DrillError `usage` if a host does not answer as it should. Nothing is written then.
+ */
+export async function captureSite(destinations: readonly string[], options: CaptureOptions): Promise<Capture> {
+  for (const destination of destinations) checkDestination(destination);
+
+  const folder = new SiteFolder(options.folder, options.cwd);
+  const update = new SiteUpdate(folder);
+  const site = update.readYaml(SITE_FILE, {});
+  const listed = site.has("hosts") ? parseInput(folder.nameOf(SITE_FILE), SITE_SCHEMA, site.toJS()).hosts : {};
+  const record = readRecord(update);
+
+  // One at a time, since ssh may ask about a host key or for a password.
+  const replies: Reply[] = [];
+  for (const destination of destinations) {
+    replies.push({ destination, answer: parseAnswer(destination, await askHost(destination, options.environment)) });
+  }
+
+  const platform = platformOf(replies);
+  const hosts = identifyHosts(replies, listed, record);
+  const notes = [...updateVersions(site, hosts), ...updateKubeadm(update, site, hosts)];
+
+  for (const host of hosts) updateHost(site, host, listed);
+  update.setYaml(SITE_FILE, site);
+
+  const captured = hosts.map((host) => [host.name, updateFiles(update, host, record)]);
+  writeRecord(update, { ...record, ...Object.fromEntries(captured) });
+
+  const withheld = hosts.flatMap(ownFilesOf).flatMap(({ content }) => withheldNamesIn(content));
+  return { platform, changes: update.apply(), withheld: unique(withheld).toSorted(), notes };
+}
+
+function platformOf(replies: readonly Reply[]): Capture["platform"] {
+  const member = replies.find(({ answer }) => answer.role === "etcd");
+  const node = replies.find(({ answer }) => answer.role !== "etcd");
+  if (member === undefined || node === undefined) return member === undefined ? "kind" : "etcd";
+
+  throw badInput(
+    `systemd runs etcd on ${member.destination}, but not on ${node.destination}, a node of Kubernetes. ` +
+      "A site is one or the other: capture only etcd's hosts.",
+  );
+}
+
+function updateHost(site: Document, { address, aliases, answer, name }: CapturedHost, listed: SiteYaml["hosts"]): void {
+  const path = ["hosts", name];
+  if (!site.hasIn(path)) setValue(site, path, {});
+
+  if (address !== undefined) setValue(site, [...path, "address"], address);
+  if (aliases.length > 0) setValue(site, [...path, "aliases"], [...(listed[name]?.aliases ?? []), ...aliases]);
+  if (answer.role === "worker") setValue(site, [...path, "role"], "worker");
+}
+
+/** Of several versions, the oldest counts: a cluster speaks the protocol of its oldest member. */
+function* updateVersions(site: Document, hosts: readonly CapturedHost[]): Generator<string> {
+  const versionsOfHosts = hosts.map(({ answer }) => ({
+    ...answer.versions,
+    kubernetes: answer.role === "control-plane" ? controlPlaneOf(answer).version : undefined,
+  }));
+
+  for (const program of ["etcd", "kubernetes", "etcdctl"] as const) {
+    const versions = unique(versionsOfHosts.flatMap((ofHost) => ofHost[program] ?? []));
+    const [oldest] = versions.sort(new Intl.Collator("en", { numeric: true }).compare);
+
+    if (oldest !== undefined) setValue(site, ["versions", program], oldest);
+    if (versions.length > 1) yield `The hosts have ${program} ${listOf(versions)}. The site has ${oldest}.`;
+  }
+}
+
+function* updateKubeadm(update: SiteUpdate, site: Document, hosts: readonly CapturedHost[]): Generator<string> {
+  const [first, ...others] = hosts
+    .filter(({ answer }) => answer.role === "control-plane")
+    .map(({ answer, name }) => ({ name, ...controlPlaneOf(answer) }))
+    .toSorted((a, b) => a.name.localeCompare(b.name, "en"));
+  if (first === undefined) return;
+
+  // kubeadm reads YAML 1.1, where a value such as `500` or `off` needs quotes to be a string.
+  const configuration = update.readYaml(KUBEADM_FILE, EMPTY_KUBEADM_CONFIGURATION, { compat: "yaml-1.1" });
+  updateKubeadmConfiguration(configuration, first);
+  update.setYaml(KUBEADM_FILE, configuration);
+
+  // Another file may be the one that sets up production.
+  const used = site.get("kubeadm") ?? KUBEADM_FILE;
+  setValue(site, ["kubeadm"], used);
+  if (used !== KUBEADM_FILE) yield `The site uses another file for kubeadm. Compare it with ${KUBEADM_FILE}.`;
+
+  for (const { dataDir, extras, name } of others) {
+    if (dataDir === first.dataDir && isDeepStrictEqual(extras, first.extras)) continue;
+    yield `The static pods of ${name} differ from those of ${first.name}. The site has those of ${first.name}.`;
+  }
+}
+
+/** The manifests of a control plane are no files of the site: on kind, kubeadm writes them. */
+function ownFilesOf({ answer }: CapturedHost): Answer["files"] {
+  return answer.role === "etcd" ? answer.files : [];
+}
+
+/** Replaces the files below the host's folder that came from the host. @returns the host's new record. */
+function updateFiles(update: SiteUpdate, host: CapturedHost, record: CaptureRecord): CaptureRecord[string] {
+  const { address, destination, name } = host;
+  const inSite = (path: string): string => `hosts/${name}${path}`;
+
+  // The site may have a file of /usr/lib by its other path.
+  const files = ownFilesOf(host).map(({ content, path }) => {
+    const otherPath = path.replace(/^\/usr\/lib\//, "/lib/");
+    return { content, path: update.read(inSite(otherPath)) === undefined ? path : otherPath };
+  });
+  const paths = unique(files.map(({ path }) => path)).toSorted();
+
+  const lostPaths = (record[name]?.files ?? []).filter((path) => !paths.includes(path));
+  for (const path of lostPaths) update.set(inSite(path), undefined);
+  for (const { content, path } of files) update.set(inSite(path), fillWithheld(content, update.read(inSite(path))));
+
+  const target = hostOf(destination);
+  const isOtherAddress = isIP(target) !== 0 && target !== address;
+  return { reachedAt: isOtherAddress ? target : record[name]?.reachedAt, files: paths };
+}

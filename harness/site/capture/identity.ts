@@ -1,0 +1,88 @@
+/** Decides which host of the site an answer is about, and which names and address that host has. */
+import { isIP } from "node:net";
+import { badInput, tryOr, unique } from "../../core/index.ts";
+import { isAlias, isHostAddress, type SiteYaml } from "../schema.ts";
+import { findService } from "../service.ts";
+import type { Answer } from "./answer.ts";
+import { controlPlaneOf } from "./kubeadm.ts";
+import type { CaptureRecord } from "./record.ts";
+import { fillWithheld } from "./withheld.ts";
+
+/** The settings with a member's own URLs. The address at which its peers reach it comes first. */
+const OWN_URL_SETTINGS = [
+  "initial-advertise-peer-urls",
+  "listen-peer-urls",
+  "advertise-client-urls",
+  "listen-client-urls",
+];
+
+export interface Reply {
+  /** `HOST` or `USER@HOST`, as the user gave it. */
+  readonly destination: string;
+  readonly answer: Answer;
+}
+
+export interface CapturedHost extends Reply {
+  /** Its name in the site. */
+  readonly name: string;
+  readonly address: string | undefined;
+  /** Its further names, without those of other hosts. */
+  readonly aliases: readonly string[];
+}
+
+/** @throws DrillError `usage` if a host says that it is another one, whose folder it would then overwrite. */
+export function identifyHosts(
+  replies: readonly Reply[],
+  listed: SiteYaml["hosts"],
+  record: CaptureRecord,
+): readonly CapturedHost[] {
+  const ownerByWord = new Map<string, string>();
+  for (const [name, { address, aliases = [] }] of Object.entries(listed)) {
+    const words = [name, address, record[name]?.reachedAt, ...aliases].filter((word) => word !== undefined);
+    for (const word of words) ownerByWord.set(word, name);
+  }
+
+  const destinationByName = new Map<string, string>();
+  const named = replies.map(({ answer, destination }) => {
+    const listedName = ownerByWord.get(hostOf(destination));
+    const name = listedName ?? answer.name;
+
+    const earlier = destinationByName.get(name);
+    if (earlier !== undefined) throw badInput(`${earlier} and ${destination} are both ${name}. Name each host once.`);
+    if (listedName === undefined && ownerByWord.has(name)) {
+      const fix = `If that is true, add ${hostOf(destination)} to its aliases in site.yaml.`;
+      throw badInput(`${destination} says that it is ${name}, which the site has already. ${fix}`);
+    }
+
+    destinationByName.set(name, destination);
+    return { answer, destination, name };
+  });
+  for (const { name } of named) ownerByWord.set(name, name);
+
+  return named.map(({ answer, destination, name }) => {
+    const ownHosts = ownHostsOf(answer);
+    const aliases = unique([answer.name, hostOf(destination), ...ownHosts]).filter(
+      (word) => isIP(word) === 0 && word !== "localhost" && isAlias(word) && !ownerByWord.has(word),
+    );
+    for (const alias of aliases) ownerByWord.set(alias, name);
+
+    return { answer, destination, name, aliases, address: [...ownHosts, ...answer.addresses].find(isHostAddress) };
+  });
+}
+
+export function hostOf(destination: string): string {
+  return destination.slice(destination.lastIndexOf("@") + 1);
+}
+
+/** The names and addresses that the host's settings give it. */
+function ownHostsOf(answer: Answer): readonly string[] {
+  if (answer.role === "control-plane") return [controlPlaneOf(answer).address ?? ""];
+
+  const entries = answer.files.map(({ content, path }) => [path, { content: fillWithheld(content), mode: 0o644 }]);
+  const host = { name: answer.name, folder: answer.name, files: Object.fromEntries(entries) };
+  // The files are written all the same, and loading the site then says what is wrong with them.
+  const settings = tryOr(() => findService(host, "etcd")?.settings, undefined) ?? {};
+
+  const urls = OWN_URL_SETTINGS.flatMap((setting) => settings[setting]?.split(",") ?? []);
+  return urls.flatMap((url) => URL.parse(url)?.hostname ?? []);
+}

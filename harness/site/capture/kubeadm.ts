@@ -1,0 +1,121 @@
+/**
+ * Works out kubeadm's configuration from a control plane's static pods. The cluster has that configuration too, but only
+ * a kubeconfig opens it, and it lacks what somebody has changed in a manifest.
+ */
+import type { Document } from "yaml";
+import { z } from "zod";
+import { parseInput, parseYaml } from "../../core/index.ts";
+import type { Answer } from "./answer.ts";
+import { COMPONENTS, DEFAULT_VOLUMES } from "./kubeadm-defaults.ts";
+import { setValue } from "./set-value.ts";
+import { fillWithheld } from "./withheld.ts";
+
+export const EMPTY_KUBEADM_CONFIGURATION = { apiVersion: "kubeadm.k8s.io/v1beta4", kind: "ClusterConfiguration" };
+
+const words = z.array(z.string()).default([]);
+const CONTAINER = z.object({
+  image: z.string(),
+  command: words,
+  args: words,
+  volumeMounts: z
+    .array(z.object({ name: z.string(), mountPath: z.string(), readOnly: z.string().optional() }))
+    .default([]),
+});
+const VOLUME = z.object({
+  name: z.string(),
+  hostPath: z.object({ path: z.string(), type: z.string().optional() }).optional(),
+});
+const POD = z.object({
+  spec: z.object({ containers: z.tuple([CONTAINER], z.unknown()), volumes: z.array(VOLUME).default([]) }),
+});
+
+type Pod = z.infer<typeof POD>["spec"];
+
+interface Argument {
+  readonly name: string;
+  readonly value: string;
+}
+
+interface ControlPlane {
+  /** Undefined if the API server's image has no tag with a version. */
+  readonly version: string | undefined;
+  /** Where its API server is reached. */
+  readonly address: string | undefined;
+  readonly dataDir: string | undefined;
+  /** What each component has besides kubeadm's defaults. */
+  readonly extras: readonly {
+    readonly path: readonly string[];
+    readonly args: readonly Argument[];
+    readonly volumes: readonly object[];
+  }[];
+}
+
+/** @throws DrillError `usage` if a manifest is missing or is no pod. */
+export function controlPlaneOf({ files, name }: Answer): ControlPlane {
+  const podOf = (pod: string): Pod => {
+    const path = `/etc/kubernetes/manifests/${pod}.yaml`;
+    const content = fillWithheld(files.find((file) => file.path === path)?.content ?? "");
+    return parseInput(`${name}:${path}`, POD, parseYaml(`${name}:${path}`, content).value).spec;
+  };
+  const flagOf = (pod: string, flag: string): string | undefined =>
+    argumentsOf(podOf(pod)).findLast((argument) => argument.name === flag)?.value;
+
+  const extras = COMPONENTS.map(({ derivedFlags, fixedFlags, path, pod }) => {
+    const spec = podOf(pod);
+    const isDefault = (flag: Argument): boolean =>
+      derivedFlags.includes(flag.name) || fixedFlags.includes(`${flag.name}=${flag.value}`);
+
+    return { path, args: argumentsOf(spec).filter((flag) => !isDefault(flag)), volumes: extraVolumesOf(spec) };
+  });
+
+  return {
+    version: /:v(\d+\.\d+\.\d+)/.exec(podOf("kube-apiserver").containers[0].image)?.[1],
+    address: flagOf("kube-apiserver", "advertise-address"),
+    dataDir: hostPathOf(podOf("etcd"), flagOf("etcd", "data-dir")),
+    extras,
+  };
+}
+
+/** Sets what the manifests show, and keeps all other fields. */
+export function updateKubeadmConfiguration(document: Document, { dataDir, extras }: ControlPlane): void {
+  const hasArgumentMaps = document.get("apiVersion") === "kubeadm.k8s.io/v1beta3";
+  setValue(document, ["etcd", "local", "dataDir"], dataDir);
+
+  for (const { args, path, volumes } of extras) {
+    const extraArgs = hasArgumentMaps ? Object.fromEntries(args.map(({ name, value }) => [name, value])) : args;
+    setValue(document, [...path, "extraArgs"], args.length > 0 ? extraArgs : undefined);
+
+    // kubeadm has no such field for etcd.
+    if (path[0] !== "etcd") setValue(document, [...path, "extraVolumes"], volumes.length > 0 ? volumes : undefined);
+  }
+}
+
+/** Sorted by name, as kubeadm does. */
+function argumentsOf({ containers: [{ args, command }] }: Pod): readonly Argument[] {
+  const flags = [...command, ...args].flatMap((word) => {
+    const [, name, value = "true"] = /^--([\w-]+)(?:=(.*))?$/s.exec(word) ?? [];
+    return name === undefined ? [] : { name, value };
+  });
+  return flags.toSorted((a, b) => a.name.localeCompare(b.name, "en"));
+}
+
+function extraVolumesOf({ containers: [{ volumeMounts }], volumes }: Pod): readonly object[] {
+  return volumeMounts.flatMap(({ mountPath, name, readOnly }) => {
+    const hostPath = volumes.find((volume) => volume.name === name)?.hostPath;
+    if (hostPath === undefined || DEFAULT_VOLUMES.has(name)) return [];
+
+    return {
+      name,
+      hostPath: hostPath.path,
+      mountPath,
+      ...(readOnly === "true" && { readOnly: true }),
+      ...(hostPath.type && { pathType: hostPath.type }),
+    };
+  });
+}
+
+/** A restore often points the volume at a new folder, and leaves the path in the container as it is. */
+function hostPathOf({ containers: [{ volumeMounts }], volumes }: Pod, path: string | undefined): string | undefined {
+  const mount = volumeMounts.find(({ mountPath }) => mountPath === path);
+  return volumes.find(({ name }) => name === mount?.name)?.hostPath?.path ?? path;
+}
