@@ -46,7 +46,7 @@ function settingsInConfigFile(configuration: string): Map<string, string> {
   const settings = new Map<string, string>();
   // etcd's sample file lists many keys without a value.
   const set = (name: string, value: unknown): void => {
-    if (value !== null) settings.set(name, String(value));
+    if (value !== null) settings.set(name, textOfSetting(value));
   };
 
   for (const [name, value] of Object.entries(document ?? {})) {
@@ -60,4 +60,10 @@ function settingsInConfigFile(configuration: string): Map<string, string> {
   }
 
   return settings;
+}
+
+/** A list becomes its items with commas between them, as in the flag. */
+function textOfSetting(value: unknown): string {
+  if (Array.isArray(value)) return value.map(textOfSetting).join(",");
+  return typeof value === "string" ? value : JSON.stringify(value);
 }

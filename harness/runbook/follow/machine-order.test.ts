@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import type { RunbookStep } from "../runbook.ts";
 import { inTurn } from "./machine-order.ts";
@@ -43,4 +44,18 @@ test("lets several starts wait at the same time", async () => {
   expect(await orderOf(["start", "check"], ["a", "b", "c"], 3)).toBe(
     "a start, b start, c start, a check, b check, c check",
   );
+});
+
+test("waits for a step to end if it is known at once that it will not wait for a quorum", async () => {
+  const order: string[] = [];
+  const follow = async ({ command }: RunbookStep): Promise<void> => {
+    order.push(`${command} begins`);
+    await setImmediate();
+    order.push(`${command} ends`);
+  };
+
+  const lane = ["stop", "start"].map((command) => ({ command }) as RunbookStep);
+  await inTurn([lane], follow, async () => false);
+
+  expect(order).toEqual(["stop begins", "stop ends", "start begins", "start ends"]);
 });

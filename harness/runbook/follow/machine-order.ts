@@ -6,7 +6,7 @@ export type Lane = readonly RunbookStep[];
 
 type Follow = (step: RunbookStep) => Promise<void>;
 
-/** Resolves with true once the running step waits for a quorum, and with false once the signal aborts. */
+/** Resolves with true once the running step waits for a quorum, and with false if it cannot, or once the signal aborts. */
 type AwaitWaiting = (step: RunbookStep, signal: AbortSignal) => Promise<boolean>;
 
 /** Follows each machine's steps in order, and all machines at the same time. */
@@ -50,13 +50,16 @@ export async function inTurn(lanes: readonly Lane[], follow: Follow, awaitWaitin
   if (rest.length > 0) await inTurn(rest, follow, awaitWaiting);
 }
 
+/** Resolves with true once the step waits for a quorum, and with false once it has ended. */
 async function waitsBefore(
   ended: Promise<void>,
   awaitWaiting: (signal: AbortSignal) => Promise<boolean>,
 ): Promise<boolean> {
   const watch = new AbortController();
   try {
-    return await Promise.race([ended.then(() => false), awaitWaiting(watch.signal)]);
+    const isWaiting = await Promise.race([ended.then(() => false), awaitWaiting(watch.signal)]);
+    if (!isWaiting) await ended;
+    return isWaiting;
   } finally {
     watch.abort();
   }

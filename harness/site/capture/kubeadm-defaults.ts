@@ -1,4 +1,4 @@
-/** What kubeadm puts into the static pods by itself (cmd/kubeadm/app/phases/{controlplane,etcd}, 1.28 to 1.34). */
+/** What kubeadm puts into the static pods by itself (cmd/kubeadm/app/phases/{controlplane,etcd}); checked against 1.34. */
 
 const PKI = "/etc/kubernetes/pki";
 
