@@ -35,7 +35,56 @@ stubs:
 setup: prepare.sh
 `;
 
+const RUNBOOK = `# Restore
+
+\`\`\`sh
+tools/check-copy.sh
+curl --fail --data text=down https://hooks.example.test/any/path
+ssh guest@kv.example.test '! sudo -n true && curl --fail 192.0.2.99:9093/silence'
+ssh -i ~/.ssh/production -o IdentitiesOnly=yes ops@kv.example.test
+test "$(whoami) $NODE_NAME $(sudo printenv SUDO_USER)" = "ops n1 ops"
+sudo apt-get install --yes nothing-of-this-name
+/opt/bin/page
+systemctl is-active patroni patroni.timer patroni.socket
+sudo systemctl restart patroni
+exit
+make restore
+\`\`\`
+`;
+
 const START = "- { hosts: all, gather_facts: false, become: true, tasks: [{ command: /opt/from-setup/start }] }\n";
+
+const PREPARE = `#!/bin/sh
+ssh "$N1_NAME" 'etcdctl endpoint health && mkdir /opt/from-setup'
+scp ../tools/start n1:/opt/from-setup/
+`;
+
+test("gives Markdown the site's names, users, stubs, setup and tracked files", async (context) => {
+  await programsOrSkip(context, "etcd", "sudo", "ansible-playbook");
+  const tracked = {
+    "site/site.yaml": SITE,
+    "site/prepare.sh": PREPARE,
+    "drills/own/drill.ts": drillWith(""),
+    "drills/own/runbook.md": RUNBOOK,
+    "drills/own/runbook.plan.yaml":
+      "runbook: runbook.md\nvariables: [NODE_NAME]\nsteps: [{ block: check-copy, on: workstation }]",
+    "tools/check-copy.sh": "#!/bin/sh\ntest ! -e .git && test ! -e .env\n",
+    "tools/start": "#!/bin/sh\nsystemctl start etcd\n",
+    Makefile: "restore:\n\tansible-playbook --inventory kv.example.test, --user ops start.yml\n",
+    "start.yml": START,
+  };
+
+  const verdict = await runProject(await writeRepository(tracked, { ".env": "" }), {
+    markdown: "drills/own/runbook.md",
+  });
+
+  expect(verdict).toMatch(/^PASSED/m);
+  expect(verdict).toMatch(/Not tested, since a stub ran instead: .*apt-get/);
+  for (const stub of ["/opt/bin/page", "patroni.service", "https://hooks.example.test", "http://192.0.2.99:9093"]) {
+    expect(verdict).toContain(stub);
+  }
+  expect(verdict).not.toMatch(/never-called|never\.example|T000/);
+});
 
 test("runs a playbook at its place in the repository, after a setup that is a playbook", async (context) => {
   await programsOrSkip(context, "etcd", "sudo", "ansible-playbook");

@@ -13,7 +13,7 @@ type Files = Record<string, string>;
 export interface ControlPlaneOptions {
   readonly encryptSecrets: boolean;
   readonly etcdFlags: Readonly<Record<string, string>>;
-  /** The control planes, if the drill has a site. */
+  /** The control planes. */
   readonly hosts: readonly SiteHost[];
 }
 

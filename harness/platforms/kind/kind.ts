@@ -13,7 +13,7 @@ import {
 import { fileIn, folderOfCaller } from "../shared.ts";
 import { controlPlaneOf } from "./control-plane.ts";
 import { imagesOf, MANIFEST_SCHEMA } from "./manifest-images.ts";
-import { nodesOf } from "./nodes.ts";
+import { defaultSite, nodesOf } from "./nodes.ts";
 import { issueAccess, KUBEADM_PKI, KUBEADM_PKI_FILES } from "./pki.ts";
 
 /** The options of `kind()`. */
@@ -73,10 +73,10 @@ const SEVERAL_CONTROL_PLANES: Platform["settings"] = {
 export function kind(options: KindOptions = {}): Platform {
   const { site: wholeSite, ...parsed } = parseKindOptions(options, fileIn(folderOfCaller()));
   const { encryptSecrets = false, etcdFlags = {}, images = [], manifests = [] } = parsed;
-  const { controlPlaneHosts, members, notApplied, site, workers } = nodesOf(wholeSite, parsed);
-  const controlPlane = controlPlaneOf(site?.kubeadm, { encryptSecrets, etcdFlags, hosts: controlPlaneHosts });
+  const { controlPlaneHosts, members, notApplied, site, workers } = nodesOf(wholeSite ?? defaultSite(parsed), parsed);
+  const controlPlane = controlPlaneOf(site.kubeadm, { encryptSecrets, etcdFlags, hosts: controlPlaneHosts });
 
-  const { etcd, etcdctl = etcd } = site?.versions ?? {};
+  const { etcd, etcdctl = etcd } = site.versions;
   // The flags are checked against an etcd of the tools' version, and the site's need not be the members'.
   const flagsToCheck = etcdctl === undefined ? controlPlane.etcdFlags : {};
 
@@ -112,9 +112,9 @@ export function kind(options: KindOptions = {}): Platform {
       steadyWithinMs: 90_000,
       ...(members.length > 1 && SEVERAL_CONTROL_PLANES),
     },
-    install: site && (async (node) => installHost(node, site)),
+    install: async (node) => installHost(node, site),
     setup: async (context) => {
-      await context.workstation.export(site?.variables ?? {});
+      await context.workstation.export(site.variables);
       for (const file of manifests) await context.kubectl(["apply", "--filename=-"], readFileSync(file, "utf8"));
       return issueAccess(context.node(members[0] ?? ""));
     },
@@ -123,8 +123,8 @@ export function kind(options: KindOptions = {}): Platform {
 }
 
 /** kind has an image for each minor version, and not for each patch release. */
-function minorVersionOf(site: Site | undefined): string | undefined {
-  const version = site?.versions.kubernetes ?? site?.kubeadm?.kubernetesVersion;
+function minorVersionOf(site: Site): string | undefined {
+  const version = site.versions.kubernetes ?? site.kubeadm?.kubernetesVersion;
   return version?.split(".", 2).join(".");
 }
 

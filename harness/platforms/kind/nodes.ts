@@ -17,7 +17,7 @@ interface Nodes {
   readonly members: readonly string[];
   readonly workers: readonly string[];
   /** It has only the hosts that run, with the files that they get. */
-  readonly site: Site | undefined;
+  readonly site: Site;
   readonly controlPlaneHosts: readonly SiteHost[];
   readonly notApplied: readonly string[];
 }
@@ -27,19 +27,24 @@ interface Counts {
   readonly workers?: number | undefined;
 }
 
+/** The site of a drill that has none. */
+export function defaultSite({ controlPlanes = 1, workers = 1 }: Counts): Site {
+  const place = "kind()";
+  const host = { address: undefined, aliases: [], isSpare: false, files: {}, place, folder: place };
+  const hosts: SiteHost[] = [
+    ...numberedNames("master-", controlPlanes, 0).map((name) => ({ ...host, name })),
+    ...numberedNames("worker-", workers, 0).map((name) => ({ ...host, name, role: "worker" as const })),
+  ];
+
+  const settings = { versions: {}, users: {}, certificates: [], variables: {}, stubs: [], setup: undefined };
+  return { folder: undefined, file: place, hosts, ...settings };
+}
+
 /**
  * Takes the site's first hosts of each role, by default all.
  * @throws DrillError `usage` if the site has too few or too many.
  */
-export function nodesOf(site: Site | undefined, counts: Counts): Nodes {
-  if (site !== undefined) return nodesOfSite(site, counts);
-
-  const members = numberedNames("master-", counts.controlPlanes ?? 1, 0);
-  const workers = numberedNames("worker-", counts.workers ?? 1, 0);
-  return { members, workers, site, controlPlaneHosts: [], notApplied: [] };
-}
-
-function nodesOfSite(site: Site, counts: Counts): Nodes {
+export function nodesOf(site: Site, counts: Counts): Nodes {
   const take = (option: keyof Counts, hosts: readonly SiteHost[]): readonly SiteHost[] => {
     const count = counts[option] ?? hosts.length;
     if (count > hosts.length) refuse(`${option}: ${site.file} has only ${hosts.length}.`);
