@@ -40,7 +40,7 @@ const RUNBOOK = `# Restore
 \`\`\`sh
 tools/check-copy.sh
 curl --fail --data text=down https://hooks.example.test/any/path
-ssh guest@kv.example.test '! sudo -n true && curl --fail 192.0.2.99:9093/silence'
+ssh guest@kv.example.test '! sudo -n true && systemctl is-active patroni && ! systemctl stop patroni && curl --fail 192.0.2.99:9093/silence'
 ssh -i ~/.ssh/production -o IdentitiesOnly=yes ops@kv.example.test
 test "$(whoami) $NODE_NAME $(sudo printenv SUDO_USER)" = "ops n1 ops"
 sudo apt-get install --yes nothing-of-this-name
