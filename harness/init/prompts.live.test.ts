@@ -7,6 +7,13 @@ import { CTRL_C, DRILLBOOK, openTerminal } from "../../fixtures/live/real-termin
 const ENTER = "\r";
 const INIT = [...DRILLBOOK, "init", "restart.sh"];
 
+const UNIT = `[Service]
+ExecStart=/usr/bin/etcd --name=db --data-dir=/var/lib/etcd \\
+  --listen-client-urls=http://192.0.2.21:2379 --advertise-client-urls=http://192.0.2.21:2379 \\
+  --listen-peer-urls=http://192.0.2.21:2380 --initial-advertise-peer-urls=http://192.0.2.21:2380
+[Install]
+WantedBy=multi-user.target`;
+
 /** Its runbook shows the platform, but no disaster. */
 function createProject(): string {
   const folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-init-"));
@@ -36,11 +43,12 @@ test("takes Enter for a proposal, and asks again where there is none", async () 
 
 test("captures the hosts that a person names, and takes their version", async () => {
   const cwd = createProject();
-  const unit = "[Service]\nExecStart=/usr/bin/etcd".replaceAll(/^/gm, "|");
+  const unit = UNIT.replaceAll(/^/gm, "|");
   const answer = [
     "drillbook capture",
     "role etcd",
     "name db",
+    "address 192.0.2.21",
     "version etcd 3.6.14",
     "file /etc/systemd/system/etcd.service",
     unit,
