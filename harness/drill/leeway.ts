@@ -31,6 +31,8 @@ export class RecoveryLeeway implements Leeway, Disposable {
       if (CHANGE_KINDS.has(entry.kind)) this.#entries.push(entry);
       this.#hasRunbookStarted ||= entry.kind === "runbook" && entry.part === "recovery";
       this.#hasGap ||= this.#hasRunbookStarted && entry.kind === "change-gap";
+      // A log that watches no machine shows no change, whatever the runbook does.
+      this.#hasGap ||= entry.kind === "change-log" && entry.nodes.length === 0;
     });
   }
 
