@@ -189,7 +189,7 @@ describe("the hold", () => {
         lastErrors: [],
       });
       expect(steadiness.status().problems.join()).toMatch(/n2 does not report its/);
-      expect(steadiness.endProblems(2300)).toEqual({ ongoing: [], late: [] });
+      expect(steadiness.endProblems(2300)).toEqual({ ongoing: [], late: [], nodesWithoutWrites: [] });
       feed(steadiness, grid(2250, 3000));
       expect(steadiness.status()).toMatchObject({
         steady: true,
@@ -208,7 +208,11 @@ describe("the hold", () => {
       tracker(),
       withStatusAt(1250, { alarms: ["NOSPACE"] }, withStatusAt(2000, { alarms: null }, grid(0, 2250))),
     );
-    expect(steadiness.endProblems(2300)).toEqual({ ongoing: [], late: ["n2 has alarms: NOSPACE"] });
+    expect(steadiness.endProblems(2300)).toEqual({
+      ongoing: [],
+      late: ["n2 has alarms: NOSPACE"],
+      nodesWithoutWrites: [],
+    });
   });
 
   test("ignores an incomplete cluster probe during a harness stall", () => {

@@ -27,23 +27,33 @@ const LIVE = [
   ["drill"],
 ];
 const PURE = [["core"], ["ledger"], ["changes"], ["measure"], ["explain"], ["judge"], ["report"], ["history"]];
-const APART = ["backup", "debug", "platforms"];
+const APART = ["backup", "debug", "platforms", "site"];
 const BELOW_READ_AND_INIT = ["core", "cluster", "runbook", "drill", "runner", "terminal"];
 const FOLDERS = [...new Set([...LIVE, ...PURE, APART, ["runner", "image", "terminal", "read", "init", "cli"]].flat())];
 
+/** The folders that are in neither chain, and import only these. */
+const ONLY_IMPORTS: Readonly<Record<string, readonly string[]>> = {
+  backup: ["core", "tools", "machine"],
+  debug: ["core", "ledger", "machine", "cluster", "runbook", "drill"],
+  image: ["core", "ledger", "tools", "machine", "backup", "debug", "runner"],
+  site: ["core", "ledger"],
+  terminal: ["core", "ledger", "runner"],
+};
+
 function isAllowed(from: string, to: string): boolean {
   if (from === "cli") return true;
+
+  const listed = ONLY_IMPORTS[from];
+  if (listed !== undefined) return listed.includes(to);
+
+  if (to === "site") return ["cluster", "runbook", "observe", "drill", "runner", "read", "init"].includes(from);
   if (from === "read") return [...BELOW_READ_AND_INIT, "ledger", "tools", "store", "measure"].includes(to);
   if (from === "init") return [...BELOW_READ_AND_INIT, "fault", "read"].includes(to);
   if (["read", "init"].includes(to)) return false;
   if (to === "observe") return from === "drill";
   if (from === "observe") return isAllowed("drill", to) && !["tools", "fault", "judge", "backup"].includes(to);
   if (to === "explain") return ["runbook", "judge"].includes(from);
-  if (from === "debug") return ["core", "ledger", "machine", "cluster", "runbook", "drill"].includes(to);
   if (from === "runner") return !["cli", "image", "terminal", "platforms", "fault", "changes", "measure"].includes(to);
-  if (from === "image") return ["core", "ledger", "tools", "machine", "backup", "debug", "runner"].includes(to);
-  if (from === "terminal") return ["core", "ledger", "runner"].includes(to);
-  if (from === "backup") return ["core", "tools", "machine"].includes(to);
   if (from === "history" && ["changes", "measure"].includes(to)) return false;
   if (from === "drill" && ["changes", "measure", "judge", "backup"].includes(to)) return true;
   if (["store", "fault"].includes(from) && to === "backup") return true;

@@ -225,7 +225,7 @@ describe("a drill with a broken precondition", () => {
   ])("reports the runbook's failures as inconclusive when %s", (_title, spoil, why) => {
     const accused: readonly (readonly [Ledger, CheckId, RegExp])[] = [
       [stepFails, "every-step-ran", /The runbook stopped: .* exited with/],
-      [late, "recovery-time-within-objective", /The recovery took between/],
+      [late, "recovery-time-within-objective", /The recovery took [\d.]+ to [\d.]+ s/],
       [withResetProbes(healthy, "n3", 21_000, 22_000), "converged", /did not recover/],
     ];
 
