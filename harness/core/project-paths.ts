@@ -3,6 +3,7 @@ import { existsSync, lstatSync, realpathSync } from "node:fs";
 import { basename, dirname, join, relative, sep } from "node:path";
 import { execaSync } from "execa";
 import { DrillError, tryOr } from "./error.ts";
+import { badInput } from "./input.ts";
 
 /** The project's config file, which is read from the working directory. */
 export const CONFIG_FILE = "drillbook.config.json";
@@ -22,6 +23,21 @@ export function realPathOf(path: string): string | undefined {
 
   const parent = realPathOf(dirname(path));
   return parent === undefined ? undefined : join(parent, basename(path));
+}
+
+/**
+ * Follows the links of a path, which need not exist.
+ * @param name the path in messages.
+ * @throws DrillError `usage` unless it ends in one of the project's folders, and outside git's own files.
+ */
+export function locateInProject(path: string, folders: readonly string[], name: string): string {
+  const realPath = realPathOf(path);
+  if (realPath === undefined) throw badInput(`${name} leads through a broken link. Remove the link.`);
+
+  if (isGitData(realPath) || !folders.some((folder) => isInside(folder, realPath))) {
+    throw badInput(`${name} leads out of the project. Use a path inside it.`);
+  }
+  return realPath;
 }
 
 /** The root of the git work tree that holds the path. */

@@ -5,9 +5,9 @@ import {
   badInput,
   codeOf,
   CONFIG_FILE,
-  isGitData,
   isIgnored,
   isInside,
+  locateInProject,
   readTextFile,
   realPathOf,
   tryOr,
@@ -47,14 +47,7 @@ export class Project {
 
   /** Follows the links of a path, which need not exist. @throws DrillError `usage` if it ends outside the project. */
   locate(path: string): string {
-    const name = this.nameOf(path);
-    const realPath = realPathOf(resolve(this.cwd, path));
-    if (realPath === undefined) throw badInput(`${name} leads through a broken link. Remove the link.`);
-
-    if (isGitData(realPath) || !this.#folders.some((folder) => isInside(folder, realPath))) {
-      throw badInput(`${name} leads out of the project. Use a path inside it.`);
-    }
-    return realPath;
+    return locateInProject(resolve(this.cwd, path), this.#folders, this.nameOf(path));
   }
 
   /** Reads a text that may be printed. @throws DrillError `usage` if it is outside, ignored by git, or no text. */

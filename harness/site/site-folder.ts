@@ -5,11 +5,10 @@ import { dirname, join, relative, resolve } from "node:path";
 import {
   badInput,
   CONFIG_FILE,
-  isGitData,
   isIgnored,
   isInside,
+  locateInProject,
   readTextFile,
-  realPathOf,
   workTreeOf,
 } from "../core/index.ts";
 import type { SiteFile } from "./site.ts";
@@ -95,11 +94,7 @@ export class SiteFolder {
   }
 
   #resolveInProject(path: string): string {
-    const realPath = realPathOf(path);
-    if (realPath === undefined) throw badInput(`${displayName(path)} leads through a broken link. Remove the link.`);
-    if (isInside(this.#project, realPath) && !isGitData(relative(this.#project, realPath))) return realPath;
-
-    throw badInput(`${displayName(path)} leads out of the project. Use a path inside it.`);
+    return locateInProject(path, [this.#project], displayName(path));
   }
 }
 
