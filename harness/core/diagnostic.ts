@@ -35,6 +35,11 @@ export function listDiagnostics(diagnostics: readonly Diagnostic[]): readonly st
   return diagnostics.map((diagnostic) => `  ${formatDiagnostic(diagnostic)}`);
 }
 
+/** Formats the doubts as a list with a heading. */
+export function doubtList(doubts: readonly Diagnostic[]): readonly string[] {
+  return doubts.length === 0 ? [] : ["Only a run can tell whether this stops it:", ...listDiagnostics(doubts)];
+}
+
 /** The diagnostics that have one of these severities. */
 export function withSeverity<T extends Diagnostic>(diagnostics: readonly T[], ...severities: readonly Severity[]): T[] {
   return diagnostics.filter(({ severity }) => severities.includes(severity));

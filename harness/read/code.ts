@@ -1,21 +1,13 @@
 /** `read` for a script, a playbook or a function. */
 import { relative, resolve } from "node:path";
-import { badInput, listDiagnostics, PROGRAM, withSeverity, type Diagnostic } from "../core/index.ts";
+import { badInput, doubtList, listDiagnostics, PROGRAM, withSeverity, type Diagnostic } from "../core/index.ts";
 import { loadDrillCode, runEnvOf } from "../drill/index.ts";
 import { loadCode, partsOf, passageOf, type Code } from "../runbook/index.ts";
 import { loadDrill } from "../runner/load/load-scenario.ts";
 import { withinLimits } from "../runner/load/within-limits.ts";
 import type { Project } from "./project.ts";
 import { deletedSince, diffItems, textsAt, type Numbered } from "./changes.ts";
-import {
-  doubtList,
-  EXIT_MISTAKES,
-  EXIT_OPEN_QUESTIONS,
-  failsOn,
-  invitationToRun,
-  print,
-  type ReadContext,
-} from "./command.ts";
+import { EXIT_MISTAKES, EXIT_OPEN_QUESTIONS, failsOn, invitationToRun, print, type ReadContext } from "./command.ts";
 import { formatMistake } from "./formats.ts";
 import { findMistakesInCode, pinnedStoreVersion } from "./mistakes.ts";
 import { backupRunsOf } from "./table.ts";

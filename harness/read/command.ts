@@ -4,7 +4,7 @@ import type { CatalogueEntry } from "../runner/load/catalogue.ts";
 import type { Project } from "./project.ts";
 import { toAnnotation, toJson, toSarif } from "./formats.ts";
 import { writeText, type Terminal } from "../terminal/index.ts";
-import { listDiagnostics, printableJson, printableLines, type Diagnostic } from "../core/index.ts";
+import { printableJson, printableLines, type Diagnostic } from "../core/index.ts";
 
 export interface ReadArguments {
   readonly file: string;
@@ -55,10 +55,6 @@ function render({ diagnostics, json, paragraphs }: Output, format: ReadArguments
 
   const texts = paragraphs.filter((lines) => lines.length > 0).map((lines) => lines.join("\n"));
   return printableLines(texts.join("\n\n"));
-}
-
-export function doubtList(doubts: readonly Diagnostic[]): readonly string[] {
-  return doubts.length === 0 ? [] : ["Only a run can tell whether this stops it:", ...listDiagnostics(doubts)];
 }
 
 /** The last line for a runbook without questions. "Nothing is open" promises that it can run. */

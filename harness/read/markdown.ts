@@ -1,6 +1,7 @@
 /** `read` for a runbook that has a plan, or needs one. */
 import { basename, resolve } from "node:path";
 import {
+  doubtList,
   EXIT_USAGE,
   formatDiagnostic,
   listDiagnostics,
@@ -34,7 +35,6 @@ import { withinLimits } from "../runner/load/within-limits.ts";
 import type { Project } from "./project.ts";
 import { diffItems, textsAt } from "./changes.ts";
 import {
-  doubtList,
   EXIT_MISTAKES,
   EXIT_OPEN_QUESTIONS,
   failsOn,

@@ -1,7 +1,8 @@
 /** The load of a drill, before anything is started. */
-import { relative } from "node:path";
+import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
+import { writeFiles } from "../../../fixtures/sites/write-files.ts";
 import { pinnedVersions, requiredImages } from "../../cluster/index.ts";
 import type { WorkerRequest } from "../request.ts";
 import { prepareRun } from "./prepare-run.ts";
@@ -38,6 +39,21 @@ test("gives the k6 script to the drill, but not to its controls", async () => {
   });
   expect((await prepareRun({ ...REQUEST, load, control: "no-fault" })).load).toBeNull();
   expect((await prepareRun(REQUEST)).load).toBeNull();
+});
+
+test("refuses a backup and a runbook at once, with all that the machines may lack", async () => {
+  const project = writeFiles({
+    "drill.ts": `import { defineDrill, etcd, loseData } from "drillbook";
+      const fault = loseData({ targets: "all" });
+      export default defineDrill({ title: "t", cluster: etcd(), fault, backup: "backup.sh", objectives: { rpo: "1h" } });`,
+    "backup.sh": "set -e\nssh kv-8 sync\n",
+    "runbook.md": "```sh\ncat /etc/kv/env\nssh kv-9 sync\n```\n",
+    "runbook.plan.yaml": "runbook: runbook.md\nsteps: [{ block: cat, on: n1 }]",
+  });
+
+  const prepared = prepareRun({ ...REQUEST, drill: { id: "own", file: join(project, "drill.ts") } });
+
+  await expect(prepared).rejects.toThrow(/kv-8[^]*kv-9[^]*Only a run can tell[^]*\/etc\/kv\/env/);
 });
 
 async function platformOnKind(versions: Readonly<Record<string, string>>) {

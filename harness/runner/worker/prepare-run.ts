@@ -3,7 +3,16 @@ import { existsSync, statSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { definePlatform, withVersions } from "../../cluster/index.ts";
-import { badInput, listDiagnostics, withSeverity, PROGRAM, runSecrets, type DrillError } from "../../core/index.ts";
+import {
+  badInput,
+  doubtList,
+  listDiagnostics,
+  withSeverity,
+  PROGRAM,
+  runSecrets,
+  type Diagnostic,
+  type DrillError,
+} from "../../core/index.ts";
 import type { Original } from "../../debug/draft.ts";
 import {
   bindCode,
@@ -109,15 +118,17 @@ function loadRunbook(drill: Drill, request: WorkerRequest, consequence = "nothin
     env: runEnv,
   } = withinLimits(formatPath(file), () => loadDrillCode(drill, file, runEnvOf(drill, request.substrate), places));
   const questions = withSeverity(diagnostics, "question");
-  if (questions.length > 0) throw unusableRunbook(listDiagnostics(questions));
 
   const isRecoveryCode = code.at(-1)?.part === "recovery";
   const isUnwritten = request.practice === true && !existsSync(file);
-  if (isRecoveryCode || isUnwritten) return bindCode({ drill }, code, runEnv);
+  if (isRecoveryCode || isUnwritten) {
+    if (questions.length > 0) throw unusableRunbook(listOpen(diagnostics));
+    return bindCode({ drill }, code, runEnv);
+  }
 
   const source = readSource(file, formatPath);
   const plan = withinLimits(source.file, () => drillPlan(drill, source, runEnv));
-  if (plan.questions.length === 0) {
+  if (questions.length + plan.questions.length === 0) {
     return {
       ...bindCode(bindRunbook(drill, source, plan, runEnv), code, runEnv),
       original: { source, rows: plan.rows },
@@ -129,7 +140,13 @@ function loadRunbook(drill: Drill, request: WorkerRequest, consequence = "nothin
     throw unusableRunbook([`  ${source.file} has no plan. To draft ${source.planFile}: ${command} --write`]);
   }
 
-  throw unusableRunbook([...listDiagnostics(plan.questions), `To see the plan: ${command}`]);
+  const open = listOpen([...diagnostics, ...plan.questions, ...plan.doubts]);
+  throw unusableRunbook([...open, `To see the plan: ${command}`]);
+}
+
+/** With the doubts, she can answer all at once, and need not start a cluster to learn of the rest. */
+function listOpen(diagnostics: readonly Diagnostic[]): readonly string[] {
+  return [...listDiagnostics(withSeverity(diagnostics, "question")), ...doubtList(withSeverity(diagnostics, "doubt"))];
 }
 
 function withRequestedData(drill: Drill, { data: snapshot, gigabytes }: WorkerRequest): Drill {
