@@ -141,6 +141,7 @@ test.each([
     `${RESTORE} --data-dir /var/lib/etcd\ncp -R default.etcd/member /a`,
     ["restore-into-live-folder", "restore-not-used"],
   ],
+  [`ssh n1 "rm -r /var/lib/etcd; ${RESTORE} --data-dir /var/lib/etcd"`, ["deletes-before-backup"]],
   [RESTORE.replace("a=b", "a=b,c=d"), ["one-member-restored"]],
   [`mv /etc/kubernetes/manifests/etcd.yaml .\nsleep 20\n${RESTORE}`, ["api-server-running", "no-wait-for-etcd"]],
   [

@@ -13,9 +13,12 @@ export const restoreIntoLiveFolder: Mistake = {
   source: RECOVERY,
 
   note(command) {
-    const { before } = command;
     const folder = restoreFolderIn(command);
     if (folder !== "/var/lib/etcd") return undefined;
+
+    // One call of ssh may both empty the folder and restore.
+    const [ownStart] = command.text.split("snapshot restore");
+    const before = `${command.before}\n${ownStart}`;
     if (/\b(?:rm|mv|find) .*(?:\/var\/lib\/etcd|\$|\{\{)/.test(before) || before.includes("state=absent")) {
       return undefined;
     }
