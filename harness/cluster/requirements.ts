@@ -69,6 +69,15 @@ export function pinnedVersions(platform: Platform): Readonly<Record<string, stri
   return versions;
 }
 
+/** @throws DrillError `usage` if the platform pins a version of Kubernetes or of its store that no drill can run. */
+export function refuseOldVersions(platform: Platform): void {
+  const { program } = storeOf(platform);
+  const { kubernetes, [program]: storeVersion } = pinnedVersions(platform);
+
+  if (kubernetes !== undefined) refuseOldVersion(KUBERNETES, kubernetes);
+  if (storeVersion !== undefined) refuseOldVersion(programGroupOf(program), storeVersion);
+}
+
 /** The programs that the platform brings itself, by name. */
 export function ownProgramsOf({ programs }: Platform): Readonly<Record<string, OwnProgram>> {
   const ownPrograms: Record<string, OwnProgram> = {};

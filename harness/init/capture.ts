@@ -1,5 +1,6 @@
 /** `capture`: writes a site, prints what has changed, and says whether a drill can run it. */
 import { join } from "node:path";
+import { refuseOldVersions } from "../cluster/index.ts";
 import { DrillError, listOf, printableLines } from "../core/index.ts";
 import { etcd, kind } from "../index.ts";
 import { EXIT_OPEN_QUESTIONS } from "../read/command.ts";
@@ -34,7 +35,7 @@ export async function capture(hosts: readonly string[], folder: string, terminal
 function whyNotRunnable(platform: Capture["platform"], folder: string, cwd: string): string | undefined {
   try {
     const createPlatform = { etcd, kind }[platform];
-    createPlatform({ site: loadSite(folder, cwd) });
+    refuseOldVersions(createPlatform({ site: loadSite(folder, cwd) }));
     return undefined;
   } catch (error) {
     if (error instanceof DrillError && error.code === "usage") return error.message;
