@@ -193,6 +193,12 @@ test("blames no step only because the run has stopped there", async () => {
   expect(judge(await recorded("failed-gate")).causes).toBeUndefined();
 });
 
+test("does not say that a wait has failed if its last try has succeeded", async () => {
+  const file = join(import.meta.dirname, "../../fixtures/accuracy/ledgers/function.force.data-moved.ndjson.gz");
+
+  expect(JSON.stringify(judge(await readLedger(file)).troubles)).not.toContain("the runbook went on");
+});
+
 test("shows the state and the other steps beside a fix", async () => {
   const verdict = verdictOf(await recorded("each-member-fails-differently"));
 

@@ -6,15 +6,13 @@ import { fileTakenAway } from "./general/file-taken-away.ts";
 import { tooSlow } from "./general/too-slow.ts";
 import type { Diagnosis, FailedRun } from "./diagnosis.ts";
 import type { Mistake } from "./mistakes/mistake.ts";
+import { ADDRESS_OF_RUN } from "./mistakes/pasteable.ts";
 import { blameHarms } from "./state/harms.ts";
 import { statesOf } from "./states/index.ts";
 
 interface Explanation extends Diagnosis {
   readonly mistake?: Mistake;
 }
-
-/** Each run takes its machines' addresses from 198.18.0.0/15, unless the user gives her own. */
-const ADDRESS_OF_RUN = /\b198\.1[89]\.\d+\.\d+/;
 
 /** Every cause that the run has evidence for, causes before consequences. The first one's first step is decisive. */
 export function explain(run: FailedRun, mistakes: readonly Mistake[]): readonly Explanation[] {

@@ -2,7 +2,7 @@
 import { differencesOf, stepsToBlame, type Difference } from "../changes/index.ts";
 import { explain, MISTAKES, statesOf, stepsBehind, type FailedRun } from "../explain/index.ts";
 import { entriesOf, type Ledger, type StepEntry } from "../ledger/index.ts";
-import { isAllowed } from "./checks/configuration.ts";
+import { gravestOf, isAllowed } from "./checks/configuration.ts";
 import { isFailedStep, type Evidence } from "./evidence.ts";
 import type { DrillResult, Finding, Place } from "./result.ts";
 
@@ -17,7 +17,15 @@ export function explainFailure(
   if (failures.length === 0 || spec.control.kind !== "none") return {};
 
   const run = failedRunOf(evidence, failures);
-  const causes = explain(run, mistakes).map(({ action, fix = null, mistake, steps, summary }) => {
+
+  // If the headline is about a harm, the step that did that harm is decisive.
+  const isOnlyHarmed = failures.every(({ checkId }) => checkId === "configuration-kept");
+  const gravest = isOnlyHarmed ? gravestOf(run.harms) : undefined;
+  const { decisive = [], others = [] } = Object.groupBy(explain(run, mistakes), ({ harms = [] }) =>
+    harms.some((harm) => harm === gravest) ? "decisive" : "others",
+  );
+
+  const causes = [...decisive, ...others].map(({ action, fix = null, mistake, steps, summary }) => {
     return {
       mistake: mistake?.id ?? null,
       summary,

@@ -142,8 +142,11 @@ const finding = z.strictObject({
    * - `cut-short`: the check had not held when a proven failure ended the wait. It might have later.
    * - `lost-writes`: writes of the clients that had to survive are lost.
    * - `lost-at-restart`: the lost writes had survived the recovery.
+   * - `revision-went-back`: watches wait for a revision that the store has not reached again.
    */
-  reason: z.exactOptional(z.enum(["host-overloaded", "cut-short", "lost-writes", "lost-at-restart"])),
+  reason: z.exactOptional(
+    z.enum(["host-overloaded", "cut-short", "lost-writes", "lost-at-restart", "revision-went-back"]),
+  ),
   /** Set if the check had failed, and is inconclusive because the runbook may not be the cause. */
   isExcused: z.exactOptional(z.literal(true)),
   /** Why the check's result does not count, if that is not its own finding. `summary` ends with it. */

@@ -21,7 +21,7 @@ const HEADING_BY_STATE: Readonly<Record<NonNullable<Trouble["state"]>, string>> 
 };
 
 /** The lines below the headline: the state, the decisive step with its fix, the other facts, and the ways out. */
-export function adviceOf({ causes = [], troubles = [] }: DrillResult, headline: string): readonly string[] {
+export function adviceOf({ causes = [], findings, troubles = [] }: DrillResult, headline: string): readonly string[] {
   const [decisive, ...otherCauses] = causes;
   const states = troubles.map(({ summary }) => summary);
   const isNew = (sentence: string): boolean => !headline.toLowerCase().includes(sentence.slice(0, -1).toLowerCase());
@@ -30,7 +30,9 @@ export function adviceOf({ causes = [], troubles = [] }: DrillResult, headline: 
   const state =
     states.find((summary) => summary === decisive?.summary) ??
     states.find((summary) => otherCauses.every((cause) => cause.summary !== summary));
-  const opening = unique([state, decisive?.summary].filter((sentence) => sentence !== undefined));
+  // The checks have lines of their own.
+  const isFinding = findings.some(({ summary }) => summary === decisive?.summary);
+  const opening = unique([state, isFinding ? undefined : decisive?.summary].filter((text) => text !== undefined));
   const said = new Set([...opening, ...otherCauses.map(({ summary }) => summary)]);
   const lines = [
     opening.filter(isNew).join(" "),

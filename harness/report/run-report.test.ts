@@ -188,7 +188,7 @@ test("lists consequences apart from their cause, except for lost data", () => {
 
 test("shows a member's last fatal line, unless it accepted writes afterwards", () => {
   const fatal = (node: string, line: string) =>
-    ({ kind: "log-line", atMs: AT.detected, notBeforeMs: 0, node, process: "etcd", line }) as const;
+    ({ kind: "log-line", atMs: AT.lastAction, notBeforeMs: 0, node, process: "etcd", line }) as const;
   const json = JSON.stringify({ level: "fatal", msg: "discovery failed", error: 'no name "x"', stacktrace: "main" });
   const down = without(LEDGER, "service-probe", ({ node }) => node === "n3");
   const entries = [...down.entries, fatal("n1", "panic: healed"), fatal("n3", "panic: earlier"), fatal("n3", json)];
@@ -200,6 +200,21 @@ test("shows a member's last fatal line, unless it accepted writes afterwards", (
   ]);
 
   expect(runReport({ ...down, entries }, sampleResult()).logs).toEqual([]);
+});
+
+test("leaves out the fault's own error once the runbook has started the member", () => {
+  const down = without(LEDGER, "service-probe", ({ node }) => node === "n3");
+  const crash = {
+    kind: "log-line",
+    atMs: AT.detected,
+    notBeforeMs: 0,
+    node: "n3",
+    process: "etcd",
+    line: "panic",
+  } as const;
+  const entries = [...down.entries, crash].toSorted((first, second) => first.atMs - second.atMs);
+
+  expect(runReport({ ...down, entries }, sampleResult({ outcome: "failed" })).logs).toEqual([]);
 });
 
 test("shows the exit code of a tolerated failure", () => {

@@ -114,6 +114,10 @@ export function newsOf({ checkId, excuse = "", reason, summary }: Finding, repor
   // The report has its own words for the failed step and for the count of lost writes.
   const isAboutStep = checkId === "every-step-ran" && failedStep !== null;
   const isCounted = reason === "lost-writes" && result.outcome === "failed" && result.interruption === undefined;
+  // The finding about the watches gives this one as its reason.
+  if (checkId === "revision-monotonic" && result.findings.some((other) => other.reason === "revision-went-back")) {
+    return "";
+  }
 
   const sentences = sentencesOf(plainText(isAboutStep ? excuse : summary)).slice(isCounted ? 1 : 0);
   return sentences.filter((sentence) => !report.summary.includes(sentence)).join(" ");

@@ -20,6 +20,7 @@ import {
 import { listOf, plural, unique } from "../../core/index.ts";
 import { entriesOf, type StepEntry } from "../../ledger/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
+import { narrowByOutput } from "./cluster.ts";
 import { dataChangesIn, stepsThatStopped, type Member } from "./members.ts";
 import { fileOfSetting } from "./settings.ts";
 import { ignoredFailures, lastWordsOf } from "./steps.ts";
@@ -248,7 +249,8 @@ function* clusterClues(run: FailedRun, member: Member): Iterable<Clue> {
   // Without a leader, nobody sees the member list change, so every step of the outage may have done it.
   if (membership !== undefined && new Set(membership.steps.map(lineOf)).size <= MAX_LINES_IN_POLL) {
     const terms = membership.change === "removed" ? ["removed"] : [];
-    yield { ...usual, terms, steps: membership.steps, action: `${membership.change} the member at ${peerUrl}` };
+    const steps = narrowByOutput(run, membership.steps, new RegExp(`Member +\\w+ ${membership.change}`));
+    yield { ...usual, terms, steps, action: `${membership.change} the member at ${peerUrl}` };
   }
 
   const stops = stepsThatStopped(run, member);

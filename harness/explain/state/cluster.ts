@@ -2,7 +2,14 @@
 import { lineOf, recoveryEndMs, stepsAt } from "../../changes/index.ts";
 import { entriesOf, type EntryOf, type ListedMember, type StepEntry } from "../../ledger/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
-import { failingMembers, membersOf, startedMembers, type Member, type StartedMember } from "./members.ts";
+import {
+  failingMembers,
+  hasAnsweredSince,
+  membersOf,
+  startedMembers,
+  type Member,
+  type StartedMember,
+} from "./members.ts";
 import { stepsThatPrinted } from "./steps.ts";
 
 /** Several quick steps fit between two polls. If etcdctl has confirmed the change in some, it was those. */
@@ -60,8 +67,10 @@ export function emptyFounders(run: FailedRun): readonly StartedMember[] {
   const started = startedMembers(run);
   // `microk8s dbctl restore` fills a store that has started empty. Reads may miss a key until then.
   const hasDoneHarm = run.hasFailed("converged") || run.lostWrites.length > 0;
+  if (!hasDoneHarm || !started.every(hasStartedEmpty) || membersWithData(run).length > 0) return [];
 
-  return hasDoneHarm && started.every(hasStartedEmpty) && membersWithData(run).length === 0 ? started : [];
+  // A member that exits at once has not started, whatever its folder held.
+  return started.filter(({ firstStart, isRunning }) => isRunning || hasAnsweredSince(run, firstStart));
 }
 
 /** The members of etcd that started without data beside a running cluster, and did not get into it. */

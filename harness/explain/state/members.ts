@@ -100,6 +100,14 @@ export function processEventsOf(run: FailedRun, node: string): readonly EntryOf<
   );
 }
 
+/** Whether the member has answered a probe between this start and the end of the recovery. */
+export function hasAnsweredSince(run: FailedRun, { node, startedAtMs }: MemberState): boolean {
+  const endMs = recoveryEndMs(run);
+  return entriesOf(run.ledger, "cluster-probe").some(
+    (probe) => probe.sentAtMs >= startedAtMs && probe.atMs <= endMs && statusOf(probe, node)?.answered,
+  );
+}
+
 function memberOf(run: FailedRun, node: string, peerUrl: string): Member {
   const { ledger } = run;
   const endMs = recoveryEndMs(run);

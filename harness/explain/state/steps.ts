@@ -31,12 +31,19 @@ function messageIn(line: string): string {
 }
 
 /** The steps that failed with a message, and after which the runbook went on. A later success of the line cancels that. */
-export function ignoredFailures({ ledger }: FailedRun): readonly StepEntry[] {
-  const steps = entriesOf(ledger, "step").filter(({ part }) => part === "recovery");
+export function ignoredFailures({ failedStep, ledger }: FailedRun): readonly StepEntry[] {
+  // The failed tries of a wait are recorded after the one that succeeded.
+  const steps = entriesOf(ledger, "step")
+    .filter(({ part, startMs }) => part === "recovery" && startMs !== null)
+    .toSorted((first, second) => (first.startMs ?? 0) - (second.startMs ?? 0));
   const lastRuns = new Map(steps.map((step) => [`${lineOf(step)} ${step.node}`, step]));
 
-  return [...lastRuns.values()].filter(
-    (step) => (step.expect === "any" || step.expect === "handled") && hasExitedWithError(step) && step.outputBytes > 0,
+  return (
+    [...lastRuns.values()]
+      .filter(({ expect }) => expect === "any" || expect === "handled")
+      .filter((step) => hasExitedWithError(step) && step.outputBytes > 0)
+      // The tries of a wait that has run out are where the runbook stopped.
+      .filter((step) => failedStep === undefined || lineOf(step) !== lineOf(failedStep))
   );
 }
 

@@ -3,7 +3,7 @@ import { phaseStartMs, recoveryEndMs } from "../../changes/index.ts";
 import { listOf } from "../../core/index.ts";
 import { entriesOf, type EntryOf } from "../../ledger/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
-import { processEventsOf, stepsThatStopped, type Member } from "./members.ts";
+import { hasAnsweredSince, processEventsOf, stepsThatStopped, type Member } from "./members.ts";
 
 type Trouble = EntryOf<"trouble">;
 
@@ -108,6 +108,10 @@ export function failsAtRestart({ ledger }: FailedRun, { isServing, node }: Membe
   return isServing && failure?.node === node;
 }
 
+export function staysDownAtBoot({ ledger }: FailedRun, { node }: Member): boolean {
+  return entriesOf(ledger, "restart").some((entry) => entry.node === node && entry.notStartedAtBoot !== undefined);
+}
+
 /** Whether the member is down although the runbook has started it, or has tried to. */
 export function hasExited(run: FailedRun, member: Member): boolean {
   if (member.isRunning || member.isServing) return false;
@@ -126,7 +130,8 @@ function conditionOf(run: FailedRun, member: Member): string {
   if (failsAtRestart(run, member)) return "is not healthy again after a reboot";
   if (member.isServing) return "runs";
   if (member.isRunning) return "takes no writes";
-  return member.start !== undefined && hasExited(run, member) ? "does not start" : "does not run";
+  if (member.start === undefined || !hasExited(run, member)) return "does not run";
+  return hasAnsweredSince(run, member.start) ? "exits" : "does not start";
 }
 
 /** E.g. `etcd does not start on n1 and n2: "permission denied".` It names the members that fare as the first does. */

@@ -5,7 +5,7 @@ import { membersOf } from "../state/members.ts";
 import { dataMissing } from "./data.ts";
 import { memberDown, noQuorum, split } from "./membership.ts";
 import { exits, noWrites, outsideUnit, staleProcess } from "./processes.ts";
-import type { State } from "./state.ts";
+import type { State, StateId } from "./state.ts";
 
 /** The states of a run, causes before their consequences. */
 export const statesOf = memoize((run: FailedRun): readonly State[] => {
@@ -19,3 +19,8 @@ export const statesOf = memoize((run: FailedRun): readonly State[] => {
   }
   return states;
 });
+
+/** The sentence of a state. A mistake that would only say it again takes it as its own, and the verdict prints it once. */
+export function summaryOfState(run: FailedRun, stateId: StateId): string | undefined {
+  return statesOf(run).find(({ id }) => id === stateId)?.summary;
+}

@@ -13,7 +13,7 @@ import {
 } from "../state/cluster.ts";
 import { membersOf, oddOnesOut, type Member } from "../state/members.ts";
 import { isOn } from "../state/settings.ts";
-import { nodesOf } from "../state/trouble.ts";
+import { nodesOf, staysDownAtBoot } from "../state/trouble.ts";
 import { inOwnWords } from "./processes.ts";
 import type { Blame, State } from "./state.ts";
 
@@ -114,6 +114,12 @@ export function memberDown(run: FailedRun, others: readonly Member[]): readonly 
     const url = stray.peerUrls.join();
     const summary = `The cluster lists a member at ${url}, and none has that address.`;
     states.push({ id: "member-down", members: [], summary, origin: additionOf(run, stray) });
+  }
+
+  const offAtBoot = others.filter((member) => member.isServing && staysDownAtBoot(run, member));
+  if (offAtBoot.length > 0) {
+    const summary = `${run.program} on ${nodesOf(offAtBoot)} did not start after a reboot.`;
+    states.push({ id: "member-down", members: offAtBoot, summary });
   }
 
   const unlisted = down.filter((member) => !listed.includes(member));

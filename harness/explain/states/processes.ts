@@ -85,21 +85,23 @@ export function exits(run: FailedRun): readonly State[] {
 
 /** The members that run, and take no writes for a reason that is no other state. */
 export function noWrites(run: FailedRun, others: readonly Member[]): readonly State[] {
+  // A member that refuses Drillbook's credentials may take the writes of others.
+  if (run.hasFailed("credentials-accepted")) return [];
+
   const members = others.filter((member) => (member.isRunning && !member.isServing) || failsAtRestart(run, member));
   const refusal = `${run.program} takes no writes on`;
 
   const alarmed = members.filter(({ status }) => (status?.alarms ?? []).length > 0);
   if (alarmed.length > 0) {
     const alarms = listOf(alarmed.flatMap(({ status }) => status?.alarms ?? []));
-    return [{ id: "no-writes", members, summary: `${refusal} ${nodesOf(members)}, and reports ${alarms}.` }];
+    return [{ id: "no-writes", members, summary: `${refusal} ${nodesOf(members)}, and reports the alarm ${alarms}.` }];
   }
 
   const learnerIds = new Set(listedMembers(run).flatMap(({ isLearner, memberId }) => (isLearner ? [memberId] : [])));
   const learners = members.filter(({ status }) => learnerIds.has(status?.memberId ?? ""));
   if (learners.length > 0 && learners.length === members.length) {
-    return [
-      { id: "no-writes", members, summary: `${refusal} ${nodesOf(members)}, which the cluster lists without a vote.` },
-    ];
+    const role = run.program === "etcd" ? "as a learner, without a vote" : "without a vote";
+    return [{ id: "no-writes", members, summary: `${refusal} ${nodesOf(members)}, which the cluster lists ${role}.` }];
   }
 
   return inOwnWords(run, "no-writes", members);

@@ -45,12 +45,16 @@ export function judgeConfigurationKept(evidence: Evidence): CheckResult {
   return harmless.length === 0 ? result : { ...result, notes: describeOnce(harmless, evidence) };
 }
 
+export function gravestOf(harms: readonly Difference[]): Difference | undefined {
+  return GRAVEST_KINDS.flatMap((grave) => harms.filter(({ kind }) => kind === grave))[0] ?? harms[0];
+}
+
 function failIfHarmed(
   harmful: readonly Difference[],
   details: readonly string[],
   evidence: Evidence,
 ): CheckResult | undefined {
-  const first = GRAVEST_KINDS.flatMap((grave) => harmful.filter(({ kind }) => kind === grave))[0] ?? harmful[0];
+  const first = gravestOf(harmful);
   if (first === undefined) return undefined;
 
   const names = unique(harmful.map(({ name }) => name));

@@ -1,6 +1,6 @@
 /** Checks the membership and the settings that members report after the recovery. */
 import { DEFAULT_PEER_URL, wasAlwaysAlone } from "../../changes/index.ts";
-import { unique } from "../../core/index.ts";
+import { plural, unique } from "../../core/index.ts";
 import type { MemberStatus } from "../../ledger/index.ts";
 import { statusOf, nodeEntriesAt } from "../../measure/index.ts";
 import {
@@ -48,7 +48,8 @@ export const MEMBER_CHECKS = {
       const replies = probe.statuses.filter((status) => status.answered);
       const problems = replies.flatMap((status) => {
         const voterCount = status.members?.filter((member) => !member.isLearner).length ?? voters;
-        const countProblems = voterCount === voters ? [] : [`${status.node} lists ${voterCount} voters, not ${voters}`];
+        const countProblems =
+          voterCount === voters ? [] : [`${status.node} lists ${plural(voterCount, "voter")}, not ${voters}`];
         // Check the addresses only if the ledger lists all nodes. Otherwise an unknown address may be valid.
         return allNodesKnown ? [...countProblems, ...addressProblems(status, evidence)] : countProblems;
       });

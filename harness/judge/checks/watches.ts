@@ -75,13 +75,13 @@ function judgeDelivery(
   const provenErrors = stallReason === null ? [...errors, ...silences] : errors;
   const waitSpan = errors.length === 0 ? spanAfterFault(evidence) : undefined;
   if (provenErrors.length > 0) {
-    return failed(
-      stuckWatches.length > 0 && !mayGoBack
-        ? `${missedText}, because the revision went back.`
-        : `Watchers missed events or received wrong ones in ${plural(provenErrors.length, "case")}.`,
-      provenErrors,
-      waitSpan,
-    );
+    if (stuckWatches.length > 0 && !mayGoBack) {
+      const summary = `${missedText}, because the revision went back.`;
+      return { ...failed(summary, provenErrors, waitSpan), reason: "revision-went-back" };
+    }
+
+    const summary = `Watchers missed events or received wrong ones in ${plural(provenErrors.length, "case")}.`;
+    return failed(summary, provenErrors, waitSpan);
   }
   if (stallReason !== null) return inconclusive(`Watchers stopped receiving events, but ${stallReason}.`, silences);
 

@@ -9,6 +9,7 @@ import {
 } from "../../../changes/index.ts";
 import { entriesOf, type StepEntry } from "../../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
+import { describeChange } from "../../state/clues.ts";
 import { dataChangesIn, failingMembers, stepsThatStarted, type StartedMember } from "../../state/members.ts";
 import { idleStepsBefore } from "../../state/steps.ts";
 import { describeTrouble, nodesOf } from "../../state/trouble.ts";
@@ -43,9 +44,10 @@ function blame(run: FailedRun, start: MemberState, where: string): Omit<Diagnosi
   const fixWith = (command: string, when = "after that line"): string => `${when}, run ${command} on ${where}.`;
 
   if (data.found === "missing") {
+    const removal = removalOf(run, { node, path, atMs });
     return {
-      steps: stepsOf([removalOf(run, { node, path, atMs })]),
-      action: `left no ${path}. ${runsAs}, and may not create it.`,
+      steps: stepsOf([removal]),
+      action: `${removal ? describeChange(removal) : `left no ${path}`}. ${runsAs}, and may not create ${path}.`,
       fix: fixWith(`install -d -m 700 -o ${user} -g ${user} ${path}`),
     };
   }

@@ -4,6 +4,7 @@ import { hasRunItsCourse } from "../../state/cluster.ts";
 import { manifestOf } from "../../state/members.ts";
 import { movedMembers } from "../../state/moves.ts";
 import type { Mistake } from "../mistake.ts";
+import { pasteableAddress } from "../pasteable.ts";
 import { SECURITY } from "../sources.ts";
 
 export const certificateForOldAddress: Mistake = {
@@ -24,11 +25,12 @@ export const certificateForOldAddress: Mistake = {
         `after that line, delete ${paths}, each with its key. ` +
         "Then run kubeadm init phase certs all with the new address in its --config. " +
         "Once etcd runs, etcdctl member update must give it the new peer URL.";
+      const byHand = `on ${member.node}, issue ${paths} again, with IP:${pasteableAddress(to.address)} in subjectAltName.`;
       return {
         summary: `${member.node} has certificates for ${from.address}, but its address is ${to.address}.`,
         steps,
         action: "put the new address into the settings, but not into the certificates.",
-        fix: manifestOf(member.start) ? withKubeadm : `issue ${paths} again, with the new address in subjectAltName.`,
+        fix: manifestOf(member.start) ? withKubeadm : byHand,
       };
     }
     return undefined;

@@ -6,6 +6,7 @@ import { blameHarms, harmsOf } from "../../state/harms.ts";
 import { membersOf, startedMembers, type StartedMember } from "../../state/members.ts";
 import { describeTrouble, nodesOf, shorten, troublesOf } from "../../state/trouble.ts";
 import type { Mistake } from "../mistake.ts";
+import { pasteableAddress } from "../pasteable.ts";
 import { SECURITY } from "../sources.ts";
 import { certificateForOldAddress } from "./certificate-for-old-address.ts";
 
@@ -91,10 +92,15 @@ function missingNames(run: FailedRun, member: StartedMember, { certificate, sett
   const missing = hosts.filter((host) => !names.includes(host));
   if (missing.length === 0) return undefined;
 
+  const wanted = unique([node, ...hosts, ...(old?.names ?? [])].map(toAltName));
   return {
     problem: `is valid only for ${listOf(names) || "its subject"}, and not for ${listOf(missing)}`,
-    fix: `issue each member a certificate whose subjectAltName has every host of its ${listOf(settings)}.`,
+    fix: `issue each member a certificate for its own names. On ${node}: subjectAltName=${wanted.join()}.`,
   };
+}
+
+function toAltName(host: string): string {
+  return /^[\d.]+$|:/.test(host) ? `IP:${pasteableAddress(host)}` : `DNS:${host}`;
 }
 
 function hasMoved({ ledger }: FailedRun, node: string): boolean {

@@ -7,6 +7,7 @@ import { membersOf, stepsThatStarted, type Member } from "../../state/members.ts
 import { editsOf } from "../../state/settings.ts";
 import { stepsThatPrinted } from "../../state/steps.ts";
 import { nodesOf } from "../../state/trouble.ts";
+import { summaryOfState } from "../../states/index.ts";
 import type { Mistake } from "../mistake.ts";
 import { notReloaded } from "../services/not-reloaded.ts";
 import { settingIgnored } from "../settings/setting-ignored.ts";
@@ -33,7 +34,8 @@ export const alarmLeft: Mistake = {
       return undefined;
     }
 
-    return { summary: "The cluster has the alarm NOSPACE, and takes no writes.", ...blame(run, members) };
+    const summary = summaryOfState(run, "no-writes") ?? "The cluster has the alarm NOSPACE.";
+    return { summary, ...blame(run, members) };
   },
 };
 

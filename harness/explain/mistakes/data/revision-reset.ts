@@ -9,14 +9,15 @@ export const revisionReset: Mistake = {
 
   find(run) {
     const hasDataBack = run.lostWrites.length === 0 && !run.hasFailed("converged");
-    if (run.program !== "dqlite" || !hasDataBack || !run.hasFailed("revision-monotonic")) return undefined;
+    const summary = run.summaryOf("revision-monotonic");
+    if (run.program !== "dqlite" || !hasDataBack || summary === undefined) return undefined;
 
     const members = startedMembers(run);
     const [first] = members.toSorted((left, right) => left.firstStart.startedAtMs - right.firstStart.startedAtMs);
     if (first === undefined || !members.every(hasStartedEmpty)) return undefined;
 
     return {
-      summary: "The revision went back, so open watches miss writes.",
+      summary,
       steps: stepsThatStarted(run, first.firstStart),
       action: "started a new store, which counts its revisions from the start.",
       fix: "MicroK8s has no revision bump. Restart all that watches the API, and add `revisions: may-go-back` to the promises.",

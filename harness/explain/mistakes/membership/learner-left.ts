@@ -1,5 +1,7 @@
 import { listedMembers, stepsThatAdded } from "../../state/cluster.ts";
+import { statesOf } from "../../states/index.ts";
 import type { Mistake } from "../mistake.ts";
+import { idOf } from "../pasteable.ts";
 import { MEMBERSHIP } from "../sources.ts";
 
 export const learnerLeft: Mistake = {
@@ -12,11 +14,14 @@ export const learnerLeft: Mistake = {
     const stoppedAtLearner = /not supported for learner|too many learner/.test(run.failedStep?.outputTail ?? "");
     if (learner === undefined || run.program !== "etcd" || (run.failedStep && !stoppedAtLearner)) return undefined;
 
+    const state = statesOf(run).find(
+      ({ id, members }) => id === "no-writes" && members.every(({ status }) => status?.memberId === learner.memberId),
+    );
     return {
-      summary: `${learner.name} is still a learner, and has no vote.`,
+      summary: state?.summary ?? `${learner.name} is still a learner, and has no vote.`,
       steps: stepsThatAdded(run, learner),
       action: "added it, and no step promoted it.",
-      fix: `once ${learner.name} runs, repeat etcdctl member promote with its id until that succeeds.`,
+      fix: `once ${learner.name} runs, repeat etcdctl member promote ${idOf(learner.name)} until that succeeds.`,
     };
   },
 };

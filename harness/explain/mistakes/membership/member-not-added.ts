@@ -1,7 +1,9 @@
-import { failedJoiners, listedMembers } from "../../state/cluster.ts";
+import { describeChange } from "../../state/clues.ts";
+import { advertisedPeerUrl, failedJoiners, listedMembers } from "../../state/cluster.ts";
 import { dataChangesIn, stepsThatStarted } from "../../state/members.ts";
 import { describeTrouble } from "../../state/trouble.ts";
 import type { Mistake } from "../mistake.ts";
+import { idOf, pasteableUrl } from "../pasteable.ts";
 import { oneMemberRestored } from "../restore/one-member-restored.ts";
 import { restoreNotUsed } from "../restore/restore-not-used.ts";
 import { notReloaded } from "../services/not-reloaded.ts";
@@ -25,7 +27,8 @@ export const memberNotAdded: Mistake = {
     const entry = listed.find((other) => other.name === name);
     if (entry !== undefined && entry.memberId !== before?.data?.memberId) return undefined;
 
-    const add = `etcdctl member add ${name}, with its initial-advertise-peer-urls as --peer-urls`;
+    const add = `etcdctl member add ${name} --peer-urls=${pasteableUrl(run, advertisedPeerUrl(member))}`;
+    const replace = `etcdctl member remove ${idOf(name)}, and then ${add}`;
     const summary = describeTrouble(run, [member]);
 
     const removal = dataChangesIn(run, node, firstStart.data?.path ?? "").at(-1);
@@ -33,8 +36,8 @@ export const memberNotAdded: Mistake = {
       return {
         summary,
         steps: removal.steps,
-        action: "took its data away, and no step removed its old member from the cluster.",
-        fix: `before the start, run etcdctl member remove with its id, and then ${add}.`,
+        action: `${describeChange(removal)}, and no step took the old member out of the cluster.`,
+        fix: `before the start, run ${replace}.`,
       };
     }
 
@@ -44,9 +47,7 @@ export const memberNotAdded: Mistake = {
       action: entry
         ? "started it empty, while the cluster still lists its old member."
         : "started it, but it was not added to the cluster.",
-      fix: entry
-        ? `before that line, run etcdctl member remove with its id, and then ${add}.`
-        : `before that line, run ${add}.`,
+      fix: entry ? `before that line, run ${replace}.` : `before that line, run ${add}.`,
     };
   },
 };

@@ -1,7 +1,9 @@
 import { listedMembers, stepsThatAdded, stoppedAtOutage } from "../../state/cluster.ts";
 import { membersOf, startedMembers } from "../../state/members.ts";
 import { nodesOf } from "../../state/trouble.ts";
+import { summaryOfState } from "../../states/index.ts";
 import type { Mistake } from "../mistake.ts";
+import { idOf, nameOf } from "../pasteable.ts";
 import { memberNotStarted } from "../services/member-not-started.ts";
 import { MEMBERSHIP } from "../sources.ts";
 import { wrongMemberRemoved } from "./wrong-member-removed.ts";
@@ -20,11 +22,12 @@ export const memberNotRemoved: Mistake = {
     if (added.length === 0 || dead.length === 0 || run.program !== "etcd") return undefined;
     if (run.failedStep !== undefined && !stoppedAtOutage(run)) return undefined;
 
+    const removals = dead.map((member) => `etcdctl member remove ${idOf(nameOf(member))}`);
     return {
-      summary: `The cluster still lists the lost member ${nodesOf(dead)}.`,
+      summary: summaryOfState(run, "member-down") ?? `The cluster still lists the lost member ${nodesOf(dead)}.`,
       steps: added.flatMap((member) => stepsThatAdded(run, member)),
       action: `added ${nodesOf(successors)} beside it.`,
-      fix: `before that line, run etcdctl member remove with the id of ${nodesOf(dead)}.`,
+      fix: `before that line, run ${removals.join("; ")}.`,
     };
   },
 };

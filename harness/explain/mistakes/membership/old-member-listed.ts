@@ -2,6 +2,7 @@ import { historyOf, isWrite } from "../../../changes/index.ts";
 import { hasStartedEmpty, listedMembers } from "../../state/cluster.ts";
 import { membersOf } from "../../state/members.ts";
 import type { Mistake } from "../mistake.ts";
+import { idOf, nameOf } from "../pasteable.ts";
 import { MEMBERSHIP } from "../sources.ts";
 
 /** A join writes it before it looks at etcd (cmd/kubeadm/app/cmd/join.go). */
@@ -26,7 +27,7 @@ export const oldMemberListed: Mistake = {
         summary: `${node} cannot join, because etcd still lists its old member.`,
         steps: join.steps,
         action: `set up a control plane on ${node}, and no step had removed that member.`,
-        fix: `before that line, run etcdctl member remove with the id of ${node} on a healthy control plane.`,
+        fix: `before that line, run etcdctl member remove ${idOf(nameOf(member))} on a healthy control plane.`,
       };
     }
     return undefined;

@@ -1,6 +1,7 @@
 import { hasRunItsCourse, listedMembers } from "../../state/cluster.ts";
 import { movedMembers } from "../../state/moves.ts";
 import type { Mistake } from "../mistake.ts";
+import { idOf, nameOf, pasteableAddress } from "../pasteable.ts";
 import { MEMBERSHIP } from "../sources.ts";
 
 export const peerUrlNotUpdated: Mistake = {
@@ -12,12 +13,13 @@ export const peerUrlNotUpdated: Mistake = {
     const move = movedMembers(run).find(({ from, member }) => listedUrls.has(from.peerUrl) && !member.restore);
     if (move === undefined || !hasRunItsCourse(run)) return undefined;
 
-    const { from, member, steps } = move;
+    const { from, member, steps, to } = move;
+    const peerUrl = to.peerUrl.replace(to.address, pasteableAddress(to.address));
     return {
       summary: `The cluster still lists ${member.node} at ${from.peerUrl}.`,
       steps,
       action: "put the new address into the settings, but etcd keeps its peer URLs in its data.",
-      fix: `on a member that serves, run etcdctl member update with the id of ${member.node} and its new --peer-urls.`,
+      fix: `on ${member.node}, point etcdctl at a member that serves, and run etcdctl member update ${idOf(nameOf(member))} --peer-urls=${peerUrl}.`,
     };
   },
 };

@@ -2,6 +2,7 @@ import { failedJoiners, listedMembers, resolveUrl } from "../../state/cluster.ts
 import { blameSetting } from "../../state/settings.ts";
 import { describeTrouble } from "../../state/trouble.ts";
 import type { Mistake } from "../mistake.ts";
+import { nameOf, pasteableUrl } from "../pasteable.ts";
 import { oneMemberRestored } from "../restore/one-member-restored.ts";
 import { restoreNotUsed } from "../restore/restore-not-used.ts";
 import { notReloaded } from "../services/not-reloaded.ts";
@@ -32,10 +33,13 @@ export const wrongInitialCluster: Mistake = {
     });
     if (member === undefined || listed.filter(({ name }) => name === "").length !== 1) return undefined;
 
+    const peers = listed.flatMap(({ name, peerUrls }) =>
+      peerUrls.map((url) => `${name || nameOf(member)}=${pasteableUrl(run, url)}`),
+    );
     return {
       summary: describeTrouble(run, [member]),
       ...blameSetting(run, member, SETTING),
-      fix: `set ${SETTING} to what member add prints: the members so far, and the new one.`,
+      fix: `set ${SETTING} to what member add prints. On ${member.node}: ${peers.join()}.`,
     };
   },
 };

@@ -1,6 +1,7 @@
 import { advertisedPeerUrl, failedJoiners, listedMembers, resolveUrl, stepsThatAdded } from "../../state/cluster.ts";
 import { describeTrouble } from "../../state/trouble.ts";
 import type { Mistake } from "../mistake.ts";
+import { pasteableUrl } from "../pasteable.ts";
 import { MEMBERSHIP } from "../sources.ts";
 
 export const wrongPeerUrl: Mistake = {
@@ -20,12 +21,7 @@ export const wrongPeerUrl: Mistake = {
       summary: describeTrouble(run, [member]),
       steps: stepsThatAdded(run, added[0]),
       action: `added a member with the peer URL ${added[0].peerUrls.join()}, but ${member.node} has ${ownUrl}.`,
-      fix: `give --peer-urls the initial-advertise-peer-urls of ${member.node}: ${withoutAddress(ownUrl)}.`,
+      fix: `add it with --peer-urls=${pasteableUrl(run, ownUrl)}.`,
     };
   },
 };
-
-/** The drill's machine may have another address than the user's. */
-function withoutAddress(url: string): string {
-  return url.replace(/(?<=\/\/)[\d.]+(?=:)/, "ADDRESS");
-}

@@ -1,9 +1,10 @@
 import { DEFAULT_PEER_URL, stepsOf, wasAlwaysAlone } from "../../../changes/index.ts";
-import { hasStartedEmpty } from "../../state/cluster.ts";
+import type { FailedRun } from "../../diagnosis.ts";
+import { advertisedPeerUrl, hasStartedEmpty } from "../../state/cluster.ts";
 import { membersOf, type Member } from "../../state/members.ts";
-import { fileOfSetting } from "../../state/settings.ts";
 import { nodesOf } from "../../state/trouble.ts";
 import type { Mistake } from "../mistake.ts";
+import { nameOf, pasteableUrl } from "../pasteable.ts";
 import { RECOVERY } from "../sources.ts";
 
 export const noMemberFlags: Mistake = {
@@ -32,7 +33,7 @@ export const noMemberFlags: Mistake = {
       summary: `etcd on ${nodesOf(members)} lists itself at ${DEFAULT_PEER_URL}, where no peer can reach it.`,
       steps: stepsOf(members.map(({ restore }) => restore)),
       action: "restored without the member's name and peers.",
-      fix: `give each restore its member's ${memberFlagsOf(first)}.`,
+      fix: `give each restore its member's flags. ${memberFlagsOf(run, first)}.`,
     };
   },
 };
@@ -41,9 +42,13 @@ function peerUrlsKnownTo({ start, status }: Member): readonly string[] {
   return status?.members?.flatMap(({ peerUrls }) => peerUrls) ?? start?.data?.peerUrls ?? [];
 }
 
-/** Where to find the flags that restore a member into one cluster with the others. Their values differ from run to run. */
-export function memberFlagsOf({ before, start }: Member): string {
-  const state = start ?? before;
-  const file = state === undefined ? "its settings" : fileOfSetting(state, "initial-advertise-peer-urls");
-  return `--name and --initial-advertise-peer-urls as in ${file}, and all members in --initial-cluster`;
+/** The flags that restore this member into one cluster with all others that were restored. */
+export function memberFlagsOf(run: FailedRun, member: Member): string {
+  const peerUrlOf = (peer: Member): string => pasteableUrl(run, advertisedPeerUrl(peer));
+  const peers = membersOf(run)
+    .filter((peer) => !hasStartedEmpty(peer))
+    .map((peer) => `${nameOf(peer)}=${peerUrlOf(peer)}`);
+
+  const identity = `--name ${nameOf(member)} --initial-advertise-peer-urls ${peerUrlOf(member)}`;
+  return `On ${member.node}: ${identity} --initial-cluster ${peers.join()}`;
 }

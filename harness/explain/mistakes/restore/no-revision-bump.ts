@@ -40,8 +40,9 @@ export const noRevisionBump: Mistake = {
     if (!isProven) return undefined;
 
     const hasRecovered = run.timeline.steadyAgainSinceMs !== null;
+    const harm = (hasRecovered ? staleClients : undefined) ?? run.summaryOf("revision-monotonic");
     return {
-      summary: (hasRecovered ? staleClients : undefined) ?? "The revision went back, so open watches miss writes.",
+      summary: harm ?? "The revision went back, so open watches miss writes.",
       steps: stepsOf(members.map(({ restore }) => restore)),
       action: "restored without a revision bump.",
       fix: `restore with ${FLAGS}.`,

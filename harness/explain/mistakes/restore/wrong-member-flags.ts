@@ -17,11 +17,11 @@ export const wrongMemberFlags: Mistake = {
     const members = startedMembers(run).filter(({ restore }) => restore !== undefined);
     if (!run.hasFailed("converged", "membership-as-promised")) return undefined;
 
-    return sharedIdentity(members) ?? missingPeers(run, members);
+    return sharedIdentity(run, members) ?? missingPeers(run, members);
   },
 };
 
-function sharedIdentity(members: readonly StartedMember[]): Diagnosis | undefined {
+function sharedIdentity(run: FailedRun, members: readonly StartedMember[]): Diagnosis | undefined {
   const membersById = Map.groupBy(members, ({ firstStart, node }) => firstStart.data?.memberId ?? node);
   const twins = membersById.values().find(({ length }) => length > 1) ?? [];
   if (twins[1] === undefined) return undefined;
@@ -30,7 +30,7 @@ function sharedIdentity(members: readonly StartedMember[]): Diagnosis | undefine
     summary: `${nodesOf(twins)} have the same member id.`,
     steps: stepsOf(twins.map(({ dataWrite, node, restore }) => (restore?.node === node ? restore : dataWrite))),
     action: "gave them the data of one and the same member.",
-    fix: `restore on each member, with its own ${memberFlagsOf(twins[1])}.`,
+    fix: `restore on each member, with its own flags. ${memberFlagsOf(run, twins[1])}.`,
   };
 }
 
@@ -50,6 +50,6 @@ function missingPeers(run: FailedRun, members: readonly StartedMember[]): Diagno
     summary: `The member list of ${member.node} lacks the peer URL of ${nodesOf(missing)}.`,
     steps: stepsOf(lacking.map((found) => found.member.restore)),
     action: `restored a cluster of ${listOf(known)}.`,
-    fix: `give each restore its member's ${memberFlagsOf(member)}.`,
+    fix: `give each restore the peer URLs of all members. ${memberFlagsOf(run, member)}.`,
   };
 }

@@ -15,7 +15,7 @@ export const leftDisabled: Mistake = {
     const state = entriesOf(ledger, "machine-state").findLast((entry) => entry.node === node);
     if (state === undefined || state.enabledUnits.includes(`${service}.service`)) return undefined;
 
-    const summary = `${service} on ${node} did not start after a reboot.`;
+    const summary = `${run.program} on ${node} did not start after a reboot.`;
     const fix = `run systemctl enable ${service} on ${node}.`;
     const harms = run.harms.filter(({ name }) => name === `${service}.service`);
 
