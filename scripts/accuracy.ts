@@ -71,6 +71,6 @@ function describeScore({ defect }: CampaignRunbook, score: Score | undefined): s
   if (score === undefined) return "not recorded";
   if (score.explanation === undefined) return score.outcome;
 
-  const { cause, fix, line } = score.explanation;
-  return `${score.outcome}, cause ${cause}, line ${defect?.line} ${line}, fix ${fix}`;
+  const { cause, fix, line, state = "not scored" } = score.explanation;
+  return `${score.outcome}, state ${state}, cause ${cause}, line ${defect?.line} ${line}, fix ${fix}`;
 }

@@ -1,6 +1,7 @@
 /** Renders docs/reference/accuracy.md. */
 import { basename, join } from "node:path";
 import firstResults from "../../fixtures/accuracy/first-results.json" with { type: "json" };
+import { INCIDENTS } from "../../fixtures/accuracy/incidents.ts";
 import { RUNBOOKS, type CampaignRunbook } from "../../fixtures/accuracy/runbooks.ts";
 import { hasRightOutcome, type Explanation, type Score } from "../../fixtures/accuracy/score.ts";
 import { table } from "../record/reference.ts";
@@ -12,7 +13,7 @@ type Scores = ReadonlyMap<string, Score>;
 
 const SOUND = RUNBOOKS.filter(({ defect }) => defect === undefined);
 const FAULTY = RUNBOOKS.filter(({ defect }) => defect !== undefined);
-const FROM_INCIDENTS = FAULTY.filter(({ defect }) => defect?.incident !== undefined);
+const FROM_INCIDENTS = FAULTY.filter(({ name }) => name in INCIDENTS);
 const FIRST_SCORES = new Map(Object.entries(firstResults.scores)) as Scores;
 
 const INTRODUCTION = `How often is a verdict right? The campaign has ${SOUND.length} sound and ${FAULTY.length} faulty runbooks. Each recorded row is one drill on
