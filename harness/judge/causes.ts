@@ -46,6 +46,15 @@ export function explainFailure(
   return { ...(causes.length > 0 && { causes }), ...(troubles.length > 0 && { troubles }) };
 }
 
+/** The sentence of the cluster's first state when this step ended. Undefined if it had none. */
+export function describeStateAt(evidence: Evidence, { atMs }: StepEntry): string | undefined {
+  const { ledger, startingNodes } = evidence;
+  const entries = ledger.entries.filter((entry) => entry.atMs <= atMs);
+
+  const run = { ...failedRunOf(evidence, []), ledger: { ...ledger, entries }, nodes: startingNodes, lostWrites: [] };
+  return statesOf(run)[0]?.summary;
+}
+
 function failedRunOf(evidence: Evidence, failures: readonly Finding[]): FailedRun {
   const { audit, ledger, nodes, timeline } = evidence;
   const summaryOf: FailedRun["summaryOf"] = (...checkIds) =>

@@ -93,7 +93,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
     ...explanation,
     ...(interruption && { interruption }),
     ...personOf(outcomes, reasons),
-    ...passedOverOf(evidence, withoutSteps !== undefined),
+    ...passedOverOf(evidence, withoutSteps !== undefined, explanation.troubles),
     ...(header.isRecording && { isRecording: true }),
     expected,
     startedAt: header.startedAt,

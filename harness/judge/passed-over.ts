@@ -3,6 +3,7 @@ import { hasRunbookChangedBy } from "../changes/index.ts";
 import { listOf } from "../core/index.ts";
 import { lastWordsOf } from "../explain/index.ts";
 import type { StepEntry } from "../ledger/index.ts";
+import { describeStateAt } from "./causes.ts";
 import { failed, inconclusive, type CheckResult } from "./check.ts";
 import { passedOverSteps, type Evidence } from "./evidence.ts";
 import type { DrillResult, Finding } from "./result.ts";
@@ -40,7 +41,11 @@ export function recoveryWithoutSteps(evidence: Evidence, findings: readonly Find
   return `${fact} If that is only a look at the outage, ${listOf(edits)}.`;
 }
 
-export function passedOverOf(evidence: Evidence, hasRecovered: boolean): Pick<DrillResult, "passedOver"> {
+export function passedOverOf(
+  evidence: Evidence,
+  hasRecovered: boolean,
+  troubles: DrillResult["troubles"] = [],
+): Pick<DrillResult, "passedOver"> {
   const steps = passedOverSteps(evidence);
   const [first] = steps;
   if (first === undefined) return {};
@@ -50,8 +55,16 @@ export function passedOverOf(evidence: Evidence, hasRecovered: boolean): Pick<Dr
   const others = steps.filter(({ line }) => line !== first.line);
   const further = others.length === 0 ? "" : `, as it did after ${placesOf(others, evidence)}`;
 
-  const summary = `First, ${placesOf([first], evidence)} failed on ${first.node} (${error}). The drill went on${further}.`;
-  return { passedOver: { summary, hasRecovered } };
+  // The steps after it may have changed the state that made it fail.
+  const state = troubles.length === 0 ? undefined : describeStateAt(evidence, first);
+  const isPast = state !== undefined && troubles.every(({ summary }) => summary !== state);
+
+  const sentences = [
+    `First, ${placesOf([first], evidence)} failed on ${first.node} (${error}).`,
+    ...(isPast ? [`The state at that line: ${state}`] : []),
+    `The drill went on${further}.`,
+  ];
+  return { passedOver: { summary: sentences.join(" "), hasRecovered } };
 }
 
 function placesOf(steps: readonly StepEntry[], { ledger }: Evidence): string {
