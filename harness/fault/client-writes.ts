@@ -23,19 +23,27 @@ export function countWorkloadWrites(feed: LedgerFeed | undefined): WorkloadWrite
 }
 
 const RETRY_AFTER_MS = 50;
-/** The timeout for all writes that a fault makes or waits for. They normally take 10 to 20 s, plus any election. */
-const WRITES_TIMEOUT_MS = 60_000;
+/** How long a fault waits for the next acknowledged write. Their total has no limit, since a busy host stretches it. */
+const WRITE_GAP_TIMEOUT_MS = 60_000;
 
 /**
  * Waits until `putCount` more puts of the workload are acknowledged. Returns at once if there is no workload.
  * @throws DrillError `environment` on timeout.
  */
 export async function waitForPuts(putCount: number, clients: WorkloadWriteCounter, run: RunContext): Promise<void> {
-  const sinceMs = run.clock.nowMs();
-  const hasEnough = (): boolean => !clients.hasWorkload || clients.putsSentSince(sinceMs) >= putCount;
-  if (await waitUntil(run, WRITES_TIMEOUT_MS, hasEnough)) return;
+  if (!clients.hasWorkload) return;
 
-  throw writeTimeoutError(`${clients.putsSentSince(sinceMs)} of ${putCount} writes of the clients`);
+  const sinceMs = run.clock.nowMs();
+  let acked = 0;
+
+  const hasMore = (): boolean => clients.putsSentSince(sinceMs) > acked;
+
+  while (acked < putCount) {
+    const isServing = await waitUntil(run, WRITE_GAP_TIMEOUT_MS, hasMore);
+    if (!isServing) throw writeTimeoutError(`${acked} of ${putCount} writes of the clients`);
+
+    acked = clients.putsSentSince(sinceMs);
+  }
 }
 
 /** Enough data for dqlite to take a snapshot (every 1024 entries, src/server.c) and to close one 8 MiB log segment. */
@@ -59,12 +67,12 @@ export async function writeFillerData(
   valueBytes: number = FILLER_SIZE.valueBytes,
 ): Promise<void> {
   const value = "x".repeat(valueBytes);
-  const deadlineMs = run.clock.nowMs() + WRITES_TIMEOUT_MS;
   await using stack = new AsyncDisposableStack();
   const clients = members.map(({ name }) => stack.use(cluster.openClient(name, { timeoutMs: PUT_TIMEOUT_MS })));
 
   let clientIndex = 0;
   let acked = 0;
+  let deadlineMs = run.clock.nowMs() + WRITE_GAP_TIMEOUT_MS;
 
   while (acked < writeCount) {
     run.signal.throwIfAborted();
@@ -74,6 +82,7 @@ export async function writeFillerData(
     const attempt = await client?.put(`${FILLER_PREFIX}/${acked % KEY_COUNT}`, value);
     if (attempt?.outcome === "acknowledged") {
       acked++;
+      deadlineMs = run.clock.nowMs() + WRITE_GAP_TIMEOUT_MS;
     } else {
       clientIndex++;
       await run.clock.sleep(RETRY_AFTER_MS, run.signal);
@@ -82,8 +91,10 @@ export async function writeFillerData(
 }
 
 function writeTimeoutError(progress: string): DrillError {
-  const limitText = formatMs(WRITES_TIMEOUT_MS);
-  return injectionError(`${progress} were acknowledged within ${limitText}; the members must serve for this disaster`);
+  const limitText = formatMs(WRITE_GAP_TIMEOUT_MS);
+  return injectionError(
+    `${progress} were acknowledged, and then none for ${limitText}; the members must serve for this disaster`,
+  );
 }
 
 /** The size of a large value. It stays below etcd's default `--max-request-bytes` (1.5 MiB), even in base64. */
