@@ -179,6 +179,18 @@ describe.for(Object.entries(FORMS))("in %s", ([, runbookOf]) => {
     expect(ending).toContain(`:3 stopped on n1 for the ${lack}`);
   });
 
+  test("is broken if it stops in a branch for a file of settings", async (context) => {
+    const { ending } = await drill(context, runbookOf("if [ -d /etc ]; then cat /etc/kv/env; fi"));
+
+    expect(ending).toMatch(/:3 (?:stopped|needs what the drill does not give it) on n1.*\/etc\/kv\/env/);
+  });
+
+  test("records no file that the runbook gets over", async (context) => {
+    const { ending, lacks } = await drill(context, runbookOf("cat /etc/kv/env || true\nsync"));
+
+    expect({ ending, lacks }).toEqual({ ending: "passed", lacks: [] });
+  });
+
   test("records a lack that the runbook gets over", async (context) => {
     const { ending, lacks } = await drill(context, runbookOf("vendor-tool || true\nsync"));
 
@@ -201,12 +213,22 @@ describe.for(Object.entries(FORMS))("in %s", ([, runbookOf]) => {
       "sed -i /^own:/d /etc/passwd\nsudo -u own true",
       { setup: "echo own:x:7:7::/: >>/etc/passwd" },
     ],
+    ["a file that it has made and removed", "touch /etc/own\nrm /etc/own\ncat /etc/own", {}],
+    ["a backup that is missing", "cat /var/backups/none.db", {}],
     ["a program outside its PATH", "(PATH=/nowhere; date)", {}],
   ])("fails at %s", async ([, commands, around], context) => {
     const { ending, lacks } = await drill(context, runbookOf(commands), around);
 
     expect({ ending, lacks }).toEqual({ ending: "failed", lacks: [] });
   });
+});
+
+test("fails Markdown at a file that the fault has removed", async (context) => {
+  const around = { setup: "touch /etc/lost", fault: "rm /etc/lost" };
+
+  const { ending, lacks } = await drill(context, markdownOf("cat /etc/lost"), around);
+
+  expect({ ending, lacks }).toEqual({ ending: "failed", lacks: [] });
 });
 
 test("finds a host in ssh's configuration, and a program in a login shell's PATH", async (context) => {

@@ -91,7 +91,9 @@ export class LackWatch implements Disposable {
       throw this.#stoppedBy(stoppingLack);
     }
 
-    for (const { need, step } of firstOfEach(lacks, (lack) => lack.need)) this.#record("went-on", need, step);
+    // Many runbooks try a file in case it is there. That must excuse no later failure.
+    const survived = lacks.filter(({ need }) => need.kind !== "file");
+    for (const { need, step } of firstOfEach(survived, (lack) => lack.need)) this.#record("went-on", need, step);
   }
 
   [Symbol.dispose](): void {
@@ -142,7 +144,8 @@ export class LackWatch implements Disposable {
   }
 
   #wasMissing(need: Need): boolean {
-    const wasAsked = !isPath(need) || this.#runbook.needs?.some(({ name }) => name === need.name) === true;
+    const isSame = ({ kind, name }: Need): boolean => kind === need.kind && name === need.name;
+    const wasAsked = !isPath(need) || this.#runbook.needs?.some(isSame) === true;
     const answers = [...this.#before.values()].map((survey) => survey.has(need));
     if (!wasAsked || answers.length === 0) return false;
 
@@ -150,9 +153,9 @@ export class LackWatch implements Disposable {
     return need.kind === "program" && !isPath(need) ? answers.includes(false) : !answers.includes(true);
   }
 
-  /** A step may have made a program or a unit, and removed it again. */
+  /** A step may have made a program, a unit or a file, which is gone again. */
   #isInChangeLog({ kind, name }: Need): boolean {
-    if (kind !== "program" && kind !== "unit") return false;
+    if (kind === "host" || kind === "user") return false;
 
     const changes = this.#ctx.changeLog?.changes ?? [];
     const paths = changes.flatMap(({ from, path }) => (from === undefined ? [path] : [path, from]));

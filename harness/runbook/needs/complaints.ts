@@ -39,6 +39,9 @@ const COMPLAINTS: Readonly<Record<"program" | "host" | "user" | "unit", readonly
 /** For a path, bash has the same words whether it is a program or an input. */
 const MISSING_PATH = /(?:line \d+|sh): ([\w.+-]*\/[\w./+-]+): No such file/g;
 
+/** As in `cat: /etc/a: No such file`, `cannot stat '/etc/a': No such file` and `open /etc/a: no such file`. */
+const MISSING_FILE = /(?<=[\s'‘])(\/[\w./@+-]+)['’]?: [Nn]o such file/g;
+
 /** Lists what a step's output names as missing. */
 export function complaintsOf({ exitCode, outputTail }: Pick<StepEntry, "exitCode" | "outputTail">): readonly Need[] {
   const namesBy = (patterns: readonly RegExp[]): readonly string[] =>
@@ -50,5 +53,6 @@ export function complaintsOf({ exitCode, outputTail }: Pick<StepEntry, "exitCode
     ...namesBy(COMPLAINTS.host).map((name) => ({ kind: "host", name }) as const),
     ...namesBy(COMPLAINTS.user).map((name) => ({ kind: "user", name }) as const),
     ...namesBy(COMPLAINTS.unit).map(unitNeed),
+    ...namesBy([MISSING_FILE]).map((name) => ({ kind: "file", name }) as const),
   ];
 }

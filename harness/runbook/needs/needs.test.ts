@@ -91,7 +91,14 @@ test("needs nothing for a login to the outside, if that is allowed", () => {
 test.for([
   'W0101 version.go:109] could not fetch a Kubernetes version from the internet: Get "https://dl.k8s.io/release/stable-1.txt": dial tcp: lookup dl.k8s.io on 192.0.2.1:53: server misbehaving',
   "bash: line 2: --data-dir: command not found",
-  "bash: line 2: /var/backups/a.db: No such file or directory",
 ])("finds no complaint in %j", (outputTail) => {
   expect(complaintsOf({ exitCode: 1, outputTail })).toEqual([]);
+});
+
+test.for([
+  "bash: line 2: /etc/kv/env: No such file or directory",
+  "cp: cannot stat '/etc/kv/env': No such file or directory",
+  "Error: open /etc/kv/env: no such file or directory",
+])("finds a file, and no program, in %j", (outputTail) => {
+  expect(complaintsOf({ exitCode: 1, outputTail })).toEqual([{ kind: "file", name: "/etc/kv/env" }]);
 });
