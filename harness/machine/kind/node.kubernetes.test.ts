@@ -30,8 +30,11 @@ test("boots and replaces a node that passes kubeadm's preflight in the closed ne
   expect.soft(actions.match(/^start$/gm)).toHaveLength(2);
   expect.soft(actions, "on cgroup v2, a `docker exec` during the boot breaks systemd").not.toContain("exec_create");
 
-  const blockedRequests = scratch.entries.filter((entry) => entry.kind === "blocked-request");
-  expect.soft(blockedRequests, "a boot counts as a request for the outside").toEqual([]);
+  const blockedRequests = (): unknown[] => scratch.entries.filter((entry) => entry.kind === "blocked-request");
+  expect.soft(blockedRequests(), "a boot counts as a request for the outside").toEqual([]);
 
-  await expect(node.run("kubeadm init phase preflight")).resolves.toContain("Pulling images");
+  const output = await node.run("kubeadm init phase preflight 2>&1");
+  expect.soft(output).toMatch(/falling back to the local client version[^]*Pulling images/);
+  expect.soft(blockedRequests(), "kubeadm's lookup of the newest version counts as one").toEqual([]);
+  expect.soft(await node.read("/etc/hosts")).not.toContain("dl.k8s.io");
 });
