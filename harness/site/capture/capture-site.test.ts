@@ -62,6 +62,14 @@ test("writes each host's names, its peer address and its files", async () => {
   expect(files[`hosts/kv-2${SETTINGS}`]).toBe(`${byName[SETTINGS]}\n`);
 });
 
+test("takes no address of the pods' network in place of a reserved one", async () => {
+  const { capture, site } = createProject();
+
+  await capture({ w1: answerOf(["role worker", "address 198.18.44.21", "name w1", "address 10.244.1.1"]) });
+
+  expect(parse(readFiles(site)["site.yaml"] ?? "")).toEqual({ hosts: { w1: { role: "worker" } } });
+});
+
 test("changes nothing in a second capture, whatever the order of the hosts", async () => {
   const { capture } = createProject();
   const first = { "kv-1.example.com": memberAnswer(1) };

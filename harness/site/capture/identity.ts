@@ -1,5 +1,5 @@
 /** Decides which host of the site an answer is about, and which names and address that host has. */
-import { isIP } from "node:net";
+import { isIP, isIPv4 } from "node:net";
 import { badInput, tryOr, unique } from "../../core/index.ts";
 import { isAlias, isHostAddress, type SiteYaml } from "../schema.ts";
 import { findService } from "../service.ts";
@@ -66,8 +66,14 @@ export function identifyHosts(
     );
     for (const alias of aliases) ownerByWord.set(alias, name);
 
-    return { answer, destination, name, aliases, address: [...ownHosts, ...answer.addresses].find(isHostAddress) };
+    return { answer, destination, name, aliases, address: addressAmong([...ownHosts, ...answer.addresses]) };
   });
+}
+
+/** Only the likeliest address counts. If a site cannot have it, the next may be that of a bridge for pods. */
+function addressAmong(candidates: readonly string[]): string | undefined {
+  const address = candidates.find((word) => isIPv4(word) && !/^(?:0|127)\./.test(word));
+  return address !== undefined && isHostAddress(address) ? address : undefined;
 }
 
 export function hostOf(destination: string): string {
