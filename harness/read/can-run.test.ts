@@ -170,7 +170,7 @@ test.each([
   ["etcdctl --cacert /etc/ssl/team.pem member list", "have no /etc/ssl/team.pem"],
   [". /opt/team/env", "have no /opt/team/env"],
   ["OPTIONS=-q; ssh $OPTIONS n1 true", READY],
-  ["source ./lib.sh\nhelper $SHARED", READY],
+  ["source ./settings.sh\nls $SHARED", READY],
   ['true\nls "$FOLDER"', "r.sh:2: Nothing sets $FOLDER."],
   ["FOLDER=${FOLDER:?}", "Nothing sets $FOLDER."],
   ['ls "${FOLDER:-/}" $N1_ADDRESS; if [ -n "$MORE" ]; then ls "$MORE"; fi', READY],
@@ -184,8 +184,19 @@ test.each([
   ["echo 192.0.2.1 a >>/etc/hosts", "No machine has the address"],
   ["for n in 1 2; do ssh 192.0.2.1$n true; done", READY],
 ])("checks the script %j", async (text, printed) => {
-  write({ "r.sh": text, "lib.sh": "SHARED=1; helper() { :; }", "drill.ts": drillOf("etcd()", 'script("r.sh")') });
+  write({ "r.sh": text, "settings.sh": "SHARED=1", "drill.ts": drillOf("etcd()", 'script("r.sh")') });
   await expectReading("r.sh", printed);
+});
+
+test.each([
+  ["source ./lib.sh\nhelper $SHARED", "The functions that this line may define are not checked."],
+  ['source "./env/${STAGE:-dev}.sh"; ls "$FOLDER"', "Nothing sets $FOLDER, unless a sourced file does"],
+  ['on() { ssh "$1" "$2"; }\non n1 vendor-tool', "What this ssh runs is in a variable, and is not checked."],
+])("says what it has not checked in the script %j", async (text, doubt) => {
+  write({ "r.sh": text, "lib.sh": "SHARED=1; helper() { :; }", "drill.ts": drillOf("etcd()", 'script("r.sh")') });
+
+  await expectReading("r.sh", IN_DOUBT);
+  expect(terminal().out()).toContain(doubt);
 });
 
 describe("a playbook", () => {

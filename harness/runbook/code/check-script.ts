@@ -10,6 +10,7 @@ import { severityOf } from "../check/rule.ts";
 import { wordsOf, type Words } from "../commands/calls.ts";
 import { functionsIn, reachedIn, type Reached } from "../commands/flow.ts";
 import { lineAt, syntaxNodes } from "../commands/split.ts";
+import { ELLIPSIS } from "../commands/word.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 import { ETCDCTL_VARIABLES } from "../plan/steps.ts";
 import { isSetByShell, OWN_VARIABLE, type RunEnv } from "../plan/values.ts";
@@ -46,6 +47,7 @@ export function* checkScript(code: Code, script: Script | undefined, env: RunEnv
 
   yield* checkSyntax(code);
   yield* checkSources(script);
+  yield* listUnreadCommands(script);
   yield* checkArguments(script);
   yield* checkVariables(script, env);
 }
@@ -103,6 +105,25 @@ function* checkSources({ code, reached }: Script): Iterable<Diagnostic> {
     const message = `${subject} is not in the folder that is copied.`;
     const severity = severityOf(isCertain);
     yield { ...placeOf(offset, code), rule: "missing-script", severity, subject, message, fix: 'Set "cwd".' };
+  }
+}
+
+/** Names the places that hide commands from the checks, so that `read` gives no all-clear for them. */
+function* listUnreadCommands({ code, reached, sourced, unseenSources }: Script): Iterable<Diagnostic> {
+  const sourcesFunctions = functionsIn(sourced).size > 0;
+
+  for (const { node, offset } of reached) {
+    const doubt = { ...placeOf(offset, code), rule: "not-read", severity: "doubt" } as const;
+
+    const source = sourcedBy(node);
+    if (sourcesFunctions && source !== undefined && !unseenSources.includes(source)) {
+      yield { ...doubt, message: "The functions that this line may define are not checked." };
+    }
+
+    const [program, _host, ...command] = wordsIn(node);
+    if (program === "ssh" && command.at(-1) === ELLIPSIS) {
+      yield { ...doubt, message: "What this ssh runs is in a variable, and is not checked." };
+    }
   }
 }
 
@@ -172,7 +193,8 @@ function* checkVariables(script: Script, env: RunEnv): Iterable<Diagnostic> {
   for (const { isCertain, name, offset } of usesIn(script)) {
     if (!/^[a-z_]/i.test(name) || known.has(name) || isSetByShell(name) || describesMachine(name, env)) continue;
 
-    const message = `Nothing sets $${name}.`;
+    const exception = unseenSources.length === 0 ? "" : ", unless a sourced file does, which only the run can tell";
+    const message = `Nothing sets $${name}${exception}.`;
     const fix = `Give it in "env", as "$${name}" if the platform exports it.`;
     const severity = severityOf(isCertain && unseenSources.length === 0);
     yield { ...placeOf(offset, code), rule: "unset-variable", severity, subject: name, message, fix };
