@@ -21,7 +21,10 @@ const PLAYBOOK = `- hosts: db
         - command: etcdutl snapshot restore /var/backups/etcd.db
 `;
 
+const COPYING_SCRIPT = 'scp "$1" n2:/var/backups/s.db\nssh n2 etcdutl snapshot restore /var/backups/s.db\n';
+
 test.each([
+  ["r.sh", COPYING_SCRIPT, 'args: ["/var/backups/nightly.db"]', "r.sh (script)"],
   ["r.sh", SCRIPT, 'script("../../r.sh", { on: "n1", args: ["/var/backups/etcd.db"] })', "r.sh:3: note"],
   ["r.yml", PLAYBOOK, 'playbook("../../r.yml", { groups: { "db": "each member" }', "r.yml:5: note"],
   ["r.ts", "export default () => {};", 'runbook: "../../r.ts"', "r.ts (function)"],

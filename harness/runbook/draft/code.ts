@@ -7,11 +7,21 @@ import { isLiteralPath } from "../commands/snapshots.ts";
 import { restoredFileOf } from "./propose-backup.ts";
 
 const BACKUP_FOLDER = "/var/backups";
+const COPY_OF_VARIABLE = /\b(?:cp|scp|rsync)(?: +-\S+)* +"?\$/;
 
 /** Where the code expects its snapshot, if its text says so. */
 export function snapshotPathFor(code: Code): string {
   const file = restoredFileOf(passageOf(code)) ?? "";
-  return isLiteralPath(file) && posix.isAbsolute(file) ? file : `${BACKUP_FOLDER}/etcd.db`;
+  if (!isLiteralPath(file) || !posix.isAbsolute(file)) return `${BACKUP_FOLDER}/etcd.db`;
+
+  // A script that copies its argument there would overwrite the snapshot, and may remove it with its copy.
+  const isCopy =
+    takesArgument(code) && code.text.split("\n").some((line) => COPY_OF_VARIABLE.test(line) && line.includes(file));
+  return isCopy ? `${BACKUP_FOLDER}/nightly.db` : file;
+}
+
+function takesArgument({ form, text }: Code): boolean {
+  return form === "script" && /\$\{?1\b/.test(text);
 }
 
 /** The source text of a function that saves a snapshot on the first member, and copies it to where the code may run. */
@@ -36,7 +46,7 @@ export function renderCode(code: Code, on: string, snapshot?: string): string {
   if (code.form === "function") return file;
 
   if (code.form === "script") {
-    const takesSnapshot = snapshot !== undefined && /\$\{?1\b/.test(code.text);
+    const takesSnapshot = snapshot !== undefined && takesArgument(code);
     const args = takesSnapshot ? `, args: ["${snapshot}"]` : "";
     return `script(${file}, { on: "${on}"${args} })`;
   }
