@@ -309,8 +309,11 @@ function* addressProblems(status: MemberStatus, evidence: Evidence): Generator<s
     }
 
     seenPeerUrls.add(peerUrl);
+    if (nodeEntry === undefined || unsupported["member-names"] !== undefined) continue;
+
     // A wrong client URL breaks clients that take their endpoints from the list, such as `etcdctl --cluster`.
-    if (nodeEntry !== undefined && unsupported["member-names"] === undefined && clientUrl !== nodeEntry.clientUrl) {
+    const isUnchanged = clientUrl === clientUrlsBeforeFault(evidence, nodeEntry.node)?.join(" ");
+    if (!isUnchanged && !leadToNode(clientUrls, nodeEntry.clientUrl)) {
       yield `${node} lists ${nodeEntry.node} with the client URLs "${clientUrl}", not ${nodeEntry.clientUrl}`;
     }
   }
@@ -320,6 +323,17 @@ function* addressProblems(status: MemberStatus, evidence: Evidence): Generator<s
   if (selfInMemberList !== undefined && !selfInMemberList.peerUrls.includes(ownUrl ?? "")) {
     yield `${node} is not listed at its own address`;
   }
+}
+
+function clientUrlsBeforeFault(evidence: Evidence, node: string): readonly string[] | undefined {
+  const status = statusBeforeFault(evidence, node);
+  return status?.members?.find(({ memberId }) => memberId === status.memberId)?.clientUrls;
+}
+
+/** A member may advertise further ports of its node, such as etcd's former 4001. */
+function leadToNode(clientUrls: readonly string[], nodeUrl: string): boolean {
+  const nodeHost = URL.parse(nodeUrl)?.hostname;
+  return clientUrls.includes(nodeUrl) && clientUrls.every((url) => URL.parse(url)?.hostname === nodeHost);
 }
 
 function memberListText({ members }: MemberStatus): string {

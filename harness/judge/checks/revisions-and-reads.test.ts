@@ -358,6 +358,22 @@ describe("membership-as-promised", () => {
     expect(finding.outcome).toBe("failed");
     expect(findingText(finding)).toMatch(expectedText);
   });
+
+  test("passes when a member advertises a second port of its own address", () => {
+    const ledger = listed(() => ({ clientUrls: ["https://127.0.50.2:2379", "https://127.0.50.2:4001"] }));
+    expect(findingOf(ledger, "membership-as-promised").outcome).toBe("passed");
+  });
+
+  test("passes when a member advertises what it did before the fault", () => {
+    const ledger = mapEntries(healthy, "cluster-probe", (probe) => ({
+      ...probe,
+      statuses: probe.statuses.map((status) => ({
+        ...status,
+        members: status.members?.map((member) => ({ ...member, clientUrls: [`https://${member.name}:2379`] })) ?? null,
+      })),
+    }));
+    expect(findingOf(ledger, "membership-as-promised").outcome).toBe("passed");
+  });
 });
 
 describe("the alert", () => {
