@@ -273,3 +273,14 @@ test("gives the least loss if some members lack writes and another cannot be rea
 
   expect(verdictOf(ledger)).toMatch(/data loss +at least \d+ of \d+ writes/);
 });
+
+test.for([
+  { user: "etcd", fix: "at the end, run chmod go-rwx /var/lib/etcd." },
+  { user: "root", fix: "at the end, run chown -R root /var/lib/etcd; chmod go-rwx /var/lib/etcd." },
+])("closes a data folder of the user etcd for a member that runs as $user", async ({ fix, user }) => {
+  const ledger = edited(await recorded("safeguards-left-off"), (entry) =>
+    entry.kind === "member-state" ? { ...entry, user } : entry,
+  );
+
+  expect(judge(ledger).causes).toContainEqual(expect.objectContaining({ mistake: "open-to-others", fix }));
+});

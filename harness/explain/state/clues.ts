@@ -158,7 +158,10 @@ function fileClues(run: FailedRun, member: Member, now: MemberState | undefined)
   const ofFolders = namedPaths.flatMap((path) => accessCluesAbove(run, node, path));
   const ofFiles = unique([...settingPaths, ...tlsPaths, ...pathsInFolders, ...namedPaths]).flatMap((path) => {
     const removal = removalOf(run, { node, path });
-    const changes = removal ? [removal] : historyOf(run, { node, path }).filter(({ change }) => change !== "moved");
+    // An edit of the settings that misses is a clue. A certificate that is replaced by its own copy is none.
+    const ignored = tlsPaths.includes(path) ? ["moved", "unchanged"] : ["moved"];
+    const history = historyOf(run, { node, path }).filter(({ change }) => !ignored.includes(change));
+    const changes = removal ? [removal] : history;
 
     return changes.map((change) => ({
       steps: change.steps,

@@ -26,8 +26,14 @@ function remedyOf(run: FailedRun, { kind, name, node, path = name }: Difference)
 
   const member = membersOf(run).find((other) => other.node === node);
   const state = member?.start ?? member?.before;
-  const folder = state?.data?.path;
-  if (kind === "data-readable") return `chmod go-rwx ${folder !== undefined && isBelow(path, folder) ? folder : path}`;
+  if (kind === "data-readable") {
+    if (!state?.data || !isBelow(path, state.data.path)) return `chmod go-rwx ${path}`;
+
+    // A mode does not keep out the folder's owner.
+    const { owner, path: folder } = state.data;
+    const hasOtherOwner = state.user === "root" && owner !== null && owner !== "root";
+    return `${hasOtherOwner ? `chown -R root ${folder}; ` : ""}chmod go-rwx ${folder}`;
+  }
 
   // The member may have read its key through the access that goes away.
   const isInUse = state?.tlsFiles.some((file) => file.path === path);
