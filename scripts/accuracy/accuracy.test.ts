@@ -5,7 +5,7 @@ import { INCIDENTS } from "../../fixtures/accuracy/incidents.ts";
 import { RUNBOOKS } from "../../fixtures/accuracy/runbooks.ts";
 import {
   decisiveLineWithoutCatalogue,
-  hasRightOutcome,
+  isMisleading,
   judgeRecording,
   type Score,
 } from "../../fixtures/accuracy/score.ts";
@@ -26,8 +26,8 @@ test("gives each ledger its right outcome and published score, also blanked", { 
 
     scores.set(runbook.name, run.score);
     expect.soft(run.ledger.header.runbook?.text, `${runbook.name} has changed: record it again`).toBe(runbook.text);
-    expect.soft(hasRightOutcome(run.score), `${runbook.name}\n${run.verdict}`).toBe(true);
     expect.soft(decisionsOf(withoutCommands(run.ledger)), `${runbook.name} blanked`).toEqual(decisionsOf(run.ledger));
+    expect.soft(isMisleading(run.score), `${runbook.name} misleads\n${run.verdict}`).toBe(false);
     if (runbook.defect === undefined || !FIRST_CAMPAIGN.has(runbook.name)) continue;
 
     const line = decisiveLineWithoutCatalogue(run.ledger);

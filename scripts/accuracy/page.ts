@@ -2,6 +2,8 @@
 import { basename, join } from "node:path";
 import firstResults from "../../fixtures/accuracy/first-results.json" with { type: "json" };
 import { INCIDENTS } from "../../fixtures/accuracy/incidents.ts";
+import { LATER_INCIDENTS } from "../../fixtures/accuracy/later-incidents.ts";
+import laterResults from "../../fixtures/accuracy/later-results.json" with { type: "json" };
 import { RUNBOOKS, type CampaignRunbook } from "../../fixtures/accuracy/runbooks.ts";
 import { hasRightOutcome, type Explanation, type Score } from "../../fixtures/accuracy/score.ts";
 import { table } from "../record/reference.ts";
@@ -15,6 +17,8 @@ const SOUND = RUNBOOKS.filter(({ defect }) => defect === undefined);
 const FAULTY = RUNBOOKS.filter(({ defect }) => defect !== undefined);
 const FROM_INCIDENTS = FAULTY.filter(({ name }) => name in INCIDENTS);
 const FIRST_SCORES = new Map(Object.entries(firstResults.scores)) as Scores;
+const FROM_LATER_INCIDENTS = FAULTY.filter(({ name }) => name in LATER_INCIDENTS);
+const LATER_SCORES = new Map(Object.entries(laterResults.scores)) as Scores;
 
 const INTRODUCTION = `How often is a verdict right? The campaign has ${SOUND.length} sound and ${FAULTY.length} faulty runbooks. Each recorded row is one drill on
 a real cluster, with seed 1 and 30 writes/s. \`npm test\` judges the stored ledgers again.
@@ -32,10 +36,21 @@ result should have been changed. We [wrote down](../../fixtures/accuracy/) the l
 - The **cause** is named if the verdict's first five lines have those words, outside the title and quotes of the runbook.
 - The **line** is right if a cause blames it within those lines. It is wrong if any cause blames only other lines.
   The step at which a runbook stops counts only if a cause blames it.
-- The **fix** is right if every printed fix has the words for what the sound runbook does. The campaign does not apply it.`;
+- The **fix** is right if every printed fix has the words for what the sound runbook does. The campaign does not apply it.
+- The **state** is right if the verdict's first [state](../explanation/failures.md#the-state) is the one that we wrote down. Only the last ten runbooks have one.`;
 
-const FIRST_RESULT = `We wrote ${FROM_INCIDENTS.length} of the faulty runbooks after the rules were committed, from published incidents. This is how the rules of that
-commit, \`${firstResults.commit}\`, judged them. It is the better estimate for a mistake that Drillbook has not seen.`;
+const LATER_RESULT = `We wrote the last ${FROM_LATER_INCIDENTS.length} faulty runbooks from published incidents, and committed each with its state and line before its only run.
+We knew the rules then, and changed none for them. This is how commit \`${laterResults.commit}\` judged them. It is the best estimate for a
+mistake that Drillbook has not seen. Our aim was no false statement, and state and line in eight.`;
+
+const HARMLESS = `The pass of \`playbook.restore.own-log-folder\` counts as a miss above, but it is true. In the incident, the old log was still there.
+Our disaster had deleted it, so etcd began a new one on the restored database, and kept every key, also over a reboot.`;
+
+const AFTER_FIXES = `We then corrected those kinds of statement, with these ledgers at hand, and added no rule for a mistake. The pass counts as right here.
+\`script.force.two-commands\` is still missed: its ledger lacks systemd's refusal, which drills record only since then.`;
+
+const FIRST_RESULT = `Before verdicts named states, we wrote ${FROM_INCIDENTS.length} other runbooks from incidents, after the rules were committed. This is how the rules
+of that commit, \`${firstResults.commit}\`, judged them.`;
 
 export function accuracyPage(scores: Scores): string {
   const blocks = [
@@ -47,6 +62,15 @@ export function accuracyPage(scores: Scores): string {
     "## How we count",
     METHOD,
     "## First result on unseen mistakes",
+    LATER_RESULT,
+    totalsTable(FROM_LATER_INCIDENTS, LATER_SCORES),
+    faultyTable(FROM_LATER_INCIDENTS, LATER_SCORES),
+    describeFalseStatements(),
+    HARMLESS,
+    "### The same ledgers today",
+    AFTER_FIXES,
+    totalsTable(FROM_LATER_INCIDENTS, scores),
+    "### An earlier round",
     FIRST_RESULT,
     totalsTable(FROM_INCIDENTS, FIRST_SCORES),
     faultyTable(FROM_INCIDENTS, FIRST_SCORES),
@@ -63,6 +87,11 @@ function totalsTable(runbooks: readonly CampaignRunbook[], scores: Scores): stri
   const recorded = runbooks.flatMap(({ name }) => scores.get(name) ?? []);
   const explanations = recorded.flatMap(({ explanation }) => explanation ?? []);
   const withFix = explanations.filter(({ fix }) => fix !== "none");
+  const withState = explanations.filter(({ state }) => state !== undefined);
+  const stateRow = [
+    "with state and line",
+    share(withState, ({ line, state }) => state === "right" && line === "right"),
+  ];
 
   return table(
     ["runbooks", "count"],
@@ -70,10 +99,17 @@ function totalsTable(runbooks: readonly CampaignRunbook[], scores: Scores): stri
       ["recorded", share(runbooks, ({ name }) => scores.has(name))],
       ["with the right outcome", share(recorded, hasRightOutcome)],
       ["with cause and line", share(explanations, ({ cause, line }) => cause === "named" && line === "right")],
+      ...(withState.length === explanations.length ? [stateRow] : []),
       ["with a wrong line", share(explanations, ({ line }) => line === "wrong")],
       ["with the right fix, if one is printed", share(withFix, ({ fix }) => fix === "right")],
     ],
   );
+}
+
+function describeFalseStatements(): string {
+  const items = Object.entries(laterResults.falseStatements).map(([name, text]) => `- \`${name}\`: ${text}`);
+  const finding = `We read each verdict against its run. ${items.length} of ${FROM_LATER_INCIDENTS.length} blamed something innocent, or gave a wrong fix. The others said nothing false.`;
+  return [finding, "", ...items].join("\n");
 }
 
 function describeFurtherLines(scores: Scores): string {
@@ -95,14 +131,14 @@ function faultyTable(runbooks: readonly CampaignRunbook[], scores: Scores): stri
     return [`\`${name}\``, mistake, outcomeCell(score), ...explanationCells(score?.explanation)];
   });
 
-  return table(["runbook", "mistake", "outcome", "cause", "line", "blamed", "fix"], rows);
+  return table(["runbook", "mistake", "outcome", "state", "cause", "line", "blamed", "fix"], rows);
 }
 
 function explanationCells(explanation: Explanation | undefined): readonly string[] {
-  if (explanation === undefined) return ["", "", "", ""];
+  if (explanation === undefined) return ["", "", "", "", ""];
 
-  const { blamed, cause, fix, line } = explanation;
-  return [cause, line, blamed.join(", "), fix];
+  const { blamed, cause, fix, line, state = "" } = explanation;
+  return [state, cause, line, blamed.join(", "), fix];
 }
 
 function soundTable(scores: Scores): string {

@@ -8,7 +8,6 @@ import {
   isBelow,
   isSameValue,
   isWrite,
-  lineOf,
   removalOf,
   stepsAt,
   stepsOf,
@@ -20,7 +19,7 @@ import {
 import { listOf, plural, unique } from "../../core/index.ts";
 import { entriesOf, type StepEntry } from "../../ledger/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
-import { narrowByOutput } from "./cluster.ts";
+import { fitInOnePoll, narrowByOutput } from "./cluster.ts";
 import { dataChangesIn, stepsThatStopped, type Member } from "./members.ts";
 import { fileOfSetting } from "./settings.ts";
 import { ignoredFailures, lastWordsOf } from "./steps.ts";
@@ -155,6 +154,9 @@ function fileClues(run: FailedRun, member: Member, now: MemberState | undefined)
     .map(({ from, path }) => from ?? path)
     .filter((path) => folders.some((folder) => isBelow(path, folder)));
 
+  // A member reads its settings when it starts, so a later change has not harmed it yet.
+  const isUnread = ({ atMs }: FileChange): boolean => now !== undefined && atMs > now.startedAtMs;
+
   const ofFolders = namedPaths.flatMap((path) => accessCluesAbove(run, node, path));
   const ofFiles = unique([...settingPaths, ...tlsPaths, ...pathsInFolders, ...namedPaths]).flatMap((path) => {
     const removal = removalOf(run, { node, path });
@@ -167,7 +169,7 @@ function fileClues(run: FailedRun, member: Member, now: MemberState | undefined)
       steps: change.steps,
       action: describeChange(change),
       terms: [path, path.replace(/.*\/(?=.*\.)/, ""), ...(tlsPaths.includes(path) && isWrite(change) ? TLS_TERMS : [])],
-      isUsual: before === undefined || !settingPaths.some((file) => path.startsWith(file)),
+      isUsual: before === undefined || !settingPaths.some((file) => path.startsWith(file)) || isUnread(change),
     }));
   });
   return [...ofFiles, ...ofFolders];
@@ -241,16 +243,13 @@ function keepsPartOfOldData(run: FailedRun, member: Member): boolean {
   return isInPlace && (firstStart?.data?.found === "empty" || diesAsAfterFault(run, member));
 }
 
-const MAX_LINES_IN_POLL = 2;
-
 function* clusterClues(run: FailedRun, member: Member): Iterable<Clue> {
   const { node, peerUrl } = member;
   const { ledger } = run;
   const usual = { terms: [], isUsual: true };
 
   const membership = clusterChanges(run, "member").findLast(({ name }) => name === peerUrl);
-  // Without a leader, nobody sees the member list change, so every step of the outage may have done it.
-  if (membership !== undefined && new Set(membership.steps.map(lineOf)).size <= MAX_LINES_IN_POLL) {
+  if (membership !== undefined && fitInOnePoll(membership.steps)) {
     const terms = membership.change === "removed" ? ["removed"] : [];
     const steps = narrowByOutput(run, membership.steps, new RegExp(`Member +\\w+ ${membership.change}`));
     yield { ...usual, terms, steps, action: `${membership.change} the member at ${peerUrl}` };

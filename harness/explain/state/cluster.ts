@@ -24,6 +24,13 @@ export function narrowByOutput(
   return confirmed.length > 0 ? confirmed : steps;
 }
 
+const MAX_LINES_IN_POLL = 2;
+
+/** Without a leader, the member list is seen late or not at all, so every step of the outage may have changed it. */
+export function fitInOnePoll(steps: readonly StepEntry[]): boolean {
+  return new Set(steps.map(lineOf)).size <= MAX_LINES_IN_POLL;
+}
+
 /** It asks every member, since a cluster of one loses its leader when a second is added. */
 export function stepsThatAdded(run: FailedRun, { memberId }: ListedMember): readonly StepEntry[] {
   const probes = probesInRecovery(run).filter(({ statuses }) => statuses.some(({ members }) => members !== null));

@@ -5,6 +5,7 @@ import { entriesOf, type ListedMember } from "../../ledger/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
 import {
   advertisedPeerUrl,
+  fitInOnePoll,
   hasRunItsCourse,
   listedMembers,
   membersWithData,
@@ -146,8 +147,9 @@ function additionOfAbsent(run: FailedRun): Blame | undefined {
   return absent && additionOf(run, absent);
 }
 
-function additionOf(run: FailedRun, entry: ListedMember): Blame {
-  return { steps: stepsThatAdded(run, entry), action: `added the member at ${entry.peerUrls.join()}.` };
+function additionOf(run: FailedRun, entry: ListedMember): Blame | undefined {
+  const steps = stepsThatAdded(run, entry);
+  return fitInOnePoll(steps) ? { steps, action: `added the member at ${entry.peerUrls.join()}.` } : undefined;
 }
 
 function memberListedAs(run: FailedRun, { peerUrls }: ListedMember): Member | undefined {

@@ -15,7 +15,7 @@ export const MISMATCH_RECORD_INTERVAL_MS = 5000;
 const MAX_LINE_LENGTH = 1000;
 
 /** A service's log also has what systemd says about it. */
-const SYSTEMD_FAILURE = /^\S+\.service: (.*(?:[Ff]ailed|exited|timed out|quickly).*)/;
+const SYSTEMD_FAILURE = /^\S+\.service: (.*(?:[Ff]ailed|exited|timed out|quickly|Refusing).*)/;
 
 /** systemd names the file and the line that it cannot use, as in `/etc/…/a.conf:2: Unknown key 'X' …, ignoring.` */
 const UNIT_FILE_WARNING = /^\/\S+\.(?:conf|service):\d+: /;

@@ -12,7 +12,7 @@ import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
 import { describeChange } from "../../state/clues.ts";
 import { dataChangesIn, failingMembers, stepsThatStarted, type StartedMember } from "../../state/members.ts";
 import { idleStepsBefore } from "../../state/steps.ts";
-import { describeTrouble, nodesOf } from "../../state/trouble.ts";
+import { describeTrouble, nodesOf, troublesOf, wordsOf } from "../../state/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 import { restoreNotUsed } from "../restore/restore-not-used.ts";
 
@@ -25,7 +25,7 @@ export const wrongOwner: Mistake = {
     // The verdict describes the first member, so take the one with the outermost folder.
     const depthOf = ({ start }: StartedMember): number => start.data?.denied?.path.length ?? 0;
     const members = failingMembers(run)
-      .filter(({ start }) => start.data?.denied)
+      .filter((member) => member.start.data?.denied && !failsOtherwise(run, member))
       .toSorted((first, second) => depthOf(first) - depthOf(second));
 
     const where = members.length > 1 && members.length === run.nodes.length ? "each member" : nodesOf(members);
@@ -34,6 +34,12 @@ export const wrongOwner: Mistake = {
     return blames[0] && { ...blames[0], summary: describeTrouble(run, members), steps: stepsOf(blames) };
   },
 };
+
+/** A member may exit over something else before it gets to its data folder. */
+function failsOtherwise(run: FailedRun, member: StartedMember): boolean {
+  const [trouble] = troublesOf(run, member);
+  return trouble?.source === "member" && !/permission denied/i.test(wordsOf(trouble));
+}
 
 function blame(run: FailedRun, start: MemberState, where: string): Omit<Diagnosis, "summary"> | undefined {
   const { data, node, startedAtMs: atMs, user } = start;

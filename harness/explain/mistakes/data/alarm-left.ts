@@ -24,7 +24,7 @@ export const alarmLeft: Mistake = {
   id: "alarm-left",
   source: QUOTA,
   followsFrom: [notReloaded, settingIgnored],
-  followsFromStates: ["stale-process"],
+  followsFromStates: ["data-missing", "stale-process"],
 
   find(run) {
     const members = membersOf(run);
