@@ -6,6 +6,7 @@ import type * as fromCode from "./from-code.ts";
 
 // Drills and runbooks
 export { defineCases, defineDrill, k6, type DrillDefinition, type ExpectedFailure } from "./drill/index.ts";
+export type { Application, ApplicationContext } from "./drill/index.ts";
 export { playbook, script, type RunbookContext } from "./runbook/index.ts";
 
 // Platforms
@@ -36,6 +37,7 @@ export { fragment } from "./fault/catalogue/etcd/fragment.ts";
 export { loseData, loseDisks, loseMachines } from "./fault/catalogue/machines/lose-machines.ts";
 export { loseMajority, powerOffMajority } from "./fault/catalogue/members/lose-majority.ts";
 export { loseOneByOne } from "./fault/catalogue/members/lose-one-by-one.ts";
+export { loseVolume } from "./fault/catalogue/kubernetes/lose-volume.ts";
 export { partition } from "./fault/catalogue/network/partition.ts";
 export { powerCut } from "./fault/catalogue/machines/power-cut.ts";
 export { kill, pause } from "./fault/catalogue/members/process-fault.ts";

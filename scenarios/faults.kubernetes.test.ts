@@ -14,8 +14,11 @@ const allDrills = await Promise.all(
   ),
 );
 const drillsOnKind = allDrills.flat().filter(({ platform }) => requiredPrograms(platform).includes("kind"));
-/** Drills of the same size share a cluster, because one takes minutes to start. */
-const groups = Map.groupBy(drillsOnKind, ({ platform }) => `${platform.name} with ${platform.members.length}`);
+/** Drills of the same size and application share a cluster, because one takes minutes to start. */
+const groups = Map.groupBy(drillsOnKind, ({ application, platform }) => {
+  const size = `${platform.name} with ${platform.members.length}`;
+  return application === undefined ? size : `${size} and ${application.name}`;
+});
 
 test.for([...groups])("confirms the faults of %s only if they are injected", async ([, drills], context) => {
   const faults = [...new Map(drills.map((drill) => [drill.fault.effect, drill])).values()];

@@ -67,12 +67,13 @@ test("tries every built-in fault behind links, unless it has no drill without Ku
   const tried = new Set(drillsWithoutDocker.map(({ faultName }) => faultName));
   const untried = [...FAULT_TYPES.keys()].filter((name) => !tried.has(name));
 
-  // Of these, only crashLoop, loseDisks and powerCut touch data, all through `Disk`. See crash-loop.test.ts.
+  // Of these, only crashLoop, loseDisks, loseVolume and powerCut touch data, all through `Disk`. See crash-loop.test.ts.
   expect(untried.toSorted()).toEqual([
     "breakComponent",
     "crashLoop",
     "kill({ machine: true })",
     "loseDisks",
+    "loseVolume",
     "powerCut",
   ]);
 });

@@ -13,3 +13,4 @@ export { replacedAddressesOf } from "./site/with-site.ts";
 export { startCluster } from "./start-cluster.ts";
 export { startDataBytes, startDataRequestOf, type StartDataRequest } from "./start-data.ts";
 export { offerOf, type Offer } from "./offer.ts";
+export { listVolumes } from "./volumes.ts";

@@ -52,7 +52,8 @@ export async function awaitRecovery(
 
 /** A damaged cluster may be steady. Without the runbook, its damage gets as long to heal as the recovery took. */
 function damageTimer({ drill, spec: { control }, run: { clock } }: Context): () => boolean {
-  const isDamageWatched = drill.fault.hasDamageProbe === true && drill.controls.selfHealing === null;
+  const hasProbe = drill.fault.hasDamageProbe === true || drill.application !== undefined;
+  const isDamageWatched = hasProbe && drill.controls.selfHealing === null;
   const waitMs = isDamageWatched && control.kind === "no-recovery" ? control.waitMs : 0;
 
   const endMs = clock.nowMs() + waitMs;

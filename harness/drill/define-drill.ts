@@ -24,6 +24,7 @@ export interface DrillDefinition
         | "code"
         | "controls"
         | "fault"
+        | "file"
         | "id"
         | "membership"
         | "objectives"
@@ -67,12 +68,19 @@ const procedureSchema = z.custom(
   'expected a file, a function, or a call such as script("restore.sh").',
 );
 
+const functionSchema = z.custom((value) => typeof value === "function", "expected a function.");
+
 const FIELD_SCHEMAS = {
   title: text,
   proves: text,
   case: text.nullable(),
   cluster: objectFromCallSchema("etcd({ members: 3 })", "setup"),
   fault: z.custom(isFault, 'expected a call such as loseMajority({ survivor: "leader" }).'),
+  application: z.strictObject({
+    name: z.string().regex(/^\w[\w-]*$/, "expected a name such as orders."),
+    write: functionSchema,
+    readAll: functionSchema,
+  }),
   load: objectFromCallSchema('k6("checkout.ts")', "k6"),
   verify: z.preprocess(
     (checks) => (typeof checks === "function" ? [] : checks),
@@ -171,7 +179,7 @@ export function defineDrill(definition: DrillDefinition): DeclaredDrill {
 }
 
 function refuseContradictions(definition: DrillDefinition, fault: Fault): void {
-  const { allowOutside, backup, cluster: platform, objectives, recoveryPoint } = definition;
+  const { allowOutside, application, backup, cluster: platform, objectives, recoveryPoint } = definition;
 
   const nodeNames = [...nodeNamesOf(platform), ...workerNamesOf(platform)];
   const unknownNode = fault.nodes?.find((node) => !nodeNames.includes(node));
@@ -181,6 +189,10 @@ function refuseContradictions(definition: DrillDefinition, fault: Fault): void {
     throw badInput(
       "defineDrill: allowOutside: needs Docker, where machines cannot have given addresses. Remove either.",
     );
+  }
+
+  if (application !== undefined && !hasFeature(platform, "kubeadm")) {
+    throw badInput(`defineDrill: application: needs pods and Services, which ${platform.name} lacks. Use kind().`);
   }
 
   const allowsNoLoss = millisecondsOf(objectives?.rpo ?? "0s") === 0;

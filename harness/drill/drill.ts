@@ -12,6 +12,7 @@ import type {
   RunbookKind,
 } from "../ledger/index.ts";
 import type { Capability } from "../machine/index.ts";
+import type { Application } from "../observe/application/application.ts";
 import type { UserCheck } from "../observe/user-checks/user-check.ts";
 import type { Code, CodeCall, TrackedFiles } from "../runbook/index.ts";
 import type { RoleBinder, ClusterSettings } from "../store/index.ts";
@@ -27,6 +28,10 @@ export interface Drill {
   readonly proves: string;
   readonly platform: Platform;
   readonly fault: Fault;
+  /** Your application on `kind()`. The drill writes to it, and checks that it is back with its data. Default: none. */
+  readonly application?: Application;
+  /** The drill's own file, from which the application's process loads it. Set when a run is prepared. @internal */
+  readonly file?: string;
   /** Host capabilities that the runbook needs, in addition to those that the fault needs. Default: none. */
   readonly needs?: readonly Capability[];
   /** Lets machines, nodes and pods reach this computer and its networks. Needs Docker. The verdict says so. Default: false. */
@@ -174,7 +179,7 @@ export interface ExpectedFailure extends Omit<ExpectedFailureSpec, "mayAlsoFail"
 
 /** The fix for a runbook that is known to fail, and the drill fields that change with it. Fault and cluster stay. */
 type CorrectedRunbook = { readonly runbook: string } & Partial<
-  Omit<Drill, "id" | "case" | "platform" | "fault" | "expected" | "runbook">
+  Omit<Drill, "id" | "case" | "platform" | "fault" | "application" | "expected" | "runbook">
 >;
 
 /** Which runbook to run: the original, or the corrected version of a runbook that is expected to fail. */

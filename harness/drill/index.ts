@@ -30,3 +30,5 @@ export { defineCases, defineDrill, type DeclaredDrill, type DrillDefinition } fr
 export type { UserCheck, UserCheckContext } from "../observe/user-checks/user-check.ts";
 export { fetchHelpTexts, inspectLoad, refuseUnknownFlags } from "./preflight.ts";
 export { needsAnsible, withSiteFiles } from "./site.ts";
+export type { Application, ApplicationContext } from "../observe/application/application.ts";
+export type { ApplicationReply, FromApplication, ToApplication } from "../observe/application/messages.ts";

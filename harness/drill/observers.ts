@@ -1,9 +1,11 @@
 /** Everything that watches a drill. To add an observer, write it in observe/, and list it here. */
+import { watchApplication } from "../observe/application/watch.ts";
 import { watchStartData } from "../observe/data/start-data.ts";
 import { watchFiles } from "../observe/files/watch.ts";
 import { watchObjects } from "../observe/kubernetes/objects.ts";
 import { watchOldToken } from "../observe/kubernetes/old-token.ts";
 import { watchRoleGrants } from "../observe/kubernetes/role-grants.ts";
+import { watchVolumes } from "../observe/kubernetes/volumes.ts";
 import { watchKubernetes } from "../observe/kubernetes/watch.ts";
 import { watchInventory } from "../observe/machines/inventory.ts";
 import { watchLeftRunning } from "../observe/machines/left-running.ts";
@@ -40,6 +42,9 @@ const OBSERVERS: readonly ListedObserver[] = [
   { when: "steady", start: watchLeftRunning },
   { when: "steady", start: watchFiles },
   { when: "steady", start: watchKubernetes },
+  // It needs the cluster's DNS, which `watchKubernetes` has waited for.
+  { when: "steady", start: watchApplication },
+  { when: "steady", start: watchVolumes },
   // It would record what those above create as changes.
   { when: "steady", start: watchMembers },
   { when: "steady", start: watchMachineState },

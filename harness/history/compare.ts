@@ -1,5 +1,5 @@
 /** Compares two versions of a runbook from pairs of runs with the same seed. */
-import { recoveryMsOf, runRecord, type DrillResult } from "../judge/index.ts";
+import { lostWritesOf, recoveryMsOf, runRecord, type DrillResult } from "../judge/index.ts";
 import { count, formatRecoveryTime, mdEscape, markdownTable, seconds } from "../report/index.ts";
 import { hasVerdict } from "./history.ts";
 import { ALPHA, binomialCdf, medianWithCi, type MedianWithCi } from "./statistics.ts";
@@ -65,7 +65,7 @@ export function compareRuns(allPairs: readonly RunPair[]): Comparison {
   const failures = metricChange(pairs, ({ outcome }) => Number(outcome === "failed"));
   const undisturbedPairs = pairs.filter(({ base, head }) => !isDisturbed(base.result) && !isDisturbed(head.result));
   const time = metricChange(undisturbedPairs, (result) => recoveryMsOf(runRecord(result))?.high);
-  const loss = metricChange(pairs, ({ measurements }) => measurements.writes.lost?.low);
+  const loss = metricChange(pairs, (result) => lostWritesOf(result)?.low);
   const failureReasons = [...describeFailures(pairs, "head"), ...describeFailures(pairs, "base")];
   const caveats = findCaveats(allPairs);
 
@@ -155,7 +155,7 @@ export function compareOutcomes(pairs: readonly RunPair[]): Comparison {
       row("recovery time", (result) =>
         isDisturbed(result) ? "disturbed" : formatRecoveryTime(result.measurements.recoveryTimeMs),
       ),
-      row("lost writes", ({ measurements }) => count(measurements.writes.lost?.low ?? null)),
+      row("lost writes", (result) => count(lostWritesOf(result)?.low ?? null)),
     ],
     methodNote: `${head.result.drillId}, seed ${head.result.seed}. One run of each version cannot show a difference in time or loss; --pairs 6 can.`,
   };

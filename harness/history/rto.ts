@@ -1,7 +1,7 @@
 /** Uses an exact binomial test to decide whether a given percentage of recoveries meets a recovery time objective. */
 import { h } from "hastscript";
 import { formatMs, formatProbed } from "../core/index.ts";
-import { alertAndRunbookMs, runRecord, type DrillResult } from "../judge/index.ts";
+import { alertAndRunbookMs, lostWritesOf, runRecord, type DrillResult } from "../judge/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";
 import { count, describeData, html, RECOVERY_TIME_CAVEAT, renderDocument } from "../report/index.ts";
 import { hasVerdict } from "./history.ts";
@@ -100,7 +100,7 @@ export function decideRto(results: readonly DrillResult[], { objectiveMs, percen
 
 function measuredFacts(results: readonly DrillResult[], validRuns: readonly DrillResult[]): RtoDecision["facts"] {
   const times = validRuns.map(totalRecoveryMs);
-  const lostWriteCounts = results.flatMap(({ measurements }) => measurements.writes.lost?.low ?? []);
+  const lostWriteCounts = results.flatMap((result) => lostWritesOf(result)?.low ?? []);
   const disturbedRuns = validRuns.filter(({ measurements }) => measurements.timeDisturbance !== undefined);
 
   const formatTime = (ms: number): string => (Number.isFinite(ms) ? formatProbed(ms, "up") : "no successful recovery");
@@ -138,18 +138,20 @@ export function renderRtoPage(
   const { cpus, drillbook, isolation, memoryBytes, os } = environment;
   const title = `Recovery time objective: ${firstRun.title}`;
 
+  const { application, writes } = measurements;
+  const applicationClause = application ? `, and ${application.name} takes writes and has its data` : "";
   const exceptions = header.runbook?.plan?.exceptions.map(({ how, line }) => `line ${line} ${how}`) ?? [];
   const conditions = html.terms([
     ["drill", `${drillId}, ${runRecord(firstRun).programs}, seeds ${firstRun.seed} to ${lastRun.seed}`],
     ["fault", fault.effect],
     ["runbook", runbook === null ? "none: the cluster heals itself" : `${runbook.file}, SHA-256 ${runbook.sha256}`],
     ["not run as written", exceptions.join(", ") || "nothing"],
-    ["measured", "from the fault until the cluster is steady again"],
+    ["measured", `from the fault until the cluster is steady again${applicationClause}`],
     [
       "reaction time",
       assumedReactionMs === null ? RECOVERY_TIME_CAVEAT : `${formatMs(assumedReactionMs)}, assumed and included`,
     ],
-    ["workload", `${count(measurements.writes.acknowledged)} acknowledged writes in the first run`],
+    ["workload", `${count((application ?? writes).acknowledged)} acknowledged writes in the first run`],
     ["computer", `${os}, ${cpus} CPUs, ${Math.round(memoryBytes / 2 ** 30)} GiB, nodes in ${isolation}`],
   ]);
 

@@ -58,7 +58,8 @@ function stepDifferences({ base, head }: RunPair): readonly StepDifference[] {
 /** Returns the duration of each step up to the recovery's end, summed over all machines on which the step ran. */
 function stepDurationsOf({ result, runbook }: ComparedRun): StepDuration[] {
   const lines = runbook.split("\n");
-  const recoveredAtMs = result.timeline.podServedAtMs ?? result.timeline.steadyAgainSinceMs ?? Infinity;
+  const { applicationBackAtMs, podServedAtMs, steadyAgainSinceMs } = result.timeline;
+  const recoveredAtMs = Math.max(podServedAtMs ?? steadyAgainSinceMs ?? Infinity, applicationBackAtMs ?? 0);
   const steps = (result.runbook?.steps ?? [])
     .filter(({ part, startMs }) => part === "recovery" && (startMs ?? 0) <= recoveredAtMs)
     .map((step) => ({ ...step, endMs: step.endMs && Math.min(step.endMs, recoveredAtMs) }));

@@ -1,9 +1,16 @@
 /** Writes the source text of a new drill.ts. */
+import { readFileSync } from "node:fs";
 import { hasFeature } from "../cluster/index.ts";
 import { defineDrill, runEnvOf } from "../drill/index.ts";
 import type { OfferedDisaster } from "../fault/index.ts";
 import { druid, etcd, hypershift, kind, microk8s, rke, type Platform } from "../index.ts";
-import { renderCode, renderSnapshot, snapshotPathFor, type Backup } from "../runbook/draft/index.ts";
+import {
+  proposeApplication,
+  renderCode,
+  renderSnapshot,
+  snapshotPathFor,
+  type Backup,
+} from "../runbook/draft/index.ts";
 import type { Code } from "../runbook/index.ts";
 import type { Machines } from "./choose-machines.ts";
 import type { Choice } from "./prompts.ts";
@@ -73,14 +80,18 @@ export function renderDrillModule(
   const helpers = [code, backup].flatMap((part) =>
     typeof part === "object" && part.form !== "function" ? part.form : [],
   );
+  const application = platform.value === "kind" ? proposeApplication(runbook.outline) : undefined;
   const imports = new Set(["defineDrill", platform.value, faultName, ...helpers]);
+  if (application !== undefined) imports.add("withBucket");
 
   const losesWrites = backup !== "none" || disaster.fault.drillDefaults?.recoveryPoint?.kind === "database";
   const objectives = { rto: platform.value === "etcd" ? "2m" : "5m", rpo: losesWrites ? "1h" : "0s" };
+  const cluster = `${platform.value}(${renderValue(clusterOptions(choice, pathFromDrill))})`;
   const fields = [
     `title: ${JSON.stringify(disaster.title)}`,
-    `cluster: ${platform.value}(${renderValue(clusterOptions(choice, pathFromDrill))})`,
-    `fault: ${faultName}(${renderValue(disaster.options)})`,
+    ...(application === undefined
+      ? [`cluster: ${cluster}`, `fault: ${faultName}(${renderValue(disaster.options)})`]
+      : applicationFields(application, cluster, disaster)),
     ...procedureFields(runbook, choice, members, pathFromDrill),
     `objectives: ${renderValue(objectives)}`,
   ];
@@ -93,15 +104,36 @@ export default defineDrill({
 `;
 }
 
+/** The fields `cluster`, `application` and `fault`, for the user to fill in. */
+function applicationFields(
+  { namespace = "app" }: { readonly namespace: string | undefined },
+  cluster: string,
+  { fault, name, options }: OfferedDisaster,
+): readonly string[] {
+  const template = readFileSync(new URL("templates/application.ts.txt", import.meta.url), "utf8");
+  const target = new Map([
+    ["volume-lost", `${namespace}/data`],
+    ["namespace-deleted", namespace],
+  ]).get(name);
+
+  const faultField = `fault: ${fault.name ?? fault.id}(${renderValue(target ?? options)})`;
+  return [
+    `// TODO: give kind() your application's manifests: ["FILE.yaml"].\n  cluster: withBucket(${cluster})`,
+    `application: ${template.trim().replaceAll("__NAME__", namespace)}`,
+    target === undefined ? faultField : `// TODO: check this name.\n  ${faultField}`,
+  ];
+}
+
 /** The fields `backup` and `runbook`. A Markdown runbook has a snapshot, or its own backup, in its plan. */
 function* procedureFields(
-  { code, file }: OutlinedRunbook,
+  { code, file, outline }: OutlinedRunbook,
   choice: DrillChoice,
   members: readonly string[],
   pathFromDrill: (path: string) => string,
 ): Iterable<string> {
   const { backup, platform } = choice;
-  const machines = hasFeature(platform.create(), "machines") ? members : ["workstation"];
+  const isOnMembers = hasFeature(platform.create(), "machines") && proposeApplication(outline) === undefined;
+  const machines = isOnMembers ? members : ["workstation"];
   const places = placesOfScripts(choice, machines);
   const call = (part: Code, on: string, snapshot?: string): string =>
     renderCode({ ...part, file: pathFromDrill(part.file) }, on, snapshot);

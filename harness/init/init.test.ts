@@ -158,6 +158,32 @@ test("offers the disaster of a new fault", async () => {
   expect(terminal().out()).toMatch(/--fault flooded +Water/);
 });
 
+test("drafts an application for a runbook that restores a dump", async () => {
+  const dump = sh("kubectl -n billing exec db-0 -- pg_dump app >/tmp/app.sql");
+  const restore = sh("kubectl -n billing exec -i db-0 -- psql app </tmp/app.sql");
+  write(
+    "r.md",
+    `# The database is lost\n## Backup\nOn the workstation:${dump}## Restore\nOn the workstation:${restore}`,
+  );
+
+  expect(await drillbook("init", "r.md"), terminal().out()).toBe(0);
+
+  expect(contentOf("drills/r/drill.ts")).toMatch(/application: \{\s+name: "billing"[^]*loseVolume\("billing\/data"\)/);
+  expect(parse(contentOf("r.plan.yaml"))).toMatchObject({
+    before: [{ backup: true }],
+    steps: [{ on: "the workstation" }],
+  });
+});
+
+test("drafts an application for a script that restores a namespace with Velero", async () => {
+  write("r.sh", "# The namespace was deleted.\nvelero restore create --from-backup b --include-namespaces=wiki");
+  write("b.sh", "true");
+
+  await drillbook("init", "r.sh", "--backup=b.sh");
+
+  expect(contentOf("drills/r/drill.ts")).toMatch(/application: \{[^]*deleteNamespace\("wiki"\)/);
+});
+
 test.each(PLATFORMS)("writes a short drill that loads for each disaster of $value", async (platform) => {
   const offered = disastersOf(platform.create()).filter(
     ({ needsSmallQuota }) => !needsSmallQuota || platform.smallQuota,

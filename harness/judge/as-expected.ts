@@ -3,6 +3,7 @@ import { worstOutcome, type Outcome } from "../core/index.ts";
 import type { ExpectedFailureSpec, ExpectedSpec, StepEntry } from "../ledger/index.ts";
 import { CHECKS } from "./checks/index.ts";
 import type { Gap } from "./gaps.ts";
+import { isAboutDeadService, isAboutLostData } from "./gravity.ts";
 import type { ExpectedResult, Finding } from "./result.ts";
 import { couldNotRun, type StoppingStep } from "./evidence.ts";
 
@@ -29,9 +30,11 @@ export function asExpected(expected: ExpectedSpec, run: JudgedRun): ExpectedResu
 
   const { findings, gapsOf, reasons, stop } = run;
   const expectsFailure = ({ checkId }: Finding): boolean => expected.findings.includes(checkId);
-  const mayFail = (finding: Finding): boolean =>
-    expectsFailure(finding) || expected.mayAlsoFail.includes(finding.checkId);
   const failures = findings.filter(({ outcome }) => outcome === "failed");
+  const mayFail = (finding: Finding): boolean =>
+    expectsFailure(finding) ||
+    expected.mayAlsoFail.includes(finding.checkId) ||
+    isConsequence(finding, failures.filter(expectsFailure));
   const expectedFailures = failures.filter(mayFail);
   const isRunValid = reasons.length === 0;
 
@@ -101,7 +104,15 @@ export function asExpected(expected: ExpectedSpec, run: JudgedRun): ExpectedResu
   return { ...result, asExpected: true, countsAs: "passed", details: [summary, ...furtherFailures] };
 }
 
-function describeFurtherFailure({ checkId }: Finding, { mayAlsoFailBecause }: ExpectedFailureSpec): string {
+/** An application that stays down is no further failure where the cluster is down or its data is lost. */
+function isConsequence({ reason }: Finding, causes: readonly Finding[]): boolean {
+  return reason === "stays-down" && causes.some((cause) => isAboutDeadService(cause) || isAboutLostData(cause));
+}
+
+function describeFurtherFailure({ checkId }: Finding, expected: ExpectedFailureSpec): string {
+  const { mayAlsoFail, mayAlsoFailBecause } = expected;
+  if (!mayAlsoFail.includes(checkId)) return `${checkId} failed as a consequence.`;
+
   const reason = mayAlsoFailBecause?.[checkId];
   return `${checkId} also failed, as the drill allows${reason === undefined ? "" : `: ${reason}`}.`;
 }

@@ -49,6 +49,7 @@ export interface DrillFacts {
   };
   readonly service: readonly PromisedService[] | null;
   readonly userChecks?: readonly string[];
+  readonly hasApplication?: boolean;
   /** Set on a kubeadm control plane. */
   readonly kubernetesWithinMs?: number | undefined;
   /** Set where the shop has objects and no pods. */

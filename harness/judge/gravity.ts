@@ -3,6 +3,7 @@ import type { CheckId } from "../ledger/index.ts";
 import type { DrillResult, Finding } from "./result.ts";
 
 const LOST_DATA: readonly CheckId[] = [
+  "application-data-kept",
   "acknowledged-writes-kept",
   "loss-within-objective",
   "second-start-harmless",
@@ -15,6 +16,7 @@ const DEAD_SERVICE: readonly CheckId[] = [
   "converged",
   "new-pods-run",
   "services-routed",
+  "application-answers",
   "survives-rolling-restart",
   "every-member-writes",
 ];
@@ -54,14 +56,19 @@ export function isAboutDeadService({ checkId }: Finding): boolean {
   return DEAD_SERVICE.includes(checkId);
 }
 
+type Flaw = "lost-data" | "dead-service" | "new-volume";
+
 /**
  * Why a cluster that became healthy again has not recovered all the same, so that its time is no recovery time.
  * Undefined if it has recovered, or never became healthy.
  */
-export function flawOfRecovery({ findings, measurements }: DrillResult): "lost-data" | "dead-service" | undefined {
+export function flawOfRecovery({ findings, measurements }: DrillResult): Flaw | undefined {
   if (measurements.recoveryTimeMs.high === null) return undefined;
 
   const failures = findings.filter(({ isExcused, outcome }) => outcome === "failed" || isExcused);
   if (failures.some(isAboutLostData)) return "lost-data";
-  return failures.some(isAboutDeadService) ? "dead-service" : undefined;
+  if (failures.some(isAboutDeadService) || findings.some(({ reason }) => reason === "stays-down")) {
+    return "dead-service";
+  }
+  return findings.some(({ reason }) => reason === "new-volume") ? "new-volume" : undefined;
 }

@@ -3,7 +3,7 @@
  * result, byte for byte.
  */
 import { worstOutcome, type Outcome } from "../core/index.ts";
-import type { Ledger, StepEntry } from "../ledger/index.ts";
+import type { CheckSpec, Ledger, StepEntry } from "../ledger/index.ts";
 import {
   backupStartOf,
   loadStatsPerPhase,
@@ -12,6 +12,7 @@ import {
   replayPreFaultProbes,
   timeSpent,
 } from "../measure/index.ts";
+import { applicationFiguresOf } from "./application-audit.ts";
 import { asExpected, type Reason } from "./as-expected.ts";
 import { blockedDestinationsOf } from "./blocked-requests.ts";
 import { explainFailure } from "./causes.ts";
@@ -109,6 +110,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
       ...dataBytesOf(evidence),
       ...backupAgeOf(evidence),
       ...(downtime && { downtime }),
+      ...applicationFiguresOf(evidence),
       laterOutages: recovery.laterOutages,
       maxLoopLagMs: longestLagMs(evidence),
       timeSpentMs: timeSpent(ledger.entries, header.spec, timeline),
@@ -162,18 +164,30 @@ function objectivesOf(evidence: Evidence): DrillResult["objectives"] {
   const { control, objectives } = evidence.spec;
   if (control.kind !== "none") return [];
 
-  const isMet = (id: "recovery-time-within-objective" | "loss-within-objective"): boolean | null => {
-    const { outcome } = applyCheck({ id }, evidence);
-    if (outcome === "passed") return true;
-    return outcome === "failed" ? false : null;
+  const isMet = (...checks: readonly CheckSpec[]): boolean | null => {
+    const outcomes = checks.map((check) => applyCheck(check, evidence).outcome);
+    if (outcomes.includes("failed")) return false;
+    return outcomes.every((outcome) => outcome === "passed") ? true : null;
   };
 
   const { recoveryTimeMs } = evidence.recovery;
-  const { lostTimeMs } = evidence.audit.totals;
+  const isRtoMet = isMet({ id: "recovery-time-within-objective" });
+  const applicationChecks = evidence.spec.checks.filter(({ id }) => id === "application-data-kept");
+  const isRpoMet = isMet({ id: "loss-within-objective" }, ...applicationChecks);
   return [
-    { id: "rto", limit: objectives.rtoMs, measured: recoveryTimeMs.high, met: isMet("recovery-time-within-objective") },
-    { id: "rpo", limit: objectives.rpoMs, measured: lostTimeMs, met: isMet("loss-within-objective") },
+    { id: "rto", limit: objectives.rtoMs, measured: recoveryTimeMs.high, met: isRtoMet },
+    { id: "rpo", limit: objectives.rpoMs, measured: longestLossMs(evidence), met: isRpoMet },
   ];
+}
+
+/** The store's or the application's, whichever is longer. Null unless both are known. */
+function longestLossMs(evidence: Evidence): number | null {
+  const storeMs = evidence.audit.totals.lostTimeMs;
+  const { application } = applicationFiguresOf(evidence);
+  if (application === undefined) return storeMs;
+
+  const applicationMs = application.lost?.timeMs ?? null;
+  return storeMs === null || applicationMs === null ? null : Math.max(storeMs, applicationMs);
 }
 
 /** Finds problems outside the checks that prevent a pass. A drill cannot turn these rules off. */

@@ -333,6 +333,8 @@ test("lets a failed check explain only the gaps that it declares", () => {
     "survives-rolling-restart",
     "read-back-complete",
     ...KUBERNETES_CHECK_IDS,
+    "application-data-kept",
+    "application-answers",
   ]);
   const others = (Object.keys(CHECKS) as CheckId[]).filter((id) => !explaining.has(id));
 

@@ -7,6 +7,7 @@ import { STATE_IDS } from "../explain/index.ts";
 import { OUTCOMES_WORST_FIRST } from "../core/index.ts";
 import { checkId, CONTROLS, ENTRY_SCHEMAS, environment, RUNBOOK_KINDS, store, type Infer } from "../ledger/index.ts";
 import {
+  DOWNTIME,
   DOWNTIMES,
   LOAD_PHASE_STATS,
   RECOVERY_PART,
@@ -94,6 +95,30 @@ const writeTotals = z.strictObject({
  */
 export type WriteTotals = Infer<typeof writeTotals>;
 
+const application = z.strictObject({
+  name: text,
+  acknowledged: count,
+  /** The writes that threw or timed out. They never count as lost. */
+  unknown: count,
+  /** How many ids it had before the first write. */
+  earlierIds: count,
+  /** Null if it could not be read after the recovery. */
+  lost: z
+    .strictObject({
+      writes: count,
+      /** Those of them that no RPO excuses. */
+      guaranteedWrites: count,
+      earlierIds: count,
+      /** From the oldest lost write to the fault, or to the newest if that is later. Null if earlier ids are lost. */
+      timeMs: ms.nullable(),
+    })
+    .nullable(),
+  /** It took no write. Counted until the checks end. */
+  downtime: DOWNTIME,
+});
+/** The figures of the user's application. */
+export type ApplicationResult = Infer<typeof application>;
+
 const change = z.strictObject({
   subject: z.enum(["file", "process", "setting", "unit", "cluster", "object"]),
   /** A start is `added`, and a stop `removed`. `none`: a file was rewritten with the same contents. */
@@ -143,9 +168,19 @@ const finding = z.strictObject({
    * - `lost-writes`: writes of the clients that had to survive are lost.
    * - `lost-at-restart`: the lost writes had survived the recovery.
    * - `revision-went-back`: watches wait for a revision that the store has not reached again.
+   * - `stays-down`: an application that served before the fault no longer does.
+   * - `new-volume`: a claim has lost its volume, and nothing shows that its data is back.
    */
   reason: z.exactOptional(
-    z.enum(["host-overloaded", "cut-short", "lost-writes", "lost-at-restart", "revision-went-back"]),
+    z.enum([
+      "host-overloaded",
+      "cut-short",
+      "lost-writes",
+      "lost-at-restart",
+      "revision-went-back",
+      "stays-down",
+      "new-volume",
+    ]),
   ),
   /** Set if the check had failed, and is inconclusive because the runbook may not be the cause. */
   isExcused: z.exactOptional(z.literal(true)),
@@ -299,6 +334,8 @@ const DRILL_RESULT_SCHEMA = z.strictObject({
     backupAgeMs: z.exactOptional(ms),
     /** On kubeadm: from the clients' start until the checks end. The drill's own reboot comes later. */
     downtime: z.exactOptional(DOWNTIMES),
+    /** Omitted unless the drill has an `application`. `writes` then still has the store's. */
+    application: z.exactOptional(application),
     /** How many times the cluster failed again after it had become steady. */
     laterOutages: count,
     maxLoopLagMs: ms.nullable(),

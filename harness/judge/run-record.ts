@@ -47,6 +47,7 @@ export const RUN_RECORD = z.object({
   isTimeDisturbed: z.boolean().optional(),
   /** The recovery time objective. */
   rtoMs: ms.nullish(),
+  /** The application's if the drill has one, and otherwise the store's. */
   lostWrites: z.object({ low: count, high: count }).nullable(),
   /** These five are as in result.json. */
   interruption: INTERRUPTION.optional(),
@@ -113,7 +114,7 @@ export function runRecord(
     recoveryTimeMs: isTimeReliable ? recoveryTimeOf(result) : null,
     ...(isTimeDisturbed && { isTimeDisturbed }),
     rtoMs: result.objectives.find(({ id }) => id === "rto")?.limit ?? null,
-    lostWrites: measurements.writes.lost,
+    lostWrites: lostWritesOf(result),
     writesPerSecond: measurements.writesPerSecond,
     ...(measurements.dataBytes !== undefined && { dataBytes: measurements.dataBytes }),
     ...(measurements.backupAgeMs !== undefined && { backupAgeMs: measurements.backupAgeMs }),
@@ -122,6 +123,15 @@ export function runRecord(
     ...alertAndRunbookMs(result),
     durationMs: Math.round(Object.values(measurements.timeSpentMs).reduce((sum, part) => sum + part)),
   };
+}
+
+/** The loss that trends and comparisons follow: the application's rows, or else the store's writes. Null if not known. */
+export function lostWritesOf({ measurements: { application, writes } }: DrillResult): RunRecord["lostWrites"] {
+  if (application === undefined) return writes.lost;
+  if (application.lost === null) return null;
+
+  const lostCount = application.lost.writes + application.lost.earlierIds;
+  return { low: lostCount, high: lostCount };
 }
 
 /** A cluster that is healthy without its data has not recovered, and its time must enter no trend. */

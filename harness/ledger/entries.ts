@@ -3,6 +3,7 @@
  * Unknown values are null. Plain `text` is private; privacy.ts has the marks for the rest.
  */
 import { z } from "zod";
+import { APPLICATION_ENTRIES } from "./application-entries.ts";
 import { BACKUP_ENTRIES } from "./backup-entries.ts";
 import { MACHINE_ENTRIES } from "./machine-entries.ts";
 import { FILE_ENTRIES } from "./file-entries.ts";
@@ -14,6 +15,7 @@ import {
   id,
   KUBERNETES_CHECK_IDS,
   memberStatus,
+  readBackPass,
   stateHash,
   taggedSchemas,
   text,
@@ -85,7 +87,6 @@ const outcome = z.enum(["acknowledged", "refused", "unknown"]);
 /** The outcome of an operation. `unknown` means that the store may or may not have applied it. */
 export type OperationOutcome = Infer<typeof outcome>;
 
-const readBackPass = z.enum(["after-convergence", "after-restart"]);
 /** Which of the two read-backs of all keys: the one after the recovery, or the one after the rolling restart. */
 export type ReadBackPass = Infer<typeof readBackPass>;
 
@@ -278,6 +279,7 @@ const PER_CLUSTER_ENTRIES = taggedSchemas("kind", { atMs })({
 /** One schema for each kind of ledger entry, i.e. of line in ledger.ndjson. */
 export const ENTRY_SCHEMAS = {
   ...PER_CLUSTER_ENTRIES,
+  ...APPLICATION_ENTRIES,
   ...BACKUP_ENTRIES,
   ...MACHINE_ENTRIES,
   ...PERSON_ENTRIES,

@@ -50,6 +50,9 @@ const PARAMETERS = taggedSchemas("id")({
     KubernetesCheckId,
     { withinMs: typeof durationMs }
   >),
+  /** The least time after the runbook's end that the application gets. It also gets until the RTO. */
+  "application-data-kept": { withinMs: durationMs },
+  "application-answers": { withinMs: durationMs },
   /** The `unit` of steps after which `--interrupt` stops the runbook and follows it again from the top. */
   "second-start-harmless": { afterUnit: id },
   /** The names of the checks in the drill's `verify`. */
@@ -266,6 +269,8 @@ const spec = z.strictObject({
   allowOutside: z.literal(true).exactOptional(),
   /** Whether the machines are those of the user's site, or the defaults. Unset if the platform takes no site. */
   hasOwnSite: z.boolean().exactOptional(),
+  /** The name of the user's application, if the drill has one. */
+  application: authored.exactOptional(),
   /** What the platform has in place of the real thing. Older ledgers do not say. */
   standIns: z.array(authored).exactOptional(),
   /** What the user's site says, and the drill has left out. */

@@ -41,6 +41,8 @@ export const id = z.int().nonnegative();
 /** A 64-bit revision, id or hash as a decimal string, because it can exceed 2^53. */
 export const decimal = marked(text.regex(/^\d+$/, "must be a decimal number in a string"), "safe");
 
+export const readBackPass = z.enum(["after-convergence", "after-restart"]);
+
 /** The checks that observe a kubeadm cluster's nodes and API. */
 export const KUBERNETES_CHECK_IDS = [
   "new-pods-run",

@@ -72,6 +72,12 @@ export interface MachineDriver {
    * @throws DrillError `harness` if the machine is switched off.
    */
   commandPrefix?(environment: Readonly<Record<string, string>>): readonly string[];
+  /**
+   * Returns the command prefix that runs a program of the host in the machine's network, unseen by the machine's processes.
+   * Absent on kind's nodes.
+   * @throws DrillError `harness` if the machine is switched off.
+   */
+  networkPrefix?(): readonly string[];
   /** Opens a root shell that keeps its working directory and variables from one block of commands to the next. */
   openSession(environment: Readonly<Record<string, string>>, options?: SessionOptions): Promise<ShellSession>;
 }
@@ -86,12 +92,6 @@ export interface SessionOptions {
 /** The driver of a machine that can run a member. It also controls its power, network and services. */
 export interface NodeDriver extends MachineDriver {
   readonly network: NodeNetwork;
-  /**
-   * Returns the command prefix that runs a program of the host in the machine's network, unseen by the machine's processes.
-   * Absent on kind.
-   * @throws DrillError `harness` if the machine is switched off.
-   */
-  networkPrefix?(): readonly string[];
   /** Returns how the host reaches the machine's Docker engine. Null if there is no engine or the machine is deleted. */
   engine(): EngineAddress | null;
   /** Moves what an absolute path leads to off the machine and stores it under the given name until the run ends. */

@@ -82,7 +82,12 @@ export function backupSteps(ledger: Ledger): readonly StepEntry[] {
     return unseenOrigin(ledger, writers) ?? writers;
   }
 
-  const declared = entriesOf(ledger, "step").filter(({ backup, startMs }) => backup && startMs !== null);
+  return declaredBackupSteps(entriesOf(ledger, "step"));
+}
+
+/** Those that the drill declares as its backup. With `earlierBackup`, their second run. */
+export function declaredBackupSteps(steps: readonly StepEntry[]): readonly StepEntry[] {
+  const declared = steps.filter(({ backup, startMs }) => backup && startMs !== null);
   return declared.some(({ repeated }) => repeated) ? declared.filter(({ repeated }) => repeated) : declared;
 }
 

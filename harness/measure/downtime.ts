@@ -5,7 +5,7 @@ import { loopLag } from "./blind-spots.ts";
 
 export const APPLICATION_PROBE: ProbeSchedule = { periodMs: 500, timeoutMs: 2000 };
 
-const DOWNTIME = z.strictObject({
+export const DOWNTIME = z.strictObject({
   /** The sum of all outages, each from the first request that failed to the next that was served. */
   totalMs: z.number(),
   /** True if it was still down when the checks ended. */
@@ -35,11 +35,26 @@ export function measureDowntime(ledger: Ledger): Infer<typeof DOWNTIMES> | undef
   return { application: downtimeOf(requests), controlPlane: downtimeOf(writes) };
 }
 
-/** The requests to the application as they were sent, except failures that a stall of the harness could explain. */
+/** The requests to the shop. */
 export function applicationProbesOf(ledger: Ledger): readonly Probe[] {
+  return withoutStalls(entriesOf(ledger, "application-probe"), ledger);
+}
+
+/** The writes to the user's application, up to the drill's own reboot. */
+export function applicationWritesOf(ledger: Ledger): readonly Probe[] {
+  const rebootAtMs = entriesOf(ledger, "phase").find(({ phase }) => phase === "rolling-restart")?.atMs ?? Infinity;
+  const writes = entriesOf(ledger, "application-write")
+    .filter(({ sentAtMs }) => sentAtMs < rebootAtMs)
+    .map(({ atMs, outcome, sentAtMs }) => ({ atMs, sentAtMs, ok: outcome === "acknowledged" }));
+
+  return withoutStalls(writes, ledger);
+}
+
+/** The requests as they were sent, except failures that a stall of the harness could explain. */
+function withoutStalls(requests: readonly (Probe & { readonly atMs: number })[], ledger: Ledger): readonly Probe[] {
   const stalls = entriesOf(ledger, "loop-lag").filter(({ maxLagMs }) => maxLagMs > APPLICATION_PROBE.timeoutMs / 2);
 
-  return entriesOf(ledger, "application-probe")
+  return requests
     .filter(
       ({ atMs, ok, sentAtMs }) => ok || loopLag(stalls, "drill", { fromMs: sentAtMs, untilMs: atMs }).maxMs === null,
     )
@@ -50,7 +65,7 @@ function bySendTime(a: Probe, b: Probe): number {
   return a.sentAtMs - b.sentAtMs;
 }
 
-function downtimeOf(probes: readonly Probe[]): Downtime {
+export function downtimeOf(probes: readonly Probe[]): Downtime {
   const servingNodes = new Set(probes.map(({ node }) => node));
   let previousMs = 0;
   let totalMs = 0;

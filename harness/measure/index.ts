@@ -1,5 +1,6 @@
 /** Derives durations from a ledger. Pure: no clock or network. */
 export * from "./alert.ts";
+export * from "./application.ts";
 export * from "./backups.ts";
 export * from "./blind-spots.ts";
 export * from "./cluster.ts";

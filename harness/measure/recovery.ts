@@ -1,6 +1,7 @@
 /** Measures the recovery: its timeline, its duration, and where the time went. */
 import { z } from "zod";
 import { entriesOf, wasServed, type Infer, type Ledger, type LedgerEntry } from "../ledger/index.ts";
+import { applicationHistoryOf, applicationReturnOf } from "./application.ts";
 import { nodeInfosOf, type NodeInfo } from "./cluster.ts";
 import type { Hold, HoldGap } from "./hold.ts";
 import { lastChangeOf } from "./last-change.ts";
@@ -57,11 +58,12 @@ export function measureRecovery(ledger: Ledger): Recovery {
 
   // The probes slow down on purpose while the drill waits for a person.
   const hold = waitEntries.some(({ kind }) => kind === "paused") ? undefined : tracker.hold();
-  const timeline = withHold(timelineOf(ledger, waitEntries, { injectedAtMs, changedAtMs }, status), hold);
+  const clusterTimeline = withHold(timelineOf(ledger, waitEntries, { injectedAtMs, changedAtMs }, status), hold);
+  const { timeline, applicationDownAtMs } = withApplication(clusterTimeline, ledger, waitEntries);
 
   // The lower bound is the send time of the last failed probe, when the cluster was certainly still down.
   const noPodAtMs = (newPodOf(waitEntries)?.lowMs ?? -Infinity) - podRequestDelayMs(ledger, timeline, status);
-  const lastDownAtMs = Math.max(status.earliestSteadyAtMs, noPodAtMs);
+  const lastDownAtMs = Math.max(status.earliestSteadyAtMs, noPodAtMs, applicationDownAtMs);
   const recoveredAtMs = recoveredAtMsOf(timeline);
   const faultAtMs = timeline.tookEffectAtMs ?? injectedAtMs;
   const sinceFaultMs = (atMs: number): number => toMicroseconds(Math.max(0, atMs - faultAtMs)) / 1000;
@@ -89,6 +91,18 @@ export function measureRecovery(ledger: Ledger): Recovery {
 function withHold(timeline: Timeline, hold: Hold | undefined): Timeline {
   const hasRestarted = hold?.isComplete === true && hold.sinceMs > (timeline.steadyAgainSinceMs ?? Infinity);
   return hasRestarted ? { ...timeline, holdRestartedAtMs: hold.sinceMs } : timeline;
+}
+
+/** Adds when the user's application was back, and says when it was last seen down. */
+function withApplication(
+  timeline: Timeline,
+  { entries, header: { spec } }: Ledger,
+  waitEntries: readonly LedgerEntry[],
+): { readonly timeline: Timeline; readonly applicationDownAtMs: number } {
+  if (spec.application === undefined) return { timeline, applicationDownAtMs: -Infinity };
+
+  const { highMs, lowMs } = applicationReturnOf(waitEntries, applicationHistoryOf(entries, spec));
+  return { timeline: { ...timeline, applicationBackAtMs: highMs }, applicationDownAtMs: lowMs };
 }
 
 /** The gap that has left a hold incomplete. */
@@ -203,6 +217,7 @@ export function firstFailureAtMs(
   for (const entry of entries) {
     const isFailure =
       (entry.kind === "operation" && !wasServed(entry)) ||
+      (entry.kind === "application-write" && entry.outcome === "unknown") ||
       (entry.kind === "service-probe" && entry.ok === false && !spareNodes.has(entry.node));
     if (!isFailure || entry.sentAtMs < injectedAtMs) continue;
     if (earliestSentAtMs === null || entry.sentAtMs < earliestSentAtMs) earliestSentAtMs = entry.sentAtMs;

@@ -23,12 +23,23 @@ export const TIMELINE = z.strictObject({
   holdRestartedAtMs: ms.exactOptional(),
   /** On kubeadm: when a new pod served, or null if none did. The recovery lasts until then. */
   podServedAtMs: ms.nullable().exactOptional(),
+  /** From when on the user's application took writes and had its data, or null. The recovery lasts until then, too. */
+  applicationBackAtMs: ms.nullable().exactOptional(),
 });
 
 export type Timeline = Infer<typeof TIMELINE>;
 
 export const RECOVERY_PART = z.strictObject({
-  part: z.enum(["visible-after", "detection", "reaction", "runbook", "until-fault-ends", "settling", "new-pod"]),
+  part: z.enum([
+    "visible-after",
+    "detection",
+    "reaction",
+    "runbook",
+    "until-fault-ends",
+    "settling",
+    "new-pod",
+    "application",
+  ]),
   durationMs: ms,
   /** A per-step breakdown, for the runbook phase only. A null id is time between steps. */
   steps: z.array(z.strictObject({ id: z.string().nullable(), line: z.int().positive().nullable(), durationMs: ms })),
@@ -37,10 +48,15 @@ export const RECOVERY_PART = z.strictObject({
 export type RecoveryPart = Infer<typeof RECOVERY_PART>;
 
 export function recoveredAtMsOf(timeline: Timeline): number | null {
-  const { holdRestartedAtMs, podServedAtMs = -Infinity, steadyAgainSinceMs } = timeline;
-  if (steadyAgainSinceMs === null || podServedAtMs === null) return null;
+  const {
+    applicationBackAtMs = -Infinity,
+    holdRestartedAtMs,
+    podServedAtMs = -Infinity,
+    steadyAgainSinceMs,
+  } = timeline;
+  if (steadyAgainSinceMs === null || podServedAtMs === null || applicationBackAtMs === null) return null;
 
-  return Math.max(holdRestartedAtMs ?? steadyAgainSinceMs, podServedAtMs);
+  return Math.max(holdRestartedAtMs ?? steadyAgainSinceMs, podServedAtMs, applicationBackAtMs);
 }
 
 /** Converts to whole microseconds, so that durations add up without rounding errors. */
@@ -64,6 +80,7 @@ export function recoveryParts(timeline: Timeline, steps: readonly StepEntry[] = 
     ["until-fault-ends", timeline.runbookStartedAtMs === null ? timeline.faultEndedAtMs : null],
     ["settling", timeline.holdRestartedAtMs ?? timeline.steadyAgainSinceMs],
     ["new-pod", timeline.podServedAtMs ?? null],
+    ["application", timeline.applicationBackAtMs ?? null],
   ]);
 
   const parts: RecoveryPart[] = [];

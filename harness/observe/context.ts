@@ -5,6 +5,7 @@ import type { DrillSpec, LedgerFeed, MemberStatus, Recorder } from "../ledger/in
 import type { MachineDriver } from "../machine/index.ts";
 import { memberNodes, startingNodes, type NodeInfo } from "../measure/index.ts";
 import type { ClusterNode, ClusterSettings, StatusOptions } from "../store/index.ts";
+import type { Application } from "./application/application.ts";
 import type { FileLog } from "./files/file-log.ts";
 import type { UserCheck } from "./user-checks/user-check.ts";
 
@@ -29,6 +30,9 @@ export interface ObserverContext extends WatchContext {
 interface ObservedDrill {
   readonly platform: Platform;
   readonly runbook: string | null;
+  readonly application?: Application;
+  readonly file?: string;
+  readonly case: string | null;
   readonly mayDelete?: readonly string[];
   readonly verify?: readonly UserCheck[];
 }

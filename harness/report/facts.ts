@@ -1,7 +1,16 @@
 /** A report's table of measurements. */
 import { formatLimit, formatProbed } from "../core/index.ts";
 import type { Downtime, DrillResult, Finding, LoadPhase, ObjectiveResult, RecoveryPart } from "../judge/index.ts";
-import { count, describeData, formatRecoveryTime, seconds, UNKNOWN_TEXT } from "./format.ts";
+import { entriesOf, type Ledger } from "../ledger/index.ts";
+import {
+  count,
+  describeApplicationLoss,
+  describeData,
+  formatRecoveryTime,
+  seconds,
+  toStore,
+  UNKNOWN_TEXT,
+} from "./format.ts";
 import { describeFlawedRecovery } from "./objectives.ts";
 import { stepDurationMs } from "./steps.ts";
 
@@ -22,6 +31,7 @@ const RECOVERY_PART_LABELS: Readonly<Record<RecoveryPart["part"], string>> = {
   "until-fault-ends": "wait for the fault to end",
   settling: "settling",
   "new-pod": "new pod",
+  application: "application",
 };
 
 export function factsOf(result: DrillResult): readonly Fact[] {
@@ -31,7 +41,7 @@ export function factsOf(result: DrillResult): readonly Fact[] {
     ...downtimeFacts(result),
     ...reactionFacts(result),
     { label: "data", value: describeData({ ...result, ...measurements }), isInVerdict: startBackup !== undefined },
-    { label: "acknowledged writes lost", value: `${describeLostWriteCounts(result)}${objectiveNote(result, "rpo")}` },
+    ...lossFacts(result),
     {
       label: "other writes",
       value: `${count(measurements.writes.refused)} refused; ${describeUnansweredWrites(result)}`,
@@ -57,6 +67,15 @@ export function standInFacts(standIns: readonly string[] | undefined): readonly 
   return [{ label: "stood in", value, isInVerdict: true }];
 }
 
+/** The type of a volume decides whether a backup tool such as Velero saves its files. */
+export function volumeFacts(ledger: Ledger): readonly Fact[] {
+  const claims = entriesOf(ledger, "volumes")[0]?.claims ?? [];
+  if (claims.length === 0) return [];
+
+  const value = claims.map(({ name, type }) => `${name} (${type})`).join(", ");
+  return [{ label: "volumes", value, isInVerdict: true }];
+}
+
 function recoveryFacts(result: DrillResult): readonly Fact[] {
   const { measurements, timeline } = result;
   const facts: Fact[] = [];
@@ -70,7 +89,9 @@ function recoveryFacts(result: DrillResult): readonly Fact[] {
     facts.push({ label: "control plane healthy", value: formatProbed(Math.max(0, steadyMs), "up") });
   }
 
-  facts.push({ label: waitsForPod ? "a new pod serves" : "full recovery", value: describeRecoveryTime(result) });
+  const isPodLast = waitsForPod && measurements.application === undefined;
+  facts.push({ label: isPodLast ? "a new pod serves" : "full recovery", value: describeRecoveryTime(result) });
+  facts.push(...applicationFacts(result));
 
   const runbookEndMs = timeAfterFaultMs(timeline.runbookEndedAtMs, timeline);
   if (runbookEndMs !== undefined) {
@@ -86,6 +107,14 @@ function recoveryFacts(result: DrillResult): readonly Fact[] {
   );
   if (phases.length > 0) facts.push({ label: "time by phase", value: phases.join(" + ") });
   return facts;
+}
+
+function applicationFacts({ measurements: { application }, timeline }: DrillResult): readonly Fact[] {
+  const backMs = timeAfterFaultMs(timeline.applicationBackAtMs ?? null, timeline);
+  if (application === undefined || backMs === undefined || backMs <= 0) return [];
+
+  const value = `${application.name} took writes and had its data ${formatProbed(backMs, "up")} after the fault`;
+  return [{ label: "application", value, isInVerdict: true }];
 }
 
 /** The time from when the fault took effect until `atMs`. Undefined if either did not happen. */
@@ -107,12 +136,15 @@ function describeRecoveryTime(result: DrillResult): string {
   return `${text}${objectiveNote(result, "rto")}${caveat}`;
 }
 
-function downtimeFacts({ measurements: { downtime } }: DrillResult): readonly Fact[] {
+function downtimeFacts({ measurements: { application, downtime } }: DrillResult): readonly Fact[] {
   if (downtime === undefined) return [];
 
-  const { application, controlPlane } = downtime;
-  const value = `application ${describeDowntime(application)}; control plane's API ${describeDowntime(controlPlane)}`;
-  return [{ label: "downtime", value, isInVerdict: true }];
+  const parts = [
+    ...(application ? [`${application.name} ${describeDowntime(application.downtime)}`] : []),
+    `Drillbook's shop ${describeDowntime(downtime.application)}`,
+    `control plane's API ${describeDowntime(downtime.controlPlane)}`,
+  ];
+  return [{ label: "downtime", value: parts.join("; "), isInVerdict: true }];
 }
 
 function describeDowntime({ isOngoing, totalMs }: Downtime): string {
@@ -159,6 +191,17 @@ function objectiveNote({ objectives }: DrillResult, id: ObjectiveResult["id"]): 
   const name = `${id.toUpperCase()} ${limit === null ? "none" : formatLimit(limit)}`;
   if (met === null) return ` (${name}: not decided)`;
   return ` (${name}: ${met ? "met" : "missed"})`;
+}
+
+/** The RPO covers both the store and the application, and stands beside the first. */
+function lossFacts(result: DrillResult): readonly Fact[] {
+  const { application } = result.measurements;
+  const ofStore = { label: `acknowledged writes${toStore(result)} lost`, value: describeLostWriteCounts(result) };
+  const facts = application
+    ? [{ label: "data loss", value: describeApplicationLoss(application) }, ofStore]
+    : [ofStore];
+
+  return facts.map((fact, index) => (index > 0 ? fact : { ...fact, value: fact.value + objectiveNote(result, "rpo") }));
 }
 
 function describeLostWriteCounts({ measurements: { writes } }: DrillResult): string {

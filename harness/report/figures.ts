@@ -1,9 +1,9 @@
 /** The recovery time and the lost writes in words. A failed run has them only in its table. */
-import { formatProbed } from "../core/index.ts";
-import { flawOfRecovery, type DrillResult } from "../judge/index.ts";
+import { formatProbed, plural } from "../core/index.ts";
+import { flawOfRecovery, type ApplicationResult, type DrillResult } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../ledger/index.ts";
 import { timeAfterFaultMs, unreliableTimeNote } from "./facts.ts";
-import { count, formatUpperBound } from "./format.ts";
+import { count, formatUpperBound, toStore } from "./format.ts";
 import { isRecoveryUndecided } from "./objectives.ts";
 
 /** The first sentence is the headline of a pass. */
@@ -48,12 +48,14 @@ function describeMissingRecovery(result: DrillResult): readonly string[] {
   const unsteadyState = isRecoveryUndecided(result)
     ? "The recovery was not confirmed"
     : "The cluster had not recovered";
-  const state = result.timeline.steadyAgainSinceMs === null ? unsteadyState : "No new pod served";
+  const { applicationBackAtMs, steadyAgainSinceMs } = result.timeline;
+  const steadyState = applicationBackAtMs === null ? "The application was not back" : "No new pod served";
+  const state = steadyAgainSinceMs === null ? unsteadyState : steadyState;
   return [`${state} after ${formatProbed(low, "down")}.`];
 }
 
 /** Says nothing if the first write came too close to the recovery for the probes to tell them apart. */
-function describeFirstWrite(ledger: Ledger, { measurements, timeline }: DrillResult): readonly string[] {
+function describeFirstWrite(ledger: Ledger, { measurements, storeProgram, timeline }: DrillResult): readonly string[] {
   const writableMs = timeAfterFaultMs(timeline.firstServiceAtMs, timeline);
   if (writableMs === undefined || writableMs >= (measurements.recoveryTimeMs.low ?? 0)) return [];
 
@@ -61,19 +63,32 @@ function describeFirstWrite(ledger: Ledger, { measurements, timeline }: DrillRes
   const firstWriteMs = timeline.firstServiceAtMs ?? Infinity;
   if (entriesOf(ledger, "own-restart").some(({ atMs, hasHealed }) => !hasHealed && firstWriteMs <= atMs)) return [];
 
-  return [`Writes were possible after ${formatProbed(writableMs, "up")}.`];
+  const whose = measurements.application === undefined ? "" : ` to ${storeProgram}`;
+  return [`Writes${whose} were possible after ${formatProbed(writableMs, "up")}.`];
 }
 
 /** Continues "lost". Undefined if the loss is not known. */
-function describeLoss({ header }: Ledger, { measurements }: DrillResult): string | undefined {
-  const { lost, lostGuaranteed } = measurements.writes;
-  if (lost === null) return undefined;
-  if (lost.low === 0) return "no acknowledged write";
+function describeLoss({ header }: Ledger, result: DrillResult): string | undefined {
+  const { application, writes } = result.measurements;
+  if (application !== undefined) return describeLostRows(application);
 
-  const noun = lost.low === 1 ? "write" : "writes";
+  const { lost, lostGuaranteed } = writes;
+  if (lost === null) return undefined;
+  if (lost.low === 0) return `no acknowledged write${toStore(result)}`;
+
+  const noun = (lost.low === 1 ? "write" : "writes") + toStore(result);
   if (lostGuaranteed?.low !== 0) return `${count(lost.low)} acknowledged ${noun}`;
 
   return header.spec.recoveryPoint.kind === "backup"
     ? `${count(lost.low)} ${noun} made after the backup`
     : `${count(lost.low)} acknowledged ${noun}, as the recovery point allows`;
+}
+
+/** Continues "lost". The verdict's table also has the store's writes. */
+function describeLostRows({ lost, name }: ApplicationResult): string | undefined {
+  if (lost === null) return undefined;
+  if (lost.guaranteedWrites + lost.earlierIds > 0) return `${plural(lost.writes + lost.earlierIds, "row")} of ${name}`;
+  if (lost.writes === 0) return `no acknowledged write to ${name}`;
+
+  return `${plural(lost.writes, "write")} to ${name} made after the backup`;
 }

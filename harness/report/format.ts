@@ -1,6 +1,6 @@
 /** Phrases and number formats that all reports share. */
 import { formatAge, formatBytes, formatProbed, formatProbedRange, type Outcome, type Rounding } from "../core/index.ts";
-import type { DrillResult, RecoveryTime, RunRecord, TimeSpent } from "../judge/index.ts";
+import type { ApplicationResult, DrillResult, RecoveryTime, RunRecord, TimeSpent } from "../judge/index.ts";
 
 /** The caveat shown with every recovery time. */
 export const RECOVERY_TIME_CAVEAT = "Machine time: the time that people need to react is not included.";
@@ -109,4 +109,17 @@ export function textTable(rows: readonly (readonly string[])[]): readonly string
     const cells = row.map((cell, column) => cell.padEnd(widthOf(column)));
     return `  ${cells.join("  ").trimEnd()}`;
   });
+}
+
+/** Follows "writes", and says whose they are where applications run beside the store. Otherwise empty. */
+export function toStore({ measurements, storeProgram }: DrillResult): string {
+  return measurements.downtime === undefined ? "" : ` to ${storeProgram}`;
+}
+
+/** Counts what the user's application has lost, e.g. "37 of 412 writes to orders". */
+export function describeApplicationLoss({ acknowledged, earlierIds, lost, name }: ApplicationResult): string {
+  if (lost === null) return `${UNKNOWN_TEXT} for ${name}`;
+
+  const writes = `${count(lost.writes)} of ${count(acknowledged)} writes to ${name}`;
+  return earlierIds === 0 ? writes : `${writes}, and ${count(lost.earlierIds)} of its ${count(earlierIds)} older rows`;
 }

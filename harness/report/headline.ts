@@ -9,7 +9,7 @@ import {
 } from "../judge/index.ts";
 import { entriesOf, type CheckId, type Ledger } from "../ledger/index.ts";
 import { describeFigures } from "./figures.ts";
-import { count, OUTCOME_MEANING, toSentence } from "./format.ts";
+import { count, OUTCOME_MEANING, toSentence, toStore } from "./format.ts";
 import { plainText, sentencesOf } from "./plain-text.ts";
 import { describeFailedStep, type FailedStep } from "./steps.ts";
 
@@ -122,13 +122,13 @@ function describeGrace(ledger: Ledger, { findings }: DrillResult): readonly stri
 }
 
 /** Counts as the verdict's table does. Undefined unless the finding is about the clients' lost writes. */
-function describeLostWrites({ measurements }: DrillResult, { checkId, reason }: Finding): string | undefined {
-  const { acknowledged, lost, lostAtLeast = 0, lostGuaranteed } = measurements.writes;
+function describeLostWrites(result: DrillResult, { checkId, reason }: Finding): string | undefined {
+  const { acknowledged, lost, lostAtLeast = 0, lostGuaranteed } = result.measurements.writes;
   const lostCount = lost?.low ?? lostAtLeast;
   if (checkId !== "acknowledged-writes-kept" || reason !== "lost-writes") return undefined;
 
   const bound = lost === null ? "at least " : "";
-  const loss = `${bound}${count(lostCount)} of ${count(acknowledged)} acknowledged writes ${lostCount === 1 ? "is" : "are"} lost`;
+  const loss = `${bound}${count(lostCount)} of ${count(acknowledged)} acknowledged writes${toStore(result)} ${lostCount === 1 ? "is" : "are"} lost`;
   const isPartlyAllowed = lostGuaranteed !== null && lostGuaranteed.low < lostCount;
   return isPartlyAllowed ? `${loss}, of which ${count(lostGuaranteed.low)} should have survived` : loss;
 }
@@ -139,6 +139,7 @@ const OUTAGE_CLAUSES: Partial<Record<CheckId, string>> = {
   "credentials-accepted": "the old credentials are not accepted",
   "new-pods-run": "new pods do not run",
   "services-routed": "a Service does not work",
+  "application-answers": "the application does not answer",
   "survives-rolling-restart": "the cluster did not survive a restart",
   "every-member-writes": "a member stopped taking writes",
 };

@@ -7,7 +7,7 @@ import {
   type DrillResult,
   type ObjectiveResult,
 } from "../judge/index.ts";
-import { count, formatUpperBound, UNKNOWN_TEXT } from "./format.ts";
+import { count, describeApplicationLoss, formatUpperBound, toStore, UNKNOWN_TEXT } from "./format.ts";
 
 export interface Objective {
   readonly label: string;
@@ -34,7 +34,11 @@ export function isRecoveryUndecided({ findings }: DrillResult): boolean {
   return outages.some(({ reason }) => reason === "cut-short") && outages.every(({ outcome }) => outcome !== "failed");
 }
 
-const CLAUSE_BY_FLAW = { "lost-data": "but data is lost", "dead-service": "but the service did not hold" };
+const CLAUSE_BY_FLAW = {
+  "lost-data": "but data is lost",
+  "dead-service": "but the service did not hold",
+  "new-volume": "but a volume is gone",
+};
 
 /** Says why the cluster has not recovered although it became healthy. Undefined if that is not so. */
 export function describeFlawedRecovery(result: DrillResult): string | undefined {
@@ -49,7 +53,7 @@ function describeObjective(objective: ObjectiveResult, result: DrillResult): Obj
 
   return id === "rto"
     ? { label: "recovery time", ...describeTime(row, result) }
-    : { label: "data loss", ...describeLoss(row, result) };
+    : { label: "data loss", ...describeLoss(row, objective, result) };
 }
 
 type Row = Omit<Objective, "label">;
@@ -72,10 +76,17 @@ function describeTime({ note, outcome }: Omit<Row, "value">, result: DrillResult
   return { outcome, value: low === null ? "not measured" : `${state} after ${formatProbed(low, "down")}`, note };
 }
 
-function describeLoss({ note, outcome }: Omit<Row, "value">, result: DrillResult): Row {
-  const { acknowledged, lost, lostTimeMs } = result.measurements.writes;
-  const value = lost === null ? describeUnknownLoss(result) : `${count(lost.low)} of ${count(acknowledged)} writes`;
-  const span = lost?.low && lostTimeMs !== null ? `${formatProbed(lostTimeMs, "up")} of data; ` : "";
+function describeLoss({ note, outcome }: Omit<Row, "value">, { measured }: ObjectiveResult, result: DrillResult): Row {
+  const { application, writes } = result.measurements;
+  const { acknowledged, lost } = writes;
+  const ofStore =
+    lost === null
+      ? describeUnknownLoss(result)
+      : `${count(lost.low)} of ${count(acknowledged)} writes${toStore(result)}`;
+  const value = application ? `${describeApplicationLoss(application)}; ${ofStore}` : ofStore;
+
+  const hasLoss = Boolean(lost?.low) || Boolean(application?.lost?.writes);
+  const span = hasLoss && measured !== null ? `${formatProbed(measured, "up")} of data; ` : "";
 
   // The RPO covers only the clients' writes, and not the data from before the drill or Kubernetes' objects.
   const isOtherDataLost =
@@ -86,10 +97,12 @@ function describeLoss({ note, outcome }: Omit<Row, "value">, result: DrillResult
 }
 
 /** The members that could be read may lack writes, although the total is not known. */
-function describeUnknownLoss({ measurements: { writes } }: DrillResult): string {
-  return writes.lostAtLeast === undefined
-    ? UNKNOWN_TEXT
-    : `at least ${count(writes.lostAtLeast)} of ${count(writes.acknowledged)} writes`;
+function describeUnknownLoss(result: DrillResult): string {
+  const { application, writes } = result.measurements;
+  if (writes.lostAtLeast !== undefined) {
+    return `at least ${count(writes.lostAtLeast)} of ${count(writes.acknowledged)} writes${toStore(result)}`;
+  }
+  return application ? `${UNKNOWN_TEXT} for ${result.storeProgram}` : UNKNOWN_TEXT;
 }
 
 function outcomeOf({ met }: ObjectiveResult): Objective["outcome"] {

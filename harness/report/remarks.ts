@@ -97,7 +97,8 @@ function harmfulStepNote(ledger: Ledger, { outcome, timeline }: DrillResult): st
 
 /** Describes outages after writes first resumed, e.g. from a restart or `member add`. Null if there were none. */
 function laterOutagesNote(ledger: Ledger, { measurements, outcome, timeline }: DrillResult): string | null {
-  const isStillDown = Object.values(measurements.downtime ?? {}).some(({ isOngoing }) => isOngoing);
+  const downtimes = [...Object.values(measurements.downtime ?? {}), measurements.application?.downtime];
+  const isStillDown = downtimes.some((downtime) => downtime?.isOngoing);
   if (outcome !== "passed" || isStillDown) return null;
 
   const { firstServiceAtMs, injectedAtMs, steadyAgainSinceMs } = timeline;

@@ -5,7 +5,7 @@ import { CHECKS, sortGravestFirst, type DrillResult, type Finding } from "../jud
 import { adviceOf } from "./causes.ts";
 import { objectivesOf, type Objective } from "./objectives.ts";
 import { excerptOf, type Excerpt } from "./excerpt.ts";
-import { factsOf, standInFacts, type Fact } from "./facts.ts";
+import { factsOf, standInFacts, volumeFacts, type Fact } from "./facts.ts";
 import { lastMemberErrors } from "./member-events.ts";
 import { openingOf } from "./headline.ts";
 import { plainText, sentencesOf } from "./plain-text.ts";
@@ -88,7 +88,7 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
       result.outcome === "passed" || result.troubles?.some(({ quote }) => quote !== null)
         ? []
         : lastMemberErrors(ledger, result),
-    facts: [...factsOf(result), ...standInFacts(ledger.header.spec.standIns)],
+    facts: [...factsOf(result), ...volumeFacts(ledger), ...standInFacts(ledger.header.spec.standIns)],
     problems,
     consequences,
     undecided: undecidedChecks.filter((finding) => !problems.includes(finding)),

@@ -11,6 +11,7 @@ const SENT_KINDS = [
   "paused",
   "resumed",
   "failure-proven",
+  "application-wait",
   "restart",
   "old-data",
   "upgrade",

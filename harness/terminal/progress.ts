@@ -82,6 +82,7 @@ export class Progress implements Disposable {
   /** Kubernetes' checks that have been tried in this phase, and do not hold yet. */
   readonly #awaitedChecks = new Set<KubernetesCheckId>();
   readonly #steps: StepLines;
+  #awaitsApplication = false;
   #phase: CurrentPhase | undefined;
   #runningStep: string | undefined;
   /** What the status line calls the phase, which may have no line of its own. */
@@ -149,6 +150,9 @@ export class Progress implements Disposable {
         if (entry.holds === true) this.#awaitedChecks.delete(entry.check);
         else this.#awaitedChecks.add(entry.check);
         break;
+      case "application-wait":
+        this.#awaitsApplication = entry.event === "begins";
+        break;
       default:
         this.#showDetails(entry);
     }
@@ -204,7 +208,8 @@ export class Progress implements Disposable {
 
     const { drillId, mode, usualDurationMs } = this.#options;
     const upCount = [...this.#isUpByNode.values()].filter(Boolean).length;
-    const parts = [this.#runningStep ?? describeAwaited(this.#awaitedChecks) ?? this.#activity];
+    const activity = this.#awaitsApplication ? "Waiting for the application and its data" : this.#activity;
+    const parts = [this.#runningStep ?? describeAwaited(this.#awaitedChecks) ?? activity];
     if (this.#isUpByNode.size > 0) parts.push(`${upCount} of ${this.#isUpByNode.size} members up`);
     parts.push(describeTime(elapsedMs, usualDurationMs));
     const text = parts.join(" · ");

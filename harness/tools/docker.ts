@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError, messageOf, PROGRAM } from "../core/index.ts";
-import { runCommand, type CommandOptions, type CommandResult } from "./command.ts";
+import { outputOf, runCommand, type CommandOptions, type CommandResult } from "./command.ts";
 import { findOnPath, IMAGES_DIR, localHost, type ObtainOptions, type ToolHost } from "./program.ts";
 import { proxySettingsOf } from "./proxy.ts";
 
@@ -144,12 +144,29 @@ export function programsOfImage(name: "node" | "vm" | "kind-node" | "runner"): R
 
 /** Builds an image of Drillbook, or pulls another, if it is missing. @throws DrillError `environment` if that fails. */
 export async function ensureImage(engine: DockerEngine, image: string, options: ObtainOptions): Promise<void> {
-  if (!image.startsWith(OWN_IMAGE_PREFIX)) return ensureImagePulled(engine, image, options);
+  if (!image.startsWith(OWN_IMAGE_PREFIX)) return pullOrStandIn(engine, image, options);
 
   await ensureImageBuilt(engine, image.slice(OWN_IMAGE_PREFIX.length), options).catch((error: unknown) => {
     if (!(error instanceof DrillError && error.code === "environment")) throw error;
     throw new DrillError("environment", "docker", `${messageOf(error.cause)}\n${NO_REGISTRY_REMEDY}`);
   });
+}
+
+/** The applications of the built-in drills. Each has its stand-in's folder in harness/tools/images/. */
+const STAND_IN_FOLDERS: ReadonlyMap<string, string> = new Map([["postgres:17", "postgres"]]);
+
+async function pullOrStandIn(engine: DockerEngine, image: string, options: ObtainOptions): Promise<void> {
+  try {
+    await ensureImagePulled(engine, image, options);
+  } catch (error) {
+    const folder = STAND_IN_FOLDERS.get(image);
+    if (folder === undefined || !(error instanceof DrillError && error.code === "environment")) throw error;
+
+    options.progress(`no registry gives it; making ${standInOf(image)}`);
+    const { reference } = await ensureImageBuilt(engine, folder, options);
+    const result = await dockerCommand(engine, ["tag", reference, standInOf(image)], { signal: options.signal });
+    outputOf("docker tag", result);
+  }
 }
 
 /**

@@ -4,11 +4,11 @@ import type { Diagnosis, FailedRun } from "../diagnosis.ts";
 
 /** Blames a missed RTO on the line that took most of the time, if one did. */
 export function tooSlow({ hasFailed, ledger, timeline }: FailedRun): Diagnosis | undefined {
-  const { injectedAtMs, podServedAtMs, steadyAgainSinceMs } = timeline;
+  const { applicationBackAtMs, injectedAtMs, podServedAtMs, steadyAgainSinceMs } = timeline;
   if (injectedAtMs === null || steadyAgainSinceMs === null || podServedAtMs === null) return undefined;
-  if (!hasFailed("recovery-time-within-objective")) return undefined;
+  if (applicationBackAtMs === null || !hasFailed("recovery-time-within-objective")) return undefined;
 
-  const endMs = Math.max(steadyAgainSinceMs, podServedAtMs ?? 0);
+  const endMs = Math.max(steadyAgainSinceMs, podServedAtMs ?? 0, applicationBackAtMs ?? 0);
   const steps = entriesOf(ledger, "step").filter(({ part }) => part === "recovery");
 
   for (const stepsOfLine of Map.groupBy(steps, ({ file, line }) => `${file}:${line}`).values()) {

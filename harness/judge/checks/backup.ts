@@ -21,6 +21,7 @@ function judgeBackup(evidence: Evidence): CheckResult {
   if (all("backups").length === 0) return inconclusive("The backup was not read.");
 
   const { isComplete, remaining, usable } = backupsOf(ledger);
+  if (isForApplication(evidence)) return skipped("The backup is no snapshot, so only the restore tests it.");
   if (remaining.length === 0 && isComplete) return judgeMissingBackup(evidence);
 
   const isRepeated = all("step").some(({ repeated }) => repeated);
@@ -33,6 +34,16 @@ function judgeBackup(evidence: Evidence): CheckResult {
   const newest = usable.find((file) => remaining.includes(file));
   if (newest !== undefined) return passed(`${newest.path} on ${newest.node} holds revision ${newest.revision}.`);
   return skipped("Drillbook cannot read this backup, so only the restore tests it.");
+}
+
+/** On kubeadm, a backup may be a dump or Velero's. It is taken for that unless the store has needed a snapshot. */
+function isForApplication({ audit, inRecovery, ledger, spec, timeline }: Evidence): boolean {
+  const isOnKubeadm = spec.checks.some(({ id }) => id === "new-pods-run");
+  const hasSnapshot = backupsOf(ledger).files.some(({ kind }) => kind !== "unknown");
+  const haveMembersRunOn = inRecovery("process").length === 0;
+  const hasStoreHealed = timeline.steadyAgainSinceMs !== null && audit.lost.length === 0;
+
+  return isOnKubeadm && !hasSnapshot && (haveMembersRunOn || hasStoreHealed);
 }
 
 function judgeMissingBackup(evidence: Evidence): CheckResult {

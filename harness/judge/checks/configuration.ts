@@ -109,7 +109,10 @@ function describeOnce(differences: readonly Difference[], evidence: Evidence): r
 }
 
 /** Whether the plan lists the difference or its setting. A `*` there stands for any text. */
-export function isAllowed({ name, setting }: Difference, { ledger, spec }: Evidence): boolean {
+export function isAllowed(
+  { name, setting }: Pick<Difference, "name" | "setting">,
+  { ledger, spec }: Evidence,
+): boolean {
   const isQuotaRaised = spec.checks.some((check) => check.id === "quota-as-promised" && check.quota === "raised");
   if (isQuotaRaised && name === "quota-backend-bytes") return true;
 

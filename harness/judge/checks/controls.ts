@@ -168,8 +168,12 @@ export const CONTROL_CHECKS = {
   },
 } satisfies Partial<Checks>;
 
-/** A steady cluster has recovered, unless the fault's damage remains. */
-function judgeSteadyWithoutRunbook({ all, spec: { control }, recovery, timeline }: Evidence): CheckResult {
+/** A steady cluster has recovered, unless the fault's damage remains or the application is not back. */
+function judgeSteadyWithoutRunbook(evidence: Evidence): CheckResult {
+  const { all, recovery, timeline } = evidence;
+  const { control } = evidence.spec;
+  if (timeline.applicationBackAtMs === null) return judgeMissingApplication(evidence);
+
   const damage = all("witness").find(({ when }) => when === "recovered");
   const hasDamageProbe = all("witness").some(({ symptom }) => symptom === "damage");
   if (!hasDamageProbe || damage?.seen === false) {
@@ -183,6 +187,14 @@ function judgeSteadyWithoutRunbook({ all, spec: { control }, recovery, timeline 
   return "waitMs" in control && waitedMs >= control.waitMs
     ? passed(`The cluster serves, but the damage remains after ${waitedText}: ${damage.detail}.`)
     : inconclusive(`The damage was watched for ${waitedText} only.`);
+}
+
+function judgeMissingApplication({ recovery, spec: { application, control } }: Evidence): CheckResult {
+  const missingForMs = recovery.waitCompleted ? (recovery.waitDurationMs ?? 0) : 0;
+  const state = `the application ${application} was not back with its data after ${formatProbed(missingForMs, "down")}`;
+
+  const isLongEnough = "waitMs" in control && missingForMs >= control.waitMs;
+  return isLongEnough ? passed(`The cluster serves, but ${state}.`) : inconclusive(`The wait ended early: ${state}.`);
 }
 
 /** Compares the harm that the checks find, and the step at which the runbook stopped, with what the drill declares. */

@@ -5,6 +5,7 @@ import type { Evidence } from "../evidence.ts";
 import { whySkippedForPerson } from "../person.ts";
 import { secondStartStop } from "../second-start.ts";
 import { AFTER_RECOVERY_CHECKS } from "./after-recovery.ts";
+import { APPLICATION_CHECKS } from "./application.ts";
 import { BACKUP_CHECKS } from "./backup.ts";
 import { SECOND_CLUSTER_CHECKS } from "./second-cluster.ts";
 import { CONSISTENCY_CHECKS } from "./consistency.ts";
@@ -17,6 +18,7 @@ import { RESTART_CHECKS } from "./restart.ts";
 import { RUNBOOK_CHECKS } from "./runbook.ts";
 import { SERVICE_CHECKS } from "./service.ts";
 import { TIME_CHECKS } from "./time.ts";
+import { VOLUME_CHECKS } from "./volumes.ts";
 import { WATCH_CHECKS } from "./watches.ts";
 
 /**
@@ -31,6 +33,8 @@ export const CHECKS: Checks = {
   ...CONTROL_CHECKS,
   ...SERVICE_CHECKS,
   ...KUBERNETES_CHECKS,
+  ...VOLUME_CHECKS,
+  ...APPLICATION_CHECKS,
   ...TIME_CHECKS,
   ...DATA_CHECKS,
   ...CONSISTENCY_CHECKS,

@@ -1,6 +1,16 @@
 import { expect, test } from "vitest";
-import { AT, healthyLedger, patchStatuses, withCheck, withEntries } from "../../../fixtures/ledgers/build.ts";
+import {
+  AT,
+  healthyLedger,
+  patchEntries,
+  patchStatuses,
+  withCheck,
+  withEntries,
+} from "../../../fixtures/ledgers/build.ts";
+import { withExpectedFailures } from "../../../fixtures/ledgers/expected-failures.ts";
 import { findingOf } from "../../../fixtures/ledgers/planted.ts";
+import { MUTANTS } from "../../../fixtures/mutants/index.ts";
+import type { Ledger } from "../../ledger/index.ts";
 import { judge } from "../judge.ts";
 
 const HELD_AT_MS = 20_000;
@@ -50,4 +60,48 @@ test.for([
   ]);
 
   expect(findingOf(ledger, check)).toMatchObject({ outcome: "inconclusive", summary });
+});
+
+/** The nodes reach the shop from the runbook's end on. Its client asks until the read-back. */
+function ledgerWithShop(isServed: (atMs: number) => boolean, withinMs = 3000): Ledger {
+  const check = "services-routed";
+  const requests = Array.from({ length: 35 }, (_, index) => AT.workload + 500 * index).map(
+    (atMs) => ({ kind: "application-probe", atMs, sentAtMs: atMs, ok: isServed(atMs) }) as const,
+  );
+
+  return withEntries(withCheck(healthyLedger(), { id: check, withinMs }), [
+    { kind: "kubernetes-check", atMs: AT.runbookEnded, sentAtMs: AT.runbookEnded, check, holds: true, problems: [] },
+    ...requests,
+  ]);
+}
+
+const isBeforeFault = (atMs: number): boolean => atMs < AT.injecting;
+
+test.for([
+  { shop: "stays down for a full wait", ledger: ledgerWithShop(isBeforeFault), outcome: "failed" },
+  { shop: "is down when the wait ends early", ledger: ledgerWithShop(isBeforeFault, 9000), outcome: "inconclusive" },
+  {
+    shop: "answers once in the last 10 s",
+    ledger: ledgerWithShop((atMs) => isBeforeFault(atMs) || atMs === 20_000),
+    outcome: "passed",
+  },
+  { shop: "never served", ledger: ledgerWithShop(() => false), outcome: "passed" },
+])("judges services-routed as $outcome if the shop $shop", ({ ledger, outcome }) => {
+  expect(findingOf(ledger, "services-routed").outcome).toBe(outcome);
+});
+
+test("does not blame the runbook for a shop that stays down on an overloaded host", () => {
+  const ledger = patchEntries(ledgerWithShop(isBeforeFault), "processor-wait", { atMs: 20_000 }, { waitedMs: 90_000 });
+
+  expect(findingOf(ledger, "services-routed")).toMatchObject({ outcome: "inconclusive", reason: "host-overloaded" });
+});
+
+test.for([
+  { expected: "converged", asExpected: true },
+  { expected: "no-alarm", asExpected: false },
+] as const)("counts a shop that stays down as a consequence of $expected: $asExpected", ({ asExpected, expected }) => {
+  const ledger = withExpectedFailures(MUTANTS[expected].plant(ledgerWithShop(isBeforeFault)), expected);
+
+  expect(findingOf(ledger, "services-routed").outcome).toBe("failed");
+  expect(judge(ledger).expected?.asExpected).toBe(asExpected);
 });

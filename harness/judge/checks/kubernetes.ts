@@ -1,7 +1,7 @@
 /** Checks that Kubernetes works above its API. Each passes once it has held, and fails if it has not held in time. */
 import { formatMs, listOf } from "../../core/index.ts";
 import type { EntryOf, KubernetesCheckId } from "../../ledger/index.ts";
-import { oldRevisionPassedAtMs } from "../../measure/index.ts";
+import { applicationProbesOf, oldRevisionPassedAtMs } from "../../measure/index.ts";
 import {
   failed,
   FULL_RUNS,
@@ -15,6 +15,7 @@ import {
 } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { cutShortResult } from "../grace.ts";
+import { judgeStaysDown } from "../stays-down.ts";
 
 const STALE_WATCHES = "https://github.com/kubernetes/kubernetes/issues/118501";
 
@@ -24,14 +25,15 @@ export const KUBERNETES_CHECKS = {
     reason:
       "After a restore, a kubelet waits for revisions that the store has not reached yet. Its node is Ready all the same.",
     source: STALE_WATCHES,
-    causes: ["recovery-time-within-objective"],
+    causes: ["application-answers", "recovery-time-within-objective"],
   }),
   "services-routed": kubernetesCheck({
-    proves: "From each node, a new Service and each restored one answer by name, and a forgotten one does not.",
+    proves:
+      "From each node, a new Service and each restored one answer by name, and a forgotten one does not. The shop answers a client outside the cluster.",
     reason:
       "kube-proxy and CoreDNS keep their old rules and names until their watches break, also if the kubelets are restarted.",
     source: "https://github.com/kubernetes/kubernetes/issues/131115",
-    causes: ["recovery-time-within-objective"],
+    causes: ["application-answers", "recovery-time-within-objective"],
   }),
   "pods-match-api": kubernetesCheck({
     proves: "On each node, the running pods are those that the API lists.",
@@ -82,6 +84,20 @@ function judgeShortTry(evidence: Evidence, last: EntryOf<"kubernetes-check"> | u
   return cutShortResult(evidence, { atMs, problem: problems[0] ?? "it does not hold", details: problems });
 }
 
+/** Undefined unless the shop stays down for its client, although the nodes reach it. */
+function judgeShop(evidence: Evidence, withinMs: number): CheckResult | undefined {
+  const { all, ledger } = evidence;
+  const requests = applicationProbesOf(ledger);
+  const waitedMs = (requests.at(-1)?.sentAtMs ?? 0) - (all("kubernetes-check")[0]?.sentAtMs ?? Infinity);
+
+  return judgeStaysDown(evidence, {
+    name: "Drillbook's shop",
+    failure: "answered no request",
+    requests,
+    isFullWait: waitedMs >= withinMs,
+  });
+}
+
 function parametersOf(withinMs: number | undefined): { readonly withinMs: number } | null {
   return withinMs === undefined ? null : { withinMs };
 }
@@ -104,9 +120,10 @@ function kubernetesCheck(
       const first = tries[0];
       const last = tries.at(-1);
       if (last?.holds === true) {
-        return last.atMs < oldRevisionPassedAtMs(ledger)
-          ? heldResult(fields.proves, last.staleNodes)
-          : inconclusive(HELD_TOO_LATE);
+        if (last.atMs >= oldRevisionPassedAtMs(ledger)) return inconclusive(HELD_TOO_LATE);
+
+        const outage = id === "services-routed" ? judgeShop(evidence, withinMs) : undefined;
+        return outage ?? heldResult(fields.proves, last.staleNodes);
       }
 
       const isApiBack = timeline.steadyAgainSinceMs !== null;

@@ -33,7 +33,7 @@ export const SERVICE_CHECKS = {
       "A recovery is over when the same measurable steady state as before holds again, not when a command exits with 0.",
     source: "https://principlesofchaos.org/",
     appliesTo: ["none", "harm"],
-    causes: ["every-member-writes", "recovery-time-within-objective"],
+    causes: ["every-member-writes", "application-answers", "recovery-time-within-objective"],
     explainsGaps: ["never-steady-again", "never-restarted", "member-unwell"],
     judge: (evidence) => {
       const { spec, recovery, timeline } = evidence;

@@ -17,6 +17,8 @@ export interface KubeObject {
   readonly data?: object;
   readonly spec?: {
     readonly clusterIP?: string;
+    readonly clusterIPs?: readonly string[];
+    readonly healthCheckNodePort?: number;
     readonly nodeName?: string;
     readonly ports?: readonly { readonly nodePort?: number }[];
     readonly replicas?: number;
@@ -173,10 +175,34 @@ export async function remove(call: Call, app: App): Promise<void> {
   for (const resource of RESOURCES) await send(call, { method: "DELETE", path: pathOf(resource, app) });
 }
 
-/** A digest of what people put into an object. Controllers may change the rest, such as the number of replicas. */
-export function contentOf({ data, spec }: KubeObject): string {
+const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
+
+type Spec = NonNullable<KubeObject["spec"]>;
+
+/**
+ * A digest of what people put into an object. Controllers may change the rest, such as the number of replicas.
+ * @param original the same object before the fault. Its manifest says which fields were chosen by people.
+ */
+export function contentOf({ data, spec }: KubeObject, original?: KubeObject): string {
   const template = spec?.template && withoutRestartTime(spec.template);
-  return hashValue(JSON.stringify(data ?? template ?? spec ?? null));
+  const manifest = JSON.parse(original?.metadata.annotations?.[LAST_APPLIED] ?? "{}") as Partial<KubeObject>;
+
+  return hashValue(JSON.stringify(data ?? template ?? withoutAssignedFields(spec ?? {}, manifest.spec ?? {})));
+}
+
+/** Kubernetes gives each new Service an address and node ports, unless its manifest has them. */
+function withoutAssignedFields(spec: Spec, manifest: Spec): object {
+  const ports = spec.ports?.map(({ nodePort, ...port }, index) =>
+    manifest.ports?.[index]?.nodePort ? { ...port, nodePort } : port,
+  );
+  const isAddressChosen = Boolean(manifest.clusterIP ?? manifest.clusterIPs) || spec.clusterIP === "None";
+
+  return {
+    ...spec,
+    ports,
+    ...(!isAddressChosen && { clusterIP: undefined, clusterIPs: undefined }),
+    ...(!manifest.healthCheckNodePort && { healthCheckNodePort: undefined }),
+  };
 }
 
 /** `kubectl rollout restart` works by writing the time into the template. */
@@ -187,17 +213,17 @@ function withoutRestartTime({ metadata = {}, ...template }: PodTemplate): PodTem
   return { ...template, metadata: { ...otherMetadata, annotations: otherAnnotations } };
 }
 
-/** The digests of the shop's objects, and of those that the user's manifests have applied, by path. */
-export async function readContents(call: Call): Promise<ReadonlyMap<string, string>> {
-  const contents = new Map<string, string>();
+/** The shop's objects, and those that the user's manifests have applied, by path. */
+export async function readContents(call: Call): Promise<ReadonlyMap<string, KubeObject>> {
+  const contents = new Map<string, KubeObject>();
 
   for (const resource of RESOURCES) {
     for (const object of await list(call, pathOf(resource))) {
       const { annotations = {}, name, namespace } = object.metadata;
-      const isApplied = "kubectl.kubernetes.io/last-applied-configuration" in annotations;
+      const isApplied = LAST_APPLIED in annotations;
       const isShop = namespace === SHOP.namespace && name === SHOP.name;
       if (isShop || (isApplied && !/^(?:kube-|local-path-)/.test(namespace))) {
-        contents.set(pathOf(resource, object.metadata), contentOf(object));
+        contents.set(pathOf(resource, object.metadata), object);
       }
     }
   }

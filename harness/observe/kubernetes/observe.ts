@@ -41,7 +41,8 @@ export interface Scene {
   readonly ignoresDns?: boolean;
   /** The last known address of each Service, by path. */
   readonly addresses: Map<string, string>;
-  readonly contents: ReadonlyMap<string, string>;
+  /** The objects from before the fault, by path. */
+  readonly contents: ReadonlyMap<string, KubeObject>;
   /** Each node's last renewal when its lease was first read after the recovery. */
   readonly firstRenewals: Map<string, string>;
 }
@@ -203,14 +204,14 @@ async function observeCaches({ callOn, members }: Scene): Promise<Observation> {
 }
 
 export async function observeObjects({ call, contents }: Pick<Scene, "call" | "contents">): Promise<Observation> {
-  const problems = await flatMapAsync([...contents], async ([path, content]) => {
+  const problems = await flatMapAsync([...contents], async ([path, original]) => {
     const [namespace, resource = "", name] = path.split("/").slice(-3);
     const label = `the ${resource.slice(0, -1)} ${namespace}/${name}`;
 
     try {
       const object = await send(call, { path });
       if (object === null) return [`${label} is gone`];
-      return contentOf(object) === content ? [] : [`${label} has other contents`];
+      return contentOf(object, original) === contentOf(original, original) ? [] : [`${label} has other contents`];
     } catch (error) {
       if (!DECRYPTION_ERRORS.some((pattern) => pattern.test(messageOf(error)))) throw error;
       return [`${label} cannot be decrypted`];

@@ -6,22 +6,33 @@ import { currentUrl, runPeriodic, startTasks, type Stoppable } from "../../store
 import type { ObserverContext } from "../context.ts";
 import { SHOP } from "./application.ts";
 
-/** Records whether the shop answers, until it is stopped. `urls` has the nodes' first addresses. */
+export interface ShopClient extends Stoppable {
+  /** Has the nodes' first addresses. A Service that is made again gets another port, so this may be replaced. */
+  urls: readonly string[];
+  /** When the latest request that was served had been sent. */
+  readonly servedAtMs: number;
+}
+
+/** Records whether the shop answers, until it is stopped. */
 export function startShopClient(
   { ledger, run }: Pick<ObserverContext, "ledger" | "run">,
   urls: readonly string[],
-): Stoppable {
+): ShopClient {
   const { clock } = run;
+  const state = { urls, servedAtMs: -Infinity };
 
   const probe = async (): Promise<void> => {
     const sentAtMs = clock.nowMs();
-    const ok = await isShopServed(urls);
+    const ok = await isShopServed(state.urls);
+
     ledger.record({ kind: "application-probe", atMs: clock.nowMs(), sentAtMs, ok });
+    if (ok) state.servedAtMs = Math.max(state.servedAtMs, sentAtMs);
   };
 
-  return startTasks(run.signal, (signal) => [
+  const tasks = startTasks(run.signal, (signal) => [
     runPeriodic("requests to the shop", APPLICATION_PROBE, { clock, signal }, probe),
   ]);
+  return Object.assign(state, tasks);
 }
 
 /** Whether the shop answers through any node. */

@@ -2,7 +2,7 @@
 import { hasFeature } from "../../cluster/index.ts";
 import { DrillError, formatMs, memoize, messageOf, waitUntil } from "../../core/index.ts";
 import { KUBERNETES_CHECK_IDS, type EntryOf, type KubernetesCheckId } from "../../ledger/index.ts";
-import type { ClusterNode, Stoppable } from "../../store/index.ts";
+import type { ClusterNode } from "../../store/index.ts";
 import { currentMembers, withWorkers, type ObserverContext } from "../context.ts";
 import type { Observer, ServiceState } from "../observer.ts";
 import { ageBackup } from "./age-backup.ts";
@@ -25,9 +25,11 @@ import {
   type PodSettings,
 } from "./application.ts";
 import { listRunningPods, OBSERVERS, type Scene } from "./observe.ts";
-import { isShopServed, startShopClient } from "./shop-client.ts";
+import { isShopServed, startShopClient, type ShopClient } from "./shop-client.ts";
 
 const PAUSE_MS = 500;
+/** Longer than a request's timeout and the time until the next one. */
+const SHOP_DOWN_AFTER_MS = 3000;
 
 /** What stays the same from one round of observations to the next. */
 interface Setup extends Pick<Scene, "addresses" | "callOn" | "contents" | "firstRenewals" | "ignoresDns"> {
@@ -54,7 +56,7 @@ export async function watchKubernetes(ctx: ObserverContext): Promise<Observer> {
     service: {
       withinMs: ctx.settings.kubernetesWithinMs,
       awaitWorking: async (pass, isCutShort) =>
-        pass === "after-restart" ? observeAfterReboot(setup) : observeUntilAllHold(setup, isCutShort),
+        pass === "after-restart" ? observeAfterReboot(setup) : observeUntilAllHold(setup, shopClient, isCutShort),
     },
     // The read-back need not wait for the last requests. The second call does, and throws their error.
     afterRecovery: () => void shopClient.stop().catch(() => {}),
@@ -105,11 +107,9 @@ async function observeAfterReboot(setup: Setup): Promise<ServiceState> {
 }
 
 /** Waits until the application serves, and starts its client. */
-async function openShop(setup: Setup): Promise<Stoppable> {
+async function openShop(setup: Setup): Promise<ShopClient> {
   const { callOn, ctx, first } = setup;
-  const service = await send(callOn(first), { path: pathOf("services", SHOP) });
-  const port = service?.spec?.ports?.[0]?.nodePort;
-  const urls = withWorkers(ctx.cluster).nodes.map(({ address }) => `http://${address}:${port}/healthz`);
+  const urls = await findShop(ctx, callOn(first));
 
   // This wait comes first, because it costs the starting nodes less CPU than the checks do.
   const isServed = await waitUntil(ctx.run, ctx.settings.kubernetesWithinMs, async () => isShopServed(urls), PAUSE_MS);
@@ -117,6 +117,15 @@ async function openShop(setup: Setup): Promise<Stoppable> {
 
   await awaitServing(setup, [SHOP, RETIRED], ["services-routed", "credentials-accepted"]);
   return startShopClient(ctx, urls);
+}
+
+/** The shop's URL on each node. @throws if its Service has no node port. */
+async function findShop({ cluster }: ObserverContext, call: Call): Promise<readonly string[]> {
+  const service = await send(call, { path: pathOf("services", SHOP) });
+  const port = service?.spec?.ports?.[0]?.nodePort;
+  if (port === undefined) throw new Error("the shop has no node port");
+
+  return withWorkers(cluster).nodes.map(({ address }) => `http://${address}:${port}/healthz`);
 }
 
 async function sceneOf(setup: Setup, required: readonly App[]): Promise<Scene> {
@@ -186,16 +195,17 @@ async function tryUntilServing(
   return attempt;
 }
 
-/** Tries each check until it has held, or the time is up. It changes only objects of its own. */
-async function observeUntilAllHold(setup: Setup, isCutShort = () => false): Promise<ServiceState> {
+/** Tries each check until it has held and the shop answers, or the time is up. It changes only objects of its own. */
+async function observeUntilAllHold(setup: Setup, shop: ShopClient, isCutShort = () => false): Promise<ServiceState> {
   const { ledger, run, settings } = setup.ctx;
   const pending = new Set(KUBERNETES_CHECK_IDS);
+  const isShopDown = (): boolean => run.clock.nowMs() - shop.servedAtMs > SHOP_DOWN_AFTER_MS;
   let deadlineMs: number | undefined;
   let arePodsRequested = false;
   // With `--debug`, the checks may run several times.
   setup.firstRenewals.clear();
 
-  while (pending.size > 0) {
+  while (pending.size > 0 || isShopDown()) {
     const sentAtMs = run.clock.nowMs();
     deadlineMs ??= sentAtMs + settings.kubernetesWithinMs;
     const isLastTry = sentAtMs > deadlineMs || isCutShort();
@@ -214,11 +224,14 @@ async function observeUntilAllHold(setup: Setup, isCutShort = () => false): Prom
       if (attempt.holds === true) pending.delete(check);
     };
     await Promise.all([...pending].map(look));
+    if (isShopDown()) shop.urls = await findShop(setup.ctx, scene.call).catch(() => shop.urls);
 
     await run.clock.sleep(PAUSE_MS, run.signal);
     if (isLastTry) break;
   }
-  return { holds: pending.size === 0, problems: [...pending] };
+
+  const problems = isShopDown() ? [...pending, "the shop does not answer"] : [...pending];
+  return { holds: problems.length === 0, problems };
 }
 
 /** Asks for a new pod on each node, and scales a Deployment. Returns the API's refusal, if any. */

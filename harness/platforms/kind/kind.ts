@@ -32,6 +32,8 @@ export interface KindOptions {
   readonly manifests?: readonly string[];
   /** Images that the host pulls and loads into every node, besides those of `manifests`. By tag. Default: none. */
   readonly images?: readonly string[];
+  /** The type of the default class's volumes. Velero's file system backup skips `hostPath`. Default: `hostPath`. */
+  readonly volumeType?: "hostPath" | "local";
   /** Extra flags of etcd by name, e.g. `{ "quota-backend-bytes": "33554432" }`. Default: none. */
   readonly etcdFlags?: Readonly<Record<string, string>>;
 }
@@ -72,7 +74,7 @@ const SEVERAL_CONTROL_PLANES: Platform["settings"] = {
  */
 export function kind(options: KindOptions = {}): Platform {
   const { site: wholeSite, ...parsed } = parseKindOptions(options, fileIn(folderOfCaller()));
-  const { encryptSecrets = false, etcdFlags = {}, images = [], manifests = [] } = parsed;
+  const { encryptSecrets = false, etcdFlags = {}, images = [], manifests = [], volumeType } = parsed;
   const { controlPlaneHosts, members, notApplied, site, workers } = nodesOf(wholeSite ?? defaultSite(parsed), parsed);
   const controlPlane = controlPlaneOf(site.kubeadm, { encryptSecrets, etcdFlags, hosts: controlPlaneHosts });
 
@@ -115,6 +117,9 @@ export function kind(options: KindOptions = {}): Platform {
     install: async (node) => installHost(node, site),
     setup: async (context) => {
       await context.workstation.export(site.variables);
+      if (volumeType !== undefined) {
+        await context.kubectl(["annotate", "storageclass", "standard", `defaultVolumeType=${volumeType}`]);
+      }
       for (const file of manifests) await context.kubectl(["apply", "--filename=-"], readFileSync(file, "utf8"));
       return issueAccess(context.node(members[0] ?? ""));
     },
@@ -151,6 +156,7 @@ function parseKindOptions(input: KindOptions, file: z.ZodType<string>): Omit<Kin
     encryptSecrets: z.boolean().optional(),
     manifests: z.array(file.pipe(MANIFEST_SCHEMA)).optional(),
     images: z.array(z.string().regex(/^\w[\w./:-]*$/, "expected a name and a tag, such as redis:7.4.")).optional(),
+    volumeType: z.enum(["hostPath", "local"]).optional(),
     controlPlanes: z.literal([1, 3]).optional(),
     etcdFlags: z
       .record(z.string().regex(/^[a-z][\w-]*$/), z.string(), "expected a flag's name without dashes.")

@@ -3,7 +3,12 @@ import { scaleLinear, scaleSymlog } from "d3-scale";
 import type { Element } from "hast";
 import type { DrillResult } from "../../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
-import { APPLICATION_PROBE, applicationProbesOf } from "../../measure/index.ts";
+import {
+  APPLICATION_PROBE,
+  APPLICATION_WRITES,
+  applicationProbesOf,
+  applicationWritesOf,
+} from "../../measure/index.ts";
 import { toMemberEvent } from "../member-events.ts";
 import { stepOutcome } from "../steps.ts";
 import {
@@ -75,7 +80,12 @@ function serviceRowGroup(ledger: Ledger, { measurements, timeline }: DrillResult
     .map(([node, nodeProbes]) => serviceRow(node, serviceSpans(nodeProbes, ledger.header.spec.serviceProbe, axis)));
 
   if (measurements.downtime !== undefined) {
-    rows.push(serviceRow("application", serviceSpans(applicationProbesOf(ledger), APPLICATION_PROBE, axis)));
+    rows.push(serviceRow("Drillbook's shop", serviceSpans(applicationProbesOf(ledger), APPLICATION_PROBE, axis)));
+  }
+
+  if (measurements.application !== undefined) {
+    const spans = serviceSpans(applicationWritesOf(ledger), APPLICATION_WRITES, axis);
+    rows.push(serviceRow(measurements.application.name, spans));
   }
 
   const { high, low } = measurements.recoveryTimeMs;
@@ -176,6 +186,7 @@ function runbookRowGroup({ runbook, timeline }: DrillResult, axis: TimeAxis): Ro
       timeline.podServedAtMs === undefined ? null : timeline.steadyAgainSinceMs,
     ),
     ...milestoneRows("a new pod serves", timeline.podServedAtMs ?? null),
+    ...milestoneRows("the application has its data", timeline.applicationBackAtMs ?? null),
   ].toSorted((a, b) => (a.bars[0]?.fromMs ?? 0) - (b.bars[0]?.fromMs ?? 0));
   return { title: "Steps", legend: { info: "succeeded", bad: "failed", warn: "event" }, rows };
 }

@@ -1,5 +1,6 @@
 /** Proposes what happens before the disaster. */
 import { copiesDqlite, mayRestoreDqlite, runsDbctl } from "../commands/dqlite-backups.ts";
+import { restoresApplication, savesApplication } from "../commands/dumps.ts";
 import {
   copiesData,
   fetchesFiles,
@@ -26,7 +27,7 @@ interface SavingBlock {
 
 export function savingBlocksOf({ passages }: Outline): readonly SavingBlock[] {
   return withPaths(passages).flatMap((block) => {
-    const save = block.commands.find(({ text }) => copiesData(text));
+    const save = block.commands.find(({ text }) => copiesData(text) || savesApplication(text));
     if (save === undefined || block.commands.some(({ text }) => mayRestoreBackupOf(save.text, text))) return [];
     return { line: save.line, block, file: fileOf("save", save, block.commands) };
   });
@@ -43,8 +44,9 @@ export function proposeBackup(outline: Outline, isAllDataDestroyed: boolean | un
   const { commands } = outline;
   const restore = commands.find(isRestore);
   if (restore === undefined) {
-    const line = dqliteBackupOf(outline, isAllDataDestroyed)?.line;
+    const line = (dumpOf(outline) ?? dqliteBackupOf(outline, isAllDataDestroyed))?.line;
     if (line !== undefined) return { value: line, lines: [line] };
+    if (commands.some(({ text }) => restoresApplication(text))) return { lines: [] };
 
     const mayRestore = commands.length === 0 || commands.some(({ text }) => /restore|\btar /.test(text));
     return { value: isAllDataDestroyed !== true && !mayRestore ? "none" : undefined, lines: [] };
@@ -65,6 +67,11 @@ export function proposeBackup(outline: Outline, isAllDataDestroyed: boolean | un
   // A bare snapshot is not what such a command expects.
   const fetch = earlier.findLast(({ text }) => fetchesFiles(text));
   return fetch === undefined ? { value: "snapshot", lines: [restore.line] } : { lines: [fetch.line] };
+}
+
+function dumpOf(outline: Outline): SavingBlock | undefined {
+  const restore = outline.commands.find(({ text }) => restoresApplication(text));
+  return restore && backupBlockOf(outline, restore, false);
 }
 
 function dqliteBackupOf(outline: Outline, isAllDataDestroyed: boolean | undefined): SavingBlock | undefined {

@@ -2,6 +2,7 @@
 import { usesSnapshot } from "../commands/snapshots.ts";
 import { weigh, type Clue, type Outline, type Proposal } from "./evidence.ts";
 import type { NumberedText } from "./numbered-text.ts";
+import { proposeApplication } from "./propose-application.ts";
 import { hasWord, wordList } from "./words.ts";
 
 /**
@@ -57,9 +58,10 @@ const HARMS = [
 /** @param offered the names of the platform's disasters. */
 export function proposeDisaster(outline: Outline, offered: readonly string[], platform?: string): Proposal<string> {
   const equivalents = platform === "microk8s" ? MICROK8S_EQUIVALENTS : EQUIVALENTS;
+  const isForApplication = proposeApplication(outline) !== undefined;
   const cluesIn = (statements: readonly NumberedText[]): readonly Clue<string>[] =>
     statements.flatMap(({ line, text }) =>
-      disastersIn(splitCamelCase(text), outline).map((name) => ({
+      disastersIn(splitCamelCase(text), outline, isForApplication).map((name) => ({
         value: offered.includes(name) ? name : (equivalents.get(name) ?? name),
         line,
       })),
@@ -73,14 +75,21 @@ function splitCamelCase(text: string): string {
   return text.replaceAll(/(?<=[a-z])(?=[A-Z][a-z])/g, " ");
 }
 
-function disastersIn(sentence: string, outline: Outline): readonly string[] {
+function disastersIn(sentence: string, outline: Outline, isForApplication: boolean): readonly string[] {
   if (hasWord(sentence, DENIALS)) return [];
 
   const names = Object.entries(WORDS_BY_DISASTER)
     .filter(([, lists]) => lists.every((list) => hasWord(sentence, wordList(list))))
     .map(([name]) => name);
+  if (isForApplication) return names.length === 0 && losesVolume(sentence) ? ["volume-lost"] : names;
+
   const loss = lossIn(sentence, outline);
   return loss === undefined ? names : [...names, loss];
+}
+
+/** In an application's runbook, "the data" is not etcd's. */
+function losesVolume(sentence: string): boolean {
+  return hasWord(sentence, LOSS) && hasWord(sentence, wordList("volume*, PVC*, disk, disks, data, database"));
 }
 
 /** How many members lose what. The commands must agree with the sentence. */

@@ -3,6 +3,7 @@ import type { Diagnostic } from "../../core/index.ts";
 import { usesSnapshot } from "../commands/snapshots.ts";
 import { weigh, type Clue, type Outline, type Proposal } from "./evidence.ts";
 import type { NumberedText } from "./numbered-text.ts";
+import { proposeApplication } from "./propose-application.ts";
 
 const OWN_PLATFORM = "You can describe it as a platform of your own (docs/how-to/add-a-platform.md).";
 
@@ -81,11 +82,15 @@ function cluesIn(texts: readonly NumberedText[], signs: Signs): readonly Clue<st
 }
 
 /** The value may be something that Drillbook has no platform for. */
-export function proposePlatform({ commands, lines, titles }: Outline): Proposal<string> {
+export function proposePlatform(outline: Outline): Proposal<string> {
+  const { commands, lines, titles } = outline;
+  const application = proposeApplication(outline);
+
   const proposal = weigh(
     cluesIn(commands, PRODUCT_SIGNS),
     cluesIn(commands, MEMBER_SIGNS),
     cluesIn(titles, TITLE_SIGNS),
+    application === undefined ? [] : [{ value: "kind", line: application.line }],
     cluesIn(commands, WEAK_SIGNS),
     cluesIn(lines, PROSE_SIGNS),
   );
@@ -120,11 +125,16 @@ const SIZE_SIGNS: Signs = {
 };
 const PEER_SIGNS: Signs = { 3: [/--initial-cluster[= ]\S+,|\bmember (?:add|remove)\b/, /\bjoin\b[^]*--control-plane/] };
 
-export function proposeControlPlanes({ commands, lines }: Outline): Proposal<string> {
+export function proposeControlPlanes(outline: Outline): Proposal<string> {
+  const { commands, lines } = outline;
   const restores = commands.filter(({ text }) => usesSnapshot("restore", text));
   const ofOneMember = cluesIn(restores, {
     1: [/--initial-cluster[= ][^,\n]*=https[^,\n]*$/m, /--initial-cluster=\S+=\$/],
   });
 
-  return weigh([...cluesIn(lines, SIZE_SIGNS), ...cluesIn(commands, PEER_SIGNS)], ofOneMember);
+  // An application's restore is the same with any number, and one is quickest.
+  const application = proposeApplication(outline);
+  const ofApplication = application === undefined ? [] : [{ value: "1", line: application.line }];
+
+  return weigh([...cluesIn(lines, SIZE_SIGNS), ...cluesIn(commands, PEER_SIGNS)], ofOneMember, ofApplication);
 }

@@ -1,4 +1,5 @@
 /** Guesses which sections of a runbook a drill follows. */
+import { savesApplication } from "../commands/dumps.ts";
 import { copiesData, mayRestoreBackupOf, usesSnapshot } from "../commands/snapshots.ts";
 import { sectionOf, type Passage } from "../markdown/passages.ts";
 import { isInSection, sectionsOf, type Section } from "../markdown/sections.ts";
@@ -128,7 +129,7 @@ export function isAboutBackup(path: Path): boolean {
 
 /** The widest section around the backup that has no restore and no other backup; or else all up to its block. */
 function passagesOfBackup(backup: Located, passages: readonly Located[]): readonly Located[] {
-  const save = backup.commands.find(({ text }) => copiesData(text))?.text ?? "";
+  const save = backup.commands.find(({ text }) => copiesData(text) || savesApplication(text))?.text ?? "";
   const isInSameSection = ({ path }: Located): boolean => path.join() === backup.path.join();
   const doesMore = (passage: Located): boolean =>
     passage.commands.some(

@@ -61,7 +61,8 @@ interface LoadedRunbook extends Pick<PreparedRun, "drill" | "original"> {
  */
 export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
   const loadedDrill = withRequestedData(await loadDrill(request.drill), request);
-  const declaredDrill = { ...loadedDrill, platform: withVersions(loadedDrill.platform, request.with) };
+  const platform = withVersions(loadedDrill.platform, request.with);
+  const declaredDrill = { ...loadedDrill, platform, file: request.drill.file };
   const isOwnRecovery = request.runbook !== undefined || request.practice === true;
   const runbookKind = runbookKindOf(declaredDrill, request.runbookKind, isOwnRecovery);
   const drill = withFilesOfSite(drillWithRunbook(declaredDrill, runbookKind), request);

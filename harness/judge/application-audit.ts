@@ -1,0 +1,101 @@
+/** Accounts for every acknowledged write to the user's application. The store's writes are in write-audit.ts. */
+import { memoize } from "../core/index.ts";
+import type { EntryOf, ReadBackPass } from "../ledger/index.ts";
+import {
+  applicationHistoryOf,
+  applicationWritesOf,
+  downtimeOf,
+  hasWrite,
+  lossIn,
+  lostSpanMs,
+  type ApplicationHistory,
+} from "../measure/index.ts";
+import type { Evidence } from "./evidence.ts";
+import type { DrillResult } from "./result.ts";
+
+type Write = EntryOf<"application-write">;
+type Read = EntryOf<"application-read">;
+
+export interface ApplicationAudit {
+  readonly history: ApplicationHistory;
+  /** The last read that succeeded after the recovery, and the last after the reboot. */
+  readonly reads: Readonly<Record<ReadBackPass, Read | undefined>>;
+  /** The writes that either read lacks, by the time at which they were sent. */
+  readonly lost: readonly Write[];
+  /** Those from before the backup. Without a backup, all. */
+  readonly required: readonly Write[];
+  /** Of the others, those that were back, or were made after the restore. No RPO excuses them. */
+  readonly afterRestore: readonly Write[];
+  /** How many of the ids from before the first write either read lacks. */
+  readonly earlierCount: number;
+}
+
+export const auditApplication = memoize((evidence: Evidence): ApplicationAudit => {
+  const { all, ledger, spec } = evidence;
+  const history = applicationHistoryOf(ledger.entries, spec);
+
+  const lastReadOf = (pass: ReadBackPass): Read | undefined =>
+    all("application-read").findLast((read) => read.pass === pass && read.found !== null);
+  const reads = { "after-convergence": lastReadOf("after-convergence"), "after-restart": lastReadOf("after-restart") };
+  const losses = Object.values(reads).flatMap((read) => (read && lossIn(read, history)) ?? []);
+
+  const required = new Set(losses.flatMap((loss) => loss.required));
+  const later = new Set(losses.flatMap((loss) => loss.later));
+
+  const readsSinceRestore = findReadsSinceRestore(evidence, history);
+  const restoredAtMs = readsSinceRestore[0]?.atMs ?? Infinity;
+  const isAfterRestore = (write: Write): boolean =>
+    write.sentAtMs >= restoredAtMs || readsSinceRestore.some((read) => hasWrite(read, write));
+
+  return {
+    history,
+    reads,
+    lost: history.acknowledged.filter((write) => required.has(write) || later.has(write)),
+    required: [...required],
+    afterRestore: [...later].filter(isAfterRestore),
+    earlierCount: Math.max(0, ...losses.map((loss) => loss.earlierCount)),
+  };
+});
+
+/**
+ * The restore is over once the application has its data for good. Data that the fault has spared may still be replaced
+ * by the backup. So a read counts only if it shows that this has happened, or if the runbook has ended.
+ */
+function findReadsSinceRestore({ all, timeline }: Evidence, history: ApplicationHistory): readonly Read[] {
+  const { faultAtMs } = history;
+  const reads = all("application-read").filter(
+    ({ found, pass, sentAtMs }) => found !== null && sentAtMs > faultAtMs && pass !== "after-restart",
+  );
+  const readsWithData = reads.slice(reads.findLastIndex((read) => !lossIn(read, history)?.isAllowed) + 1);
+
+  const runbookEndMs = timeline.runbookEndedAtMs ?? faultAtMs;
+  const showsRestore = (read: Read): boolean =>
+    lossIn(read, history)?.later.some(({ atMs }) => atMs < faultAtMs) === true;
+  const firstIndex = readsWithData.findIndex((read) => read.sentAtMs > runbookEndMs || showsRestore(read));
+  return firstIndex < 0 ? [] : readsWithData.slice(firstIndex);
+}
+
+/** The application's figures for result.json. Empty if the drill has none. */
+export function applicationFiguresOf(evidence: Evidence): Pick<DrillResult["measurements"], "application"> {
+  const { all, ledger, spec } = evidence;
+  if (spec.application === undefined) return {};
+
+  const { afterRestore, earlierCount, history, lost, reads, required } = auditApplication(evidence);
+  const loss = {
+    writes: lost.length,
+    guaranteedWrites: required.length + afterRestore.length,
+    earlierIds: earlierCount,
+    timeMs: earlierCount > 0 ? null : lostSpanMs(lost, history),
+  };
+
+  return {
+    application: {
+      name: spec.application,
+      acknowledged: history.acknowledged.length,
+      unknown: all("application-write").length - history.acknowledged.length,
+      earlierIds: history.earlierCount,
+      lost: reads["after-convergence"] === undefined ? null : loss,
+      downtime: downtimeOf(applicationWritesOf(ledger)),
+    },
+  };
+}

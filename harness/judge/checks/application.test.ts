@@ -1,0 +1,178 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { AT, entriesOf, mapEntries, patchEntries, without, withSpec } from "../../../fixtures/ledgers/build.ts";
+import { expectedFailure } from "../../../fixtures/ledgers/expected-failures.ts";
+import { findingOf, registerPlantedBugTests } from "../../../fixtures/ledgers/planted.ts";
+import { BACKUP_AT_MS, ledgerWithApplication } from "../../../fixtures/ledgers/with-application.ts";
+import { ledgerWithClaim, withNewVolume } from "../../../fixtures/ledgers/with-claim.ts";
+import type { Ledger } from "../../ledger/index.ts";
+import { renderVerdict, runReport } from "../../report/index.ts";
+import { judge, runRecord } from "../index.ts";
+
+const DATA = "application-data-kept";
+const ANSWERS = "application-answers";
+
+const sound = ledgerWithApplication();
+const neverRestored = ledgerWithApplication({ restoredAtMs: Infinity });
+const staysDown = ledgerWithApplication({ isDown: (atMs) => atMs > AT.injecting });
+
+function deleting(sentAtMs: number, fromMs: number): Ledger {
+  return ledgerWithApplication({ isDeleted: (writeMs, atMs) => writeMs === sentAtMs && atMs >= fromMs });
+}
+
+function withFailingReads(ledger: Ledger): Ledger {
+  return mapEntries(ledger, "application-read", (read) =>
+    read.sentAtMs < AT.injecting ? read : { ...read, found: null, error: "no such table" },
+  );
+}
+
+function verdictOf(ledger: Ledger): string {
+  return renderVerdict(runReport(ledger, judge(ledger)), { color: false, reportFile: null });
+}
+
+registerPlantedBugTests([
+  [DATA, "the restore is sound", sound, "passed", "but for 40 from after the backup"],
+  [
+    DATA,
+    "nothing is restored",
+    neverRestored,
+    "failed",
+    "is running, but all 16 writes from before the backup and all 1000 rows from before the drill are gone",
+  ],
+  [DATA, "the dump is older", ledgerWithApplication({ dumpedAtMs: 6100 }), "failed", "5 of 16 writes from before"],
+  [DATA, "an old row is deleted after the restore", deleting(5000, 17_000), "failed", /1 of 16 writes .* is gone/],
+  [DATA, "a new row is deleted after the restore", deleting(16_200, 17_000), "failed", "and then lost 1 row."],
+  [DATA, "an old row is gone after the reboot", deleting(5000, AT.allRestarted), "failed", "1 row at the reboot"],
+  [
+    DATA,
+    "only the writes into the empty database exceed the RPO",
+    ledgerWithApplication({ rpoMs: 5000 }),
+    "failed",
+    "has lost 40 writes (7.9 s of data), and the RPO is 5s",
+  ],
+  [
+    DATA,
+    "a write is lost in a drill without a backup",
+    withSpec(sound, { recoveryPoint: { kind: "everything", description: "" } }),
+    "failed",
+    /40 of \d+ acknowledged writes are gone/,
+  ],
+  [
+    DATA,
+    "data is missing, and the wait ended before the RTO",
+    ledgerWithApplication({ restoredAtMs: Infinity, rtoMs: 60_000 }),
+    "inconclusive",
+    "The wait ended early",
+  ],
+  [DATA, "readAll keeps failing", withFailingReads(sound), "inconclusive", "no such table"],
+  [
+    DATA,
+    "nothing was read after the reboot",
+    without(sound, "application-read", ({ pass }) => pass === "after-restart"),
+    "inconclusive",
+    "not read after the reboot",
+  ],
+  [ANSWERS, "readAll keeps failing", withFailingReads(sound), "failed", ["answered no readAll", "no such table"]],
+  [ANSWERS, "the application stays down", staysDown, "failed", ["took no write", "connection refused"]],
+  [ANSWERS, "the application runs without its data", neverRestored, "passed", "takes writes"],
+  [
+    ANSWERS,
+    "the application is down when the wait ends early",
+    withSpec(staysDown, { objectives: { rtoMs: 60_000, rpoMs: 60_000 } }),
+    "inconclusive",
+    "ended early",
+  ],
+]);
+
+test("counts a restore that ends after the runbook into the recovery time", () => {
+  const { measurements, outcome } = judge(ledgerWithApplication({ restoredAtMs: 19_900 }));
+
+  expect(outcome).toBe("passed");
+  expect(measurements.recoveryTimeMs).toMatchObject({ low: 19_800 - AT.injecting, high: 20_060 - AT.injecting });
+  expect(measurements.parts.at(-1)?.part).toBe("application");
+});
+
+test("gives no recovery time if the data stays away", () => {
+  expect(runRecord(judge(neverRestored))).toMatchObject({
+    outcome: "failed",
+    recoveryTimeMs: { high: null },
+    lostWrites: { low: 1031 },
+  });
+});
+
+test("says whose writes are lost", () => {
+  const verdict = verdictOf(sound);
+
+  expect(verdict).toMatch(/^Recovered in .* s, and lost 40 writes to orders made after the backup\.$/m);
+  expect(verdict).toMatch(
+    /✓ data loss +40 of \d+ writes to orders, and 0 of its .*; 0 of \d+ writes.* \(7\.9 s of data; RPO 1m\)/,
+  );
+});
+
+test("opens the verdict with the lost rows, and misses the RPO", () => {
+  const verdict = verdictOf(neverRestored);
+
+  expect(verdict).toMatch(/^The application orders is running, but all 16 writes/m);
+  expect(verdict).toMatch(/✗ data loss +31 of \d+ writes to orders, and 1,?000 of its 1,?000 older rows/);
+});
+
+test("lets the application's data decide about a new volume, and says that only this was read", () => {
+  const verdict = verdictOf(withNewVolume(ledgerWithClaim(sound)));
+
+  expect(verdict).toMatch(/^PASSED/);
+  expect(verdict).toContain("only the data of the application orders was read");
+});
+
+test("counts an application that takes no writes as a consequence of its expected loss", () => {
+  const refusesWrites = mapEntries(neverRestored, "application-write", (write) =>
+    write.sentAtMs < AT.injecting ? write : { ...write, outcome: "unknown", error: "read-only" },
+  );
+  const expected = expectedFailure([DATA], [], ["recovery-time-within-objective"]);
+
+  expect(judge(withSpec(refusesWrites, { expected })).expected).toMatchObject({
+    asExpected: true,
+    details: expect.arrayContaining(["application-answers failed as a consequence."]),
+  });
+});
+
+test("never calls a dump unusable while the store runs on", () => {
+  const backups = { kind: "backups", atMs: AT.injecting - 100, files: [], isComplete: true } as const;
+  const changeLog = { kind: "change-log", atMs: AT.workload, event: "started", nodes: ["n1"] } as const;
+  const { entries, header } = without(patchEntries(neverRestored, "step", { id: "look" }, { exitCode: 1 }), "process");
+  const checks = [{ id: "backup-usable" }, { id: "new-pods-run", withinMs: 1 }] as const;
+  const ledger = withSpec({ header, entries: [changeLog, backups, ...entries], tornTail: false }, { checks });
+
+  expect(findingOf(ledger, "backup-usable").outcome).toBe("skipped");
+});
+
+const WRITE_TIMES = entriesOf(sound, "application-write").map(({ sentAtMs }) => sentAtMs);
+
+test("fails for any one write that is lost from before the backup or from after the runbook", () => {
+  const mustSurvive = WRITE_TIMES.filter((atMs) => atMs < BACKUP_AT_MS - 10 || atMs > AT.runbookEnded + 1000);
+
+  fc.assert(
+    fc.property(
+      fc.constantFrom(...mustSurvive),
+      fc.constantFrom(15_100, AT.marker, AT.allRestarted),
+      (sentAtMs, fromMs) => {
+        expect(findingOf(deleting(sentAtMs, fromMs), DATA).outcome).toBe("failed");
+      },
+    ),
+    { numRuns: 15 },
+  );
+});
+
+test("never fails for writes that are lost and were not acknowledged", () => {
+  fc.assert(
+    fc.property(fc.subarray(WRITE_TIMES, { maxLength: 20 }), (times) => {
+      const ledger = mapEntries(
+        ledgerWithApplication({ isDeleted: (sentAtMs) => times.includes(sentAtMs) }),
+        "application-write",
+        (write) => (times.includes(write.sentAtMs) ? { ...write, outcome: "unknown", error: "reset" } : write),
+      );
+
+      expect(findingOf(ledger, DATA).outcome).toBe("passed");
+    }),
+    { numRuns: 15 },
+  );
+});

@@ -1,0 +1,168 @@
+/** Checks that the user's application is back, with its data. */
+import { formatLimit, formatProbed, listOf, plural } from "../../core/index.ts";
+import { applicationWritesOf, lossIn, lostSpanMs } from "../../measure/index.ts";
+import { auditApplication, type ApplicationAudit } from "../application-audit.ts";
+import {
+  failed,
+  FULL_RUNS,
+  inconclusive,
+  passed,
+  proven,
+  type CheckResult,
+  type Checks,
+  type DrillFacts,
+} from "../check.ts";
+import type { Evidence } from "../evidence.ts";
+import { restartGapReason } from "../gaps.ts";
+import { judgeStaysDown } from "../stays-down.ts";
+
+export const APPLICATION_CHECKS = {
+  "application-data-kept": {
+    proves:
+      "The application has every id from before the drill and every write from before the backup, also after the reboot. Later writes are lost only within the RPO, and none from after the restore.",
+    reason: "A restore can end well and leave a database that runs, and is empty.",
+    source: "https://jepsen-io.github.io/jepsen/jepsen.checker.html#var-set",
+    appliesTo: FULL_RUNS,
+    parameters: parametersOf,
+    causes: ["application-answers", "recovery-time-within-objective"],
+    explainsGaps: ["never-steady-again", "never-restarted"],
+    ignoresUnansweredWrites: true,
+    judge: (evidence, { withinMs }) => judgeData(evidence, withinMs),
+  },
+
+  "application-answers": {
+    proves: "When the wait for the recovery ended, the application took writes and could be read.",
+    reason: "A pod can be Running and Ready while its database lacks a table, a user or a password.",
+    source: "docs/reference/application.md#the-checks",
+    appliesTo: FULL_RUNS,
+    parameters: parametersOf,
+    causes: ["recovery-time-within-objective"],
+    explainsGaps: ["never-steady-again", "never-restarted"],
+    judge: (evidence, { withinMs }) => judgeAnswers(evidence, withinMs),
+  },
+} satisfies Partial<Checks>;
+
+function parametersOf({ hasApplication, kubernetesWithinMs }: DrillFacts): { readonly withinMs: number } | null {
+  return hasApplication && kubernetesWithinMs !== undefined ? { withinMs: kubernetesWithinMs } : null;
+}
+
+function nameOf({ spec }: Evidence): string {
+  return `The application ${spec.application}`;
+}
+
+function waitStartOf({ inRecovery }: Evidence): number {
+  return inRecovery("phase").findLast(({ phase }) => phase === "convergence")?.atMs ?? Infinity;
+}
+
+/** Whether the drill has waited until the RTO, and for at least `withinMs` after the runbook. */
+function isFullWait(evidence: Evidence, withinMs: number): boolean {
+  const { recovery, spec, timeline } = evidence;
+  const waitedMs = recovery.waitDurationMs ?? 0;
+  const endMs = (timeline.injectedAtMs ?? 0) + waitedMs;
+
+  return recovery.waitCompleted && waitedMs >= spec.objectives.rtoMs && endMs - waitStartOf(evidence) >= withinMs;
+}
+
+function judgeAnswers(evidence: Evidence, withinMs: number): CheckResult {
+  const { all, inRecovery, ledger } = evidence;
+  const name = nameOf(evidence);
+  const shared = { name, isFullWait: isFullWait(evidence, withinMs) };
+
+  const writes = applicationWritesOf(ledger);
+  const reads = all("application-read")
+    .filter(({ pass }) => pass !== "after-restart")
+    .map(({ found, sentAtMs }) => ({ sentAtMs, ok: found !== null }));
+  const lastErrorOf = (kind: "application-read" | "application-write"): readonly string[] =>
+    inRecovery(kind)
+      .flatMap(({ error }) => error ?? [])
+      .slice(-1);
+
+  const writing = { ...shared, failure: "took no write", requests: writes, details: lastErrorOf("application-write") };
+  const reading = {
+    ...shared,
+    failure: "answered no readAll",
+    requests: reads,
+    details: lastErrorOf("application-read"),
+  };
+  const outage = judgeStaysDown(evidence, writing) ?? judgeStaysDown(evidence, reading);
+  if (outage !== undefined) return outage;
+
+  const hasAnswered = [writes, reads].every((requests) =>
+    requests.some(({ ok, sentAtMs }) => ok === true && sentAtMs >= waitStartOf(evidence)),
+  );
+  return hasAnswered
+    ? passed(`${name} takes writes, and can be read.`)
+    : inconclusive(`${name} was not seen to answer after the runbook.`, [], ["never-steady-again"]);
+}
+
+function judgeData(evidence: Evidence, withinMs: number): CheckResult {
+  const { all, ledger } = evidence;
+  const name = nameOf(evidence);
+  const audit = auditApplication(evidence);
+  const { afterRestore, history, lost, reads } = audit;
+  if (history.acknowledged.length === 0) return inconclusive(`${name} acknowledged no write.`);
+
+  const read = reads["after-convergence"];
+  if (read === undefined) {
+    const errors = all("application-read").flatMap(({ error, pass }) => (pass && error) ?? []);
+    return inconclusive(`${name} could not be read after the recovery.`, errors.slice(-1), ["never-steady-again"]);
+  }
+
+  const lossBeforeReboot = lossIn(read, history);
+  if (lossBeforeReboot?.isAllowed === false) return judgeMissingData(evidence, audit, withinMs);
+
+  const forbiddenCount = audit.required.length + afterRestore.length + audit.earlierCount;
+  if (afterRestore.some((write) => lossBeforeReboot?.later.includes(write))) {
+    return proven(`${name} had its data back, and then lost ${plural(forbiddenCount, "row")}.`);
+  }
+  if (forbiddenCount > 0) {
+    const summary = `${name} had its data back, and lost ${plural(forbiddenCount, "row")} at the reboot.`;
+    return { ...proven(summary), reason: "lost-at-restart" };
+  }
+
+  if (reads["after-restart"] === undefined) {
+    return inconclusive(`${name} was not read after the reboot.`, [], [restartGapReason(ledger)]);
+  }
+
+  const exception = lost.length === 0 ? "" : `, but for ${lost.length} from after the backup`;
+  const result = passed(`${name} has all ${history.acknowledged.length} acknowledged writes${exception}.`);
+  const lateCount = lost.filter(({ sentAtMs }) => sentAtMs > history.faultAtMs).length;
+  if (lateCount === 0) return result;
+
+  return { ...result, allowed: `${name} acknowledged ${lateCount} of the lost writes after the fault.` };
+}
+
+function judgeMissingData(evidence: Evidence, audit: ApplicationAudit, withinMs: number): CheckResult {
+  const isRunning = evidence.inRecovery("application-write").at(-1)?.outcome === "acknowledged";
+  const summary = `${nameOf(evidence)} ${isRunning ? "is running" : "can be read"}, but ${describeMissing(audit)}.`;
+
+  const wasBack = evidence
+    .inRecovery("application-read")
+    .some((read) => read.sentAtMs >= waitStartOf(evidence) && lossIn(read, audit.history)?.isAllowed);
+  if (wasBack || isFullWait(evidence, withinMs)) return failed(summary);
+
+  return inconclusive(
+    `${summary} The wait ended early, so a restore may still have been under way.`,
+    [],
+    ["never-steady-again"],
+  );
+}
+
+function describeMissing({ earlierCount, history, lost, required }: ApplicationAudit): string {
+  if (required.length + earlierCount === 0) {
+    const span = formatProbed(lostSpanMs(lost, history), "up");
+    return `has lost ${plural(lost.length, "write")} (${span} of data), and the RPO is ${formatLimit(history.rpoMs)}`;
+  }
+
+  const requiredCount = history.acknowledged.filter(({ atMs }) => atMs < history.backupAtMs).length;
+  const writesText = history.backupAtMs === Infinity ? "acknowledged writes" : "writes from before the backup";
+  const parts = [
+    ...(required.length > 0 ? [`${describeShare(required.length, requiredCount)} ${writesText}`] : []),
+    ...(earlierCount > 0 ? [`${describeShare(earlierCount, history.earlierCount)} rows from before the drill`] : []),
+  ];
+  return `${listOf(parts)} ${required.length + earlierCount === 1 ? "is" : "are"} gone`;
+}
+
+function describeShare(count: number, total: number): string {
+  return count === total && total > 1 ? `all ${total}` : `${count} of ${total}`;
+}

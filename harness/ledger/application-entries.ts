@@ -1,0 +1,46 @@
+/** The entries about the user's application and her volumes. */
+import { z } from "zod";
+import { atMs, id, readBackPass, taggedSchemas, text } from "./parts.ts";
+import { safe, setting } from "./privacy.ts";
+
+export const APPLICATION_ENTRIES = taggedSchemas("kind", { atMs })({
+  /** One call of the application's `write`, recorded on return, error or timeout. */
+  "application-write": {
+    sentAtMs: atMs,
+    /** Counts the writes from 0. */
+    number: id,
+    outcome: z.enum(["acknowledged", "unknown"]),
+    error: text.nullable(),
+  },
+  /** One call of the application's `readAll`. The first that succeeds comes before any write. */
+  "application-read": {
+    sentAtMs: atMs,
+    /** Set for the reads after the recovery and after the reboot, beside which nothing writes. */
+    pass: readBackPass.exactOptional(),
+    /** Null if the call has failed. */
+    found: z
+      .strictObject({
+        /** The numbers of the writes that it shows, as ranges that include both ends. */
+        writes: z.array(z.tuple([id, id])),
+        /** How many it shows of the ids from before the first write. The ids themselves are never recorded. */
+        earlierCount: id,
+      })
+      .nullable(),
+    error: text.nullable(),
+  },
+  /** The drill begins or ends its wait for the application and its data. It serves only the status line. */
+  "application-wait": { event: z.enum(["begins", "ends"]) },
+  /** On kubeadm: the claims that have a volume, before the fault or after the recovery. */
+  volumes: {
+    when: z.enum(["before", "after"]),
+    claims: z.array(
+      z.strictObject({
+        /** `NAMESPACE/NAME`. */
+        name: setting,
+        type: z.enum(["hostPath", "local", "other"]),
+        /** Equal as long as the storage is the same one, whatever happens to the claim's and the volume's objects. */
+        volumeId: safe,
+      }),
+    ),
+  },
+});

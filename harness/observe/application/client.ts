@@ -1,0 +1,96 @@
+/** Writes to the user's application and reads it, and records both. */
+import type { EntryOf, LedgerEntry, ReadBackPass } from "../../ledger/index.ts";
+import { applicationHistoryOf, APPLICATION_WRITES, lossIn, type ApplicationLoss } from "../../measure/index.ts";
+import { repeatInBackground, type ObserverContext } from "../context.ts";
+import type { ApplicationProcess } from "./process.ts";
+
+export const READ_TIMEOUT_MS = 30_000;
+const READ_PAUSE_MS = 1000;
+
+/** What `applicationHistoryOf` reads. */
+const HISTORY_KINDS: ReadonlySet<LedgerEntry["kind"]> = new Set([
+  "application-read",
+  "application-write",
+  "fault",
+  "step",
+]);
+
+type Read = EntryOf<"application-read">;
+type Write = EntryOf<"application-write">;
+export type ClientContext = Pick<ObserverContext, "ledger" | "run" | "spec">;
+
+export class ApplicationClient implements Disposable {
+  acknowledgedCount = 0;
+  /** The latest that has ended. */
+  lastWrite: Write | undefined;
+  lastRead: Read | undefined;
+
+  readonly #ctx: ClientContext;
+  readonly #process: ApplicationProcess;
+  readonly #entries: LedgerEntry[] = [];
+  readonly #subscription: Disposable;
+  #writeCount = 0;
+
+  constructor(ctx: ClientContext, process: ApplicationProcess) {
+    this.#ctx = ctx;
+    this.#process = process;
+    this.#subscription = ctx.ledger.subscribe((entry) => {
+      if (HISTORY_KINDS.has(entry.kind)) this.#entries.push(entry);
+    });
+  }
+
+  async write(): Promise<Write> {
+    const { ledger, run } = this.#ctx;
+    await this.#process.start();
+
+    const number = this.#writeCount++;
+    const sentAtMs = run.clock.nowMs();
+    const { error = null } = await this.#process.call({ kind: "write", number }, APPLICATION_WRITES.timeoutMs);
+
+    const outcome = error === null ? "acknowledged" : "unknown";
+    this.lastWrite = { kind: "application-write", atMs: run.clock.nowMs(), sentAtMs, number, outcome, error };
+    ledger.record(this.lastWrite);
+    if (error === null) this.acknowledgedCount++;
+    return this.lastWrite;
+  }
+
+  async read(pass?: ReadBackPass): Promise<Read> {
+    const { ledger, run } = this.#ctx;
+    await this.#process.start();
+
+    const sentAtMs = run.clock.nowMs();
+    const { error = null, found = null } = await this.#process.call({ kind: "read" }, READ_TIMEOUT_MS);
+
+    const times = { atMs: run.clock.nowMs(), sentAtMs };
+    this.lastRead = { kind: "application-read", ...times, ...(pass && { pass }), found, error };
+    ledger.record(this.lastRead);
+    return this.lastRead;
+  }
+
+  /** Writes on schedule, without waiting for replies. Disposing the result waits for them. */
+  keepWriting(): AsyncDisposable {
+    const open = new Set<Promise<unknown>>();
+
+    const send = async (): Promise<void> => {
+      // No writes pile up while the process starts again. If it cannot, the error ends the loop.
+      await this.#process.start();
+
+      const write: Promise<unknown> = Promise.allSettled([this.write()]).then(() => open.delete(write));
+      open.add(write);
+    };
+    return repeatInBackground(this.#ctx.run, APPLICATION_WRITES.periodMs, send, async () => Promise.all(open));
+  }
+
+  keepReading(): AsyncDisposable {
+    return repeatInBackground(this.#ctx.run, READ_PAUSE_MS, async () => this.read());
+  }
+
+  /** What a read lacks, by the judge's own rule. Undefined if it has failed. */
+  lossIn(read: Read): ApplicationLoss | undefined {
+    return lossIn(read, applicationHistoryOf(this.#entries, this.#ctx.spec));
+  }
+
+  [Symbol.dispose](): void {
+    this.#subscription[Symbol.dispose]();
+  }
+}

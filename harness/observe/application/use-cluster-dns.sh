@@ -1,0 +1,19 @@
+# shellcheck shell=bash
+# Runs a program of the host that resolves names as the workstation does. Needs a mount namespace of its own.
+# Usage: use-cluster-dns.sh FOLDER COMMAND...
+set -e
+folder=$1
+shift
+
+mount --bind "$folder/resolv.conf" /etc/resolv.conf
+
+# The host's resolver daemons would answer from the host's network.
+[ ! -e /etc/nsswitch.conf ] || mount --bind "$folder/nsswitch.conf" /etc/nsswitch.conf
+[ ! -d /run/nscd ] || mount -t tmpfs none /run/nscd
+
+# A node that has no rule for a Service yet redirects the client to its gateway, and the kernel would remember that.
+for setting in /proc/sys/net/ipv4/conf/*/accept_redirects; do
+  echo 0 >"$setting"
+done
+
+exec "$@"

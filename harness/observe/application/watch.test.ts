@@ -1,0 +1,118 @@
+/** Runs the application's real process. The application keeps its ids in a file. */
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test as base, describe, expect } from "vitest";
+import { memoryLedger } from "../../../fixtures/in-memory/ledger.ts";
+import { HEADER } from "../../../fixtures/ledgers/header.ts";
+import { runSecrets, seededRandom, systemClock } from "../../core/index.ts";
+import { ApplicationProcess } from "./process.ts";
+import { watchProcess } from "./watch.ts";
+
+const READ = { kind: "read" } as const;
+const TIMEOUT_MS = 30_000;
+const APPEND = "appendFileSync(DATA, `${id}\\n`)";
+
+const test = base.extend<{ folder: string }>({
+  // oxlint-disable-next-line no-empty-pattern
+  folder: async ({}, use) => {
+    using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-application-"));
+    await use(folder.path);
+  },
+});
+
+/** @param write the body of `write`. The application starts with the ids 1 and 2. */
+function setUp(folder: string, write: string) {
+  const data = join(folder, "data");
+  const file = join(folder, "drill.mjs");
+  writeFileSync(data, "1\n2\n");
+  writeFileSync(
+    file,
+    `import { appendFileSync, readFileSync } from "node:fs";
+    const DATA = ${JSON.stringify(data)};
+    export default { case: null, application: {
+      write: async (id, { service }) => { ${write} },
+      readAll: async () => readFileSync(DATA, "utf8").split("\\n").filter(Boolean),
+    } };`,
+  );
+
+  const { signal } = new AbortController();
+  const run = {
+    runId: "test",
+    clock: systemClock(),
+    random: seededRandom(1),
+    signal,
+    workDir: folder,
+    evidenceDir: folder,
+  };
+  return { data, run, process: new ApplicationProcess({ run, file, case: null, prefix: [] }) };
+}
+
+describe("the process", () => {
+  test("starts again after it has died, and still knows the earlier ids", async ({ folder }) => {
+    const crash = 'setImmediate(() => { throw new Error("connection lost"); }); await new Promise(() => {});';
+    await using process = setUp(folder, `console.log("noise"); ${APPEND}; ${crash}`).process;
+    await process.call(READ, TIMEOUT_MS);
+
+    const { error } = await process.call({ kind: "write", number: 0 }, TIMEOUT_MS);
+
+    expect(error).toMatch(/process ended: .*connection lost/);
+    expect(await process.call(READ, TIMEOUT_MS)).toEqual({ found: { writes: [[0, 0]], earlierCount: 2 } });
+  });
+
+  test("hides a secret in an error, and names the error's cause", async ({ folder }) => {
+    runSecrets.add(["a-password-of-orders"]);
+    const write = 'throw new Error("a-password-of-orders", { cause: new Error(service("db.orders", 1).host) });';
+    await using process = setUp(folder, write).process;
+    await process.call(READ, TIMEOUT_MS);
+
+    const { error } = await process.call({ kind: "write", number: 0 }, TIMEOUT_MS);
+
+    expect(error).toContain("db.orders.svc.cluster.local");
+    expect(error).not.toContain("a-password-of-orders");
+  });
+
+  test("gives up a write that never returns", async ({ folder }) => {
+    await using process = setUp(folder, "await new Promise(() => {});").process;
+    await process.call(READ, TIMEOUT_MS);
+
+    expect(await process.call({ kind: "write", number: 0 }, 50)).toEqual({ error: "no result within 50 ms" });
+  });
+
+  test("throws if the drill cannot be loaded", async ({ folder }) => {
+    await using process = setUp(folder, "not JavaScript at all").process;
+
+    await expect(process.start()).rejects.toThrow("the application cannot be loaded");
+  });
+});
+
+describe("the observer", () => {
+  const spec = { ...HEADER.spec, holdForMs: 100 };
+  const settings = { kubernetesWithinMs: TIMEOUT_MS };
+
+  test("breaks the drill if readAll lacks acknowledged writes before the fault", async ({ folder }) => {
+    const { process, run } = setUp(folder, "");
+    const observer = await watchProcess({ ledger: memoryLedger(), run, settings, spec }, process);
+    await using _cleanup = observer as AsyncDisposable;
+
+    await expect(observer.beforeFault?.()).rejects.toThrow(/readAll lacks \d\d+ acknowledged writes/);
+  });
+
+  test("waits until the data is back", async ({ folder }) => {
+    const ledger = memoryLedger();
+    const { data, process, run } = setUp(folder, APPEND);
+    const observer = await watchProcess({ ledger, run, settings, spec }, process);
+    await using _cleanup = observer as AsyncDisposable;
+    await observer.beforeFault?.();
+
+    const allIds = Array.from({ length: 2000 }, (_, number) => `${1e9 + number}\n`).join("");
+    writeFileSync(data, "");
+    observer.afterFault?.();
+    await expect.poll(() => ledger.all("application-read").at(-1)?.found?.earlierCount).toBe(0);
+    expect(await observer.service?.awaitWorking("after-convergence", () => true)).toMatchObject({ holds: false });
+
+    const waiting = observer.service?.awaitWorking("after-convergence");
+    writeFileSync(data, `1\n2\n${allIds}`);
+    expect(await waiting).toMatchObject({ holds: true });
+  });
+});

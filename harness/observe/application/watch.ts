@@ -1,0 +1,158 @@
+/** Writes to the user's application throughout the drill, and waits until it is back with its data. */
+import { addAbortListener } from "node:events";
+import { DrillError, formatMs, plural, waitUntil } from "../../core/index.ts";
+import type { EntryOf, ReadBackPass } from "../../ledger/index.ts";
+import type { ObserverContext } from "../context.ts";
+import type { Observer, ServiceState } from "../observer.ts";
+import { ApplicationClient, READ_TIMEOUT_MS, type ClientContext } from "./client.ts";
+import { clusterNetworkPrefix } from "./network.ts";
+import { ApplicationProcess } from "./process.ts";
+
+/** So that no backup is empty. */
+const WRITES_BEFORE_BACKUP = 20;
+/** How long a single `readAll` that the drill needs is tried again. */
+const READ_WITHIN_MS = 10_000;
+const PAUSE_MS = 500;
+
+type Context = ClientContext & { readonly settings: { readonly kubernetesWithinMs: number } };
+
+/** @throws DrillError `environment` if the application does not work, since the checks would prove nothing then. */
+export async function watchApplication(ctx: ObserverContext): Promise<Observer> {
+  const { application, case: caseName, file = "" } = ctx.drill;
+  if (application === undefined) return {};
+
+  const prefix = await clusterNetworkPrefix(ctx);
+  return watchProcess(ctx, new ApplicationProcess({ run: ctx.run, file, case: caseName, prefix }));
+}
+
+/** The observer disposes of the process. */
+export async function watchProcess(ctx: Context, process: ApplicationProcess): Promise<Observer> {
+  const { run, settings, spec } = ctx;
+  await using cleanup = new AsyncDisposableStack();
+  const client = cleanup.use(new ApplicationClient(ctx, cleanup.use(process)));
+  // An interrupted run need not wait for open calls.
+  cleanup.use(addAbortListener(run.signal, () => void process[Symbol.asyncDispose]().catch(() => {})));
+  const traffic = cleanup.use(new AsyncDisposableStack());
+
+  const { error } = await readUntilAnswered(ctx, client, settings.kubernetesWithinMs);
+  if (error !== null) throw notWorkingError(`readAll fails (${error})`);
+
+  traffic.use(client.keepWriting());
+  await awaitFirstWrites(ctx, client);
+
+  let rtoEndMs = 0;
+  // A restore may go on after the runbook has ended, so missing data gets until the RTO.
+  const waitMs = (): number => Math.max(settings.kubernetesWithinMs, rtoEndMs - run.clock.nowMs());
+
+  const resources = cleanup.move();
+  return {
+    beforeFault: async () => assertAllWritesShow(ctx, client),
+    afterFault: () => {
+      rtoEndMs = run.clock.nowMs() + spec.objectives.rtoMs;
+      traffic.use(client.keepReading());
+    },
+    service: {
+      get withinMs() {
+        return waitMs() + READ_TIMEOUT_MS;
+      },
+      awaitWorking: async (pass, isCutShort) =>
+        pass === "after-restart" ? awaitAfterReboot(ctx, client) : awaitBack(ctx, client, waitMs(), isCutShort),
+    },
+    afterRecovery: async () => {
+      rtoEndMs = 0;
+      await traffic.disposeAsync();
+    },
+    afterReadBack: async () => void (await readUntilAnswered(ctx, client, READ_WITHIN_MS, "after-convergence")),
+    [Symbol.asyncDispose]: async () => resources.disposeAsync(),
+  };
+}
+
+function notWorkingError(problem: string): DrillError {
+  const message = `the application does not work before the fault: ${problem}. Fix it in drill.ts, or in its manifests`;
+  return new DrillError("environment", "application", message);
+}
+
+/** Returns the last attempt. */
+async function readUntilAnswered(
+  { run }: Context,
+  client: ApplicationClient,
+  withinMs: number,
+  pass?: ReadBackPass,
+): Promise<EntryOf<"application-read">> {
+  const deadlineMs = run.clock.nowMs() + withinMs;
+
+  for (;;) {
+    const read = await client.read(pass);
+    if (read.error === null || read.atMs >= deadlineMs) return read;
+
+    await run.clock.sleep(PAUSE_MS, run.signal);
+  }
+}
+
+async function awaitFirstWrites({ run, settings }: Context, client: ApplicationClient): Promise<void> {
+  const withinMs = settings.kubernetesWithinMs;
+  if (await waitUntil(run, withinMs, () => client.acknowledgedCount >= WRITES_BEFORE_BACKUP)) return;
+
+  const progress = `${client.acknowledgedCount} of ${WRITES_BEFORE_BACKUP} writes were acknowledged`;
+  const lastError = client.lastWrite?.error;
+  throw notWorkingError(`only ${progress} within ${formatMs(withinMs)}${lastError ? ` (${lastError})` : ""}`);
+}
+
+/** Otherwise the runbook would be blamed for what `write` never stores, or `readAll` never shows. */
+async function assertAllWritesShow(ctx: Context, client: ApplicationClient): Promise<void> {
+  const read = await readUntilAnswered(ctx, client, ctx.settings.kubernetesWithinMs);
+  const loss = client.lossIn(read);
+  if (loss === undefined) throw notWorkingError(`readAll fails (${read.error})`);
+
+  const writeCount = loss.required.length + loss.later.length;
+  if (writeCount > 0) throw notWorkingError(`readAll lacks ${plural(writeCount, "acknowledged write")}`);
+  if (loss.earlierCount > 0) throw notWorkingError(`readAll lacks ${plural(loss.earlierCount, "id")} that it had`);
+}
+
+/** Waits until the application has taken writes and had its data for the whole hold. */
+async function awaitBack(
+  { ledger, run, spec }: Context,
+  client: ApplicationClient,
+  withinMs: number,
+  isCutShort = () => false,
+): Promise<ServiceState> {
+  let downAtMs = run.clock.nowMs();
+  let isBack = false;
+
+  const hasHeld = (): boolean => {
+    const { lastRead, lastWrite } = client;
+    const hasData = lastRead !== undefined && client.lossIn(lastRead)?.isAllowed === true;
+    isBack = hasData && lastWrite?.outcome === "acknowledged";
+    if (!isBack) downAtMs = run.clock.nowMs();
+
+    return Math.min(lastRead?.sentAtMs ?? 0, lastWrite?.sentAtMs ?? 0) - downAtMs >= spec.holdForMs;
+  };
+
+  ledger.record({ kind: "application-wait", atMs: run.clock.nowMs(), event: "begins" });
+  await waitUntil(run, withinMs, () => hasHeld() || isCutShort(), PAUSE_MS);
+  ledger.record({ kind: "application-wait", atMs: run.clock.nowMs(), event: "ends" });
+
+  return { holds: isBack, problems: isBack ? [] : ["the application is not back with its data"] };
+}
+
+/** Lost data is left to the judge, so the service holds as soon as the application answers. */
+async function awaitAfterReboot({ run, settings }: Context, client: ApplicationClient): Promise<ServiceState> {
+  const countLoss = (read: EntryOf<"application-read"> | undefined): number => {
+    const loss = read && client.lossIn(read);
+    return loss === undefined ? Infinity : loss.required.length + loss.later.length + loss.earlierCount;
+  };
+  const lossBefore = countLoss(client.lastRead);
+  let errors: readonly string[] = [];
+
+  // An application may answer before it has loaded its data.
+  const isAsBefore = async (): Promise<boolean> => {
+    const write = await client.write();
+    const read = await client.read("after-restart");
+
+    errors = [write.error, read.error].filter((error) => error !== null);
+    return errors.length === 0 && countLoss(read) <= lossBefore;
+  };
+
+  await waitUntil(run, settings.kubernetesWithinMs, isAsBefore, PAUSE_MS);
+  return { holds: errors.length === 0, problems: errors.map((error) => `the application does not answer: ${error}`) };
+}

@@ -1,0 +1,33 @@
+#!/bin/bash
+# Starts PostgreSQL, and first makes a database if the folder has none. Of the official image's settings, it takes
+# POSTGRES_USER, POSTGRES_PASSWORD, POSTGRES_DB, POSTGRES_HOST_AUTH_METHOD, and *.sql in /docker-entrypoint-initdb.d.
+set -euo pipefail
+shopt -s nullglob
+
+[ "$1" = postgres ] || exec "$@"
+
+if [ "$(id -u)" = 0 ]; then
+  mkdir -p "$PGDATA"
+  chown -R postgres "$PGDATA"
+  exec setpriv --reuid=postgres --regid=postgres --init-groups bash "$0" "$@"
+fi
+
+create_database() {
+  local user=${POSTGRES_USER:-postgres}
+  local database=${POSTGRES_DB:-$user}
+
+  initdb --username="$user" --auth=trust --pwfile=<(echo "${POSTGRES_PASSWORD:-}")
+  echo "host all all all ${POSTGRES_HOST_AUTH_METHOD:-scram-sha-256}" >>"$PGDATA/pg_hba.conf"
+  echo "listen_addresses = '*'" >>"$PGDATA/postgresql.conf"
+
+  # No client may connect before the tables are there.
+  pg_ctl start --wait --options="-c listen_addresses=''"
+  [ "$database" = postgres ] || createdb --username="$user" "$database"
+  for file in /docker-entrypoint-initdb.d/*.sql; do
+    psql --username="$user" --set=ON_ERROR_STOP=1 --file="$file" "$database"
+  done
+  pg_ctl stop --wait
+}
+
+[ -s "$PGDATA/PG_VERSION" ] || create_database
+exec "$@"
