@@ -24,7 +24,8 @@ const FOLDERS_TO_CREATE = [
   "/etc/systemd/system/sysinit.target.wants",
   "/var/backups",
   "/var/cache",
-  "/var/lib",
+  // Without this folder, Ansible's apt module tries for a minute to take the lock in it.
+  "/var/lib/apt/lists/partial",
   "/var/log/journal",
   "/var/spool",
   "/usr",
