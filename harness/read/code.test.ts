@@ -133,3 +133,11 @@ export default defineDrill({ title: "t", cluster: etcd(), fault: loseMajority({ 
   await drillbook("read", "old/plays/r.yml", "new/plays/r.yml", "--drill", "drills/d");
   expect(terminal().out().split("roles/rejoin/defaults/main.yml:\n- line 1, wipe: false\n")).toHaveLength(3);
 });
+
+test("lists the TODOs of a drafted application", async () => {
+  writeFileSync(at("r.sh"), "kubectl exec deploy/db -- psql -f /dump.sql\n");
+  await drillbook("init", "r.sh", "--platform=kind", "--fault=volume-lost", "--backup=snapshot");
+
+  expect(terminal().out()).toMatch(/drills\/r\/drill\.ts:\d+: TODO: return all stored ids\./);
+  expect(terminal().out()).not.toContain("Nothing is open.");
+});

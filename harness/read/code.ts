@@ -11,6 +11,7 @@ import { EXIT_MISTAKES, EXIT_OPEN_QUESTIONS, failsOn, invitationToRun, print, ty
 import { formatMistake } from "./formats.ts";
 import { findMistakesInCode, pinnedStoreVersion } from "./mistakes.ts";
 import { backupRunsOf } from "./table.ts";
+import { todosOfDrill } from "./todos.ts";
 
 /** Code needs no plan: lists the commands that its text shows, their mistakes, and what the drill lacks. */
 export async function readCode(context: ReadContext): Promise<number> {
@@ -22,8 +23,9 @@ export async function readCode(context: ReadContext): Promise<number> {
   const drill = entry && (await loadDrill(entry));
   const code = withinLimits(file, () => loadCode(resolve(cwd, file), file, drill?.code));
   const places = { drillFile: entry?.file ?? "", formatPath: (path: string) => relative(cwd, path) };
-  const { diagnostics = [] } =
+  const { diagnostics: ofCode = [] } =
     drill === null ? {} : withinLimits(file, () => loadDrillCode(drill, code.path, runEnvOf(drill), places));
+  const diagnostics = [...todosOfDrill(context), ...ofCode];
   const questions = withSeverity(diagnostics, "question");
   const doubts = withSeverity(diagnostics, "doubt");
 

@@ -46,6 +46,7 @@ import {
 import { formatMistake } from "./formats.ts";
 import { findMistakesInMarkdown, pinnedStoreVersion } from "./mistakes.ts";
 import { backupRunsOf, contentOf, leewayNotes, planSummary, planTable } from "./table.ts";
+import { todosOfDrill } from "./todos.ts";
 
 const UNCONFIRMED = { rule: "unconfirmed", severity: "question" } as const;
 
@@ -131,7 +132,7 @@ export async function readMarkdown(context: ReadContext): Promise<number> {
   const { source } = editor;
   const { file } = source;
   const plan = editor.planOf();
-  const doubts = [...withSeverity(backup, "doubt"), ...plan.doubts];
+  const doubts = [...todosOfDrill(context), ...withSeverity(backup, "doubt"), ...plan.doubts];
   const questions = [...withSeverity(backup, "question"), ...plan.questions];
   const status = hasPlan ? statusOf(plan, backup) : "no-plan";
 

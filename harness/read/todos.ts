@@ -1,0 +1,19 @@
+/** A drill with a TODO comment, such as a draft with an application, is not ready although it loads. */
+import { readFileSync } from "node:fs";
+import { relative } from "node:path";
+import type { Diagnostic } from "../core/index.ts";
+import type { ReadContext } from "./command.ts";
+
+const TODO_COMMENT = /^\s*\/\/\s*(TODO\b.*)/;
+
+/** These are doubts, not questions: a team's own TODO must not stop its drill. */
+export function todosOfDrill({ entry, terminal }: ReadContext): readonly Diagnostic[] {
+  if (entry === null) return [];
+
+  const file = relative(terminal.cwd, entry.file);
+  const lines = readFileSync(entry.file, "utf8").split("\n");
+  return lines.flatMap((text, index): Diagnostic[] => {
+    const [, message] = TODO_COMMENT.exec(text) ?? [];
+    return message === undefined ? [] : [{ rule: "todo", severity: "doubt", file, line: index + 1, message }];
+  });
+}
