@@ -18,7 +18,7 @@ import { blockedDestinationsOf } from "./blocked-requests.ts";
 import { explainFailure } from "./causes.ts";
 import { changeLogResult, changesByStep } from "./change-log/index.ts";
 import { applyCheck } from "./checks/index.ts";
-import { evidenceOf, findStoppingStep, type Evidence } from "./evidence.ts";
+import { evidenceOf, findStoppingStep, isFailedStep, type Evidence } from "./evidence.ts";
 import { ledgerProblems } from "./excuses.ts";
 import { faultProof } from "./fault-proof.ts";
 import type { Gap } from "./gaps.ts";
@@ -239,7 +239,7 @@ function reasonsAgainstPass(evidence: Evidence, outcomes: readonly Outcome[]): r
   if (outcomes.length === 0) addReason("inconclusive", "No check was applied: nothing passes by default.");
   const hasFault = spec.control.kind !== "no-fault" && spec.control.kind !== "recovery-only";
   if (hasFault && faultProof(evidence) !== "confirmed") {
-    addReason("inconclusive", "The fault was not confirmed: without that there is no pass.");
+    addReason("inconclusive", describeUnconfirmedFault(evidence));
   }
   if (audit.totals.acknowledged === 0) {
     addReason("inconclusive", "No write was acknowledged: data loss was not tested.");
@@ -247,6 +247,14 @@ function reasonsAgainstPass(evidence: Evidence, outcomes: readonly Outcome[]): r
 
   if (hasPerson(evidence)) reasons.push(PERSON_TOOK_PART);
   return reasons;
+}
+
+function describeUnconfirmedFault({ all, timeline }: Evidence): string {
+  const hasPreparationFailed = all("step").some((step) => step.part === "preparation" && isFailedStep(step));
+
+  return timeline.injectedAtMs === null && hasPreparationFailed
+    ? "The backup or another preparation has failed, so no fault was injected."
+    : "The fault was not confirmed: without that there is no pass.";
 }
 
 /** The longest event-loop lag of the harness's two threads during the recovery, or null if it was not measured. */

@@ -90,12 +90,17 @@ function describeLoss({ note, outcome }: Omit<Row, "value">, { measured }: Objec
   const hasLoss = (countsStore && Boolean(lost?.low)) || Boolean(application?.lost?.writes);
   const span = hasLoss && measured !== null ? `${formatProbed(measured, "up")} of data; ` : "";
 
-  // The RPO covers only the clients' writes, and not the data from before the drill or Kubernetes' objects.
-  const isOtherDataLost =
-    outcome === "passed" && result.findings.some((finding) => finding.outcome === "failed" && isAboutLostData(finding));
-  return isOtherDataLost
-    ? { outcome: "failed", value: `other data, and ${value}`, note: span + note }
-    : { outcome, value, note: span + note };
+  const row = { outcome, value, note: span + note };
+  return outcome === "passed" ? withOtherData(row, result) : row;
+}
+
+/** The RPO covers only the clients' writes, and not the data from before the drill or Kubernetes' objects. */
+function withOtherData(row: Row, { findings }: DrillResult): Row {
+  const outcomes = new Set(findings.filter(isAboutLostData).map(({ outcome }) => outcome));
+  if (outcomes.has("failed")) return { ...row, outcome: "failed", value: `other data, and ${row.value}` };
+
+  const isUnchecked = outcomes.has("inconclusive");
+  return isUnchecked ? { ...row, outcome: "inconclusive", note: `other data is unchecked; ${row.note}` } : row;
 }
 
 /** The members that could be read may lack writes, although the total is not known. */

@@ -3,9 +3,9 @@ import { stripVTControlCharacters } from "node:util";
 import { expect, test } from "vitest";
 import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { HOSTILE_STRINGS, withHostileText } from "../../fixtures/reports/hostile.ts";
-import { mapEntries, healthyLedger } from "../../fixtures/ledgers/build.ts";
-import type { DrillResult } from "../judge/index.ts";
-import { readLedger } from "../ledger/index.ts";
+import { AT, cutAt, mapEntries, healthyLedger, withEntries } from "../../fixtures/ledgers/build.ts";
+import { judge, type DrillResult, type Finding } from "../judge/index.ts";
+import { readLedger, type StepEntry } from "../ledger/index.ts";
 import { runReport } from "./run-report.ts";
 import { describeStepCoverage } from "./steps.ts";
 import { renderVerdict, type RenderVerdictOptions } from "./verdict.ts";
@@ -149,4 +149,21 @@ test.for([
   });
 
   expect(new Set(verdictOf(result).match(/not \w+(?= after 12)/g))).toEqual(new Set([state]));
+});
+
+test("does not tick the data loss while the objects are unchecked", () => {
+  const { findings } = sampleResult();
+  const unchecked = { ...findings[0], checkId: "objects-intact", outcome: "inconclusive" } as Finding;
+
+  const verdict = verdictOf(sampleResult({ findings: [...findings, unchecked] }));
+
+  expect(verdict).toContain("? data loss      0 of 907 writes (other data is unchecked; RPO 0s)");
+});
+
+test("says that a failed backup has kept the fault away", () => {
+  const step = LEDGER.entries.find((entry) => entry.kind === "step") as StepEntry;
+  const backup = { ...step, part: "preparation", exitCode: 1, atMs: AT.workload } as const;
+  const ledger = withEntries(cutAt(LEDGER, AT.workload), [backup]);
+
+  expect(judge(ledger).notes).toContain("The backup or another preparation has failed, so no fault was injected.");
 });
