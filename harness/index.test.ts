@@ -15,6 +15,8 @@ import {
   playbook,
   runDrill,
   script,
+  type Fault,
+  type Platform,
 } from "./index.ts";
 
 const WORKER = { nodes: ["worker-0"] };
@@ -29,6 +31,16 @@ test("takes a drill's defaults from its fault and its cluster", () => {
     objectives: { rto: "1m", rpo: "0s" },
     membership: { voters: 5 },
   });
+});
+
+test.for([etcd, microk8s])("mounts a small disk only for fillDisk, or if its size is given (%#)", (create) => {
+  const diskBytesOf = (cluster: Platform, fault: Fault): number | undefined =>
+    defineDrill({ title: "t", cluster, fault }).platform.member.disk?.bytes;
+
+  expect(diskBytesOf(create(), fillDisk({ targets: "one" }))).toBe(2 ** 28);
+  expect(diskBytesOf(create({ diskBytes: 2 ** 29 }), fillDisk({ targets: "one" }))).toBe(2 ** 29);
+  expect(diskBytesOf(create({ diskBytes: 2 ** 29 }), kill({ targets: "one" }))).toBe(2 ** 29);
+  expect(diskBytesOf(create(), kill({ targets: "one" }))).toBeUndefined();
 });
 
 test.each<[string, (options: never) => unknown, object]>([
@@ -52,7 +64,7 @@ test.each<[string, (options: never) => unknown, object]>([
   ["Did you mean controlPlanes?", kind, { controlPlane: 3 }],
   ["Did you mean workloadKind?", microk8s, { workloadkind: "keys" }],
   ["crashLoop needs members that run as pods", defineDrill, { ...SOUND, fault: crashLoop({ targets: "one" }) }],
-  ["a small data disk (diskBytes)", defineDrill, { ...SOUND, fault: fillDisk({ targets: "one" }) }],
+  ["needs a small data disk", defineDrill, { ...SOUND, cluster: kind(), fault: fillDisk({ targets: "one" }) }],
   [
     "These faults fit: badNetwork, changeAddress, commands, damagedWhileDown,",
     defineDrill,

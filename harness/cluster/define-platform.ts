@@ -45,7 +45,7 @@ function* memberProblems({ member, store }: Platform): Generator<string> {
 
   if (!isStatefulSet && configFile === undefined) yield "member.configFile: is required.";
   if (!STORES[store].runsInContainers && !isService) yield `member.runsAs: ${store} must run as a service.`;
-  if (disk === undefined) return;
+  if (disk?.bytes === undefined) return;
 
   const dataDirs = [dataDir, ...Object.values(member.pathsByNode ?? {}).map((paths) => paths.dataDir)];
   const holdsData = dataDirs.every((folder) => `${folder}/`.startsWith(`${disk.path}/`));

@@ -17,7 +17,7 @@ export const PLATFORM_FEATURES = {
   pods: "members that run as pods",
   kubeadm: "a kubeadm control plane",
   shop: "the namespace shop, as on kind() and on microk8s() with API servers",
-  "small-disk": "a small data disk (diskBytes)",
+  "small-disk": "a small data disk at the same path on all members",
   pki: 'the key of the CA on its members (authorityKey: "with-members")',
 } as const;
 
@@ -44,6 +44,18 @@ function featuresOfMember({ runsAs }: Member): readonly PlatformFeature[] {
 
 export function hasFeature(platform: Platform, feature: PlatformFeature): boolean {
   return featuresOf(platform).includes(feature);
+}
+
+/** etcd and a node of MicroK8s each need about 200 MB. */
+const DEFAULT_DISK_BYTES = 256 * 1024 * 1024;
+
+/** Mounts the platform's small disk, if it has a place for one. */
+export function withSmallDisk(platform: Platform): Platform {
+  const { member } = platform;
+  if (member.disk === undefined) return platform;
+
+  const { bytes = DEFAULT_DISK_BYTES, path } = member.disk;
+  return { ...platform, member: { ...member, disk: { path, bytes } } };
 }
 
 /** Whether a drill ends with a reboot of the member's machine. Otherwise it restarts only the member. */

@@ -92,7 +92,7 @@ export function clusterNode(
     initialRole: members.includes(machine.name) ? "member" : "spare",
     aliases: platform.site?.hosts.find(({ name }) => name === machine.name)?.aliases,
     dataDir,
-    diskDir: member.disk?.path,
+    diskDir: member.disk?.bytes === undefined ? undefined : member.disk.path,
     configuration: configFile,
     process,
     processTag: fields.processTag ?? `--advertise-client-urls=${clientUrl}`,

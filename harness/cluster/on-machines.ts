@@ -50,7 +50,7 @@ async function createNode(
   const runsAs = member.runsAs as RunsAsContainer | RunsAsService;
   const hasDocker = "container" in runsAs;
 
-  const disk = member.disk && { path: member.disk.path, sizeBytes: member.disk.bytes };
+  const disk = member.disk?.bytes === undefined ? undefined : { path: member.disk.path, sizeBytes: member.disk.bytes };
   const bare = await substrate.createNode({
     name,
     programs,

@@ -82,7 +82,8 @@ const MEMBER_SCHEMA = z.strictObject({
       bytes: z
         .int()
         .positive()
-        .max(2 ** 30),
+        .max(2 ** 30)
+        .optional(),
     })
     .optional(),
   fatal: z.instanceof(RegExp).optional(),

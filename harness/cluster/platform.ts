@@ -142,8 +142,11 @@ export interface Member {
   readonly tls?: { readonly client: boolean; readonly peer: boolean } | undefined;
   /** The API server, if it runs apart from the member: a service on the same machine, or one pod for each member. */
   readonly apiServer?: { readonly service: string } | { readonly statefulSet: string } | undefined;
-  /** Mounts a small disk at `path`, at or above `dataDir`, for `fillDisk`. It takes memory; at most 1 GiB. */
-  readonly disk?: { readonly path: string; readonly bytes: number } | undefined;
+  /**
+   * A small disk at `path`, at or above `dataDir`. It takes memory; at most 1 GiB. Without `bytes`, it is mounted only
+   * for a fault that needs it, such as `fillDisk`, and then has 256 MiB.
+   */
+  readonly disk?: { readonly path: string; readonly bytes?: number | undefined } | undefined;
   /** Matches fatal log lines, in addition to the store's own. */
   readonly fatal?: RegExp | undefined;
   /**

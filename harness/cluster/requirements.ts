@@ -104,7 +104,7 @@ export function requiredCapabilities(platform: Platform): readonly Capability[] 
 
   if (hasFeature(platform, "pods")) capabilities.push("containers");
   if (hasFeature(platform, "containers")) capabilities.push("own-engines");
-  if (hasFeature(platform, "small-disk")) capabilities.push("own-disks");
+  if (platform.member.disk?.bytes !== undefined) capabilities.push("own-disks");
   if (platform.addresses !== undefined) capabilities.push("own-addresses");
   if (Object.keys(platform.site?.users ?? {}).some((name) => name !== "root")) capabilities.push("several-users");
   return capabilities;

@@ -45,7 +45,7 @@ function lowestLimitOf({ etcdFlags = [], member }: Platform): DataLimit | undefi
   }
 
   // A small disk also holds the WAL, and a second copy during a restore.
-  if (member.disk !== undefined) {
+  if (member.disk?.bytes !== undefined) {
     limits.push({ bytes: member.disk.bytes / 4, setting: "the size of the members' disk" });
   }
 

@@ -1,6 +1,13 @@
 /** `defineDrill`: validates a drill's definition and fills in the defaults. */
 import { z } from "zod";
-import { definePlatform, hasFeature, nodeNamesOf, workerNamesOf, type Platform } from "../cluster/index.ts";
+import {
+  definePlatform,
+  hasFeature,
+  nodeNamesOf,
+  withSmallDisk,
+  workerNamesOf,
+  type Platform,
+} from "../cluster/index.ts";
 import { badInput, millisecondsOf, parseInput, unknownName } from "../core/index.ts";
 import { fitFault, isFault, type Fault } from "../fault/index.ts";
 import { CAPABILITIES } from "../machine/index.ts";
@@ -140,7 +147,7 @@ export function defineDrill(definition: DrillDefinition): DeclaredDrill {
   parseInput("defineDrill", DEFINITION_SCHEMA, definition);
   const {
     backup,
-    cluster: platform,
+    cluster,
     controls,
     membership,
     objectives,
@@ -148,8 +155,10 @@ export function defineDrill(definition: DrillDefinition): DeclaredDrill {
     verify = [],
     ...fields
   } = definition;
-  definePlatform(platform);
+  definePlatform(cluster);
 
+  const needsDisk = fields.fault.requires?.includes("small-disk") === true;
+  const platform = needsDisk ? definePlatform(withSmallDisk(cluster)) : cluster;
   const fault = fitFault(fields.fault, platform);
   refuseContradictions(definition, fault);
 

@@ -20,7 +20,6 @@ import type { OutlinedRunbook } from "../read/outline.ts";
 
 /** Small enough to be filled in a drill. */
 const QUOTA_BYTES = String(16 * 1024 * 1024);
-const DISK_BYTES = 256 * 1024 * 1024;
 
 /** The roles of a member that the fault does not hit. */
 const SPARED_ROLES = ["survivor", "healthy"];
@@ -37,7 +36,7 @@ export const PLATFORMS: readonly PlatformChoice[] = [
   {
     value: "etcd",
     description: "etcd under systemd",
-    create: createEtcd,
+    create: (machines) => etcd({ ...machines, authorityKey: "with-members" }),
     smallQuota: { flags: [`--quota-backend-bytes=${QUOTA_BYTES}`] },
   },
   {
@@ -46,19 +45,11 @@ export const PLATFORMS: readonly PlatformChoice[] = [
     create: (machines) => kind({ ...machines, ...(machines?.site === undefined && { controlPlanes: 3 }) }),
     smallQuota: { etcdFlags: { "quota-backend-bytes": QUOTA_BYTES } },
   },
-  { value: "microk8s", description: "a model of MicroK8s", create: () => microk8s({ diskBytes: DISK_BYTES }) },
+  { value: "microk8s", description: "a model of MicroK8s", create: () => microk8s() },
   { value: "rke", description: "a model of RKE 1, which has no rke command", create: () => rke() },
   { value: "hypershift", description: "a hosted control plane of HyperShift", create: () => hypershift() },
   { value: "druid", description: "Gardener's etcd-druid", create: () => druid() },
 ];
-
-function createEtcd(machines: Machines = {}): Platform {
-  // The small disk has one path for all members.
-  const { dataDir, pathsByNode = {} } = etcd(machines).member;
-  const hasOneDataDir = Object.values(pathsByNode).every((paths) => paths.dataDir === dataDir);
-
-  return etcd({ ...machines, authorityKey: "with-members", ...(hasOneDataDir && { diskBytes: DISK_BYTES }) });
-}
 
 export interface DrillChoice {
   readonly platform: PlatformChoice;
@@ -232,15 +223,12 @@ function clusterOptions(
   const layout = folder === undefined ? size : { site: pathFromDrill(folder) };
 
   const quota = disaster.needsSmallQuota === true ? platform.smallQuota : undefined;
-  const diskBytes = disaster.fault.requires?.includes("small-disk") === true ? DISK_BYTES : undefined;
-  if (platform.value === "microk8s") return { diskBytes };
   if (platform.value === "kind") return { ...layout, version, ...quota };
   if (platform.value !== "etcd") return {};
 
   return {
     ...layout,
     version,
-    diskBytes,
     authorityKey: disaster.needsAuthorityKey === true ? "with-members" : undefined,
     ...quota,
   };

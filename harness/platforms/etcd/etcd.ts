@@ -98,6 +98,7 @@ function memberOf({ first, memberByHost }: EtcdSite, { authorityKey, diskBytes }
     name,
     { dataDir: member.dataDir, configFile: member.configFile },
   ]);
+  const hasOneDataDir = memberByHost.values().every((member) => member.dataDir === dataDir);
 
   return {
     runsAs: { service: service.name },
@@ -107,7 +108,7 @@ function memberOf({ first, memberByHost }: EtcdSite, { authorityKey, diskBytes }
     ports: { client: client.port, peer: peer.port },
     tls: { client: client.hasTls, peer: peer.hasTls },
     pki: { authorities: authorityKey === "with-members" ? [LAYOUT.authority] : [], certificates: [] },
-    disk: diskBytes === undefined ? undefined : { path: dataDir, bytes: diskBytes },
+    disk: hasOneDataDir || diskBytes !== undefined ? { path: dataDir, bytes: diskBytes } : undefined,
     upgrade: async (node) => switchToNextVersion(node, memberByHost.get(node.name) ?? first),
   };
 }

@@ -32,7 +32,7 @@ export interface EtcdOptions {
   readonly image?: string;
   /** PEM files of your CA (RSA or ECDSA), used to sign all certificates. Default: a new CA. */
   readonly authority?: { readonly certificate: string; readonly key: string };
-  /** Mounts a disk of this size at the data folder, for `fillDisk`. etcd needs about 200 MB. Default: none. */
+  /** The size of a disk at the data folder. etcd needs about 200 MB. Default: 256 MiB with `fillDisk`, else no disk. */
   readonly diskBytes?: number;
   /**
    * Initial data: a backup (with etcd's auth off), gigabytes of generated values, or both. Above 1.7 GB, the quota is

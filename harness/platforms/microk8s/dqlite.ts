@@ -23,7 +23,7 @@ export interface DqliteOptions {
   readonly members?: number;
   /** Extra machines that have the systemd unit but run no member. Default: 0. */
   readonly spares?: number;
-  /** Gives each member a disk of this size, for `fillDisk`. dqlite needs about 100 MB. Default: none. */
+  /** Gives each member a disk of this size. dqlite needs about 100 MB. Default: 256 MiB with `fillDisk`, else none. */
   readonly diskBytes?: number;
 }
 
@@ -58,7 +58,7 @@ export function dqlite(options: DqliteOptions = {}): Platform {
     // Mount the disk above the data folder, so that other files can fill it.
     member: {
       ...MEMBER,
-      disk: diskBytes === undefined ? undefined : { path: dirname(MEMBER.dataDir), bytes: diskBytes },
+      disk: { path: dirname(MEMBER.dataDir), bytes: diskBytes },
     },
     programs: { "dqlite-demo": "built-in", dqlite: "built-in" },
     setup: async (context) => setup(context, count),

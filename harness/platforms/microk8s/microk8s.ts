@@ -23,7 +23,7 @@ import { COMMANDS_WITH_KUBERNETES, COMMANDS_WITHOUT_KUBERNETES } from "./known-c
 export interface MicroK8sOptions extends WorkloadOptions {
   /** The number of nodes. They are named n1, n2... Default: 3. */
   readonly members?: number;
-  /** Gives each node a disk of this size at /var/snap, for `fillDisk`. A node needs about 200 MB. Default: none. */
+  /** The size of a disk at /var/snap. A node needs about 200 MB. Default: 256 MiB with `fillDisk`, else no disk. */
   readonly diskBytes?: number;
 }
 
@@ -55,7 +55,7 @@ export function microk8s(options: MicroK8sOptions = {}): Platform {
   const { diskBytes, members = 3, workloadKind = "objects" } = parseOptions("microk8s", options, shape);
 
   // `snap remove` deletes /var/snap/microk8s, so that folder cannot be the mount point.
-  const disk = diskBytes === undefined ? undefined : { path: "/var/snap", bytes: diskBytes };
+  const disk = { path: "/var/snap", bytes: diskBytes };
   // The unit and args/ are the same on every machine. Only info.yaml belongs to one member.
   const member = { ...MEMBER, configFile: `${MEMBER.dataDir}/info.yaml`, ports: PORTS, disk };
   const common = {

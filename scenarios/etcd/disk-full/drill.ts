@@ -5,7 +5,7 @@ import { FAILED_MEMBER_CONTROLS } from "../../shared.ts";
 export default defineDrill({
   title: "one of three etcd members runs out of disk space",
   proves: "that freeing disk space and restarting the member recovers it, and that no acknowledged write is lost",
-  cluster: etcd({ diskBytes: 256 * 1024 * 1024 }),
+  cluster: etcd(),
   fault: fillDisk({ targets: "a-follower" }),
   membership: { clusterId: "kept" },
   controls: FAILED_MEMBER_CONTROLS,

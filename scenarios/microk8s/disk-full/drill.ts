@@ -3,7 +3,7 @@ import { defineDrill, fillDisk, microk8s } from "drillbook";
 export default defineDrill({
   title: "the only node of a MicroK8s runs out of disk space",
   proves: "that freeing space brings back the API without a restart, and loses no object",
-  cluster: microk8s({ members: 1, diskBytes: 256 * 1024 * 1024 }),
+  cluster: microk8s({ members: 1 }),
   fault: fillDisk({ targets: "all" }),
   objectives: { rto: "5m", rpo: "0s" },
 });
