@@ -203,6 +203,10 @@ test.each([
   ["source ./lib.sh\nhelper $SHARED", "The functions that this line may define are not checked."],
   ['source "./env/${STAGE:-dev}.sh"; ls "$FOLDER"', "Nothing sets $FOLDER, unless a sourced file does"],
   ['on() { ssh "$1" "$2"; }\non n1 vendor-tool', "What this ssh runs is in a variable, and is not checked."],
+  [
+    'KC=~/.kube/lab; k() { kubectl --kubeconfig "$KC" "$@"; }; if k version; then :; fi',
+    "This kubeconfig is in a variable",
+  ],
 ])("says what it has not checked in the script %j", async (text, doubt) => {
   write({ "r.sh": text, "lib.sh": "SHARED=1; helper() { :; }", "drill.ts": drillOf("etcd()", 'script("r.sh")') });
 

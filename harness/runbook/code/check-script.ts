@@ -12,6 +12,7 @@ import { functionsIn, reachedIn, type Reached } from "../commands/flow.ts";
 import { variableOf, variableRequiredBy } from "../commands/guards.ts";
 import { lineAt, syntaxNodes } from "../commands/split.ts";
 import { ELLIPSIS } from "../commands/word.ts";
+import { valuesOf } from "../needs/of-call.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 import { ETCDCTL_VARIABLES } from "../plan/steps.ts";
 import { isSetByShell, OWN_VARIABLE, type RunEnv } from "../plan/values.ts";
@@ -126,7 +127,17 @@ function* listUnreadCommands({ code, reached, sourced, unseenSources }: Script):
     if (program === "ssh" && command.at(-1) === ELLIPSIS) {
       yield { ...doubt, message: "What this ssh runs is in a variable, and is not checked." };
     }
+
+    if (hasVariableKubeconfig(wordsIn(node))) {
+      const message = "This kubeconfig is in a variable, and is not checked.";
+      const fix = `The drill's is /root/.kube/config. Name it in "env", or copy it in the site's "setup".`;
+      yield { ...doubt, subject: "--kubeconfig", message, fix };
+    }
   }
+}
+
+function hasVariableKubeconfig(words: Words): boolean {
+  return valuesOf(["--kubeconfig"], words).some((path) => path.includes(ELLIPSIS));
 }
 
 function contains({ end, pos }: SyntaxNode, offset: number): boolean {

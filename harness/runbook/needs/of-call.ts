@@ -32,7 +32,7 @@ export function needsOf(call: Call): readonly CallNeed[] {
 }
 
 /** The values of these options, given as `--option value` or `--option=value`. */
-function valuesOf(options: Words, args: Words): Words {
+export function valuesOf(options: Words, args: Words): Words {
   return args.flatMap((word, index) => {
     if (options.includes(word)) return args[index + 1] ?? [];
 
