@@ -57,6 +57,8 @@ interface Case extends Partial<CodeCall> {
   readonly files?: Readonly<Record<string, string>>;
   /** The target of each symbolic link. */
   readonly links?: Readonly<Record<string, string>>;
+  /** The folder of the code. Default: a new one. */
+  readonly root?: string;
   readonly timeoutMs?: number;
   readonly interruption?: NonNullable<FollowOptions["interruption"]>;
 }
@@ -66,10 +68,16 @@ async function follow(
   context: TestContext,
   file: string,
   text: string,
-  { files, interruption, links = {}, timeoutMs = 60_000, ...call }: Case = {},
+  {
+    files,
+    interruption,
+    links = {},
+    root = mkdtempSync(join(folder, "code-")),
+    timeoutMs = 60_000,
+    ...call
+  }: Case = {},
 ) {
   const { cluster, programs } = await (started ??= startMachines(context));
-  const root = mkdtempSync(join(folder, "code-"));
   const evidenceDir = mkdtempSync(join(folder, "evidence-"));
   for (const [name, content] of Object.entries({ ...files, [file]: text })) {
     mkdirSync(dirname(join(root, name)), { recursive: true });
@@ -661,4 +669,18 @@ describe("the record", () => {
     expect(ending).toBe("passed");
     expect(JSON.stringify(steps)).not.toContain("canary");
   });
+});
+
+test("keeps what the backup has written over a file of its folder, until that file is edited", async (context) => {
+  const root = mkdtempSync(join(folder, "code-"));
+  await follow(context, "backup.sh", "echo fresh >db/dump.sql", { root, files: { "db/dump.sql": "committed" } });
+
+  const restore = await follow(context, "restore.sh", "cat db/dump.sql", { root });
+  expect(restore.output).toContain("fresh");
+
+  const afterEdit = await follow(context, "restore.sh", "cat db/dump.sql", {
+    root,
+    files: { "db/dump.sql": "edited" },
+  });
+  expect(afterEdit.output).toContain("edited");
 });

@@ -7,6 +7,7 @@ import { runOn, UNSET_LIST_VARIABLE, type BlockResult, type MachineDriver } from
 import { ETCDCTL_VARIABLES } from "../plan/steps.ts";
 import { addArguments } from "../secrets.ts";
 import type { Code } from "./code.ts";
+import { registerCopy } from "./copied-files.ts";
 import { isLeftOut } from "./folder.ts";
 import { openGate } from "./gate.ts";
 import { Prompts } from "./prompts.ts";
@@ -43,10 +44,24 @@ export function newTempFolder(): string {
   return `/root/.drillbook-${randomBytes(4).toString("hex")}`;
 }
 
-/** Copies the code's folder to the machine. A link stays a link, so it brings along no other file of the host. */
-export async function copyFolder(code: Code, machine: MachineDriver, target: string, run: RunContext): Promise<void> {
-  const isCopied = (path: string): boolean => !isLeftOut(path) && path !== dirname(run.evidenceDir);
-  await machine.disk.copyIn(code.root, target, { keepLinks: true, filter: strictFilterOf(code) ?? isCopied });
+/**
+ * Copies the code's folder to the machine. A link stays a link, so it brings along no other file of the host.
+ * @param isWanted leaves out further files, by their path on the host.
+ */
+export async function copyFolder(
+  code: Code,
+  machine: MachineDriver,
+  target: string,
+  run: RunContext,
+  isWanted: (path: string) => boolean = () => true,
+): Promise<void> {
+  const isOwn = (path: string): boolean => !isLeftOut(path) && path !== dirname(run.evidenceDir);
+  const isAllowed = strictFilterOf(code) ?? isOwn;
+
+  await machine.disk.copyIn(code.root, target, {
+    keepLinks: true,
+    filter: (path) => isAllowed(path) && isWanted(path),
+  });
 }
 
 /** Passes only the code's own file and those that the site lists. Undefined unless the drill asks for that. */
@@ -91,8 +106,11 @@ const TRACE = new RegExp(`${TRACE_START}([^${MARK}]*)${MARK}`, "g");
 export async function runInTerminal(code: BoundCode, program: Program, options: RunOptions): Promise<BlockResult> {
   const { machine, tempFolder } = program;
   const { changeLog, log, run } = options;
+  const folder = folderOf(code);
+
+  const isNew = (path: string): boolean => registerCopy(machine, path, posix.join(folder, relative(code.root, path)));
   await machine.disk.write(`${tempFolder}/files/.keep`, "");
-  await copyFolder(code, machine, `${tempFolder}/files`, run);
+  await copyFolder(code, machine, `${tempFolder}/files`, run, isNew);
 
   await using keyboard = await machine.disk.makePipe(`${tempFolder}/keyboard`);
   using prompts = new Prompts(code.answers ?? {}, log, (text) => void keyboard.write(text));
@@ -119,7 +137,6 @@ export async function runInTerminal(code: BoundCode, program: Program, options: 
   await using session = await machine.openSession({ [UNSET_LIST_VARIABLE]: unset.join(" ") });
   const limits = { timeoutMs: code.timeoutMs, signal: log.signal, output };
 
-  const folder = folderOf(code);
   const enterFolder = `${moveFilesCommand(tempFolder, folder)}; cd ${shellQuote(folder)}; rm .keep`;
   const entered = await session.run(enterFolder, limits);
   if (entered.exitCode !== 0) return entered;
