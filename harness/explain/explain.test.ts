@@ -284,3 +284,18 @@ test.for([
 
   expect(judge(ledger).causes).toContainEqual(expect.objectContaining({ mistake: "open-to-others", fix }));
 });
+
+test("does not deny a revision bump that was too small", async () => {
+  const original = await readLedger(
+    join(import.meta.dirname, "../../fixtures/accuracy/ledgers/markdown.restore.no-bump.ndjson.gz"),
+  );
+  const backupRevision = "387";
+  const ledger = edited(original, (entry) =>
+    entry.kind === "member-state" && entry.data?.revision === backupRevision
+      ? { ...entry, data: { ...entry.data, revision: "397" } }
+      : entry,
+  );
+
+  expect(verdictOf(original)).toContain("restored without a revision bump.");
+  expect(verdictOf(ledger)).toContain("restored without a large enough revision bump.");
+});

@@ -1,5 +1,6 @@
 import { hasCompleteChangeLog, stepsOf } from "../../../changes/index.ts";
 import { entriesOf } from "../../../ledger/index.ts";
+import { backupsOf } from "../../../measure/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
 import { startedMembers, type StartedMember } from "../../state/members.ts";
 import type { Mistake, WrittenCommand } from "../mistake.ts";
@@ -39,12 +40,13 @@ export const noRevisionBump: Mistake = {
       members.length > 0 ? isBackup || hasGoneBack : isBackup && hasGoneBack && !hasCompleteChangeLog(run.ledger);
     if (!isProven) return undefined;
 
+    const mayBeBumped = members.some((member) => isAheadOfBackup(run, member));
     const hasRecovered = run.timeline.steadyAgainSinceMs !== null;
     const harm = (hasRecovered ? staleClients : undefined) ?? run.summaryOf("revision-monotonic");
     return {
       summary: harm ?? "The revision went back, so open watches miss writes.",
       steps: stepsOf(members.map(({ restore }) => restore)),
-      action: "restored without a revision bump.",
+      action: mayBeBumped ? "restored without a large enough revision bump." : "restored without a revision bump.",
       fix: `restore with ${FLAGS}.`,
     };
   },
@@ -58,6 +60,11 @@ function savesFirst({ earlier, headings, part }: WrittenCommand): boolean {
     const heading = save.headings.at(-1);
     return part !== undefined || (heading === headings.at(-1) && !/back ?up|nightly/i.test(heading ?? ""));
   });
+}
+
+function isAheadOfBackup({ ledger }: FailedRun, { firstStart: { data } }: StartedMember): boolean {
+  const [newest] = backupsOf(ledger).usable;
+  return newest !== undefined && Number(data?.revision) > Number(newest.revision);
 }
 
 function isBehind(run: FailedRun, { firstStart: { data }, restore }: StartedMember): boolean {
