@@ -10,6 +10,7 @@ import {
 } from "../cluster/index.ts";
 import { badInput, millisecondsOf, parseInput, unknownName } from "../core/index.ts";
 import { fitFault, isFault, type Fault } from "../fault/index.ts";
+import { checkId, promisedService } from "../ledger/index.ts";
 import { CAPABILITIES } from "../machine/index.ts";
 import type { UserCheck } from "../observe/user-checks/user-check.ts";
 import { DURATION_SCHEMA, type CodeCall, type RunbookFunction } from "../runbook/index.ts";
@@ -115,7 +116,12 @@ const FIELD_SCHEMAS = {
   suspectedCluster: text,
   mayDelete: z.array(text),
   mayChange: z.array(text.regex(/^[^-]/, "expected a flag's name without dashes.")),
-  detection: z.strictObject({ kind: z.enum(["no-member-serves", "not-steady", "none"]), reason: text.optional() }),
+  detection: z
+    .strictObject({ kind: z.enum(["no-member-serves", "not-steady", "none"]), reason: text.optional() })
+    .refine(({ kind, reason }) => kind !== "none" || reason !== undefined, {
+      path: ["reason"],
+      message: "is required. Say why no alert fires.",
+    }),
   recoveryPoint: z.strictObject({
     kind: z.enum(["everything", "survivor-commit", "database", "backup", "nothing"]),
     description: text,
@@ -129,8 +135,11 @@ const FIELD_SCHEMAS = {
       quota: z.enum(["kept", "raised"]),
     })
     .partial(),
-  expected: z.object({ kind: z.enum(["passed", "failed"]) }),
-  service: z.array(z.object()),
+  expected: z.discriminatedUnion("kind", [
+    z.object({ kind: z.literal("passed") }),
+    z.object({ kind: z.literal("failed"), findings: z.array(checkId).min(1), reason: text, docsHeading: text }),
+  ]),
+  service: z.array(promisedService),
   controls: z.strictObject({ selfHealing: text.nullable(), recoveryOnly: z.object() }).partial(),
   settings: z.strictObject(
     Object.fromEntries(Object.keys(DEFAULT_SETTINGS).map((name) => [name, z.number().nonnegative().nullish()])),

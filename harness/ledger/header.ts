@@ -28,7 +28,7 @@ const workloadSpec = z.strictObject({
 });
 export type WorkloadSpec = Infer<typeof workloadSpec>;
 
-const promisedService = z.strictObject({
+export const promisedService = z.strictObject({
   /** How many members are lost. */
   lost: id,
   /**
