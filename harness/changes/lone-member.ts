@@ -12,3 +12,21 @@ export function wasAlwaysAlone({ ledger }: RecordedRun): boolean {
   );
   return founders.length === 1 && promisesOne;
 }
+
+/** Whether the only member may list itself there: on its loopback, or where it is on the user's site. */
+export function suitsLoneMember(run: RecordedRun, peerUrl: string): boolean {
+  return wasAlwaysAlone(run) && (isOnLoopback(peerUrl) || peerUrlsOnSite(run).includes(peerUrl));
+}
+
+export function isOnLoopback(url: string): boolean {
+  return ["localhost", "127.0.0.1"].includes(URL.parse(url)?.hostname ?? "");
+}
+
+/** The peer URLs that are right on the user's site, and that the drill's nodes do not have. A move makes them wrong. */
+export function peerUrlsOnSite({ ledger }: RecordedRun): readonly string[] {
+  const movedNodes = new Set(entriesOf(ledger, "node-moved").map(({ node }) => node));
+
+  return entriesOf(ledger, "node").flatMap(({ address, node, peerUrl, siteAddress }) =>
+    siteAddress === undefined || movedNodes.has(node) ? [] : peerUrl.replace(address, siteAddress),
+  );
+}

@@ -85,12 +85,14 @@ export function clusterNode(
   const { member, members, store } = group;
   const { clientUrl, peerUrl } = store.urlsOf(host, portsOf(group), member.tls);
   const { configFile = "", dataDir } = member.pathsByNode?.[machine.name] ?? member;
+  const siteHost = platform.site?.hosts.find(({ name }) => name === machine.name);
 
   return {
     ...machineOf(machine, run, peerUrl),
     clientUrl,
     initialRole: members.includes(machine.name) ? "member" : "spare",
-    aliases: platform.site?.hosts.find(({ name }) => name === machine.name)?.aliases,
+    aliases: siteHost?.aliases,
+    siteAddress: siteHost?.address === machine.address ? undefined : siteHost?.address,
     dataDir,
     diskDir: member.disk?.bytes === undefined ? undefined : member.disk.path,
     configuration: configFile,

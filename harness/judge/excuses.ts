@@ -1,5 +1,5 @@
 /** Decides whether the runbook is responsible for a failure, or whether the harness or the host may have caused it. */
-import { awaitsRestore } from "../changes/index.ts";
+import { awaitsRestore, peerUrlsOnSite, wasAlwaysAlone } from "../changes/index.ts";
 import { listOf } from "../core/index.ts";
 import type { StepEntry } from "../ledger/index.ts";
 import { backupsOf, backupStartOf, replayPreFaultProbes, type Span } from "../measure/index.ts";
@@ -117,6 +117,11 @@ function describeFailedPrecondition(evidence: Evidence): string | null {
     return `a pod waited for ${listOf(images)}, which the drill's nodes cannot pull. ${fix}`;
   }
 
+  const siteUrl = findUnreachableSiteUrl(evidence);
+  if (siteUrl !== undefined) {
+    return `a member looks for a peer at ${siteUrl}, but the drill's nodes do not have your site's addresses`;
+  }
+
   const stop = evidence.all("step").find(isFailedStep);
   if (stop?.repeated) return "the backup steps worked once, and failed only when `earlierBackup` repeated them";
   if (stop?.planLine !== undefined && stop.node !== null) {
@@ -128,6 +133,14 @@ function describeFailedPrecondition(evidence: Evidence): string | null {
     return "the cluster was not steady when the fault was injected";
   }
   return faultProof(evidence) === "mismatch" ? "the fault's symptoms did not appear" : null;
+}
+
+/** A script on kind can restore with the site's addresses. Only a single member works then. */
+function findUnreachableSiteUrl(evidence: Evidence): string | undefined {
+  if (wasAlwaysAlone(evidence)) return undefined;
+
+  const listedUrls = new Set(evidence.all("member-state").flatMap(({ data }) => data?.peerUrls ?? []));
+  return peerUrlsOnSite(evidence).find((url) => listedUrls.has(url));
 }
 
 /** Detects an edited or concatenated ledger: repeated one-time events, or runbook machines mapped to unknown nodes. */

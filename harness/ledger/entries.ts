@@ -171,7 +171,15 @@ export type UpgradedMember = Infer<typeof upgradedMember>;
 /** Ledger entry kinds that also exist for a bystander cluster, which runs beside the one that the drill breaks. */
 const PER_CLUSTER_ENTRIES = taggedSchemas("kind", { atMs })({
   /** Declares a node. A spare node runs no cluster member at first; the runbook may start one there. */
-  node: { node: safe, address: safe, clientUrl: safe, peerUrl: safe, initialRole: z.enum(["member", "spare"]) },
+  node: {
+    node: safe,
+    address: safe,
+    /** Its address on the user's site, if the drill could not give it that one, as on kind. */
+    siteAddress: safe.exactOptional(),
+    clientUrl: safe,
+    peerUrl: safe,
+    initialRole: z.enum(["member", "spare"]),
+  },
   /** A node's process started, was signalled or exited. */
   process: {
     event: z.enum(["started", "signalled", "exited"]),

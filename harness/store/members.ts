@@ -91,11 +91,20 @@ export async function stopMember(node: ClusterNode, run: RunContext, timeoutMs: 
 }
 
 export function recordNode(
-  { clientUrl, machine, name, peerUrl, initialRole }: ClusterNode,
+  { clientUrl, machine, name, peerUrl, initialRole, siteAddress }: ClusterNode,
   { recorder, run }: { readonly recorder: Recorder; readonly run: RunContext },
 ): void {
   const { address } = machine;
-  recorder.record({ kind: "node", atMs: run.clock.nowMs(), node: name, address, clientUrl, peerUrl, initialRole });
+  recorder.record({
+    kind: "node",
+    atMs: run.clock.nowMs(),
+    node: name,
+    address,
+    ...(siteAddress !== undefined && { siteAddress }),
+    clientUrl,
+    peerUrl,
+    initialRole,
+  });
 }
 
 /** Reads a process's log from `fromByte` to the end. The log includes the output from before any restarts. */

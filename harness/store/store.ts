@@ -241,6 +241,8 @@ export interface ClusterNode extends Machine {
   readonly clientUrl: string;
   /** Its further host names. @internal */
   readonly aliases?: readonly string[] | undefined;
+  /** Its address on the site, if it has another in the drill. @internal */
+  readonly siteAddress?: string | undefined;
   /** A spare has the programs installed but runs no member at first. */
   readonly initialRole: "member" | "spare";
   /** The data directory, as an absolute path on the machine. */

@@ -1,5 +1,5 @@
 /** Checks the membership and the settings that members report after the recovery. */
-import { DEFAULT_PEER_URL, wasAlwaysAlone } from "../../changes/index.ts";
+import { isOnLoopback, suitsLoneMember } from "../../changes/index.ts";
 import { plural, unique } from "../../core/index.ts";
 import type { MemberStatus } from "../../ledger/index.ts";
 import { statusOf, nodeEntriesAt } from "../../measure/index.ts";
@@ -16,10 +16,6 @@ import {
 import type { Evidence } from "../evidence.ts";
 import { memberGapCause, readBackGap, allWritesFailed } from "../gaps.ts";
 import { quietPeriods } from "./quiet-periods.ts";
-
-const DEFAULT_URL_NOTE =
-  `the only member lists itself at ${DEFAULT_PEER_URL}, where a second one could not reach it. ` +
-  "Fix: restore with its --name, --initial-advertise-peer-urls and --initial-cluster";
 
 /** The membership checks. Each one fails if even a single member reports a wrong status. */
 export const MEMBER_CHECKS = {
@@ -62,8 +58,9 @@ export const MEMBER_CHECKS = {
       const silentNodes = nodes.filter((node) =>
         replies.every((status) => status.node !== node || status.members === null),
       );
-      if (silentNodes.length === 0 && replies.some((status) => isAloneAtDefaultUrl(status, evidence))) {
-        return { ...passed("The only member lists itself, and nobody else."), notes: [DEFAULT_URL_NOTE] };
+      const loopbackUrl = replies.flatMap((status) => toleratedUrlOf(status, evidence) ?? []).find(isOnLoopback);
+      if (silentNodes.length === 0 && loopbackUrl !== undefined) {
+        return { ...passed("The only member lists itself, and nobody else."), notes: [describeLoopback(loopbackUrl)] };
       }
       if (silentNodes.length === 0) return passed(`Every member lists ${voters} voters with their nodes' addresses.`);
 
@@ -287,16 +284,23 @@ function passIfReported(evidence: Evidence, field: keyof MemberStatus, summary: 
     : inconclusiveDueTo("Not every member answered after the recovery and after the restart.", dataGaps);
 }
 
-function isAloneAtDefaultUrl({ members }: MemberStatus, evidence: Evidence): boolean {
-  return members?.length === 1 && members[0]?.peerUrls.join() === DEFAULT_PEER_URL && wasAlwaysAlone(evidence);
+/** The peer URL of the only member, if it differs from its node's and does no harm. */
+function toleratedUrlOf({ members }: MemberStatus, evidence: Evidence): string | undefined {
+  const peerUrl = members?.length === 1 ? members[0]?.peerUrls.join(" ") : undefined;
+  return peerUrl !== undefined && suitsLoneMember(evidence, peerUrl) ? peerUrl : undefined;
+}
+
+function describeLoopback(peerUrl: string): string {
+  const fix = "restore with its --name, --initial-advertise-peer-urls and --initial-cluster";
+  return `the only member lists itself at ${peerUrl}, where a second one could not reach it. Fix: ${fix}`;
 }
 
 function* addressProblems(status: MemberStatus, evidence: Evidence): Generator<string> {
   const { memberId, members, node } = status;
   const { ledger, unsupported } = evidence;
-  const mayHaveDefaultUrl = isAloneAtDefaultUrl(status, evidence);
+  const toleratedUrl = toleratedUrlOf(status, evidence);
   const nodes = nodeEntriesAt(ledger, Infinity).map((entry) =>
-    mayHaveDefaultUrl && entry.node === node ? { ...entry, peerUrl: DEFAULT_PEER_URL } : entry,
+    toleratedUrl !== undefined && entry.node === node ? { ...entry, peerUrl: toleratedUrl } : entry,
   );
   const seenPeerUrls = new Set<string>();
   for (const { clientUrls, name, peerUrls } of members ?? []) {

@@ -1,4 +1,4 @@
-import { DEFAULT_PEER_URL, stepsOf, wasAlwaysAlone } from "../../../changes/index.ts";
+import { stepsOf, suitsLoneMember } from "../../../changes/index.ts";
 import { listOf } from "../../../core/index.ts";
 import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
 import { advertisedPeerUrl, resolveUrl } from "../../state/cluster.ts";
@@ -43,7 +43,7 @@ function missingPeers(run: FailedRun, members: readonly StartedMember[]): Diagno
     return known.length > 0 && missing.length > 0 ? [{ member, known, missing }] : [];
   });
   if (lacking[0] === undefined) return undefined;
-  if (wasAlwaysAlone(run) && lacking[0].known.includes(DEFAULT_PEER_URL)) return undefined;
+  if (lacking[0].known.some((url) => suitsLoneMember(run, url))) return undefined;
 
   const { known, member, missing } = lacking[0];
   return {

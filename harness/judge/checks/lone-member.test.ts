@@ -1,0 +1,48 @@
+/** Which peer URLs a restore may give to the only member. */
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { mapEntries, withEntries } from "../../../fixtures/ledgers/build.ts";
+import { findingOf } from "../../../fixtures/ledgers/planted.ts";
+import { DEFAULT_PEER_URL } from "../../changes/index.ts";
+import { entriesOf, readLedger, type EntryOf, type Ledger } from "../../ledger/index.ts";
+import { judge } from "../judge.ts";
+
+const SITE_ADDRESS = "192.0.2.11";
+const SITE_URL = `https://${SITE_ADDRESS}:2380`;
+
+/** A recorded restore with another peer URL, on a node that has not got its site's address. */
+async function restoredAt(peerUrl: string, name = "default-peer-url-alone"): Promise<Ledger> {
+  const recorded = await readLedger(join(import.meta.dirname, `../../../fixtures/verdicts/ledgers/${name}.ndjson.gz`));
+  const ledger = JSON.parse(JSON.stringify(recorded).replaceAll(DEFAULT_PEER_URL, peerUrl)) as Ledger;
+
+  return mapEntries(ledger, "node", (entry) => (entry.node === "n1" ? { ...entry, siteAddress: SITE_ADDRESS } : entry));
+}
+
+test.for([
+  [SITE_URL, "passed", 0],
+  ["https://127.0.0.1:2380", "passed", 1],
+  ["https://192.0.2.12:2380", "failed", 0],
+  [`https://${SITE_ADDRESS}:2379`, "failed", 0],
+] as const)("judges the only member at %s as %s", async ([peerUrl, outcome, noteCount]) => {
+  const ledger = await restoredAt(peerUrl);
+
+  expect(judge(ledger).outcome).toBe(outcome);
+  expect(findingOf(ledger, "membership-as-promised").notes ?? []).toHaveLength(noteCount);
+});
+
+test("objects to the site's address once the node has moved", async () => {
+  const ledger = await restoredAt(SITE_URL);
+  const { address, atMs, clientUrl, node, peerUrl } = entriesOf(ledger, "node")[0] as EntryOf<"node">;
+  const moved = withEntries(ledger, [{ kind: "node-moved", address, atMs, clientUrl, node, peerUrl }]);
+
+  expect(findingOf(moved, "membership-as-promised").outcome).toBe("failed");
+});
+
+test("does not blame the runbook if several members list a site's address that no node has", async () => {
+  const ledger = await restoredAt(SITE_URL, "default-peer-url");
+
+  expect(findingOf(ledger, "converged")).toMatchObject({
+    outcome: "inconclusive",
+    excuse: expect.stringContaining(SITE_ADDRESS) as string,
+  });
+});
