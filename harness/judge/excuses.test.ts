@@ -167,3 +167,12 @@ test("says whether the cluster was unsteady before the fault", () => {
   expect(judge(neverSteady).wasUnsteadyBeforeFault).toBe(true);
   expect(judge(MUTANTS["steady-before-fault"].plant(healthy)).wasUnsteadyBeforeFault).toBe(true);
 });
+
+test("does not blame the runbook for a step whose role has no machine", () => {
+  const unbound = mapEntries(healthyLedger(), "role", (role) => ({ ...role, node: null }));
+  const neverRan = { status: "skipped", node: null, exitCode: null, startMs: null, endMs: null } as const;
+  const ledger = mapEntries(unbound, "step", (step) => ({ ...step, ...neverRan }));
+
+  expect(judge(ledger).outcome).toBe("inconclusive");
+  expect(findingOf(ledger, "every-step-ran").excuse).toContain("which machine");
+});

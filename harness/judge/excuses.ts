@@ -122,17 +122,31 @@ function describeFailedPrecondition(evidence: Evidence): string | null {
     return `a member looks for a peer at ${siteUrl}, but the drill's nodes do not have your site's addresses`;
   }
 
-  const stop = evidence.all("step").find(isFailedStep);
-  if (stop?.repeated) return "the backup steps worked once, and failed only when `earlierBackup` repeated them";
-  if (stop?.planLine !== undefined && stop.node !== null) {
-    return `the plan's own command failed (${evidence.ledger.header.runbook?.plan?.file}:${stop.planLine})`;
-  }
+  const stop = describeStopByDrill(evidence);
+  if (stop !== undefined) return stop;
 
   const preFaultStatus = replayPreFaultProbes(evidence.ledger).status;
   if (evidence.timeline.injectedAtMs !== null && !preFaultStatus.steady && preFaultStatus.sawFailedProbe) {
     return "the cluster was not steady when the fault was injected";
   }
   return faultProof(evidence) === "mismatch" ? "the fault's symptoms did not appear" : null;
+}
+
+/** Says why the drill or its plan has stopped the runbook. Undefined if it has not. */
+function describeStopByDrill({ all, ledger }: Evidence): string | undefined {
+  const stop = all("step").find(isFailedStep);
+  if (stop === undefined) return undefined;
+
+  if (stop.repeated) return "the backup steps worked once, and failed only when `earlierBackup` repeated them";
+  if (stop.planLine !== undefined && stop.node !== null) {
+    return `the plan's own command failed (${ledger.header.runbook?.plan?.file}:${stop.planLine})`;
+  }
+
+  const unbound = all("role").find(({ node, role }) => node === null && role === stop.role);
+  if (unbound === undefined || stop.node !== null) return undefined;
+
+  const fix = "Name the machine in the fault's targets and in the plan, or set the drill's roles";
+  return `Drillbook could not tell which machine is "${unbound.role}" (${unbound.reason}). ${fix}`;
 }
 
 /** A script on kind can restore with the site's addresses. Only a single member works then. */

@@ -7,6 +7,7 @@ const holding = (node: string, hash: string | null): MemberStatus => ({
   ...healthyStatus(node),
   stateHash: hash === null ? null : { revision: "7", compactRevision: "-1", hash },
 });
+const leaderless = (node: string): MemberStatus => ({ ...healthyStatus(node), leaderId: null });
 const bound = (statuses: readonly MemberStatus[]): readonly (string | null)[] =>
   failedAndHealthy(statuses).map(({ node }) => node);
 
@@ -23,6 +24,8 @@ describe("the failed member", () => {
     ["nobody where each differs", [holding("n1", "a"), holding("n2", "b"), holding("n3", "c")], [null, null]],
     ["nobody of two that differ", [holding("n1", "a"), holding("n2", "b")], [null, null]],
     ["nobody where a hash is missing", [holding("n1", "a"), holding("n2", "b"), holding("n3", null)], [null, null]],
+    ["the only one that knows no leader", [healthyStatus("n1"), leaderless("n2"), healthyStatus("n3")], ["n2", "n1"]],
+    ["nobody where two know no leader", [healthyStatus("n1"), leaderless("n2"), leaderless("n3")], [null, null]],
     ["the one without a member id", [{ ...healthyStatus("n1"), memberId: null }, healthyStatus("n2")], ["n1", "n2"]],
   ])("is %s", (_, statuses, expected) => expect(bound(statuses)).toEqual(expected));
 });

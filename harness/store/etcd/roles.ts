@@ -104,7 +104,8 @@ export const spareMachines: RoleBinder = (statuses) => {
 
 /**
  * Assigns the role `failed` to the only unreachable member or, if all respond, to the only one with a different data
- * hash. Assigns `healthy` to the first other member. If the choice is ambiguous, the roles stay unassigned.
+ * hash, or else without a leader. Assigns `healthy` to the first other member. If the choice is ambiguous, the roles
+ * stay unassigned.
  */
 export const failedAndHealthy: RoleBinder = (allStatuses, earlierBindings = []) => {
   const spares = earlierBindings.filter(({ role }) => role.startsWith(`${SPARE_ROLE}-`));
@@ -118,8 +119,18 @@ export const failedAndHealthy: RoleBinder = (allStatuses, earlierBindings = []) 
   const [downStatus] = downStatuses;
   if (downStatus !== undefined) return assignRoles(statuses, `only ${describeStatus(downStatus)}`, downStatus);
 
-  return assignRolesByHash(statuses);
+  const byHash = assignRolesByHash(statuses);
+  const isDecided = byHash.some(({ node }) => node !== null);
+  return isDecided ? byHash : (assignRolesByLeader(statuses) ?? byHash);
 };
+
+/** A leader of dqlite whose disk is full steps down and answers on, but follows no new leader. */
+function assignRolesByLeader(statuses: Statuses): readonly RoleBinding[] | undefined {
+  const [leaderless, ...others] = statuses.filter(({ leaderId }) => leaderId === null);
+  if (leaderless === undefined || others.length > 0) return undefined;
+
+  return assignRoles(statuses, `all answer, and ${leaderless.node} alone knows no leader`, leaderless);
+}
 
 function assignRolesByHash(statuses: Statuses): readonly RoleBinding[] {
   const hashes = statuses.map(
