@@ -14,7 +14,25 @@ export interface SshKey {
   readonly public: string;
 }
 
+/** Debian's and Ubuntu's servers have these from the start, so a runbook puts files there without creating them. */
+const DROP_IN_FOLDERS = [
+  "/etc/cron.d",
+  "/etc/cron.daily",
+  "/etc/cron.hourly",
+  "/etc/cron.monthly",
+  "/etc/cron.weekly",
+  "/etc/default",
+  "/etc/logrotate.d",
+  "/etc/modprobe.d",
+  "/etc/modules-load.d",
+  "/etc/profile.d",
+  "/etc/security/limits.d",
+  "/etc/sysctl.d",
+  "/etc/tmpfiles.d",
+];
+
 const FOLDERS_TO_CREATE = [
+  ...DROP_IN_FOLDERS,
   "/etc/pam.d",
   "/etc/ssh",
   "/etc/ssl/certs",

@@ -70,7 +70,7 @@ test("finds an exported Secret, encoded or not, if others can read it", async (c
 test("lists only the jobs that would start", async (context) => {
   const machine = await bootMachine(context);
   await machine.run(`
-    install -m 755 /dev/null /opt/backup; mkdir /etc/cron.d; cd /etc/cron.d
+    install -m 755 /dev/null /opt/backup; cd /etc/cron.d
     echo '0 * * * * root /opt/backup >/dev/null' | tee active renamed.off writable; chmod 666 writable
     echo '#0 * * * * root /opt/backup' >commented
     systemd-run --unit=nightly --on-active=1d /opt/backup`);
