@@ -57,6 +57,11 @@ export const auditApplication = memoize((evidence: Evidence): ApplicationAudit =
   };
 });
 
+/** Why the last read after the reboot has failed. Undefined if it has succeeded, or if there was none. */
+export function readErrorAfterRestart({ all }: Evidence): string | undefined {
+  return all("application-read").findLast(({ pass }) => pass === "after-restart")?.error ?? undefined;
+}
+
 /**
  * The restore is over once the application has its data for good. Data that the fault has spared may still be replaced
  * by the backup. So a read counts only if it shows that this has happened, or if the runbook has ended.

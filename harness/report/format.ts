@@ -59,9 +59,9 @@ export function describeData({
   return text;
 }
 
-/** Capitalizes the text and ends it with a full stop. Names such as `n1` and `etcd` keep their case. */
+/** Capitalizes the text and ends it with a full stop. Names such as `n1`, `cp-master` and `etcd` keep their case. */
 export function toSentence(text: string): string {
-  const capitalizedText = text.trim().replace(/^(?!etcd|dqlite|\S*\d)./, (firstLetter) => firstLetter.toUpperCase());
+  const capitalizedText = text.trim().replace(/^(?!etcd|dqlite|\S*[\d-])./, (firstLetter) => firstLetter.toUpperCase());
   return /[.!?]$/.test(capitalizedText) ? capitalizedText : `${capitalizedText}.`;
 }
 

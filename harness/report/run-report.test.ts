@@ -175,6 +175,7 @@ test("reports the k6 load for each phase", () => {
 test("capitalizes and ends a sentence only where needed", () => {
   expect(toSentence("the leader survives")).toBe("The leader survives.");
   expect(toSentence("Done! ")).toBe("Done!");
+  expect(toSentence("cp-master takes no writes")).toBe("cp-master takes no writes.");
 });
 
 test("lists consequences apart from their cause, except for lost data", () => {

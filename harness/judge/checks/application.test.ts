@@ -92,6 +92,21 @@ registerPlantedBugTests([
   ],
 ]);
 
+test("names the application if it cannot be read after the reboot", () => {
+  const unreadable = mapEntries(sound, "application-read", (read) =>
+    read.pass === "after-restart" ? { ...read, found: null, error: "no such table" } : read,
+  );
+  const ledger = withEntries(unreadable, [
+    { kind: "restart", atMs: AT.allRestarted, event: "failed", node: null, detail: "no such table" },
+  ]);
+
+  expect(verdictOf(ledger)).toMatch(/^The application orders did not survive the (reboot|restart)\.$/m);
+  expect(findingOf(ledger, DATA)).toMatchObject({
+    summary: "The application orders could not be read after the reboot.",
+    details: ["no such table"],
+  });
+});
+
 test("counts a restore that ends after the runbook into the recovery time", () => {
   const { measurements, outcome } = judge(ledgerWithApplication({ restoredAtMs: 19_900 }));
 

@@ -1,7 +1,7 @@
 /** Checks that the user's application is back, with its data. */
 import { formatLimit, formatProbed, listOf, plural, unique } from "../../core/index.ts";
 import { applicationWritesOf, lossIn, lostSpanMs } from "../../measure/index.ts";
-import { auditApplication, type ApplicationAudit } from "../application-audit.ts";
+import { auditApplication, readErrorAfterRestart, type ApplicationAudit } from "../application-audit.ts";
 import {
   failed,
   FULL_RUNS,
@@ -150,7 +150,12 @@ function judgeData(evidence: Evidence, withinMs: number): CheckResult {
   }
 
   if (reads["after-restart"] === undefined) {
-    return inconclusive(`${name} was not read after the reboot.`, [], [restartGapReason(ledger)]);
+    const error = readErrorAfterRestart(evidence);
+    const gaps = [restartGapReason(ledger)];
+
+    return error === undefined
+      ? inconclusive(`${name} was not read after the reboot.`, [], gaps)
+      : inconclusive(`${name} could not be read after the reboot.`, [error], gaps);
   }
 
   const exception = lost.length === 0 ? "" : `, but for ${lost.length} from after the backup`;

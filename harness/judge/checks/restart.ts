@@ -1,6 +1,7 @@
 /** Checks for problems that show only at a member's next start: a leftover flag, or data at odds with its Raft log. */
 import type { EntryOf } from "../../ledger/index.ts";
 import { healthAfterRestart, statusOf } from "../../measure/index.ts";
+import { readErrorAfterRestart } from "../application-audit.ts";
 import { broken, failed, inconclusive, passed, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { excusableSpan } from "../excuses.ts";
@@ -114,7 +115,14 @@ function restartFailure(evidence: Evidence, details: readonly string[]): CheckRe
     fromMs: phaseAtMs(evidence, "rolling-restart") ?? 0,
     untilMs: evidence.all("restart").at(-1)?.atMs ?? 0,
   });
-  return failed(`The cluster did not survive the ${restartMethod(evidence)} of its members.`, details, span);
+  const method = restartMethod(evidence);
+
+  const isClusterUnsteady = evidence.all("restart").some(({ event }) => event === "not-steady");
+  if (isClusterUnsteady || readErrorAfterRestart(evidence) === undefined) {
+    return failed(`The cluster did not survive the ${method} of its members.`, details, span);
+  }
+
+  return failed(`The application ${evidence.spec.application} did not survive the ${method}.`, details, span);
 }
 
 interface IdsAroundRestart {

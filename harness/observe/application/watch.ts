@@ -149,7 +149,7 @@ async function awaitAfterReboot({ run, settings }: Context, client: ApplicationC
     const write = await client.write();
     const read = await client.read("after-restart");
 
-    errors = [write.error, read.error].filter((error) => error !== null);
+    errors = [...new Set([write.error, read.error])].filter((error) => error !== null);
     return errors.length === 0 && countLoss(read) <= lossBefore;
   };
 
