@@ -13,8 +13,8 @@ const MISSING_INPUTS: readonly RegExp[] = [
 
   // An argument or a variable.
   /(?<=(?:line|sh:) \d+: )\$?\d: .+/,
-  /(?<=(?:line|sh:) \d+: )[A-Z_]+: unbound variable/,
-  /(?<=(?:line|sh:) \d+: )[A-Z_]+: parameter n.+/,
+  // With `${NAME:?message}` the script chooses the words, so all but the shell's other errors count.
+  /(?<=(?:line|sh:) \d+: )[A-Z_][A-Z\d_]*: (?!.*(?:not found|readonly variable|directory|Permission denied)$).+/m,
   /'\w+' is undefined/,
 
   // A library, a collection or a role of Ansible.

@@ -36,6 +36,7 @@ test.for([
   ["sed -i s/a/b/ /etc/kv/env", "file /etc/kv/env"],
   ["mv /etc/kv/conf.d/*.conf /tmp/", "file /etc/kv/conf.d"],
   ["cp /var/a /etc/kv/a", "file /etc/kv"],
+  ["etcdctl --cacert /etc/kv//ca.pem member list", "file /etc/kv/ca.pem"],
   ['cp -a "$DATA" "$DATA.old"\ncat /etc/kv/env', "file /etc/kv/env"],
   ["curl -fsS https://user:secret@hooks.example.com/a", "url https://hooks.example.com"],
 ])("finds that %j needs the %s", ([script = "", need]) => {

@@ -16,19 +16,21 @@ export interface CallNeed extends Need {
 export function needsOf(call: Call): readonly CallNeed[] {
   const logins = loginsOf(call);
   const named = (kind: Need["kind"], names: Words): Need[] => names.map((name) => ({ kind, name }));
-  const optional = [
-    ...unitsOf(call).map(unitNeed),
-    ...named("file", systemFilesOf(call)),
-    ...named("url", urlsOf(call)),
-  ];
+  const files = (paths: Words): Need[] => named("file", paths.map(withSingleSlashes));
+  const optional = [...unitsOf(call).map(unitNeed), ...files(systemFilesOf(call)), ...named("url", urlsOf(call))];
 
   return [
     ...named("program", programsOf(call)),
     ...named("host", [...logins.flatMap(hostOfLogin), ...loopHostsOf(call)]),
     ...named("user", [...logins.flatMap(userOfLogin), ...localUsersOf(call)].filter(isUserName)),
-    ...named("file", inputsOf(call)),
+    ...files(inputsOf(call)),
     ...optional.map((need) => ({ ...need, isOftenOptional: true }) as const),
   ];
+}
+
+/** A template such as `{{ folder }}/ca.pem` gives two slashes if the folder ends with one. */
+function withSingleSlashes(path: string): string {
+  return path.replaceAll(/\/{2,}/g, "/");
 }
 
 /** The values of these options, given as `--option value` or `--option=value`. */
