@@ -105,8 +105,11 @@ function analyzeMemberKeys(keys: Keys, facts: Facts, ruledOutDeletes: readonly W
     ignoredDeletes,
   );
 
+  const splitOffAtMs = firstLossAfter(runbookStartMs, verdicts.values(), facts);
   const mayBeLost = (write: WriteEntry): boolean =>
-    isAfterRecoveryPoint(write) || (write.atMs > newestKeptWriteSentAtMs && write.atMs < runbookStartMs);
+    isAfterRecoveryPoint(write) ||
+    (write.atMs > newestKeptWriteSentAtMs && write.atMs < runbookStartMs) ||
+    write.atMs >= splitOffAtMs;
   const historyOf = (key: string): KeyHistory => histories.byKey.get(key) ?? { key, writes: [] };
   // A write that was later overwritten counts as neither present nor missing.
   const isPresent = (write: WriteEntry): boolean => isApplied(write, keys, histories, mayBeLost);
@@ -142,6 +145,17 @@ function analyzeMemberKeys(keys: Keys, facts: Facts, ruledOutDeletes: readonly W
   });
 
   return { verdicts, duplicates, canDetectDuplicates, torn: tornTxns };
+}
+
+/**
+ * When the first write was sent that the member has lost since `fromMs`, outside any transaction. Infinity if there is
+ * none. A member that has become a cluster of its own lacks what the others acknowledge from then on.
+ */
+function firstLossAfter(fromMs: number, verdicts: Iterable<KeyVerdict>, { isAfterRecoveryPoint }: Facts): number {
+  return [...verdicts]
+    .flatMap(({ lost }) => lost)
+    .filter((write) => write.transaction === null && write.sentAtMs > fromMs && !isAfterRecoveryPoint(write))
+    .reduce((firstMs, { sentAtMs }) => Math.min(firstMs, sentAtMs), Infinity);
 }
 
 /** Explains each key by itself, without regard to transactions. It makes a single pass, since ledgers can be long. */

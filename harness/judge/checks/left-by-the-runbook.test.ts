@@ -361,6 +361,13 @@ const cases: readonly PlantedBugCase[] = [
   ],
   ["every-member-writes", "a member never came back", neverSteady, "failed", /after convergence: n3: none of/],
   [
+    "every-member-writes",
+    "a proven failure ends the wait before a member is back",
+    withEntries(neverSteady, [{ kind: "failure-proven", atMs: 19_000, check: "revision-monotonic", graceMs: 2000 }]),
+    "inconclusive",
+    /later n3 takes no writes/,
+  ],
+  [
     "configuration-kept",
     "a flag appears only at the restart",
     mapStarts(addFlags("n1", AT.rollingRestart, Infinity, "--force-new-cluster")),

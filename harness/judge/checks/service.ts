@@ -127,8 +127,13 @@ export const SERVICE_CHECKS = {
         const failedNodes = unique(failures.map(({ node }) => node)).join(", ");
         // An exit counts even on an overloaded host, because load does not make a process exit.
         const hasExited = failures.some(({ verdict }) => verdict === "ended");
-        const period = hasExited ? undefined : excusableSpan(evidence, firstFailure);
-        return failed(`${failedNodes} took no more writes after the recovery.`, failures.map(describe), period);
+        const summary = `${failedNodes} took no more writes after the recovery.`;
+        const details = failures.map(describe);
+        if (hasExited) return failed(summary, details);
+
+        const observation = { atMs: firstFailure.fromMs, problem: `${firstFailure.node} takes no writes`, details };
+        const cutShort = timeline.steadyAgainSinceMs === null ? cutShortResult(evidence, observation) : undefined;
+        return cutShort ?? failed(summary, details, excusableSpan(evidence, firstFailure));
       }
 
       const undecidedResults = results.filter(({ verdict }) => verdict === "unknown");

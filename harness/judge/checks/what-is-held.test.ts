@@ -1,6 +1,7 @@
 /** Tests the checks of the keys that are read back from the members. */
 import { expect, test } from "vitest";
 import {
+  AT,
   mapEntries,
   entriesOf,
   healthyLedger,
@@ -85,6 +86,12 @@ const halved = finalPuts.find(
   (put, _index, all) =>
     put.transaction !== null && all.some((other) => other !== put && other.transaction === put.transaction),
 ) as OperationEntry;
+
+const hashesAfterRunbook = new Set(
+  entriesOf(healthy, "operation")
+    .filter(({ atMs, op }) => op === "put" && atMs > AT.runbookStarted)
+    .map(({ valueHash }) => valueHash),
+);
 
 const everywhere = (change: KeysTransform): Ledger =>
   NODES.reduce((ledger, node) => withStoredKeys(ledger, node, change), healthy);
@@ -178,6 +185,13 @@ const planted: readonly PlantedBugCase[] = [
     withoutReadBackKeys(healthy, (item) => item.key === halved.key),
     "failed",
     /partly applied/,
+  ],
+  [
+    "transactions-atomic",
+    "a member has split off, and never had the keys that the others deleted",
+    withoutReadBackKeys(healthy, ({ valueHash }) => hashesAfterRunbook.has(valueHash), { node: "n1" }),
+    "passed",
+    /are atomic/,
   ],
   ["acknowledged-writes-kept", "everything is gone", everywhere(() => []), "failed", /\d+ of 701/],
   [
