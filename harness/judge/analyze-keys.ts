@@ -105,11 +105,8 @@ function analyzeMemberKeys(keys: Keys, facts: Facts, ruledOutDeletes: readonly W
     ignoredDeletes,
   );
 
-  const splitOffAtMs = firstLossAfter(runbookStartMs, verdicts.values(), facts);
   const mayBeLost = (write: WriteEntry): boolean =>
-    isAfterRecoveryPoint(write) ||
-    (write.atMs > newestKeptWriteSentAtMs && write.atMs < runbookStartMs) ||
-    write.atMs >= splitOffAtMs;
+    isAfterRecoveryPoint(write) || (write.atMs > newestKeptWriteSentAtMs && write.atMs < runbookStartMs);
   const historyOf = (key: string): KeyHistory => histories.byKey.get(key) ?? { key, writes: [] };
   // A write that was later overwritten counts as neither present nor missing.
   const isPresent = (write: WriteEntry): boolean => isApplied(write, keys, histories, mayBeLost);
@@ -135,9 +132,13 @@ function analyzeMemberKeys(keys: Keys, facts: Facts, ruledOutDeletes: readonly W
     for (const [key, verdict] of newVerdicts) verdicts.set(key, verdict);
   }
 
+  // A key that the member may never have had does not show a part of a transaction.
+  const firstLossMs = firstLossAfter(runbookStartMs, verdicts.values(), facts);
+  const mayBeUnseen = (put: WriteEntry): boolean => mayBeLost(put) || put.atMs >= firstLossMs;
+
   // Unanswered transactions must be atomic too.
   const tornTxns = suspectTransactions(verdicts.values(), histories).flatMap(({ id, parts }): TornTransaction[] => {
-    const present = parts.filter(isPresent);
+    const present = parts.filter((part) => isApplied(part, keys, histories, mayBeUnseen));
     const missing = parts.filter((part) => !isPresent(part) && isMissing(part));
     const puts = present.filter((write) => write.op === "put" && !facts.isPreReset(write));
     const revisions = new Set(puts.map(({ key }) => keys.get(key)?.revision));
