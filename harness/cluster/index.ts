@@ -8,7 +8,7 @@ export type { StartOptions } from "./nodes.ts";
 export { commandLineOn, createShell, startCommand, type ShellCall } from "./shell.ts";
 export type * from "./platform.ts";
 export * from "./requirements.ts";
-export { stubsRunOn } from "./site/stubs.ts";
+export { stubsDownloadedOn, stubsRunOn } from "./site/stubs.ts";
 export { replacedAddressesOf } from "./site/with-site.ts";
 export { startCluster } from "./start-cluster.ts";
 export { startDataBytes, startDataRequestOf, type StartDataRequest } from "./start-data.ts";

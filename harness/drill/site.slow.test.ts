@@ -7,7 +7,7 @@ import { writeFiles } from "../../fixtures/sites/write-files.ts";
 import { definePlatform, etcd, loadSite } from "../index.ts";
 
 function drillWith(fields: string): string {
-  return `import { defineDrill, definePlatform, etcd, kill, loadSite, playbook } from "drillbook";
+  return `import { defineDrill, definePlatform, etcd, kill, loadSite, playbook, script } from "drillbook";
     export default defineDrill({
       title: "own",
       cluster: definePlatform({ ...etcd({ members: 1 }), site: loadSite("../../site", import.meta.dirname) }),
@@ -84,6 +84,21 @@ test("gives Markdown the site's names, users, stubs, setup and tracked files", a
     expect(verdict).toContain(stub);
   }
   expect(verdict).not.toMatch(/never-called|never\.example|T000/);
+});
+
+test("does not blame a script that stops over a stub's empty download", async (context) => {
+  await programsOrSkip(context, "etcd");
+  const tracked = {
+    "site/site.yaml": "hosts: { n1: {} }\nstubs: [https://files.example.test]\n",
+    "drills/own/drill.ts": drillWith('runbook: script("restore.sh")'),
+    "drills/own/restore.sh":
+      "#!/bin/bash\nset -e\ncurl -o /tmp/a.tgz https://files.example.test/a\ngzip -t /tmp/a.tgz\n",
+  };
+
+  const verdict = await runProject(await writeRepository(tracked));
+
+  expect(verdict).toMatch(/^INCONCLUSIVE/m);
+  expect(verdict).toContain("https://files.example.test answered a download with nothing");
 });
 
 test("runs a playbook at its place in the repository, after a setup that is a playbook", async (context) => {

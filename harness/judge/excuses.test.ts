@@ -168,6 +168,14 @@ test("says whether the cluster was unsteady before the fault", () => {
   expect(judge(MUTANTS["steady-before-fault"].plant(healthy)).wasUnsteadyBeforeFault).toBe(true);
 });
 
+test("does not blame the runbook for a stop after a stub's empty download", () => {
+  const stopped = mapEntries(healthyLedger(), "step", (step) => ({ ...step, exitCode: 1 }));
+  const stub = { atMs: AT.runbookEnded, name: "https://files.example.com" };
+
+  expect(judge(withEntries(stopped, [{ kind: "stub-ran", ...stub }])).outcome).toBe("failed");
+  expect(judge(withEntries(stopped, [{ kind: "stub-download", ...stub }])).outcome).toBe("inconclusive");
+});
+
 test("does not blame the runbook for a step whose role has no machine", () => {
   const unbound = mapEntries(healthyLedger(), "role", (role) => ({ ...role, node: null }));
   const neverRan = { status: "skipped", node: null, exitCode: null, startMs: null, endMs: null } as const;

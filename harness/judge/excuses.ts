@@ -142,6 +142,12 @@ function describeStopByDrill({ all, ledger }: Evidence): string | undefined {
     return `the plan's own command failed (${ledger.header.runbook?.plan?.file}:${stop.planLine})`;
   }
 
+  const [download] = all("stub-download");
+  if (download !== undefined) {
+    const fix = "If the runbook needs that file, put it on the site's hosts and leave the download out";
+    return `the stub of ${download.name} answered a download with nothing. ${fix}`;
+  }
+
   const unbound = all("role").find(({ node, role }) => node === null && role === stop.role);
   if (unbound === undefined || stop.node !== null) return undefined;
 

@@ -528,6 +528,8 @@ export const ENTRY_SCHEMAS = {
     },
     /** A stub of the site has run on some machine, at this time or earlier. Each is recorded once. */
     "stub-ran": { name: authored },
+    /** The stub of a URL has answered a GET with an empty body, at this time or earlier. Each is recorded once. */
+    "stub-download": { name: authored },
     /** The runbook needs something that the machines never had. */
     lack: {
       /** `refused`: the machines were asked before the fault. Otherwise a step has missed it, and the runbook has stopped or not. */

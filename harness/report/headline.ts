@@ -180,5 +180,5 @@ function describeOutside({ allowOutside, blockedDestinations = [] }: DrillResult
   }
 
   // Never advise `allowOutside`: the destination may be the real cluster, and the command may delete its data.
-  return `Drillbook blocked a request to ${destination}. If that is a machine of your cluster, map it to a machine of the drill. If not, skip the command.`;
+  return `Drillbook blocked a request to ${destination}. If that is a machine of your cluster, map it to a machine of the drill. If not, stub its URL in the site, or skip the command.`;
 }

@@ -1,4 +1,4 @@
-"""Answers each HTTP request with an empty success, and creates a file that says so.
+"""Answers each HTTP request with an empty success, and creates a file that says so. A GET also creates FILE.get.
 
 Usage: stub-server.py CERTIFICATE_AND_KEY [SCHEME ADDRESS PORT FILE]...
 It forks once it listens. This is Python because a machine's Perl has no TLS.
@@ -20,6 +20,8 @@ class Handler(BaseHTTPRequestHandler):
     def answer(self):
         self.skip_body()
         self.server.marker.touch()
+        if self.command == "GET":
+            self.server.marker.with_suffix(".get").touch()
 
         self.send_response(200)
         self.send_header("Content-Length", "0")

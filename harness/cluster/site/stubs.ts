@@ -52,6 +52,11 @@ export function stubsRunOn(disk: Disk, stubs: readonly SiteStub[]): readonly Sit
   return stubs.filter((stub) => tryOr(() => disk.exists(markerOf(stub)), false));
 }
 
+/** Lists the stubs of URLs that have answered a GET on a machine. None if its disk cannot be read. */
+export function stubsDownloadedOn(disk: Disk, stubs: readonly SiteStub[]): readonly SiteStub[] {
+  return stubs.filter((stub) => tryOr(() => disk.exists(`${markerOf(stub)}.get`), false));
+}
+
 function markerOf({ name }: SiteStub): string {
   return `${MARKER_FOLDER}/${Buffer.from(name).toString("base64url")}`;
 }
