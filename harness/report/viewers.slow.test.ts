@@ -167,7 +167,7 @@ test("writes JUnit XML that Allure reads, for a run and for a suite", async (con
   });
 
   expect(await read(`data/test-cases/${cases.find(({ name }) => name === "verdict")?.uid}.json`)).toMatchObject({
-    statusMessage: expect.stringContaining("never-copies-the-snapshot.md:72"),
-    statusTrace: expect.stringContaining("no such file or directory"),
+    statusMessage: expect.stringContaining("The cluster did not recover"),
+    statusTrace: expect.stringMatching(/never-copies-the-snapshot\.md:72.*no such file or directory/s),
   });
 });

@@ -11,7 +11,7 @@ test("does not blame a script whose webhook was blocked", async (context) => {
     "restore.sh": script,
   });
 
-  expect(verdict).toMatch(/^INCONCLUSIVE .*\n.*to hooks.example.test.*skip the command/m);
+  expect(verdict).toMatch(/^INCONCLUSIVE .*\n.*to hooks.example.test\.\n.*skip the command/m);
   expect(verdict).not.toContain("allowOutside");
   expect(verdict).toContain("does not count against the runbook: a request to the outside");
 });
@@ -25,5 +25,5 @@ test("does not blame a Markdown step whose request to an address was blocked", a
     "runbook.plan.yaml": "runbook: runbook.md\nsteps: [{ block: notify, on: n1 }]",
   });
 
-  expect(verdict).toMatch(/^INCONCLUSIVE .*\n.*to 203.0.113.7:8080.*skip the command/m);
+  expect(verdict).toMatch(/^INCONCLUSIVE .*\n.*to 203.0.113.7:8080\.\n.*skip the command/m);
 });
