@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test, type TestContext } from "vitest";
-import { installPackage, isUndecided, project, ROOT, shell } from "../fixtures/live/user-project.ts";
+import { installPackage, isUndecided, project, ROOT, shell, writeHangDrill } from "../fixtures/live/user-project.ts";
 import { passagesOf } from "../harness/runbook/index.ts";
 
 /** The pages' code blocks that name their file in a comment. */
@@ -21,8 +21,13 @@ function write(path: string, text: string): void {
   writeFileSync(join(project, path), text, { mode: 0o755 });
 }
 
+/** An import of Drillbook needs Node 24, and the `node` on the PATH may be older. */
+const NODE_24 = process.execPath;
+
+const DRILLBOOK = "npx --no-install drillbook";
+
 async function run(context: TestContext, command: string): ReturnType<typeof shell> {
-  const result = await shell(`npx --no-install ${command}`);
+  const result = await shell(command);
   if (isUndecided(result.all)) context.skip(result.all.slice(-1000));
   return result;
 }
@@ -35,7 +40,7 @@ beforeAll(async () => {
   for (const [path, text] of FILES) write(path, text);
   await shell("npm pkg set type=module");
   for (const drill of ["onekube", "config-lost"]) {
-    await shell(`npx --no-install drillbook read drills/${drill}/runbook.md --accept`);
+    await shell(`${DRILLBOOK} read drills/${drill}/runbook.md --accept`);
   }
 
   for (const name of ["vitest", ".bin/allure", "@types"]) {
@@ -55,21 +60,23 @@ test("keeps the examples short, and type-checks them", async () => {
 });
 
 test("recovers a custom platform from a loss of quorum", async (context) => {
-  expect(await run(context, "drillbook run onekube")).toEqual(ending(0, /^PASSED .*\n.*lost no acknowledged write/m));
+  expect(await run(context, `${DRILLBOOK} run onekube`)).toEqual(
+    ending(0, /^PASSED .*\n.*lost no acknowledged write/m),
+  );
 });
 
 test("fails a custom platform with an empty runbook", async (context) => {
   write("empty.md", "```sh\ntrue\n```\n");
   write("empty.plan.yaml", "runbook: empty.md\nsteps: [{ block: true, on: survivor }]");
-  expect(await run(context, "drillbook run onekube --runbook empty.md")).toEqual(
+  expect(await run(context, `${DRILLBOOK} run onekube --runbook empty.md`)).toEqual(
     ending(1, /^FAILED .*\n.*not recover/m),
   );
 });
 
 test("runs a custom fault and check through runDrill, and writes an Allure report", async (context) => {
-  expect(await run(context, "node nightly.ts")).toEqual(ending(0, /^PASSED [^]*censored: false/));
+  expect(await run(context, `${NODE_24} nightly.ts`)).toEqual(ending(0, /^PASSED [^]*censored: false/));
   if ((await shell("java -version")).exitCode !== 0) context.skip("Allure needs Java");
-  expect(await run(context, "drillbook report --allure reports/*config-lost*")).toEqual(ending(0, /allure-report/));
+  expect(await run(context, `${DRILLBOOK} report --allure reports/*config-lost*`)).toEqual(ending(0, /allure-report/));
 });
 
 test("passes a drill in Vitest, and fails a runbook that breaks a custom check", async (context) => {
@@ -79,27 +86,16 @@ test("passes a drill in Vitest, and fails a runbook that breaks a custom check",
     }
   }
 
-  await shell("npx --no-install drillbook read drills/careless/runbook.md --accept");
-  const { all } = await shell(
-    "NO_COLOR=1 npx --no-install node node_modules/vitest/vitest.mjs run config-lost careless",
-  );
+  await shell(`${DRILLBOOK} read drills/careless/runbook.md --accept`);
+  const { all } = await shell(`NO_COLOR=1 ${NODE_24} node_modules/vitest/vitest.mjs run config-lost careless`);
   if (isUndecided(all)) context.skip(all.slice(-1000));
   const [, lines] = /^Verdict: FAILED .*careless.*\n.*\n((?: .*\n)+)/m.exec(all) ?? [];
   expect(lines, all).toContain(' check user-checks failed: Your check "the settings are not wor');
   expect(all).toMatch(/Tests +1 failed \| 1 passed/);
 });
 
-test.for(["microk8s()", "kind({ controlPlanes: 1 })"])(
-  "passes a drill on %s",
-  { timeout: 900_000 },
-  async (cluster, context) => {
-    const fault = `pause({ targets: "one", temporary: { forMs: 5000 } })`;
-    const fields = `title: "A member hangs", cluster: ${cluster}, fault: ${fault}, runbook: null`;
-    write(
-      "drills/hang/drill.ts",
-      `import { defineDrill, kind, microk8s, pause } from "drillbook";\nexport default defineDrill({ ${fields} });`,
-    );
+test("passes a drill on microk8s()", { timeout: 900_000 }, async (context) => {
+  writeHangDrill("microk8s()");
 
-    expect(await run(context, "drillbook run hang")).toEqual(ending(0, /^PASSED /m));
-  },
-);
+  expect(await run(context, `${DRILLBOOK} run hang`)).toEqual(ending(0, /^PASSED /m));
+});
