@@ -5,7 +5,7 @@ import { installPackage, isUndecided, project, shell, writeHangDrill } from "../
 
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
-test("passes a drill on kind with one control plane", async ({ skip }) => {
+test("passes when the only etcd member on kind hangs and resumes", async ({ skip }) => {
   await installPackage();
   writeHangDrill("kind({ controlPlanes: 1 })");
 

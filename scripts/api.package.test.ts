@@ -94,7 +94,7 @@ test("passes a drill in Vitest, and fails a runbook that breaks a custom check",
   expect(all).toMatch(/Tests +1 failed \| 1 passed/);
 });
 
-test("passes a drill on microk8s()", { timeout: 900_000 }, async (context) => {
+test("passes when a MicroK8s member hangs and resumes", { timeout: 900_000 }, async (context) => {
   writeHangDrill("microk8s()");
 
   expect(await run(context, `${DRILLBOOK} run hang`)).toEqual(ending(0, /^PASSED /m));
