@@ -25,7 +25,7 @@ import {
   type ListedCase,
   type Slice,
 } from "./nightly/slices.ts";
-import { formatTable, parseTable, stalestFirst, withRun, type Table } from "./nightly/table.ts";
+import { formatTable, listedRows, parseTable, stalestFirst, withRun, type Table } from "./nightly/table.ts";
 import { exitCodeOfNight, tallyOf, type Result } from "./nightly/results.ts";
 import { parseScriptOptions } from "./script-options.ts";
 
@@ -140,8 +140,12 @@ async function main(): Promise<number> {
   return summarize(results);
 }
 
+function tableText(): string {
+  return tryOr(() => readFileSync(TABLE_FILE, "utf8"), "");
+}
+
 function readTable(): Table {
-  const table = parseTable(tryOr(() => readFileSync(TABLE_FILE, "utf8"), ""));
+  const table = parseTable(tableText());
   return testsCandidate ? { candidate: { commit, outcomes: new Map() }, ...table } : table;
 }
 
@@ -333,7 +337,7 @@ function record(results: readonly Result[], slices: readonly Slice[]): void {
   for (const { note, outcome, row } of results) table = withRun(table, row, { outcome, commit, time, note });
 
   // A candidate lacks the cases that were added after it.
-  const keptRows = testsCandidate ? table.runs.keys() : [];
+  const keptRows = testsCandidate ? listedRows(tableText()) : [];
   const allRows = new Set([...slices.flatMap(({ rows }) => rows), ...keptRows]);
   writeFileSync(TABLE_FILE, formatTable([...allRows], table));
 }

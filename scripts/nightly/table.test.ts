@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { formatTable, parseTable, stalestFirst, withRun, type LastRun, type Table } from "./table.ts";
+import { formatTable, listedRows, parseTable, stalestFirst, withRun, type LastRun, type Table } from "./table.ts";
 
 const TABLE: Table = {
   runs: new Map([
@@ -20,6 +20,10 @@ test("lists a new case as never run, and drops a deleted case", () => {
 
   expect(text).toContain("| `new` | never ran |");
   expect([...parseTable(text).runs]).toEqual([...TABLE.runs].slice(1));
+});
+
+test("reads the names of all rows, also of one that never ran", () => {
+  expect(listedRows(formatTable(["new", "b"], TABLE))).toEqual(["b", "new"]);
 });
 
 test("orders slices by their oldest row, after those that never ran", () => {

@@ -42,16 +42,27 @@ const NEVER_RAN: LastRun = { outcome: "never ran", commit: "", time: "", note: "
 /** These say nothing about a commit. */
 const UNFINISHED = new Set(["skipped", "interrupted"]);
 
+/** The cells of each row, starting with its name. */
+function cellsOf(text: string): string[][] {
+  const rows = text.split("\n").filter((line) => line.startsWith("| `"));
+
+  return rows.map((row) => {
+    const [, quotedId = "", ...cells] = row.split("|").map((cell) => cell.trim());
+    return [quotedId.replaceAll("`", ""), ...cells];
+  });
+}
+
+/** Names every row, also one that never ran. */
+export function listedRows(text: string): string[] {
+  return cellsOf(text).map(([id = ""]) => id);
+}
+
 /** Reads the rows that have run. Without a line that names a candidate, it ignores the candidate's column. */
 export function parseTable(text: string): Table {
   const runs = new Map<string, LastRun>();
   const outcomes = new Map<string, string>();
 
-  for (const row of text.split("\n").filter((line) => line.startsWith("| `"))) {
-    const cells = row.split("|").map((cell) => cell.trim());
-    const [, quotedId = "", outcome = "", commit = "", time = "", note = "", onCandidate = ""] = cells;
-    const id = quotedId.replaceAll("`", "");
-
+  for (const [id = "", outcome = "", commit = "", time = "", note = "", onCandidate = ""] of cellsOf(text)) {
     if (commit !== "") runs.set(id, { outcome, commit, time, note });
     if (onCandidate !== "") outcomes.set(id, onCandidate);
   }
