@@ -22,7 +22,7 @@ test("lists a new case as never run, and drops a deleted case", () => {
   expect([...parseTable(text).runs]).toEqual([...TABLE.runs].slice(1));
 });
 
-test("lists a row of the table even if it never ran", () => {
+test("reads the name of a case from the table even if the case never ran", () => {
   expect(listedRows(formatTable(["new", "b"], TABLE))).toEqual(["b", "new"]);
 });
 
