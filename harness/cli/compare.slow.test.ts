@@ -63,8 +63,13 @@ test.concurrent.for(Object.entries(FORMS))(
     const args = ["compare", "./stopped", "--base=HEAD~", "--head=HEAD", "--rate=20", "--fail-on=worse"];
     await using run = startDrillbook(args, { cwd, stateDir: join(cwd, "state") });
     context.expect((await run.ended).exitCode, run.err()).toBe(1);
-    context
-      .expect(run.out())
-      .toMatch(new RegExp(`^### stopped/.*: no longer works\\n\\nHead: .*\\(stopped/${place}\\\\\\)`));
+
+    const paragraphs = run.out().split("\n\n");
+    const [heading, headline] = paragraphs;
+    const tableIndex = paragraphs.findIndex((paragraph) => paragraph.startsWith("|"));
+    const failedStep = paragraphs[tableIndex - 1];
+    context.expect(heading).toMatch(/^### stopped\/.*: no longer works$/);
+    context.expect(headline).toMatch(/^Head: The cluster did not recover: n1 takes no writes\./);
+    context.expect(failedStep).toContain(`failed on n1: exit 1 \\(stopped/${place}\\)`);
   },
 );
