@@ -13,8 +13,7 @@ import { execa } from "execa";
 import picomatch from "picomatch";
 import type { JsonTestResults } from "vitest/node";
 import { tryOr, unknownName } from "../harness/core/index.ts";
-import { isReplaced, parseSuite, type SuiteDrill } from "../harness/judge/index.ts";
-import { outcomeReasons } from "../harness/report/index.ts";
+import { parseSuite } from "../harness/judge/index.ts";
 import { DEFAULT_KUBERNETES } from "../harness/tools/index.ts";
 import {
   NUMBERED_SLICES,
@@ -25,8 +24,8 @@ import {
   type ListedCase,
   type Slice,
 } from "./nightly/slices.ts";
-import { formatTable, listedRows, parseTable, stalestFirst, withRun, type Table } from "./nightly/table.ts";
-import { exitCodeOfNight, tallyOf, type Result } from "./nightly/results.ts";
+import { formatTable, listedRows, parseTable, stalestFirst, type Table } from "./nightly/table.ts";
+import { exitCodeOfNight, resultOfDrill, tallyOf, withResult, type Result } from "./nightly/results.ts";
 import { parseScriptOptions } from "./script-options.ts";
 
 const USAGE = `Usage: npm run nightly -- [--only '3,deckhouse-*'] [--slices N] [--seed N] [--candidate COMMIT] [--allow-skips] [--list [--json]]
@@ -62,9 +61,6 @@ const KUBERNETES_CODE = [
   "scripts/docker-engine",
   ":!*.test.ts",
 ];
-
-/** Keeps a row of the table short. One is too few: the first reason may be a drill's expected failure. */
-const MAX_REASONS = 3;
 
 const KIND_DRILL = "deckhouse-quota-full";
 /** CI must not pay for a build of Kubernetes. conda-forge has this version, and the nightly run has the default. */
@@ -290,19 +286,7 @@ async function runDrills(
   }
 
   const { drills } = parseSuite(stdout);
-  return drills.map((drill) => ({ row: drill.drillId + rowSuffix, outcome: drill.outcome, note: noteOf(drill, seed) }));
-}
-
-function noteOf(drill: SuiteDrill, seed: string): string {
-  const replacedRuns = drill.runs.filter((run) => isReplaced(run, drill.runs));
-  const retries = replacedRuns.map(
-    ({ excusedFailures, messages }) => `retried after ${(excusedFailures ?? messages)[0]}`,
-  );
-
-  const runs = drill.runs.filter((run) => !replacedRuns.includes(run));
-  const reasons = drill.outcome === "passed" ? [] : outcomeReasons({ ...drill, runs }).slice(0, MAX_REASONS);
-
-  return [`seed ${seed}`, runs[0]?.programs, ...reasons, ...retries].filter(Boolean).join("; ");
+  return drills.map((drill) => resultOfDrill(drill.drillId + rowSuffix, drill, seed));
 }
 
 async function runTests(file: string): Promise<readonly Result[]> {
@@ -334,7 +318,7 @@ async function runTests(file: string): Promise<readonly Result[]> {
 function record(results: readonly Result[], slices: readonly Slice[]): void {
   const time = `${new Date().toISOString().slice(0, 16)}Z`;
   let table = readTable();
-  for (const { note, outcome, row } of results) table = withRun(table, row, { outcome, commit, time, note });
+  for (const result of results) table = withResult(table, result, { commit, time });
 
   // A candidate lacks the cases that were added after it.
   const keptRows = testsCandidate ? listedRows(tableText()) : [];

@@ -1,5 +1,12 @@
 import { expect, test } from "vitest";
-import { exitCodeOfNight, tallyOf, type Result } from "./results.ts";
+import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
+import type { Outcome } from "../../harness/core/index.ts";
+import { judgeSuite, runRecord, type RunRecord } from "../../harness/judge/index.ts";
+import { exitCodeOfNight, resultOfDrill, tallyOf, withResult, type Result } from "./results.ts";
+import type { Table } from "./table.ts";
+
+const CANDIDATE = "8c9d0e1f";
+const RUN = runRecord(sampleResult());
 
 const resultOf = (outcome: Result["outcome"]): Result => ({ row: "a-case", outcome, note: "" });
 
@@ -17,4 +24,39 @@ test("counts each outcome under its own name", () => {
   const outcomes = ["passed", "inconclusive", "passed", "broken"] as const;
 
   expect(tallyOf(outcomes.map(resultOf))).toBe("2 passed, 1 inconclusive, 1 broken");
+});
+
+/** The table after one run of the drill `a` on the candidate, in which each attempt repeats the ones before. */
+function tableAfter(outcomes: readonly Outcome[]): Table {
+  const runIds = outcomes.map((_, index) => `attempt-${index + 1}`);
+  const attempts = outcomes.map((outcome, index): RunRecord => ({
+    ...RUN,
+    runId: `attempt-${index + 1}`,
+    outcome,
+    messages: outcome === "passed" ? [] : [`reason ${index + 1}`],
+    earlierAttempts: runIds.slice(0, index),
+  }));
+
+  const request = { drills: [RUN.drillId], shard: null, versions: [], seeds: 1, controls: false };
+  const suite = judgeSuite({ suiteId: "suite", startedAt: RUN.startedAt, interrupted: false, request }, attempts);
+
+  let table: Table = { runs: new Map(), candidate: { commit: CANDIDATE, outcomes: new Map() } };
+  for (const drill of suite.drills) {
+    table = withResult(table, resultOfDrill("a", drill, "7"), { commit: CANDIDATE, time: "2026-12-04T10:00Z" });
+  }
+
+  return table;
+}
+
+test.for([
+  { attempts: ["passed"], first: "passed" },
+  { attempts: ["interrupted"], first: undefined },
+  { attempts: ["inconclusive", "passed"], first: "inconclusive: seed 7; reason 1; then passed" },
+  { attempts: ["inconclusive", "failed"], first: "inconclusive: seed 7; reason 1; then failed" },
+  { attempts: ["broken", "interrupted"], first: "broken: seed 7; reason 1; then interrupted" },
+] as const)("gives the candidate's first attempt beside the last after $attempts", ({ attempts, first }) => {
+  const table = tableAfter(attempts);
+
+  expect(table.candidate?.outcomes.get("a")).toBe(first);
+  expect(table.runs.get("a")?.outcome).toBe(attempts.at(-1));
 });

@@ -1,5 +1,11 @@
-/** Combines the results of a night by the rules of `drillbook merge`. */
+/** The results of a night: their notes, their rows in the table, and their sum by the rules of `drillbook merge`. */
 import { exitCodeOf, worstOutcome, type Outcome } from "../../harness/core/index.ts";
+import { isReplaced, type RunRecord, type SuiteDrill } from "../../harness/judge/index.ts";
+import { outcomeReasons } from "../../harness/report/index.ts";
+import { withRun, type LastRun, type Table } from "./table.ts";
+
+/** Keeps a row of the table short. One is too few: the first reason may be a drill's expected failure. */
+const MAX_REASONS = 3;
 
 /** What became of a case or a test file. */
 export interface Result {
@@ -7,6 +13,38 @@ export interface Result {
   readonly outcome: Outcome | "skipped";
   /** The seed or the number of skipped tests, and why it did not pass. */
   readonly note: string;
+  /** The first attempt that a retry has replaced. */
+  readonly firstAttempt?: Pick<LastRun, "outcome" | "note">;
+}
+
+/** A drill's outcome is that of its last attempt. The note names the retries. */
+export function resultOfDrill(row: string, drill: SuiteDrill, seed: string): Result {
+  const replacedRuns = drill.runs.filter((run) => isReplaced(run, drill.runs));
+  const retries = replacedRuns.map((run) => `retried after ${reasonForRetry(run)}`);
+
+  const runs = drill.runs.filter((run) => !replacedRuns.includes(run));
+  const reasons = drill.outcome === "passed" ? [] : outcomeReasons({ ...drill, runs }).slice(0, MAX_REASONS);
+
+  const note = [`seed ${seed}`, runs[0]?.programs, ...reasons, ...retries].filter(Boolean).join("; ");
+  const result = { row, outcome: drill.outcome, note };
+
+  const [first] = replacedRuns;
+  if (first === undefined) return result;
+
+  const firstNote = `seed ${seed}; ${reasonForRetry(first)}; then ${drill.outcome}`;
+  return { ...result, firstAttempt: { outcome: first.outcome, note: firstNote } };
+}
+
+function reasonForRetry({ excusedFailures, messages }: RunRecord): string {
+  return (excusedFailures ?? messages)[0] ?? "a run without a verdict";
+}
+
+/** Records the first attempt before the last, so that the candidate's column shows a row that needed a retry. */
+export function withResult(table: Table, result: Result, { commit, time }: Pick<LastRun, "commit" | "time">): Table {
+  const { firstAttempt, note, outcome, row } = result;
+  const withFirst = firstAttempt === undefined ? table : withRun(table, row, { ...firstAttempt, commit, time });
+
+  return withRun(withFirst, row, { outcome, commit, time, note });
 }
 
 /** Such as "12 passed, 1 inconclusive". */
