@@ -26,15 +26,15 @@ test("counts each outcome under its own name", () => {
   expect(tallyOf(outcomes.map(resultOf))).toBe("2 passed, 1 inconclusive, 1 broken");
 });
 
-/** The table after one run of the drill `a` on the candidate, in which each attempt repeats the ones before. */
+/** The table after the drill `a` has run on the candidate, with one attempt for each outcome. */
 function tableAfter(outcomes: readonly Outcome[]): Table {
-  const runIds = outcomes.map((_, index) => `attempt-${index + 1}`);
+  const runIdOf = (index: number): string => `attempt-${index + 1}`;
   const attempts = outcomes.map((outcome, index): RunRecord => ({
     ...RUN,
-    runId: `attempt-${index + 1}`,
+    runId: runIdOf(index),
     outcome,
     messages: outcome === "passed" ? [] : [`reason ${index + 1}`],
-    earlierAttempts: runIds.slice(0, index),
+    earlierAttempts: Array.from({ length: index }, (_, earlier) => runIdOf(earlier)),
   }));
 
   const request = { drills: [RUN.drillId], shard: null, versions: [], seeds: 1, controls: false };

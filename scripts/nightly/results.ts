@@ -1,4 +1,4 @@
-/** The results of a night: their notes, their rows in the table, and their sum by the rules of `drillbook merge`. */
+/** Turns the results of a night into table rows, and into an exit code by the rules of `drillbook merge`. */
 import { exitCodeOf, worstOutcome, type Outcome } from "../../harness/core/index.ts";
 import { isReplaced, type RunRecord, type SuiteDrill } from "../../harness/judge/index.ts";
 import { outcomeReasons } from "../../harness/report/index.ts";
@@ -13,7 +13,7 @@ export interface Result {
   readonly outcome: Outcome | "skipped";
   /** The seed or the number of skipped tests, and why it did not pass. */
   readonly note: string;
-  /** The first attempt that a retry has replaced. */
+  /** Set only if the drill was retried. */
   readonly firstAttempt?: Pick<LastRun, "outcome" | "note">;
 }
 
