@@ -7,8 +7,8 @@ import { tooSlow } from "./general/too-slow.ts";
 import type { Diagnosis, FailedRun } from "./diagnosis.ts";
 import type { Mistake } from "./mistakes/mistake.ts";
 import { ADDRESS_OF_RUN } from "./mistakes/pasteable.ts";
-import { blameHarms } from "./state/harms.ts";
-import { statesOf } from "./states/index.ts";
+import { blameHarms } from "./facts/harms.ts";
+import { statesOf } from "./failure-states/index.ts";
 
 interface Explanation extends Diagnosis {
   readonly mistake?: Mistake;

@@ -2,8 +2,8 @@
 export { MISTAKES } from "./mistakes/catalogue.ts";
 export { explain } from "./explain.ts";
 export { stepsBehind } from "./general/member-differs.ts";
-export { lastWordsOf } from "./state/steps.ts";
-export { statesOf } from "./states/index.ts";
-export { STATE_IDS, type StateId } from "./states/state.ts";
+export { lastWordsOf } from "./facts/steps.ts";
+export { statesOf } from "./failure-states/index.ts";
+export { STATE_IDS, type StateId } from "./failure-states/state.ts";
 export type { FailedRun } from "./diagnosis.ts";
 export type { WrittenCommand } from "./mistakes/mistake.ts";

@@ -4,11 +4,11 @@ import { listOf, plural, unique } from "../../core/index.ts";
 import { entriesOf } from "../../ledger/index.ts";
 import { nodeInfosOf } from "../../measure/index.ts";
 import type { Diagnosis, FailedRun } from "../diagnosis.ts";
-import { describeChange } from "../state/clues.ts";
-import { hasStartedEmpty, narrowByOutput } from "../state/cluster.ts";
-import { startedMembers } from "../state/members.ts";
-import { isOn } from "../state/settings.ts";
-import { nodesOf } from "../state/trouble.ts";
+import { describeChange } from "../facts/clues.ts";
+import { hasStartedEmpty, narrowByOutput } from "../facts/cluster.ts";
+import { startedMembers } from "../facts/members.ts";
+import { isOn } from "../facts/settings.ts";
+import { nodesOf } from "../facts/trouble.ts";
 
 export function clusterDiffers(run: FailedRun): Diagnosis | undefined {
   if (run.failedStep !== undefined) return undefined;

@@ -1,8 +1,8 @@
 import { removalOf, type FileChange } from "../../changes/index.ts";
 import { entriesOf, type StepEntry } from "../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../diagnosis.ts";
-import { describeChange } from "../state/clues.ts";
-import { lastWordsOf } from "../state/steps.ts";
+import { describeChange } from "../facts/clues.ts";
+import { lastWordsOf } from "../facts/steps.ts";
 
 /** Blames the step that took away a file which the failed step misses. To be where the run stopped is no guilt. */
 export function fileTakenAway(run: FailedRun): Diagnosis | undefined {

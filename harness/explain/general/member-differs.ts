@@ -3,11 +3,11 @@ import { lineOf, stepsOf } from "../../changes/index.ts";
 import { listOf, unique } from "../../core/index.ts";
 import type { StepEntry } from "../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../diagnosis.ts";
-import { cluesOf, type Clue } from "../state/clues.ts";
-import { membersOf, processEventsOf, stepsThatStarted, type Member } from "../state/members.ts";
-import { idleStepsBefore } from "../state/steps.ts";
-import { describeTrouble, failsAtRestart, groupByTrouble, hasExited, troublesOf, wordsOf } from "../state/trouble.ts";
-import { statesOf } from "../states/index.ts";
+import { cluesOf, type Clue } from "../facts/clues.ts";
+import { membersOf, processEventsOf, stepsThatStarted, type Member } from "../facts/members.ts";
+import { idleStepsBefore } from "../facts/steps.ts";
+import { describeTrouble, failsAtRestart, groupByTrouble, hasExited, troublesOf, wordsOf } from "../facts/trouble.ts";
+import { statesOf } from "../failure-states/index.ts";
 
 const MAX_NAMED_CLUES = 3;
 /** A shorter term stands in any error by chance. */

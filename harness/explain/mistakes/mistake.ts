@@ -1,7 +1,7 @@
 import type { Diagnostic } from "../../core/index.ts";
 import type { RunbookPart } from "../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../diagnosis.ts";
-import type { StateId } from "../states/state.ts";
+import type { StateId } from "../failure-states/state.ts";
 
 /** A mistake that people make in a recovery. docs/contributing/add-a-mistake.md shows how to write one. */
 export interface Mistake {

@@ -1,5 +1,5 @@
 import { clusterChanges } from "../../../changes/index.ts";
-import { narrowByOutput } from "../../state/cluster.ts";
+import { narrowByOutput } from "../../facts/cluster.ts";
 import { startedEmpty } from "../data/started-empty.ts";
 import type { Mistake } from "../mistake.ts";
 import { restoreNotUsed } from "../restore/restore-not-used.ts";

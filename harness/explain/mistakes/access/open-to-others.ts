@@ -1,8 +1,8 @@
 import { isBelow, type Difference } from "../../../changes/index.ts";
 import { unique } from "../../../core/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
-import { blameHarms, harmsOf } from "../../state/harms.ts";
-import { membersOf } from "../../state/members.ts";
+import { blameHarms, harmsOf } from "../../facts/harms.ts";
+import { membersOf } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
 import { SECURITY } from "../sources.ts";
 

@@ -1,7 +1,7 @@
 import { historyOf, stepsOf } from "../../../changes/index.ts";
 import { unique } from "../../../core/index.ts";
-import { failingMembers } from "../../state/members.ts";
-import { describeTrouble, nodesOf } from "../../state/trouble.ts";
+import { failingMembers } from "../../facts/members.ts";
+import { describeTrouble, nodesOf } from "../../facts/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 import { SECURITY } from "../sources.ts";
 

@@ -9,10 +9,10 @@ import {
 } from "../../../changes/index.ts";
 import { entriesOf, type StepEntry } from "../../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
-import { describeChange } from "../../state/clues.ts";
-import { dataChangesIn, failingMembers, stepsThatStarted, type StartedMember } from "../../state/members.ts";
-import { idleStepsBefore } from "../../state/steps.ts";
-import { describeTrouble, nodesOf, troublesOf, wordsOf } from "../../state/trouble.ts";
+import { describeChange } from "../../facts/clues.ts";
+import { dataChangesIn, failingMembers, stepsThatStarted, type StartedMember } from "../../facts/members.ts";
+import { idleStepsBefore } from "../../facts/steps.ts";
+import { describeTrouble, nodesOf, troublesOf, wordsOf } from "../../facts/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 import { restoreNotUsed } from "../restore/restore-not-used.ts";
 

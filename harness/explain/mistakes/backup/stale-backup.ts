@@ -1,6 +1,6 @@
 import { clusterChanges, stepsOf } from "../../../changes/index.ts";
 import { plural } from "../../../core/index.ts";
-import { startedMembers } from "../../state/members.ts";
+import { startedMembers } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
 import { differentSnapshots } from "../restore/different-snapshots.ts";
 import { oneMemberRestored } from "../restore/one-member-restored.ts";

@@ -1,8 +1,8 @@
 import { listOf } from "../../../core/index.ts";
 import { entriesOf } from "../../../ledger/index.ts";
-import { hasRunItsCourse } from "../../state/cluster.ts";
-import { manifestOf } from "../../state/members.ts";
-import { movedMembers } from "../../state/moves.ts";
+import { hasRunItsCourse } from "../../facts/cluster.ts";
+import { manifestOf } from "../../facts/members.ts";
+import { movedMembers } from "../../facts/moves.ts";
 import type { Mistake } from "../mistake.ts";
 import { pasteableAddress } from "../pasteable.ts";
 import { SECURITY } from "../sources.ts";

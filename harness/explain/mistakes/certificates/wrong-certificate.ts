@@ -2,9 +2,9 @@ import { historyOf, isWrite, lastEditOf, originOf, stepsOf } from "../../../chan
 import { listOf, unique } from "../../../core/index.ts";
 import { entriesOf, type StepEntry, type TlsFile } from "../../../ledger/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
-import { blameHarms, harmsOf } from "../../state/harms.ts";
-import { membersOf, startedMembers, type StartedMember } from "../../state/members.ts";
-import { describeTrouble, nodesOf, shorten, troublesOf } from "../../state/trouble.ts";
+import { blameHarms, harmsOf } from "../../facts/harms.ts";
+import { membersOf, startedMembers, type StartedMember } from "../../facts/members.ts";
+import { describeTrouble, nodesOf, shorten, troublesOf } from "../../facts/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 import { pasteableAddress } from "../pasteable.ts";
 import { SECURITY } from "../sources.ts";

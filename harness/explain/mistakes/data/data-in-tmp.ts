@@ -1,6 +1,6 @@
 import { isBelow, stepsThatSet } from "../../../changes/index.ts";
-import { startedMembers } from "../../state/members.ts";
-import { nodesOf } from "../../state/trouble.ts";
+import { startedMembers } from "../../facts/members.ts";
+import { nodesOf } from "../../facts/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 
 const EMPTIED_AT_BOOT = ["/tmp", "/run", "/dev/shm"];

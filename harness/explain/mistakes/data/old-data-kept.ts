@@ -1,7 +1,7 @@
-import { listedMembers } from "../../state/cluster.ts";
-import { failingMembers, stepsThatStarted } from "../../state/members.ts";
-import { idleStepsBefore } from "../../state/steps.ts";
-import { describeTrouble, nodesOf } from "../../state/trouble.ts";
+import { listedMembers } from "../../facts/cluster.ts";
+import { failingMembers, stepsThatStarted } from "../../facts/members.ts";
+import { idleStepsBefore } from "../../facts/steps.ts";
+import { describeTrouble, nodesOf } from "../../facts/trouble.ts";
 import { forcedWrongMember } from "../membership/forced-wrong-member.ts";
 import type { Mistake } from "../mistake.ts";
 import { oneMemberRestored } from "../restore/one-member-restored.ts";

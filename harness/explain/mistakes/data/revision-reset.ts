@@ -1,5 +1,5 @@
-import { hasStartedEmpty } from "../../state/cluster.ts";
-import { startedMembers, stepsThatStarted } from "../../state/members.ts";
+import { hasStartedEmpty } from "../../facts/cluster.ts";
+import { startedMembers, stepsThatStarted } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
 
 export const revisionReset: Mistake = {

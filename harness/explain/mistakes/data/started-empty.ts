@@ -1,11 +1,11 @@
 import { stepsThatSet } from "../../../changes/index.ts";
 import { backupsOf } from "../../../measure/index.ts";
-import { describeChange } from "../../state/clues.ts";
-import { emptyFounders } from "../../state/cluster.ts";
-import { dataChangesIn, stepsThatStarted } from "../../state/members.ts";
-import { blameSetting, isOn } from "../../state/settings.ts";
-import { ignoredFailures, lastWordsOf } from "../../state/steps.ts";
-import { nodesOf } from "../../state/trouble.ts";
+import { describeChange } from "../../facts/clues.ts";
+import { emptyFounders } from "../../facts/cluster.ts";
+import { dataChangesIn, stepsThatStarted } from "../../facts/members.ts";
+import { blameSetting, isOn } from "../../facts/settings.ts";
+import { ignoredFailures, lastWordsOf } from "../../facts/steps.ts";
+import { nodesOf } from "../../facts/trouble.ts";
 import { backupOnLostDisk } from "../backup/backup-on-lost-disk.ts";
 import { noUsableBackup } from "../backup/no-usable-backup.ts";
 import type { Mistake } from "../mistake.ts";

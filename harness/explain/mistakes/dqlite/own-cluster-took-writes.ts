@@ -1,6 +1,6 @@
 import type { MemberState } from "../../../changes/index.ts";
 import { plural } from "../../../core/index.ts";
-import { membersOf, stepsThatStarted } from "../../state/members.ts";
+import { membersOf, stepsThatStarted } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
 
 /** A node keeps its CA when it leaves, so its API server still accepts the cluster's clients. */

@@ -1,8 +1,8 @@
 import { stepsOf } from "../../../changes/index.ts";
 import { entriesOf } from "../../../ledger/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
-import { membersOf, membersWithCopiedData, type StartedMember } from "../../state/members.ts";
-import { describeTrouble, nodesOf, troublesOf, wordsOf } from "../../state/trouble.ts";
+import { membersOf, membersWithCopiedData, type StartedMember } from "../../facts/members.ts";
+import { describeTrouble, nodesOf, troublesOf, wordsOf } from "../../facts/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 import { DQLITE } from "../sources.ts";
 import { identityCopied } from "./identity-copied.ts";

@@ -1,8 +1,8 @@
 import { recoveryEndMs, stepsOf } from "../../../changes/index.ts";
 import { entriesOf } from "../../../ledger/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
-import { startedMembers, type Member } from "../../state/members.ts";
-import { nodesOf } from "../../state/trouble.ts";
+import { startedMembers, type Member } from "../../facts/members.ts";
+import { nodesOf } from "../../facts/trouble.ts";
 import { restoresKubernetes } from "../commands.ts";
 import type { Mistake } from "../mistake.ts";
 import { noRevisionBump } from "../restore/no-revision-bump.ts";

@@ -2,7 +2,7 @@ import type { Difference } from "../../../changes/index.ts";
 import { listOf, unique } from "../../../core/index.ts";
 import { entriesOf } from "../../../ledger/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
-import { blameHarms, harmsOf } from "../../state/harms.ts";
+import { blameHarms, harmsOf } from "../../facts/harms.ts";
 import type { Mistake } from "../mistake.ts";
 
 export const componentChanged: Mistake = {

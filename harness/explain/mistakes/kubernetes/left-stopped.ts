@@ -2,9 +2,9 @@ import { removalOf, stepsAt, stepsOf } from "../../../changes/index.ts";
 import { listOf } from "../../../core/index.ts";
 import { entriesOf, KUBERNETES_CHECK_IDS } from "../../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
-import { stoppedAtOutage } from "../../state/cluster.ts";
-import { membersOf } from "../../state/members.ts";
-import { nodesOf } from "../../state/trouble.ts";
+import { stoppedAtOutage } from "../../facts/cluster.ts";
+import { membersOf } from "../../facts/members.ts";
+import { nodesOf } from "../../facts/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 import { KUBERNETES } from "../sources.ts";
 

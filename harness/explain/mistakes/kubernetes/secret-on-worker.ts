@@ -1,5 +1,5 @@
 import { listOf, unique } from "../../../core/index.ts";
-import { blameHarms, harmsOf } from "../../state/harms.ts";
+import { blameHarms, harmsOf } from "../../facts/harms.ts";
 import type { Mistake } from "../mistake.ts";
 import { KUBEADM_CERTIFICATES } from "../sources.ts";
 

@@ -1,8 +1,8 @@
 import { stepsOf, stepsThatSet } from "../../../changes/index.ts";
 import { unique } from "../../../core/index.ts";
-import { membersOf, startedMembers } from "../../state/members.ts";
-import { isOn } from "../../state/settings.ts";
-import { nodesOf } from "../../state/trouble.ts";
+import { membersOf, startedMembers } from "../../facts/members.ts";
+import { isOn } from "../../facts/settings.ts";
+import { nodesOf } from "../../facts/trouble.ts";
 import { startedEmpty } from "../data/started-empty.ts";
 import type { Mistake } from "../mistake.ts";
 import { RECOVERY } from "../sources.ts";

@@ -1,7 +1,7 @@
 import { stepsOf } from "../../../changes/index.ts";
-import { failedJoiners } from "../../state/cluster.ts";
-import { blameSetting, fileOfSetting } from "../../state/settings.ts";
-import { describeTrouble } from "../../state/trouble.ts";
+import { failedJoiners } from "../../facts/cluster.ts";
+import { blameSetting, fileOfSetting } from "../../facts/settings.ts";
+import { describeTrouble } from "../../facts/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 import { oneMemberRestored } from "../restore/one-member-restored.ts";
 import { restoreNotUsed } from "../restore/restore-not-used.ts";

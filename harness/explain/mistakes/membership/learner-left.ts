@@ -1,5 +1,5 @@
-import { listedMembers, stepsThatAdded } from "../../state/cluster.ts";
-import { statesOf } from "../../states/index.ts";
+import { listedMembers, stepsThatAdded } from "../../facts/cluster.ts";
+import { statesOf } from "../../failure-states/index.ts";
 import type { Mistake } from "../mistake.ts";
 import { idOf } from "../pasteable.ts";
 import { MEMBERSHIP } from "../sources.ts";

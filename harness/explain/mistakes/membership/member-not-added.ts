@@ -1,7 +1,7 @@
-import { describeChange } from "../../state/clues.ts";
-import { advertisedPeerUrl, failedJoiners, listedMembers } from "../../state/cluster.ts";
-import { dataChangesIn, stepsThatStarted } from "../../state/members.ts";
-import { describeTrouble } from "../../state/trouble.ts";
+import { describeChange } from "../../facts/clues.ts";
+import { advertisedPeerUrl, failedJoiners, listedMembers } from "../../facts/cluster.ts";
+import { dataChangesIn, stepsThatStarted } from "../../facts/members.ts";
+import { describeTrouble } from "../../facts/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 import { idOf, pasteableUrl } from "../pasteable.ts";
 import { oneMemberRestored } from "../restore/one-member-restored.ts";

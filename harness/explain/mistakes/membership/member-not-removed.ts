@@ -1,7 +1,7 @@
-import { listedMembers, stepsThatAdded, stoppedAtOutage } from "../../state/cluster.ts";
-import { membersOf, startedMembers } from "../../state/members.ts";
-import { nodesOf } from "../../state/trouble.ts";
-import { summaryOfState } from "../../states/index.ts";
+import { listedMembers, stepsThatAdded, stoppedAtOutage } from "../../facts/cluster.ts";
+import { membersOf, startedMembers } from "../../facts/members.ts";
+import { nodesOf } from "../../facts/trouble.ts";
+import { summaryOfState } from "../../failure-states/index.ts";
 import type { Mistake } from "../mistake.ts";
 import { idOf, nameOf } from "../pasteable.ts";
 import { memberNotStarted } from "../services/member-not-started.ts";

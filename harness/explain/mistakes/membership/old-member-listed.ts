@@ -1,6 +1,6 @@
 import { historyOf, isWrite } from "../../../changes/index.ts";
-import { hasStartedEmpty, listedMembers } from "../../state/cluster.ts";
-import { membersOf } from "../../state/members.ts";
+import { hasStartedEmpty, listedMembers } from "../../facts/cluster.ts";
+import { membersOf } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
 import { idOf, nameOf } from "../pasteable.ts";
 import { MEMBERSHIP } from "../sources.ts";

@@ -1,5 +1,5 @@
-import { hasRunItsCourse, listedMembers } from "../../state/cluster.ts";
-import { movedMembers } from "../../state/moves.ts";
+import { hasRunItsCourse, listedMembers } from "../../facts/cluster.ts";
+import { movedMembers } from "../../facts/moves.ts";
 import type { Mistake } from "../mistake.ts";
 import { idOf, nameOf, pasteableAddress } from "../pasteable.ts";
 import { MEMBERSHIP } from "../sources.ts";

@@ -1,6 +1,6 @@
-import { failedJoiners, listedMembers, resolveUrl } from "../../state/cluster.ts";
-import { blameSetting } from "../../state/settings.ts";
-import { describeTrouble } from "../../state/trouble.ts";
+import { failedJoiners, listedMembers, resolveUrl } from "../../facts/cluster.ts";
+import { blameSetting } from "../../facts/settings.ts";
+import { describeTrouble } from "../../facts/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 import { nameOf, pasteableUrl } from "../pasteable.ts";
 import { oneMemberRestored } from "../restore/one-member-restored.ts";

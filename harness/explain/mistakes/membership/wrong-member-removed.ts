@@ -1,10 +1,10 @@
 import { clusterChanges, stepsOf } from "../../../changes/index.ts";
 import { entriesOf } from "../../../ledger/index.ts";
 import { nodeInfosOf } from "../../../measure/index.ts";
-import { narrowByOutput, resolveUrl } from "../../state/cluster.ts";
-import { startedMembers } from "../../state/members.ts";
-import { isOn } from "../../state/settings.ts";
-import { nodesOf } from "../../state/trouble.ts";
+import { narrowByOutput, resolveUrl } from "../../facts/cluster.ts";
+import { startedMembers } from "../../facts/members.ts";
+import { isOn } from "../../facts/settings.ts";
+import { nodesOf } from "../../facts/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 import { MEMBERSHIP } from "../sources.ts";
 

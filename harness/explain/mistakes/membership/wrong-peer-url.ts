@@ -1,5 +1,5 @@
-import { advertisedPeerUrl, failedJoiners, listedMembers, resolveUrl, stepsThatAdded } from "../../state/cluster.ts";
-import { describeTrouble } from "../../state/trouble.ts";
+import { advertisedPeerUrl, failedJoiners, listedMembers, resolveUrl, stepsThatAdded } from "../../facts/cluster.ts";
+import { describeTrouble } from "../../facts/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 import { pasteableUrl } from "../pasteable.ts";
 import { MEMBERSHIP } from "../sources.ts";

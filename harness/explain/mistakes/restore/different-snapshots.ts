@@ -1,6 +1,6 @@
 import { stepsOf } from "../../../changes/index.ts";
 import { listOf } from "../../../core/index.ts";
-import { oddOnesOut, startedMembers } from "../../state/members.ts";
+import { oddOnesOut, startedMembers } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
 import { RECOVERY } from "../sources.ts";
 import { differentTokens } from "./different-tokens.ts";

@@ -1,8 +1,8 @@
 import { DEFAULT_PEER_URL, stepsOf, wasAlwaysAlone } from "../../../changes/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
-import { advertisedPeerUrl, hasStartedEmpty } from "../../state/cluster.ts";
-import { membersOf, type Member } from "../../state/members.ts";
-import { nodesOf } from "../../state/trouble.ts";
+import { advertisedPeerUrl, hasStartedEmpty } from "../../facts/cluster.ts";
+import { membersOf, type Member } from "../../facts/members.ts";
+import { nodesOf } from "../../facts/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 import { nameOf, pasteableUrl } from "../pasteable.ts";
 import { RECOVERY } from "../sources.ts";

@@ -2,7 +2,7 @@ import { hasCompleteChangeLog, stepsOf } from "../../../changes/index.ts";
 import { entriesOf } from "../../../ledger/index.ts";
 import { backupsOf } from "../../../measure/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
-import { startedMembers, type StartedMember } from "../../state/members.ts";
+import { startedMembers, type StartedMember } from "../../facts/members.ts";
 import type { Mistake, WrittenCommand } from "../mistake.ts";
 import { RECOVERY } from "../sources.ts";
 

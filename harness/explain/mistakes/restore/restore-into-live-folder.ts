@@ -2,8 +2,8 @@ import { entriesOf } from "../../../ledger/index.ts";
 import { restoreFolderIn } from "../commands.ts";
 import type { Mistake } from "../mistake.ts";
 import { RECOVERY } from "../sources.ts";
-import { membersOf } from "../../state/members.ts";
-import { lastWordsOf } from "../../state/steps.ts";
+import { membersOf } from "../../facts/members.ts";
+import { lastWordsOf } from "../../facts/steps.ts";
 
 /** From etcdutl/snapshot/v3_snapshot.go. Ansible escapes the quotes. */
 const REFUSAL = /data-dir \\?"([^"\\]+)\\?" (?:not empty|exists)/;

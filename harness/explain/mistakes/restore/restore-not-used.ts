@@ -9,9 +9,9 @@ import {
   type FileChange,
 } from "../../../changes/index.ts";
 import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
-import { manifestOf, restoreOf, startedMembers, type StartedMember } from "../../state/members.ts";
-import { editsOf, fileOfSetting } from "../../state/settings.ts";
-import { nodesOf } from "../../state/trouble.ts";
+import { manifestOf, restoreOf, startedMembers, type StartedMember } from "../../facts/members.ts";
+import { editsOf, fileOfSetting } from "../../facts/settings.ts";
+import { nodesOf } from "../../facts/trouble.ts";
 import { restoreFolderIn } from "../commands.ts";
 import type { Mistake } from "../mistake.ts";
 import { notReloaded } from "../services/not-reloaded.ts";

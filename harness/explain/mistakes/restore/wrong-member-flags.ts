@@ -1,9 +1,9 @@
 import { stepsOf, suitsLoneMember } from "../../../changes/index.ts";
 import { listOf } from "../../../core/index.ts";
 import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
-import { advertisedPeerUrl, resolveUrl } from "../../state/cluster.ts";
-import { startedMembers, type StartedMember } from "../../state/members.ts";
-import { nodesOf } from "../../state/trouble.ts";
+import { advertisedPeerUrl, resolveUrl } from "../../facts/cluster.ts";
+import { startedMembers, type StartedMember } from "../../facts/members.ts";
+import { nodesOf } from "../../facts/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 import { RECOVERY } from "../sources.ts";
 import { memberFlagsOf, noMemberFlags } from "./no-member-flags.ts";

@@ -1,6 +1,6 @@
 import { listOf } from "../../../core/index.ts";
-import { blameHarms, harmsOf } from "../../state/harms.ts";
-import { membersOf } from "../../state/members.ts";
+import { blameHarms, harmsOf } from "../../facts/harms.ts";
+import { membersOf } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
 import { SYSTEMCTL } from "../sources.ts";
 

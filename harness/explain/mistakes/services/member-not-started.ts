@@ -1,6 +1,6 @@
 import { hasCompleteChangeLog, stepsOf, unrestoredNodes, type FileChange } from "../../../changes/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
-import { stoppedAtOutage } from "../../state/cluster.ts";
+import { stoppedAtOutage } from "../../facts/cluster.ts";
 import {
   dataChangesIn,
   manifestOf,
@@ -9,9 +9,9 @@ import {
   stepsThatStarted,
   stepsThatStopped,
   type Member,
-} from "../../state/members.ts";
-import { editsOf } from "../../state/settings.ts";
-import { nodesOf, troublesOf } from "../../state/trouble.ts";
+} from "../../facts/members.ts";
+import { editsOf } from "../../facts/settings.ts";
+import { nodesOf, troublesOf } from "../../facts/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 import { RECOVERY } from "../sources.ts";
 

@@ -2,9 +2,9 @@ import { isDeepStrictEqual } from "node:util";
 import { changesOn, isWrite, removalOf, stepsOf, type FileChange, type MemberState } from "../../../changes/index.ts";
 import { entriesOf } from "../../../ledger/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
-import { startedMembers, stepsThatStarted, type StartedMember } from "../../state/members.ts";
-import { editsOf } from "../../state/settings.ts";
-import { nodesOf } from "../../state/trouble.ts";
+import { startedMembers, stepsThatStarted, type StartedMember } from "../../facts/members.ts";
+import { editsOf } from "../../facts/settings.ts";
+import { nodesOf } from "../../facts/trouble.ts";
 import type { Mistake } from "../mistake.ts";
 import { SYSTEMCTL } from "../sources.ts";
 

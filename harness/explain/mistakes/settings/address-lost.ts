@@ -1,4 +1,4 @@
-import { blameHarms, harmsOf } from "../../state/harms.ts";
+import { blameHarms, harmsOf } from "../../facts/harms.ts";
 import type { Mistake } from "../mistake.ts";
 import { CONFIGURATION } from "../sources.ts";
 

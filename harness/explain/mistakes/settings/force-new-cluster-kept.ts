@@ -1,7 +1,7 @@
 import { changesOn, hasCompleteChangeLog, historyOf, stepsThatSet, type MemberState } from "../../../changes/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
-import { membersOf, type Member } from "../../state/members.ts";
-import { fileOfSetting, isOn } from "../../state/settings.ts";
+import { membersOf, type Member } from "../../facts/members.ts";
+import { fileOfSetting, isOn } from "../../facts/settings.ts";
 import type { Mistake } from "../mistake.ts";
 import { RECOVERY } from "../sources.ts";
 

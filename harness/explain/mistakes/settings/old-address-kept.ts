@@ -1,6 +1,6 @@
 import { entriesOf } from "../../../ledger/index.ts";
-import { failingMembers } from "../../state/members.ts";
-import { blameSetting, fileOfSetting } from "../../state/settings.ts";
+import { failingMembers } from "../../facts/members.ts";
+import { blameSetting, fileOfSetting } from "../../facts/settings.ts";
 import type { Mistake } from "../mistake.ts";
 import { notReloaded } from "../services/not-reloaded.ts";
 import { CONFIGURATION } from "../sources.ts";

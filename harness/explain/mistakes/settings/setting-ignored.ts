@@ -1,8 +1,8 @@
 import { changedSettings, isSameValue, isWrite, stepsOf, stepsThatSet } from "../../../changes/index.ts";
 import { listOf } from "../../../core/index.ts";
 import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
-import { startedMembers, type StartedMember } from "../../state/members.ts";
-import { editsOf, fileOfSetting } from "../../state/settings.ts";
+import { startedMembers, type StartedMember } from "../../facts/members.ts";
+import { editsOf, fileOfSetting } from "../../facts/settings.ts";
 import type { Mistake } from "../mistake.ts";
 import { CONFIGURATION } from "../sources.ts";
 

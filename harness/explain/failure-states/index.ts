@@ -1,7 +1,7 @@
 /** Names the states of a sick cluster. Mistakes are endless, and these are few. */
 import { memoize } from "../../core/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
-import { membersOf } from "../state/members.ts";
+import { membersOf } from "../facts/members.ts";
 import { dataMissing } from "./data.ts";
 import { memberDown, noQuorum, split } from "./membership.ts";
 import { exits, noWrites, outsideUnit, staleProcess } from "./processes.ts";

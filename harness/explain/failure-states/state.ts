@@ -1,5 +1,5 @@
 import type { Diagnosis } from "../diagnosis.ts";
-import type { Member } from "../state/members.ts";
+import type { Member } from "../facts/members.ts";
 
 /** The states of a sick cluster, for any store. One that can lead to another comes before it. */
 export const STATE_IDS = [

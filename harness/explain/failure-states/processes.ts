@@ -11,9 +11,9 @@ import {
 } from "../../changes/index.ts";
 import { listOf } from "../../core/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
-import { hasRunItsCourse, listedMembers } from "../state/cluster.ts";
-import { dataChangesIn, failingMembers, manifestOf, membersOf, type Member } from "../state/members.ts";
-import { editsOf } from "../state/settings.ts";
+import { hasRunItsCourse, listedMembers } from "../facts/cluster.ts";
+import { dataChangesIn, failingMembers, manifestOf, membersOf, type Member } from "../facts/members.ts";
+import { editsOf } from "../facts/settings.ts";
 import {
   describeTrouble,
   failsAtRestart,
@@ -22,7 +22,7 @@ import {
   nodesOf,
   quoteOf,
   troublesOf,
-} from "../state/trouble.ts";
+} from "../facts/trouble.ts";
 import type { State } from "./state.ts";
 
 export function outsideUnit(run: FailedRun): readonly State[] {

@@ -11,10 +11,10 @@ import {
   membersWithData,
   resolveUrl,
   stepsThatAdded,
-} from "../state/cluster.ts";
-import { membersOf, oddOnesOut, type Member } from "../state/members.ts";
-import { isOn } from "../state/settings.ts";
-import { nodesOf, staysDownAtBoot } from "../state/trouble.ts";
+} from "../facts/cluster.ts";
+import { membersOf, oddOnesOut, type Member } from "../facts/members.ts";
+import { isOn } from "../facts/settings.ts";
+import { nodesOf, staysDownAtBoot } from "../facts/trouble.ts";
 import { inOwnWords } from "./processes.ts";
 import type { Blame, State } from "./state.ts";
 

@@ -1,11 +1,11 @@
 /** A data folder that lacks its log, its database or both. */
 import { changesOn, dataFolderOf, removalOf, stepsOf, type FileChange } from "../../changes/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
-import { describeChange } from "../state/clues.ts";
-import { emptyFounders } from "../state/cluster.ts";
-import { dataChangesIn, membersOf, startedMembers, type Member, type StartedMember } from "../state/members.ts";
-import { ignoredFailures } from "../state/steps.ts";
-import { nodesOf } from "../state/trouble.ts";
+import { describeChange } from "../facts/clues.ts";
+import { emptyFounders } from "../facts/cluster.ts";
+import { dataChangesIn, membersOf, startedMembers, type Member, type StartedMember } from "../facts/members.ts";
+import { ignoredFailures } from "../facts/steps.ts";
+import { nodesOf } from "../facts/trouble.ts";
 import type { Blame, State } from "./state.ts";
 
 export function dataMissing(run: FailedRun): readonly State[] {
