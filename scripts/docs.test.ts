@@ -5,12 +5,12 @@ import { dirname, join } from "node:path";
 import { execa } from "execa";
 import { expect, test } from "vitest";
 import * as api from "../harness/index.ts";
-import { GENERATED_PAGES, render } from "./record.ts";
-import { deadLinks } from "./record/links.ts";
+import { GENERATED_PAGES, render } from "./generate-docs.ts";
+import { deadLinks } from "./generate-docs/links.ts";
 
 const API_PAGE = readFileSync(new URL("../docs/reference/api.md", import.meta.url), "utf8");
 
-test.for(Object.entries(GENERATED_PAGES))("keeps %s up to date (npm run docs)", async ([path, page]) => {
+test.for(Object.entries(GENERATED_PAGES))("keeps %s up to date (npm run generate-docs)", async ([path, page]) => {
   await expect(await render(page)).toMatchFileSnapshot(`../${path}`);
 });
 

@@ -8,7 +8,7 @@ import { removeRunResources } from "../harness/machine/containers/engine.ts";
 import { engineEnvironment } from "../harness/machine/index.ts";
 import { createKindCluster } from "../harness/machine/kind/kind.ts";
 import { findEngine, localHost, resolvePrograms } from "../harness/tools/index.ts";
-import { buildImage } from "./image.ts";
+import { buildImage } from "./build-image.ts";
 
 const TAG = "drillbook:test";
 const engine = await findEngine();

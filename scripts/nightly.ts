@@ -1,6 +1,6 @@
 /**
  * `npm run nightly` runs every case with a new seed, and the slow tests, the stalest slice first. It updates
- * docs/last-runs.md after each job. `npm run slice` runs this commit's share of that, for CI.
+ * docs/last-runs.md after each job. `npm run nightly:slice` runs this commit's share of that, for CI.
  *
  * Both test a copy of HEAD, so that you can edit meanwhile. The drills run from the packed package, as they do for users.
  * The exit codes are those of `drillbook run`.

@@ -5,7 +5,7 @@ import { build } from "rolldown";
 import { dts } from "rolldown-plugin-dts";
 import { parseSync } from "rolldown/utils";
 import { expect, test } from "vitest";
-import { emitDeclarations } from "./record/api.ts";
+import { emitDeclarations } from "./generate-docs/api.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 

@@ -12,8 +12,8 @@ import {
   sampleLinesOf,
   shell,
 } from "../fixtures/live/user-project.ts";
-import { GENERATED_PAGES } from "./record.ts";
-import { deadLinks } from "./record/links.ts";
+import { GENERATED_PAGES } from "./generate-docs.ts";
+import { deadLinks } from "./generate-docs/links.ts";
 
 const TUTORIAL = "docs/tutorials/etcd.md";
 const [, init, accept = "", run = "", breakAndRun = "", ...untested] = examplesOf(TUTORIAL, "sh");

@@ -13,7 +13,7 @@ fi
 
 case "${1-}" in
 context)
-  npm run image -- --context release/context
+  npm run build-image -- --context release/context
   ;;
 image)
   docker buildx build --platform linux/amd64,linux/arm64 --label "org.opencontainers.image.source=$source_url" \

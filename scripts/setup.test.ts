@@ -104,3 +104,18 @@ test("links this platform's Node if npm has not", async () => {
   expect(await setup()).toMatchObject({ code: 0 });
   expect(readFileSync(join(root, "node_modules/.bin/node"), "utf8")).toBe("here\n");
 });
+
+test.for([
+  { flags: [], npmFlag: "--include=dev" },
+  { flags: ["--omit=dev"], npmFlag: "--omit=dev" },
+])("starts a task in the same process, with its arguments, after npm ci $npmFlag", async ({ flags, npmFlag }) => {
+  npm(`mkdir -p node_modules/.bin; ln -s "${process.execPath}" node_modules/.bin/node`);
+  writeFileSync(join(root, "task.mjs"), "console.log(JSON.stringify([process.pid, ...process.argv.slice(2)]));");
+
+  const launcher = join(import.meta.dirname, "node.sh");
+  const env = { PATH: `${join(root, "bin")}:${process.env["PATH"]}` };
+  const task = execa("sh", [launcher, ...flags, "task.mjs", "two words", ""], { cwd: root, env });
+
+  expect(JSON.parse((await task).stdout)).toEqual([task.pid, "two words", ""]);
+  expect(readFileSync(join(root, "npm-calls"), "utf8")).toContain(npmFlag);
+});

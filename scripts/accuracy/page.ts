@@ -7,7 +7,7 @@ import { LATER_INCIDENTS } from "../../fixtures/accuracy/later-incidents.ts";
 import laterResults from "../../fixtures/accuracy/later-results.json" with { type: "json" };
 import { RUNBOOKS, type CampaignRunbook } from "../../fixtures/accuracy/runbooks.ts";
 import { hasRightOutcome, type Explanation, type Score } from "../../fixtures/accuracy/score.ts";
-import { table } from "../record/reference.ts";
+import { table } from "../generate-docs/reference.ts";
 
 export const PAGE_FILE: string = join(import.meta.dirname, "../../docs/reference/accuracy.md");
 

@@ -99,7 +99,7 @@ const forms: readonly Planted[] = [
   { file: "harness/drill/api.ts", source: `export * from "../api.ts";\n` },
   { file: "harness/index.ts", source: `export * from "./cli/command.ts";\n` },
   { file: "harness/vitest.ts", source: `export * from "./cli/commands/run.ts";\n` },
-  { file: "scripts/record/help.ts", source: `export * from "../../harness/cli/command-line.ts";\n` },
+  { file: "scripts/generate-docs/help.ts", source: `export * from "../../harness/cli/command-line.ts";\n` },
   { file: "harness/runner/tty.ts", source: `export * from "node:tty";\n` },
   { file: "harness/measure/disk.ts", source: `export * from "node:fs";\n` },
   { file: "harness/judge/network.ts", source: `export * from "node:net";\n` },

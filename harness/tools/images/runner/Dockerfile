@@ -33,7 +33,7 @@ RUN ln -s /opt/node/package/bin/node /usr/local/bin/node \
   && ln -s /opt/npm/package/bin/npx-cli.js /usr/local/bin/npx \
   && chmod +x /usr/local/bin/npm /usr/local/bin/npx
 
-# With the package, for jobs that start in the image. `npm run image` builds this.
+# With the package, for jobs that start in the image. `npm run build-image` builds this.
 FROM runner AS drillbook
 COPY dist /opt/drillbook
 RUN ln -s /opt/drillbook/harness/cli/drillbook.js /usr/local/bin/drillbook \

@@ -1,5 +1,5 @@
 /**
- * `npm run image`: builds the image `drillbook`, which holds this clone's package. With `--context DIR`, only writes the
+ * `npm run build-image`: builds the image `drillbook`, which holds this clone's package. With `--context DIR`, only writes the
  * context for both architectures. Exit codes: 0 done; 3 failed; 4 no Docker.
  */
 import { mkdtempDisposableSync } from "node:fs";

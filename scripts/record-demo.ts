@@ -1,4 +1,4 @@
-/** `npm run recording`: records the README's failure, fix and pass from two real drills. Needs termtosvg. */
+/** `npm run record-demo`: records the README's failure, fix and pass from two real drills. Needs termtosvg. */
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { execa } from "execa";

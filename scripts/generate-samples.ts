@@ -1,4 +1,4 @@
-/** `npm run sample`: makes the README's picture and sample output, and reports/sample/, from real runs. */
+/** `npm run generate-samples`: makes the README's picture and sample output, and reports/sample/, from real runs. */
 import { cpSync, globSync, mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
@@ -9,7 +9,7 @@ import { parseScriptOptions } from "./script-options.ts";
 
 const ROOT = dirname(import.meta.dirname);
 const MAX_PICTURE_BYTES = 150_000;
-const USAGE = `Usage: npm run sample -- [--start] [--kubeadm RUN]
+const USAGE = `Usage: npm run generate-samples -- [--start] [--kubeadm RUN]
   --start        run \`npm start\`, for its output and reports/sample/
   --kubeadm RUN  the failed run of the kubeadm tutorial, for its verdict and the picture; needs chromium`;
 
