@@ -2,7 +2,7 @@
 import { accessSync, constants } from "node:fs";
 import { isAbsolute } from "node:path";
 import { z } from "zod";
-import { issuesOf, type OptionSchemas } from "../core/index.ts";
+import { issuesOf, WHOLE_VERSION, type OptionSchemas } from "../core/index.ts";
 import { ETCD_CONTAINER } from "../machine/index.ts";
 import { STORES, type ClusterSettings } from "../store/index.ts";
 import type { Member, Platform } from "./platform.ts";
@@ -33,7 +33,7 @@ function oneOf(shapes: readonly Record<string, z.ZodType>[], expected: string): 
 }
 
 const PROGRAM_SHAPES = [
-  { version: text.regex(/^\d+\.\d+\.\d+/, "expected a whole version such as 3.5.21.") },
+  { version: text.regex(WHOLE_VERSION, "expected a whole version such as 3.5.21.") },
   { image: text },
   { url: z.url({ protocol: /^https?$/ }), sha256: text.regex(/^[\da-f]{64}$/, "expected 64 hexadecimal digits.") },
   {

@@ -14,3 +14,6 @@ export function matchesVersion(version: string, wanted: string): boolean {
 export function minorOf(version: string): string {
   return version.split(".", 2).join(".");
 }
+
+/** Matches a release such as `3.5.21` or `3.6.0-rc.1`. Such a version is safe inside a URL, a file name or a go.mod. */
+export const WHOLE_VERSION: RegExp = /^\d+\.\d+\.\d+(?:-[0-9A-Za-z]+(?:\.[0-9A-Za-z]+)*)?$/;

@@ -1,13 +1,13 @@
 /** The schema of `site.yaml`. */
 import { z } from "zod";
-import { YAML_BOOLEAN } from "../core/index.ts";
+import { WHOLE_VERSION, YAML_BOOLEAN } from "../core/index.ts";
 
 const text = z.string().trim().min(1);
 const hostName = z.string().regex(/^[a-z\d][a-z\d.-]{0,62}$/, "expected a name such as node-1, in lower case.");
 const alias = z.string().regex(/^[a-z\d][a-z\d.-]{0,252}$/i, "expected a host name such as kv-1.example.com.");
 const userName = z.string().regex(/^[a-z_][\w.-]{0,31}$/, "expected a user name such as ops.");
 const variableName = z.string().regex(/^[A-Za-z_]\w*$/, "expected a name such as ETCDCTL_CACERT.");
-const wholeVersion = z.string().regex(/^\d+\.\d+\.\d+\S*$/, "expected a whole version such as 3.5.21.");
+const wholeVersion = z.string().regex(WHOLE_VERSION, "expected a whole version such as 3.5.21.");
 const machinePath = z
   .string()
   .regex(/^(?:\/(?!\.\.?(?:\/|$))[\w.@+-]+)+$/, "expected an absolute path without `..`, such as /etc/kv/ca.pem.");

@@ -1,6 +1,7 @@
 /** The versions of Kubernetes that kind runs, and what belongs to each. */
 import { minorOf } from "../core/index.ts";
 import { isAtLeast } from "./program.ts";
+import { validateVersion } from "./validate-version.ts";
 
 export const DEFAULT_KUBERNETES = "1.37";
 
@@ -25,6 +26,8 @@ const NODE_DIGESTS: Readonly<Record<string, string>> = {
 
 /** kind's own node image for a version of Kubernetes, such as `1.37` or `1.37.0`. */
 export function officialNodeImage(version: string): string {
+  validateVersion("kubernetes", version);
+
   const digest = NODE_DIGESTS[version];
   // Beside a digest, Docker ignores the tag.
   if (digest !== undefined) return `kindest/node:v${version}@sha256:${digest}`;

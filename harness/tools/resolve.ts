@@ -18,7 +18,7 @@ import {
 import { knownVersions } from "./source-go.ts";
 import { copyProgramsFromImage } from "./source-image.ts";
 import { lookUpRelease } from "./source-release.ts";
-import { cachedPinnedPrograms, SOURCES } from "./sources.ts";
+import { cachedPinnedPrograms, lookUpVersion, SOURCES } from "./sources.ts";
 
 export interface ResolveOptions extends ObtainOptions {
   /** The host on which to look for programs. Default: this one. */
@@ -35,7 +35,7 @@ export interface ResolveOptions extends ObtainOptions {
  * Finds, builds or downloads the programs. `etcd@3.6.14` adds that version as `etcd-3.6.14`. `etcd@next` adds the next
  * minor version as `etcd-next`, if available. With a warm cache, this only reads a few small files.
  *
- * @throws DrillError `environment` with remedies if no source has them, or if a checksum is wrong; `usage` for an unknown name, or an unavailable or unused version;
+ * @throws DrillError `environment` with remedies if no source has them, or if a checksum is wrong; `usage` for an unknown name, or a malformed, unavailable or unused version;
  * `interrupted` when the signal aborts.
  */
 export async function resolvePrograms(names: readonly string[], options: ResolveOptions): Promise<Programs> {
@@ -127,7 +127,7 @@ async function resolveOwn(
 export async function installedPrograms(name: string, version?: string): Promise<Programs> {
   const group = programGroupOf(name);
   for (const source of group.sources) {
-    const lookup = await SOURCES[source].lookUp(group, localHost(), version);
+    const lookup = await lookUpVersion(SOURCES[source], group, localHost(), version);
     if (lookup.kind === "ready" && haveVersion(lookup.programs, version)) {
       return lookup.programs;
     }
@@ -231,10 +231,10 @@ async function trySource(
   machine: ToolHost,
   options: ResolveOptions,
 ): Promise<{ readonly programs: Programs } | { readonly reason: string }> {
-  const { choosesVersion, lookUp, title } = SOURCES[source];
+  const { choosesVersion, title } = SOURCES[source];
   const version = wantedVersionOf(group, options);
 
-  const lookup = await lookUp(group, machine, version);
+  const lookup = await lookUpVersion(SOURCES[source], group, machine, version);
   if (lookup.kind === "absent") {
     return { reason: `${lookup.reason}. Remedy: ${lookup.remedy}.` };
   }

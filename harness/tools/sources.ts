@@ -6,6 +6,7 @@ import { lookUpGoBuild } from "./source-go.ts";
 import { lookUpHostCopy, lookUpOnPath } from "./source-host.ts";
 import { lookUpPypi } from "./source-pypi.ts";
 import { lookUpRelease } from "./source-release.ts";
+import { validateVersion } from "./validate-version.ts";
 
 export const SOURCES: Readonly<Record<ProgramGroup["sources"][number], Source>> = {
   release: {
@@ -60,7 +61,23 @@ interface Source {
   readonly isPinned?: true;
   /** Set if the source can give a requested version. */
   readonly choosesVersion?: true;
+  /** To request a version, call `lookUpVersion`, which validates it. */
   lookUp(group: ProgramGroup, host: ToolHost, version?: string): Promise<Lookup>;
+}
+
+/**
+ * Asks a source for a version. Every requested version passes through here, whether a site, an option or a flag gave it.
+ * @throws DrillError `usage` if the version is malformed.
+ */
+export async function lookUpVersion(
+  source: Source,
+  group: ProgramGroup,
+  host: ToolHost,
+  version: string | undefined,
+): Promise<Lookup> {
+  if (version !== undefined) validateVersion(group.name, version);
+
+  return source.lookUp(group, host, version);
 }
 
 /** Returns the programs if a source of tested versions has them in the cache. That saves a download or a build. */
@@ -71,8 +88,8 @@ export async function cachedPinnedPrograms(
 ): Promise<Programs | undefined> {
   const pinnedSources = group.sources.map((source) => SOURCES[source]).filter(({ isPinned }) => isPinned);
 
-  for (const { lookUp } of pinnedSources) {
-    const lookup = await lookUp(group, host, version);
+  for (const source of pinnedSources) {
+    const lookup = await lookUpVersion(source, group, host, version);
     if (lookup.kind === "ready" && haveVersion(lookup.programs, version)) return lookup.programs;
   }
 
