@@ -8,7 +8,7 @@ import { text as readText } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { parse } from "yaml";
 import { z } from "zod";
-import { badInput, DrillError, plural, tryOr, unique } from "../core/index.ts";
+import { badInput, docsPath, DrillError, plural, tryOr, unique } from "../core/index.ts";
 import { versionProblem, type BackupContents } from "./index.ts";
 import { privateFolder, isolationCommand } from "../machine/index.ts";
 import { resolvePrograms } from "../tools/index.ts";
@@ -104,7 +104,7 @@ async function runWorker(request: TrialRequest, config: EncryptionConfig | null)
 
   const [errors] = await Promise.all([readText(worker.stderr ?? process.stdin), once(worker, "close")]).catch(() => []);
   if (report === undefined) {
-    const message = `--restore needs Linux, unshare and ip, and the right to create namespaces (docs/reference/hosts.md). ${errors ?? ""}`;
+    const message = `--restore needs Linux, unshare and ip, and the right to create namespaces (${docsPath("reference/hosts.md")}). ${errors ?? ""}`;
     throw new DrillError("environment", "restore", message.trim());
   }
 

@@ -2,6 +2,7 @@
 export * from "./clock.ts";
 export * from "./diagnostic.ts";
 export * from "./digest.ts";
+export * from "./docs-path.ts";
 export * from "./error.ts";
 export * from "./exec.ts";
 export * from "./input.ts";

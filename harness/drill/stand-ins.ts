@@ -1,6 +1,6 @@
 /** A stand-in imitates a part of a program. When it is asked for more, the drill is broken, and the runbook is not to blame. */
 import { posix } from "node:path";
-import { DrillError, redact, tryOr } from "../core/index.ts";
+import { docsPath, DrillError, redact, tryOr } from "../core/index.ts";
 import type { StepEntry } from "../ledger/index.ts";
 import type { Disk } from "../machine/index.ts";
 import type { Span } from "../measure/index.ts";
@@ -60,7 +60,7 @@ export function watchStandIns({ cluster, ledger, run }: Context, runbook: Runboo
       if (call === undefined) return;
 
       const problem = `the drill's stand-in lacks \`${call.command}\` (${placeOf(call)})`;
-      throw new DrillError("environment", "runbook", `${redact(problem)}. See docs/reference/platforms.md`);
+      throw new DrillError("environment", "runbook", `${redact(problem)}. See ${docsPath("reference/platforms.md")}`);
     },
     [Symbol.dispose]: () => subscription[Symbol.dispose](),
   };

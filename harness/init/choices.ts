@@ -1,7 +1,7 @@
 /** What decides a drill: the platform, the disaster, and what happens before it. */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { badInput, formatDiagnostic } from "../core/index.ts";
+import { badInput, docsPath, formatDiagnostic } from "../core/index.ts";
 import { disastersOf, type OfferedDisaster } from "../fault/index.ts";
 import {
   proposeBackup,
@@ -80,7 +80,7 @@ async function choosePlatform(context: Context): Promise<PlatformChoice | undefi
     given: flags.platform,
     choices: PLATFORMS,
     propose: proposePlatform,
-    otherwise: "You can add a platform (docs/how-to/add-a-platform.md).",
+    otherwise: `You can add a platform (${docsPath("how-to/add-a-platform.md")}).`,
   });
 
   if (name === undefined) interview.say("Disaster: open. The choices of --fault depend on the platform.");
@@ -114,7 +114,7 @@ async function chooseDisaster(
     given: context.flags.fault,
     choices: disasters.map(({ name, title }) => ({ value: name, description: title })),
     propose: (outline) => proposeDisaster(outline, names, platform.value),
-    otherwise: "You can add a fault (docs/how-to/add-a-fault.md).",
+    otherwise: `You can add a fault (${docsPath("how-to/add-a-fault.md")}).`,
   });
   return disasters.find(({ name }) => name === chosen);
 }

@@ -1,7 +1,7 @@
 /** Which machines a new drill gets. They never come from the runbook, which would then be tested against itself. */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { badInput, PROGRAM } from "../core/index.ts";
+import { badInput, docsPath, PROGRAM } from "../core/index.ts";
 import { findService, loadSite, type Site } from "../site/index.ts";
 import type { Terminal } from "../terminal/index.ts";
 import { capture } from "./capture.ts";
@@ -10,7 +10,7 @@ import type { Interview } from "./interview.ts";
 const USUAL_FOLDER = "site";
 
 const CAPTURE = { value: "capture", description: "read your machines through ssh, and write a site" };
-const FOLDER = { value: "FOLDER", description: "a site that you have (docs/reference/site.md)" };
+const FOLDER = { value: "FOLDER", description: `a site that you have (${docsPath("reference/site.md")})` };
 const DEFAULTS = { value: "defaults", description: "Drillbook's own machines, whose paths and units may differ" };
 
 /** The program whose version decides, for each platform that takes a site. */

@@ -1,5 +1,6 @@
 /** Writes the source text of a new drill.ts. */
 import { readFileSync } from "node:fs";
+import { docsPath } from "../core/index.ts";
 import { hasFeature } from "../cluster/index.ts";
 import { defineDrill, runEnvOf } from "../drill/index.ts";
 import type { OfferedDisaster } from "../fault/index.ts";
@@ -108,7 +109,7 @@ function applicationOf(
 }
 
 const MANIFESTS_TODO = `// TODO: give kind() your application's manifests: ["FILE.yaml"].`;
-const VELERO_TODO = "// TODO: give it Velero's images, and your volumeType (docs/how-to/drill-velero.md).";
+const VELERO_TODO = `// TODO: give it Velero's images, and your volumeType (${docsPath("how-to/drill-velero.md")}).`;
 
 /** The fields `cluster`, `application` and `fault`, for the user to fill in. */
 function applicationFields(
@@ -126,7 +127,7 @@ function applicationFields(
   const faultField = `fault: ${fault.name ?? fault.id}(${renderValue(target ?? options)})`;
   return [
     [...todos, `cluster: withBucket(${cluster})`].join("\n  "),
-    `application: ${template.trim().replaceAll("__NAME__", namespace)}`,
+    `application: ${template.trim().replace("__TUTORIAL__", docsPath("tutorials/database.md")).replaceAll("__NAME__", namespace)}`,
     target === undefined ? faultField : `// TODO: check this name.\n  ${faultField}`,
   ];
 }

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { badInput, DrillError, issuesOf, parseYaml, unknownName, type YamlPath } from "../core/index.ts";
+import { badInput, docsPath, DrillError, issuesOf, parseYaml, unknownName, type YamlPath } from "../core/index.ts";
 import { parseKubeadm } from "./kubeadm.ts";
 import { SITE_SCHEMA, type SiteYaml } from "./schema.ts";
 import { SiteFolder } from "./site-folder.ts";
@@ -25,7 +25,9 @@ interface Problem {
 export function loadSite(path: string, base: string = process.cwd()): Site {
   const folder = new SiteFolder(path, base);
   const file = folder.nameOf(SITE_FILE);
-  if (!existsSync(folder.locate(SITE_FILE))) throw badInput(`There is no ${file}. See docs/reference/site.md.`);
+  if (!existsSync(folder.locate(SITE_FILE))) {
+    throw badInput(`There is no ${file}. See ${docsPath("reference/site.md")}.`);
+  }
 
   const { lineOf, value } = parseYaml(file, folder.readText(SITE_FILE));
   const placeOf = (yamlPath: YamlPath): string => `${file}:${lineOf(yamlPath)}`;

@@ -1,6 +1,6 @@
 /** Records the steps of a script, a playbook or a function, as they turn out while it runs. */
 import { basename, join, posix } from "node:path";
-import { DrillError, redact, runSecrets } from "../../core/index.ts";
+import { docsPath, DrillError, redact, runSecrets } from "../../core/index.ts";
 import type { StepEntry } from "../../ledger/index.ts";
 import { attemptSuffix, isInterruptedAt, type StartOptions } from "../follow/follow-options.ts";
 import { openStepOutput, TAIL_CHARACTERS, type StepOutput } from "../follow/step-output.ts";
@@ -143,7 +143,7 @@ export class StepLog {
 
   /** Ends the run as broken, since the runbook is not to blame for what the drill lacks. */
   lacks({ file = this.#code.file, line, node }: StepStart, what: string): void {
-    const message = `${file}:${line} needs what the drill does not give it on ${node}: ${what}. See docs/reference/code-runbooks.md`;
+    const message = `${file}:${line} needs what the drill does not give it on ${node}: ${what}. See ${docsPath("reference/code-runbooks.md")}`;
     this.#lack.abort(new DrillError("environment", "runbook", redact(message)));
   }
 

@@ -1,11 +1,11 @@
 /** Proposes the platform of a runbook, and the number of its control planes. */
-import type { Diagnostic } from "../../core/index.ts";
+import { docsPath, type Diagnostic } from "../../core/index.ts";
 import { usesSnapshot } from "../commands/snapshots.ts";
 import { weigh, type Clue, type Outline, type Proposal } from "./evidence.ts";
 import type { NumberedText } from "./numbered-text.ts";
 import { proposeApplication } from "./propose-application.ts";
 
-const OWN_PLATFORM = "You can describe it as a platform of your own (docs/how-to/add-a-platform.md).";
+const OWN_PLATFORM = `You can describe it as a platform of your own (${docsPath("how-to/add-a-platform.md")}).`;
 
 /** What Drillbook has no platform for, with what can be done. */
 const UNDRILLABLE = new Map([

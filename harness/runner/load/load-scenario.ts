@@ -2,7 +2,7 @@
 import { realpathSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { badInput, didYouMean, messageOf, tryOr, unknownName } from "../../core/index.ts";
+import { badInput, didYouMean, docsPath, messageOf, tryOr, unknownName } from "../../core/index.ts";
 import { controlSkipReason, drillName, drillWithRunbook, runbookKindOf, type Drill } from "../../drill/index.ts";
 import type { ControlKind } from "../../ledger/index.ts";
 import { defaultPlanPath, formOf } from "../../runbook/index.ts";
@@ -22,7 +22,7 @@ export async function loadScenario({ id, file }: CatalogueEntry): Promise<readon
   const drills = [module.default].flat().map((drill) => ({ id: scenarioOf(id), ...(drill as object) }) as Drill);
   const [problem] = scenarioProblems(drills, scenarioOf(id));
   if (problem === undefined) return drills;
-  throw badInput(`${shortenPath(file, process.cwd())} ${problem} (see docs/how-to/write-a-drill.md).`);
+  throw badInput(`${shortenPath(file, process.cwd())} ${problem} (see ${docsPath("how-to/write-a-drill.md")}).`);
 }
 
 /** The line appears only in the stack trace. */

@@ -1,6 +1,6 @@
 /** Validates the drills of a drill.ts. */
 import { unsupportedOn } from "../../cluster/index.ts";
-import { parseDurationMs } from "../../core/index.ts";
+import { docsPath, parseDurationMs } from "../../core/index.ts";
 import { drillName, type Drill, type ExpectedFailure } from "../../drill/index.ts";
 import { CHECKS } from "../../judge/index.ts";
 import { allowsEarlyStop } from "../../ledger/index.ts";
@@ -90,7 +90,7 @@ function* furtherFailureProblems(mayAlsoFail: object): Generator<string> {
 
   for (const [checkId, reason] of Object.entries(mayAlsoFail)) {
     if (!Object.hasOwn(CHECKS, checkId)) {
-      yield `names "${checkId}" in \`expected.mayAlsoFail\`, which is no check: see docs/reference/checks.md`;
+      yield `names "${checkId}" in \`expected.mayAlsoFail\`, which is no check: see ${docsPath("reference/checks.md")}`;
     } else if (typeof reason !== "string" || reason.trim() === "") {
       yield `does not say why ${checkId} follows from the expected failure: give a reason in \`expected.mayAlsoFail\``;
     }
