@@ -3,8 +3,10 @@ import { cpSync, existsSync, mkdtempDisposableSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { dirname, join, matchesGlob } from "node:path";
 import { runDrill } from "drillbook";
-import { ledgerFileOf, PROJECT, RUNBOOKS, type CampaignRunbook } from "../fixtures/accuracy/runbooks.ts";
-import { isMisleading, judgeRecording, type Score } from "../fixtures/accuracy/score.ts";
+import { PROJECT, RUNBOOKS, type CampaignRunbook } from "../fixtures/accuracy/runbooks.ts";
+import { isMisleading, scoreRun, type Score } from "../fixtures/accuracy/score.ts";
+import { judgeRun } from "../fixtures/verdicts/judged-run.ts";
+import { recordingFile } from "../fixtures/verdicts/recordings.ts";
 import { storeLedger } from "../fixtures/verdicts/store-ledger.ts";
 import { accuracyPage, PAGE_FILE } from "./accuracy/page.ts";
 import { parseScriptOptions } from "./script-options.ts";
@@ -32,15 +34,21 @@ process.once("SIGINT", () => interrupt.abort());
 
 const scores = new Map<string, Score>();
 for (const runbook of selected) {
-  const keepsLedger = options.stored || (options.missing && existsSync(ledgerFileOf(runbook)));
+  const ledgerFile = recordingFile(runbook.name);
+  const keepsLedger = options.stored || (options.missing && existsSync(ledgerFile));
   if (!keepsLedger) await record(runbook);
   if (interrupt.signal.aborted) process.exit(130);
 
-  const run = await judgeRecording(runbook);
-  console.log(`${runbook.name}: ${describeScore(runbook, run?.score)}`);
-  if (run === undefined) continue;
+  if (!existsSync(ledgerFile)) {
+    console.log(`${runbook.name}: not recorded`);
+    continue;
+  }
 
-  scores.set(runbook.name, run.score);
+  const run = await judgeRun(ledgerFile);
+  const score = scoreRun(run, runbook);
+  scores.set(runbook.name, score);
+
+  console.log(`${runbook.name}: ${describeScore(runbook, score)}`);
   if (!isWholeCampaign) console.log(run.verdict);
 }
 
@@ -64,11 +72,10 @@ async function record(runbook: CampaignRunbook): Promise<void> {
     return;
   }
 
-  storeLedger(join(run.reportDir, "ledger.ndjson.gz"), ledgerFileOf(runbook));
+  storeLedger(join(run.reportDir, "ledger.ndjson.gz"), recordingFile(runbook.name));
 }
 
-function describeScore({ defect }: CampaignRunbook, score: Score | undefined): string {
-  if (score === undefined) return "not recorded";
+function describeScore({ defect }: CampaignRunbook, score: Score): string {
   if (score.explanation === undefined) return score.outcome;
 
   const { cause, fix, line, state = "not scored" } = score.explanation;

@@ -8,7 +8,7 @@ import { LEDGER_FILE, RESULT_FILE } from "../harness/runner/results/run-folder.t
 
 const ROOT = dirname(import.meta.dirname);
 const DRILL = "etcd-quorum-loss";
-const RECORDING = join(ROOT, `fixtures/ledgers/recorded/${DRILL}.passed.ndjson.gz`);
+const RECORDING = join(ROOT, `fixtures/recordings/${DRILL}.passed/ledger.ndjson.gz`);
 
 const way = await chooseWay();
 if (way.kind === "neither") {

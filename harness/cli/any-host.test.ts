@@ -14,6 +14,7 @@ import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { execa } from "execa";
 import { afterAll, expect, onTestFinished, test } from "vitest";
+import { recordingFile } from "../../fixtures/verdicts/recordings.ts";
 import { etcdFolder, walEntries } from "../../fixtures/inspect/etcd-folder.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
@@ -48,7 +49,7 @@ test("runs init and read without Linux programs", async () => {
 });
 
 test("runs report and history without Linux", async () => {
-  const ledger = readFileSync(join(ROOT, "fixtures/ledgers/recorded/etcd-quorum-loss.passed.ndjson.gz"));
+  const ledger = readFileSync(recordingFile("etcd-quorum-loss.passed"));
   const { runId } = JSON.parse(gunzipSync(ledger).toString().split("\n", 1)[0] ?? "");
   mkdirSync(join(cwd, "reports", runId), { recursive: true });
   writeFileSync(join(cwd, "reports", runId, "ledger.ndjson.gz"), ledger);

@@ -1,12 +1,13 @@
 import { mkdirSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { recordingFile } from "../../fixtures/verdicts/recordings.ts";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 import { readLedger } from "../ledger/index.ts";
 
 const { drillbook, terminal } = setUpCommandLine([]);
 const at = (path: string): string => join(terminal().cwd, path);
-const RECORDED = join(import.meta.dirname, "../../fixtures/ledgers/recorded/etcd-two-to-one.passed.ndjson");
+const RECORDED = recordingFile("etcd-two-to-one.passed");
 
 test("history adds a run that was killed, once its ledger is too old for it to be running", async () => {
   const ledger = await readLedger(RECORDED);

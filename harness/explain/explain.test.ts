@@ -1,14 +1,11 @@
 import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { expect, test } from "vitest";
+import { readRecording, recordingFile } from "../../fixtures/verdicts/recordings.ts";
 import { judge } from "../judge/index.ts";
 import { entriesOf, readLedger, type Ledger, type LedgerEntry } from "../ledger/index.ts";
 import { renderVerdict, runReport } from "../report/index.ts";
 import { MISTAKES, STATE_IDS } from "./index.ts";
-
-async function recorded(name: string): Promise<Ledger> {
-  return readLedger(join(import.meta.dirname, `../../fixtures/verdicts/ledgers/${name}.ndjson.gz`));
-}
 
 function edited(ledger: Ledger, edit: (entry: LedgerEntry) => LedgerEntry | LedgerEntry[]): Ledger {
   return { ...ledger, entries: ledger.entries.flatMap(edit) };
@@ -18,7 +15,7 @@ function verdictOf(ledger: Ledger): string {
   return renderVerdict(runReport(ledger, judge(ledger)), { color: false, reportFile: null });
 }
 
-const THREE_MISTAKES = await recorded("each-member-fails-differently");
+const THREE_MISTAKES = await readRecording("each-member-fails-differently");
 /** It gives n3 a setting that no rule knows. */
 const BAD_SETTING_LINE = 43;
 
@@ -42,15 +39,12 @@ test("gives a member's words and differences without a rule", () => {
 });
 
 test("blames the copy beside old segments, and not the reconfiguration of its source", async () => {
-  const file = "../../fixtures/ledgers/recorded/microk8s-lost-quorum.old-files-stay.failed.ndjson.gz";
-  const { causes } = judge(await readLedger(join(import.meta.dirname, file)));
+  const { causes } = judge(await readRecording("microk8s-lost-quorum.old-files-stay.failed"));
 
   expect(causes).toMatchObject([{ mistake: "segments-mixed", places: [{ line: 45 }] }]);
 });
 
-const LEADERLESS = await readLedger(
-  join(import.meta.dirname, "../../fixtures/ledgers/recorded/microk8s-api.stale-node.failed.ndjson.gz"),
-);
+const LEADERLESS = await readRecording("microk8s-api.stale-node.failed");
 
 test("blames mixed segments if their node has led, and the running majority has no leader since", () => {
   expect(judge(LEADERLESS).causes).toMatchObject([{ mistake: "segments-mixed", places: [{ line: 82 }] }]);
@@ -71,7 +65,7 @@ test("does not list the files that a copy into the data folder has left as they 
 });
 
 test("does not take a certificate that was expired at the start for the new one", async () => {
-  const ledger = await recorded("renews-on-one-member");
+  const ledger = await readRecording("renews-on-one-member");
 
   expect(verdictOf(ledger)).not.toContain("lasts 0 days");
 });
@@ -80,9 +74,7 @@ test.for([
   { drill: "kubeadm-expired-certificates", fix: "bootstrap-kubelet.conf" },
   { drill: "kubeadm-new-address.moved", fix: "kubeadm init phase certs all" },
 ])("gives kubeadm's fix when $drill fails as expected", async ({ drill, fix }) => {
-  const ledger = await readLedger(
-    join(import.meta.dirname, `../../fixtures/ledgers/recorded/${drill}.failed.ndjson.gz`),
-  );
+  const ledger = await readRecording(`${drill}.failed`);
   const { causes, expected } = judge(ledger);
 
   expect(causes?.[0]?.fix).toContain(fix);
@@ -90,9 +82,7 @@ test.for([
 });
 
 test("blames a copied info.yaml only if it equals that of the id's owner", async () => {
-  const copied = await readLedger(
-    join(import.meta.dirname, "../../fixtures/accuracy/ledgers/markdown.dqlite.identity-copied.ndjson.gz"),
-  );
+  const copied = await readRecording("markdown.dqlite.identity-copied");
   const writtenAnew = edited(copied, (entry) => (entry.kind === "file-change" ? { ...entry, sameAs: [] } : entry));
 
   expect(verdictOf(copied)).toContain("copied the info.yaml");
@@ -103,15 +93,14 @@ test.for([
   { run: "microk8s-leave-and-join", mistake: "own-cluster-took-writes", line: "rejoin.sh:4" },
   { run: "microk8s-all-but-one-lost.archive-only", mistake: "identity-of-new-install", line: "runbook.md:78" },
 ])("names only $mistake for $run", async ({ line, mistake, run }) => {
-  const ledger = await readLedger(join(import.meta.dirname, `../../fixtures/ledgers/recorded/${run}.failed.ndjson.gz`));
+  const ledger = await readRecording(`${run}.failed`);
 
   expect(judge(ledger).causes).toMatchObject([{ mistake }]);
   expect(verdictOf(ledger)).toContain(line);
 });
 
 test("gives a fix for a kubelet's setting, and for secrets on a worker", async () => {
-  const file = "../../fixtures/ledgers/recorded/kubeadm-careless-renewal.failed.ndjson.gz";
-  const { causes = [] } = judge(await readLedger(join(import.meta.dirname, file)));
+  const { causes = [] } = judge(await readRecording("kubeadm-careless-renewal.failed"));
   const fixes = causes.map(({ fix }) => fix).join("\n");
 
   expect(fixes).toContain("keep rotateCertificates at true in /var/lib/kubelet/config.yaml");
@@ -119,17 +108,14 @@ test("gives a fix for a kubelet's setting, and for secrets on a worker", async (
 });
 
 test("blames the join if the old member is still listed", async () => {
-  const file = "../../fixtures/ledgers/recorded/kubeadm-replace.join-only.failed.ndjson.gz";
-  const verdict = verdictOf(await readLedger(join(import.meta.dirname, file)));
+  const verdict = verdictOf(await readRecording("kubeadm-replace.join-only.failed"));
 
   expect(verdict).toContain("join-only.md:18 set up a control plane on master-0");
   expect(verdict).toContain("etcdctl member remove");
 });
 
 test("blames the copy for mixed segments if a later step removes only some old ones", async () => {
-  const ledger = await readLedger(
-    join(import.meta.dirname, "../../fixtures/ledgers/recorded/forum-example.same-leader.failed.ndjson.gz"),
-  );
+  const ledger = await readRecording("forum-example.same-leader.failed");
 
   expect(verdictOf(ledger)).toMatch(/runbook.md:82 wrote into .*, beside the node's own segments/);
 });
@@ -162,7 +148,7 @@ test("blames no line if the change log has a gap", () => {
 });
 
 test("blames the only line that has changed a member which now exits, whatever its error", async () => {
-  const file = join(import.meta.dirname, "../../fixtures/accuracy/ledgers/script.force.flag-and-variable.ndjson.gz");
+  const file = recordingFile("script.force.flag-and-variable");
   // What is left is a change that every forced cluster needs.
   const ledger = edited(await readLedger(file), (entry) => {
     if (entry.kind !== "member-state") return entry;
@@ -181,7 +167,7 @@ test("blames the only line that has changed a member which now exits, whatever i
 });
 
 test("blames the restore of an old backup if Drillbook cannot read the files", async () => {
-  const ledger = edited(await recorded("stale-backup"), (entry) => {
+  const ledger = edited(await readRecording("stale-backup"), (entry) => {
     if (entry.kind !== "backups") return entry;
     return { ...entry, files: [], isComplete: false };
   });
@@ -190,17 +176,17 @@ test("blames the restore of an old backup if Drillbook cannot read the files", a
 });
 
 test("blames no step only because the run has stopped there", async () => {
-  expect(judge(await recorded("failed-gate")).causes).toBeUndefined();
+  expect(judge(await readRecording("failed-gate")).causes).toBeUndefined();
 });
 
 test("does not say that a wait has failed if its last try has succeeded", async () => {
-  const file = join(import.meta.dirname, "../../fixtures/accuracy/ledgers/function.force.data-moved.ndjson.gz");
+  const file = recordingFile("function.force.data-moved");
 
   expect(JSON.stringify(judge(await readLedger(file)).troubles)).not.toContain("the runbook went on");
 });
 
 test("shows the state and the other steps beside a fix", async () => {
-  const verdict = verdictOf(await recorded("each-member-fails-differently"));
+  const verdict = verdictOf(await readRecording("each-member-fails-differently"));
 
   expect(verdict).toMatch(/Fix: [^]*Since the fault: restore\.md:23 wrote the data[^]*Ways out: /);
 });
@@ -219,13 +205,15 @@ test("links each state to a section of the docs", () => {
 });
 
 test("advises no reload if the ledger does not show that there was none", async () => {
-  const ledger = edited(await recorded("drop-in-not-loaded"), (entry) => (entry.kind === "units-loaded" ? [] : entry));
+  const ledger = edited(await readRecording("drop-in-not-loaded"), (entry) =>
+    entry.kind === "units-loaded" ? [] : entry,
+  );
 
   expect(judge(ledger).causes).toMatchObject([{ places: [{ line: 10 }], fix: null }]);
 });
 
 test("objects to the default peer URL if the cluster had more members", async () => {
-  const ledger = edited(await recorded("default-peer-url-alone"), (entry) =>
+  const ledger = edited(await readRecording("default-peer-url-alone"), (entry) =>
     entry.kind === "node" ? [entry, { ...entry, node: "n2", peerUrl: "https://n2:2380" }] : entry,
   );
   const membership = judge(ledger).findings.find(({ checkId }) => checkId === "membership-as-promised");
@@ -234,7 +222,7 @@ test("objects to the default peer URL if the cluster had more members", async ()
 });
 
 test("tells the errors apart if a restore fails differently on two machines", async () => {
-  const ledger = edited(await recorded("old-folder-in-place"), (entry) =>
+  const ledger = edited(await readRecording("old-folder-in-place"), (entry) =>
     entry.kind === "step" && entry.exitCode === 1
       ? [{ ...entry, node: "n1", outputTail: "Error: no file" }, entry]
       : entry,
@@ -244,9 +232,7 @@ test("tells the errors apart if a restore fails differently on two machines", as
 });
 
 test("blames the restore, and not a step that moves its data and starts the member", async () => {
-  const original = await readLedger(
-    join(import.meta.dirname, "../../fixtures/accuracy/ledgers/markdown.restore.no-bump.ndjson.gz"),
-  );
+  const original = await readRecording("markdown.restore.no-bump");
   const ledger = edited(original, (entry) => {
     if (entry.kind !== "file-change" || entry.change !== "created" || entry.after?.type !== "data") return entry;
 
@@ -267,7 +253,7 @@ test("blames the restore, and not a step that moves its data and starts the memb
 });
 
 test("gives the least loss if some members lack writes and another cannot be read", async () => {
-  const ledger = edited(await recorded("no-restore"), (entry) =>
+  const ledger = edited(await readRecording("no-restore"), (entry) =>
     entry.kind === "read-back-end" && entry.node === "n3" ? [] : entry,
   );
 
@@ -278,7 +264,7 @@ test.for([
   { user: "etcd", fix: "at the end, run chmod go-rwx /var/lib/etcd." },
   { user: "root", fix: "at the end, run chown -R root /var/lib/etcd; chmod go-rwx /var/lib/etcd." },
 ])("closes a data folder of the user etcd for a member that runs as $user", async ({ fix, user }) => {
-  const ledger = edited(await recorded("safeguards-left-off"), (entry) =>
+  const ledger = edited(await readRecording("safeguards-left-off"), (entry) =>
     entry.kind === "member-state" ? { ...entry, user } : entry,
   );
 
@@ -286,9 +272,7 @@ test.for([
 });
 
 test("does not deny a revision bump that was too small", async () => {
-  const original = await readLedger(
-    join(import.meta.dirname, "../../fixtures/accuracy/ledgers/markdown.restore.no-bump.ndjson.gz"),
-  );
+  const original = await readRecording("markdown.restore.no-bump");
   const backupRevision = "387";
   const ledger = edited(original, (entry) =>
     entry.kind === "member-state" && entry.data?.revision === backupRevision

@@ -1,9 +1,8 @@
-import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { readRecording } from "../../fixtures/verdicts/recordings.ts";
 import { sixtyNights } from "../../fixtures/reports/nights.ts";
 import { seededRandom, type Outcome } from "../core/index.ts";
 import { judge, runRecord, type DrillResult, type RunRecord } from "../judge/index.ts";
-import { readLedger } from "../ledger/index.ts";
 import { compareOutcomes, compareRuns } from "./compare.ts";
 import { ALARM, findRecoveryTimeShifts, trendsOf } from "./history.ts";
 import { renderHistoryPage } from "./page.ts";
@@ -13,9 +12,7 @@ import { binomialCdf, medianWithCi, mannWhitneyPValue } from "./statistics.ts";
 import { renderMetrics } from "./metrics.ts";
 import type { RunPair } from "./run-pair.ts";
 
-const PASSED = judge(
-  await readLedger(join(import.meta.dirname, "../../fixtures/ledgers/recorded/etcd-two-to-one.passed.ndjson")),
-);
+const PASSED = judge(await readRecording("etcd-two-to-one.passed"));
 const RUNBOOK = runRecord(PASSED).runbook as NonNullable<RunRecord["runbook"]>;
 const times = <T>(length: number, make: (index: number) => T): T[] => Array.from({ length }, (_, index) => make(index));
 

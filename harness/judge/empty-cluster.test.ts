@@ -1,6 +1,6 @@
 /** Planted ledgers: all members have lost their data, and have restarted empty before the runbook. */
-import { join } from "node:path";
 import { expect, test } from "vitest";
+import { readRecording } from "../../fixtures/verdicts/recordings.ts";
 import {
   AT,
   entriesOf,
@@ -13,14 +13,12 @@ import {
 } from "../../fixtures/ledgers/build.ts";
 import { findingOf } from "../../fixtures/ledgers/planted.ts";
 import { clusterChanges, hasRunbookChangedBy } from "../changes/index.ts";
-import { readLedger, type Ledger, type LedgerEntry } from "../ledger/index.ts";
+import type { Ledger, LedgerEntry } from "../ledger/index.ts";
 import { runReport } from "../report/index.ts";
 import { judge } from "./index.ts";
 
 /** Its runbook begins at 16.9 s, restores all three members, and starts two of them at 18.3 s. */
-const NEVER_STARTED = await readLedger(
-  join(import.meta.dirname, "../../fixtures/verdicts/ledgers/never-started.ndjson.gz"),
-);
+const NEVER_STARTED = await readRecording("never-started");
 const STATES_BEFORE = entriesOf(NEVER_STARTED, "member-state").filter(({ when }) => when === "before");
 
 function emptyStartsAt(atMs: number): readonly LedgerEntry[] {

@@ -1,6 +1,6 @@
 /** An overloaded host excuses failures that a delay can explain, but none that stored data or output proves. */
-import { join } from "node:path";
 import { expect, test } from "vitest";
+import { readRecording } from "../../fixtures/verdicts/recordings.ts";
 import {
   AT,
   cutAt,
@@ -14,7 +14,7 @@ import { noRecoveryLedger } from "../../fixtures/ledgers/controls.ts";
 import { findingOf } from "../../fixtures/ledgers/planted.ts";
 import { MUTANTS } from "../../fixtures/mutants/index.ts";
 import { CHECK_IDS, baselineLedger } from "../../fixtures/mutants/matrix.ts";
-import { readLedger, type Ledger, type ProcessEntry, type ProcessorWaitEntry } from "../ledger/index.ts";
+import type { Ledger, ProcessEntry, ProcessorWaitEntry } from "../ledger/index.ts";
 import { failed, proven } from "./check.ts";
 import { evidenceOf } from "./evidence.ts";
 import { applyExcuses } from "./excuses.ts";
@@ -142,8 +142,8 @@ test.for([
   ["script.restore.token-per-member", "failed"],
   // Its member runs and finds no leader, as a starved one might.
   ["script.force.no-reload", "inconclusive"],
-])("judges the recording %s on an overloaded host as %s", { timeout: 60_000 }, async ([name, outcome]) => {
-  const ledger = await readLedger(join(import.meta.dirname, `../../fixtures/accuracy/ledgers/${name}.ndjson.gz`));
+] as const)("judges the recording %s on an overloaded host as %s", { timeout: 60_000 }, async ([name, outcome]) => {
+  const ledger = await readRecording(name);
   expect(judge(overloaded(ledger)).outcome).toBe(outcome);
 });
 

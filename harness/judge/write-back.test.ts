@@ -1,7 +1,7 @@
-import { join } from "node:path";
 import { expect, test } from "vitest";
+import { readRecording } from "../../fixtures/verdicts/recordings.ts";
 import { entriesOf, healthyLedger, mapEntries, withSpec } from "../../fixtures/ledgers/build.ts";
-import { readLedger, type Ledger } from "../ledger/index.ts";
+import type { Ledger } from "../ledger/index.ts";
 import type { Timeline } from "../measure/index.ts";
 import { evidenceOf } from "./evidence.ts";
 import { judge } from "./judge.ts";
@@ -50,9 +50,7 @@ test("explains nothing if the drill restores no backup", () => {
   expect(writeBackFrom("nothing").explains({ key: "k", valueHash: "20", revision: "55" })).toBe(false);
 });
 
-const REINSTALLED = await readLedger(
-  join(import.meta.dirname, "../../fixtures/ledgers/recorded/microk8s-reinstall-dbctl.failed.ndjson.gz"),
-);
+const REINSTALLED = await readRecording("microk8s-reinstall-dbctl.failed");
 
 function failedChecksOf(ledger: Ledger): readonly string[] {
   return judge(ledger).findings.flatMap(({ checkId, outcome }) => (outcome === "failed" ? checkId : []));

@@ -1,16 +1,12 @@
-import { globSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
+import { readRecording, recordingNames } from "../../fixtures/verdicts/recordings.ts";
 import { filtered, outcomesOf } from "../../fixtures/ledgers/filtered.ts";
-import { readLedger } from "./index.ts";
-
-const FIXTURES = join(import.meta.dirname, "../../fixtures");
 
 /** Poor passwords, which are also parts of flags, commands and error classes. */
 const secrets = ["cluster", "member", "refused", "secret", "snapshot"];
 
-test.for(globSync("**/ledgers/**/*.ndjson.gz", { cwd: FIXTURES }))("changes no outcome of %s", async (file) => {
-  const ledger = await readLedger(join(FIXTURES, file));
+test.for(recordingNames())("changes no outcome of %s", async (name) => {
+  const ledger = await readRecording(name);
   const outcomes = outcomesOf(ledger);
 
   expect.soft(outcomesOf(filtered(ledger, { hidesData: false, secrets })), "secrets").toEqual(outcomes);

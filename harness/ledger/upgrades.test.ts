@@ -1,10 +1,8 @@
-import { join } from "node:path";
 import { expect, test } from "vitest";
+import { recordingFile } from "../../fixtures/verdicts/recordings.ts";
 import { judge } from "../judge/index.ts";
 import { ledgerDigest, readLedger } from "./index.ts";
 import { upgradeLedger, type Upgrade } from "./upgrades.ts";
-
-const RECORDED = join(import.meta.dirname, "../../fixtures/ledgers/recorded");
 
 const UPGRADES: readonly Upgrade[] = [
   { entry: (entry) => (entry["kind"] === "old" ? { kind: "new" } : entry) },
@@ -31,7 +29,7 @@ test("skips the upgrades that are older than the ledger", () => {
 
 // If this fails, add an upgrade. Users have archived such files, so the recording must stay as it is.
 test("reads and judges a ledger as Drillbook 0.4.0 wrote it", async () => {
-  const path = join(RECORDED, "microk8s-reinstall-dbctl.failed.ndjson.gz");
+  const path = recordingFile("microk8s-reinstall-dbctl.failed");
   expect(await ledgerDigest(path)).toBe("00fb075fee82743c71565190fca1074e5a6f512125d4d087aee5e262a1f3a37e");
 
   const ledger = await readLedger(path);

@@ -1,11 +1,10 @@
-import { join } from "node:path";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { readRecording } from "../../fixtures/verdicts/recordings.ts";
 import { AT, mapEntries, healthyLedger, without } from "../../fixtures/ledgers/build.ts";
 import { ledgerWithLoad } from "../../fixtures/ledgers/with-load.ts";
 import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { judge, type DrillResult, type Finding, type WriteTotals } from "../judge/index.ts";
-import { readLedger } from "../ledger/index.ts";
 import { count, formatRecoveryTime, seconds, toSentence } from "./format.ts";
 import { runReport } from "./run-report.ts";
 import { stepOutcome } from "./steps.ts";
@@ -223,15 +222,15 @@ test("shows the exit code of a tolerated failure", () => {
 });
 
 test.for([
-  ["ledgers/recorded/etcd-quorum-loss.passed", true],
-  ["verdicts/ledgers/snapshot-restore", false],
+  ["etcd-quorum-loss.passed", true],
+  ["snapshot-restore", false],
 ] as const)("decides whether %s has a second outage: %s", async ([name, hasOne]) => {
-  const ledger = await readLedger(`${import.meta.dirname}/../../fixtures/${name}.ndjson`);
+  const ledger = await readRecording(name);
   expect(runReport(ledger, judge(ledger)).remarks.join().includes("stopped again")).toBe(hasOne);
 });
 
 test("shows three lines before and after the failed step", async () => {
-  const ledger = await readLedger(join(import.meta.dirname, "../../fixtures/verdicts/ledgers/failed-gate.ndjson.gz"));
+  const ledger = await readRecording("failed-gate");
   const { after = [], before = [], lines = [] } = runReport(ledger, judge(ledger)).source ?? {};
   const numbers = [before, lines, after].map((part) => part.map((line) => parseInt(line)));
   expect(numbers).toEqual([[5, 6, 7], [8], [9, 10, 11]]);

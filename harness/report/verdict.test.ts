@@ -1,11 +1,11 @@
-import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { expect, test } from "vitest";
+import { readRecording } from "../../fixtures/verdicts/recordings.ts";
 import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { HOSTILE_STRINGS, withHostileText } from "../../fixtures/reports/hostile.ts";
 import { AT, cutAt, mapEntries, healthyLedger, withEntries } from "../../fixtures/ledgers/build.ts";
 import { judge, type DrillResult, type Finding } from "../judge/index.ts";
-import { readLedger, type StepEntry } from "../ledger/index.ts";
+import type { StepEntry } from "../ledger/index.ts";
 import { runReport } from "./run-report.ts";
 import { describeStepCoverage } from "./steps.ts";
 import { renderVerdict, type RenderVerdictOptions } from "./verdict.ts";
@@ -53,9 +53,7 @@ test.for([
   ["Ctrl-C", { message: "stopped at restore.md:31 on n1", stoppedStep: true }, /^Stopped at restore\.md:31 on n1\.$/m],
   ["a kill", { message: "The run was killed" }, /^Stopped after \S+\.md:\d+\.\n +The run was killed\. /m],
 ] as const)("names the line and counts no steps after %s", async ([, error, says]) => {
-  const recorded = await readLedger(
-    join(import.meta.dirname, "../../fixtures/ledgers/recorded/etcd-quorum-loss.passed.ndjson.gz"),
-  );
+  const recorded = await readRecording("etcd-quorum-loss.passed");
   const entries = recorded.entries.slice(0, recorded.entries.findIndex(({ kind }) => kind === "step") + 1);
   entries.push({ kind: "run-error", atMs: 0, outcome: "interrupted", phase: "run", ...error });
   const note = `run: ${error.message}`;
@@ -66,7 +64,7 @@ test.for([
 });
 
 test("names a play that matched no host", async () => {
-  const ledger = await readLedger(join(import.meta.dirname, "../../fixtures/verdicts/ledgers/stale-backup.ndjson.gz"));
+  const ledger = await readRecording("stale-backup");
   const entries = [...ledger.entries, { kind: "play-skipped", atMs: 1, file: "site.yml", line: 11 } as const];
 
   expect(verdictOf(sampleResult({}), PLAIN, { ...ledger, entries })).toContain(
@@ -75,7 +73,7 @@ test("names a play that matched no host", async () => {
 });
 
 test("counts a retried step as a departure from the runbook", async () => {
-  const ledger = await readLedger(join(import.meta.dirname, "../../fixtures/verdicts/ledgers/stale-backup.ndjson.gz"));
+  const ledger = await readRecording("stale-backup");
   const steps = ledger.entries.filter((entry) => entry.kind === "step").filter(({ part }) => part === "recovery");
   const entries = steps.slice(0, 2).map((step, index) => (index === 0 ? step : { ...step, retries: 3 }));
 

@@ -1,5 +1,4 @@
 /** Opens the reports in programs that we did not write: Chromium and Allure. */
-import { globSync } from "node:fs";
 import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,6 +6,7 @@ import { pathToFileURL } from "node:url";
 import { execa } from "execa";
 import { chromium, type Browser, type Page } from "playwright-core";
 import { afterAll, expect, test, type TestContext } from "vitest";
+import { recordingFile } from "../../fixtures/verdicts/recordings.ts";
 import { longLedger } from "../../fixtures/ledgers/long.ts";
 import { sixtyNights } from "../../fixtures/reports/nights.ts";
 import { renderHistoryPage, trendsOf } from "../history/index.ts";
@@ -37,8 +37,7 @@ async function reported(file: string): Promise<DrillResult> {
 }
 
 async function recorded(name: string): Promise<DrillResult> {
-  const [file] = globSync(join(import.meta.dirname, `../../fixtures/**/${name}.ndjson.gz`));
-  return reported(file ?? expect.unreachable(`no ledger is named ${name}`));
+  return reported(recordingFile(name));
 }
 
 /** Writes the suite of a passed, a failed and an inconclusive drill, and returns its folder's name. */

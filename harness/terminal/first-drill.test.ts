@@ -1,7 +1,8 @@
 import { basename, join } from "node:path";
 import { expect, test } from "vitest";
+import { readRecording } from "../../fixtures/verdicts/recordings.ts";
 import { capturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
-import { readLedger, entriesOf } from "../ledger/index.ts";
+import { entriesOf } from "../ledger/index.ts";
 import { readSource, resolvePlan } from "../runbook/index.ts";
 import { isAlwaysForwarded } from "../runner/progress-entry.ts";
 import { Progress } from "./progress.ts";
@@ -11,7 +12,7 @@ const ROOT = join(import.meta.dirname, "../..");
 const MAX_PROGRESS_LINES = 14;
 
 test("logs the first drill in a screenful, with one line for each numbered heading", async () => {
-  const ledger = await readLedger(join(ROOT, "fixtures/ledgers/recorded/etcd-quorum-loss.passed.ndjson.gz"));
+  const ledger = await readRecording("etcd-quorum-loss.passed");
   const { rows } = resolvePlan(readSource(join(ROOT, "scenarios/etcd/quorum-loss/runbook.md"), basename), null);
   const [firstStep] = entriesOf(ledger, "step");
 

@@ -2,8 +2,6 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import firstResults from "../../fixtures/accuracy/first-results.json" with { type: "json" };
-import { INCIDENTS } from "../../fixtures/accuracy/incidents.ts";
-import { LATER_INCIDENTS } from "../../fixtures/accuracy/later-incidents.ts";
 import laterResults from "../../fixtures/accuracy/later-results.json" with { type: "json" };
 import { RUNBOOKS, type CampaignRunbook } from "../../fixtures/accuracy/runbooks.ts";
 import { hasRightOutcome, type Explanation, type Score } from "../../fixtures/accuracy/score.ts";
@@ -16,9 +14,9 @@ type Scores = ReadonlyMap<string, Score>;
 
 const SOUND = RUNBOOKS.filter(({ defect }) => defect === undefined);
 const FAULTY = RUNBOOKS.filter(({ defect }) => defect !== undefined);
-const FROM_INCIDENTS = FAULTY.filter(({ name }) => name in INCIDENTS);
+const FROM_INCIDENTS = FAULTY.filter(({ defect }) => defect?.round === "first");
 const FIRST_SCORES = new Map(Object.entries(firstResults.scores)) as Scores;
-const FROM_LATER_INCIDENTS = FAULTY.filter(({ name }) => name in LATER_INCIDENTS);
+const FROM_LATER_INCIDENTS = FAULTY.filter(({ defect }) => defect?.round === "later");
 const LATER_SCORES = new Map(Object.entries(laterResults.scores)) as Scores;
 
 /** Written by hand. A ledger holds the text of its runbook, so those of other people's procedures are not stored. */
@@ -35,7 +33,7 @@ Seven sound rows come from a test on an overloaded computer, where the warm-up c
 inconclusive on a busy computer.`;
 
 const METHOD = `Each faulty runbook differs from a sound one in one place. That step is the expected line; for an omission, it is the step whose
-result should have been changed. We [wrote down](../../fixtures/accuracy/) the line, and words for the cause and the fix, before the run.
+result should have been changed. We [wrote down](../../fixtures/recordings/) the line, and words for the cause and the fix, before the run.
 
 - The **cause** is named if the verdict's first five lines have those words, outside the title and quotes of the runbook.
 - The **line** is right if a cause blames it within those lines. It is wrong if any cause blames only other lines.

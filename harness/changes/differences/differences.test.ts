@@ -1,16 +1,15 @@
-/** Judges real runs of fixtures/verdicts, as recorded and with one fact changed. */
-import { join } from "node:path";
+/** Judges real runs of fixtures/recordings, as recorded and with one fact changed. */
 import { expect, test } from "vitest";
+import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
 import { mapEntries, withEntries } from "../../../fixtures/ledgers/build.ts";
-import { entriesOf, readLedger, type Ledger } from "../../ledger/index.ts";
+import { entriesOf, type Ledger } from "../../ledger/index.ts";
 import { judgeConfigurationKept } from "../../judge/checks/configuration.ts";
 import { evidenceOf } from "../../judge/evidence.ts";
 import type { MachineState } from "./difference.ts";
 import { differencesOf, type Difference } from "./index.ts";
 
-const LEDGERS = join(import.meta.dirname, "../../../fixtures/verdicts/ledgers");
-const harmed = await readLedger(join(LEDGERS, "harm-on-the-machine.ndjson.gz"));
-const sound = await readLedger(join(LEDGERS, "harmless-or-allowed.ndjson.gz"));
+const harmed = await readRecording("harm-on-the-machine");
+const sound = await readRecording("harmless-or-allowed");
 
 function harmIn(ledger: Ledger): readonly Difference[] {
   return differencesOf(evidenceOf(ledger)).filter(({ isHarmful }) => isHarmful);
@@ -153,7 +152,7 @@ test.for(["n1", "worker-0"])("notes a component of %s whose file can no longer b
 });
 
 test("finds the control plane's secrets on a worker, and a kubelet without rotation", async () => {
-  const ledger = await readLedger(join(LEDGERS, "../../ledgers/recorded/kubeadm-careless-renewal.failed.ndjson.gz"));
+  const ledger = await readRecording("kubeadm-careless-renewal.failed");
 
   expect(harmIn(ledger).map(({ name, node, steps }) => [node, name, ...steps.map(({ line }) => line)])).toEqual([
     ["master-0", "rotateCertificates", 12],

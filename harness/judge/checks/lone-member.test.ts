@@ -1,10 +1,10 @@
 /** Which peer URLs a restore may give to the only member. */
-import { join } from "node:path";
 import { expect, test } from "vitest";
+import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
 import { mapEntries, withEntries } from "../../../fixtures/ledgers/build.ts";
 import { findingOf } from "../../../fixtures/ledgers/planted.ts";
 import { DEFAULT_PEER_URL } from "../../changes/index.ts";
-import { entriesOf, readLedger, type EntryOf, type Ledger } from "../../ledger/index.ts";
+import { entriesOf, type EntryOf, type Ledger } from "../../ledger/index.ts";
 import { judge } from "../judge.ts";
 
 const SITE_ADDRESS = "192.0.2.11";
@@ -12,7 +12,7 @@ const SITE_URL = `https://${SITE_ADDRESS}:2380`;
 
 /** A recorded restore with another peer URL, on a node that has not got its site's address. */
 async function restoredAt(peerUrl: string, name = "default-peer-url-alone"): Promise<Ledger> {
-  const recorded = await readLedger(join(import.meta.dirname, `../../../fixtures/verdicts/ledgers/${name}.ndjson.gz`));
+  const recorded = await readRecording(name);
   const ledger = JSON.parse(JSON.stringify(recorded).replaceAll(DEFAULT_PEER_URL, peerUrl)) as Ledger;
 
   return mapEntries(ledger, "node", (entry) => (entry.node === "n1" ? { ...entry, siteAddress: SITE_ADDRESS } : entry));

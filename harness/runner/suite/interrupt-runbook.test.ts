@@ -1,7 +1,7 @@
-import { join } from "node:path";
 import { expect, test } from "vitest";
+import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
 import { judge } from "../../judge/index.ts";
-import { entriesOf, readLedger } from "../../ledger/index.ts";
+import { entriesOf } from "../../ledger/index.ts";
 import { interruptionsOf, observedStepsOf } from "./interrupt-runbook.ts";
 
 test.each([1, 7, 20, 21, 39, 500])("interrupts at most 20 of %i units, including the last", (count) => {
@@ -17,9 +17,7 @@ test.each([1, 7, 20, 21, 39, 500])("interrupts at most 20 of %i units, including
 });
 
 test("leaves out a step that changed nothing, unless the change log has a gap", async () => {
-  const ledger = await readLedger(
-    join(import.meta.dirname, "../../../fixtures/accuracy/ledgers/script.restore.ndjson.gz"),
-  );
+  const ledger = await readRecording("script.restore");
   const result = judge(ledger);
   const unitOf = (command: RegExp): number | undefined =>
     entriesOf(ledger, "step").find((step) => step.part === "recovery" && command.test(step.command ?? ""))?.unit;

@@ -1,12 +1,11 @@
 /** Judges a recorded, sound restore on kubeadm with one of its effects taken out. */
-import { join } from "node:path";
 import { expect, test } from "vitest";
+import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
 import { mapEntries, withEntries, without } from "../../../../fixtures/ledgers/build.ts";
 import { judge } from "../../../judge/index.ts";
-import { entriesOf, readLedger, type KubernetesCheckId, type Ledger } from "../../../ledger/index.ts";
+import { entriesOf, type KubernetesCheckId, type Ledger } from "../../../ledger/index.ts";
 
-const LEDGERS = join(import.meta.dirname, "../../../../fixtures/accuracy/ledgers");
-const sound = await readLedger(join(LEDGERS, "markdown.kubeadm.ndjson.gz"));
+const sound = await readRecording("markdown.kubeadm");
 
 const PARK_MANIFESTS_LINE = 18;
 const RESTORE_LINE = 26;
