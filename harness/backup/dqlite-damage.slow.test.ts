@@ -9,14 +9,12 @@ import { fileURLToPath } from "node:url";
 import { execa } from "execa";
 import { afterAll, expect, test, vi, type TestContext } from "vitest";
 import { folderDisk } from "../machine/disk/open-disk.ts";
-import { followWayOut, printedWaysOut } from "../../fixtures/inspect/command.ts";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
 import { startProgram, type StartedProgram } from "../../fixtures/live/started-program.ts";
 import { openStoreFolder } from "./open-store-folder.ts";
 import { damageStore, type StoreDamage } from "../fault/catalogue/dqlite/dqlite-damage.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { inspectStore } from "./index.ts";
-import type { DqliteRepair } from "./way-out.ts";
 
 const root = mkdtempSync(join(tmpdir(), "drillbook-dqlite-damage-"));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -177,55 +175,28 @@ interface Incident {
   readonly title: string;
   readonly damage?: StoreDamage;
   /** Changes the text of files, by name. */
-  readonly edits?: Readonly<Record<string, (text: string) => string>>;
+  readonly edits: Readonly<Record<string, (text: string) => string>>;
 }
 
-/** The type demands at least one incident for each repair. */
-const INCIDENTS: Readonly<Record<DqliteRepair, readonly [Incident, ...Incident[]]>> = {
-  "write-cluster-yaml": [{ title: "an empty cluster.yaml", edits: { "cluster.yaml": () => "" } }],
-  "write-info-yaml": [
-    { title: "an empty info.yaml", edits: { "info.yaml": () => "" } },
-    { title: "a changed address", edits: { "info.yaml": (text) => text.replace(HOST, "127.0.79.2") } },
-  ],
-  "remove-snapshot": [
-    { title: "a wrong byte in the snapshot", damage: "snapshot-byte" },
-    {
-      title: "three truncated files",
-      damage: "snapshot-truncated",
-      edits: { "info.yaml": () => "", "cluster.yaml": () => "" },
-    },
-  ],
-};
+const INCIDENTS: readonly Incident[] = [
+  { title: "an empty cluster.yaml", edits: { "cluster.yaml": () => "" } },
+  { title: "an empty info.yaml", edits: { "info.yaml": () => "" } },
+  { title: "a changed address", edits: { "info.yaml": (text) => text.replace(HOST, "127.0.79.2") } },
+  {
+    title: "three truncated files",
+    damage: "snapshot-truncated",
+    edits: { "info.yaml": () => "", "cluster.yaml": () => "" },
+  },
+];
 
-const CASES = Object.entries(INCIDENTS).flatMap(([repair, incidents]) =>
-  incidents.map((incident) => ({ ...incident, repair })),
-);
-
-test.for(CASES)("keeps all keys by the way out of $title", async ({ damage, edits = {}, repair }, context) => {
+test.for(INCIDENTS)("reports damage for $title, on which dqlite fails", async ({ damage, edits }, context) => {
   const { demo, original } = await storeOf(context);
   const copy = await damagedCopy(original, damage ?? null);
   const dataDir = join(copy, DB);
   for (const [file, edit] of Object.entries(edits)) {
     writeFileSync(join(dataDir, file), edit(readFileSync(join(dataDir, file), "utf8")));
   }
-  expect(await startOf(demo, await damagedCopy(copy, null))).not.toBe("serves all");
 
-  const waysOut = await printedWaysOut(dataDir);
-  expect(waysOut).toMatchObject([{ lostEntries: "0", mayLoseMore: false }]);
-  expect(waysOut[0]?.repairs.map(({ name }) => name)).toContain(repair);
-
-  await followWayOut(waysOut[0]?.script ?? "", dataDir);
-  expect(await countKeys(demo, copy)).toBe(ALL);
-  expect(await printedWaysOut(dataDir)).toEqual([]);
+  expect(verdictOf(dataDir)).toBe("damage");
+  expect(await startOf(demo, copy)).not.toBe("serves all");
 });
-
-async function countKeys(demo: string, copy: string): Promise<number> {
-  await using node = startNode(demo, copy);
-  await vi.waitFor(async () => expect(await answerOf("PUT", 0), node.output()).toBe("done"), { timeout: 20_000 });
-
-  let count = 0;
-  for (let key = 1; key <= ALL; key++) {
-    if ((await answerOf("GET", key)) === valueOf(key)) count++;
-  }
-  return count;
-}

@@ -15,7 +15,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
 import { afterAll, expect, test, vi, type TestContext } from "vitest";
-import { followWayOut, printedWaysOut } from "../../fixtures/inspect/command.ts";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
 import { startProgram, type StartedProgram } from "../../fixtures/live/started-program.ts";
 import { openStoreFolder } from "./open-store-folder.ts";
@@ -178,28 +177,4 @@ test.for<readonly [string, "does not start" | "sets files aside", (folder: strin
   const folder = damaged(change);
   expect(isDamaged(report(folder))).toBe(true);
   expect(await opinionOfDqlite(demo, folder, 1)).toBe(opinion);
-});
-
-test("keeps all keys by the way out for one of three members that lost its settings", async (context) => {
-  const demo = await writtenFolders(context);
-  const cluster = mkdtempSync(join(root, "repaired-"));
-  for (const name of ["n1", "n2"]) cpSync(join(root, name), join(cluster, name), { recursive: true });
-
-  const folder = SECOND.replace(root, cluster);
-  writeFileSync(join(folder, "info.yaml"), "");
-  rmSync(join(folder, "cluster.yaml"));
-
-  const { address, memberId } = report(SECOND).identity;
-  const [wayOut] = await printedWaysOut(folder);
-  await followWayOut(wayOut?.script ?? "", folder, { MEMBER_ID: String(memberId), MEMBER_ADDRESS: String(address) });
-
-  // The third member stays down, so a write needs the repaired one.
-  await using started = new AsyncDisposableStack();
-  for (const id of [1, 2]) started.use(startNode(demo, id, join(cluster, `n${id}`)));
-  await write(EARLY_WRITES + LATE_WRITES, 1);
-
-  for (let key = 0; key < EARLY_WRITES + LATE_WRITES; key++) {
-    const answer = await fetch(`http://127.0.77.1:8001/key${key}`);
-    expect(await answer.text()).toBe(`value ${key}`);
-  }
 });

@@ -11,7 +11,6 @@ export { versionProblem } from "./etcd/backend.ts";
 export { readBackup, type BackupContents } from "./etcd/backup.ts";
 export type { FolderView, ViewedFile } from "./folder-view.ts";
 export { isDamaged, type Finding, type StoreKind, type StoreReport } from "./report.ts";
-export { scriptOf, type WayOut } from "./way-out.ts";
 
 const FILE_NAME_PATTERNS = {
   dqlite: [/^metadata[12]$/, /^open-\d+$/, /^\d{16,20}-\d{16,20}$/, /^snapshot-\d+-\d+-\d+(\.meta)?$/],

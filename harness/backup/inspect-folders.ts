@@ -53,7 +53,6 @@ function inspectFolder(path: string, shownPath: string): StoreReport {
     "changed while it was read: the store is in use, so the result may be inconsistent. Stop it, and inspect it again";
   return {
     ...report,
-    waysOut: [],
     findings: [{ kind: "cannot-tell", file: changedFile, atByte: null, what: description }, ...report.findings],
   };
 }

@@ -1,12 +1,10 @@
 /** The published JSON form of an inspection of data folders. */
-import { resolve } from "node:path";
 import { z } from "zod";
 import type { Inspection } from "./inspect-folders.ts";
 import { isDamaged, isUnclear, type StoreReport } from "./report.ts";
-import { scriptOf } from "./way-out.ts";
 
 /** The version of docs/reference/inspect.schema.json. Bump it for every change that affects its consumers. */
-const INSPECT_SCHEMA_VERSION = 4;
+const INSPECT_SCHEMA_VERSION = 5;
 
 const text = z.string();
 /** Raft terms, indexes and ids are 64-bit, too large for JSON numbers. */
@@ -61,16 +59,6 @@ const INSPECTION_SCHEMA = z.strictObject({
           what: text,
         }),
       ),
-      waysOut: z.array(
-        z.strictObject({
-          repairs: z.array(z.strictObject({ name: text, explanation: text })),
-          script: text,
-          nextStep: text,
-          keepsUpTo: decimalString,
-          lostEntries: decimalString,
-          mayLoseMore: z.boolean(),
-        }),
-      ),
       unchecked: z.array(z.strictObject({ file: text, fromByte: byteOffset, toByte: byteOffset, what: text })),
     }),
   ),
@@ -92,10 +80,10 @@ export function inspectJsonSchema(): unknown {
 }
 
 /** The `--json` output, with 64-bit numbers as strings. */
-export function inspectionToJson({ stores, comparison }: Inspection, cwd: string): unknown {
+export function inspectionToJson({ stores, comparison }: Inspection): unknown {
   const output = {
     schemaVersion: INSPECT_SCHEMA_VERSION,
-    stores: stores.map((store) => storeToJson(store, cwd)),
+    stores: stores.map(storeToJson),
     comparison,
   };
 
@@ -108,15 +96,10 @@ function stateOf(store: StoreReport): "damaged" | "unclear" | "whole" {
   return isUnclear(store) ? "unclear" : "whole";
 }
 
-function storeToJson(store: StoreReport, cwd: string): object {
+function storeToJson(store: StoreReport): object {
   const { log, digests: _digests, ...fields } = store;
   return {
     ...fields,
-    waysOut: store.waysOut.map((wayOut) => ({
-      ...wayOut,
-      repairs: wayOut.repairs.map(({ name, explanation }) => ({ name, explanation })),
-      script: scriptOf(wayOut, resolve(cwd, store.folder)).join("\n"),
-    })),
     state: stateOf(store),
     entries: log.map(({ firstIndex, entries }) => ({
       fromIndex: firstIndex,

@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import type { WayOut } from "./way-out.ts";
 
 export type StoreKind = "dqlite" | "etcd";
 
@@ -82,8 +81,6 @@ export interface StoreReport {
   /** The state of etcd's bbolt database. Null for dqlite. */
   readonly backend: EtcdBackendState | null;
   readonly findings: readonly Finding[];
-  /** For a damaged folder: the known ways to recover from it alone, the least loss first. */
-  readonly waysOut: readonly WayOut[];
   readonly unchecked: readonly UncheckedRange[];
   /** SHA-256 by file name. Empty for etcd, because its files differ even between healthy members. */
   readonly digests: ReadonlyMap<string, string>;

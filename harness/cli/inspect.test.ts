@@ -169,7 +169,7 @@ describe("output", () => {
     const { code, out } = await inspect("stale", "fresh", "--json");
     expect(code).toBe(0);
     expect(JSON.parse(out)).toMatchObject({
-      schemaVersion: 4,
+      schemaVersion: 5,
       stores: [
         { folder: "stale", last: { term: "2", index: "12" } },
         { folder: "fresh", state: "whole", entries: [{ fromIndex: "1", toIndex: "15" }] },

@@ -1,14 +1,5 @@
 /** `inspect`: compares data folders offline, read-only. */
-import { resolve } from "node:path";
-import {
-  isDamaged,
-  scriptOf,
-  type Comparison,
-  type Finding,
-  type Loss,
-  type StoreReport,
-  type WayOut,
-} from "../backup/index.ts";
+import { isDamaged, type Comparison, type Finding, type Loss, type StoreReport } from "../backup/index.ts";
 import { inspectFolders, type Inspection } from "../backup/inspect-folders.ts";
 import { inspectionToJson } from "../backup/inspection-json.ts";
 import { exitCodeOf, printable } from "../core/index.ts";
@@ -21,23 +12,15 @@ import { writeText, type Terminal } from "../terminal/index.ts";
  * @throws DrillError `usage` for a duplicate folder or one without etcd or dqlite data; `environment` if unreadable.
  */
 export async function inspect(folders: readonly string[], flags: InspectFlags, terminal: Terminal): Promise<number> {
-  const { cwd } = terminal;
-  const inspection = inspectFolders(folders, cwd, flags.with?.["etcd"]);
+  const inspection = inspectFolders(folders, terminal.cwd, flags.with?.["etcd"]);
 
-  const text = flags.json
-    ? JSON.stringify(inspectionToJson(inspection, cwd), null, 2)
-    : formatInspection(inspection, cwd);
+  const text = flags.json ? JSON.stringify(inspectionToJson(inspection), null, 2) : formatInspection(inspection);
   await writeText(terminal.stdout, `${text}\n`);
   return exitCodeOf(inspection.outcome);
 }
 
-function formatInspection({ stores, comparison }: Inspection, cwd: string): string {
-  const freshestStore = stores.find(({ folder }) => folder === comparison.freshest[0]);
-  const lines = [
-    ...stores.flatMap((store) => [...storeLines(store), ""]),
-    ...verdictLines(stores, comparison),
-    ...stores.flatMap((store) => waysOutLines(store, freshestStore, cwd)),
-  ];
+function formatInspection({ stores, comparison }: Inspection): string {
+  const lines = [...stores.flatMap((store) => [...storeLines(store), ""]), ...verdictLines(stores, comparison)];
   return lines.map(printable).join("\n");
 }
 
@@ -75,34 +58,6 @@ function storeLines(store: StoreReport): readonly string[] {
 function formatLastEntry({ last, lastIn }: StoreReport): string {
   if (last === null) return "not known";
   return lastIn === null ? formatPosition(last) : `${formatPosition(last)} (${lastIn})`;
-}
-
-function waysOutLines(store: StoreReport, freshestStore: StoreReport | undefined, cwd: string): readonly string[] {
-  const { folder, waysOut } = store;
-
-  return waysOut.flatMap((wayOut, index) => {
-    const lines = ["", `Way out ${index + 1} of ${waysOut.length} for ${folder}: ${formatWayOutLoss(wayOut)}.`];
-    if (freshestStore?.last && freshestStore.last.index > wayOut.keepsUpTo) {
-      lines.push(
-        `  Prefer ${freshestStore.folder}, which has no damage and reaches entry ${freshestStore.last.index}.`,
-      );
-    }
-    if (index > 0) lines.push(`  Only if way out ${index} fails. Put its copy back first.`);
-
-    return [
-      ...lines,
-      ...wayOut.repairs.map(({ explanation }) => `  ${explanation}`),
-      "  While the member is stopped, run this. It copies the folder first:",
-      ...scriptOf(wayOut, resolve(cwd, folder)).map((line) => `    ${line}`),
-      `  ${wayOut.nextStep}`,
-    ];
-  });
-}
-
-function formatWayOutLoss({ keepsUpTo, lostEntries, mayLoseMore }: WayOut): string {
-  const kept = `keeps the entries up to ${keepsUpTo}`;
-  if (lostEntries > 0n) return `${kept}, and LOSES ${mayLoseMore ? "at least " : ""}${lostEntries} after that`;
-  return mayLoseMore ? `${kept}; the damage may hide later ones` : `${kept}, and loses none of this folder's`;
 }
 
 function identityText({ store, identity: { clusterId, memberId, address } }: StoreReport): string {

@@ -1,10 +1,9 @@
 /** Reads a dqlite folder (MicroK8s: `/var/snap/microk8s/current/var/kubernetes/backend`). */
 import { hash } from "node:crypto";
 import { check, Inspector, type FolderView, type ViewedFile } from "../folder-view.ts";
-import { isDamaged, splitLogAtGaps, max, type MemberIdentity, type StoreReport } from "../report.ts";
+import { splitLogAtGaps, max, type MemberIdentity, type StoreReport } from "../report.ts";
 import { CLOSED_SEGMENT_PATTERN, MEMBERSHIP_CHANGE_KIND, readSegments, type SegmentEntry } from "./segments.ts";
 import { decodeMembership, readSnapshots, SNAPSHOT_PATTERN } from "./snapshot.ts";
-import { dqliteWaysOut } from "./ways-out.ts";
 
 /** Reads a dqlite data folder. Damage is listed in the report's findings instead of being thrown. */
 export function readDqlite(view: FolderView): StoreReport {
@@ -28,9 +27,8 @@ export function readDqlite(view: FolderView): StoreReport {
   const forcedReconfigIndex = checkTerms(folder, entries, currentTerm);
   checkSettings(folder, identity, servers);
 
-  const report: StoreReport = {
+  return {
     ...log,
-    waysOut: [],
     folder: view.path,
     store: "dqlite",
     identity,
@@ -44,7 +42,6 @@ export function readDqlite(view: FolderView): StoreReport {
     unchecked: folder.unchecked,
     digests: fileDigestsOf(view),
   };
-  return { ...report, waysOut: isDamaged(report) ? dqliteWaysOut(view, report) : [] };
 }
 
 function checkMetadataExists(folder: Inspector, entries: readonly SegmentEntry[]): void {

@@ -372,11 +372,11 @@ describe("random damage", () => {
 });
 
 test.each([
-  ["3.6.0", []],
-  ["3.7.0", ["restore-database"]],
-])("offers for a stale database of %s without .snap files: %j", (clusterVersion, names) => {
-  const { waysOut } = read(etcdFolder({ ...MEMBER, applied: 7, snaps: [], clusterVersion }));
-  expect(waysOut.map(({ repairs }) => repairs[0]?.name)).toEqual(names);
+  ["3.6.0", false],
+  ["3.7.0", true],
+])("reports a stale database of %s without .snap files as damaged: %j", (clusterVersion, isExpected) => {
+  const { findings } = read(etcdFolder({ ...MEMBER, applied: 7, snaps: [], clusterVersion }));
+  expect(findings.some(({ kind }) => kind === "damage")).toBe(isExpected);
 });
 
 function lastWrittenByte(file: Buffer): number {

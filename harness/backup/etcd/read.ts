@@ -3,7 +3,6 @@ import { crc32c } from "../checksums.ts";
 import { check, Inspector, type FolderView } from "../folder-view.ts";
 import {
   comparePositions,
-  isDamaged,
   splitLogAtGaps,
   max,
   type Position,
@@ -13,15 +12,9 @@ import {
 import { ignoresSnapFiles, readBackend } from "./backend.ts";
 import { readMessage } from "./protobuf.ts";
 import { numberedFiles, readWal, type ReplayedWal } from "./wal.ts";
-import { etcdWaysOut, type EtcdFolder } from "./ways-out.ts";
 
 /** Reads an etcd data folder. Damage is listed in the report's findings instead of being thrown. */
 export function readEtcd(view: FolderView): StoreReport {
-  const folder = readFolder(view);
-  return { ...folder.report, waysOut: isDamaged(folder.report) ? etcdWaysOut(folder) : [] };
-}
-
-function readFolder(view: FolderView): EtcdFolder {
   const folder = new Inspector(view);
   const memberPrefix = view.files.some(({ name }) => name.startsWith("member/")) ? "member/" : "";
   const wal = readWal(folder, `${memberPrefix}wal/`);
@@ -46,7 +39,7 @@ function readFolder(view: FolderView): EtcdFolder {
     folder.report("damage", null, `${gapText}, and no usable snapshot covers them; etcd does not start`);
   }
 
-  const { backend, isDbWhole } = readDatabase(folder, memberPrefix);
+  const backend = readDatabase(folder, memberPrefix);
   const appliedIndex = backend?.appliedIndex ?? null;
   if (appliedIndex !== null) {
     const snapshotIndex = startIndexOf(backend, snapshots, wal);
@@ -60,9 +53,8 @@ function readFolder(view: FolderView): EtcdFolder {
     if (name.endsWith(".snap.broken")) folder.report("note", name, "etcd found this file corrupt and set it aside");
   }
 
-  const report: StoreReport = {
+  return {
     ...log,
-    waysOut: [],
     folder: view.path,
     store: "etcd",
     identity: { clusterId: wal.clusterId, memberId: wal.memberId, address: null },
@@ -76,10 +68,6 @@ function readFolder(view: FolderView): EtcdFolder {
     unchecked: folder.unchecked,
     digests: new Map(),
   };
-  const without = (names: readonly string[]): EtcdFolder =>
-    readFolder({ ...view, files: view.files.filter(({ name }) => !names.includes(name)) });
-
-  return { view, report, wal, memberPrefix, isWalWhole, isDbWhole, without };
 }
 
 /** The index of the snapshot from which etcd starts. */
@@ -98,21 +86,15 @@ function readUsableSnapshots(snapFiles: Inspector, memberPrefix: string, wal: Re
   });
 }
 
-function readDatabase(
-  folder: Inspector,
-  memberPrefix: string,
-): { backend: StoreReport["backend"]; isDbWhole: boolean } {
+function readDatabase(folder: Inspector, memberPrefix: string): StoreReport["backend"] {
   const dbPath = `${memberPrefix}snap/db`;
   const dbFile = folder.file(dbPath);
   if (dbFile === undefined) {
     folder.report("damage", dbPath, "is missing, so etcd has only the keys in the WAL");
-    return { backend: null, isDbWhole: true };
+    return null;
   }
 
-  const findingsBeforeDb = folder.findings.length;
-  const backend = readBackend(folder, dbFile);
-  const isDbWhole = folder.findings.slice(findingsBeforeDb).every(({ kind }) => kind !== "damage");
-  return { backend, isDbWhole };
+  return readBackend(folder, dbFile);
 }
 
 interface Progress {

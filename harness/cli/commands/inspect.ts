@@ -19,7 +19,7 @@ export function addInspectCommand(program: Command, { exitWith, terminal }: Comm
     .summary("check a backup, or find the freshest data folder")
     .description(
       "Given a backup of etcd or of `microk8s dbctl`, looks for damage and says what it holds. With --max-age or --restore, a folder stands for its newest backup. Prints no name or value of a key.\n\n" +
-        "Given data folders of dqlite (MicroK8s) or etcd, shows each one's last Raft log entry, any damage with the ways out, and how many log entries you would lose at most if you recovered from that folder. " +
+        "Given data folders of dqlite (MicroK8s) or etcd, shows each one's last Raft log entry, any damage, and how many log entries you would lose at most if you recovered from that folder. " +
         "Stop the members first, or pass copies of the folders. Opens files for reading only, and takes no lock.",
     )
     .argument("<path...>", "a snapshot, also in gzip, zip or tar; or data folders (dqlite: the one with metadata1)")

@@ -21,7 +21,7 @@ export default defineCases(
     "no-backup": {
       ...SHORT_CONTROL,
       title: "after a power cut, etcd rejects its database, and there is no backup",
-      proves: "that the way out which `inspect` prints brings Kubernetes back, and loses only what the database lacks",
+      proves: "that a restore of the stale database brings Kubernetes back, and loses only what the database lacks",
       fault: powerCut({ staleDatabase: true }),
       runbook: "no-backup.md",
       objectives: { rpo: "5m" },

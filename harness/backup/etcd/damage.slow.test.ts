@@ -1,4 +1,4 @@
-/** Runs every script that `inspect` prints for a damaged folder, starts etcd on the result, and counts the keys. */
+/** Damages data directories that real etcd has written, and checks that `inspect` reports the damage. */
 import {
   cpSync,
   globSync,
@@ -11,15 +11,14 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
-import { followWayOut, printedWaysOut } from "../../../fixtures/inspect/command.ts";
+import { runInspect } from "../../../fixtures/inspect/command.ts";
 import { putKeys, startLoneEtcd } from "../../../fixtures/live/lone-etcd.ts";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
-import type { EtcdRepair } from "../way-out.ts";
 import { ENTRY_RECORD, readWalFile } from "./wal-frame.ts";
 
-const root = mkdtempSync(join(tmpdir(), "drillbook-ways-out-"));
+const root = mkdtempSync(join(tmpdir(), "drillbook-etcd-damage-"));
 afterAll(() => rmSync(root, { recursive: true }));
 
 const KEYS = Array.from({ length: 70 }, (_, index) => `key-${index}`.padEnd(index, "."));
@@ -31,82 +30,32 @@ type Damage = (folder: string) => void;
 interface Incident {
   readonly title: string;
   readonly damage: readonly Damage[];
-  /** The ways out that follow the first. */
-  readonly fallbacks: readonly EtcdRepair[];
 }
 
-/** Incidents by their best way out. The type demands at least one for each repair. */
-const INCIDENTS: Readonly<Record<EtcdRepair, readonly [Incident, ...Incident[]]>> = {
-  "start-unchanged": [
-    { title: "wrong padding in the WAL", damage: [purgeFirstWal, changePadding], fallbacks: ["restore-database"] },
-  ],
-  "remove-old-wal": [
-    { title: "a wrong byte in an old WAL file", damage: [corruptFirstWal], fallbacks: ["restore-database"] },
-  ],
-  "replay-log": [
-    {
-      title: "a stale database and a purged WAL",
-      damage: [useStaleDb, purgeFirstWal],
-      fallbacks: ["restore-database"],
-    },
-    {
-      title: "a stale database and a corrupt old WAL file",
-      damage: [useStaleDb, corruptFirstWal],
-      fallbacks: ["restore-database"],
-    },
-    {
-      title: "a database older than every .snap file",
-      damage: [useStaleDb, purgeSnapFiles],
-      fallbacks: ["rebuild-database", "restore-database"],
-    },
-  ],
-  "rebuild-database": [
-    { title: "an empty database", damage: [truncate(DB, 0)], fallbacks: [] },
-    { title: "a truncated database behind a link", damage: [truncate(DB, 16_384), linkSnapFolder], fallbacks: [] },
-  ],
-  "restore-database": [
-    { title: "an empty WAL", damage: [truncate("member/wal/*.wal", 0)], fallbacks: [] },
-    {
-      title: "a stale database that nothing reaches back to",
-      damage: [useStaleDb, purgeFirstWal, purgeSnapFiles],
-      fallbacks: [],
-    },
-  ],
-};
-
-const CASES = Object.entries(INCIDENTS).flatMap(([best, incidents]) =>
-  incidents.map((incident) => ({ ...incident, best })),
-);
+const INCIDENTS: readonly Incident[] = [
+  { title: "wrong padding in the WAL", damage: [purgeFirstWal, changePadding] },
+  { title: "a wrong byte in an old WAL file", damage: [corruptFirstWal] },
+  { title: "a stale database and a purged WAL", damage: [useStaleDb, purgeFirstWal] },
+  { title: "a stale database and a corrupt old WAL file", damage: [useStaleDb, corruptFirstWal] },
+  { title: "a database older than every .snap file", damage: [useStaleDb, purgeSnapFiles] },
+  { title: "an empty database", damage: [truncate(DB, 0)] },
+  { title: "a truncated database behind a symlink", damage: [truncate(DB, 16_384), linkSnapFolder] },
+  { title: "an empty WAL", damage: [truncate("member/wal/*.wal", 0)] },
+  { title: "a stale database that nothing reaches back to", damage: [useStaleDb, purgeFirstWal, purgeSnapFiles] },
+];
 
 describe.for(["3.5.21", "3.6.14", "3.7.3"])("etcd %s", (version) => {
   let original: Promise<string> | undefined;
 
-  test.for(CASES)("keeps the keys that each way out promises after $title", async (incident, context) => {
+  test.for(INCIDENTS)("reports damage for $title", async (incident, context) => {
     const program = (await programsOrSkip(context, `etcd@${version}`))[`etcd-${version}`] ?? "";
     original ??= writeFolder(program);
     const folder = damagedCopy(await original, incident.damage);
 
-    const waysOut = await printedWaysOut(folder);
-    const withheld = version === "3.7.3" ? ["replay-log", "rebuild-database"] : [];
-    const expectedNames = [incident.best, ...incident.fallbacks].filter((name) => !withheld.includes(name));
-    expect(waysOut.map(({ repairs }) => repairs[0]?.name)).toEqual(expectedNames);
+    const { code, out } = await runInspect(folder, ".");
 
-    const env = {
-      PATH: `${dirname(program)}:${process.env["PATH"]}`,
-      MEMBER_NAME: "default",
-      PEER_URL: "http://localhost:2380",
-    };
-    for (const { lostEntries, repairs, script } of waysOut) {
-      const isRestore = repairs[0]?.name === "restore-database";
-      const expectedKeys = isRestore && incident.damage.includes(useStaleDb) ? KEYS_IN_STALE_DB : KEYS.length;
-
-      const copy = await followWayOut(script, folder, env);
-      expect(await countKeys(program, isRestore ? `${folder}.restored` : folder)).toBe(expectedKeys);
-      expect(Number(lostEntries)).toBe(KEYS.length - expectedKeys);
-
-      rmSync(folder, { recursive: true });
-      renameSync(copy, folder);
-    }
+    expect(out).toContain("DAMAGE");
+    expect(code).toBe(1);
   });
 });
 
@@ -141,15 +90,6 @@ function damagedCopy(original: string, damage: readonly Damage[]): string {
   cpSync(original, folder, { recursive: true, filter: (path) => !path.endsWith(".tmp") });
   for (const apply of damage) apply(folder);
   return folder;
-}
-
-async function countKeys(program: string, folder: string): Promise<number> {
-  await using etcd = startLoneEtcd(program, folder);
-  expect(await etcd.isUp, etcd.output().slice(-2000)).toBe(true);
-
-  await etcd.ctl("put", "accepts-writes", "yes");
-  const reply = await etcd.ctl("get", "key-", "--prefix", "-w=json");
-  return (JSON.parse(reply) as { count: number }).count;
 }
 
 function pathsOf(folder: string, pattern: string): string[] {
