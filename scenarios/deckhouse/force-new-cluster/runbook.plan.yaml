@@ -10,7 +10,7 @@ steps:
 reviewed:
   "Deckhouse: etcd has lost its quorum": 8acfa0 e90aec
   1. Confirm that the quorum is lost: 5ed2b1 b9705d 75544d
-  2. Stop etcd and the API server on the other masters: bd1928 60bbd7 c5ea6d 75544d
+  2. Stop etcd and the API server on the other masters: bd1928 1481be c5ea6d 75544d
   3. Start the survivor as a new cluster: a625fc 1dadb6 b9705d 75544d
   4. Remove the flag: 3a3d21 023972 b9705d 75544d
   5. Check the API: 27a5cc b9705d 75544d

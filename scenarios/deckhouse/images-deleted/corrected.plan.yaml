@@ -7,7 +7,7 @@ steps:
   - { block: AUTH, on: leader, timeout: 3m }
   - { block: systemctl restart kubelet, on: leader }
 reviewed:
-  "Deckhouse: the kubelet cannot pull the control plane's images (corrected)": 7196ae af7f2f
+  "Deckhouse: the kubelet cannot pull the control plane's images (adapted to our model)": e5f4e4 4840b7
   1. Get the registry's login: 59ce71 ec81f7 7f97ac 75544d
   2. Confirm that the images are gone: 2b3284 7f97ac 75544d
   3. Pull the images that the manifests name, and the sandbox image: 13b53c 7f97ac 75544d

@@ -4,8 +4,9 @@ import { deckhouse } from "../platform.ts";
 import { withPrivateRegistry } from "./registry.ts";
 
 export default defineDrill({
-  title: "the only master loses all its images, and the registry asks for a login",
-  proves: "that etcd and the API return only if the sandbox image is pulled too, with every acknowledged write",
+  title:
+    "the only master loses all its images, and the registry asks for a login (our model also loses the sandbox image, unlike Deckhouse)",
+  proves: "that etcd and the API return with every acknowledged write once their images are back",
   cluster: withPrivateRegistry(deckhouse({ controlPlanes: 1 })),
   fault: commands({
     targets: "all",
@@ -26,8 +27,9 @@ journalctl --unit=kubelet --output=cat | grep -q 'no basic auth credentials'`,
   expected: {
     kind: "failed",
     findings: ["converged", "every-member-writes"],
-    reason: "No manifest names the sandbox image, so the runbook does not pull it, and no pod can start.",
-    docsHeading: "The sandbox image is in no manifest",
+    reason:
+      "No pod can start, because our model lacks the sandbox image. Deckhouse itself imports it from a local file, so this is not a finding about Deckhouse.",
+    docsHeading: "Withdrawn: the sandbox image is missing only in our model",
     corrected: { runbook: "corrected.md" },
   },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-images" } },
