@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { configDefaults, defineConfig, type TestProjectInlineConfiguration, type ViteUserConfig } from "vitest/config";
 import { machinePool, skipFilesWithoutMachines } from "./fixtures/live/machine-pool.ts";
 import { drills } from "./harness/vitest.ts";
+import { PUBLIC_MODULES } from "./scripts/build/public-modules.ts";
 
 const filesOf = (suffix: string): string => `{harness,scenarios,fixtures,scripts}/**/*.${suffix}.test.ts`;
 
@@ -43,7 +44,10 @@ const config: ViteUserConfig = defineConfig({
       {
         // Vite, not the CLI's hook, resolves the imports of a drill that a test writes to a temporary folder.
         resolve: {
-          alias: [{ find: /^drillbook$/, replacement: fileURLToPath(new URL("harness/index.ts", import.meta.url)) }],
+          alias: PUBLIC_MODULES.map(({ file, specifier }) => ({
+            find: new RegExp(`^${specifier}$`),
+            replacement: fileURLToPath(new URL(file, import.meta.url)),
+          })),
         },
         test: {
           name: "unit",

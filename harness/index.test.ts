@@ -3,8 +3,6 @@ import {
   commands,
   crashLoop,
   defineDrill,
-  defineFault,
-  definePlatform,
   etcd,
   fillDisk,
   kill,
@@ -18,6 +16,7 @@ import {
   type Fault,
   type Platform,
 } from "./index.ts";
+import { defineFault, definePlatform } from "./extend.ts";
 
 const WORKER = { nodes: ["worker-0"] };
 const SOUND = { title: "t", cluster: etcd(), fault: loseMajority({ survivor: "leader" }) };

@@ -1,6 +1,6 @@
 /**
- * The package's public API, which public-api.txt lists. Scenarios, ours and yours, import nothing else. Node does not
- * check types at run time, so drills, platforms and faults validate their options.
+ * `drillbook`: what a drill.ts uses. extend.ts has the rest of the public API, and public-api.txt lists both. Node does
+ * not check types at run time, so drills, platforms and faults validate their options.
  */
 import type * as fromCode from "./from-code.ts";
 
@@ -59,48 +59,10 @@ export {
 } from "./store/index.ts";
 export type { MemberStatus } from "./ledger/index.ts";
 
-// Your own platform
-export {
-  commandFromFile,
-  definePlatform,
-  findService,
-  kubeconfig,
-  loadSite,
-  makeAuthority,
-  parseKubeconfig,
-  parseOptions,
-} from "./api.ts";
-export type {
-  Access,
-  Authority,
-  CertificateSubject,
-  Credentials,
-  JoinToken,
-  Machine,
-  KeyPair,
-  Member,
-  Platform,
-  SecondCluster,
-  SetupContext,
-  Site,
-  SiteHost,
-  SiteService,
-} from "./api.ts";
-
-// Your own fault
+// For a drill's own functions, such as its checks and roles
+export type { Machine, Platform } from "./api.ts";
 export { waitUntil } from "./core/index.ts";
-export { defineFault } from "./fault/define-fault.ts";
-export type { ChosenTargets, Fault, FaultContext, Probe, SingleTarget } from "./fault/fault.ts";
-export {
-  eventually,
-  onEveryNode,
-  othersAcknowledgeNoWrite,
-  probeDockerEmpty,
-  processesGone,
-  refusesConnections,
-} from "./fault/probes.ts";
-export { injectionError, killAll, memberIdOf, readLog, removeMember, signalAll, waitForExit } from "./fault/steps.ts";
-export { chooseTarget, chooseTargets } from "./fault/targets.ts";
+export type { Fault, SingleTarget } from "./fault/fault.ts";
 export type { ClusterNode } from "./store/index.ts";
 
 // Running drills

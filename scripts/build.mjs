@@ -8,6 +8,7 @@ import { execa } from "execa";
 import { build } from "rolldown";
 import { dts } from "rolldown-plugin-dts";
 import { billOfMaterials, licenceNotices, packagesOf } from "./build/bundled-packages.ts";
+import { PUBLIC_MODULES } from "./build/public-modules.ts";
 
 const root = dirname(import.meta.dirname);
 const dist = resolve(root, process.argv[2] ?? "dist");
@@ -15,8 +16,7 @@ const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
 
 /** Entry points that are loaded by path. Shared code goes to dist/chunks. */
 const ENTRY_POINTS = [
-  "harness/index.ts",
-  "harness/vitest.ts",
+  ...PUBLIC_MODULES.map(({ file }) => file),
   "harness/cli/main.ts",
   "harness/run-as-test.ts",
   "harness/runner/load/catalogue.ts",
@@ -132,7 +132,7 @@ function addLaunchers() {
 function addNodeChecks(chunks) {
   const check = readFileSync(join(root, "scripts/build/require-node.js"), "utf8");
 
-  for (const name of ["index", "vitest"]) {
+  for (const { name } of PUBLIC_MODULES) {
     const { exports } = chunks.find(({ fileName }) => fileName === `harness/${name}.js`);
     const reexport = `export const { ${exports.join(", ")} } = await import("./${name}.js");\n`;
     writeFileSync(join(dist, `harness/${name}.checked.js`), check + reexport);
@@ -146,7 +146,7 @@ async function bundleTypes() {
 
   const bundle = await build({
     cwd: root,
-    input: { index: join(declarationsDir, "harness/index.d.ts"), vitest: join(declarationsDir, "harness/vitest.d.ts") },
+    input: Object.fromEntries(PUBLIC_MODULES.map(({ name }) => [name, join(declarationsDir, `harness/${name}.d.ts`)])),
     // No public type uses the Kubernetes client, undici or zx, whose declarations would require @types/node.
     external: [/^node:/, "@kubernetes/client-node", "undici", "zx/core"],
     treeshake: { moduleSideEffects: false },
@@ -211,7 +211,7 @@ function writeManifest() {
     import: `./harness/${file}.checked.js`,
     default: `./harness/${file}.js`,
   });
-  const exports = { ".": entryOf("index"), "./vitest": entryOf("vitest") };
+  const exports = Object.fromEntries(PUBLIC_MODULES.map((entry) => [entry.subpath, entryOf(entry.name)]));
 
   writeJson("package.json", {
     name,

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { execa } from "execa";
 import { expect, test } from "vitest";
+import * as extend from "../harness/extend.ts";
 import * as api from "../harness/index.ts";
 import { GENERATED_PAGES, render } from "./generate-docs.ts";
 import { deadLinks } from "./generate-docs/links.ts";
@@ -15,9 +16,9 @@ test.for(Object.entries(GENERATED_PAGES))("keeps %s up to date (npm run generate
 });
 
 test("lists every export in the API reference", () => {
-  expect(Object.keys(api).filter((name) => !RegExp(`^(function|const|class) ${name}\\b`, "m").test(API_PAGE))).toEqual(
-    [],
-  );
+  const names = Object.keys({ ...api, ...extend });
+
+  expect(names.filter((name) => !RegExp(`^(function|const|class) ${name}\\b`, "m").test(API_PAGE))).toEqual([]);
 });
 
 test("defines every type that the API reference uses", async () => {

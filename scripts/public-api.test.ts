@@ -5,6 +5,7 @@ import { build } from "rolldown";
 import { dts } from "rolldown-plugin-dts";
 import { parseSync } from "rolldown/utils";
 import { expect, test } from "vitest";
+import { PUBLIC_MODULES } from "./build/public-modules.ts";
 import { emitDeclarations } from "./generate-docs/api.ts";
 
 const ROOT = join(import.meta.dirname, "..");
@@ -31,27 +32,22 @@ async function reachableTypes(input: string[]): Promise<string> {
 }
 
 test("lists every public name in harness/public-api.txt (update: npx vitest run public-api -u)", async () => {
-  const lines = [
-    "# drillbook",
-    ...exportsOf("harness/index.ts"),
-    "",
-    "# drillbook/vitest",
-    ...exportsOf("harness/vitest.ts"),
-    "",
-  ];
+  const lines = PUBLIC_MODULES.flatMap(({ file, specifier }) => [`# ${specifier}`, ...exportsOf(file), ""]);
 
   await expect(lines.join("\n")).toMatchFileSnapshot("../harness/public-api.txt");
 });
 
 test("gives the built-in platforms only public names", () => {
-  expect(exportsOf("harness/index.ts")).toEqual(expect.arrayContaining(exportsOf("harness/api.ts")));
+  const publicNames = PUBLIC_MODULES.flatMap(({ file }) => exportsOf(file));
+
+  expect(publicNames).toEqual(expect.arrayContaining(exportsOf("harness/api.ts")));
 });
 
 test("has no public type that leads to the ledger's recorder", async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-types-"));
   const harness = await emitDeclarations(folder.path);
 
-  const publicTypes = await reachableTypes([join(harness, "index.d.ts"), join(harness, "vitest.d.ts")]);
+  const publicTypes = await reachableTypes(PUBLIC_MODULES.map(({ name }) => join(harness, `${name}.d.ts`)));
   const internalTypes = await reachableTypes([join(harness, "fault/arm-fault.d.ts")]);
 
   expect(internalTypes).toContain("interface Recorder");

@@ -48,6 +48,7 @@ test("writes the tutorial's drill and plan with init, and confirms the plan with
 test.for([
   ["objectives:", "objective:", "Did you mean objectives?"],
   ["loseMajority }", "loseMajorty as loseMajority }", "Did you mean loseMajority?"],
+  ["loseMajority }", "loseMajority, defineFault }", 'import defineFault from "drillbook/extend" instead'],
   ["members: 3", 'flags: ["--election-timout=1500"]', "--election-timeout"],
 ] as const)("a mistake in place of %s is refused", async ([right, wrong, hint], { onTestFinished }) => {
   writeFileSync(drillFile, drill.replace(right, wrong));

@@ -4,10 +4,12 @@ import { startTestCluster } from "../../fixtures/live/etcd-cluster.ts";
 import { platformProgramsOrSkip, programsOrSkip } from "../../fixtures/live/programs.ts";
 import { runProject, writeRepository } from "../../fixtures/sites/run-project.ts";
 import { writeFiles } from "../../fixtures/sites/write-files.ts";
-import { definePlatform, etcd, loadSite } from "../index.ts";
+import { etcd } from "../index.ts";
+import { definePlatform, loadSite } from "../extend.ts";
 
 function drillWith(fields: string): string {
-  return `import { defineDrill, definePlatform, etcd, kill, loadSite, playbook, script } from "drillbook";
+  return `import { defineDrill, etcd, kill, playbook, script } from "drillbook";
+import { definePlatform, loadSite } from "drillbook/extend";
     export default defineDrill({
       title: "own",
       cluster: definePlatform({ ...etcd({ members: 1 }), site: loadSite("../../site", import.meta.dirname) }),

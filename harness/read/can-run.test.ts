@@ -21,7 +21,8 @@ function write(files: Readonly<Record<string, string>>): void {
 }
 
 function drillOf(cluster: string, runbook: string, more = ""): string {
-  return `import { defineDrill, definePlatform, etcd, kind, loseData, microk8s, playbook, rke, script } from "drillbook";
+  return `import { defineDrill, etcd, kind, loseData, microk8s, playbook, rke, script } from "drillbook";
+import { definePlatform } from "drillbook/extend";
 export default defineDrill({ title: "t", cluster: ${cluster}, fault: loseData({ targets: "all" }), runbook: ${runbook}, ${more} });`;
 }
 

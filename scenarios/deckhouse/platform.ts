@@ -1,5 +1,6 @@
 /** Deckhouse's control plane has kubeadm's layout. Its own controllers do not run (docs/reference/platforms.md). */
-import { definePlatform, kind, type KindOptions, type Platform } from "drillbook";
+import { kind, type KindOptions, type Platform } from "drillbook";
+import { definePlatform } from "drillbook/extend";
 
 export function deckhouse(options: KindOptions): Platform {
   const base = kind({ workers: 0, ...options });

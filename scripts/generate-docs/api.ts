@@ -3,6 +3,7 @@ import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
+import { PUBLIC_MODULES } from "../build/public-modules.ts";
 import { reachableDeclarations } from "./declarations.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
@@ -25,7 +26,7 @@ const SECTIONS = {
 export async function emitDeclarations(folder: string): Promise<string> {
   const flags =
     "--ignoreConfig --declaration --stripInternal --emitDeclarationOnly --noCheck --strict --module nodenext --types node";
-  const files = ["--rootDir", ".", "--outDir", folder, "harness/index.ts", "harness/vitest.ts"];
+  const files = ["--rootDir", ".", "--outDir", folder, ...PUBLIC_MODULES.map(({ file }) => file)];
   await execa(join(ROOT, "node_modules/.bin/tsc"), [...flags.split(" "), ...files], { cwd: ROOT });
 
   return join(folder, "harness");
@@ -34,7 +35,8 @@ export async function emitDeclarations(folder: string): Promise<string> {
 export async function apiPage(): Promise<string[]> {
   using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-api-"));
   const harness = await emitDeclarations(folder.path);
-  const all = reachableDeclarations(folder.path, [join(harness, "index.d.ts"), join(harness, "vitest.d.ts")]);
+  const publicDeclarations = PUBLIC_MODULES.map(({ name }) => join(harness, `${name}.d.ts`));
+  const all = reachableDeclarations(folder.path, publicDeclarations);
 
   const bySection = Object.groupBy(
     all,
@@ -43,7 +45,8 @@ export async function apiPage(): Promise<string[]> {
 
   return [
     "# API",
-    "This page has every export of `drillbook`, and every type that they use. Not all of those types are exported. `drills` is in `drillbook/vitest`, and `z` is [Zod](https://zod.dev). Start with [Write a drill](../how-to/write-a-drill.md).",
+    "This page has every export of the package, and every type that they use. Not all of those types are exported. `z` is [Zod](https://zod.dev).",
+    "Import from `drillbook` to [write a drill](../how-to/write-a-drill.md). The functions for [your own platform](../how-to/add-a-platform.md) or [fault](../how-to/add-a-fault.md), such as `definePlatform`, `defineFault` and the probes, are in `drillbook/extend`. `drills` is in `drillbook/vitest`.",
     ...Object.keys(SECTIONS).map((title) => {
       const texts = bySection[title]?.map(({ text }) => text) ?? [];
       return `## ${title}\n\n\`\`\`ts\n${texts.join("\n\n")}\n\`\`\``;

@@ -119,7 +119,7 @@ export function importProblem(rootDir: string, fromFile: string, specifier: stri
       : "Only `init` and `read` may import the drafter: what `run` follows is never guessed.";
   }
   if (fromFolder === toFolder) return undefined;
-  if (fromFolder === "scenarios") return 'A scenario imports only "drillbook", as a user does.';
+  if (fromFolder === "scenarios") return 'A scenario imports only "drillbook" and "drillbook/extend", as a user does.';
   if (fromFolder === "platforms") {
     return toSegments.join("/") === "harness/api.ts"
       ? undefined

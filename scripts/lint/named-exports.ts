@@ -1,5 +1,6 @@
 /** The lint rule `boundaries/named-exports`. With `export *`, a helper becomes public without anybody deciding so. */
 import { relative } from "node:path";
+import { PUBLIC_MODULES } from "../build/public-modules.ts";
 
 export interface RuleContext {
   readonly cwd: string;
@@ -7,7 +8,7 @@ export interface RuleContext {
   report(problem: { readonly message: string; readonly node: object }): void;
 }
 
-const PUBLIC_FILES = new Set(["harness/index.ts", "harness/api.ts", "harness/vitest.ts"]);
+const PUBLIC_FILES = new Set([...PUBLIC_MODULES.map(({ file }) => file), "harness/api.ts"]);
 
 export const namedExports = {
   create(context: RuleContext): Readonly<Record<string, (node: object) => void>> {

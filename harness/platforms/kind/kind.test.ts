@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { writeFiles } from "../../../fixtures/sites/write-files.ts";
 import { pinnedVersions, workerNamesOf, type Platform } from "../../cluster/index.ts";
-import { kind, loadSite } from "../../index.ts";
+import { kind } from "../../index.ts";
+import { loadSite } from "../../extend.ts";
 
 const HOSTS = `hosts:
   cp-a: { address: 192.0.2.1, aliases: [cp-a.example.com] }

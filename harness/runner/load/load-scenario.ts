@@ -8,7 +8,7 @@ import type { ControlKind } from "../../ledger/index.ts";
 import { defaultPlanPath, formOf } from "../../runbook/index.ts";
 import { MultipleCasesError, scenarioOf, shortenPath, type CatalogueEntry } from "./catalogue.ts";
 import { scenarioProblems } from "./scenario-problems.ts";
-import { importUserModule, PUBLIC_API_URL } from "./user-module.ts";
+import { importUserModule, PUBLIC_API_URLS } from "./user-module.ts";
 
 /**
  * Imports a scenario (the drill.ts in a drill's folder) and returns its drills in declaration order.
@@ -39,10 +39,17 @@ function placeOfError(error: unknown, file: string): string {
 
 async function describeImportError(error: unknown): Promise<string> {
   // Node names the missing export only in its message.
-  const missingExport = /'drillbook' does not provide an export named '(.+)'/.exec(messageOf(error))?.[1];
+  const missingExport = /'drillbook(?:\/extend)?' does not provide an export named '(.+)'/.exec(messageOf(error))?.[1];
   if (missingExport === undefined) return messageOf(error);
 
-  const publicNames = Object.keys((await import(PUBLIC_API_URL)) as object);
+  const publicNames: string[] = [];
+  for (const [specifier, url] of PUBLIC_API_URLS) {
+    const names = Object.keys((await import(url)) as object);
+    if (names.includes(missingExport)) return `import ${missingExport} from "${specifier}" instead.`;
+
+    publicNames.push(...names);
+  }
+
   return unknownName("import", missingExport, publicNames);
 }
 

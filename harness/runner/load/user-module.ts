@@ -4,10 +4,14 @@ import { registerHooks, stripTypeScriptTypes, type ModuleHooks } from "node:modu
 import { pathToFileURL } from "node:url";
 import { SCENARIOS_DIR } from "./catalogue.ts";
 
-export const PUBLIC_API_URL: string = new URL(
-  import.meta.url.endsWith(".ts") ? "../../index.ts" : "../../index.js",
-  import.meta.url,
-).href;
+const EXTENSION = import.meta.url.endsWith(".ts") ? "ts" : "js";
+
+/** The modules of this installation that a drill can import, by specifier. */
+export const PUBLIC_API_URLS: ReadonlyMap<string, string> = new Map([
+  ["drillbook", new URL(`../../index.${EXTENSION}`, import.meta.url).href],
+  ["drillbook/extend", new URL(`../../extend.${EXTENSION}`, import.meta.url).href],
+]);
+
 let registeredHooks: ModuleHooks | undefined;
 
 /** Resolves "drillbook" to this installation, and loads .ts files as ES modules even in a CommonJS project. */
@@ -24,7 +28,7 @@ export async function importUserModule(file: string): Promise<{ readonly default
 function registerUserHooks(packagedFile: string | undefined): ModuleHooks {
   return registerHooks({
     resolve: (specifier, context, nextResolve) => {
-      const resolution = nextResolve(specifier === "drillbook" ? PUBLIC_API_URL : specifier, context);
+      const resolution = nextResolve(PUBLIC_API_URLS.get(specifier) ?? specifier, context);
       return resolution.url.endsWith(".ts") ? { ...resolution, format: "module-typescript" } : resolution;
     },
     load: (url, context, nextLoad) => {

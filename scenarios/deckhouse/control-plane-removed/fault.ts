@@ -1,4 +1,5 @@
 /** Shrinks a control plane to one node in the order that Deckhouse documents: labels, then static pods, then etcd members. */
+import { survivorAndReplacements, type Fault } from "drillbook";
 import {
   chooseTarget,
   chooseTargets,
@@ -9,10 +10,8 @@ import {
   othersAcknowledgeNoWrite,
   processesGone,
   removeMember,
-  survivorAndReplacements,
   waitForExit,
-  type Fault,
-} from "drillbook";
+} from "drillbook/extend";
 
 const CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane";
 

@@ -1,5 +1,6 @@
 /** A password-protected image registry, like Deckhouse's. The first master pulls its images from here. */
-import type { Platform, SetupContext } from "drillbook";
+import type { Platform } from "drillbook";
+import type { SetupContext } from "drillbook/extend";
 
 /** The CNCF's registry server. */
 const IMAGE = "registry:2";

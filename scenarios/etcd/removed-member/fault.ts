@@ -1,4 +1,5 @@
 /** Simulates an operator who removes a hung member, believing it dead. The member then resumes. */
+import type { Fault, SingleTarget } from "drillbook";
 import {
   chooseTarget,
   defineFault,
@@ -7,9 +8,7 @@ import {
   removeMember,
   signalAll,
   waitForExit,
-  type Fault,
-  type SingleTarget,
-} from "drillbook";
+} from "drillbook/extend";
 
 const STATUS_TIMEOUT_MS = 1000;
 

@@ -1,5 +1,6 @@
 /** Kills etcd members at an instant when their latest writes are only in the WAL. */
-import { injectionError, killAll, signalAll, waitUntil, type ClusterNode, type FaultContext } from "drillbook";
+import { waitUntil, type ClusterNode } from "drillbook";
+import { injectionError, killAll, signalAll, type FaultContext } from "drillbook/extend";
 
 /**
  * How many acknowledged puts must be missing from every database file. The workload overwrites about half its keys

@@ -3,6 +3,7 @@
  * (etcd-io/etcd#13466).
  */
 import { dirname } from "node:path";
+import { waitUntil, type ClusterNode, type Fault } from "drillbook";
 import {
   defineFault,
   eventually,
@@ -13,13 +14,10 @@ import {
   refusesConnections,
   removeMember,
   waitForExit,
-  waitUntil,
   type ChosenTargets,
-  type ClusterNode,
-  type Fault,
   type FaultContext,
   type Probe,
-} from "drillbook";
+} from "drillbook/extend";
 import { databaseFileOf, killBetweenCommits } from "./between-commits.ts";
 
 export interface RemovedThenRestartedOptions {

@@ -1,3 +1,4 @@
+import { waitUntil, type Fault } from "drillbook";
 import {
   chooseTargets,
   defineFault,
@@ -5,9 +6,7 @@ import {
   killAll,
   othersAcknowledgeNoWrite,
   processesGone,
-  waitUntil,
-  type Fault,
-} from "drillbook";
+} from "drillbook/extend";
 
 const MISSED_WRITES = 40;
 const WRITES_TIMEOUT_MS = 60_000;

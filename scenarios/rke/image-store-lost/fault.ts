@@ -1,4 +1,5 @@
-import { defineFault, killAll, onEveryNode, probeDockerEmpty, refusesConnections, type Fault } from "drillbook";
+import type { Fault } from "drillbook";
+import { defineFault, killAll, onEveryNode, probeDockerEmpty, refusesConnections } from "drillbook/extend";
 
 /** A host cleanup on the wrong node (https://github.com/rancher/docs/issues/75). Data and certificates stay. */
 export const loseImageStore: Fault = defineFault({
