@@ -4,14 +4,10 @@ import { alertRule } from "../measure/index.ts";
 import { nodeInfosOf, repeatInBackground, withWorkers } from "../observe/context.ts";
 import { followRunbook, stepsOf, type Runbook } from "../runbook/index.ts";
 import type { RoleBinding } from "../store/index.ts";
-import type { CopyWatcher } from "./copies.ts";
 import { bindRecoveryRoles, selectCluster } from "./bind-roles.ts";
 import { markExpectedStop } from "./expected-stops.ts";
 import { needsRunbook, type Restartable } from "./own-restarts.ts";
 import { awaitEntry, enterPhase, type Context } from "./stage.ts";
-
-/** With `--interrupt`, the runbook stops after this unit, and starts again from the top. */
-export type Interruption = CopyWatcher & { readonly afterUnit: number };
 
 /**
  * Waits until the outage is detected, picks a node for each runbook role (e.g. `survivor`) and runs the runbook.
@@ -23,7 +19,6 @@ export async function runRecovery(
   runbook: Runbook,
   fault: Restartable,
   preparationRoles: readonly RoleBinding[],
-  interruption?: Interruption,
 ): Promise<AsyncDisposable | null> {
   enterPhase(ctx, "detection");
   if (!(await waitForAlert(ctx))) return null;
@@ -51,9 +46,7 @@ export async function runRecovery(
     changeLog: ctx.changeLog,
     leeway: ctx.leeway,
     run,
-    ...(interruption && { interruption }),
   });
-  await interruption?.record();
   return null;
 }
 

@@ -15,7 +15,6 @@ import { awaitRecovery } from "./await-recovery.ts";
 import { BackupSearch } from "./backups.ts";
 import { startClients, type Clients } from "./clients.ts";
 import { assertSteadyBeforeFault } from "./convergence.ts";
-import { watchCopies } from "./copies.ts";
 import type { Drill } from "./drill.ts";
 import { chooseLeader, injectFault, type InjectedFault } from "./inject.ts";
 import { LackWatch } from "./lacks.ts";
@@ -26,7 +25,7 @@ import { buildSpec, type SpecOptions } from "./spec.ts";
 import { validateCommands } from "./preflight.ts";
 import { prepare } from "./preparation.ts";
 import { endWatches, readBack } from "./read-back.ts";
-import { runRecovery, type Interruption } from "./recover.ts";
+import { runRecovery } from "./recover.ts";
 import { restartEveryMember } from "./rolling-restart.ts";
 import { enterPhase, type Context, type RunningDrill } from "./stage.ts";
 import { watchStandIns, type StandInWatch } from "./stand-ins.ts";
@@ -96,7 +95,7 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
   const clients = startClients(ctx, options);
 
   // 2. Take the backup.
-  const preparation = await takeBackup(ctx, options);
+  const preparation = await takeBackup(ctx);
   await lacks?.checkSteps();
   if (preparation === undefined) return;
 
@@ -182,18 +181,16 @@ interface Preparation {
   readonly roles: readonly RoleBinding[];
   readonly backups: BackupSearch;
   readonly standIns: StandInWatch;
-  readonly interruption: Interruption | undefined;
 }
 
 /** Undefined if a step has failed. That is in the ledger already, and no fault may follow. */
-async function takeBackup(ctx: RunningDrill, { interruptAfter }: RunPhasesOptions): Promise<Preparation | undefined> {
-  const interruption = interruptAfter === undefined ? undefined : { afterUnit: interruptAfter, ...watchCopies(ctx) };
+async function takeBackup(ctx: RunningDrill): Promise<Preparation | undefined> {
   const standIns = ctx.cleanup.use(watchStandIns(ctx, ctx.runbook));
   const backups = new BackupSearch(ctx);
 
   const roles = await prepare(ctx, backups);
   standIns.assertAllSupported();
-  return roles === null ? undefined : { roles, backups, standIns, interruption };
+  return roles === null ? undefined : { roles, backups, standIns };
 }
 
 /** Injects the fault at a random moment at which the cluster is under load. */
@@ -224,14 +221,14 @@ interface Recovery {
 async function recover(
   ctx: RunningDrill,
   fault: InjectedFault,
-  { interruption, roles, standIns }: Preparation,
+  { roles, standIns }: Preparation,
   { pauseAfterChecks }: RunPhasesOptions,
 ): Promise<Recovery> {
   const { cleanup, observers, run, runbook } = ctx;
   const startedAtMs = run.clock.nowMs();
   const course = cleanup.use(watchCourse(ctx));
 
-  const restartLoop = runbook && cleanup.use(await runRecovery(ctx, runbook, fault, roles, interruption));
+  const restartLoop = runbook && cleanup.use(await runRecovery(ctx, runbook, fault, roles));
   // A person may still follow the runbook again.
   if (pauseAfterChecks === undefined) observers.afterRunbook();
   standIns.assertAllSupported();

@@ -29,15 +29,10 @@ export interface SpecOptions {
   readonly runbookKind: RunbookKind;
   /** The user's k6 script, which runs during the drill. Default: none. */
   readonly load?: LoadScript | null;
-  /** Stops the runbook after this unit of steps, and follows it again. Default: no interruption. */
-  readonly interruptAfter?: number | undefined;
 }
 
 /** Returns the checks and thresholds by which a run of this drill is judged. */
-export function buildSpec(
-  drill: Drill,
-  { settings, control, runbookKind, load, interruptAfter }: SpecOptions,
-): DrillSpec {
+export function buildSpec(drill: Drill, { settings, control, runbookKind, load }: SpecOptions): DrillSpec {
   const { detection } = drill;
   const { site } = drill.platform;
   const takesSite = site !== undefined || hasFeature(drill.platform, "kubeadm");
@@ -56,7 +51,7 @@ export function buildSpec(
     standIns: drill.platform.standIns ?? [],
     ...siteSpecOf(drill),
     store: storeSpecOf(drill.platform),
-    checks: checksOf({ ...drillFactsOf(drill, control, settings, load?.spec ?? null), interruptAfter }),
+    checks: checksOf(drillFactsOf(drill, control, settings, load?.spec ?? null)),
     recoveryPoint: drill.recoveryPoint,
     electionTimeoutMs: electionTimeoutMsOf(drill.platform),
     objectives: { rtoMs: millisecondsOf(rto), rpoMs: rpo === null ? null : millisecondsOf(rpo) },

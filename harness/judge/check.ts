@@ -56,8 +56,6 @@ export interface DrillFacts {
   readonly objectsWithinMs?: number | undefined;
   /** The deadline for an open watch to deliver an acknowledged write. */
   readonly deliverWithinMs: number;
-  /** Set by `--interrupt`. */
-  readonly interruptAfter?: number | undefined;
   readonly triesUpgrade: boolean;
   readonly secondCluster: SpecOf<"second-cluster-unharmed"> | null;
   readonly load: Omit<SpecOf<"load-within-thresholds">, "id"> | null;

@@ -6,7 +6,6 @@ const LOST_DATA: readonly CheckId[] = [
   "application-data-kept",
   "acknowledged-writes-kept",
   "loss-within-objective",
-  "second-start-harmless",
   "read-back-complete",
   "objects-intact",
 ];

@@ -32,7 +32,6 @@ import {
   type RunbookResult,
   type StepResult,
 } from "./result.ts";
-import { interruptionOf } from "./second-start.ts";
 import { unsupportedFeaturesOf } from "./unsupported-features.ts";
 
 /**
@@ -65,9 +64,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
 
   const load = loadStatsPerPhase(ledger.entries, timeline);
   const downtime = measureDowntime(ledger);
-  const interruption = interruptionOf(evidence, findings, overallOutcome === "passed");
-  // The rules for causes expect each step once.
-  const explanation = interruption ? {} : explainFailure(evidence, findings);
+  const explanation = explainFailure(evidence, findings);
   const expected = asExpected(header.spec.expected, { findings, gapsOf, reasons, stop });
 
   return {
@@ -92,7 +89,6 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
     ...(blockedDestinations.length > 0 && { blockedDestinations }),
     ...(wasUnsteadyBeforeFault(evidence) && { wasUnsteadyBeforeFault: true }),
     ...explanation,
-    ...(interruption && { interruption }),
     ...personOf(outcomes, reasons),
     ...passedOverOf(evidence, withoutSteps !== undefined, explanation.troubles),
     ...(header.isRecording && { isRecording: true }),
@@ -123,7 +119,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
     roles: evidence.all("role").map(({ role, node, reason }) => ({ role, node, reason })),
     findings,
     notes: reasons.map(({ text }) => text),
-    objectives: interruption ? [] : objectivesOf(evidence),
+    objectives: objectivesOf(evidence),
     assumedReactionMs: header.spec.assumedReactionMs,
     environment: header.environment,
   };
@@ -138,7 +134,7 @@ function wasUnsteadyBeforeFault({ all, ledger, timeline }: Evidence): boolean {
   return !status.steady || !wasSteady;
 }
 
-/** The pauses for a person and the searches of `--interrupt` outweigh any disturbance. */
+/** The pauses for a person outweigh any disturbance. */
 function timeDisturbanceOf(evidence: Evidence): { timeDisturbance?: string } {
   const isTimed = !hasPerson(evidence) && evidence.spec.checks.some(({ id }) => id === "timing-reliable");
   const timeDisturbance = isTimed ? describeTimeDisturbance(evidence) : undefined;

@@ -236,19 +236,6 @@ const trouble = z.strictObject({
   differences: z.array(z.strictObject({ places: z.array(place), action: text })),
 });
 
-/** The schema of an `Interruption`. */
-export const INTERRUPTION = z.strictObject({
-  /** After which block, top-level command, task or `step()` the runbook was stopped, counted from 1. */
-  unit: count,
-  /** Its place, e.g. `line 12`. */
-  after: text,
-  secondStart: z.enum(["recovers", "stops without harm", "loses data", "fails a check", "not known"]),
-  /** Where the second start stops, and which line does the damage. */
-  summary: text,
-});
-/** One run of `--interrupt`. */
-export type Interruption = Infer<typeof INTERRUPTION>;
-
 const objective = z.strictObject({
   id: z.enum(["rto", "rpo"]),
   /** The longest allowed time. For the RPO, null means that any data loss is allowed. */
@@ -306,8 +293,6 @@ const DRILL_RESULT_SCHEMA = z.strictObject({
   causes: z.exactOptional(z.array(cause)),
   /** The members of a failed run that take no writes, grouped by their trouble. Omitted if there are none. */
   troubles: z.exactOptional(z.array(trouble)),
-  /** Omitted unless `--interrupt` stopped the runbook in this run. */
-  interruption: z.exactOptional(INTERRUPTION),
   /** Set if a person took part, so that the run cannot pass. `hasRecovered`: nothing else stands against a pass. */
   person: z.exactOptional(z.strictObject({ hasRecovered: z.boolean() })),
   /** Set if no drill ran, and the ledger is a recording from another computer. It cannot pass. */

@@ -4,7 +4,7 @@ import { matchesVersion, OUTCOMES_WORST_FIRST, worstOutcome } from "../core/inde
 import { CONTROLS, RUNBOOK_KINDS, type CheckId, type LedgerHeader } from "../ledger/index.ts";
 import type { Reason } from "./as-expected.ts";
 import { flawOfRecovery } from "./gravity.ts";
-import { INTERRUPTION, type DrillResult } from "./result.ts";
+import type { DrillResult } from "./result.ts";
 
 const text = z.string();
 const ms = z.number();
@@ -50,7 +50,6 @@ export const RUN_RECORD = z.object({
   /** The application's if the drill has one, and otherwise the store's. */
   lostWrites: z.object({ low: count, high: count }).nullable(),
   /** These five are as in result.json. */
-  interruption: INTERRUPTION.optional(),
   writesPerSecond: z.number().optional(),
   dataBytes: count.optional(),
   backupAgeMs: ms.optional(),
@@ -119,7 +118,6 @@ export function runRecord(
     ...(measurements.dataBytes !== undefined && { dataBytes: measurements.dataBytes }),
     ...(measurements.backupAgeMs !== undefined && { backupAgeMs: measurements.backupAgeMs }),
     ...(result.startBackup && { startBackup: result.startBackup }),
-    ...(result.interruption && { interruption: result.interruption }),
     ...alertAndRunbookMs(result),
     durationMs: Math.round(Object.values(measurements.timeSpentMs).reduce((sum, part) => sum + part)),
   };

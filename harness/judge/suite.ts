@@ -45,8 +45,6 @@ const SUITE_REQUEST = z.strictObject({
   seeds: count,
   controls: z.boolean(),
   allowSkips: z.boolean().optional(),
-  /** With `--interrupt`: the units after which the runbook is stopped, of how many. The shards then share these. */
-  interruptions: z.strictObject({ units: z.array(count), of: count }).optional(),
 });
 
 const SUITE_SCHEMA = z.strictObject({
@@ -71,7 +69,7 @@ export function judgeSuite(
   const { shard } = request;
   const versions = request.versions.length === 0 ? [null] : request.versions;
   const drills = request.drills
-    .filter((_, index) => shard === null || request.interruptions !== undefined || isInShard(index, shard))
+    .filter((_, index) => shard === null || isInShard(index, shard))
     .flatMap((drillId) => versions.map((version) => ({ drillId, version })))
     .map((drill) => {
       const drillRuns = runs.filter((run) => run.drillId === drill.drillId && run.version === drill.version);
@@ -110,14 +108,11 @@ function judgeDrill(
   const runs = attempts.filter((run) => !isReplaced(run, attempts));
   const reasons = [
     ...findMissingRuns(runs, request),
-    ...findMissingInterruptions(runs, request),
     ...runs.filter(isFailedControl).map(failedControlReason),
     ...findRunbookChange(runs, allRuns),
   ];
 
-  const runsMeantToRecover = runs.filter(
-    (run) => run.control === "none" && !run.expectsFailure && !run.interruption && run.runId !== null,
-  );
+  const runsMeantToRecover = runs.filter((run) => run.control === "none" && !run.expectsFailure && run.runId !== null);
 
   return {
     ...drill,
@@ -175,25 +170,6 @@ function findMissingRunsOfSeed(runs: readonly RunRecord[], { controls }: SuiteRe
 
   const missingKinds = CONTROLS.filter((kind) => !runs.some(({ control }) => control === kind));
   return missingKinds.map((kind) => ({ outcome: "inconclusive", text: `The control ${kind} was not run.` }));
-}
-
-function findMissingInterruptions(
-  runs: readonly RunRecord[],
-  { interruptions, shard }: SuiteResult["request"],
-): readonly Reason[] {
-  const { units = [], of = 0 } = interruptions ?? {};
-  const missing = units
-    .filter((_, index) => shard === null || isInShard(index, shard))
-    .filter((unit) => runs.every(({ interruption }) => interruption?.unit !== unit));
-
-  const reasons: Reason[] = [];
-  if (missing.length > 0) {
-    reasons.push({ outcome: "inconclusive", text: `It was not interrupted after step ${missing.join(", ")}.` });
-  }
-  if (units.length < of) {
-    reasons.push({ outcome: "passed", text: `It is interrupted at ${units.length} of ${of} places.` });
-  }
-  return reasons;
 }
 
 function isFailedControl({ control, outcome: runOutcome }: RunRecord): boolean {

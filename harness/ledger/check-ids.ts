@@ -9,7 +9,6 @@ export const CHECK_IDS = [
   "commands-known",
   "roles-bound",
   "every-step-ran",
-  "second-start-harmless",
   "stayed-steady",
   "did-not-converge",
   "restart-does-not-suffice",

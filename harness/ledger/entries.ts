@@ -380,15 +380,6 @@ export const ENTRY_SCHEMAS = {
       /** The number of recovery steps. */
       steps: id,
     },
-    /** With `--interrupt`, after the second start: which of the clients' writes the machines' files no longer hold. */
-    copies: {
-      /** How many writes a file held at some time since the interruption. */
-      found: id,
-      /** The ids of the operations that one search began to find at `seenAtMs`, and the next had not by `goneAtMs`. */
-      destroyed: z.array(z.strictObject({ seenAtMs: atMs, goneAtMs: atMs, operations: z.array(id) })),
-      /** Where the last search may have missed a copy, e.g. `n1 has a compressed or encrypted file`. */
-      unread: z.array(text),
-    },
 
     /** What a running server reports before the fault. `name` is as `--with` takes it: `etcd` or `kubernetes`. */
     "server-version": { node: safe, name: safe, version: safe },
@@ -467,10 +458,8 @@ export const ENTRY_SCHEMAS = {
       awaitsJobs: z.literal(true).exactOptional(),
       /** For code, where a line may run many times: its place among the steps of this part, by their start. */
       number: id.exactOptional(),
-      /** Counts the blocks, top-level commands, tasks or `step()` calls, from 1. Those that run side by side are one. */
+      /** For code: counts the top-level commands, tasks or `step()` calls, from 1. Those that run side by side are one. */
       unit: id.exactOptional(),
-      /** With `--interrupt`: set in the second start. */
-      again: z.literal(true).exactOptional(),
       /** With `earlierBackup`: set in the second run of the steps before the fault. */
       repeated: z.literal(true).exactOptional(),
       /** The command that ran. */

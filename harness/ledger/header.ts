@@ -53,8 +53,6 @@ const PARAMETERS = taggedSchemas("id")({
   /** The least time after the runbook's end that the application gets. It also gets until the RTO. */
   "application-data-kept": { withinMs: durationMs },
   "application-answers": { withinMs: durationMs },
-  /** The `unit` of steps after which `--interrupt` stops the runbook and follows it again from the top. */
-  "second-start-harmless": { afterUnit: id },
   /** The names of the checks in the drill's `verify`. */
   "user-checks": { names: z.array(text) },
   /** The expected number of voters. Each member must also be listed with its node's peer URL. */

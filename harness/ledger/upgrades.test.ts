@@ -27,6 +27,20 @@ test("skips the upgrades that are older than the ledger", () => {
   });
 });
 
+test("turns a run of --interrupt into a broken run", () => {
+  const checks = [{ id: "converged" }, { id: "second-start-harmless", afterUnit: 1 }];
+  const entries = [{ kind: "phase", phase: "preflight" }, { kind: "step", again: true }, { kind: "copies" }];
+
+  const upgraded = upgradeLedger({ header: { schemaVersion: 14, spec: { checks } }, entries });
+
+  expect(upgraded.header["spec"]).toEqual({ checks: [{ id: "converged" }] });
+  expect(upgraded.entries).toEqual([
+    expect.objectContaining({ kind: "run-error", outcome: "broken" }),
+    { kind: "step" },
+    undefined,
+  ]);
+});
+
 // If this fails, add an upgrade. Users have archived such files, so the recording must stay as it is.
 test("reads and judges a ledger as Drillbook 0.4.0 wrote it", async () => {
   const path = recordingFile("microk8s-reinstall-dbctl.failed");

@@ -13,8 +13,8 @@ export interface RawLedger {
 export interface Upgrade {
   /** Gets the entries as they were before this upgrade. */
   readonly header?: (header: RawLine, entries: readonly RawLine[]) => RawLine;
-  /** Gets every entry. Returns undefined to drop one. */
-  readonly entry?: (entry: RawLine) => RawLine | undefined;
+  /** Gets every entry, and the header as it was before this upgrade. Returns undefined to drop the entry. */
+  readonly entry?: (entry: RawLine, header: RawLine) => RawLine | undefined;
 }
 
 /** The schema version of Drillbook 0.4.0. */
@@ -56,8 +56,38 @@ const PLAN_TO_SPEC: Upgrade = {
   header: ({ plan, ...header }) => ({ ...header, spec: plan }),
 };
 
+/** `run --interrupt` is gone, with its check. Such a run now begins with an error, so it cannot pass. */
+const WITHOUT_INTERRUPT: Upgrade = {
+  header: (header) => {
+    const checks = checksOf(header).filter((check) => !isInterruptCheck(check));
+    return { ...header, spec: { ...(header["spec"] as RawLine), checks } };
+  },
+  entry: (entry, header) => {
+    if (entry["kind"] === "copies") return undefined;
+
+    if (entry["kind"] === "step") {
+      const { again: _again, ...step } = entry;
+      return step;
+    }
+
+    const isFirstPhase = entry["kind"] === "phase" && entry["phase"] === "preflight";
+    if (!isFirstPhase || !checksOf(header).some(isInterruptCheck)) return entry;
+
+    const message = "this run used --interrupt, which Drillbook can no longer judge";
+    return { ...entry, kind: "run-error", outcome: "broken", message };
+  },
+};
+
+function checksOf(header: RawLine): readonly RawLine[] {
+  return (header["spec"] as { checks: readonly RawLine[] }).checks;
+}
+
+function isInterruptCheck({ id }: RawLine): boolean {
+  return id === "second-start-harmless";
+}
+
 /** Oldest first. Append to this list, and never change an upgrade that has been released. */
-const UPGRADES: readonly Upgrade[] = [FIXED_RATES, COUNTED_WRITES, PLAN_TO_SPEC];
+const UPGRADES: readonly Upgrade[] = [FIXED_RATES, COUNTED_WRITES, PLAN_TO_SPEC, WITHOUT_INTERRUPT];
 
 /** The schema version that this Drillbook writes. */
 export const LEDGER_SCHEMA_VERSION: number = OLDEST_SCHEMA_VERSION + UPGRADES.length;
@@ -69,8 +99,8 @@ export function upgradeLedger(ledger: RawLedger, upgrades: readonly Upgrade[] = 
 
   for (const upgrade of upgrades.slice(schemaVersion - OLDEST_SCHEMA_VERSION)) {
     const oldEntries = entries.filter((entry) => entry !== undefined);
+    if (upgrade.entry) entries = entries.map((entry) => entry && upgrade.entry?.(entry, header));
     if (upgrade.header) header = upgrade.header(header, oldEntries);
-    if (upgrade.entry) entries = entries.map((entry) => entry && upgrade.entry?.(entry));
     schemaVersion++;
   }
 

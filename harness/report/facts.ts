@@ -177,9 +177,8 @@ function describeChecks(findings: readonly Finding[]): string {
 }
 
 /** Returns a warning if the recovery time may be unreliable. The extra runs of `--controls` never get one. */
-export function unreliableTimeNote({ control, findings, interruption, measurements, person }: DrillResult): string {
+export function unreliableTimeNote({ control, findings, measurements, person }: DrillResult): string {
   if (person) return " (pauses included)";
-  if (interruption) return " (both starts, and Drillbook's searches for copies)";
 
   const isTrustworthy = findings.some(({ checkId, outcome }) => checkId === "timing-reliable" && outcome === "passed");
   if (!isTrustworthy && control === "none") return " (unreliable: see timing-reliable)";

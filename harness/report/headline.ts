@@ -41,11 +41,7 @@ interface Explanation {
 }
 
 function explainOutcome(ledger: Ledger, result: DrillResult, failedStep: FailedStep | null): Explanation {
-  const { interruption, notes, outcome, person } = result;
-  if (interruption && interruption.secondStart !== "not known") {
-    return { texts: [interruption.summary, `The first start was interrupted after ${interruption.after}.`], notes };
-  }
-
+  const { notes, outcome, person } = result;
   const figures = describeFigures(ledger, result);
   if (outcome === "passed" || person?.hasRecovered) return { texts: figures, notes };
   if (outcome === "failed") {

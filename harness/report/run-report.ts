@@ -113,7 +113,7 @@ export function newsOf({ checkId, excuse = "", reason, summary }: Finding, repor
   const { failedStep, result } = report;
   // The report has its own words for the failed step and for the count of lost writes.
   const isAboutStep = checkId === "every-step-ran" && failedStep !== null;
-  const isCounted = reason === "lost-writes" && result.outcome === "failed" && result.interruption === undefined;
+  const isCounted = reason === "lost-writes" && result.outcome === "failed";
   // The finding about the watches gives this one as its reason.
   if (checkId === "revision-monotonic" && result.findings.some((other) => other.reason === "revision-went-back")) {
     return "";

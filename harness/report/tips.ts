@@ -25,9 +25,7 @@ function revisionBumpHint(
   return `If all clients restart their watches, allow this with ${promise}.`;
 }
 
-function skippedUpgradeNote({ findings, interruption, outcome }: DrillResult): string | null {
-  if (interruption) return null;
-
+function skippedUpgradeNote({ findings, outcome }: DrillResult): string | null {
   const upgradeFinding = findings.find(({ checkId }) => checkId === "can-be-upgraded");
   return outcome === "passed" && upgradeFinding?.outcome === "skipped" ? upgradeFinding.summary : null;
 }

@@ -29,18 +29,7 @@ export interface Runbook extends Omit<RunbookRecord, "redactions">, StepListener
 /** One command on one machine. The ledger's `step` entry documents the fields that both have. */
 export interface RunbookStep extends Pick<
   StepEntry,
-  | "backup"
-  | "expect"
-  | "id"
-  | "line"
-  | "mutates"
-  | "onlyIf"
-  | "parallel"
-  | "part"
-  | "planLine"
-  | "replaced"
-  | "role"
-  | "unit"
+  "backup" | "expect" | "id" | "line" | "mutates" | "onlyIf" | "parallel" | "part" | "planLine" | "replaced" | "role"
 > {
   /** The command as `read` prints it. */
   readonly command: string;

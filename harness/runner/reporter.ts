@@ -37,8 +37,6 @@ export interface RunBegin extends RunIdentity {
   readonly runbookKind: DrillResult["runbookKind"];
   /** The pinned versions of programs. */
   readonly versions: Readonly<Record<string, string>>;
-  /** With `--interrupt`: the step after which the runbook is stopped. */
-  readonly interruptAfter: number | undefined;
   /** How long earlier runs of this drill took. */
   readonly usualDurationMs: number | undefined;
 }

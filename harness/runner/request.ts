@@ -46,8 +46,6 @@ export interface RunOptions {
   readonly practice?: boolean;
   /** True also runs the drill's control experiments, which omit the fault or the runbook. A kind runs only that one. */
   readonly controls?: boolean | ControlKind;
-  /** After a pass, stops the runbook after each of its steps in turn, and follows it again from the top. */
-  readonly interrupt?: boolean;
   /** The program versions to use, e.g. `{ etcd: "3.5.21" }`. */
   readonly with?: Readonly<Record<string, string>>;
   /** Builds the next minor version for the upgrade check if it is not cached. */
@@ -70,8 +68,6 @@ export interface RunRequest extends RunOptions {
   /** Which control experiment to run (e.g. `no-fault`: the drill without its fault), or `none` for a normal run. */
   readonly control: ControlSpec["kind"];
   readonly runbookKind: WantedRunbook;
-  /** Stops the runbook after this block, top-level command, task or `step()`, and follows it again. */
-  readonly interruptAfter?: number | undefined;
   /** For a retry: the ids of the runs that it repeats, oldest first. */
   readonly earlierAttempts?: readonly string[];
   /** Generated data that replaces the drill's start data. */

@@ -88,10 +88,9 @@ export function suiteText({ reportDir, verdict }: NonNullable<Summary["suite"]>,
   return `\n${verdict}\n  report  ${printableLines(reportFile)}\n`;
 }
 
-function headingOf({ control, drillId, interruptAfter, runbookKind, runId, seed, versions }: RunBegin): string {
+function headingOf({ control, drillId, runbookKind, runId, seed, versions }: RunBegin): string {
   const parts = [control === "none" ? `drill ${drillId}` : `control ${control} of ${drillId}`];
   if (runbookKind === "corrected") parts.push("with its corrected runbook");
-  if (interruptAfter !== undefined) parts.push(`interrupted after step ${interruptAfter}`);
 
   const versionLabels = Object.entries(versions).map(([name, version]) => `${name} ${version}`);
   return [...parts, `seed ${seed}`, ...versionLabels, `run ${runId}`].join(", ");

@@ -40,12 +40,6 @@ export function addRunCommand(program: Command, { exitWith, overrides, terminal 
     )
     .addOption(
       new Option(
-        "--interrupt",
-        "after a pass, run one drill for each step, at most 20: stop the runbook there, and start it again from the top",
-      ).conflicts(["controls", "keep", "matrix", "repeat"]),
-    )
-    .addOption(
-      new Option(
         "--repeat <n>",
         "run each drill n times with consecutive seeds, starting at --seed; 59 runs or more give an upper bound for the p95 recovery time",
       )
@@ -86,7 +80,7 @@ export function addRunCommand(program: Command, { exitWith, overrides, terminal 
       new Option(
         "--debug",
         "pause at a failed step, to open a shell, edit the runbook and retry; and before the cleanup of a failed drill",
-      ).conflicts(["controls", "interrupt", "jobs", "json", "keep", "matrix", "repeat", "shard"]),
+      ).conflicts(["controls", "jobs", "json", "keep", "matrix", "repeat", "shard"]),
     )
     .option("--keep", "leave the cluster running, for `shell`", false)
     .option("--verbose", "print every phase, and every command of each step")

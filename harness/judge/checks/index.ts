@@ -3,7 +3,6 @@ import { broken, skipped, type Check, type Checks, type DrillFacts, type RunKind
 import { applyExcuses } from "../excuses.ts";
 import type { Evidence } from "../evidence.ts";
 import { whySkippedForPerson } from "../person.ts";
-import { secondStartStop } from "../second-start.ts";
 import { AFTER_RECOVERY_CHECKS } from "./after-recovery.ts";
 import { APPLICATION_CHECKS } from "./application.ts";
 import { BACKUP_CHECKS } from "./backup.ts";
@@ -61,10 +60,6 @@ export function applyCheck(spec: CheckSpec, evidence: Evidence): CheckResult {
   if (!Object.hasOwn(CHECKS, spec.id)) return broken(`There is no check "${spec.id}" in this version.`);
 
   const check: Check = CHECKS[spec.id];
-  if (!(spec.id in PRECONDITION_CHECKS) && spec.id !== "second-start-harmless" && secondStartStop(evidence)) {
-    return skipped("Not judged, since the second start stopped with an error.");
-  }
-
   if (check.needsOldCluster && evidence.spec.replacesCluster) {
     return skipped("Not judged, since it is about the old cluster, which the fault has deleted.");
   }

@@ -14,7 +14,6 @@ import { broken, failed, inconclusive, passed, proven, skipped, type Checks, typ
 import type { Evidence } from "../evidence.ts";
 import { excusableSpanOfStep } from "../excuses.ts";
 import { judgePassedOver } from "../passed-over.ts";
-import { judgeSecondStart } from "../second-start.ts";
 
 export const RUNBOOK_CHECKS = {
   /** Compares the runbook's commands with each program's `--help`. Commands that cannot be parsed are only reported. */
@@ -95,17 +94,6 @@ export const RUNBOOK_CHECKS = {
       "configuration-kept",
     ],
     judge: judgeSteps,
-  },
-
-  /** A second start may stop with an error. The checks of the cluster are then skipped. */
-  "second-start-harmless": {
-    proves:
-      "After an interruption, a second start from the top destroys the last copy of no write that an uninterrupted run must keep.",
-    reason:
-      "When a connection drops, the next person starts at the top, and may delete what the first start has saved.",
-    source: "docs/reference/interruptions.md#what-counts-as-a-copy",
-    parameters: ({ interruptAfter }) => (interruptAfter === undefined ? null : { afterUnit: interruptAfter }),
-    judge: judgeSecondStart,
   },
 } satisfies Partial<Checks>;
 

@@ -1,7 +1,7 @@
 /** Checks whether the recovery time is reliable and meets the RTO. */
 import { formatLimit, formatMs, formatProbed, formatProbedRange } from "../../core/index.ts";
 import { alertRule, loopLag, MAX_HOLD_GAP_MS, type Span } from "../../measure/index.ts";
-import { failed, inconclusive, passed, type Checks, type CheckResult, type DrillFacts } from "../check.ts";
+import { failed, inconclusive, passed, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { excusableSpan } from "../excuses.ts";
 import { findOverload, MAX_LAG_MS, possibleDelayMs, spanOfRecovery } from "../noise.ts";
@@ -13,7 +13,6 @@ export const TIME_CHECKS = {
     reason:
       "While the event loop of Node.js is blocked, timers and replies are delayed, so the probes could miss an outage.",
     source: "https://nodejs.org/en/docs/guides/dont-block-the-event-loop",
-    parameters: unlessInterrupted,
     judge: judgeTimeReliability,
   },
 
@@ -23,7 +22,6 @@ export const TIME_CHECKS = {
     reason:
       "A recovery time objective is the longest that a system may be in recovery before its mission is harmed; a measurement is an interval, and only the whole of it meets or misses the limit.",
     source: "https://csrc.nist.gov/glossary/term/recovery_time_objective",
-    parameters: unlessInterrupted,
     judge: (evidence) => {
       const { low, high, censored } = evidence.recovery.recoveryTimeMs;
       const rtoMs = evidence.spec.objectives.rtoMs;
@@ -45,11 +43,6 @@ export const TIME_CHECKS = {
     },
   },
 } satisfies Partial<Checks>;
-
-/** The time of an interrupted run includes Drillbook's searches for copies, and no objective covers it. */
-function unlessInterrupted({ interruptAfter }: DrillFacts): object | null {
-  return interruptAfter === undefined ? {} : null;
-}
 
 function judgeMiss(evidence: Evidence, missMs: number, summary: string): CheckResult {
   const period = spanOfRecovery(evidence);

@@ -57,17 +57,16 @@ export function drillLabel({ drillId, version }: Pick<SuiteDrill, "drillId" | "v
 
 /** Describes one of a drill's runs in one line, e.g. "seed 7, control no-fault: passed". */
 export function describeRun(run: RunRecord, runs: readonly RunRecord[]): string {
-  const { control, expectsFailure, interruption, outcome, runbook, seed } = run;
+  const { control, expectsFailure, outcome, runbook, seed } = run;
   const attempt = attemptNumberOf(run, runs);
 
   const labels = [seed === null ? "no result" : `seed ${seed}`];
   if (control !== "none") labels.push(`control ${control}`);
-  if (interruption) labels.push(`interrupted after ${interruption.after}`);
   if (runbook !== null && runbook.kind !== "as-written") labels.push(`${runbook.kind} runbook`);
   if (attempt !== undefined) labels.push(`attempt ${attempt}`);
 
   const failedAsExpected = expectsFailure && outcome === "passed";
-  const verdict = failedAsExpected ? "failed as expected" : (interruption?.secondStart ?? outcome);
+  const verdict = failedAsExpected ? "failed as expected" : outcome;
   return `${labels.join(", ")}: ${verdict}`;
 }
 
@@ -79,18 +78,6 @@ export function outcomeReasons({ reasons, runs }: SuiteDrill): readonly string[]
     ),
   );
   return [...reasons, ...runReasons];
-}
-
-const INTERRUPTION_COLUMNS = ["step", "interrupted after", "a second start", "details"];
-
-/** The table of `--interrupt` with its header. Empty without such runs. */
-export function interruptionTable({ drills }: SuiteResult): readonly (readonly string[])[] {
-  const rows = drills
-    .flatMap(({ runs }) => runs.filter((run) => !isReplaced(run, runs)))
-    .flatMap(({ interruption }) => interruption ?? [])
-    .sort((a, b) => a.unit - b.unit)
-    .map(({ after, secondStart, summary, unit }) => [String(unit), after, secondStart, summary]);
-  return rows.length === 0 ? [] : [INTERRUPTION_COLUMNS, ...rows];
 }
 
 /** Formats a drill's recovery time. For several runs, gives the median and an upper bound. Names the data. */

@@ -3,12 +3,11 @@ import type { Element } from "hast";
 import { h } from "hastscript";
 import type { SuiteDrill, SuiteResult } from "../../judge/index.ts";
 import { renderDocument } from "../html/document.ts";
-import { banner, foldedSection, list, note, outcomeChip, table } from "../html/parts.ts";
+import { banner, foldedSection, list, note, outcomeChip } from "../html/parts.ts";
 import { formatCountRange, RECOVERY_TIME_CAVEAT } from "../format.ts";
 import {
   suiteHeadline,
   suiteWarnings,
-  interruptionTable,
   lossText,
   drillLabel,
   needsAttention,
@@ -25,7 +24,6 @@ export function renderSuitePage(suite: SuiteResult): string {
     const isOpen = group.some(needsAttention) || !drills.some(needsAttention);
     return foldedSection(outcome, `${group.length} ${outcome}`, isOpen, group.map(renderDrillCard));
   });
-  const [columns, ...rows] = interruptionTable(suite);
 
   return renderDocument({
     title: `${suite.outcome.toUpperCase()}: ${suiteHeadline(suite)} (Drillbook)`,
@@ -34,7 +32,6 @@ export function renderSuitePage(suite: SuiteResult): string {
         ...suiteWarnings(suite).map((text) => h("p", text)),
         note(`Drillbook · ${suite.startedAt}`),
       ]),
-      ...(columns === undefined ? [] : [table(columns, rows)]),
       ...sections,
     ],
     footer: `${RECOVERY_TIME_CAVEAT} All numbers come from suite.json.`,

@@ -4,12 +4,10 @@ import { addTestCase, newJunitReport } from "../junit.ts";
 import { joinMarkdownBlocks, mdEscape, table } from "../markdown.ts";
 import { escapeLine } from "../escape.ts";
 import { writeReport } from "../files.ts";
-import { textTable } from "../format.ts";
 import {
   describeRecoveryTime,
   describeRun,
   drillLabel,
-  interruptionTable,
   lossText,
   needsAttention,
   outcomeReasons,
@@ -29,8 +27,6 @@ export function renderSuiteVerdict(suite: SuiteResult): string {
     lines.push(...outcomeReasons(drill).map((reason) => `    ${reason}`));
   }
 
-  lines.push(...textTable(interruptionTable(suite)));
-
   return `${lines.join("\n")}\n`;
 }
 
@@ -38,7 +34,6 @@ export function renderSuiteVerdict(suite: SuiteResult): string {
 export function renderSuiteSummary(suite: SuiteResult): string {
   const drills = sortWorstFirst(suite.drills);
   const rows = drills.map((drill) => [drillLabel(drill), drill.outcome, describeRecoveryTime(drill), lossText(drill)]);
-  const [columns, ...interruptions] = interruptionTable(suite);
   const formatReasons = (drill: SuiteDrill): string => {
     const reasons = outcomeReasons(drill).map((text) => `\n  - ${mdEscape(text)}`);
     return reasons.length === 0 ? "" : `- **${drill.outcome}** ${mdEscape(drillLabel(drill))}${reasons.join("")}`;
@@ -49,7 +44,6 @@ export function renderSuiteSummary(suite: SuiteResult): string {
     ...suiteWarnings(suite).map(mdEscape),
     ...drills.filter(needsAttention).map(formatReasons),
     table(["drill", "outcome", "recovery time", "lost writes"], rows).join("\n"),
-    columns === undefined ? "" : table(columns, interruptions).join("\n"),
     ...drills.filter((drill) => !needsAttention(drill)).map(formatReasons),
   ]);
 }

@@ -12,9 +12,9 @@ import { DrillError, runSecrets, seededRandom, systemClock } from "../../core/in
 import { FileLog } from "../../observe/files/file-log.ts";
 import { observedMachines } from "../../observe/files/observed-machines.ts";
 import { ENTRY_SCHEMAS, hasSucceeded, RunFilter, type LedgerEntry, type StepEntry } from "../../ledger/index.ts";
-import { openProcessSubstrate, runOn, SYSTEM_PROGRAMS, type Substrate } from "../../machine/index.ts";
+import { openProcessSubstrate, SYSTEM_PROGRAMS, type Substrate } from "../../machine/index.ts";
 import type { ClusterNode } from "../../store/index.ts";
-import { followRunbook, type FollowOptions } from "../follow/follow.ts";
+import { followRunbook } from "../follow/follow.ts";
 import type { Target } from "../follow/follow-options.ts";
 import { addSecretsOf } from "../secrets.ts";
 import type { CodeCall } from "./api.ts";
@@ -60,7 +60,6 @@ interface Case extends Partial<CodeCall> {
   /** The folder of the code. Default: a new one. */
   readonly root?: string;
   readonly timeoutMs?: number;
-  readonly interruption?: NonNullable<FollowOptions["interruption"]>;
 }
 
 /** Follows the code. `ending` is `passed`, the place of the failure, or what the drill lacks. */
@@ -68,14 +67,7 @@ async function follow(
   context: TestContext,
   file: string,
   text: string,
-  {
-    files,
-    interruption,
-    links = {},
-    root = mkdtempSync(join(folder, "code-")),
-    timeoutMs = 60_000,
-    ...call
-  }: Case = {},
+  { files, links = {}, root = mkdtempSync(join(folder, "code-")), timeoutMs = 60_000, ...call }: Case = {},
 ) {
   const { cluster, programs } = await (started ??= startMachines(context));
   const evidenceDir = mkdtempSync(join(folder, "evidence-"));
@@ -119,7 +111,6 @@ async function follow(
       runbook,
       part: "recovery",
       bindings,
-      ...(interruption && { interruption }),
     });
     const failed = steps.find((step) => !hasSucceeded(step));
     expect(isSuccess).toBe(failed === undefined);
@@ -490,61 +481,6 @@ describe("a function", () => {
     expect(ending).toBe("passed");
     expect(output).toContain("n1 /etc b c; d $ workstation dumb");
   });
-});
-
-/** The same commands in each form, on the workstation. */
-const FORMS: Readonly<Record<string, (commands: readonly string[]) => readonly [file: string, text: string]>> = {
-  bash: (commands) => ["a.sh", ["#!/bin/bash -eu", ...commands].join("\n")],
-  sh: (commands) => ["a.sh", ["#!/bin/sh -eu", ...commands].join("\n")],
-  playbook: (commands) => [
-    "a.yml",
-    `- hosts: localhost\n  gather_facts: false\n  tasks:\n${commands.map((command) => `    - shell: ${command}\n`).join("")}`,
-  ],
-  function: (commands) => [
-    "a.ts",
-    `export default async ({ step, workstation: { $ } }) => {\n${commands.map((command, index) => (index % 2 ? `await step("a", () => $\`${command}\`);\n` : `await $\`${command}\`;\n`)).join("")}}`,
-  ],
-};
-
-describe.for(Object.keys(FORMS))("an interrupted %s", (form) => {
-  /** @returns also what the commands had written to /root/log at each look. */
-  async function interrupt(context: TestContext, afterUnit: number, commands: readonly string[]) {
-    const { workstation } = (await (started ??= startMachines(context))).cluster;
-    const shell = async (command: string): Promise<string> =>
-      runOn(workstation, command, { signal, timeoutMs: 10_000 });
-    await shell(": >/root/log; touch /etc/saved");
-    const seen: string[] = [];
-    const look = async (): Promise<void> => void seen.push((await shell("cat /root/log")).replaceAll("\n", ""));
-    const [file = "", text = ""] = FORMS[form]?.(commands) ?? [];
-    const result = await follow(context, file, text, { interruption: { afterUnit, look } });
-    await look();
-    return { ...result, seen: [...new Set(seen)] };
-  }
-
-  test.for([1, 2, 3])("stops after unit %i, and waits before each step of the second start", async (unit, context) => {
-    const { ending, seen, steps } = await interrupt(
-      context,
-      unit,
-      ["a", "b", "c"].map((word) => `echo ${word} >>/root/log`),
-    );
-    expect([ending, seen]).toEqual(["passed", ["", "a", "ab", "abc"].map((again) => "abc".slice(0, unit) + again)]);
-    expect(steps.map((step) => `${step.again ? "again " : ""}${step.unit}`)).toEqual([
-      ...["1", "2", "3"].slice(0, unit),
-      "again 1",
-      "again 2",
-      "again 3",
-    ]);
-  });
-
-  test("blames the runbook when a repeated mv misses its file", async (context) => {
-    expect((await interrupt(context, 1, ["mv /etc/saved /etc/old", "echo a"])).ending).toMatch(/^:\d 1$/);
-  });
-});
-
-test("runs an interrupted script's exit trap before the second start", async (context) => {
-  const text = "cat /root/trapped || :\ntrap 'echo cleaned up >/root/trapped' EXIT\necho end";
-  const { output } = await follow(context, "a.sh", text, { interruption: { afterUnit: 2, look: async () => {} } });
-  expect(output).toMatch(/No such file or directory\ncleaned up\nend\n$/);
 });
 
 test("counts parallel steps as one unit", async (context) => {

@@ -42,8 +42,6 @@ def wait_at_gate():
         return
     with open(folder + "/gate", "rb", buffering=0) as gate:
         gate.read(1)
-    if os.path.exists(folder + "/stop"):
-        os._exit(129)
 
 
 def output_of(result, keys):

@@ -21,7 +21,7 @@ export const openFunction: OpenRunner = async (code, { run }, cleanup) => {
   let unusedChild: ChildProcess | undefined = await loadFunction(code, run, cleanup);
 
   return async (options) => {
-    // A second start shares no state with the first.
+    // A repeated run shares no state with the first.
     await using ownCleanup = new AsyncDisposableStack();
     const child = unusedChild ?? (await loadFunction(code, run, ownCleanup));
     unusedChild = undefined;
@@ -58,11 +58,7 @@ async function runFunction(child: ChildProcess, code: BoundCode, options: RunOpt
   const onMessage = (message: FromFunction): void => {
     const ending = steps.record(message);
     if (ending !== undefined) resolve(ending);
-    if (message.kind !== "begin") return;
-
-    gate.release();
-    // The function gets no chance to clean up, as in a process that a dropped connection ends.
-    if (log.isInterrupted) resolve({ status: "ran", exitCode: null, failed: [] });
+    if (message.kind === "begin") gate.release();
   };
 
   using cleanup = new DisposableStack();
@@ -85,7 +81,7 @@ async function runFunction(child: ChildProcess, code: BoundCode, options: RunOpt
 
   const result = await promise;
   // After a failure, commands that ran side by side must not go on.
-  if (result.failed.length > 0 || log.isInterrupted) killGroup(child);
+  if (result.failed.length > 0) killGroup(child);
   return result;
 }
 

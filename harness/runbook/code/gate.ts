@@ -1,6 +1,6 @@
 /**
  * Code waits at a gate before each step, so that the change log can keep the steps apart: it reports the step, and
- * reads one line from the pipe `gate`. If `--interrupt` has made the file `stop` by then, it hangs up instead of running the step.
+ * reads one line from the pipe `gate`.
  */
 import type { Disk } from "../../machine/index.ts";
 import type { StepLog } from "./step-log.ts";
@@ -10,30 +10,19 @@ export interface Gate extends AsyncDisposable {
   release(onOpen?: () => void): void;
 }
 
-/** The shell command that waits at the gate in `folder`. A script's traps see what a dropped connection sends. */
+/** The shell command that waits at the gate in `folder`. */
 export function waitAtGate(folder: string): string {
-  const hangUp = "{ __drillbook_gate=1; kill -HUP $$; exit 129; }";
-  const hasHungUp = '[ -n "${__drillbook_gate-}" ]';
-  const awaitRelease = `read -r __drillbook_gate <"${folder}/gate"`;
-
-  return `${hasHungUp} || { ${awaitRelease}; [ ! -e "${folder}/stop" ] || ${hangUp}; };`;
+  return `read -r __drillbook_gate <"${folder}/gate" || :;`;
 }
 
 /** Makes the gate in a folder of the disk. */
 export async function openGate(disk: Disk, folder: string, log: StepLog): Promise<Gate> {
   const pipe = await disk.makePipe(`${folder}/gate`);
   const releases: Promise<unknown>[] = [];
-  let writingStop: Promise<void> | undefined;
 
   const release = async (onOpen?: () => void): Promise<void> => {
-    const mayGoOn = await log.reach();
-    if (mayGoOn) {
-      onOpen?.();
-    } else {
-      writingStop ??= disk.write(`${folder}/stop`, "");
-      await writingStop;
-    }
-
+    await log.reach();
+    onOpen?.();
     await pipe.write("\n");
   };
 

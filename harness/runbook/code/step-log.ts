@@ -2,7 +2,7 @@
 import { basename, join, posix } from "node:path";
 import { docsPath, DrillError, redact, runSecrets } from "../../core/index.ts";
 import type { StepEntry } from "../../ledger/index.ts";
-import { attemptSuffix, isInterruptedAt, type StartOptions } from "../follow/follow-options.ts";
+import { attemptSuffix, type StartOptions } from "../follow/follow-options.ts";
 import { openStepOutput, TAIL_CHARACTERS, type StepOutput } from "../follow/step-output.ts";
 import type { Code } from "./code.ts";
 import { findMissingInput } from "./missing-inputs.ts";
@@ -56,8 +56,6 @@ const MAX_REPEATS = 100;
 export class StepLog {
   /** The number of recorded steps. */
   count = 0;
-  /** Set once the code has reached the first unit that must not run. */
-  isInterrupted = false;
   /** Aborts when the run does, or when the drill lacks something. */
   readonly signal: AbortSignal;
   readonly #lack = new AbortController();
@@ -70,7 +68,6 @@ export class StepLog {
   #lastUnit = 0;
   /** The step that has begun since the last `reach`. */
   #newStep: Step | undefined;
-  #looking: Promise<void> | undefined;
   #settling: Promise<number> | undefined;
   #lastRepeat: Step | undefined;
   #recording: Promise<unknown> = Promise.resolve();
@@ -95,7 +92,7 @@ export class StepLog {
   }
 
   begin(start: StepStart): Step {
-    const { isSecondStart, part, runbook } = this.#options;
+    const { part, runbook } = this.#options;
     const { command = "", file = this.#code.file, id, line, node } = start;
     runSecrets.addFrom(command);
 
@@ -103,13 +100,10 @@ export class StepLog {
     const isRepeat = this.#countTurn(start) > MAX_REPEATS;
     const unit = this.#unitNumberOf(start);
 
-    this.isInterrupted ||= isInterruptedAt(unit, this.#options);
-    if (this.isInterrupted) return { start, startMs: 0, tail: "", write: () => {}, end: () => {}, drop: () => {} };
-
     if (!isRepeat && start.unit !== "") runbook.onStepStart?.({ file, line, node, id: redact(id) });
 
     const runName = this.#options.isRepetition ? "repeated" : part;
-    const outputName = `${isSecondStart ? "again" : runName}-${String(number).padStart(3, "0")}-line-${line}${attemptSuffix(this.#options)}.txt`;
+    const outputName = `${runName}-${String(number).padStart(3, "0")}-line-${line}${attemptSuffix(this.#options)}.txt`;
     const state = { number, unit, isRepeat, outputName };
     const step = this.#createStep(start, state);
     this.#pending.set(step, state);
@@ -117,28 +111,17 @@ export class StepLog {
     return step;
   }
 
-  /** Call this while the code waits at its gate (gate.ts). @returns whether it may go on. */
-  async reach(): Promise<boolean> {
-    const { interruption, isSecondStart, run } = this.#options;
-    const { isInterrupted } = this;
+  /** Call this while the code waits at its gate (gate.ts). */
+  async reach(): Promise<void> {
+    const { run } = this.#options;
     const step = this.#newStep;
     this.#newStep = undefined;
-
-    // The same task on a further host needs no search of its own.
-    const isFirstHost = this.running.filter(({ start }) => start.line === step?.start.line).length === 1;
-    if (isInterrupted) {
-      this.#looking ??= interruption?.look();
-    } else if (isSecondStart && isFirstHost) {
-      this.#looking = interruption?.look();
-    }
-    await this.#looking;
 
     // Jobs share the gate, so even a command that begins no step waits for a scan that is under way.
     if (step !== undefined) this.#settling = this.#options.changeLog?.settle();
     const settledAtMs = await this.#settling;
 
     if (step !== undefined) step.startMs = settledAtMs ?? run.clock.nowMs();
-    return !isInterrupted;
   }
 
   /** Ends the run as broken, since the runbook is not to blame for what the drill lacks. */
@@ -153,8 +136,8 @@ export class StepLog {
 
     for (const step of ending?.failed ?? []) {
       step.exitCode ??= ending?.exitCode ?? null;
-      // What a second start misses, the first may have moved.
-      if (!this.#options.isSecondStart && !this.#options.isRepetition) this.#checkOutput(step);
+      // What a repetition misses, the first run may have moved.
+      if (!this.#options.isRepetition) this.#checkOutput(step);
     }
 
     if (!this.#options.run.signal.aborted) this.#recordPending(ending);
@@ -174,7 +157,7 @@ export class StepLog {
     const known = this.#units.get(unit);
     if (known !== undefined) return known;
 
-    // What runs side by side cannot be interrupted in between.
+    // Steps that run side by side share one line of the progress display.
     const isAlone = this.running.every((other) => other.start.unit === "");
     if (isAlone) this.#lastUnit++;
 
@@ -267,7 +250,7 @@ export class StepLog {
   }
 
   #optionalFields({ awaitsJobs, callers = [], command, file = this.#code.file }: StepStart, isHandled: boolean) {
-    const { isSecondStart, part, runbook } = this.#options;
+    const { part, runbook } = this.#options;
     const fields: { -readonly [Field in keyof StepEntry]?: StepEntry[Field] } = {};
 
     if (command !== undefined) fields.command = redact(command);
@@ -275,7 +258,6 @@ export class StepLog {
     if (callers.length > 0) fields.callers = callers;
     if (awaitsJobs) fields.awaitsJobs = true;
     if (part === "preparation") fields.backup = true;
-    if (isSecondStart) fields.again = true;
     if (isHandled) fields.expect = "handled";
     return fields;
   }

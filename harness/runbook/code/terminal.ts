@@ -154,8 +154,8 @@ export async function runInTerminal(code: BoundCode, program: Program, options: 
  */
 async function evaluate(word: string, code: BoundCode, machine: MachineDriver, options: RunOptions): Promise<string> {
   const limits = { signal: options.run.signal, timeoutMs: code.timeoutMs };
-  // What a second start misses, the first may have moved.
-  const mayBeEmpty = options.isSecondStart === true || options.isRepetition === true;
+  // What a repetition misses, the first run may have moved.
+  const mayBeEmpty = options.isRepetition === true;
 
   return substituteCommand(expand(word, machine, options), async (command) => {
     const output = await runOn(machine, `cd ${shellQuote(folderOf(code))} && ${command}`, limits);

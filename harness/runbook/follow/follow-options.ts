@@ -78,24 +78,12 @@ export interface PartOptions extends Target {
   readonly attempt?: number;
   /** Whether each step leaves its shell's variables for a person (shell-state.ts). Default: false. */
   readonly savesShellState?: boolean;
-  /** Stops the runbook after this unit of steps, and follows it again from the top in new shells. */
-  readonly interruption?: {
-    readonly afterUnit: number;
-    /** Called at the interruption, and before each step of the second start. The runbook waits for it. Never throws. */
-    readonly look: () => Promise<void>;
-  };
 }
 
 /** The options of one start from the top. */
 export interface StartOptions extends PartOptions {
-  readonly isSecondStart?: true;
   /** Set in the second run of `repeatAfter`. */
   readonly isRepetition?: true;
-}
-
-/** Whether the first start of an interrupted runbook ends before this unit of steps. */
-export function isInterruptedAt(unit: number, { interruption, isSecondStart }: StartOptions): boolean {
-  return isSecondStart !== true && unit > (interruption?.afterUnit ?? Infinity);
 }
 
 /** Keeps the files of a retried step's output apart. */

@@ -167,7 +167,6 @@ test("records a step's line, times and output", async () => {
       kind: "step",
       part: "recovery",
       atMs: 12,
-      unit: 1,
       id: "look",
       line: 2,
       command: "command 1",

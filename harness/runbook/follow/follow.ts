@@ -8,7 +8,6 @@ import type { OpenCode } from "../code/runner.ts";
 import { StepLog } from "../code/step-log.ts";
 import {
   attemptSuffix,
-  isInterruptedAt,
   type NamedMachine,
   type PartOptions,
   type StartedStep,
@@ -45,12 +44,8 @@ export async function followRunbook(options: FollowOptions): Promise<boolean> {
   const { runbook, part, recorder, run } = options;
   run.signal.throwIfAborted();
 
-  // The steps of an interrupted start are recorded too.
-  let firstStartCount = 0;
-  const countOf = (countedPart: RunbookPart): number => {
-    const repeatedCount = countedPart === part ? firstStartCount : 0;
-    return runbook.runners?.[countedPart]?.stepCount ?? stepsOf(runbook, countedPart).length + repeatedCount;
-  };
+  const countOf = (countedPart: RunbookPart): number =>
+    runbook.runners?.[countedPart]?.stepCount ?? stepsOf(runbook, countedPart).length;
   const record = (event: "ended" | "started"): void => {
     const counts = { preparationSteps: countOf("preparation"), steps: countOf("recovery") };
     recorder.record({ kind: "runbook", atMs: run.clock.nowMs(), part, event, ...counts });
@@ -59,12 +54,6 @@ export async function followRunbook(options: FollowOptions): Promise<boolean> {
   await options.changeLog?.settle();
   record("started");
   let isSuccess = await followFromTop(options);
-  if (isSuccess && options.interruption !== undefined) {
-    firstStartCount = stepsOf(runbook, part).filter(({ unit = 0 }) => !isInterruptedAt(unit, options)).length;
-    await options.interruption.look();
-    isSuccess = await followFromTop({ ...options, isSecondStart: true });
-  }
-
   if (isSuccess && options.repeatAfter !== undefined) {
     await options.repeatAfter();
     isSuccess = await followFromTop({ ...options, isRepetition: true, recorder: markingRepeated(recorder) });
@@ -114,9 +103,9 @@ async function followCode(runner: OpenCode, options: Start): Promise<boolean> {
       throw error;
     });
 
-  await log.close(log.isInterrupted ? null : ending);
+  await log.close(ending);
   if (!options.isRepetition) runner.stepCount += log.count;
-  return log.isInterrupted || ending.failed.length === 0;
+  return ending.failed.length === 0;
 }
 
 /** If the run was interrupted, records where. The step itself is not recorded, since it would look like a failure. */
@@ -150,32 +139,30 @@ interface Course {
 }
 
 export async function followSteps(options: Start, course: Course): Promise<boolean> {
-  const { interruption, isSecondStart, leeway, recorder, run } = options;
+  const { leeway, recorder, run } = options;
   const { isUnattended, onStepEnd, shells } = course;
   const waitingSinceMsByStep = new Map<RunbookStep, number>();
-  const record = (entry: StepEntry): void => recorder.record({ ...entry, ...(isSecondStart && { again: true }) });
   let hasFailed = false;
 
   const follow = async (step: RunbookStep): Promise<void> => {
     if (!runsInVariant(step, options.variant)) {
-      record(notRunEntry(step, "not-chosen", run.clock.nowMs()));
+      recorder.record(notRunEntry(step, "not-chosen", run.clock.nowMs()));
       return;
     }
 
     const machine = machineFor(step.role, shells.currentTarget);
     if (hasFailed || machine === null) {
-      record(notRunEntry(step, "skipped", run.clock.nowMs()));
+      recorder.record(notRunEntry(step, "skipped", run.clock.nowMs()));
       hasFailed = true;
       return;
     }
 
-    if (isSecondStart) await interruption?.look();
     const shell = await shells.on(machine, step.isSnapshot);
     const ended = await runStep(step, shell, options);
     const entry = isUnattended ? await passOverIfHarmless(step, ended, options) : ended;
 
     const waitingSinceMs = waitingSinceMsByStep.get(step);
-    record(waitingSinceMs === undefined ? entry : { ...entry, waitingSinceMs });
+    recorder.record(waitingSinceMs === undefined ? entry : { ...entry, waitingSinceMs });
     onStepEnd?.(step, hasSucceeded(entry));
     if (options.savesShellState && !step.isSnapshot) await saveShellState(shell.session, run);
 
@@ -202,7 +189,6 @@ export async function followSteps(options: Start, course: Course): Promise<boole
   const groups = Map.groupBy(course.steps, (step) => step.parallel ?? step.inTurn ?? step);
   for (const steps of groups.values()) {
     const [first] = steps;
-    if (!hasFailed && isInterruptedAt(first?.unit ?? 0, options)) break;
 
     const lanes = [...Map.groupBy(steps, ({ role }) => machineFor(role, shells.currentTarget)?.name).values()];
     await (first?.inTurn === undefined ? atOnce(lanes, follow) : followInTurn(lanes));
@@ -212,9 +198,9 @@ export async function followSteps(options: Start, course: Course): Promise<boole
 
 /** A command that fails before the runbook's first change may be a look at the outage. A person would go on. */
 async function passOverIfHarmless({ leave }: RunbookStep, entry: StepEntry, options: Start): Promise<StepEntry> {
-  const { isSecondStart, leeway, run } = options;
+  const { leeway, run } = options;
   const wouldSucceedWithLeave = !hasSucceeded(entry) && hasSucceeded({ ...entry, expect: "any" });
-  if (leave === undefined || !wouldSucceedWithLeave || isSecondStart) return entry;
+  if (leave === undefined || !wouldSucceedWithLeave) return entry;
   if ((await leeway?.mayPassOver()) !== true) return entry;
 
   return { ...entry, atMs: run.clock.nowMs(), expect: "handled", passedOver: leave };
@@ -304,13 +290,13 @@ async function runStep(
   { environment, jobs, name, session }: MachineShell,
   options: Start,
 ): Promise<StepEntry> {
-  const { isSecondStart, recorder, run, runbook } = options;
+  const { recorder, run, runbook } = options;
   run.signal.throwIfAborted();
   const started = { file: runbook.file, id: step.id, line: step.line, node: name };
   runbook.onStepStart?.(started);
 
   const stepNumber = String(runbook.steps.indexOf(step) + 1).padStart(2, "0");
-  const fileName = `${isSecondStart || options.isRepetition ? "again-" : ""}${stepNumber}-line-${step.line}${attemptSuffix(options)}.txt`;
+  const fileName = `${options.isRepetition ? "again-" : ""}${stepNumber}-line-${step.line}${attemptSuffix(options)}.txt`;
   const output = await openStepOutput(join(run.evidenceDir, "steps", fileName), runSecrets);
   const expandVariables = (text: string): string =>
     text.replaceAll(/\{\{([A-Z\d_]+)\}\}/g, (match, variable: string) => environment[variable] ?? match);

@@ -74,22 +74,16 @@ function stepsFromRows(rows: readonly Row[], source: RunbookSource, env: RunEnv,
   const groups = groupsOf(rows);
   const steps: RunbookStep[] = [];
   let parallel = 0;
-  let unit = 0;
 
   for (const [index, group] of groups.entries()) {
     const [first] = group;
-    const previous = groups[index - 1]?.[0];
     const next = groups[index + 1]?.[0];
 
-    if (first.entry.parallel !== "with previous") {
-      parallel++;
-      if (first.part === "recovery" && !isSameBlock(first, previous)) unit++;
-    }
+    if (first.entry.parallel !== "with previous") parallel++;
 
-    const numbers: { parallel?: number; inTurn?: number; unit?: number } = {};
+    const numbers: { parallel?: number; inTurn?: number } = {};
     if (runsInParallel(first, next)) numbers.parallel = parallel;
     else if (mayWaitForQuorum(first, env)) numbers.inTurn = parallel;
-    if (unit > 0) numbers.unit = unit;
 
     for (const row of onEachMachine(group, env)) {
       const leave = mayBePassedOver(row, groups) && { leave: leaveFor(row, source) };

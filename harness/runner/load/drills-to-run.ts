@@ -18,7 +18,7 @@ export async function drillsToRun(
 
   // To start quickly, only the worker loads a single drill, unless an option depends on the number of its cases.
   const hasPerson = options.debug === true || options.practice === true;
-  const expandCases = hasPerson || (options.runbook ?? options.shard ?? options.interrupt) !== undefined;
+  const expandCases = hasPerson || (options.runbook ?? options.shard) !== undefined;
   const known = availableDrills(cwd, options.scenariosDir);
   const drills = await selectDrills(selectors, { known, cwd, expandCases, loadDrills: readScenarios });
 
@@ -46,8 +46,8 @@ function rejectSeveralDrills(drills: readonly CatalogueEntry[]): void {
   );
 }
 
-function rejectEmptyShard({ interrupt, shard }: RunOptions, { length }: readonly CatalogueEntry[]): void {
-  if (shard === undefined || interrupt || shard.of <= length) return;
+function rejectEmptyShard({ shard }: RunOptions, { length }: readonly CatalogueEntry[]): void {
+  if (shard === undefined || shard.of <= length) return;
   throw badInput(
     `--shard ${shard.index}/${shard.of}: ${length} drills were asked for, and some of ${shard.of} shards would have none.`,
   );

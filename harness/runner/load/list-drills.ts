@@ -73,7 +73,7 @@ function foldCases(drills: readonly ListedDrill[]): readonly ListedDrill[] {
 /** Builds a drill's row for `list`. If its module failed to load, it has no description, only `loadError`. */
 function toListedDrill(drill: DrillSummary, runs: readonly RunRecord[], cwd: string): ListedDrill {
   const drillId = drill.id;
-  const drillRuns = runs.filter((run) => run.drillId === drillId && run.control === "none" && !run.interruption);
+  const drillRuns = runs.filter((run) => run.drillId === drillId && run.control === "none");
   const asWrittenRuns = drillRuns.filter((run) => (run.runbook?.kind ?? "as-written") === "as-written");
   const correctedRuns = drillRuns.filter((run) => run.runbook?.kind === "corrected");
 

@@ -83,7 +83,7 @@ async function addRun(runId: string, { cwd, note, out }: HistoryOptions): Promis
   if (!wasFinished && !existsSync(join(runDir, LEDGER_FILE))) return undefined;
 
   const { ledger, result } = await judgeStoredRun(runDir);
-  if (result.control !== "none" || result.interruption || result.person || result.isRecording) return undefined;
+  if (result.control !== "none" || result.person || result.isRecording) return undefined;
 
   const lastEntryMs = Date.parse(result.startedAt) + (ledger.entries.at(-1)?.atMs ?? 0);
   if (!wasFinished && Date.now() - lastEntryMs < SILENCE_MS) {

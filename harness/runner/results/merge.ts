@@ -42,9 +42,7 @@ export async function mergeShards(folders: readonly string[], { cwd, out, warn }
   });
   const suites = shards.flatMap(({ suite }) => suite ?? []);
 
-  // A shard whose first drill failed knows no places to interrupt.
-  const unitCount = ({ request }: SuiteResult): number => request.interruptions?.of ?? 0;
-  const [template] = suites.toSorted((a, b) => unitCount(b) - unitCount(a));
+  const [template] = suites;
   if (template === undefined) throw badInput(`No shard has finished: there is no suite in ${folders.join(", ")}.`);
 
   assertOneCommand(suites, shards.length);
@@ -67,8 +65,7 @@ export async function mergeShards(folders: readonly string[], { cwd, out, warn }
 }
 
 function assertOneCommand(suites: readonly SuiteResult[], folderCount: number): void {
-  const commandOf = ({ request }: SuiteResult): string =>
-    JSON.stringify({ ...request, shard: request.shard?.of, interruptions: request.interruptions && true });
+  const commandOf = ({ request }: SuiteResult): string => JSON.stringify({ ...request, shard: request.shard?.of });
   const commands = new Set(suites.map(commandOf));
   const indexes = new Set(suites.map(({ request }) => request.shard?.index));
   const shardCount = suites[0]?.request.shard?.of ?? 1;

@@ -57,9 +57,7 @@ export function listOldRunFolders(outDir: string, cutoffTime: string): readonly 
   const latestRunIdPerDrill = (candidateRuns: readonly PastRun[]): Iterable<string> =>
     new Map(candidateRuns.map(({ drillId, runId }) => [drillId, runId])).values();
 
-  const nonControlRuns = runs.filter(
-    ({ control, interruption, outcome }) => control === "none" && !interruption && outcome !== "skipped",
-  );
+  const nonControlRuns = runs.filter(({ control, outcome }) => control === "none" && outcome !== "skipped");
   const runIdsToKeep = new Set([
     ...latestRunIdPerDrill(nonControlRuns),
     ...latestRunIdPerDrill(nonControlRuns.filter(({ outcome }) => outcome === "passed")),

@@ -33,13 +33,7 @@ export async function runSuite(
 }
 
 async function runAll(session: Session, drills: readonly CatalogueEntry[]): Promise<SuiteResult> {
-  const { interrupt, repeat = 1, seed = randomInt(SEED_COUNT) } = session.options;
-
-  if (interrupt) {
-    const { runInterrupted } = await import("./interrupt-runbook.ts");
-    return runInterrupted(session, drills, seed);
-  }
-
+  const { repeat = 1, seed = randomInt(SEED_COUNT) } = session.options;
   const seeds = Array.from({ length: repeat }, (_, index) => (seed + index) % SEED_COUNT);
   return runEach(session, drills, seeds);
 }

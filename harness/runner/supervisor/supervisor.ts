@@ -99,7 +99,7 @@ function requireReady(worker: WorkerProcess): MessageOf<"ready"> {
 }
 
 function announce(request: RunRequest, ready: MessageOf<"ready">, { cwd, events }: Session): void {
-  const { control, drill, interruptAfter, out, runId, seed } = request;
+  const { control, drill, out, runId, seed } = request;
   // On kind, a pinned etcd is only the version of its tools.
   const pinned = Object.entries(ready.versions).filter(([name]) => ready.programs.includes(name));
 
@@ -110,7 +110,6 @@ function announce(request: RunRequest, ready: MessageOf<"ready">, { cwd, events 
     control,
     runbookKind: ready.runbookKind,
     versions: { ...Object.fromEntries(pinned), ...request.with },
-    interruptAfter,
     usualDurationMs: usualDurationMs(drill.id, out, historyDir(cwd)),
   });
 }

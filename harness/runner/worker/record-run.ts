@@ -35,14 +35,14 @@ interface WorkerContext {
 
 export async function recordRun(prepared: PreparedRun, payload: StartPayload, worker: WorkerContext): Promise<void> {
   const { filter, request, send, signal } = worker;
-  const { earlierAttempts, engine, interruptAfter, runDir, runId, seed } = request;
+  const { earlierAttempts, engine, runDir, runId, seed } = request;
   const { image, load, programs } = payload;
   const { runbook, runbookKind } = prepared;
 
   const drill = withStandInImages(withUnpackedBackup(prepared.drill, payload), payload);
   const settings = requestedSettings(drill, request);
   const control = controlSpec(drill, request.control, request.pastRecovery);
-  const specOptions = { settings, control, runbookKind, load, runbook, interruptAfter, isPractice: request.practice };
+  const specOptions = { settings, control, runbookKind, load, runbook, isPractice: request.practice };
   const substrate = SUBSTRATES[request.substrate];
   const environment = environmentRecord(payload, substrate.describeHost());
 
