@@ -14,8 +14,10 @@ interface Disaster {
   readonly title: string;
   /** The fault's argument. */
   readonly options?: unknown;
-  /** Set if it hits only some of the members, so that one member is not enough. */
-  readonly needsPeers?: boolean;
+  /** What it hits. `init` groups its menu by this. */
+  readonly scope: "one-member" | "majority" | "all-members" | "kubernetes";
+  /** Set if it hits one member, and also works in a cluster that has no others. */
+  readonly fitsSingleMember?: boolean;
   /** Set if no backup on a member's machine survives it. */
   readonly destroysBackups?: boolean;
   /** Set if etcd's default quota is too large for it. */

@@ -4,15 +4,13 @@ import { resolve } from "node:path";
 import { badInput, docsPath, formatDiagnostic } from "../core/index.ts";
 import { disastersOf, type OfferedDisaster } from "../fault/index.ts";
 import {
-  proposeBackup,
   proposeControlPlanes,
-  proposeDisaster,
   proposePlatform,
-  savingBlocksOf,
+  savingCommandsOf,
   whyNotDrillable,
   withProposedCwd,
 } from "../runbook/draft/index.ts";
-import { loadCode, type Code } from "../runbook/index.ts";
+import { excerpt, loadCode, type Code } from "../runbook/index.ts";
 import { withinLimits } from "../runner/load/within-limits.ts";
 import type { Terminal } from "../terminal/index.ts";
 import { chooseMachines, platformOfSite, takesSite, type MachineFlags, type Machines } from "./choose-machines.ts";
@@ -36,6 +34,13 @@ interface Context {
 }
 
 const OWN_BACKUP = { value: "FILE", description: "your backup script or playbook runs" };
+
+const GROUP_BY_SCOPE: Readonly<Record<OfferedDisaster["scope"], string>> = {
+  "one-member": "A failure of one member",
+  majority: "A failure of most members",
+  "all-members": "A failure of all members",
+  kubernetes: "A failure of Kubernetes or an application",
+};
 
 /** @returns undefined if a question stays open. @throws DrillError `usage` for what cannot be drilled. */
 export async function chooseDrill(
@@ -104,19 +109,26 @@ async function chooseDisaster(
   const cluster = platform.create(machines);
   const disasters = disastersOf(cluster)
     .filter(({ needsSmallQuota = false }) => !needsSmallQuota || platform.smallQuota !== undefined)
-    .filter(({ needsPeers = false }) => !needsPeers || cluster.members.length > 1);
-  const names = disasters.map(({ name }) => name);
+    .filter((disaster) => !needsPeers(disaster) || cluster.members.length > 1);
+
+  const choices = Object.entries(GROUP_BY_SCOPE).flatMap(([scope, group]) =>
+    disasters
+      .filter((disaster) => disaster.scope === scope)
+      .map(({ name, title }) => ({ value: name, description: title, group })),
+  );
 
   const chosen = await context.interview.settle({
     label: "Disaster",
     text: "What does the runbook recover from?",
     flag: "--fault",
     given: context.flags.fault,
-    choices: disasters.map(({ name, title }) => ({ value: name, description: title })),
-    propose: (outline) => proposeDisaster(outline, names, platform.value),
-    otherwise: `You can add a fault (${docsPath("how-to/add-a-fault.md")}).`,
+    choices,
   });
   return disasters.find(({ name }) => name === chosen);
+}
+
+function needsPeers({ fitsSingleMember = false, scope }: OfferedDisaster): boolean {
+  return scope === "majority" || (scope === "one-member" && !fitsSingleMember);
 }
 
 async function chooseBackup(
@@ -133,10 +145,10 @@ async function chooseBackup(
   // The flag may name any command: a backup need not be one that we recognize.
   const commands = runbook.outline.passages.flatMap((passage) => passage.commands);
   const named = commands.filter(({ line }) => String(line) === given);
-  const saving = withinLimits(runbook.file, () => savingBlocksOf(runbook.outline));
-  const choices = [...named, ...saving].map(({ line }) => ({
+  const saving = withinLimits(runbook.file, () => savingCommandsOf(runbook.outline));
+  const choices = [...named, ...saving].map(({ line, text }) => ({
     value: String(line),
-    description: `the steps around line ${line} take the backup`,
+    description: `line ${line} takes the backup: ${excerpt(text)}`,
   }));
 
   // Drillbook's snapshot lies on the members' machines. Its loss would not be the runbook's fault.
@@ -148,12 +160,10 @@ async function chooseBackup(
 
   const answer = await interview.settle({
     label: "Backup",
-    text: "What happens before the disaster?",
+    text: "Which backup is taken before the disaster?",
     flag: "--backup",
     given,
     choices,
-    propose: (outline) => proposeBackup(outline, disaster && disaster.fault.destroysAllData === true),
-    otherwise: "This disaster needs a backup that is kept off the machines.",
   });
 
   if (answer === undefined || answer === "none" || answer === "snapshot") return answer;
@@ -187,7 +197,7 @@ async function chooseMembers(
     return 3;
   }
 
-  if (disaster?.needsPeers === true) {
+  if (disaster !== undefined && needsPeers(disaster)) {
     if ((given ?? "3") !== "3") throw badInput(`--control-planes: the disaster ${disaster.name} needs 3.`);
     interview.say("Control planes: 3, since the disaster hits only some.");
     return 3;

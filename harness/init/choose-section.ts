@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { badInput, unknownName } from "../core/index.ts";
 import type { OutlinedRunbook } from "../read/outline.ts";
 import type { Project } from "../read/project.ts";
-import { proceduresOf, proposeSection, sectionsOutside } from "../runbook/draft/index.ts";
+import { proceduresOf, sectionsOutside } from "../runbook/draft/index.ts";
 import { anchorOf, defaultPlanPath, isUnder, parsePlan, sectionsOf, type Section } from "../runbook/index.ts";
 import { withinLimits } from "../runner/load/within-limits.ts";
 import type { Interview } from "./interview.ts";
@@ -34,7 +34,6 @@ export function findSection({ code, file, outline }: OutlinedRunbook, heading: s
 /** Asks for the heading if the page has several procedures. @returns undefined if that stays open. */
 export async function chooseHeading(
   { file, outline }: OutlinedRunbook,
-  fault: string | undefined,
   interview: Interview,
 ): Promise<string | undefined> {
   const procedures = withinLimits(file, () => proceduresOf(outline));
@@ -47,7 +46,6 @@ export async function chooseHeading(
     flag: `${file}#`,
     given: undefined,
     choices: [...choices, { value: WHOLE_PAGE, description: "the whole page" }],
-    propose: (page) => proposeSection(page, fault),
   });
 }
 

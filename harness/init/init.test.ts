@@ -20,7 +20,7 @@ function write(name: string, text: string): void {
 const SAVE = "etcdctl snapshot save /b/a.db";
 const RESTORE = "etcdutl snapshot restore /b/a.db";
 
-test("drafts a kubeadm restore that leaves nothing open, and shows each proposal's line", async () => {
+test("drafts a kubeadm restore that leaves nothing open, and shows the line that tells the platform", async () => {
   const copy = sh('etcdctl snapshot save "/b/etcd-$(date +%s).db"');
   const repair = sh("etcdutl snapshot restore /b/etcd-<TIME>.db\nmv etcd.yaml /etc/kubernetes/manifests/");
   write(
@@ -28,14 +28,19 @@ test("drafts a kubeadm restore that leaves nothing open, and shows each proposal
     `# Our only control plane\n## Make a copy\nOn the master:${copy}## The data is damaged\nOn the master:${repair}${sh("kubectl get ns")}`,
   );
 
-  expect(await drillbook("init", "r.md")).toBe(0);
+  expect(await drillbook("init", "r.md", "--fault=all-corrupt", "--backup=5")).toBe(0);
 
-  for (const proposal of [/Platform: kind.*\n.*:11:/, /Disaster: all-corrupt.*\n.*:7:/, /Backup: 5.*\n.*:5:/]) {
-    expect(terminal().out()).toMatch(proposal);
-  }
+  expect(terminal().out()).toMatch(/Platform: kind.*\n.*:11:/);
   expect(contentOf("drills/r/drill.ts")).toMatch(/controlPlanes: 1[^]*rpo: "1h"/);
   expect(terminal().out()).toMatch(/before: master-0 +etcdctl[^]*ls -t \/b\/etcd-\*\.db[^]*retry: 2m/);
   expect(await drillbook("read", "r.md", "--accept")).toBe(0);
+});
+
+test("needs --fault and --backup even if the runbook states both", async () => {
+  write("r.md", `# Quorum is lost\n## Backups${sh(SAVE)}## Restore${sh(RESTORE)}`);
+
+  expect(await drillbook("init", "r.md", "--platform=etcd")).toBe(3);
+  expect(terminal().out()).toMatch(/Disaster: open[^]*Backup: open.*\n +--backup 4 /);
 });
 
 test.each([
@@ -71,32 +76,33 @@ describe("a page with several procedures", () => {
   const printer = `## The printer is stuck\n### Restore\nOn n2:${sh("rm -r /var/spool/cups")}`;
   const quota = `## NOSPACE alarm\nOn n3:${sh("etcdctl defrag")}`;
 
-  test("drafts the only section that states a disaster, with the page's backup", async () => {
+  test("drafts the named section, with the page's backup", async () => {
     write("ops.md", `# Operations\n${backup}${printer}${quorum}`);
 
-    expect(await drillbook("init", "ops.md")).toBe(0);
+    expect(await drillbook("init", "ops.md#quorum-is-lost", "--fault=quorum-loss", "--backup=5")).toBe(0);
 
-    expect(terminal().out()).toContain("Section: quorum-is-lost");
     expect(contentOf("ops.plan.yaml")).toMatch(/before:\n.*snapshot save.*\nsteps:\n.*snapshot restore.*\nskip:/);
     expect(await drillbook("read", "ops.md", "--accept")).toBe(0);
   });
 
-  test("lists the sections if two state a disaster, unless --fault decides", async () => {
+  test("lists the sections until one is named", async () => {
     write("ops.md", `# Operations\n${quorum}${quota}`);
 
     expect(await drillbook("init", "ops.md")).toBe(3);
     expect(terminal().out()).toContain("ops.md#nospace-alarm");
     expect(existsSync(at("drills"))).toBe(false);
 
-    expect(await drillbook("init", "ops.md", "--platform=etcd", "--fault=quota-full")).toBe(0);
+    expect(
+      await drillbook("init", "ops.md#nospace-alarm", "--platform=etcd", "--fault=quota-full", "--backup=none"),
+    ).toBe(0);
     expect(contentOf("ops.plan.yaml")).not.toContain("snapshot restore");
   });
 
   test("gives a second section its own drill and plan", async () => {
     write("ops.md", `# Operations\n${quorum}${quota}`);
 
-    await drillbook("init", "ops.md#quorum-is-lost");
-    await drillbook("init", "ops.md#NOSPACE alarm", "--platform=etcd");
+    await drillbook("init", "ops.md#quorum-is-lost", "--fault=quorum-loss", "--backup=snapshot");
+    await drillbook("init", "ops.md#NOSPACE alarm", "--platform=etcd", "--fault=quota-full", "--backup=none");
     await drillbook("init", "ops.md#quorum-is-lost");
 
     expect(readdirSync(at("drills"))).toEqual(["ops", "ops-nospace-alarm"]);
@@ -131,7 +137,7 @@ describe("a backup of dqlite", () => {
   ])("runs %j before the fault, and %j after it", async (save, restore) => {
     write("r.md", `# R\n## Datastore\n### Backup${sh("sync")}${sh(save)}### Restore${sh(restore)}`);
 
-    expect(await drillbook("init", "r.md", "--platform=microk8s", "--fault=all-data-lost")).toBe(0);
+    expect(await drillbook("init", "r.md", "--platform=microk8s", "--fault=all-data-lost", "--backup=9")).toBe(0);
     expect(contentOf("r.plan.yaml")).toMatch(/before:\n.*sync.*\n.*backup: true.*\nsteps:\n.*block/);
   });
 
@@ -140,7 +146,7 @@ describe("a backup of dqlite", () => {
     ["tar czf /b/a.tgz -C /var/snap/microk8s/current certs", false],
     ["tar tf /b/a.tgz --exclude=cache backend", false],
     ["echo microk8s dbctl backup", false],
-  ])("asks if a member is left, and offers %j: %s", async (command, isOffered) => {
+  ])("offers %j as the backup: %s", async (command, isOffered) => {
     write("r.md", `# R\n## Backup${sh(command)}## Repair${sh("tar xf /b/a.tgz")}`);
 
     expect(await drillbook("init", "r.md", "--platform=microk8s", "--fault=majority-machines-lost")).toBe(3);
@@ -148,14 +154,18 @@ describe("a backup of dqlite", () => {
   });
 });
 
-test("offers the disaster of a new fault", async () => {
-  faultType("flood", { requires: [], options: {}, disasters: [{ name: "flooded", title: "Water" }] }, () => noFault);
+test("offers the disaster of a new fault in its group", async () => {
+  faultType(
+    "flood",
+    { requires: [], options: {}, disasters: [{ name: "flooded", title: "Water", scope: "majority" }] },
+    () => noFault,
+  );
   onTestFinished(() => void FAULT_TYPES.delete("flood"));
   write("r.md", sh("systemctl stop etcd"));
 
   await drillbook("init", "r.md");
 
-  expect(terminal().out()).toMatch(/--fault flooded +Water/);
+  expect(terminal().out()).toMatch(/most members:\n +--fault flooded +Water/);
 });
 
 test("drafts an application for a runbook that restores a dump", async () => {
@@ -166,7 +176,7 @@ test("drafts an application for a runbook that restores a dump", async () => {
     `# The database is lost\n## Backup\nOn the workstation:${dump}## Restore\nOn the workstation:${restore}`,
   );
 
-  expect(await drillbook("init", "r.md"), terminal().out()).toBe(0);
+  expect(await drillbook("init", "r.md", "--fault=volume-lost", "--backup=5"), terminal().out()).toBe(0);
 
   expect(contentOf("drills/r/drill.ts")).toMatch(/application: \{\s+name: "billing"[^]*loseVolume\("billing\/data"\)/);
   expect(parse(contentOf("r.plan.yaml"))).toMatchObject({
@@ -176,19 +186,19 @@ test("drafts an application for a runbook that restores a dump", async () => {
 });
 
 test("drafts an application for a script that restores a namespace with Velero", async () => {
-  write("r.sh", "# The namespace was deleted.\nvelero restore create --from-backup b --include-namespaces=wiki");
+  write("r.sh", "velero restore create --from-backup b --include-namespaces=wiki");
   write("b.sh", "true");
 
-  await drillbook("init", "r.sh", "--backup=b.sh");
+  await drillbook("init", "r.sh", "--fault=namespace-deleted", "--backup=b.sh");
 
   expect(contentOf("drills/r/drill.ts")).toMatch(/application: \{[^]*deleteNamespace\("wiki"\)/);
 });
 
-test("proposes loseCluster for a script that restores into a new cluster", async () => {
-  write("r.sh", "# Restore into a new cluster.\nvelero install\nvelero restore create --from-backup b");
+test("drafts an application for a script that restores into a new cluster", async () => {
+  write("r.sh", "velero install\nvelero restore create --from-backup b");
   write("b.sh", "true");
 
-  await drillbook("init", "r.sh", "--backup=b.sh");
+  await drillbook("init", "r.sh", "--fault=cluster-lost", "--backup=b.sh");
 
   expect(contentOf("drills/r/drill.ts")).toMatch(/Velero's images[^]*application: \{[^]*loseCluster\(\)/);
 });
@@ -287,7 +297,7 @@ test("drafts steps for Velero's commands in fences without a language", async ()
   const page = `# R\n## Backup${sh("velero backup create b")}## Restore${sh("velero restore create --from-backup b")}`;
   write("r.md", page.replaceAll("```sh", "```"));
 
-  await drillbook("init", "r.md", "--fault=cluster-lost");
+  await drillbook("init", "r.md", "--fault=cluster-lost", "--backup=4");
 
   expect(contentOf("r.plan.yaml")).toContain("backup: true");
   expect(contentOf("r.plan.yaml")).not.toContain("sample output");
@@ -396,7 +406,7 @@ describe("the machines", () => {
 test("says why a command of the draft needs an answer", async () => {
   write("r.md", `On the workstation:${sh("rke cert rotate")}`);
 
-  await drillbook("init", "r.md", "--fault=all-killed");
+  await drillbook("init", "r.md", "--fault=all-killed", "--backup=none");
 
   expect(contentOf("r.plan.yaml")).toContain('run: "?"');
   expect(terminal().out()).toContain('no program "rke"');
@@ -405,14 +415,14 @@ test("says why a command of the draft needs an answer", async () => {
 test("refuses to choose again for a drill that exists", async () => {
   write("r.sh", "systemctl start etcd");
 
-  expect(await drillbook("init", "r.sh", "--fault=all-killed")).toBe(0);
+  expect(await drillbook("init", "r.sh", "--fault=all-killed", "--backup=none")).toBe(0);
   expect(await drillbook("init", "r.sh", "--fault=member-killed")).toBe(2);
 });
 
 test("names a role's drill after the role", async () => {
   write("roles/etcd_rescue/tasks/main.yml", "- service: name=etcd state=started\n");
 
-  await drillbook("init", "roles/etcd_rescue/tasks/main.yml", "--fault=all-killed");
+  await drillbook("init", "roles/etcd_rescue/tasks/main.yml", "--fault=all-killed", "--backup=none");
 
   expect(readdirSync(at("drills"))).toEqual(["etcd-rescue"]);
 });

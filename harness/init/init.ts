@@ -53,7 +53,7 @@ async function createFiles(link: string | undefined, { ci, ...flags }: InitFlags
 
   const project = new Project(cwd, [file, flags.backup]);
   const page = file === undefined ? undefined : loadOutline(file, readRunbookText(file, project), cwd);
-  const runbook = page && (await selectProcedure(page, heading, flags, { project, terminal }));
+  const runbook = page && (await selectProcedure(page, heading, { project, terminal }));
   if (page !== undefined && runbook === undefined) return EXIT_OPEN_QUESTIONS;
 
   const config = readProjectConfig(cwd) ?? { scenarios: "drills", builtIn: true };
@@ -105,14 +105,13 @@ interface Procedure extends OutlinedRunbook {
 async function selectProcedure(
   page: OutlinedRunbook,
   givenHeading: string | undefined,
-  { fault }: ChoiceFlags,
   { project, terminal }: Pick<Context, "project" | "terminal">,
 ): Promise<Procedure | undefined> {
   const isSettled = page.code !== undefined || existsSync(resolve(terminal.cwd, defaultPlanPath(page.file)));
   if (givenHeading === undefined && isSettled) return page;
 
   const interview = new Interview(page, terminal);
-  const heading = givenHeading ?? (await chooseHeading(page, fault, interview));
+  const heading = givenHeading ?? (await chooseHeading(page, interview));
   if (heading === undefined) {
     interview.say("", "Nothing was written. Name the section, or run init in a terminal.");
     return undefined;

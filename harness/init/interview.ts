@@ -7,6 +7,7 @@ import { formatChoices, promptsFor, type Choice, type Prompts } from "./prompts.
 import type { OutlinedRunbook } from "../read/outline.ts";
 
 const MAX_QUOTE_LENGTH = 100;
+const NO_PROPOSAL: Proposal<string> = { lines: [] };
 
 interface Question {
   /** What the answer is called, such as `Platform`. */
@@ -17,7 +18,8 @@ interface Question {
   /** The flag's value. */
   readonly given: string | undefined;
   readonly choices: readonly Choice[];
-  readonly propose: (outline: Outline) => Proposal<string | number>;
+  /** Without it, only the flag or a person can answer. */
+  readonly propose?: (outline: Outline) => Proposal<string>;
   /** What to do if no choice fits. */
   readonly otherwise?: string;
 }
@@ -38,8 +40,8 @@ export class Interview {
     const { choices, flag, given, label, otherwise, propose, text } = question;
     if (given !== undefined) return this.#takeFlag(given, question);
 
-    const { lines, value } = withinLimits(this.#runbook.file, () => propose(this.#runbook.outline));
-    const proposal = choices.find((choice) => choice.value === String(value));
+    const { lines, value } = withinLimits(this.#runbook.file, () => propose?.(this.#runbook.outline) ?? NO_PROPOSAL);
+    const proposal = choices.find((choice) => choice.value === value);
     const evidence = lines.map((line) => this.#quote(line));
     if (value !== undefined && proposal === undefined) evidence.push(`  That is none of these. ${otherwise ?? ""}`);
 
@@ -48,11 +50,9 @@ export class Interview {
     }
 
     if (proposal === undefined) {
-      const answers = formatChoices(choices).map((choice) => `    ${flag}${flag.endsWith("#") ? "" : " "}${choice}`);
-      this.say(`${label}: open. ${text}`, ...evidence, ...answers);
+      this.say(`${label}: open. ${text}`, ...evidence, ...listAnswers(question));
     } else {
-      const usage = flag.endsWith("#") ? `${flag}HEADING` : flag;
-      this.say(`${label}: ${proposal.value} (${proposal.description}). ${usage} chooses another.`, ...evidence);
+      this.say(`${label}: ${proposal.value} (${proposal.description}). ${flag} chooses another.`, ...evidence);
     }
     return proposal?.value;
   }
@@ -80,4 +80,14 @@ export class Interview {
     const text = (task ?? outline.lines[line - 1])?.text.trim() ?? "";
     return `  ${file}:${line}: ${text.length > MAX_QUOTE_LENGTH ? `${text.slice(0, MAX_QUOTE_LENGTH)}…` : text}`;
   }
+}
+
+/** Lists each choice as it is typed on the command line, below the name of its group. */
+function listAnswers({ choices, flag }: Question): readonly string[] {
+  const prefix = flag.endsWith("#") ? flag : `${flag} `;
+
+  return [...Map.groupBy(choices, ({ group }) => group)].flatMap(([group, groupChoices]) => {
+    const lines = formatChoices(groupChoices).map((choice) => `    ${prefix}${choice}`);
+    return group === undefined ? lines : [`  ${group}:`, ...lines];
+  });
 }

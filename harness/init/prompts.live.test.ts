@@ -14,7 +14,7 @@ ExecStart=/usr/bin/etcd --name=db --data-dir=/var/lib/etcd \\
 [Install]
 WantedBy=multi-user.target`;
 
-/** Its runbook shows the platform, but no disaster. */
+/** Its runbook shows the platform. */
 function createProject(): string {
   const folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-init-"));
   onTestFinished(() => folder.remove());
@@ -33,9 +33,11 @@ test("takes Enter for a proposal, and asks again where there is none", async () 
   await terminal.waitFor("Which version of etcd do you run");
   terminal.type(ENTER);
   await terminal.choose("(choose one)");
+  await terminal.choose("A failure of one member");
+  await terminal.choose("(back)");
+  await terminal.choose("A failure of all members");
   await terminal.choose("all-killed");
-  await terminal.waitFor("What happens before the disaster?");
-  terminal.type(ENTER);
+  await terminal.choose("none");
 
   expect(await terminal.exitCode).toBe(0);
   expect(readFileSync(join(cwd, "drills/restart/drill.ts"), "utf8")).toContain("All members are killed");

@@ -8,6 +8,8 @@ import type { Terminal } from "../terminal/index.ts";
 export interface Choice {
   readonly value: string;
   readonly description: string;
+  /** If the choices have groups, a person picks the group first. */
+  readonly group?: string;
 }
 
 /** Each throws CancelledError at Ctrl-C or Escape. */
@@ -20,6 +22,7 @@ export interface Prompts {
 export class CancelledError extends Error {}
 
 const NO_CHOICE = { value: "", label: "(choose one)" };
+const BACK = { value: "(back)", description: "" };
 const OTHER_REPLY = { value: "...", description: "several, or decide later" };
 
 /** Undefined if nobody sits at the terminal. */
@@ -27,7 +30,7 @@ export function promptsFor({ stdout }: Terminal): Prompts | undefined {
   if (stdout.isTTY !== true || !process.stdin.isTTY) return undefined;
   const output = stdout as Writable;
 
-  const choose: Prompts["choose"] = async (question, choices, proposal) => {
+  const chooseFromList: Prompts["choose"] = async (question, choices, proposal) => {
     const labels = formatChoices(choices);
     const options = choices.map(({ value }, index) => ({ value, label: printable(labels[index] ?? "") }));
     // Without a proposal, Enter alone must not choose anything.
@@ -35,7 +38,17 @@ export function promptsFor({ stdout }: Terminal): Prompts | undefined {
 
     const initialValue = proposal ?? NO_CHOICE.value;
     const reply = replyOf(await select({ message: printableLines(question), options, initialValue, output }));
-    return reply === NO_CHOICE.value ? choose(question, choices) : reply;
+    return reply === NO_CHOICE.value ? chooseFromList(question, choices) : reply;
+  };
+
+  const choose: Prompts["choose"] = async (question, choices, proposal) => {
+    const groups = Map.groupBy(choices, ({ group = "" }) => group);
+    if (groups.size <= 1) return chooseFromList(question, choices, proposal);
+
+    const groupChoices = [...groups.keys()].map((value) => ({ value, description: "" }));
+    const group = await chooseFromList(question, groupChoices);
+    const reply = await chooseFromList(`${group}:`, [...(groups.get(group) ?? []), BACK]);
+    return reply === BACK.value ? choose(question, choices) : reply;
   };
 
   const ask: Ask = async (question, suggestion, usualReplies) => {

@@ -55,7 +55,7 @@ export { callsIn } from "./commands/list-calls.ts";
 export { readRunbookCommands } from "./commands/read.ts";
 export { stepsOf, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
 export { passagesOf } from "./markdown/markdown.ts";
-export { isUnder, type Passage } from "./markdown/passages.ts";
+export { excerpt, isUnder, type Passage } from "./markdown/passages.ts";
 export { anchorOf, sectionsOf, type Section } from "./markdown/sections.ts";
 export { addSecretsOf, sourcesOf } from "./secrets.ts";
 export type { ChangeObserver, Leeway, QuorumWatch } from "./follow/follow-options.ts";

@@ -7,7 +7,7 @@ export function addInitCommand(program: Command, { exitWith, terminal }: Command
     .command("init")
     .summary("create a drill for your runbook, or an example drill")
     .description(
-      "Creates drillbook.config.json and a drill. Proposes the platform, the disaster and the backup from lines of the runbook, and asks, also for your machines and their version. Without a terminal, what the runbook does not state needs its flag: init then lists the choices, writes nothing and exits with 3. Overwrites nothing.",
+      "Creates drillbook.config.json and a drill. Asks for the platform, your machines, the disaster and the backup. Without a terminal, it needs --fault and --backup: if an answer is missing, it lists the choices, writes nothing and exits with 3. Overwrites nothing.",
     )
     .argument(
       "[runbook]",

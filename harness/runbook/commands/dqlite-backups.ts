@@ -17,7 +17,7 @@ export function mayRestoreDqlite(command: string): boolean {
   return runsDbctl("restore", command) || tarCalls("extract", command).length > 0;
 }
 
-export function runsDbctl(verb: "backup" | "restore", command: string): boolean {
+function runsDbctl(verb: "backup" | "restore", command: string): boolean {
   return callsOf("dbctl", command).some((args) => hasSubcommand(args, verb));
 }
 

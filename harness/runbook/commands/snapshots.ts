@@ -1,5 +1,4 @@
 /** Finds the files that commands save and restore. It reads text, so it serves only questions and drafts. */
-import { posix } from "node:path";
 import { argumentsOf, asksForHelp } from "./calls.ts";
 import { copiesDqlite, mayRestoreDqlite } from "./dqlite-backups.ts";
 import { restoresApplication, savesApplication } from "./dumps.ts";
@@ -75,10 +74,4 @@ export function globOf(path: string): string {
 
 export function isLiteralPath(path: string): boolean {
   return /^[\w./:@+-]+$/.test(path);
-}
-
-/** Whether the files may have the same name. Their folders do not count, since a command may copy one. */
-export function mayHaveSameName(a: string, b: string): boolean {
-  const nameOf = (path: string): string => posix.basename(globOf(path));
-  return posix.matchesGlob(nameOf(a), nameOf(b)) || posix.matchesGlob(nameOf(b), nameOf(a));
 }

@@ -6,7 +6,7 @@ import { maskTemplates } from "../code/jinja.ts";
 import { passageOf } from "../code/outline.ts";
 import { allItemsOf, groupsNamedBy } from "../code/playbook-tasks.ts";
 import { isLiteralPath, snapshotFileOf } from "../commands/snapshots.ts";
-import { restoredFileOf } from "./propose-backup.ts";
+import { restoredFileOf } from "./backups.ts";
 
 const BACKUP_FOLDER = "/var/backups";
 const COPY_OF_VARIABLE = /\b(?:cp|scp|rsync)(?: +-\S+)* +"?\$/;

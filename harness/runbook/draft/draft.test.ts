@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
 import { callsIn, parsePlan, resolvePlan, type RunEnv } from "../index.ts";
-import { draftPlan, findEtcdCalls, lint } from "./index.ts";
+import { draftPlan, findEtcdCalls, lint, type DraftChoices } from "./index.ts";
 
 const ENV: RunEnv = {
   nodes: ["n1", "n2", "n3"],
@@ -9,10 +9,10 @@ const ENV: RunEnv = {
   roles: { preparation: [], recovery: ["survivor", "replacement-1", "replacement-2"] },
 };
 const sh = (text: string): string => `\n\n\`\`\`sh\n${text}\n\`\`\`\n\n`;
-const draft = (text: string) =>
+const draft = (text: string, choices?: DraftChoices) =>
   parsePlan(
     "r.plan.yaml",
-    draftPlan(sourceOf(text, null), "r.md", ENV, (source) => resolvePlan(source, ENV)),
+    draftPlan(sourceOf(text, null), "r.md", ENV, (source) => resolvePlan(source, ENV), choices),
   ).plan;
 
 test.each([
@@ -119,10 +119,16 @@ test.each([
 
 test("runs all subsections of the backup before the fault", () => {
   const backup = `## Backup\n### Prepare${sh("mkdir /b")}### Save${sh("etcdctl snapshot save /b/a.db")}### Copy${sh("scp /b/a.db n2:")}`;
-  const { before, skip } = draft(`# R\n${backup}## Restore${sh("etcdutl snapshot restore /b/a.db")}`);
+  const { before, skip } = draft(`# R\n${backup}## Restore${sh("etcdutl snapshot restore /b/a.db")}`, { backup: 12 });
 
   expect(before?.map((entry) => entry.backup)).toEqual([undefined, true, undefined]);
   expect(skip).toBeUndefined();
+});
+
+test("leaves a section about backups open if nobody has chosen the backup", () => {
+  const text = `# R\n## Backups${sh("etcdctl snapshot save a.db")}## Restore${sh("etcdutl snapshot restore a.db")}`;
+
+  expect(draft(text).skip).toEqual({ Backups: "?" });
 });
 
 const RESTORE = "etcdutl snapshot restore a.db --initial-cluster a=b --bump-revision 9";

@@ -17,8 +17,8 @@ import { suggestMachine } from "./machines.ts";
 import { quoteOf } from "../plan/quotes.ts";
 import type { NumberedText } from "./numbered-text.ts";
 import { chooseSections, type Backup, type Sections } from "./sections.ts";
-import { outlineOf, outlineOfSection } from "./evidence.ts";
-import { proposeBackup, restoredFileOf } from "./propose-backup.ts";
+import { passagesOf } from "../markdown/markdown.ts";
+import { restoredFileOf } from "./backups.ts";
 
 /** Common values of runbooks, each with what stands for it on the default machines. */
 const DEFAULT_MACHINE_VALUES = [
@@ -42,14 +42,14 @@ const PLACEHOLDER_VALUES = [
 const REMOVAL = /\b(?:remove-node|member remove|delete nodes?)\b[^]*/;
 
 /** An answer can raise a new question, such as one about a value's host. */
-const MAX_ROUNDS = 4;
+const MAX_ROUNDS = 5;
 
 /** Where Drillbook saves its snapshot if the runbook has a placeholder for the file. */
 const SNAPSHOT_FILE = "/var/backups/etcd.db";
 
 /** What a person has chosen for a new plan. */
 export interface DraftChoices {
-  /** What it does before the fault. Default: what the runbook states. */
+  /** What it does before the fault. Without it, a section about backups is left open. */
   readonly backup?: Backup | undefined;
   /** Default: the whole page. */
   readonly section?: Section | undefined;
@@ -86,6 +86,13 @@ export function draftPlan(
     addMachines(draft);
     const plan = planOf(currentSource());
     const questions = plan.questions.filter((question) => backup !== "none" || question.topic !== "backup");
+
+    // The snapshot comes first, because its file answers a placeholder in the restore.
+    if (questions.some(({ topic }) => topic === "backup") && !document.has("before")) {
+      addSnapshot(draft);
+      continue;
+    }
+
     // A name needs its value in a branch, too.
     const names = plan.doubts.filter(({ isLack, topic }) => isLack && topic !== "command");
     for (const question of inAnswerOrder([...questions, ...names])) {
@@ -128,13 +135,8 @@ function divideEntries(
 }
 
 function newPlan(source: RunbookSource, runbook: string, env: RunEnv | null, choices: DraftChoices): Document {
-  const { section } = choices;
-  const page = outlineOf(source.file, source.text);
-  const outline = section === undefined ? page : outlineOfSection(page, section);
-  const proposed = env?.hasBackup === true ? undefined : proposeBackup(outline, env?.isAllDataDestroyed).value;
-  const backup = choices.backup ?? proposed;
-
-  const sections = chooseSections(outline.passages, env, backup, section);
+  const { backup, section } = choices;
+  const sections = chooseSections(passagesOf(source.text, source.file), env, backup, section);
   const { skip } = sections;
   const guesses = guessEntries(followedPassages({ ...source, plan: { runbook, skip } }));
   const document = new Document({
@@ -219,8 +221,6 @@ function answer(question: Question, draft: Draft): void {
     addBlockEntries(question, draft);
   } else if (topic === "command") {
     addCommandEntry(question, draft);
-  } else if (topic === "backup") {
-    addSnapshot(draft);
   }
 }
 

@@ -3,7 +3,7 @@ import type { Code } from "../code/code.ts";
 import { actingCommandsOf } from "../code/outline.ts";
 import { withoutMessages } from "../commands/messages.ts";
 import { passagesOf } from "../markdown/markdown.ts";
-import { sentencesOf, stripMarkup, type Passage } from "../markdown/passages.ts";
+import type { Passage } from "../markdown/passages.ts";
 import { isInSection, type Section } from "../markdown/sections.ts";
 import type { NumberedText } from "./numbered-text.ts";
 import { isInAside, withPaths } from "./sections.ts";
@@ -16,8 +16,6 @@ export interface Outline {
   readonly commands: readonly NumberedText[];
   /** The first heading; for code, the first comment or the plays' names. */
   readonly titles: readonly NumberedText[];
-  /** The headings and sentences that may say what the runbook is for. */
-  readonly statements: readonly NumberedText[];
 }
 
 /** An answer, and the line that speaks for it. */
@@ -54,7 +52,6 @@ export function outlineOfSection(page: Outline, section: Section): Outline {
     ...page,
     commands: passages.flatMap(({ commands }) => commands).map(actingPartOf),
     titles: page.lines.filter(({ line }) => line === section.line),
-    statements: [...page.titles, ...page.statements.filter((statement) => isInSection(section, statement))],
   };
 }
 
@@ -64,36 +61,12 @@ function outlineOfMarkdown(passages: readonly Passage[], lines: readonly Numbere
   const frontMatterTitle = lines.slice(0, 10).find(({ text }) => text.startsWith("title: "));
   const title = frontMatterTitle ?? headings.find(({ path }) => path.length === 0);
 
-  // Below the first restore, "if" and "when" are about what may go wrong in the recovery.
-  const firstChange = main.find(({ kind, text }) => kind === "code" && /\b(?:restore|remove|rm|mv) /.test(text));
-  const paragraphs = main.filter(({ kind, line }) => kind === "text" && line < (firstChange?.line ?? Infinity));
-
   return {
     passages,
     lines,
     commands: main.flatMap(({ commands }) => commands).map(actingPartOf),
     titles: title === undefined ? [] : [title],
-    statements: [...headings, ...paragraphs.flatMap((paragraph) => purposesIn(paragraph, main))],
   };
-}
-
-/** "Use this when...", all under "When to use", and a condition that leads into a block. */
-function purposesIn(paragraph: Passage, passages: readonly Passage[]): readonly NumberedText[] {
-  const isUnderPurpose = /\b(?:when to|purpose|situation|symptoms?)\b/i.test(paragraph.headings.at(-1) ?? "");
-  const leadsIntoBlock = passages[passages.indexOf(paragraph) + 1]?.kind === "code";
-  const sentences = sentencesOf(paragraph.text).filter(
-    (text) =>
-      isUnderPurpose ||
-      /\b(?:use|follow|run) (?:[\w-]+ ){0,3}(?:when|if|after)\b/i.test(text) ||
-      /^this (?:runbook|procedure|guide|page|document)\b/i.test(text) ||
-      (leadsIntoBlock && /^(?:if|when) .*:$/i.test(text)),
-  );
-
-  const lines = paragraph.text.split("\n").map(stripMarkup);
-  return sentences.map((text) => {
-    const offset = lines.findIndex((line) => line.includes(text.slice(0, 12)));
-    return { line: paragraph.line + Math.max(0, offset), text };
-  });
 }
 
 function outlineOfCode(code: Code, lines: readonly NumberedText[]): Outline {
@@ -107,7 +80,6 @@ function outlineOfCode(code: Code, lines: readonly NumberedText[]): Outline {
     lines,
     commands: actingCommandsOf(code).map(actingPartOf),
     titles: [...comments.slice(0, 1), ...playNames.slice(0, 1)],
-    statements: comments,
   };
 }
 

@@ -1,9 +1,8 @@
 /** Everything that guesses: the drafter of plans, and the linter. Only `init` and `read` may import it. */
 export { outlineOf, outlineOfSection, type Outline, type Proposal } from "./evidence.ts";
-export { proposeBackup, savingBlocksOf } from "./propose-backup.ts";
-export { proceduresOf, proposeSection } from "./propose-section.ts";
+export { savingCommandsOf } from "./backups.ts";
+export { proceduresOf } from "./procedures.ts";
 export { sectionsOutside, type Backup } from "./sections.ts";
-export { proposeDisaster } from "./propose-disaster.ts";
 export { proposeControlPlanes, proposePlatform, whyNotDrillable } from "./propose-platform.ts";
 export { acceptPlan, Questioner, type Ask } from "./answers.ts";
 export { draftPlan, type DraftChoices } from "./draft.ts";

@@ -22,7 +22,7 @@ const BACKGROUND_WORDS = wordList("routine, monthly, weekly, check the backups, 
 /** The headings above a passage, without the runbook's title and without a tab's. */
 type Path = readonly string[];
 
-export interface Located extends Passage {
+interface Located extends Passage {
   readonly path: Path;
 }
 
@@ -74,13 +74,19 @@ export function chooseSections(
     } else if (isAlternativeRestore(path, restores)) {
       skip[path.at(-1) ?? ""] = UNANSWERED;
     } else if (kind === "code" && isAboutBackup(path) && !backupLines.has(line) && choice !== "none") {
-      skip[skippable[0] ?? ""] = "not the backup that the drill restores";
+      skip[skippable[0] ?? ""] = reasonToSkipBackup(choice, env);
     }
   }
 
   const followedBlocks = blocks.filter(({ path }) => !path.some((heading) => heading in skip));
   for (const tab of allButLastTabs(followedBlocks)) skip[tab] = UNANSWERED;
   return { skip, backupLines, savingLine: backup?.line };
+}
+
+/** If nobody has chosen the backup, a section about backups may be the one that takes it. */
+function reasonToSkipBackup(choice: Backup | undefined, env: RunEnv | null): string {
+  const isChosen = choice !== undefined || env?.hasBackup === true;
+  return isChosen ? "not the backup that the drill restores" : UNANSWERED;
 }
 
 /** The names under which a plan skips all but this section, the text above it, and the passages at `keptLines`. */
@@ -123,7 +129,7 @@ function isAside(heading: string): boolean {
   return !NUMBERED.test(heading) && (isRemedy || hasWord(heading, ASIDE_WORDS));
 }
 
-export function isAboutBackup(path: Path): boolean {
+function isAboutBackup(path: Path): boolean {
   const namesBackup = path.some((heading) => BACKUP.test(heading) && !NUMBERED.test(heading));
   const namesRecovery = path.some((heading) => RECOVERY.test(heading) && !/^backup/i.test(heading));
   return namesBackup && !namesRecovery;

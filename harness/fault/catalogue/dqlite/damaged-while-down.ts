@@ -51,8 +51,8 @@ export const damagedWhileDown = faultType(
       {
         name: "member-corrupt",
         title: "All members are down, and the log of one is corrupt",
+        scope: "one-member",
         options: { targets: "a-follower", damage: "open-segment-byte" },
-        needsPeers: true,
       },
     ],
   },

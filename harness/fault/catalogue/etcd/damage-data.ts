@@ -45,20 +45,20 @@ export const damageData = faultType(
       {
         name: "member-corrupt",
         title: "One member's database is corrupt",
+        scope: "one-member",
         options: { targets: "one", how: "truncated-database" },
-        needsPeers: true,
       },
       {
         name: "member-wal-damaged",
         title: "One member's WAL is damaged",
+        scope: "one-member",
         options: { targets: "one", how: "damaged-wal" },
-        needsPeers: true,
       },
       {
         name: "member-diverged",
         title: "One member holds another value than the others",
+        scope: "one-member",
         options: { targets: "one", how: "changed-value" },
-        needsPeers: true,
       },
     ],
   },

@@ -26,7 +26,9 @@ export const fillQuota = faultType(
   {
     requires: ["etcd"],
     options: {},
-    disasters: [{ name: "quota-full", title: "The database has used up its quota", needsSmallQuota: true }],
+    disasters: [
+      { name: "quota-full", title: "The database has used up its quota", scope: "all-members", needsSmallQuota: true },
+    ],
   },
   () =>
     defineFault({

@@ -25,7 +25,14 @@ export const fragment = faultType(
   {
     requires: ["etcd", "machines"],
     options: { freeBytes: z.int().positive() },
-    disasters: [{ name: "fragmented", title: "The database is mostly free pages", options: { freeBytes: 25_000_000 } }],
+    disasters: [
+      {
+        name: "fragmented",
+        title: "The database is mostly free pages",
+        scope: "all-members",
+        options: { freeBytes: 25_000_000 },
+      },
+    ],
   },
   ({ freeBytes }: { readonly freeBytes: number }) =>
     defineFault({

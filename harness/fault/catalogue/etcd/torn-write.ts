@@ -21,7 +21,14 @@ export const tornWrite = faultType(
   {
     requires: ["etcd", "services"],
     options: { targets: TARGETS_SCHEMA, temporary: TEMPORARY_SCHEMA },
-    disasters: [{ name: "torn-write", title: "All members die in the middle of a write", options: { targets: "all" } }],
+    disasters: [
+      {
+        name: "torn-write",
+        title: "All members die in the middle of a write",
+        scope: "all-members",
+        options: { targets: "all" },
+      },
+    ],
   },
   ({ temporary = null, targets }: Temporary & { readonly targets: Targets }, platform) =>
     defineFault({

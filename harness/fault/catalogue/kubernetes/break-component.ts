@@ -28,11 +28,13 @@ export const breakComponent = faultType(
       {
         name: "api-server-fails",
         title: "The API server has a wrong flag, and does not start",
+        scope: "kubernetes",
         options: { component: "kube-apiserver" },
       },
       {
         name: "controller-manager-fails",
         title: "The controller manager has a wrong flag, and does not start",
+        scope: "kubernetes",
         options: { component: "kube-controller-manager" },
       },
     ],

@@ -42,18 +42,23 @@ export const crashLoop = faultType(
     requires: ["pods"],
     options: { targets: TARGETS_SCHEMA },
     disasters: [
-      { name: "all-corrupt", title: "The database is corrupt on every member", options: { targets: "all" } },
+      {
+        name: "all-corrupt",
+        title: "The database is corrupt on every member",
+        scope: "all-members",
+        options: { targets: "all" },
+      },
       {
         name: "quorum-loss",
         title: "Two of three members crash at every start",
+        scope: "majority",
         options: { targets: "majority" },
-        needsPeers: true,
       },
       {
         name: "member-corrupt",
         title: "One member's database is corrupt",
+        scope: "one-member",
         options: { targets: "one" },
-        needsPeers: true,
       },
     ],
   },

@@ -15,6 +15,7 @@ FAULT_TYPES.set("deleteNamespace", {
     {
       name: "namespace-deleted",
       title: "Somebody deletes a namespace",
+      scope: "kubernetes",
       options: "shop",
       fault: deleteNamespace("shop"),
     },

@@ -23,6 +23,7 @@ export const loseCluster = faultType(
       {
         name: "cluster-lost",
         title: "The cluster is lost, and an empty one takes its place",
+        scope: "kubernetes",
         destroysBackups: true,
         needsApplication: true,
       },

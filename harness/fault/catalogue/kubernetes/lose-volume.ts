@@ -35,6 +35,7 @@ FAULT_TYPES.set("loseVolume", {
     {
       name: "volume-lost",
       title: "An application loses its volume",
+      scope: "kubernetes",
       options: "app/data",
       needsApplication: true,
       fault: loseVolume("app/data"),

@@ -21,6 +21,8 @@ export const changeAddress = faultType(
       {
         name: "address-changed",
         title: "A member's machine has a new address",
+        scope: "one-member",
+        fitsSingleMember: true,
         options: { targets: "one" },
         needsAuthorityKey: true,
       },

@@ -30,7 +30,12 @@ export const fillDisk = faultType(
     requires: ["small-disk"],
     options: { targets: TARGETS_SCHEMA, writes: z.int().nonnegative().optional() },
     disasters: [
-      { name: "disk-full", title: "One member's disk is full", options: { targets: "a-follower" }, needsPeers: true },
+      {
+        name: "disk-full",
+        title: "One member's disk is full",
+        scope: "one-member",
+        options: { targets: "a-follower" },
+      },
     ],
   },
   ({ targets, writes = 64 }: FillDiskOptions, platform) =>

@@ -49,18 +49,23 @@ export const loseData = faultType(
     requires: [],
     options,
     disasters: [
-      { name: "all-data-lost", title: "All members lose their data", options: { targets: "all" } },
+      {
+        name: "all-data-lost",
+        title: "All members lose their data",
+        scope: "all-members",
+        options: { targets: "all" },
+      },
       {
         name: "majority-data-lost",
         title: "Two of three members lose their data",
+        scope: "majority",
         options: { targets: "majority" },
-        needsPeers: true,
       },
       {
         name: "member-data-lost",
         title: "One member loses its data",
+        scope: "one-member",
         options: { targets: "a-follower" },
-        needsPeers: true,
       },
     ],
   },
@@ -80,6 +85,7 @@ export const loseDisks = faultType(
       {
         name: "all-disks-lost",
         title: "All members lose their data, and the backups beside it",
+        scope: "all-members",
         options: { targets: "all" },
         destroysBackups: true,
       },
@@ -168,6 +174,7 @@ export const loseMachines = faultType(
       {
         name: "all-machines-elsewhere",
         title: "All members' machines are replaced by empty ones with new addresses",
+        scope: "all-members",
         options: { targets: "all", newAddresses: true },
         destroysBackups: true,
         needsAuthorityKey: true,
@@ -175,26 +182,27 @@ export const loseMachines = faultType(
       {
         name: "join-fails",
         title: "A new machine cannot join, because its old member is still listed",
+        scope: "one-member",
         options: { targets: "a-follower" },
-        needsPeers: true,
       },
       {
         name: "all-machines-lost",
         title: "All members' machines are replaced by empty ones",
+        scope: "all-members",
         options: { targets: "all" },
         destroysBackups: true,
       },
       {
         name: "majority-machines-lost",
         title: "Two of three machines are replaced by empty ones",
+        scope: "majority",
         options: { targets: "majority" },
-        needsPeers: true,
       },
       {
         name: "member-machine-lost",
         title: "One machine is replaced by an empty one",
+        scope: "one-member",
         options: { targets: "one" },
-        needsPeers: true,
       },
     ],
   },

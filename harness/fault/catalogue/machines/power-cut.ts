@@ -36,10 +36,11 @@ export const powerCut = faultType(
     requires: ["power"],
     options: { staleDatabase: z.boolean().optional() },
     disasters: [
-      { name: "power-cut", title: "All machines lose their power, and boot in any order" },
+      { name: "power-cut", title: "All machines lose their power, and boot in any order", scope: "all-members" },
       {
         name: "database-stale",
         title: "After a power cut, etcd's database is behind its log, and etcd does not start",
+        scope: "all-members",
         options: { staleDatabase: true },
       },
     ],

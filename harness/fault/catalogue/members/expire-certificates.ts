@@ -38,7 +38,14 @@ export const expireCertificates = faultType(
   {
     requires: ["etcd", "machines", "pki"],
     options: {},
-    disasters: [{ name: "certificates-expired", title: "The certificates have expired", needsAuthorityKey: true }],
+    disasters: [
+      {
+        name: "certificates-expired",
+        title: "The certificates have expired",
+        scope: "all-members",
+        needsAuthorityKey: true,
+      },
+    ],
   },
   (_options: void, { features }) => {
     const hasKubelets = features.includes("pods");

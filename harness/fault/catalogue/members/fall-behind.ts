@@ -42,8 +42,8 @@ export const fallBehind = faultType(
       {
         name: "member-stale",
         title: "All members are down, and one has missed writes",
+        scope: "one-member",
         options: { targets: "a-follower", stopMode: "killed", othersStopMode: "killed", missed: "few" },
-        needsPeers: true,
       },
     ],
   },

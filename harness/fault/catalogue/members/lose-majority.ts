@@ -41,8 +41,8 @@ export const loseMajority = faultType(
       {
         name: "quorum-loss",
         title: "Two of three members are lost",
+        scope: "majority",
         options: { survivor: "leader" },
-        needsPeers: true,
       },
     ],
   },
@@ -126,8 +126,8 @@ export const powerOffMajority = faultType(
       {
         name: "majority-offline",
         title: "Two of three machines are offline, and return after the recovery",
+        scope: "majority",
         options: { survivor: "leader" },
-        needsPeers: true,
       },
     ],
   },

@@ -29,7 +29,7 @@ export const pause = faultType(
     requires: [],
     canHitWorkers,
     options: OPTIONS,
-    disasters: [{ name: "member-hangs", title: "One member hangs", options: { targets: "one" }, needsPeers: true }],
+    disasters: [{ name: "member-hangs", title: "One member hangs", scope: "one-member", options: { targets: "one" } }],
   },
   (options: ProcessFaultOptions, platform) => {
     const { machine, targets, temporary = null } = options;
@@ -60,16 +60,21 @@ export const kill = faultType(
       {
         name: "member-killed",
         title: "One member is killed, and keeps its data",
+        scope: "one-member",
         options: { targets: "one" },
-        needsPeers: true,
       },
       {
         name: "member-off",
         title: "One machine is switched off, and stays off",
+        scope: "one-member",
         options: { targets: "one", machine: true },
-        needsPeers: true,
       },
-      { name: "all-killed", title: "All members are killed, and keep their data", options: { targets: "all" } },
+      {
+        name: "all-killed",
+        title: "All members are killed, and keep their data",
+        scope: "all-members",
+        options: { targets: "all" },
+      },
     ],
   },
   (options: ProcessFaultOptions, platform) => {

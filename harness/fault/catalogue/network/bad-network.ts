@@ -33,8 +33,8 @@ export const badNetwork = faultType(
       {
         name: "packet-loss",
         title: "The network to two of three members loses packets",
+        scope: "majority",
         options: { targets: "majority", how: { kind: "lossy", share: 0.4 } },
-        needsPeers: true,
       },
     ],
   },

@@ -46,8 +46,8 @@ export const partition = faultType(
       {
         name: "member-cut-off",
         title: "The network cuts one member off from the others",
+        scope: "one-member",
         options: { targets: "one", mode: "drop" },
-        needsPeers: true,
       },
     ],
   },
