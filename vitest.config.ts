@@ -13,6 +13,34 @@ const filesOf = (suffix: string): string => `{harness,scenarios,fixtures,scripts
 /** A longer timeout for `expect.poll`. The default of 1 s would be flaky, since journald alone takes 250 ms. */
 const SLOW_POLL = { poll: { timeout: 15_000 } };
 
+/** Starts no machine, and runs one file on each core. */
+function onHost(options: TestProjectInlineConfiguration["test"]): TestProjectInlineConfiguration {
+  return {
+    // Vite, not the CLI's hook, resolves the imports of a drill that a test writes to a temporary folder.
+    resolve: {
+      alias: PUBLIC_MODULES.map(({ file, specifier }) => ({
+        find: new RegExp(`^${specifier}$`),
+        replacement: fileURLToPath(new URL(file, import.meta.url)),
+      })),
+    },
+    test: {
+      // The default leaves one core idle, which is half of a two-core host.
+      maxWorkers: "100%",
+      // Reuse workers, since module loading took a quarter of the time. Tests must restore any global state.
+      isolate: false,
+      // Share a compile cache, because the CLI tests start about a hundred Node processes with the same code.
+      env: { NODE_COMPILE_CACHE: fileURLToPath(new URL("node_modules/.cache/drillbook", import.meta.url)) },
+      setupFiles: ["fixtures/property-seed.ts"],
+      // Set the order explicitly. By default, Vitest runs a project with one worker after all the others.
+      sequence: { groupOrder: 1 },
+      // The timeout is only meant to catch hangs, so it is long enough for a loaded two-core host.
+      testTimeout: 60_000,
+      hookTimeout: 60_000,
+      ...options,
+    },
+  };
+}
+
 /** Runs real programs on real machines, one file at a time, each in its own namespaces. */
 function onMachines(name: string, groupOrder: number): TestProjectInlineConfiguration {
   return {
@@ -41,41 +69,26 @@ const config: ViteUserConfig = defineConfig({
     // Set explicitly, because Vitest's auto-detected reporter can hide skipped tests.
     reporters: ["default", "./fixtures/live/skip-reporter.ts"],
     projects: [
-      {
-        // Vite, not the CLI's hook, resolves the imports of a drill that a test writes to a temporary folder.
-        resolve: {
-          alias: PUBLIC_MODULES.map(({ file, specifier }) => ({
-            find: new RegExp(`^${specifier}$`),
-            replacement: fileURLToPath(new URL(file, import.meta.url)),
-          })),
-        },
-        test: {
-          name: "unit",
-          // The default leaves one core idle, which is half of a two-core host.
-          maxWorkers: "100%",
-          // Reuse workers, since module loading took a quarter of the time. Tests must restore any global state.
-          isolate: false,
-          // Share a compile cache, because the CLI tests start about a hundred Node processes with the same code.
-          env: { NODE_COMPILE_CACHE: fileURLToPath(new URL("node_modules/.cache/drillbook", import.meta.url)) },
-          setupFiles: ["fixtures/property-seed.ts"],
-          include: ["{harness,scenarios,fixtures,scripts}/**/*.test.ts"],
-          exclude: [...configDefaults.exclude, filesOf("{live,slow,docker,kubernetes,package}")],
-          // Set the order explicitly. By default, Vitest runs a project with one worker after all the others.
-          sequence: { groupOrder: 1 },
-          // The timeout is only meant to catch hangs, so it is long enough for a loaded two-core host.
-          testTimeout: 60_000,
-          hookTimeout: 60_000,
-        },
-      },
-      onMachines("live", 2),
-      onMachines("slow", 3),
+      onHost({
+        name: "unit",
+        include: ["{harness,scenarios,fixtures,scripts}/**/*.test.ts"],
+        exclude: [...configDefaults.exclude, filesOf("{integration,smoke,live,slow,docker,kubernetes,package}")],
+      }),
+      onHost({
+        name: "integration",
+        include: [filesOf("integration")],
+        globalSetup: ["fixtures/workers/bundle-fake-worker.ts"],
+      }),
+      onMachines("smoke", 2),
+      onMachines("live", 3),
+      onMachines("slow", 4),
       {
         test: {
           name: "docker",
           expect: SLOW_POLL,
           include: [filesOf("docker")],
           fileParallelism: false,
-          sequence: { groupOrder: 4 },
+          sequence: { groupOrder: 5 },
           testTimeout: 120_000,
           hookTimeout: 120_000,
         },
@@ -85,7 +98,7 @@ const config: ViteUserConfig = defineConfig({
           name: "package",
           include: [filesOf("package")],
           fileParallelism: false,
-          sequence: { groupOrder: 5 },
+          sequence: { groupOrder: 6 },
           testTimeout: 300_000,
           hookTimeout: 300_000,
         },

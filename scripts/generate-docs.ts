@@ -39,10 +39,10 @@ function plantedBugsPage(): string[] {
 
   return [
     "# Planted bugs",
-    `Each of these ${rows.length} bugs is planted in a drill that otherwise passes. The cluster is in memory, or the worker is fake; the rest is real. Run one with \`npx vitest run --project unit fixtures/defects -t BUG\`.`,
+    `Each of these ${rows.length} bugs is planted in a drill that otherwise passes. The cluster is in memory, or the worker is fake; the rest is real. Run one with \`npx vitest run fixtures/defects -t BUG\`.`,
     table(["bug", "what is planted", "outcome", "caught by", "seen at"], rows),
     "## Mutants",
-    "Each [check](../reference/checks.md) has a mutant: one defect in a healthy ledger. `npx vitest run --project unit fixtures/mutants` applies every check to every mutant, and fails on any effect that is not listed here.",
+    "Each [check](../reference/checks.md) has a mutant: one defect in a healthy ledger. `npx vitest run fixtures/mutants` applies every check to every mutant, and fails on any effect that is not listed here.",
     mutantTableMarkdown(),
   ];
 }

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { afterAll, beforeEach, expect, test } from "vitest";
+import { FAKE_WORKER } from "../../fixtures/workers/command-line.ts";
 import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
 import type { SmallDiskResult } from "../../fixtures/workers/on-small-disk.ts";
 
@@ -25,8 +26,8 @@ interface SmallDisk {
 async function runOn({ mount, holds, leftKib }: SmallDisk): Promise<SmallDiskResult> {
   const other = mkdtempSync(join(tmpdir(), "drillbook-other-"));
   const [reports, state] = holds === "reports" ? [folder, other] : [join(other, "reports"), folder];
-  const script = 'mount -t tmpfs -o "$1" small "$2" && exec "$3" "$4" "$5"';
-  const args = ["bash", "-c", script, "bash", mount, folder, process.execPath, PROGRAM, reports];
+  const script = 'mount -t tmpfs -o "$1" small "$2" && exec "${@:3}"';
+  const args = ["bash", "-c", script, "bash", mount, folder, process.execPath, PROGRAM, reports, FAKE_WORKER.file];
   const env = {
     ...process.env,
     DRILLBOOK_STATE_DIR: state,

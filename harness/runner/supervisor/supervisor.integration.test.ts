@@ -1,8 +1,8 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { FAKE_WORKER } from "../../../fixtures/workers/command-line.ts";
 import { skipWithoutMachines } from "../../../fixtures/live/hosts.ts";
 import { capturedTerminal, type CapturedTerminal } from "../../../fixtures/workers/captured-terminal.ts";
 import { systemClock } from "../../core/index.ts";
@@ -13,8 +13,6 @@ import type { RunRequest } from "../request.ts";
 import { newRunId } from "../results/run-folder.ts";
 import { Session } from "../session.ts";
 import { runInWorker } from "./supervisor.ts";
-
-const FAKE_WORKER = { file: fileURLToPath(new URL("../../../fixtures/workers/fake-worker.ts", import.meta.url)) };
 
 let stateDir: string;
 let terminal: CapturedTerminal;
