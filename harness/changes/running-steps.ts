@@ -1,4 +1,4 @@
-/** Finds the steps that a change belongs to. It goes by time alone, and never by a step's name or command. */
+/** Finds the steps that a change belongs to. It goes by time and machine, and never by a step's name or command. */
 import { memoize } from "../core/index.ts";
 import { entriesOf, type Ledger, type StepEntry } from "../ledger/index.ts";
 import { changeGaps, fileGaps } from "./change-gaps.ts";
@@ -22,7 +22,7 @@ const timedSteps = memoize((ledger: Ledger): readonly TimedStep[] =>
 );
 
 /**
- * The steps that ran at that moment, on whichever machine: one for each line, those on `node` first.
+ * The steps that ran at that moment, one for each line. A step on `node` rules out those that ran elsewhere beside it.
  * Empty if none ran, or if the change log has a gap there.
  */
 export function stepsAt(ledger: Ledger, { atMs, node, sinceMs = atMs }: Moment): readonly TimedStep[] {
@@ -36,8 +36,12 @@ export function stepsAt(ledger: Ledger, { atMs, node, sinceMs = atMs }: Moment):
   const mutating = running.filter((step) => step.mutates && !isWaiting(step) && step.unit !== 0);
   const candidates = mutating.length > 0 ? mutating : running;
 
-  const localFirst = candidates.toSorted((first, second) => Number(second.node === node) - Number(first.node === node));
-  const stepsByLine = Map.groupBy(localFirst, lineOf);
+  // A job in the background may be idle, and a step elsewhere may reach the machine over SSH meanwhile.
+  const { local = [], remote = [] } = Object.groupBy(candidates, (step) => (step.node === node ? "local" : "remote"));
+  const ranBesideLocalStep = ({ endMs, startMs }: TimedStep): boolean =>
+    local.some((step) => sinceMs <= step.endMs && step.startMs < endMs && startMs < step.endMs);
+
+  const stepsByLine = Map.groupBy([...local, ...remote.filter((step) => !ranBesideLocalStep(step))], lineOf);
   return [...stepsByLine.values()].flatMap((steps) => steps.slice(0, 1));
 }
 

@@ -50,6 +50,11 @@ export function changedSettings(before: Settings, now: Settings): readonly Chang
     .map((setting) => ({ setting, oldValue: before[setting], newValue: now[setting] }));
 }
 
+/** Our stand-in for k8s-dqlite derives these flags from the data directory. A real MicroK8s node does not have them. */
+export function isStandInFlag(setting: string): boolean {
+  return setting === "db" || setting === "api";
+}
+
 /** Whether two values of a setting mean the same. */
 export function isSameValue(setting: string, first: string | undefined, second: string | undefined): boolean {
   return meaningOf(setting, first) === meaningOf(setting, second);

@@ -26,10 +26,12 @@ export interface Diagnosis {
   readonly summary: string;
   /** The steps that did it. For an omission, those whose result should have been changed. Empty if that is not known. */
   readonly steps: readonly StepEntry[];
-  /** What they did, in the past tense. It continues "restore.sh:27" or "The runbook". */
+  /** What they did, in the past tense. It stands below their line, so it must make sense without the summary. */
   readonly action: string;
-  /** It continues "Fix:", and must work as it stands. */
+  /** The verdict prints it after "help:". It must work as it stands. */
   readonly fix?: string | undefined;
+  /** Why the drill shows a problem that the team may never have seen, in full sentences. */
+  readonly background?: string | undefined;
   /** The harms that it explains. Any other gets a cause of its own. */
   readonly harms?: readonly Difference[];
 }

@@ -33,7 +33,10 @@ export function explain(run: FailedRun, mistakes: readonly Mistake[]): readonly 
   const explainedHarms = new Set(causes.flatMap(({ harms = [] }) => harms));
   const otherHarms = run.harms.filter((harm) => harm.steps.length > 0 && !explainedHarms.has(harm));
   const harmsByName = Map.groupBy(otherHarms, ({ name }) => name);
-  return [...causes, ...harmsByName.values().map((harms) => ({ ...blameHarms(harms), action: "made it so." }))];
+  return [
+    ...causes,
+    ...harmsByName.values().map((harms) => ({ ...blameHarms(harms), action: "caused a side effect." })),
+  ];
 }
 
 function knownMistakesOf(run: FailedRun, mistakes: readonly Mistake[]): readonly Explanation[] {

@@ -25,21 +25,24 @@ export function explainFailure(
     harms.some((harm) => harm === gravest) ? "decisive" : "others",
   );
 
-  const causes = [...decisive, ...others].map(({ action, fix = null, mistake, steps, summary }) => {
+  const causes = [...decisive, ...others].map(({ action, background, fix = null, mistake, steps, summary }) => {
     return {
       mistake: mistake?.id ?? null,
       summary,
       places: placesOf(ledger, steps),
       action,
       fix,
+      ...(background !== undefined && { background }),
       source: mistake?.source ?? null,
     };
   });
-  const troubles = statesOf(run).map(({ id, members, quote = null, summary }) => ({
+  const troubles = statesOf(run).map(({ condition, id, members, quote = null, quoteSource, summary }) => ({
     state: id,
     nodes: members.map(({ node }) => node),
     summary,
     quote,
+    ...(quoteSource !== undefined && { quoteSource }),
+    ...(condition !== undefined && { condition }),
     differences: stepsBehind(run, members).map(({ action, steps }) => ({ places: placesOf(ledger, steps), action })),
   }));
 

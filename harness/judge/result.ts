@@ -186,14 +186,23 @@ const finding = z.strictObject({
   isExcused: z.exactOptional(z.literal(true)),
   /** Why the check's result does not count, if that is not its own finding. `summary` ends with it. */
   excuse: z.exactOptional(text),
-  /** The line of the runbook that `summary` cites. */
+  /** The line of the runbook that the finding is about. */
   line: z.exactOptional(count),
   /** A one-sentence summary, with figures. */
   summary: text,
   /** The affected keys, members, steps or entries. `lost-keys.txt` has the full key list. */
   details: z.array(text),
-  /** Harm that the check found and the drill allows, in one sentence. It stands in the verdict's first lines. */
+  /** Harm that the check found and the drill allows, in one sentence. The verdict shows it in the row "Allowed". */
   allowed: z.exactOptional(text),
+  /** The plan's promises with which this check would pass. */
+  allowedBy: z.exactOptional(
+    z.strictObject({
+      members: count.exactOptional(),
+      quota: z.literal("raised").exactOptional(),
+      revisions: z.literal("may-go-back").exactOptional(),
+      settings: z.array(text).exactOptional(),
+    }),
+  ),
   /** What the check found different but harmless. */
   notes: z.exactOptional(z.array(text)),
 });
@@ -219,6 +228,8 @@ const cause = z.strictObject({
   /** What those steps did, e.g. `restored without a revision bump.` */
   action: text,
   fix: text.nullable(),
+  /** Why the drill shows a problem that a test by hand may not. */
+  background: text.exactOptional(),
   /** Where the fix is documented. */
   source: text.nullable(),
 });
@@ -232,6 +243,10 @@ const trouble = z.strictObject({
   summary: text,
   /** The words of the store, the kubelet or systemd. Null if their logs have nothing new. */
   quote: text.nullable(),
+  /** Who logged the quote, e.g. `etcd`. */
+  quoteSource: text.exactOptional(),
+  /** The summary without the quote. Omitted if there is no quote. */
+  condition: text.exactOptional(),
   /** What the steps did to these members, one item for each line, the latest first. It need not be a cause. */
   differences: z.array(z.strictObject({ places: z.array(place), action: text })),
 });

@@ -144,9 +144,9 @@ test.for([false, true])("prints nothing for skipped phases and steps (terminal: 
 });
 
 test.for([
-  ["lines", false, 70_000, "0 of 1 members up · about 40 s left"],
-  ["notes", true, 25_000, "1 of 1 members up · 5 s longer than usual"],
-  ["live", false, undefined, "0 of 1 members up · 30 s so far"],
+  ["lines", false, 70_000, "0 of 1 members take writes · about 40 s left"],
+  ["notes", true, 25_000, "1 of 1 members take writes · 5 s longer than usual"],
+  ["live", false, undefined, "0 of 1 members take writes · 30 s so far"],
 ] as const)(
   "shows the step, the members and the time in the status (%s)",
   async ([mode, ok, usualDurationMs, status]) => {

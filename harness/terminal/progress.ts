@@ -78,7 +78,7 @@ export class Progress implements Disposable {
   readonly #stream: OutputStream;
   readonly #options: ProgressOptions;
   readonly #isLive: boolean;
-  readonly #isUpByNode = new Map<string, boolean>();
+  readonly #takesWritesByNode = new Map<string, boolean>();
   /** Kubernetes' checks that have been tried in this phase, and do not hold yet. */
   readonly #awaitedChecks = new Set<KubernetesCheckId>();
   readonly #steps: StepLines;
@@ -144,7 +144,7 @@ export class Progress implements Disposable {
         this.#isPaused = false;
         break;
       case "service-probe":
-        if (entry.ok !== null) this.#isUpByNode.set(entry.node, entry.ok);
+        if (entry.ok !== null) this.#takesWritesByNode.set(entry.node, entry.ok);
         break;
       case "kubernetes-check":
         if (entry.holds === true) this.#awaitedChecks.delete(entry.check);
@@ -170,7 +170,7 @@ export class Progress implements Disposable {
 
     const mayBeSkipped = name === "rejoin" || name === "upgrade";
     // The members are not probed in these phases.
-    if (mayBeSkipped || name === "teardown") this.#isUpByNode.clear();
+    if (mayBeSkipped || name === "teardown") this.#takesWritesByNode.clear();
 
     const label = (this.#options.isVerbose ? LABEL_BY_PHASE : LABEL_BY_MAIN_PHASE)[name] ?? null;
     if (label === null) return;
@@ -207,10 +207,11 @@ export class Progress implements Disposable {
     if (this.#phase === undefined || this.#isPaused) return;
 
     const { drillId, mode, usualDurationMs } = this.#options;
-    const upCount = [...this.#isUpByNode.values()].filter(Boolean).length;
+    const writableCount = [...this.#takesWritesByNode.values()].filter(Boolean).length;
     const activity = this.#awaitsApplication ? "Waiting for the application and its data" : this.#activity;
     const parts = [this.#runningStep ?? describeAwaited(this.#awaitedChecks) ?? activity];
-    if (this.#isUpByNode.size > 0) parts.push(`${upCount} of ${this.#isUpByNode.size} members up`);
+    if (this.#takesWritesByNode.size > 0)
+      parts.push(`${writableCount} of ${this.#takesWritesByNode.size} members take writes`);
     parts.push(describeTime(elapsedMs, usualDurationMs));
     const text = parts.join(" · ");
 

@@ -23,7 +23,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   measure: ["core", "ledger", "changes"],
   explain: ["core", "ledger", "changes", "measure"],
   judge: ["core", "ledger", "changes", "measure", "explain"],
-  report: ["core", "ledger", "changes", "measure", "judge"],
+  report: ["core", "ledger", "changes", "measure", "explain", "judge"],
   history: ["core", "ledger", "judge", "report"],
   // No drill/ and no fault/: an observer does not steer, and does not know what was broken.
   observe: ["core", "site", "ledger", "machine", "store", "cluster", "workload", "runbook", "changes", "measure"],

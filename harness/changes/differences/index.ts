@@ -79,7 +79,7 @@ function* strayProcesses({ ledger }: RecordedRun): Generator<Difference> {
     const [label = "", , path] = process.split(" ");
     const host = label.replace(/:$/, "");
     const forkedAtMs = startedAtMs[index] ?? Infinity;
-    const steps = stepsAt(ledger, { sinceMs: forkedAtMs - HALF_TICK_MS, atMs: forkedAtMs + HALF_TICK_MS });
+    const steps = stepsAt(ledger, { node: host, sinceMs: forkedAtMs - HALF_TICK_MS, atMs: forkedAtMs + HALF_TICK_MS });
     yield { kind: "process-left", name: "processes left running", host, path, text, isHarmful: true, steps };
   }
 }

@@ -3,7 +3,7 @@ import { memoize } from "../../core/index.ts";
 import { entriesOf, type ProcessEntry } from "../../ledger/index.ts";
 import { phaseStartMs, recoveryEndMs, type RecordedRun } from "../recorded-run.ts";
 import { stepsThatSet } from "../setting-history.ts";
-import { changedSettings, isSameValue, type ChangedValue } from "../settings.ts";
+import { changedSettings, isSameValue, isStandInFlag, type ChangedValue } from "../settings.ts";
 import { stepsThatChangedUnit } from "../units.ts";
 import { describeValues, droppedAddresses, harmOf } from "./bad-settings.ts";
 import type { ComparedMachine, Difference } from "./difference.ts";
@@ -89,7 +89,7 @@ function compareSettings(start: ProcessEntry, run: RecordedRun): Comparison {
   const differences: Difference[] = [];
   for (const change of changedSettings(Object.fromEntries(oldConfig), Object.fromEntries(newConfig))) {
     const { setting } = change;
-    if (BOOTSTRAP_SETTINGS.test(setting)) continue;
+    if (BOOTSTRAP_SETTINGS.test(setting) || isStandInFlag(setting)) continue;
     if (isNewMember && SETTINGS_FREE_FOR_NEW_MEMBER.test(setting)) continue;
     if (setting === "force-new-cluster" && isForceFlagSpent(start, run)) continue;
 

@@ -7,6 +7,7 @@ import {
   historyOf,
   isBelow,
   isSameValue,
+  isStandInFlag,
   isWrite,
   removalOf,
   stepsAt,
@@ -78,6 +79,8 @@ function* settingClues(run: FailedRun, member: Member, now: MemberState): Iterab
   if (before === undefined || now.data === null || Object.keys(now.settings).length === 0) return;
 
   for (const { newValue, oldValue, setting } of changedSettings(before.settings, now.settings)) {
+    if (isStandInFlag(setting)) continue;
+
     const change = newValue === undefined ? `removed ${setting}` : `set ${setting} to ${newValue}`;
 
     yield {

@@ -48,7 +48,7 @@ export function blameSetting(run: FailedRun, member: StartedMember, name: string
 
   const writes = history.filter(isWrite);
   if (writes.length > 0) return { steps: stepsOf(writes), action: `wrote ${path}, and left ${name} at ${value}.` };
-  return { steps: stepsThatStarted(run, start), action: `started it while ${name} was ${value}.` };
+  return { steps: stepsThatStarted(run, start), action: `started ${run.program} while ${name} was ${value}.` };
 }
 
 export function isOn({ settings }: MemberState, name: string): boolean {

@@ -8,20 +8,9 @@ import { hasAnsweredSince, processEventsOf, stepsThatStopped, type Member } from
 type Trouble = EntryOf<"trouble">;
 
 const MAX_QUOTE_LENGTH = 220;
-/** A shorter error, such as `invalid database`, needs its message. */
-const MIN_ERROR_LENGTH = 30;
 
 /** The kinds of trouble, the most telling last. */
-const RANKS = [
-  "symptom",
-  "warning",
-  "exit code",
-  "death by the fault",
-  "reason",
-  "kubelet",
-  "fatal",
-  "fatal with a reason",
-] as const;
+const RANKS = ["symptom", "warning", "exit code", "reason", "kubelet", "fatal", "fatal with a reason"] as const;
 
 /** Every outage brings these, whatever its cause. */
 const SYMPTOMS = [
@@ -47,26 +36,24 @@ export function troublesOf(run: FailedRun, member: Member): readonly Trouble[] {
 
   const entries = entriesOf(run.ledger, "trouble").filter((trouble) => trouble.node === node);
   const latest = new Map(entries.map((trouble) => [trouble.troubleId, trouble]));
-  const rankOf = (trouble: Trouble): number => RANKS.indexOf(kindOf(run, trouble));
+  const rankOf = (trouble: Trouble): number => RANKS.indexOf(kindOf(trouble));
   // A member that runs repeats its complaint. One that exits says it last.
   const weightOf = ({ count, lastAtMs }: Trouble): number => (member.isRunning ? count : lastAtMs);
 
   return (
     [...latest.values()]
       .filter(({ firstAtMs, lastAtMs }) => lastAtMs >= sinceMs && firstAtMs <= untilMs)
-      // What the fault has caused matters only if the member died of it.
-      .filter(({ lastAtMs, level }) => level === "fatal" || lastAtMs >= (run.timeline.runbookStartedAtMs ?? 0))
+      // A line from before the runbook describes the fault, not the current state.
+      .filter(({ lastAtMs }) => lastAtMs >= (run.timeline.runbookStartedAtMs ?? 0))
       .filter(({ source }) => source !== "systemd" || !member.isRunning || isRestart)
       .filter(({ error, message }) => error !== null || !SLOW_REQUEST.test(message))
       .toSorted((first, second) => rankOf(second) - rankOf(first) || weightOf(second) - weightOf(first))
   );
 }
 
-function kindOf({ timeline }: FailedRun, trouble: Trouble): (typeof RANKS)[number] {
-  const { error, lastAtMs, level, source } = trouble;
-  const isOfTheFault = lastAtMs < (timeline.runbookStartedAtMs ?? 0);
+function kindOf(trouble: Trouble): (typeof RANKS)[number] {
+  const { error, level, source } = trouble;
 
-  if (isOfTheFault) return "death by the fault";
   if (level === "fatal") return error === null ? "fatal" : "fatal with a reason";
   if (SYMPTOMS.some((symptom) => symptom.test(wordsOf(trouble)))) return "symptom";
   if (source === "systemd") return trouble.message.startsWith("Main process exited") ? "exit code" : "reason";
@@ -88,18 +75,25 @@ export function wordsOf({ error, message }: Trouble): string {
 /** The most telling words about a member, if its logs have any. */
 export function quoteOf(run: FailedRun, member: Member): string | undefined {
   const [trouble] = troublesOf(run, member);
-  if (trouble === undefined) return undefined;
+  return trouble === undefined || isLeftDown(run, member) ? undefined : withoutStructs(wordsOf(trouble));
+}
 
-  const { error } = trouble;
-  return shorten(error !== null && error.length >= MIN_ERROR_LENGTH ? error : wordsOf(trouble));
+/** Who logged the quote, as the subject of a sentence. */
+export function quoteSourceOf(run: FailedRun, member: Member): string {
+  const source = troublesOf(run, member)[0]?.source ?? "member";
+  return { member: run.program, systemd: "systemd", kubelet: "The kubelet" }[source];
+}
+
+/** etcd prints whole structs into some errors, between the message and its reason. */
+function withoutStructs(words: string): string {
+  const prose = words.replace(/\{[A-Z]\w+:.*\}(?=: )/, "{…}");
+  return prose.replaceAll(/\s+/g, " ").trim();
 }
 
 /** Keeps both ends, since Go's errors end with their reason. */
 export function shorten(words: string): string {
   const half = MAX_QUOTE_LENGTH / 2;
-  // etcd prints whole structs into some errors.
-  const prose = words.replace(/\{[A-Z]\w+:(?:.*\}(?=: )|.*)/, "{…}");
-  const line = prose.replaceAll(/\s+/g, " ").trim();
+  const line = withoutStructs(words);
   return line.length <= MAX_QUOTE_LENGTH ? line : `${line.slice(0, half)}…${line.slice(-half)}`;
 }
 
@@ -122,14 +116,24 @@ export function hasExited(run: FailedRun, member: Member): boolean {
 
   const [trouble] = troublesOf(run, member);
   const wasRefused =
-    trouble !== undefined && trouble.source !== "member" && ["reason", "kubelet"].includes(kindOf(run, trouble));
+    trouble !== undefined && trouble.source !== "member" && ["reason", "kubelet"].includes(kindOf(trouble));
   return member.start !== undefined || wasRefused;
+}
+
+/** Whether the fault or a step took the member down, and nothing has started it since. Its log is out of date then. */
+function isLeftDown(run: FailedRun, member: Member): boolean {
+  const { runbookStartedAtMs } = run.timeline;
+  if (runbookStartedAtMs === null || member.isRunning || member.isServing || hasExited(run, member)) return false;
+
+  const lastEvent = processEventsOf(run, member.node).at(-1);
+  return lastEvent === undefined || lastEvent.atMs < runbookStartedAtMs || stepsThatStopped(run, member).length > 0;
 }
 
 function conditionOf(run: FailedRun, member: Member): string {
   if (failsAtRestart(run, member)) return "is not healthy again after a reboot";
   if (member.isServing) return "runs";
   if (member.isRunning) return "takes no writes";
+  if (isLeftDown(run, member)) return "was never started again";
   if (member.start === undefined || !hasExited(run, member)) return "does not run";
   return hasAnsweredSince(run, member.start) ? "exits" : "does not start";
 }
@@ -140,18 +144,23 @@ export function describeTrouble(run: FailedRun, members: readonly Member[]): str
   const [first] = alike;
   if (first === undefined) return "";
 
-  const state = failsAtRestart(run, first)
-    ? `The cluster ${conditionOf(run, first)} of ${nodesOf(alike)}`
-    : `${run.program} ${conditionOf(run, first)} on ${nodesOf(alike)}`;
+  const state = describeCondition(run, first, alike);
   const quote = quoteOf(run, first);
   return quote === undefined ? `${state}.` : `${state}: "${quote}".`;
 }
 
+/** E.g. `etcd does not start on n1 and n2`. */
+export function describeCondition(run: FailedRun, first: Member, alike: readonly Member[]): string {
+  return failsAtRestart(run, first)
+    ? `The cluster ${conditionOf(run, first)} of ${nodesOf(alike)}`
+    : `${run.program} ${conditionOf(run, first)} on ${nodesOf(alike)}`;
+}
+
 export function groupByTrouble(run: FailedRun, members: readonly Member[]): readonly (readonly Member[])[] {
-  const groups = Map.groupBy(
-    members,
-    (member) => `${conditionOf(run, member)} ${troublesOf(run, member)[0]?.troubleId}`,
-  );
+  const groups = Map.groupBy(members, (member) => {
+    const trouble = isLeftDown(run, member) ? undefined : troublesOf(run, member)[0];
+    return `${conditionOf(run, member)} ${trouble?.troubleId}`;
+  });
   return [...groups.values()];
 }
 

@@ -15,12 +15,14 @@ import { hasRunItsCourse, listedMembers } from "../facts/cluster.ts";
 import { dataChangesIn, failingMembers, manifestOf, membersOf, type Member } from "../facts/members.ts";
 import { editsOf } from "../facts/settings.ts";
 import {
+  describeCondition,
   describeTrouble,
   failsAtRestart,
   groupByTrouble,
   hasExited,
   nodesOf,
   quoteOf,
+  quoteSourceOf,
   troublesOf,
 } from "../facts/trouble.ts";
 import type { State } from "./state.ts";
@@ -35,7 +37,7 @@ export function outsideUnit(run: FailedRun): readonly State[] {
 
   const summary = `${program} runs outside systemd on ${nodesOf(members)}, so nothing will start it again.`;
   const harms = run.harms.filter(isMemberProcess);
-  const cause = { steps: stepsOf(strays), action: "started it, and it did not end.", harms };
+  const cause = { steps: stepsOf(strays), action: `started ${program}, and left it running.`, harms };
 
   // The plan may allow such a process.
   const hasDoneHarm = harms.length > 0 || members.some(({ isServing }) => !isServing);
@@ -52,7 +54,7 @@ export function staleProcess(run: FailedRun): readonly State[] {
   if (path === undefined) return [];
 
   const summary = `${run.program} on ${nodesOf(members)} was never restarted, so it is older than ${path}.`;
-  const cause = { steps: stepsOf(changes), action: `changed ${path}, which it reads only when it starts.` };
+  const cause = { steps: stepsOf(changes), action: `changed ${path}, which ${run.program} reads only when it starts.` };
   return [{ id: "stale-process", members, summary, cause }];
 }
 
@@ -109,10 +111,13 @@ export function noWrites(run: FailedRun, others: readonly Member[]): readonly St
 
 /** One state for each group of members whose logs say the same. */
 export function inOwnWords(run: FailedRun, id: State["id"], members: readonly Member[]): readonly State[] {
-  return groupByTrouble(run, members).map((alike) => ({
-    id,
-    members: alike,
-    summary: describeTrouble(run, alike),
-    quote: alike[0] && quoteOf(run, alike[0]),
-  }));
+  return groupByTrouble(run, members).map((alike) => {
+    const state = { id, members: alike, summary: describeTrouble(run, alike) };
+    const [first] = alike;
+    const quote = first && quoteOf(run, first);
+    if (first === undefined || quote === undefined) return state;
+
+    const condition = `${describeCondition(run, first, alike)}.`;
+    return { ...state, condition, quote, quoteSource: quoteSourceOf(run, first) };
+  });
 }

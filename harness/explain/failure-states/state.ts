@@ -25,6 +25,10 @@ export interface State {
   readonly summary: string;
   /** The words of the store, the kubelet or systemd that the summary has. */
   readonly quote?: string | undefined;
+  /** Who logged the quote, e.g. `etcd`. */
+  readonly quoteSource?: string;
+  /** The summary without the quote. */
+  readonly condition?: string;
   /** The steps that made this state, if the ledger proves it. They are a cause beside any other. */
   readonly cause?: Blame | undefined;
   /** The steps that this state comes from. They are the cause only if nothing else is. */

@@ -1,5 +1,11 @@
 /** Puts the changes of members, units, the cluster and Kubernetes' objects into words. */
-import { changedSettings, changesBesidesEmptying, type MemberState, type Moment } from "../../changes/index.ts";
+import {
+  changedSettings,
+  changesBesidesEmptying,
+  isStandInFlag,
+  type MemberState,
+  type Moment,
+} from "../../changes/index.ts";
 import { entriesOf, type EntryOf, type Ledger } from "../../ledger/index.ts";
 import type { Change } from "../result.ts";
 
@@ -43,7 +49,8 @@ export function settingChanges(before: MemberState | undefined, after: MemberSta
   // Without `data`, the settings are not known.
   if (!before?.data || !after?.data) return [];
 
-  return changedSettings(before.settings, after.settings).map(({ newValue, oldValue, setting }) => {
+  const changes = changedSettings(before.settings, after.settings).filter(({ setting }) => !isStandInFlag(setting));
+  return changes.map(({ newValue, oldValue, setting }) => {
     const detail = `${oldValue ?? "not set"} → ${newValue ?? "not set"}`;
     return { subject: "setting", effect: "changed", node: after.node, name: setting, detail };
   });

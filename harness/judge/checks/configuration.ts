@@ -60,9 +60,8 @@ function failIfHarmed(
 
   const names = unique(harmful.map(({ name }) => name));
   // Nobody means to keep this flag, so do not suggest it.
-  const isOnlyForceFlag = names.every((name) => name === "force-new-cluster");
-  const refusal = isOnlyForceFlag ? "" : ` The plan does not allow a change of ${names.join(", ")}.`;
-  const failure = failed(`${describe(first, evidence)}.${refusal}`, details);
+  const mayBeIntended = !names.includes("force-new-cluster");
+  const failure = { ...failed(`${first.text}.`, details), ...(mayBeIntended && { allowedBy: { settings: names } }) };
 
   const steps = stepsToBlame(evidence.ledger, first.steps);
   const line = steps.find(({ file, planLine }) => file === undefined && planLine === undefined)?.line;
@@ -86,7 +85,7 @@ function whyUndecided(evidence: Evidence): CheckResult | undefined {
 
   const unrestartedNodes = findUnrestartedNodes(evidence);
   if (unrestartedNodes.length > 0) {
-    const summary = `The configuration on disk is not known: the drill did not restart ${unrestartedNodes.join(", ")}.`;
+    const summary = `The configuration on disk is not known: the drill could not confirm a restart of ${unrestartedNodes.join(", ")}.`;
     return inconclusive(summary, [], [restartGapReason(ledger)]);
   }
 

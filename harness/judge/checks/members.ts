@@ -1,6 +1,6 @@
 /** Checks the membership and the settings that members report after the recovery. */
 import { isOnLoopback, suitsLoneMember } from "../../changes/index.ts";
-import { plural, unique } from "../../core/index.ts";
+import { formatBytes, listOf, plural, unique } from "../../core/index.ts";
 import type { MemberStatus } from "../../ledger/index.ts";
 import { statusOf, nodeEntriesAt } from "../../measure/index.ts";
 import {
@@ -51,7 +51,9 @@ export const MEMBER_CHECKS = {
       });
 
       if (problems.length > 0) {
-        return failed(`The members are not those that the runbook promises: ${problems[0]}.`, problems);
+        const failure = failed(`The members are not those that the runbook promises: ${problems[0]}.`, problems);
+        const isOnlyResized = replies.every((status) => listsOnlyVoters(status, replies.length, evidence));
+        return isOnlyResized ? { ...failure, allowedBy: { members: replies.length } } : failure;
       }
       if (nodes.length === 0 || !allNodesKnown) return inconclusive("Not every node is recorded.");
 
@@ -222,14 +224,25 @@ export const MEMBER_CHECKS = {
           const newQuota = statusOf(probes.at(-1), node)?.quotaBytes ?? null;
           if (oldQuota === null || newQuota === null) return [];
 
-          const isAsPromised = quota === "kept" ? oldQuota === newQuota : BigInt(newQuota) > BigInt(oldQuota);
-          return isAsPromised ? [] : [`${when}: ${node} had ${oldQuota} bytes and has ${newQuota}`];
+          const isRaised = BigInt(newQuota) > BigInt(oldQuota);
+          const isAsPromised = quota === "kept" ? oldQuota === newQuota : isRaised;
+          return isAsPromised ? [] : [{ isRaised, newQuota, node, oldQuota, when }];
         }),
       );
 
-      const failureSummary =
-        quota === "kept" ? "A member has a different quota than before the fault." : "A member's quota was not raised.";
-      if (mismatches.length > 0) return failed(failureSummary, mismatches);
+      const [first] = mismatches;
+      if (first !== undefined) {
+        const details = mismatches.map(
+          ({ newQuota, node, oldQuota, when }) => `${when}: ${node} had ${oldQuota} bytes and has ${newQuota}`,
+        );
+        if (quota === "raised") return failed("A member's quota was not raised.", details);
+
+        const alike = unique(mismatches.filter(({ newQuota }) => newQuota === first.newQuota).map(({ node }) => node));
+        const sizes = `from ${formatBytes(Number(first.oldQuota))} to ${formatBytes(Number(first.newQuota))}`;
+        const failure = failed(`The quota of ${listOf(alike)} changed ${sizes}.`, details);
+        const isRaisedEverywhere = first.isRaised && alike.length === nodes.length;
+        return isRaisedEverywhere ? { ...failure, allowedBy: { quota: "raised" } } : failure;
+      }
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
 
       const nodesWithoutBaseline = nodes.filter((node) => baselineQuota(node) === null);
@@ -242,6 +255,12 @@ export const MEMBER_CHECKS = {
     },
   },
 } satisfies Partial<Checks>;
+
+/** Whether the member lists this many voters, each at its node's address, and nobody else. */
+function listsOnlyVoters(status: MemberStatus, count: number, evidence: Evidence): boolean {
+  const hasOnlyVoters = status.members?.length === count && status.members.every(({ isLearner }) => !isLearner);
+  return hasOnlyVoters && [...addressProblems(status, evidence)].length === 0;
+}
 
 /** The last status that the node's member reported before the fault. */
 function statusBeforeFault({ all, timeline }: Evidence, node: string): MemberStatus | undefined {

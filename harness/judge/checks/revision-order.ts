@@ -29,10 +29,15 @@ export function judgeRevisionOrder(evidence: Evidence, { mayGoBack }: SpecOf<"re
   const acksBefore = acks.filter(({ by }) => by.atMs < recoveryStartMs);
   const acksAfter = acks.filter((ack) => sentAt(ack) >= recoveryStartMs);
 
-  const violations = mayGoBack ? [...orderErrors(acksBefore), ...orderErrors(acksAfter)] : orderErrors(acks);
+  const errorsBesideRollback = () => [...orderErrors(acksBefore), ...orderErrors(acksAfter)];
+  const violations = mayGoBack ? errorsBesideRollback() : orderErrors(acks);
   if (violations.length > 0) {
     const note = mayGoBack ? ", other than when the runbook began, as the drill declares" : "";
-    return proven(`The revision went back or was reused ${plural(violations.length, "time")}${note}.`, violations);
+    const failure = proven(
+      `The revision went back or was reused ${plural(violations.length, "time")}${note}.`,
+      violations,
+    );
+    return errorsBesideRollback().length === 0 ? { ...failure, allowedBy: { revisions: "may-go-back" } } : failure;
   }
 
   const maxBefore = highestRevision(acksBefore);

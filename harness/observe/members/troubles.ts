@@ -7,6 +7,8 @@ import type { ObserverContext } from "../context.ts";
 type Trouble = EntryOf<"trouble">;
 
 const MAX_TEXT_LENGTH = 500;
+/** The verdict quotes a fatal error in full, and etcd may put the whole member list before its reason. */
+const MAX_FATAL_LENGTH = 4000;
 /** For each node, source and level. A cause comes before the flood of its consequences. */
 const MAX_KINDS = 40;
 
@@ -77,10 +79,12 @@ export class Troubles implements Disposable {
 
   #record(trouble: Trouble): void {
     const { ledger, run } = this.#ctx;
-    const { error, message } = trouble;
+    const maxLength = trouble.level === "fatal" ? MAX_FATAL_LENGTH : MAX_TEXT_LENGTH;
+    const message = shorten(trouble.message, maxLength);
+    const error = trouble.error && shorten(trouble.error, maxLength);
 
     this.#recorded.add(trouble);
-    ledger.record({ ...trouble, atMs: run.clock.nowMs(), message: shorten(message), error: error && shorten(error) });
+    ledger.record({ ...trouble, atMs: run.clock.nowMs(), message, error });
   }
 }
 
@@ -89,8 +93,8 @@ function withoutNumber(word: string): string {
 }
 
 /** Keeps both ends, since Go's errors end with their reason. */
-function shorten(text: string): string {
+function shorten(text: string, maxLength: number): string {
   const clean = redact(text);
-  const half = MAX_TEXT_LENGTH / 2;
-  return clean.length <= MAX_TEXT_LENGTH ? clean : `${clean.slice(0, half - 1)}…${clean.slice(-half)}`;
+  const half = maxLength / 2;
+  return clean.length <= maxLength ? clean : `${clean.slice(0, half - 1)}…${clean.slice(-half)}`;
 }

@@ -17,7 +17,7 @@ export const authLeftOff: Mistake = {
     return {
       summary: "Authentication is off.",
       steps: narrowByOutput(run, lastSwitch.steps, /Authentication Disabled/),
-      action: "disabled it, and no step enabled it again.",
+      action: "disabled authentication, and no step enabled it again.",
       fix: "at the end, run etcdctl auth enable.",
     };
   },

@@ -17,7 +17,7 @@ export const openToOthers: Mistake = {
 
     const commands = unique(harms.map((harm) => remedyOf(run, harm)));
     // A later step may need that access, or give it again.
-    return { ...blameHarms(harms), action: "gave that access.", fix: `at the end, run ${commands.join("; ")}.` };
+    return { ...blameHarms(harms), action: "gave other users access.", fix: `at the end, run ${commands.join("; ")}.` };
   },
 };
 

@@ -17,7 +17,7 @@ export const backupOnLostDisk: Mistake = {
     return {
       summary: `${backups.length === 1 ? "The only" : "Every"} backup was on a lost disk.`,
       steps: arrivalOf(ledger, last)?.steps ?? [],
-      action: `left it at ${last.path} on ${last.node}.`,
+      action: `left the backup at ${last.path} on ${last.node}.`,
       fix: `copy it from ${last.node} to a bucket or to a machine outside the cluster, and restore from there.`,
     };
   },

@@ -32,7 +32,9 @@ export const notASnapshot: Mistake = {
       summary: `${refused.path} is not a snapshot that can be restored: "${refusal}".`,
       steps: origin.steps,
       action:
-        origin.path === refused.path ? "wrote that file." : `wrote its original, ${origin.path} on ${origin.node}.`,
+        origin.path === refused.path
+          ? "wrote the file that the restore refused."
+          : `wrote its original, ${origin.path} on ${origin.node}.`,
       fix: "restore an exact, unpacked copy of the file of `etcdctl snapshot save`. A copied member/snap/db needs --skip-hash-check.",
     };
   },

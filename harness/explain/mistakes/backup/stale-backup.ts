@@ -26,7 +26,7 @@ export const staleBackup: Mistake = {
     return {
       summary: `The restored snapshot lacks ${plural(lacking.length, "acknowledged write")} that must survive.`,
       steps: stepsOf(members.map(({ restore }) => restore)),
-      action: "restored it.",
+      action: "restored a stale backup.",
     };
   },
 };

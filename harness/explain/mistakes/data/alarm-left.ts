@@ -76,7 +76,7 @@ function blame(run: FailedRun, members: readonly Member[]): Omit<Diagnosis, "sum
     return {
       steps: stepsOf(misses),
       action: `wrote ${misses[0]?.path}, but the quota is ${full[0]?.status?.quotaBytes} bytes, which the database fills.`,
-      fix: "raise quota-backend-bytes on every member.",
+      fix: "raise quota-backend-bytes on every member, and add `promises: { quota: raised }` to the plan.",
     };
   }
 

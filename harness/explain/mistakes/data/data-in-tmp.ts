@@ -19,7 +19,7 @@ export const dataInTmp: Mistake = {
     return {
       summary: `The data of ${nodesOf(members)} does not survive a reboot.`,
       steps: members.flatMap((member) => member.dataWrite?.steps ?? stepsThatSet(run, member.start, "data-dir")),
-      action: `put it in ${first.start.data?.path}, which a reboot empties.`,
+      action: `put the data in ${first.start.data?.path}, which a reboot empties.`,
       harms: run.harms.filter(({ name }) => name === "data-dir"),
       fix: `keep the data in ${first.before?.data?.path ?? "a folder below /var/lib"}.`,
     };

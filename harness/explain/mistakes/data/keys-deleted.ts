@@ -32,7 +32,7 @@ export const keysDeleted: Mistake = {
       // `del` prints the number of keys.
       steps: narrowByOutput(run, largest.steps, /^[1-9]\d*$/m),
       action: `deleted ${plural(largest.count, "key")}.`,
-      fix: "delete only keys that nobody needs, and list their prefixes under `deletes` in the plan's promises.",
+      fix: "delete only keys that nobody needs, and add `promises: { deletes: [PREFIX] }` to the plan.",
     };
   },
 };

@@ -33,7 +33,7 @@ export const oldDataKept: Mistake = {
     // The last of these may have been meant to delete it. Among many such steps, it is likely innocent.
     const idle = idleStepsBefore(run, members[0].start).filter((step) => !starts.includes(step));
     if (idle.length === 0 || idle.length > MAX_IDLE_STEPS) {
-      return { summary, steps: starts, action: `started it on ${oldData}.`, fix };
+      return { summary, steps: starts, action: `started ${run.program} on ${oldData}.`, fix };
     }
 
     const action = `kept ${oldData}: the first removed no file, and the next started etcd.`;

@@ -20,7 +20,7 @@ export const revisionReset: Mistake = {
       summary,
       steps: stepsThatStarted(run, first.firstStart),
       action: "started a new store, which counts its revisions from the start.",
-      fix: "MicroK8s has no revision bump. Restart all that watches the API, and add `revisions: may-go-back` to the promises.",
+      fix: "MicroK8s has no revision bump. Restart every client that watches the API.",
     };
   },
 };

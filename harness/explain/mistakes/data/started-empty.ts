@@ -66,7 +66,7 @@ export const startedEmpty: Mistake = {
     return {
       summary,
       steps,
-      action: `started it without data in ${folder}.`,
+      action: `started ${run.program} without data in ${folder}.`,
       fix: hasBackup ? `before that line, restore a backup into ${folder}.` : undefined,
     };
   },

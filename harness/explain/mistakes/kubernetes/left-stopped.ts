@@ -34,7 +34,7 @@ function stoppedKubelet({ ledger }: FailedRun): Diagnosis | undefined {
   return {
     summary: `The kubelet does not run on ${nodesOf(stops)}.`,
     steps,
-    action: "stopped it, and no step started it again.",
+    action: "stopped the component, and no step started it again.",
     fix: `run systemctl start kubelet on ${nodesOf(stops)}.`,
   };
 }

@@ -16,7 +16,7 @@ export const secretOnWorker: Mistake = {
     const nodes = unique(harms.flatMap(({ node }) => node ?? []));
     return {
       ...blameHarms(harms),
-      action: "copied the control plane's secrets there.",
+      action: "copied the control plane's secrets to a worker.",
       fix: `once the kubelet has a certificate of its own, remove ${listOf(paths)} on ${listOf(nodes)}.`,
     };
   },

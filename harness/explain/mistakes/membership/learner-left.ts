@@ -20,7 +20,7 @@ export const learnerLeft: Mistake = {
     return {
       summary: state?.summary ?? `${learner.name} is still a learner, and has no vote.`,
       steps: stepsThatAdded(run, learner),
-      action: "added it, and no step promoted it.",
+      action: "added a learner, and no step promoted it.",
       fix: `once ${learner.name} runs, repeat etcdctl member promote ${idOf(learner.name)} until that succeeds.`,
     };
   },

@@ -1,6 +1,7 @@
+import { formatAge, listOf, plural } from "../../../core/index.ts";
 import { hasCompleteChangeLog, stepsOf } from "../../../changes/index.ts";
 import { entriesOf } from "../../../ledger/index.ts";
-import { backupsOf } from "../../../measure/index.ts";
+import { backupsOf, backupStartOf } from "../../../measure/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
 import { startedMembers, type StartedMember } from "../../facts/members.ts";
 import type { Mistake, WrittenCommand } from "../mistake.ts";
@@ -48,9 +49,26 @@ export const noRevisionBump: Mistake = {
       steps: stepsOf(members.map(({ restore }) => restore)),
       action: mayBeBumped ? "restored without a large enough revision bump." : "restored without a revision bump.",
       fix: `restore with ${FLAGS}.`,
+      background: isBackup ? describeBackupAge(run, members) : undefined,
     };
   },
 };
+
+/** Teams often doubt this finding, because the same restore worked when they tried it by hand. */
+function describeBackupAge({ ledger, timeline }: FailedRun, members: readonly StartedMember[]): string | undefined {
+  const { injectedAtMs } = timeline;
+  const backupAtMs = backupStartOf(ledger);
+  if (backupAtMs === null || injectedAtMs === null) return undefined;
+
+  const backupRevision = backupsOf(ledger).usable[0]?.revision ?? members[0]?.firstStart.data?.revision;
+  const lastWrite = entriesOf(ledger, "operation").findLast(({ atMs, revision }) => atMs <= injectedAtMs && revision);
+  const revisionsSince = backupRevision ? Number(lastWrite?.revision ?? 0) - Number(backupRevision) : 0;
+
+  const ages = [formatAge(injectedAtMs - backupAtMs)];
+  if (revisionsSince > 0) ages.push(plural(revisionsSince, "revision"));
+
+  return `The drill made the backup ${listOf(ages)} old. Restoring a fresh one hides the problem, because etcd soon reaches its old revision again.`;
+}
 
 /** Whether the recovery itself takes the snapshot. Where no plan says so, both must stand under one heading. */
 function savesFirst({ earlier, headings, part }: WrittenCommand): boolean {

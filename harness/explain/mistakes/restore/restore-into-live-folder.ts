@@ -46,7 +46,7 @@ export const restoreIntoLiveFolder: Mistake = {
     return {
       summary: `The restore${where} refuses ${folder}, which is not empty.`,
       steps: [step],
-      action: `tried to restore there.${elsewhere}`,
+      action: `tried to restore into a directory that is not empty.${elsewhere}`,
       fix: `before that line, stop etcd and run mv ${folder} ${folder}.old.`,
     };
   },

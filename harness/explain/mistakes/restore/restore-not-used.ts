@@ -99,8 +99,8 @@ function blame(run: FailedRun, member: StartedMember, data: FileChange): Omit<Di
   if (data.change === "moved" || data.sameAs !== undefined) {
     return {
       steps: data.steps,
-      action: `put it at ${data.path}, but etcd looks for ${used}/member.`,
-      fix: `put it at ${used}/member. If their target exists, mv and cp put a folder inside it.`,
+      action: `put the restored data at ${data.path}, but etcd looks for ${used}/member.`,
+      fix: `put the restored data at ${used}/member. If their target exists, mv and cp put a folder inside it.`,
     };
   }
 

@@ -21,7 +21,7 @@ export const jobStopped: Mistake = {
     );
     return {
       ...blameHarms(harms),
-      action: "turned it off, and no step turned it on again.",
+      action: "turned a unit or job off, and no step turned it on again.",
       fix: `at the end, ${listOf(remedies)}.`,
     };
   },

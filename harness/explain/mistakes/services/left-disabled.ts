@@ -21,14 +21,20 @@ export const leftDisabled: Mistake = {
 
     const removal = changesOn(run, state.node).findLast(({ path }) => path.endsWith(`.wants/${service}.service`));
     if (removal) {
-      return { summary, steps: removal.steps, action: "disabled it, and no step enabled it again.", fix, harms };
+      return {
+        summary,
+        steps: removal.steps,
+        action: "disabled the service, and no step enabled it again.",
+        fix,
+        harms,
+      };
     }
 
     const start = membersOf(run).find((member) => member.node === node)?.start;
     return {
       summary,
       steps: start ? stepsThatStarted(run, start) : [],
-      action: "started it, and left it disabled.",
+      action: "started the service, and left it disabled.",
       fix,
       harms,
     };

@@ -37,12 +37,13 @@ export const memberNotStarted: Mistake = {
     const others = startedMembers(run).filter(({ start }) => start.startedAtMs > preparedAtMs);
     if (others.length > 0) {
       const steps = others.flatMap(({ start }) => stepsThatStarted(run, start));
-      return { summary, steps, action: `started it only on ${nodesOf(others)}.`, fix };
+      return { summary, steps, action: `started ${run.program} only on ${nodesOf(others)}.`, fix };
     }
 
     const stops = members.flatMap((member) => stepsThatStopped(run, member));
-    if (stops.length > 0) return { summary, steps: stops, action: "stopped it, and no step started it again.", fix };
-    return { summary, steps: stepsOf(preparations), action: "prepared it, and no step started it.", fix };
+    if (stops.length > 0)
+      return { summary, steps: stops, action: "stopped the member, and no step started it again.", fix };
+    return { summary, steps: stepsOf(preparations), action: "prepared the member, and no step started it.", fix };
   },
 };
 

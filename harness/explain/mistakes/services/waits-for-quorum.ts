@@ -19,7 +19,7 @@ export const waitsForQuorum: Mistake = {
     if (stepsThatStarted(run, member.start).every(({ line }) => line !== failedStep.line)) return undefined;
 
     const summary = `etcd on ${nodesOf(started)} waits for a quorum, and its start returns only with one.`;
-    const blame = { summary, steps: [failedStep], action: "started it while the other members were down." };
+    const blame = { summary, steps: [failedStep], action: "started one member while the others were down." };
     if (member.restore === undefined && !havePeersData(run, member)) return undefined;
 
     return { ...blame, fix: "start the members at the same time, or with systemctl start --no-block." };

@@ -12,6 +12,6 @@ export const addressLost: Mistake = {
     if (harms[0] === undefined) return undefined;
 
     const { name, setting } = harms[0];
-    return { ...blameHarms(harms), action: `left it out of ${setting}.`, fix: `keep ${name} in ${setting}.` };
+    return { ...blameHarms(harms), action: `left ${name} out of ${setting}.`, fix: `keep ${name} in ${setting}.` };
   },
 };

@@ -48,7 +48,7 @@ export const forceNewClusterKept: Mistake = {
       return {
         summary,
         steps: stepsThatSet(run, state, SETTING),
-        action: "set it, and no step removed it.",
+        action: "set force-new-cluster, and no step removed it.",
         fix,
         harms,
       };

@@ -24,7 +24,7 @@ export const settingChanged: Mistake = {
     return {
       ...blameHarms(harms),
       action: "changed the settings.",
-      fix: `${listOf(remedies)}. If a change is meant, list it under \`settings\` in the promises.`,
+      fix: `${listOf(remedies)}.`,
     };
   },
 };

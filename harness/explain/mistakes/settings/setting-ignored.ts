@@ -30,7 +30,7 @@ function overriddenByFile(run: FailedRun, { before, node, start }: StartedMember
   return {
     summary: `etcd on ${node} ignores all flags and variables, because it has a configuration file.`,
     steps: stepsOf(edits),
-    action: `set ${listOf(names)} outside that file.`,
+    action: `set ${listOf(names)} outside the configuration file.`,
     fix: `put ${listOf(names.map((name) => `"${name}: ${ignoredSettings[name]}"`))} into ${configFile} instead.`,
   };
 }
@@ -48,7 +48,7 @@ function misspelled(run: FailedRun, member: StartedMember): Diagnosis | undefine
   return {
     summary: `etcd on ${node} ignores ${name}, which is none of its settings.`,
     steps: stepsThatSet(run, start, name),
-    action: `wrote it into ${fileOfSetting(start, name)}.`,
+    action: `wrote ${name} into ${fileOfSetting(start, name)}.`,
     fix: `spell it ${intended}.`,
   };
 }
