@@ -68,6 +68,6 @@ test("passes a Vitest test only if its drill passes or fails as expected", async
   const errors = stripVTControlCharacters(stderr);
   expect(errors).toContain("runbook.md:12: this step names no machine; add on=\n");
   expect(errors).toContain("chat: fails failed");
-  const [, report] = /^Verdict: INCONCLUSIVE [^]*?^ +report +(.*)$/m.exec(errors) ?? [];
+  const [, report] = /^Verdict: INCONCLUSIVE [^]*?^ +Report +(.*)$/m.exec(errors) ?? [];
   expect(existsSync(join(project.cwd, report ?? "none"))).toBe(true);
 });

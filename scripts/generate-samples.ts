@@ -31,7 +31,7 @@ if (start) {
 if (kubeadm !== "") {
   // Write the report again, in a copy, so that it looks as today's do.
   cpSync(resolve(kubeadm), join(scratch.path, "run"), { recursive: true });
-  showInReadme("kubeadm", /^FAILED[^]*?^ +Fix: .*/m, await outputOf("harness/cli/main.ts", "report", "run"));
+  showInReadme("kubeadm", /^FAILED[^]*?^ +help: .*/m, await outputOf("harness/cli/main.ts", "report", "run"));
 
   const { stdout: executablePath } = await execa("which", ["chromium"]);
   await using browser = await chromium.launch({ executablePath });

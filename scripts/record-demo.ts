@@ -39,7 +39,7 @@ await using terminal = openTerminal(["env", "-u", "NO_COLOR", "PS1=$ ", "HISTFIL
 });
 
 await terminal.waitFor("$ ");
-await enter(RUN_COMMAND, /FAILED[^]*Fix: .*chown/);
+await enter(RUN_COMMAND, /FAILED[^]*help: .*chown/);
 seconds += SECONDS_TO_READ;
 await enter(FIX_COMMAND, /restore\.md/);
 seconds += SECONDS_TO_READ / 2;

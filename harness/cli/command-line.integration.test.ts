@@ -194,7 +194,7 @@ test("lists a scenario's load error, and runs the other drills", async () => {
   expect(await runCommandLine(["list"], terminal(), others)).toBe(3);
   expect(terminal().out()).toMatch(/^passes .*\ntorn +BROKEN: see below\n\n.*torn\/drill\.ts:1/m);
   expect(await runCommandLine(["run", "*", "--controls"], terminal(), others)).toBe(3);
-  expect(terminal().out()).toMatch(/^PASSED .*\(passes, seed/m);
+  expect(terminal().out()).toMatch(/^PASSED {2}passes: /m);
   expect(terminal().err()).toMatch(/torn: .*torn\/drill\.ts:1/);
 });
 

@@ -81,7 +81,7 @@ test("gives Markdown the site's names, users, stubs, setup and tracked files", a
   });
 
   expect(verdict).toMatch(/^PASSED/m);
-  expect(verdict).toMatch(/Not tested, since a stub ran instead: .*apt-get/);
+  expect(verdict).toMatch(/A stub ran instead of .*apt-get/);
   for (const stub of ["/opt/bin/page", "patroni.service", "https://hooks.example.test", "http://192.0.2.99:9093"]) {
     expect(verdict).toContain(stub);
   }

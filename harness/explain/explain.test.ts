@@ -11,8 +11,10 @@ function edited(ledger: Ledger, edit: (entry: LedgerEntry) => LedgerEntry | Ledg
   return { ...ledger, entries: ledger.entries.flatMap(edit) };
 }
 
+/** The verdict, and the advice that only the report has. */
 function verdictOf(ledger: Ledger): string {
-  return renderVerdict(runReport(ledger, judge(ledger)), { color: false, reportFile: null });
+  const report = runReport(ledger, judge(ledger));
+  return [renderVerdict(report, { color: false, reportFile: null }), ...report.advice].join("\n");
 }
 
 const THREE_MISTAKES = await readRecording("each-member-fails-differently");
@@ -188,7 +190,7 @@ test("does not say that a wait has failed if its last try has succeeded", async 
 test("shows the state and the other steps beside a fix", async () => {
   const verdict = verdictOf(await readRecording("each-member-fails-differently"));
 
-  expect(verdict).toMatch(/Fix: [^]*Since the fault: restore\.md:23 wrote the data[^]*Ways out: /);
+  expect(verdict).toMatch(/Fix: [^]*Since the fault: restore\.md:23 wrote the data[^]*To recover from this state/);
 });
 
 test("links each state to a section of the docs", () => {
@@ -257,7 +259,7 @@ test("gives the least loss if some members lack writes and another cannot be rea
     entry.kind === "read-back-end" && entry.node === "n3" ? [] : entry,
   );
 
-  expect(verdictOf(ledger)).toMatch(/data loss +at least \d+ of \d+ writes/);
+  expect(verdictOf(ledger)).toMatch(/Data loss +at least \d+ of \d+ writes/);
 });
 
 test.for([

@@ -33,10 +33,11 @@ export function explain(run: FailedRun, mistakes: readonly Mistake[]): readonly 
   const explainedHarms = new Set(causes.flatMap(({ harms = [] }) => harms));
   const otherHarms = run.harms.filter((harm) => harm.steps.length > 0 && !explainedHarms.has(harm));
   const harmsByName = Map.groupBy(otherHarms, ({ name }) => name);
-  return [
-    ...causes,
-    ...harmsByName.values().map((harms) => ({ ...blameHarms(harms), action: "caused a side effect." })),
-  ];
+  const otherCauses = [...harmsByName].map(([name, harms]) => ({
+    ...blameHarms(harms),
+    action: `caused a side effect (${name}).`,
+  }));
+  return [...causes, ...otherCauses];
 }
 
 function knownMistakesOf(run: FailedRun, mistakes: readonly Mistake[]): readonly Explanation[] {

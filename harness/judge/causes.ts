@@ -1,4 +1,5 @@
 /** Says why a run has failed, and at which lines. A wrong line is worse than none. */
+import { listOf } from "../core/index.ts";
 import { differencesOf, stepsToBlame, type Difference } from "../changes/index.ts";
 import { explain, MISTAKES, statesOf, stepsBehind, type FailedRun } from "../explain/index.ts";
 import { entriesOf, type Ledger, type StepEntry } from "../ledger/index.ts";
@@ -25,13 +26,15 @@ export function explainFailure(
     harms.some((harm) => harm === gravest) ? "decisive" : "others",
   );
 
-  const causes = [...decisive, ...others].map(({ action, background, fix = null, mistake, steps, summary }) => {
+  const causes = [...decisive, ...others].map(({ action, background, fix, mistake, steps, summary }) => {
+    const places = placesOf(ledger, steps);
+
     return {
       mistake: mistake?.id ?? null,
       summary,
-      places: placesOf(ledger, steps),
+      places,
       action,
-      fix,
+      fix: fix?.replace("{line}", describeLines(places)) ?? null,
       ...(background !== undefined && { background }),
       source: mistake?.source ?? null,
     };
@@ -88,6 +91,11 @@ function lastingHarmsOf(evidence: Evidence): readonly Difference[] {
   if (evidence.timeline.steadyAgainSinceMs === null) return harms.filter(({ kind }) => kind === "key-readable");
 
   return isCutShort ? harms.filter(({ kind }) => kind === "key-readable" || kind === "address-lost") : harms;
+}
+
+function describeLines(places: readonly Place[]): string {
+  const lines = places.map(({ calledAt, line }) => `line ${calledAt ?? line}`);
+  return lines.length === 0 ? "that step" : listOf(lines);
 }
 
 function placesOf(ledger: Ledger, steps: readonly StepEntry[]): readonly Place[] {

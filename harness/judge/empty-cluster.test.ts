@@ -62,7 +62,7 @@ test("opens with the stop if the runbook has restored nothing", () => {
   const stopped = patchEntries(wipedLedger(), "step", { part: "recovery" }, { exitCode: 1 });
 
   expect(runReport(stopped, judge(stopped)).headline).toMatch(
-    /^The runbook stopped at \S+ before it restored.* are lost/,
+    /^Stopped at line \d+ before any data was restored.* are lost/,
   );
 });
 

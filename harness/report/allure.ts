@@ -17,7 +17,7 @@ import { OUTCOMES_WORST_FIRST, type Outcome } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import type { EnvironmentRecord, Ledger, StepEntry } from "../ledger/index.ts";
 import { stepOutcome } from "./steps.ts";
-import { ciOutcome, type RunReport } from "./run-report.ts";
+import { ciOutcome, detailsOf, type RunReport } from "./run-report.ts";
 import { mdEscape } from "./markdown.ts";
 import { escapeControls, escapeLine, escapeOutput } from "./escape.ts";
 import { unwritableReportError } from "./files.ts";
@@ -82,7 +82,8 @@ export function addRunToAllure(
 }
 
 /** Builds the Allure test of one run, without steps. As in junit.xml, the test's duration is the recovery time. */
-function allureTestOfRun({ advice, logs, problems, remarks, result, stop, summary, tips }: RunReport): TestResult {
+function allureTestOfRun(report: RunReport): TestResult {
+  const { problems, result, summary } = report;
   const { environment, measurements, seed, system, timeline } = result;
   const startMs = timeline.injectedAtMs ?? 0;
   const { high } = measurements.recoveryTimeMs;
@@ -92,7 +93,7 @@ function allureTestOfRun({ advice, logs, problems, remarks, result, stop, summar
     .join(", ");
 
   const problemLines = problems.map((problem) => `check ${problem.checkId} ${problem.outcome}: ${problem.summary}`);
-  const reasons = [summary, ...advice, ...(stop === null ? [] : [stop]), ...logs, ...remarks, ...tips, ...problemLines];
+  const reasons = [summary, ...detailsOf(report), ...problemLines];
   const identity = { id: result.runId, name: allureTestNameOf(result) };
 
   return {

@@ -1,13 +1,12 @@
 /** Words the facts of a failure: the cluster's state, the steps that led there, and what to do. */
-import { listOf, unique } from "../core/index.ts";
+import { entriesOf, type Ledger, type StepEntry } from "../ledger/index.ts";
+import { docsPath, listOf, unique } from "../core/index.ts";
 import type { Cause, DrillResult, Place } from "../judge/index.ts";
 
 type Trouble = NonNullable<DrillResult["troubles"]>[number];
 
 /** result.json has the rest. */
 const MAX_OTHER_STEPS = 4;
-
-const WAYS_OUT = "docs/how-to/bring-a-cluster-back.md";
 
 const HEADING_BY_STATE: Readonly<Record<NonNullable<Trouble["state"]>, string>> = {
   "outside-unit": "outside-its-unit",
@@ -20,37 +19,38 @@ const HEADING_BY_STATE: Readonly<Record<NonNullable<Trouble["state"]>, string>> 
   "no-writes": "no-writes",
 };
 
-/** The lines below the headline: the state, the decisive step with its fix, the other facts, and the ways out. */
-export function adviceOf({ causes = [], findings, troubles = [] }: DrillResult, headline: string): readonly string[] {
-  const [decisive, ...otherCauses] = causes;
-  const states = troubles.map(({ summary }) => summary);
-  const isNew = (sentence: string): boolean => !headline.toLowerCase().includes(sentence.slice(0, -1).toLowerCase());
-
-  // A state that opens another cause stays with that cause.
-  const state =
-    states.find((summary) => summary === decisive?.summary) ??
-    states.find((summary) => otherCauses.every((cause) => cause.summary !== summary));
-  // The checks have lines of their own.
-  const isFinding = findings.some(({ summary }) => summary === decisive?.summary);
-  const opening = unique([state, isFinding ? undefined : decisive?.summary].filter((text) => text !== undefined));
-  const said = new Set([...opening, ...otherCauses.map(({ summary }) => summary)]);
-  const lines = [
-    opening.filter(isNew).join(" "),
-    ...(decisive === undefined ? [] : describeCause(decisive, "")),
-    ...otherCauses.flatMap((cause) =>
-      describeCause(cause, opening.includes(cause.summary) ? "Also: " : `Also: ${cause.summary} `),
-    ),
-    states.filter((sentence) => !said.has(sentence) && isNew(sentence)).join(" "),
-    ...describeOtherSteps(troubles, causes),
-    describeWaysOut(troubles),
-  ];
-  return lines.filter((line) => line !== "");
+/** The state's sentence, without its quote. */
+export function conditionOf({ condition, summary }: Trouble): string {
+  return condition ?? summary;
 }
 
-/** A fix follows its step at once, since it may say "after that line". */
-function describeCause({ action, fix, places }: Cause, leadIn: string): readonly string[] {
-  const blame = `${leadIn}${describePlaces(places)} ${action}`;
-  return fix === null ? [blame] : [blame, `Fix: ${fix}`];
+export function describeQuote(state: Trouble | undefined): string | undefined {
+  return state?.quote ? `${state.quoteSource} logged: "${state.quote}"` : undefined;
+}
+
+/** The state that made this step fail: a member first started while the step ran, and then exited or had no quorum. */
+export function stateBehindStop(ledger: Ledger, { troubles = [] }: DrillResult, step: StepEntry): Trouble | undefined {
+  const starts = entriesOf(ledger, "process").filter(
+    ({ actor, atMs, event }) =>
+      event === "started" && actor === "runbook" && (step.startMs ?? Infinity) <= atMs && atMs <= (step.endMs ?? 0),
+  );
+
+  return troubles
+    .filter(({ state }) => state === "exits" || state === "no-quorum")
+    .find(({ nodes }) => starts.some(({ node }) => nodes.includes(node)));
+}
+
+/** What the reports add to the verdict: every cause with its fix, other changes to the members, and how to recover. */
+export function adviceOf({ causes = [], troubles = [] }: DrillResult): readonly string[] {
+  return [
+    ...causes.map((cause) => describeCause(cause) + (cause.fix === null ? "" : ` Fix: ${cause.fix}`)),
+    ...describeOtherSteps(troubles, causes),
+    ...describeHowToRecover(troubles),
+  ];
+}
+
+export function describeCause({ action, places }: Cause): string {
+  return `${describePlaces(places)} ${action}`;
 }
 
 /** Names each line once. These steps have changed a sick member, and may all be sound. */
@@ -68,11 +68,10 @@ function describeOtherSteps(troubles: readonly Trouble[], causes: readonly Cause
   return unique(lines).slice(0, MAX_OTHER_STEPS);
 }
 
-function describeWaysOut(troubles: readonly Trouble[]): string {
-  const headings = unique(
-    troubles.flatMap(({ state }) => (state === undefined ? [] : [`#${HEADING_BY_STATE[state]}`])),
-  );
-  return headings.length === 0 ? "" : `Ways out: ${WAYS_OUT}${listOf(headings)}`;
+export function describeHowToRecover(troubles: readonly Trouble[] = []): readonly string[] {
+  const page = docsPath("how-to/bring-a-cluster-back.md");
+  const headings = troubles.flatMap(({ state }) => (state === undefined ? [] : `#${HEADING_BY_STATE[state]}`));
+  return headings.length === 0 ? [] : [`To recover from this state, see ${page}${listOf(headings)}`];
 }
 
 function describePlaces(places: readonly Place[]): string {

@@ -41,8 +41,8 @@ test("lists what a pass leaves different in every format, but nothing in /tmp", 
   const { ledger, report, result } = judgeWith(created, { ...created, path: "/tmp/a" });
 
   expect(summarizeLastingChanges(result)).toBe("/opt/<new>");
-  expect(renderVerdict(report, { color: false, reportFile: null })).toContain("left different /opt/<new>");
-  expect(renderSummary(report)).toContain("Left different</summary>\n\n    + n1: /opt/<new>");
+  expect(renderVerdict(report, { color: false, reportFile: null })).toMatch(/Drift +1 path changed/);
+  expect(renderSummary(report)).toContain("Drift</summary>\n\n    + n1: /opt/<new>");
   expect(renderPage(ledger, result).match(/\+ n1: \/opt\/&[^;]+;new/g)).toHaveLength(2);
 });
 

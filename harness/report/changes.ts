@@ -1,7 +1,6 @@
 /** Lays the change log out as a diff. */
-import { listOf, unique } from "../core/index.ts";
+import { listOf, plural, unique } from "../core/index.ts";
 import type { Change, DrillResult } from "../judge/index.ts";
-import { keepFirstItems } from "./escape.ts";
 
 interface DiffLine {
   readonly effect: Change["effect"];
@@ -9,6 +8,14 @@ interface DiffLine {
 }
 
 const SIGN_BY_EFFECT = { added: "+", removed: "-", changed: "~", none: "=" };
+const NOUN_BY_SUBJECT = {
+  file: "path",
+  process: "program",
+  setting: "setting",
+  unit: "unit",
+  cluster: "cluster attribute",
+  object: "object",
+};
 const MAX_LINES = 40;
 
 /** The same change on several machines is one line. */
@@ -54,11 +61,16 @@ export function lastingChanges({ changeLog, outcome }: DrillResult): readonly Ch
   return outcome === "passed" ? (changeLog?.lasting ?? []) : [];
 }
 
-/** The same in one line, or "". */
-export function summarizeLastingChanges(result: DrillResult): string {
-  const names = unique(lastingChanges(result).map(({ name }) => name));
-  const outermost = names.filter((name) => !names.some((folder) => name.startsWith(`${folder}/`)));
-  return keepFirstItems(outermost, 4).join(", ");
+/** Counts the same changes, e.g. "2 settings and 1 path changed". Empty if there are none. */
+export function summarizeDrift(result: DrillResult): readonly string[] {
+  const bySubject = Map.groupBy(lastingChanges(result), ({ subject }) => NOUN_BY_SUBJECT[subject]);
+
+  const counts = [...bySubject].map(([noun, changes]) => {
+    const names = unique(changes.map(({ name }) => name));
+    const outermost = names.filter((name) => !names.some((folder) => name.startsWith(`${folder}/`)));
+    return plural(outermost.length, noun);
+  });
+  return counts.length === 0 ? [] : [`${listOf(counts)} changed; see the report`];
 }
 
 export function gapNote({ changeLog }: DrillResult): string | null {

@@ -17,7 +17,7 @@ import { stepDurationMs } from "./steps.ts";
 export interface Fact {
   readonly label: string;
   readonly value: string;
-  /** Whether the terminal shows it too, as it does the runbook's end and the figures of --reaction, --load and --data. */
+  /** Whether the terminal shows it too, as it does the figures of --reaction, --load and --data. */
   readonly isInVerdict?: boolean;
 }
 
@@ -49,18 +49,7 @@ export function factsOf(result: DrillResult): readonly Fact[] {
   }
   if (runbook !== null) facts.push({ label: "slowest steps", value: describeSlowestSteps(result) });
   facts.push({ label: "checks", value: describeChecks(findings) });
-
-  const versions = result.serverVersions?.map(({ name, version }) => `${name} ${version}`);
-  if (versions !== undefined) facts.push({ label: "servers", value: versions.join(", "), isInVerdict: true });
   return facts;
-}
-
-/** @param standIns the platform's. Undefined if the ledger does not say. */
-export function standInFacts(standIns: readonly string[] | undefined): readonly Fact[] {
-  if (standIns === undefined) return [];
-
-  const value = ["one computer for all machines", ...standIns].join("; ");
-  return [{ label: "stood in", value, isInVerdict: true }];
 }
 
 /** The type of a volume decides whether a backup tool such as Velero saves its files. */
@@ -94,7 +83,6 @@ function recoveryFacts(result: DrillResult): readonly Fact[] {
     facts.push({
       label: "runbook ended",
       value: `${formatProbed(runbookEndMs, "up")} ${afterStart(result)}`,
-      isInVerdict: true,
     });
   }
 
@@ -121,7 +109,7 @@ function applicationFacts(result: DrillResult): readonly Fact[] {
 }
 
 /** The time from when the fault took effect until `atMs`. Undefined if either did not happen. */
-export function timeAfterFaultMs(atMs: number | null, timeline: DrillResult["timeline"]): number | undefined {
+function timeAfterFaultMs(atMs: number | null, timeline: DrillResult["timeline"]): number | undefined {
   if (atMs === null || timeline.injectedAtMs === null) return undefined;
   return atMs - (timeline.tookEffectAtMs ?? timeline.injectedAtMs);
 }
@@ -181,7 +169,7 @@ export function unreliableTimeNote({ control, findings, measurements, person }: 
   if (person) return " (pauses included)";
 
   const isTrustworthy = findings.some(({ checkId, outcome }) => checkId === "timing-reliable" && outcome === "passed");
-  if (!isTrustworthy && control === "none") return " (unreliable: see timing-reliable)";
+  if (!isTrustworthy && control === "none") return " (unreliable)";
 
   return measurements.timeDisturbance === undefined ? "" : " (disturbed)";
 }

@@ -1,8 +1,8 @@
 /** The recovery time and the lost writes in words. A failed run has them only in its table. */
 import { formatProbed, plural } from "../core/index.ts";
-import { flawOfRecovery, type ApplicationResult, type DrillResult } from "../judge/index.ts";
-import { entriesOf, type Ledger } from "../ledger/index.ts";
-import { timeAfterFaultMs, unreliableTimeNote } from "./facts.ts";
+import { flawOfRecovery, isAboutLostData, type ApplicationResult, type DrillResult } from "../judge/index.ts";
+import type { Ledger } from "../ledger/index.ts";
+import { unreliableTimeNote } from "./facts.ts";
 import { count, formatUpperBound, toStore } from "./format.ts";
 import { isRecoveryUndecided } from "./objectives.ts";
 
@@ -18,10 +18,13 @@ export function describeFigures(ledger: Ledger, result: DrillResult): readonly s
   const recovery = describeRecovery(result);
   if (recovery === undefined) return [...describeMissingRecovery(result), ...lossSentence(loss)];
 
-  return [
-    loss === undefined ? `${recovery}.` : `${recovery}, and lost ${loss}.`,
-    ...describeFirstWrite(ledger, result),
-  ];
+  if (loss === undefined) return [`${recovery}.`];
+
+  // The count covers the clients' writes. A plan may also allow the loss of other keys.
+  const { lost } = result.measurements.writes;
+  const isLossAllowed = result.findings.some((finding) => isAboutLostData(finding) && finding.allowed !== undefined);
+  const isLossless = lost?.low === 0 && !isLossAllowed && toStore(result) === "" && !result.measurements.application;
+  return [isLossless ? `${recovery} with no data loss.` : `${recovery}, and lost ${loss}.`];
 }
 
 function lossSentence(loss: string | undefined): readonly string[] {
@@ -37,7 +40,7 @@ function describeRecovery(result: DrillResult): string | undefined {
   const selfHealingNote =
     runbook !== null || timeline.faultEndedAtMs === null || settling === undefined
       ? ""
-      : `, ${formatProbed(settling.durationMs, "up")} after the fault had ended`;
+      : ` (${formatProbed(settling.durationMs, "up")} after the fault had ended)`;
   return `Recovered in ${time}${unreliableTimeNote(result)}${selfHealingNote}`;
 }
 
@@ -52,19 +55,6 @@ function describeMissingRecovery(result: DrillResult): readonly string[] {
   const steadyState = applicationBackAtMs === null ? "The application was not back" : "No new pod served";
   const state = steadyAgainSinceMs === null ? unsteadyState : steadyState;
   return [`${state} after ${formatProbed(low, "down")}.`];
-}
-
-/** Says nothing if the first write came too close to the recovery for the probes to tell them apart. */
-function describeFirstWrite(ledger: Ledger, { measurements, storeProgram, timeline }: DrillResult): readonly string[] {
-  const writableMs = timeAfterFaultMs(timeline.firstServiceAtMs, timeline);
-  if (writableMs === undefined || writableMs >= (measurements.recoveryTimeMs.low ?? 0)) return [];
-
-  // What an empty cluster takes before the runbook is part of the disaster.
-  const firstWriteMs = timeline.firstServiceAtMs ?? Infinity;
-  if (entriesOf(ledger, "own-restart").some(({ atMs, hasHealed }) => !hasHealed && firstWriteMs <= atMs)) return [];
-
-  const whose = measurements.application === undefined ? "" : ` to ${storeProgram}`;
-  return [`Writes${whose} were possible after ${formatProbed(writableMs, "up")}.`];
 }
 
 /** Continues "lost". Undefined if the loss is not known. */

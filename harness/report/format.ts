@@ -61,8 +61,20 @@ export function describeData({
 
 /** Capitalizes the text and ends it with a full stop. Names such as `n1`, `cp-master` and `etcd` keep their case. */
 export function toSentence(text: string): string {
-  const capitalizedText = text.trim().replace(/^(?!etcd|dqlite|\S*[\d-])./, (firstLetter) => firstLetter.toUpperCase());
+  const capitalizedText = text
+    .trim()
+    .replace(/^(?!etcd|dqlite|systemd|kube|\S*[\d/-])./, (firstLetter) => firstLetter.toUpperCase());
   return /[.!?]$/.test(capitalizedText) ? capitalizedText : `${capitalizedText}.`;
+}
+
+/** Turns a sentence into a part of another. Names such as `API`, `MicroK8s` and `Kubernetes` keep their case. */
+export function toClause(sentence: string): string {
+  const ordinaryWord = /^(?!Drillbook|Kubernetes|Docker|Ansible|Velero)[A-Z][a-z]*(?=[ ,])/;
+  return sentence.replace(ordinaryWord, (word) => word.toLowerCase()).replace(/\.$/, "");
+}
+
+export function capitalize(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 /** The text for a missing value, so that readers do not mistake it for 0. */

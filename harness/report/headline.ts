@@ -1,18 +1,11 @@
-/** The one sentence that opens a verdict: the worst thing that has happened. */
-import { isLeftEmpty } from "../changes/index.ts";
-import {
-  flawOfRecovery,
-  isAboutDeadService,
-  isAboutLostData,
-  sortGravestFirst,
-  type DrillResult,
-  type Finding,
-} from "../judge/index.ts";
-import { entriesOf, type CheckId, type Ledger } from "../ledger/index.ts";
+/** The sentence that opens a verdict. It states the result, or why there is none. */
+import { sortGravestFirst, type DrillResult, type Finding } from "../judge/index.ts";
+import { entriesOf, type Ledger } from "../ledger/index.ts";
+import { describeStop, describeWorstFailure } from "./failure.ts";
 import { describeFigures } from "./figures.ts";
-import { count, OUTCOME_MEANING, toSentence, toStore } from "./format.ts";
+import { OUTCOME_MEANING, toSentence } from "./format.ts";
 import { plainText, sentencesOf } from "./plain-text.ts";
-import { describeFailedStep, type FailedStep } from "./steps.ts";
+import { describeLine, placeOfStep, type FailedStep } from "./steps.ts";
 
 export interface Opening {
   readonly headline: string;
@@ -42,33 +35,37 @@ interface Explanation {
 
 function explainOutcome(ledger: Ledger, result: DrillResult, failedStep: FailedStep | null): Explanation {
   const { notes, outcome, person } = result;
-  const figures = describeFigures(ledger, result);
-  if (outcome === "passed" || person?.hasRecovered) return { texts: figures, notes };
-  if (outcome === "failed") {
-    const harm = describeEarlyStop(ledger, result, failedStep) ?? describeWorstHarm(result, failedStep);
-    return { texts: [harm, ...describeGrace(ledger, result)], notes };
-  }
+
+  if (outcome === "passed" || person?.hasRecovered) return { texts: describeFigures(ledger, result), notes };
   if (outcome === "interrupted") {
-    return {
-      texts: [describeInterruption(ledger, notes), "This says nothing about the runbook.", ...figures],
-      notes: [],
-    };
+    return { texts: [describeInterruption(ledger, notes), "This says nothing about the runbook."], notes: [] };
   }
+  if (outcome === "failed") {
+    const failure = failedStep === null ? describeWorstFailure(result) : describeStop(ledger, result, failedStep);
+    return { texts: [failure], notes };
+  }
+
+  return explainMissingVerdict(ledger, result, failedStep);
+}
+
+function explainMissingVerdict(ledger: Ledger, result: DrillResult, failedStep: FailedStep | null): Explanation {
+  const { notes, outcome } = result;
 
   // A step that a busy host or the plan has stopped is also the reason for the notes, such as a missing fault.
   const stop = result.findings.find(({ checkId, isExcused }) => checkId === "every-step-ran" && isExcused);
   if (outcome === "inconclusive" && stop !== undefined && failedStep !== null) {
-    return { texts: [describeFailedStep(failedStep), stop.excuse ?? "", ...figures], notes };
+    return { texts: [describeStop(ledger, result, failedStep), stop.excuse ?? ""], notes };
   }
 
   const finding = findingWithoutVerdict(result);
   const isNoteFirst = finding === undefined || hasReasonInNotes(ledger, result);
   const reason = isNoteFirst ? notes[0] : finding.summary;
   const reasons = reason === undefined ? [] : [toSentence(reason)];
+  if (!isNoteFirst && !finding.isExcused) reasons.push(...finding.details.slice(0, 1).map(toSentence));
   // A lack may also mean that the runbook is stale.
   const isLack = entriesOf(ledger, "lack").some(({ effect }) => effect !== "went-on");
   if (outcome === "broken" && !isLack) reasons.push(OUTCOME_MEANING.broken);
-  return { texts: [...reasons, ...figures], notes: notes.slice(isNoteFirst ? 1 : 0) };
+  return { texts: reasons, notes: notes.slice(isNoteFirst ? 1 : 0) };
 }
 
 /** Whether the first note says more than a check. That a person took part, for example, explains no broken check. */
@@ -83,73 +80,6 @@ function findingWithoutVerdict({ findings, outcome }: DrillResult): Finding | un
   return sortGravestFirst(candidates).find(({ isExcused }) => isExcused) ?? candidates[0];
 }
 
-/** If the runbook has stopped before its restore, the lost writes alone would cast doubt on the backup. */
-function describeEarlyStop(ledger: Ledger, result: DrillResult, failedStep: FailedStep | null): string | undefined {
-  const [loss] = result.findings.flatMap((finding) => describeLostWrites(result, finding) ?? []);
-  if (failedStep === null || loss === undefined || !isLeftEmpty(ledger)) return undefined;
-
-  return `The runbook stopped at ${failedStep.at} before it restored any data: ${loss}.`;
-}
-
-function describeWorstHarm(result: DrillResult, failedStep: FailedStep | null): string {
-  const failures = sortGravestFirst(result.findings.filter(({ outcome }) => outcome === "failed"));
-  const [worst] = failures;
-  if (worst === undefined) {
-    return result.expected === null ? OUTCOME_MEANING.failed : "No check failed, but the drill expects one to.";
-  }
-  if (worst.checkId === "every-step-ran" && failedStep !== null) return describeFailedStep(failedStep);
-
-  // What a short wait has seen of a dead service is graver than the failure that has ended the wait.
-  const glimpse = sortGravestFirst(result.findings).find(({ reason }) => reason === "cut-short");
-  const isGrave = isAboutLostData(worst) || isAboutDeadService(worst);
-  if (!isGrave && glimpse !== undefined && isAboutDeadService(glimpse)) return glimpse.summary;
-
-  // Members serve on from deleted files. After their restart they are not read back, so no check counts the loss.
-  const missingData = result.troubles?.find(({ state }) => state === "data-missing");
-  const wasHealthy = flawOfRecovery(result) === "dead-service";
-  if (missingData !== undefined && wasHealthy) return withOutage(missingData.summary, worst);
-
-  const [finding = ""] = sentencesOf(plainText(worst.summary));
-  const harm = toSentence(describeLostWrites(result, worst) ?? finding);
-  const mayHideOutage = isAboutLostData(worst) && worst.reason !== "lost-at-restart";
-  const outage = mayHideOutage ? failures.find(isAboutDeadService) : undefined;
-  return outage === undefined ? harm : withOutage(harm, outage);
-}
-
-function withOutage(sentence: string, { checkId }: Finding): string {
-  return `${sentence.slice(0, -1)}, and ${OUTAGE_CLAUSES[checkId] ?? "the service is down"}.`;
-}
-
-function describeGrace(ledger: Ledger, { findings }: DrillResult): readonly string[] {
-  const graceMs = entriesOf(ledger, "failure-proven").at(-1)?.graceMs;
-  if (graceMs === undefined || findings.every(({ reason }) => reason !== "cut-short")) return [];
-
-  return [`Once the failure was proven, the other checks got only ${graceMs / 1000} s.`];
-}
-
-/** Counts as the verdict's table does. Undefined unless the finding is about the clients' lost writes. */
-function describeLostWrites(result: DrillResult, { checkId, reason }: Finding): string | undefined {
-  const { acknowledged, lost, lostAtLeast = 0, lostGuaranteed } = result.measurements.writes;
-  const lostCount = lost?.low ?? lostAtLeast;
-  if (checkId !== "acknowledged-writes-kept" || reason !== "lost-writes") return undefined;
-
-  const bound = lost === null ? "at least " : "";
-  const loss = `${bound}${count(lostCount)} of ${count(acknowledged)} acknowledged writes${toStore(result)} ${lostCount === 1 ? "is" : "are"} lost`;
-  const isPartlyAllowed = lostGuaranteed !== null && lostGuaranteed.low < lostCount;
-  return isPartlyAllowed ? `${loss}, of which ${count(lostGuaranteed.low)} should have survived` : loss;
-}
-
-/** Continues a sentence about lost data. */
-const OUTAGE_CLAUSES: Partial<Record<CheckId, string>> = {
-  converged: "the cluster did not recover",
-  "credentials-accepted": "the old credentials are not accepted",
-  "new-pods-run": "new pods do not run",
-  "services-routed": "a Service does not work",
-  "application-answers": "the application does not answer",
-  "survives-rolling-restart": "the cluster did not survive a restart",
-  "every-member-writes": "a member stopped taking writes",
-};
-
 /** Names the step that was running. If the run was killed, the ledger has only the last step that ended. */
 function describeInterruption(ledger: Ledger, notes: readonly string[]): string {
   const [error] = entriesOf(ledger, "run-error");
@@ -162,7 +92,7 @@ function describeInterruption(ledger: Ledger, notes: readonly string[]): string 
     return reason;
   }
 
-  return `Stopped after ${step.file ?? ledger.header.runbook?.file}:${step.line}. ${reason}`;
+  return `Stopped after ${describeLine(ledger, placeOfStep(ledger, step))}. ${reason}`;
 }
 
 function describeOutside({ allowOutside, blockedDestinations = [] }: DrillResult): string {

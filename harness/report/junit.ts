@@ -4,22 +4,12 @@
  */
 import junitReportBuilder, { type Builder, type TestSuite } from "junit-report-builder";
 import type { DrillResult, Finding } from "../judge/index.ts";
-import { ciOutcome, type RunReport } from "./run-report.ts";
+import { ciOutcome, detailsOf, type RunReport } from "./run-report.ts";
 import { escapeControls, escapeLine } from "./escape.ts";
 
 /** Renders one run as JUnit XML. Characters that XML forbids are shown as `\u{…}`. */
-export function renderJunit({
-  advice,
-  facts,
-  failedStep,
-  logs,
-  remarks,
-  result,
-  source,
-  stop,
-  summary,
-  tips,
-}: RunReport): string {
+export function renderJunit(runReport: RunReport): string {
+  const { facts, result, summary } = runReport;
   const report = newJunitReport();
   const { findings, measurements, runId, seed, startedAt } = result;
   const name = suiteNameOf(result);
@@ -33,16 +23,7 @@ export function renderJunit({
     suite.property(label, escapeLine(value));
   }
 
-  const details = [
-    ...advice,
-    ...(source?.lines ?? []),
-    ...(stop === null ? [] : [stop]),
-    ...(failedStep === null ? [] : [failedStep.output]),
-    ...logs,
-    ...remarks,
-    ...tips,
-  ];
-
+  const details = detailsOf(runReport);
   const verdict = { name: "verdict", outcome: ciOutcome(result, result), summary, details: [...details, result.title] };
   addTestCase(suite, name, verdict, recoveryMs);
   for (const finding of findings) {

@@ -1,5 +1,5 @@
-/** What a pass does not cover. It stands in the verdict's first lines. */
-import { unique } from "../core/index.ts";
+/** What a pass does not cover. */
+import { listOf } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import { entriesOf, type Ledger, type StepEntry } from "../ledger/index.ts";
 
@@ -25,9 +25,7 @@ function newTimersNote(ledger: Ledger): string[] {
       entriesOf(ledger, "machine-state").flatMap((state) => (state.when === when ? (state.activeTimers ?? []) : [])),
     );
   const added = [...timersOf("after").difference(timersOf("before"))];
-  return added.length === 0
-    ? []
-    : [`The runbook has started ${added.join(" and ")}; what that does later was not tested.`];
+  return added.length === 0 ? [] : [`The runbook has started ${listOf(added)}; what that does later was not tested.`];
 }
 
 /** A unit, a cron job or a login rule may act long after the drill. */
@@ -36,9 +34,7 @@ function changedFilesNote(ledger: Ledger): string[] {
   const paths = after.flatMap(({ checksums = {} }) =>
     Object.keys(checksums).filter((path) => before.every((old) => old.checksums?.[path] !== checksums[path])),
   );
-  return paths.length === 0
-    ? []
-    : [`The runbook has written ${unique(paths).join(" and ")}; what that does later was not tested.`];
+  return paths.length === 0 ? [] : [`The runbook has written ${listOf(paths)}; what that does later was not tested.`];
 }
 
 /** A command that singles out a member by name may work only because the seed let the fault hit the right ones. */
@@ -58,8 +54,8 @@ function fixedNamesNote(ledger: Ledger): string[] {
   });
   if (named.length === 0) return [];
 
-  const list = members.filter((member) => named.includes(member)).join(" and ");
-  return [`The runbook or its plan names ${list}, so the pass holds only for a fault on ${targets.join(" and ")}.`];
+  const list = listOf(members.filter((member) => named.includes(member)));
+  return [`The runbook or its plan names ${list}, so the pass holds only for a fault on ${listOf(targets)}.`];
 }
 
 function namesMember(

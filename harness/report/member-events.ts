@@ -40,7 +40,6 @@ export function toMemberEvent(entry: LedgerEntry): MemberEvent | null {
 export function lastMemberErrors({ entries }: Ledger, { timeline }: DrillResult): readonly string[] {
   const lastErrorByKindAndNode = new Map<string, MemberEvent>();
   const lastWriteMs = new Map<string, number>();
-  const lastStartMs = new Map<string, number>();
   let expectsErrors = false;
   for (const entry of entries) {
     // Ignore the phases in which errors are expected: teardown, and restarting a lost member on its pre-fault data.
@@ -49,18 +48,15 @@ export function lastMemberErrors({ entries }: Ledger, { timeline }: DrillResult)
 
     // The key includes the entry's kind, so that an exit code does not replace the log line that explains the exit.
     if (event?.type === "error") lastErrorByKindAndNode.set(`${entry.kind} ${event.node}`, event);
-    if (event?.type === "start") lastStartMs.set(event.node, event.atMs);
     if (entry.kind === "service-probe" && entry.ok === true) lastWriteMs.set(entry.node, entry.sentAtMs);
   }
 
   const faultAtMs = timeline.injectedAtMs ?? 0;
-  const runbookStartMs = timeline.runbookStartedAtMs ?? Infinity;
-  // The fault's own error says nothing about a member that the runbook has started since.
-  const isOutdated = ({ atMs, node }: MemberEvent): boolean =>
-    atMs < runbookStartMs && runbookStartMs <= (lastStartMs.get(node) ?? 0);
+  // An earlier error describes the fault, not the current state.
+  const runbookStartMs = timeline.runbookStartedAtMs ?? 0;
 
   return [...lastErrorByKindAndNode.values()]
-    .filter((event) => !isOutdated(event))
+    .filter(({ atMs }) => atMs >= runbookStartMs)
     .filter(({ atMs, node }) => atMs >= (lastWriteMs.get(node) ?? 0))
     .toSorted((a, b) => a.atMs - b.atMs)
     .map(({ atMs, text }) => `${atMs < faultAtMs ? "" : "+"}${formatProbed(atMs - faultAtMs, "up")}  ${text}`);

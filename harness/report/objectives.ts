@@ -23,7 +23,7 @@ export const SIGN_BY_OUTCOME = { passed: "✓", failed: "✗", inconclusive: "?"
 /** Control runs have no objectives, and a run that ended before the fault has measured none. */
 export function objectivesOf(result: DrillResult): readonly Objective[] {
   const objectives = result.fault.injectedAtMs === null ? [] : result.objectives;
-  return [...objectives.map((objective) => describeObjective(objective, result)), describeChecks(result)];
+  return objectives.map((objective) => describeObjective(objective, result));
 }
 
 /** Whether the probes or a short wait leave open if the cluster has recovered. */
@@ -47,9 +47,10 @@ export function describeFlawedRecovery(result: DrillResult): string | undefined 
 }
 
 function describeObjective(objective: ObjectiveResult, result: DrillResult): Objective {
-  const { id, limit } = objective;
-  const note = limit === null ? `no ${id.toUpperCase()}` : `${id.toUpperCase()} ${formatLimit(limit)}`;
-  const row = { outcome: outcomeOf(objective), note };
+  const { id, limit, measured, met } = objective;
+  const isExceeded = met === false && (measured ?? 0) > (limit ?? Infinity);
+  const target = limit === null ? `no ${id.toUpperCase()}` : `${id.toUpperCase()} ${formatLimit(limit)}`;
+  const row = { outcome: outcomeOf(objective), note: isExceeded ? `${target} missed` : target };
 
   return id === "rto"
     ? { label: "recovery time", ...describeTime(row, result) }
@@ -67,8 +68,7 @@ function describeTime({ note, outcome }: Omit<Row, "value">, result: DrillResult
   const { recoveryTimeMs } = result.measurements;
   const time = formatUpperBound(recoveryTimeMs);
   if (time !== undefined) {
-    const scope = result.person && outcome === "inconclusive" ? "not judged with a person" : "machine time only";
-    return { outcome, value: time, note: `${note}; ${scope}` };
+    return { outcome, value: time, note: outcome === "inconclusive" ? `${note} not evaluated` : note };
   }
 
   const { low } = recoveryTimeMs;
@@ -97,7 +97,7 @@ function describeLoss({ note, outcome }: Omit<Row, "value">, { measured }: Objec
 /** The RPO covers only the clients' writes, and not the data from before the drill or Kubernetes' objects. */
 function withOtherData(row: Row, { findings }: DrillResult): Row {
   const outcomes = new Set(findings.filter(isAboutLostData).map(({ outcome }) => outcome));
-  if (outcomes.has("failed")) return { ...row, outcome: "failed", value: `other data, and ${row.value}` };
+  if (outcomes.has("failed")) return { ...row, outcome: "failed", value: `${row.value}, but other data is lost` };
 
   const isUnchecked = outcomes.has("inconclusive");
   return isUnchecked ? { ...row, outcome: "inconclusive", note: `other data is unchecked; ${row.note}` } : row;
@@ -109,7 +109,7 @@ function describeUnknownLoss(result: DrillResult): string {
   if (writes.lostAtLeast !== undefined) {
     return `at least ${count(writes.lostAtLeast)} of ${count(writes.acknowledged)} writes${toStore(result)}`;
   }
-  return application ? `${UNKNOWN_TEXT} for ${result.storeProgram}` : UNKNOWN_TEXT;
+  return application ? `${UNKNOWN_TEXT} for ${result.storeProgram}` : "could not be measured";
 }
 
 function outcomeOf({ met }: ObjectiveResult): Objective["outcome"] {
@@ -117,12 +117,12 @@ function outcomeOf({ met }: ObjectiveResult): Objective["outcome"] {
   return met ? "passed" : "failed";
 }
 
-function describeChecks({ findings }: DrillResult): Objective {
+export function describeChecks({ findings }: DrillResult): Objective {
   const countOf = (...outcomes: readonly string[]): number =>
     findings.filter(({ outcome }) => outcomes.includes(outcome)).length;
   const counts = {
     failed: countOf("failed"),
-    undecided: countOf("broken", "inconclusive", "interrupted"),
+    "not evaluated": countOf("broken", "inconclusive", "interrupted"),
     passed: countOf("passed"),
     skipped: countOf("skipped"),
   };
@@ -133,6 +133,6 @@ function describeChecks({ findings }: DrillResult): Objective {
   const checks = { label: "checks", value: tallies[0] ?? "none ran", note: tallies.slice(1).join(", ") };
   if (counts.failed > 0) return { ...checks, outcome: "failed" };
 
-  const isDecided = counts.undecided === 0 && counts.passed > 0;
+  const isDecided = counts["not evaluated"] === 0 && counts.passed > 0;
   return { ...checks, outcome: isDecided ? "passed" : "inconclusive" };
 }

@@ -1,39 +1,26 @@
 /** The caveats that follow a report's summary. */
 import { hasCompleteChangeLog, stepsAt, stepsToBlame } from "../changes/index.ts";
-import { formatProbed, plural, unique } from "../core/index.ts";
+import { docsPath, formatProbed, unique } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import { entriesOf, type ControlKind, type Ledger } from "../ledger/index.ts";
 import { lastChangeOf, recoveredAtMsOf } from "../measure/index.ts";
 import { gapNote } from "./changes.ts";
 import { toSentence } from "./format.ts";
-import { plainText } from "./plain-text.ts";
 
-/** Lists the caveats. `notes` are those of the result that the summary has not used. */
-export function remarksOf(ledger: Ledger, result: DrillResult, notes: readonly string[]): readonly string[] {
-  const remarks = [
-    controlNote(result),
-    expectedFailureNote(result),
-    ...(result.expected?.asExpected === true ? result.expected.details : []),
-    ...notes.map(plainText),
-    disturbanceNote(result),
-    gapNote(result),
-    harmfulStepNote(ledger, result),
-    laterOutagesNote(ledger, result),
-    lateChangeNote(ledger, result),
-    ...notesOfChecks(result),
-  ];
+/** What the reader must know about this run to understand its verdict. */
+export function remarksOf(ledger: Ledger, result: DrillResult): readonly string[] {
+  const remarks = [controlNote(result), correctedNote(result), graceNote(ledger, result), gapNote(result)];
   return remarks.filter((remark) => remark !== null);
 }
 
-/** The details of a check have the rest. */
-const MAX_NOTES_OF_CHECKS = 3;
-
-function notesOfChecks({ findings }: DrillResult): readonly string[] {
-  const lines = findings.flatMap(({ notes = [] }) => notes.map((note) => `Note: ${note}.`));
-  if (lines.length <= MAX_NOTES_OF_CHECKS) return lines;
-
-  const rest = plural(lines.length - MAX_NOTES_OF_CHECKS, "more note");
-  return [...lines.slice(0, MAX_NOTES_OF_CHECKS), `and ${rest}, in the report`];
+export function timingRemarksOf(ledger: Ledger, result: DrillResult): readonly string[] {
+  const remarks = [
+    disturbanceNote(result),
+    harmfulStepNote(ledger, result),
+    laterOutagesNote(ledger, result),
+    lateChangeNote(ledger, result),
+  ];
+  return remarks.filter((remark) => remark !== null);
 }
 
 /** What a pass shows for each of the extra runs of `--controls`, which omit the fault or the runbook. */
@@ -48,19 +35,28 @@ function controlNote({ control }: DrillResult): string | null {
   return control === "none" ? null : `Control run “${control}”: a pass shows that ${CONTROL_MEANING[control]}.`;
 }
 
-/** Says whether the run failed as the drill expects, or that it followed the corrected runbook. Otherwise null. */
-function expectedFailureNote({ expected, runbookKind }: DrillResult): string | null {
-  if (expected === null) {
-    return runbookKind === "corrected" ? "The corrected runbook was followed, not the one as written." : null;
-  }
+function correctedNote({ runbookKind }: DrillResult): string | null {
+  return runbookKind === "corrected" ? "The corrected runbook was followed, not the one as written." : null;
+}
 
-  const { asExpected, reason, docsHeading, details: expectationDetails } = expected;
-  const cause = `${toSentence(reason)} See docs/explanation/findings.md, “${docsHeading}”.`;
-  if (asExpected === true) return `Expected failure: ${cause}`;
+function graceNote(ledger: Ledger, { findings }: DrillResult): string | null {
+  const graceMs = entriesOf(ledger, "failure-proven").at(-1)?.graceMs;
+  if (graceMs === undefined || findings.every(({ reason }) => reason !== "cut-short")) return null;
+
+  return `Once the failure was proven, the other checks got only ${graceMs / 1000} s.`;
+}
+
+/** The failure that the drill declares, and how the run differs from it. */
+export function describeExpectedFailure({ expected }: DrillResult): readonly string[] {
+  if (expected === null) return [];
+
+  const { asExpected, details, docsHeading, reason } = expected;
+  const lines = [toSentence(reason), `See “${docsHeading}” in ${docsPath("explanation/findings.md")}`];
+  if (asExpected === true) return lines;
 
   const verdict =
     asExpected === null ? "It is not certain that this is the expected failure." : "This is not the expected failure.";
-  return `${verdict} ${expectationDetails.join(" ")} Expected failure: ${cause}`;
+  return [...lines, verdict, ...details];
 }
 
 function disturbanceNote({ measurements: { timeDisturbance } }: DrillResult): string | null {
@@ -122,7 +118,7 @@ function laterOutagesNote(ledger: Ledger, { measurements, outcome, timeline }: D
     hasFailedSinceLastWrite = false;
   }
   if (downMs === 0) return null;
-  return `Service was back for good ${formatProbed(lastOutageEndMs - injectedAtMs, "up")} after the fault. Writes had resumed earlier, but stopped again for ${formatProbed(downMs)} in total.`;
+  return `Writes were stable after ${formatProbed(lastOutageEndMs - injectedAtMs, "up")}. They had resumed earlier, but stopped again for ${formatProbed(downMs)}.`;
 }
 
 /** A shorter time without a failed write is part of every recovery. */

@@ -5,6 +5,7 @@ import { AT, mapEntries, healthyLedger, without } from "../../fixtures/ledgers/b
 import { ledgerWithLoad } from "../../fixtures/ledgers/with-load.ts";
 import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { judge, type DrillResult, type Finding, type WriteTotals } from "../judge/index.ts";
+import type { Fact } from "./facts.ts";
 import { count, formatRecoveryTime, seconds, toSentence } from "./format.ts";
 import { runReport } from "./run-report.ts";
 import { stepOutcome } from "./steps.ts";
@@ -13,6 +14,10 @@ const LEDGER = healthyLedger();
 const report = (changes: Partial<DrillResult> = {}) => runReport(LEDGER, sampleResult(changes));
 const fact = (label: string, changes: Partial<DrillResult> = {}): string | undefined =>
   report(changes).facts.find((row) => row.label === label)?.value;
+
+function textOf(rows: readonly Fact[]): string {
+  return rows.map(({ value }) => value).join("\n");
+}
 
 function withWrites(changes: Partial<WriteTotals>): Pick<DrillResult, "measurements"> {
   const { measurements } = sampleResult();
@@ -25,13 +30,13 @@ function withFinding(checkId: string, outcome: Finding["outcome"], summary = "it
   );
 }
 
-test("says in the verdict what stood in, unless the ledger is too old to tell", () => {
+test.for(["passed", "failed"] as const)("names what was simulated in a run that %s", (outcome) => {
   const spec = { ...LEDGER.header.spec, standIns: ["a script for k3s"] };
-  const { facts } = runReport({ ...LEDGER, header: { ...LEDGER.header, spec } }, sampleResult());
+  const ledger = { ...LEDGER, header: { ...LEDGER.header, spec } };
 
-  const value = "one computer for all machines; a script for k3s";
-  expect(facts).toContainEqual({ label: "stood in", value, isInVerdict: true });
-  expect(fact("stood in")).toBeUndefined();
+  const { caveats } = runReport(ledger, sampleResult({ outcome }));
+
+  expect(caveats).toContainEqual({ label: "simulated", value: "a script for k3s", isInVerdict: true });
 });
 
 test("rounds bounds outward", () => {
@@ -55,9 +60,7 @@ test("formats a recovery time as an interval, a bound or not measured", () => {
 });
 
 test("summarizes a pass with its recovery time and its loss", () => {
-  expect(report().summary).toBe(
-    "Recovered in 8.6 s, and lost no acknowledged write. Writes were possible after 4.6 s.",
-  );
+  expect(report().summary).toBe("Recovered in 8.6 s with no data loss.");
   expect(fact("full recovery")).toBe("8.0 to 8.6 s (RTO 1m: met)");
 });
 
@@ -73,7 +76,7 @@ test("puts lost writes first, unless the recovery point allows them", () => {
     { checkId: "configuration-kept", outcome: "failed", summary: "n1 has a bad setting.", details: [] },
     { checkId: "acknowledged-writes-kept", outcome: "failed", reason: "lost-writes", summary: "Lost.", details: [] },
   ];
-  expect(report({ outcome: "failed", findings, ...bad }).summary).toBe(
+  expect(report({ outcome: "failed", findings, ...bad }).headline).toBe(
     "12 of 907 acknowledged writes are lost, of which 3 should have survived.",
   );
   expect(fact("full recovery", { findings })).toBe("none: healthy after 8.6 s, but data is lost");
@@ -102,8 +105,8 @@ test("gives the failed step as the reason, with its line and output", () => {
     step.id === "replace-first" ? { ...step, exitCode: 7, outputTail: "\u001b[31mno quorum\u001b[0m\n" } : step,
   );
   const { failedStep, headline, problems, stop, undecided } = runReport(ledger, judge(ledger));
-  expect(headline).toMatch(/^Step "replace-first" failed on n2: exit 7 \(.*\.md:\d+\)\.$/);
-  expect(stop).toBeNull();
+  expect(stop).toMatch(/^Step "replace-first" failed on n2: exit 7 \(.*\.md:\d+\)\.$/);
+  expect(headline).toMatch(/^Stopped at line \d+/);
   expect(failedStep?.output).toBe("no quorum");
   expect(problems.map(({ outcome }) => outcome)).toEqual(["failed"]);
   expect(undecided).toEqual([]);
@@ -117,14 +120,14 @@ test("gives the failed check as the reason when no step failed", () => {
   expect(report(failed).headline).toBe("n1 keeps the flag.");
 
   const open = { outcome: "inconclusive", findings: withFinding("members-agree", "inconclusive") } as const;
-  expect(report(open).summary).toMatch(/^It is so\. Recovered in/);
+  expect(report(open).summary).toBe("It is so.");
   expect(report(open).problems).toHaveLength(1);
 });
 
 test("explains a broken run once, without blaming the runbook", () => {
-  const { remarks, summary } = report({ outcome: "broken", notes: ["fault: no space left", "another"] });
+  const { caveats, summary } = report({ outcome: "broken", notes: ["fault: no space left", "another"] });
   expect(summary).toMatch(/^Fault: no space left\. .* says nothing about the runbook\./);
-  expect(remarks).toEqual(["another"]);
+  expect(caveats.filter(({ label }) => label === "note")).toMatchObject([{ value: "another" }]);
 });
 
 test("counts a step as successful only when it ran, and none failed", () => {
@@ -137,10 +140,10 @@ test("counts a step as successful only when it ran, and none failed", () => {
 
 test("says that the time was disturbed, and why", () => {
   const { measurements } = report({}).result;
-  const { remarks, summary } = report({ measurements: { ...measurements, timeDisturbance: "a stall" } });
+  const { caveats, summary } = report({ measurements: { ...measurements, timeDisturbance: "a stall" } });
 
   expect(summary).toContain("(disturbed)");
-  expect(remarks).toContainEqual(expect.stringContaining("a stall"));
+  expect(textOf(caveats)).toContain("a stall");
 });
 
 test("marks the recovery time as unreliable unless timing-reliable has passed", () => {
@@ -155,7 +158,7 @@ test("marks the recovery time as unreliable unless timing-reliable has passed", 
 
 test("adds the time since the fault ended when there is no runbook", () => {
   const timeline = { ...sampleResult().timeline, faultEndedAtMs: 15_000 };
-  expect(report({ runbook: null, timeline }).summary).toContain("8.6 s, 0.6 s after the fault had ended,");
+  expect(report({ runbook: null, timeline }).summary).toContain("8.6 s (0.6 s after the fault had ended)");
 });
 
 test("shows an assumed reaction time apart from the measured time", () => {
@@ -202,7 +205,7 @@ test("shows a member's last fatal line, unless it accepted writes afterwards", (
   expect(runReport({ ...down, entries }, sampleResult()).logs).toEqual([]);
 });
 
-test("leaves out the fault's own error once the runbook has started the member", () => {
+test("leaves out an error from before the runbook", () => {
   const down = without(LEDGER, "service-probe", ({ node }) => node === "n3");
   const crash = {
     kind: "log-line",
@@ -226,14 +229,7 @@ test.for([
   ["snapshot-restore", false],
 ] as const)("decides whether %s has a second outage: %s", async ([name, hasOne]) => {
   const ledger = await readRecording(name);
-  expect(runReport(ledger, judge(ledger)).remarks.join().includes("stopped again")).toBe(hasOne);
-});
-
-test("shows three lines before and after the failed step", async () => {
-  const ledger = await readRecording("failed-gate");
-  const { after = [], before = [], lines = [] } = runReport(ledger, judge(ledger)).source ?? {};
-  const numbers = [before, lines, after].map((part) => part.map((line) => parseInt(line)));
-  expect(numbers).toEqual([[5, 6, 7], [8], [9, 10, 11]]);
+  expect(textOf(runReport(ledger, judge(ledger)).caveats).includes("stopped again")).toBe(hasOne);
 });
 
 test.for([
@@ -254,7 +250,7 @@ test("names the step that ended the writes once, although it ran on several mach
   const ledger = mapEntries(parallel, "service-probe", (probe) => ({ ...probe, ok: probe.atMs < stopMs }));
   const timeline = { ...judge(LEDGER).timeline, steadyAgainSinceMs: null };
 
-  const { remarks } = runReport(ledger, sampleResult({ outcome: "failed", timeline }));
+  const { caveats } = runReport(ledger, sampleResult({ outcome: "failed", timeline }));
 
-  expect(remarks.join().match(/"Stop"/g)).toHaveLength(1);
+  expect(textOf(caveats).match(/"Stop"/g)).toHaveLength(1);
 });

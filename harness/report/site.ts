@@ -1,4 +1,5 @@
 /** Where the drill's machines differed from the user's site. */
+import type { DrillResult } from "../judge/index.ts";
 import { formatProbed, listOf, matchesVersion } from "../core/index.ts";
 import { entriesOf, type Ledger } from "../ledger/index.ts";
 
@@ -7,15 +8,17 @@ export function describeSiteGaps(ledger: Ledger): readonly string[] {
   const notApplied = [...otherVersionsOf(ledger), ...(ledger.header.spec.notApplied ?? [])];
 
   const sentences: string[] = [];
-  if (stubs.length > 0) sentences.push(`Not tested, since a stub ran instead: ${listOf(stubs)}.`);
+  if (stubs.length > 0) sentences.push(`A stub ran instead of ${listOf(stubs)}.`);
   if (notApplied.length > 0) sentences.push(`Not applied from the site: ${notApplied.join("; ")}.`);
   return sentences;
 }
 
-export function describeDefaultMachines({ header }: Ledger): readonly string[] {
-  return header.spec.hasOwnSite === false
-    ? ["The machines were Drillbook's defaults, since the drill has no site."]
-    : [];
+/** E.g. "etcd 3.6.14, default configuration, single host". */
+export function describeEnvironment({ header }: Ledger, { serverVersions = [] }: DrillResult): string {
+  const parts = serverVersions.map(({ name, version }) => `${name} ${version}`);
+  if (header.spec.hasOwnSite === false) parts.push("default configuration");
+
+  return [...parts, "single host"].join(", ");
 }
 
 export function describeOwnRestarts(ledger: Ledger): readonly string[] {

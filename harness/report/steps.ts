@@ -1,4 +1,5 @@
 /** Describes the steps of a runbook: how each ended, which failed, and how many ran as written. */
+import type { Place } from "../judge/index.ts";
 import { unique } from "../core/index.ts";
 import { entriesOf, hasSucceeded, type Ledger, type StepEntry } from "../ledger/index.ts";
 import { escapeOutput, keepLastChars } from "./escape.ts";
@@ -8,7 +9,8 @@ import { plainLines } from "./plain-text.ts";
 /** A failed step and the tail of its output. */
 export interface FailedStep {
   readonly step: StepEntry;
-  /** The step's location in the runbook, as `file:line`. */
+  readonly place: Place;
+  /** The place as `file:line`. */
   readonly at: string;
   /** The last lines that say something. */
   readonly output: string;
@@ -50,8 +52,8 @@ export function stepDurationMs({ endMs, startMs }: Pick<StepEntry, "endMs" | "st
   return startMs === null || endMs === null ? null : endMs - startMs;
 }
 
-export function failedStepOf({ entries, header }: Ledger): FailedStep | null {
-  const step = entries.find(
+export function failedStepOf(ledger: Ledger): FailedStep | null {
+  const step = ledger.entries.find(
     // When the drill lacks something, the step that is cut off has not failed.
     (entry): entry is StepEntry => entry.kind === "step" && entry.expect !== "handled" && !stepOutcome(entry).ok,
   );
@@ -59,11 +61,19 @@ export function failedStepOf({ entries, header }: Ledger): FailedStep | null {
 
   const lines = plainLines(escapeOutput(step.outputTail).replaceAll("\t", "  "));
   const output = keepLastChars(lines.join("\n"), MAX_OUTPUT_CHARS);
-  const at =
-    step.planLine === undefined
-      ? `${step.file ?? header.runbook?.file}:${step.line}`
-      : `${header.runbook?.plan?.file}:${step.planLine}`;
-  return { step, at, output };
+  const place = placeOfStep(ledger, step);
+  return { step, place, at: `${place.file}:${place.line}`, output };
+}
+
+/** Where the step's command is written: in the runbook, in a file that it uses, or in the plan. */
+export function placeOfStep({ header: { runbook } }: Ledger, { file, line, planLine }: StepEntry): Place {
+  if (planLine !== undefined) return { file: runbook?.plan?.file ?? "", line: planLine };
+  return { file: file ?? runbook?.file ?? "", line };
+}
+
+/** `line 7` in the runbook itself, and `FILE:7` in any other file. */
+export function describeLine({ header }: Ledger, { file, line }: Place): string {
+  return file === header.runbook?.file ? `line ${line}` : `${file}:${line}`;
 }
 
 export function describeFailedStep({ at, step }: FailedStep): string {
@@ -72,7 +82,7 @@ export function describeFailedStep({ at, step }: FailedStep): string {
 }
 
 /** Continues the step's name, e.g. "failed on n1: exit 1". */
-export function describeFailure(step: StepEntry): string {
+function describeFailure(step: StepEntry): string {
   const nodeSuffix = step.node === null ? "" : ` on ${step.node}`;
   return `failed${nodeSuffix}: ${stepOutcome(step).text}`;
 }
@@ -83,18 +93,26 @@ export function describeSkippedPlays(ledger: Ledger): readonly string[] {
   return places.map((place) => `The play at ${place} matched no host.`);
 }
 
-/** Counts where the run departed from the runbook, because those parts were not tested. */
-export function describeStepCoverage({ entries, header }: Ledger): readonly string[] {
-  const plan = header.runbook?.plan;
-  const recorded = entries.filter((entry) => entry.kind === "step");
-  const steps = recorded.filter(({ status }) => status !== "not-chosen");
-  if (plan === undefined || steps.length === 0) return [];
+/** Counts a command once for each machine. Only Markdown has commands that are known without running them. */
+export function countCommands(ledger: Ledger): { readonly total: number; readonly unreached: number } {
+  const recorded = entriesOf(ledger, "step");
+  const chosen = recorded.filter(({ status }) => status !== "not-chosen");
+  if (ledger.header.runbook?.form !== undefined) return { total: chosen.length, unreached: 0 };
 
   // A run that ends early has no entries for its remaining steps.
-  const { preparationSteps = 0, steps: recoverySteps = 0 } =
-    entries.findLast((entry) => entry.kind === "runbook") ?? {};
-  const total = steps.length + Math.max(0, preparationSteps + recoverySteps - recorded.length);
-  const started = steps.filter(({ status }) => status !== "skipped");
+  const { preparationSteps = 0, steps = 0 } = entriesOf(ledger, "runbook").at(-1) ?? {};
+  const unrecorded = Math.max(0, preparationSteps + steps - recorded.length);
+  const skipped = chosen.filter(({ status }) => status === "skipped");
+  return { total: chosen.length + unrecorded, unreached: skipped.length + unrecorded };
+}
+
+/** Counts where the run departed from the runbook, because those parts were not tested. */
+export function describeStepCoverage(ledger: Ledger): readonly string[] {
+  const plan = ledger.header.runbook?.plan;
+  const started = entriesOf(ledger, "step").filter(({ status }) => status !== "not-chosen" && status !== "skipped");
+  if (plan === undefined || started.length === 0) return [];
+
+  const { total, unreached } = countCommands(ledger);
   const skipped = plan.exceptions.filter(({ how }) => how === "skipped").length;
   const asWritten = started.filter(isAsWritten).length;
   const tolerated = started.filter((step) => hasSucceeded(step) && step.exitCode !== 0);
@@ -104,7 +122,7 @@ export function describeStepCoverage({ entries, header }: Ledger): readonly stri
     "from the plan": started.filter(({ replaced }) => replaced !== undefined).length,
     retried: started.filter(({ retries }) => retries !== undefined).length,
     skipped,
-    "never reached": total - started.length,
+    "never reached": unreached,
     "failed and tolerated": tolerated.filter(({ passedOver }) => passedOver === undefined).length,
     "failed and passed over": tolerated.filter(({ passedOver }) => passedOver !== undefined).length,
     "waited for a quorum": started.filter(({ waitingSinceMs }) => waitingSinceMs !== undefined).length,

@@ -37,7 +37,7 @@ test("shows the outcome, the measurements and the failed checks", () => {
 
   const bad = textOf(fromMarkdown(summaryOf(failed)));
   expect(bad).toContain("check acknowledged-writes-kept failed: acknowledged-writes-kept holds.");
-  expect(bad).toMatch(/^FAILED.*note.*acknowledged-writes-kept.*full recovery/s);
+  expect(bad).toMatch(/^FAILED.*acknowledged-writes-kept.*full recovery.*note/s);
 });
 
 test("renders any output of a failed step as code", () => {

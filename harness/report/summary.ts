@@ -2,11 +2,12 @@
  * Renders `summary.md` for a CI job's summary page: the failures, then the numbers, then collapsed details. Untrusted
  * text is escaped, so it cannot create links, HTML elements or table cells.
  */
+import { plainText } from "./plain-text.ts";
 import type { Finding } from "../judge/index.ts";
 import { diffLines, diffOfSteps, lastingChanges } from "./changes.ts";
 import { formatSecondsOr } from "./format.ts";
 import { stepDurationMs, stepOutcome } from "./steps.ts";
-import { newsOf, type RunReport } from "./run-report.ts";
+import type { RunReport } from "./run-report.ts";
 import { keepFirstItems } from "./escape.ts";
 import { codeBlock, collapsed, collapsedTable, joinMarkdownBlocks, mdEscape, table } from "./markdown.ts";
 
@@ -34,31 +35,28 @@ export function renderSummary(report: RunReport): string {
     keepFirstItems(finding.details, MAX_DETAILS_PER_CHECK).map((text) => [finding.checkId, text]),
   );
 
-  const factRows = report.facts.map(({ label, value }) => [label, value]);
+  const factRows = [...report.facts, ...report.caveats].map(({ label, value }) => [label, value]);
 
   return joinMarkdownBlocks([
     `## ${report.verdict.toUpperCase()}: ${mdEscape(result.title)}`,
     `**${mdEscape(report.headline)}**`,
-    mdEscape(report.context),
-    ...report.advice.map(mdEscape),
-    codeBlock(report.source?.lines),
-    mdEscape(report.stop ?? ""),
-    codeBlock(failedStep?.output.split("\n")),
-    codeBlock(report.logs),
-    ...[...report.remarks, ...report.tips].map((text) => `> ${mdEscape(text)}`),
-    ...problems.map((finding) => describeProblem(finding, report)),
+    codeBlock(report.frame),
+    ...report.explanation.map(mdEscape),
+    ...report.help.map((text) => `> ${mdEscape(text)}`),
+    ...problems.map(describeProblem),
+    collapsed("Causes and changes", report.advice.map(mdEscape).join("\n\n")),
+    collapsed("Output of the failed step", codeBlock(failedStep?.output.split("\n"))),
+    collapsed("Last errors of the members", codeBlock(report.logs)),
     collapsedTable("Details", ["check", "detail"], details),
     table(["measurement", "value"], factRows).join("\n"),
     collapsedTable("Other checks that did not pass", ["check", "outcome", "reason"], otherCheckRows),
     collapsedTable("Steps", ["step", "line", "node", "result", "duration"], stepRows),
     collapsed("What each step changed", codeBlock(keepFirstItems(diffOfSteps(result), MAX_DIFF_LINES))),
-    collapsed("Left different", codeBlock(diffLines(lastingChanges(result)).map(({ text }) => text))),
+    collapsed("Drift", codeBlock(diffLines(lastingChanges(result)).map(({ text }) => text))),
     `Fault: ${mdEscape(result.fault.effect)} (${result.fault.proof}). Run ${mdEscape(result.runId)}, seed ${result.seed}, ${mdEscape(result.system)} on ${mdEscape(result.substrate)}.`,
   ]);
 }
 
-function describeProblem(finding: Finding, report: RunReport): string {
-  const heading = `- check ${mdEscape(finding.checkId)} **${finding.outcome}**`;
-  const news = newsOf(finding, report);
-  return news === "" ? heading : `${heading}: ${mdEscape(news)}`;
+function describeProblem({ checkId, outcome, summary }: Finding): string {
+  return `- check ${mdEscape(checkId)} **${outcome}**: ${mdEscape(plainText(summary))}`;
 }

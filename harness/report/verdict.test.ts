@@ -10,48 +10,53 @@ import { runReport } from "./run-report.ts";
 import { describeStepCoverage } from "./steps.ts";
 import { renderVerdict, type RenderVerdictOptions } from "./verdict.ts";
 
-const CHECKED = sampleResult().findings.length;
 const LEDGER = healthyLedger();
 const PLAIN = { color: false, reportFile: "reports/run/report.html" };
 
 const verdictOf = (result: DrillResult, options: RenderVerdictOptions = PLAIN, ledger = LEDGER): string =>
   renderVerdict(runReport(ledger, result), options);
 
-test("shows the summary, objectives, report and tips of a pass, in this order", () => {
-  const findings = sampleResult().findings.map((finding) =>
-    finding.checkId === "can-be-upgraded"
-      ? { ...finding, outcome: "skipped" as const, summary: "Try --upgrade." }
-      : finding,
-  );
-  expect(verdictOf(sampleResult({ findings })).replace(`${CHECKED - 1} passed`, "N passed")).toMatchInlineSnapshot(`
-    "PASSED  etcd loses its quorum for good (etcd-quorum-loss, seed 7)
-    Recovered in 8.6 s, and lost no acknowledged write.
-      Writes were possible after 4.6 s.
-      Service was back for good 5.6 s after the fault. Writes had resumed earlier, but stopped again for 0.7 s in total.
+async function recordedVerdict(name: string): Promise<string> {
+  const ledger = await readRecording(name);
+  return verdictOf(judge(ledger), { ...PLAIN, rerunCommand: "drillbook run restore --seed 1" }, ledger);
+}
 
-      ✓ recovery time  8.6 s (RTO 1m; machine time only)
-      ✓ data loss      0 of 907 writes (RPO 0s)
-      ✓ checks         N passed (1 skipped)
-        runbook ended  8.0 s after the fault
-        report         reports/run/report.html
+test("shows the result of a pass, and its limits in labelled rows", async () => {
+  expect(await recordedVerdict("undo-deletion")).toMatchInlineSnapshot();
+});
 
-    Tip: Try --upgrade.
-    "
-  `);
+test("shows the cause and the stop in one code frame, with one help and the command to debug", async () => {
+  expect(await recordedVerdict("drop-in-not-loaded")).toMatchInlineSnapshot();
+});
+
+test("says how old the backup was if the revision was not bumped", async () => {
+  expect(await recordedVerdict("no-bump")).toMatch(/backup 8 s and \d+ revisions old\. Restoring a fresh one hides/);
 });
 
 test.for([
-  [true, "✓"],
-  [false, "✗"],
-  [null, "?"],
-] as const)("marks an objective whose met is %s with %s", ([met, sign]) => {
-  const objectives = [{ id: "rto", limit: 90_000, measured: 8508, met }] as const;
-  expect(verdictOf(sampleResult({ objectives: [...objectives] }))).toContain(`${sign} recovery time  8.6 s (RTO 90s`);
+  { name: "no-bump", line: "`promises: { revisions: may-go-back }` to restore.plan.yaml" },
+  { name: "join-token-left", line: "`promises: { settings: [ join-tokens ] }` to restore.plan.yaml" },
+  { name: "playbook.replace.key-readable", line: '`mayChange: ["/etc/etcd/pki/member.key"]` to the drill' },
+])("prints the line that allows the failure of $name", async ({ line, name }) => {
+  expect(await recordedVerdict(name)).toContain(line);
+});
+
+test.for(["wrong-folder", "flag-left"])("offers no promise for %s, which would still fail", async (name) => {
+  expect(await recordedVerdict(name)).not.toContain("promises:");
 });
 
 test.for([
-  ["Ctrl-C", { message: "stopped at restore.md:31 on n1", stoppedStep: true }, /^Stopped at restore\.md:31 on n1\.$/m],
-  ["a kill", { message: "The run was killed" }, /^Stopped after \S+\.md:\d+\.\n +The run was killed\. /m],
+  { met: true, note: "RTO 5s" },
+  { met: false, note: "RTO 5s missed" },
+  { met: null, note: "RTO 5s not evaluated" },
+])("notes $note if met is $met", ({ met, note }) => {
+  const objective = { id: "rto", limit: 5000, measured: 8508, met } as const;
+  expect(verdictOf(sampleResult({ objectives: [objective] }))).toContain(`Recovery time  8.6 s (${note})`);
+});
+
+test.for([
+  ["Ctrl-C", { message: "stopped at restore.md:31 on n1", stoppedStep: true }, /: stopped at restore\.md:31 on n1$/m],
+  ["a kill", { message: "The run was killed" }, /: stopped after line \d+\n\n +The run was killed\./],
 ] as const)("names the line and counts no steps after %s", async ([, error, says]) => {
   const recorded = await readRecording("etcd-quorum-loss.passed");
   const entries = recorded.entries.slice(0, recorded.entries.findIndex(({ kind }) => kind === "step") + 1);
@@ -86,18 +91,17 @@ test.for([
 ] as const)("mentions missing hashes in a pass only if the data was too large: $says", ({ says, store }) => {
   const { header } = LEDGER;
   const spec = { ...header.spec, store };
-  const [, , summary = ""] = verdictOf(sampleResult(), PLAIN, { ...LEDGER, header: { ...header, spec } }).split("\n");
-  expect(summary.includes("The members were compared key by key, not by hash")).toBe(says);
+  const verdict = verdictOf(sampleResult(), PLAIN, { ...LEDGER, header: { ...header, spec } });
+  expect(verdict.includes("The members were compared key by key, not by hash")).toBe(says);
 });
 
-test("names the failed checks and counts the undecided ones", () => {
+test("leaves the ids of checks to the report", () => {
   const findings = sampleResult().findings.map((finding, index) => {
     if (index === 3) return { ...finding, outcome: "inconclusive" as const };
     return finding.checkId === "every-step-ran" ? { ...finding, outcome: "failed" as const } : finding;
   });
   const text = verdictOf(sampleResult({ outcome: "failed", findings, notes: ["the record was cut"] }));
-  expect(text).toContain("check every-step-ran failed");
-  expect(text).toContain("✗ checks         1 failed (1 undecided, ");
+  expect(text).not.toMatch(/check \S+ failed/);
   expect(text).not.toContain("no-interference");
   expect(text).toContain("the record was cut");
 });
@@ -106,7 +110,7 @@ test("shows a failed step's source and last output after the reason", () => {
   const outputTail = `${"first\n".repeat(9)}no \u001b[31mquorum\n`;
   const ledger = mapEntries(LEDGER, "step", (step) => ({ ...step, exitCode: 1, outputTail }));
   const text = verdictOf(sampleResult({ outcome: "failed" }), PLAIN, ledger);
-  expect(text).toMatch(/Step .*\n(    \d+ \| .*\n)+    first \(9 times\)\n    no quorum\n/);
+  expect(text).toMatch(/\d+ \| .*\n +\| \^ exit 1 on \w+:\n +\| +first \(9 times\)\n +\| +no quorum\n/);
 });
 
 test("labels a control run", () => {
@@ -149,13 +153,13 @@ test.for([
   expect(new Set(verdictOf(result).match(/not \w+(?= after 12)/g))).toEqual(new Set([state]));
 });
 
-test("does not tick the data loss while the objects are unchecked", () => {
+test("qualifies the data loss while the objects are unchecked", () => {
   const { findings } = sampleResult();
   const unchecked = { ...findings[0], checkId: "objects-intact", outcome: "inconclusive" } as Finding;
 
   const verdict = verdictOf(sampleResult({ findings: [...findings, unchecked] }));
 
-  expect(verdict).toContain("? data loss      0 of 907 writes (other data is unchecked; RPO 0s)");
+  expect(verdict).toContain("Data loss      0 of 907 writes (other data is unchecked; RPO 0s)");
 });
 
 test("says that a failed backup has kept the fault away", () => {

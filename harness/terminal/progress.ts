@@ -210,8 +210,9 @@ export class Progress implements Disposable {
     const writableCount = [...this.#takesWritesByNode.values()].filter(Boolean).length;
     const activity = this.#awaitsApplication ? "Waiting for the application and its data" : this.#activity;
     const parts = [this.#runningStep ?? describeAwaited(this.#awaitedChecks) ?? activity];
-    if (this.#takesWritesByNode.size > 0)
+    if (this.#takesWritesByNode.size > 0) {
       parts.push(`${writableCount} of ${this.#takesWritesByNode.size} members take writes`);
+    }
     parts.push(describeTime(elapsedMs, usualDurationMs));
     const text = parts.join(" · ");
 

@@ -85,7 +85,7 @@ export function suiteText({ reportDir, verdict }: NonNullable<Summary["suite"]>,
   if (reportDir === undefined) return `\n${verdict}\n`;
 
   const reportFile = pathForDisplay(join(reportDir, "report.html"), cwd);
-  return `\n${verdict}\n  report  ${printableLines(reportFile)}\n`;
+  return `\n${verdict}\n  Report  ${printableLines(reportFile)}\n`;
 }
 
 function headingOf({ control, drillId, runbookKind, runId, seed, versions }: RunBegin): string {

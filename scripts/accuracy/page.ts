@@ -35,7 +35,8 @@ inconclusive on a busy computer.`;
 const METHOD = `Each faulty runbook differs from a sound one in one place. That step is the expected line; for an omission, it is the step whose
 result should have been changed. We [wrote down](../../fixtures/recordings/) the line, and words for the cause and the fix, before the run.
 
-- The **cause** is named if the verdict's first five lines have those words, outside the title and quotes of the runbook.
+- The **cause** is named if the verdict has those words above its help and figures, outside quotes of the runbook.
+  The first scores date from an earlier layout, of which the first five lines counted.
 - The **line** is right if a cause blames it within those lines. It is wrong if any cause blames only other lines.
   The step at which a runbook stops counts only if a cause blames it.
 - The **fix** is right if every printed fix has the words for what the sound runbook does. The campaign does not apply it.

@@ -100,7 +100,7 @@ test("names the application if it cannot be read after the reboot", () => {
     { kind: "restart", atMs: AT.allRestarted, event: "failed", node: null, detail: "no such table" },
   ]);
 
-  expect(verdictOf(ledger)).toMatch(/^The application orders did not survive the (reboot|restart)\.$/m);
+  expect(verdictOf(ledger)).toMatch(/: the application orders did not survive the (reboot|restart)$/m);
   expect(findingOf(ledger, DATA)).toMatchObject({
     summary: "The application orders could not be read after the reboot.",
     details: ["no such table"],
@@ -126,17 +126,17 @@ test("gives no recovery time if the data stays away", () => {
 test("says whose writes are lost", () => {
   const verdict = verdictOf(sound);
 
-  expect(verdict).toMatch(/^Recovered in .* s, and lost 40 writes to orders made after the backup\.$/m);
+  expect(verdict).toMatch(/: recovered in .* s, and lost 40 writes to orders made after the backup$/m);
   expect(verdict).toMatch(
-    /✓ data loss +40 of \d+ writes to orders, and 0 of its .*; 0 of \d+ writes.* \(7\.9 s of data; RPO 1m\)/,
+    /Data loss +40 of \d+ writes to orders, and 0 of its .*; 0 of \d+ writes.* \(7\.9 s of data; RPO 1m\)/,
   );
 });
 
 test("opens the verdict with the lost rows, and misses the RPO", () => {
   const verdict = verdictOf(neverRestored);
 
-  expect(verdict).toMatch(/^The application orders is running, but all 16 writes/m);
-  expect(verdict).toMatch(/✗ data loss +31 of \d+ writes to orders, and 1,?000 of its 1,?000 older rows/);
+  expect(verdict).toMatch(/: the application orders is running, but all 16 writes/);
+  expect(verdict).toMatch(/Data loss +31 of \d+ writes to orders, and 1,?000 of its 1,?000 older rows/);
 });
 
 test("lets the application's data decide about a new volume, and says that only this was read", () => {
@@ -207,12 +207,9 @@ test("quotes the pod that is not ready if the application stays down", () => {
   expect(verdictOf(ledger)).toContain("orders/db-0 is not ready (CrashLoopBackOff): FATAL: invalid permissions");
 });
 
-test("names a pod that is not ready in the first lines of a pass", () => {
+test("names a pod that is not ready in the verdict of a pass", () => {
   const pods = [{ name: "orders/api-0", state: "CreateContainerConfigError", message: 'secret "api" not found' }];
   const ledger = withEntries(sound, [{ kind: "unready-pods", atMs: AT.marker, pods }]);
 
-  expect(runReport(ledger, judge(ledger))).toMatchObject({
-    verdict: "passed",
-    context: expect.stringContaining("orders/api-0 (CreateContainerConfigError)"),
-  });
+  expect(verdictOf(ledger)).toMatch(/^PASSED [^]*orders\/api-0 \(CreateContainerConfigError\)/);
 });

@@ -582,14 +582,14 @@ const cases: readonly PlantedBugCase[] = [
     "a step leaves a process running",
     mapEntries(healthy, "left-running", (entry) => ({ ...entry, processes: ["n2: 7 etcd --name=n2"] })),
     "failed",
-    "does not allow a change of processes left running.\nn2: 7 etcd --name=n2 was started by a step",
+    "n2: 7 etcd --name=n2 was started by a step",
   ],
   [
     "configuration-kept",
     "the runbook deleted a Secret of the platform",
     withEntries(healthy, [{ kind: "platform-changes", atMs: AT.readBack, changes: ["Secret default/tls is gone"] }]),
     "failed",
-    "Secret default/tls is gone. The plan does not allow a change of platform",
+    "Secret default/tls is gone.",
   ],
   [
     "configuration-kept",

@@ -39,17 +39,19 @@ registerPlantedBugTests([
 ]);
 
 test("names a claim with a new volume in the headline", () => {
-  const { context, headline, verdict } = runReport(replaced, judge(replaced));
+  const { headline, summary, verdict } = runReport(replaced, judge(replaced));
 
   expect(verdict).toBe("inconclusive");
   expect(headline).toMatch(/^The claim orders\/data no longer has the volume/);
-  expect(context).not.toContain("Recovered");
+  expect(summary).not.toContain("Recovered");
 });
 
 test("passes and names a claim whose loss is allowed", () => {
   const ledger = allowing(replaced, "orders/*");
-  const { context, verdict } = runReport(ledger, judge(ledger));
+  const { caveats, verdict } = runReport(ledger, judge(ledger));
 
   expect(verdict).toBe("passed");
-  expect(context).toContain("The claim orders/data no longer has the volume");
+  expect(caveats.find(({ label }) => label === "allowed")?.value).toContain(
+    "The claim orders/data no longer has the volume",
+  );
 });

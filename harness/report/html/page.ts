@@ -7,7 +7,7 @@ import { toMemberEvent } from "../member-events.ts";
 import { runReport, type RunReport } from "../run-report.ts";
 import { keepFirstItems } from "../escape.ts";
 import { sinceFault, formatTimeSpent } from "../format.ts";
-import { SIGN_BY_OUTCOME, type Objective } from "../objectives.ts";
+import { describeChecks, SIGN_BY_OUTCOME, type Objective } from "../objectives.ts";
 import { lastingChangesSection } from "./changes.ts";
 import { renderDocument } from "./document.ts";
 import {
@@ -38,7 +38,7 @@ export function renderPage(ledger: Ledger, result: DrillResult): string {
     main: [
       renderBanner(report),
       failureSection(report),
-      list("tips", report.tips.map(renderTip)),
+      section("scope", "Scope", [terms(report.caveats.map(({ label, value }) => [label, value]))]),
       timelineSection(ledger, result),
       section("measurements", "Measurements", [terms(report.facts.map(({ label, value }) => [label, value]))]),
       lastingChangesSection(result),
@@ -52,20 +52,19 @@ export function renderPage(ledger: Ledger, result: DrillResult): string {
   });
 }
 
-function renderBanner({ context, headline, objectives, remarks, result, verdict }: RunReport): Element {
+function renderBanner({ explanation, headline, objectives, result, verdict }: RunReport): Element {
   const startMinute = result.startedAt.slice(0, 16).replace("T", " ");
   return banner(result.outcome, verdict, result.title, [
     h("p.meaning", h("strong", headline)),
-    h("p", context),
-    h("ul.objectives", objectives.map(renderObjective)),
-    list("remarks", remarks),
+    h("p", explanation.join(" ")),
+    h("ul.objectives", [...objectives, describeChecks(result)].map(renderObjective)),
     h("p.brand", `Drillbook · ${result.drillId} · seed ${result.seed} · ${startMinute} UTC`),
   ]);
 }
 
 /** Shows text between backticks as code. */
-function renderTip(tip: string): Element {
-  const parts = `Tip: ${tip}`.split("`").map((part, index) => (index % 2 === 1 ? h("code", part) : part));
+function renderHelp(help: string): Element {
+  const parts = help.split("`").map((part, index) => (index % 2 === 1 ? h("code", part) : part));
   return h("span", parts);
 }
 
@@ -73,20 +72,12 @@ function renderObjective({ label, note: limit, outcome, value }: Objective): Ele
   return h(`li.${outcome}`, [h("span", label), h("strong", `${SIGN_BY_OUTCOME[outcome]} ${value}`), h("span", limit)]);
 }
 
-function renderSource({ after = [], at, before = [], lines }: NonNullable<RunReport["source"]>): Element {
-  const context = (texts: readonly string[]): Element | null =>
-    texts.length === 0 ? null : h("span", texts.join("\n"));
-  return h("div", [
-    note(at),
-    h("pre.output.source", h("code", [context(before), h("mark", lines.join("\n")), context(after)])),
-  ]);
-}
-
-function failureSection({ advice, failedStep, logs, problems, source, stop }: RunReport): Element | null {
+function failureSection({ advice, failedStep, frame, help, logs, problems, stop }: RunReport): Element | null {
   const excerpt = (caption: string, text: string): Element => h("div", [note(caption), preformatted(text)]);
   const parts = [
-    list("cautions", advice),
-    source === null ? null : renderSource(source),
+    frame.length === 0 ? null : h("pre.output.frame", h("code", frame.join("\n"))),
+    list("cautions", help.map(renderHelp)),
+    list("advice", advice),
     failedStep === null ? null : h(".error", excerpt(stop ?? "Its output", failedStep.output || "(no output)")),
     logs.length === 0 ? null : h(".error", excerpt("Last errors of the members", logs.join("\n"))),
     ...problems.map(renderFinding),
@@ -96,7 +87,7 @@ function failureSection({ advice, failedStep, logs, problems, source, stop }: Ru
 
 function otherChecksSection({ consequences, result, skipped, undecided }: RunReport): Element {
   const passed = result.findings.filter(({ outcome }) => outcome === "passed");
-  const findingsByLabel = { "failed as a result": consequences, "could not be decided": undecided, skipped, passed };
+  const findingsByLabel = { "failed as a result": consequences, "not evaluated": undecided, skipped, passed };
   const foldedLists = Object.entries(findingsByLabel).map(([label, findings]) =>
     findings.length === 0 ? null : folded(`${findings.length} ${label}`, findings.map(renderFinding)),
   );

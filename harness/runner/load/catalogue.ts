@@ -1,9 +1,9 @@
 /** Finds scenarios: folders that define one or more drills. */
 import { existsSync, readFileSync, statSync } from "node:fs";
-import { basename, dirname, isAbsolute, join, relative, resolve } from "node:path";
+import { basename, dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { z } from "zod";
-import { badInput, CONFIG_FILE, DrillError, messageOf, parseInput, tryOr } from "../../core/index.ts";
+import { badInput, CONFIG_FILE, DrillError, isInside, messageOf, parseInput, tryOr } from "../../core/index.ts";
 import { namesIn } from "../results/run-folder.ts";
 
 /** A drill's name and location. */
@@ -98,11 +98,14 @@ export function scenarioOf(drillId: string): string {
   return drillId.split(".", 1)[0] ?? drillId;
 }
 
-/** Shortens a path for display and the ledger: relative to this package for its own files, else relative to `cwd`. */
+/**
+ * Shortens a path for display and the ledger. It is relative to `cwd`, so that the user can open it. Only the files of a
+ * package that is installed outside the project are relative to that package.
+ */
 export function shortenPath(file: string, cwd: string): string {
-  const pathInPackage = relative(dirname(SCENARIOS_DIR), file);
-  if (!pathInPackage.startsWith("..") && !isAbsolute(pathInPackage)) return pathInPackage;
-  return relative(cwd, file);
+  const packageDir = dirname(SCENARIOS_DIR);
+  const isInOutsidePackage = isInside(packageDir, file) && !isInside(cwd, packageDir);
+  return relative(isInOutsidePackage ? packageDir : cwd, file);
 }
 
 function findDrillModule(dir: string): string | undefined {

@@ -87,13 +87,14 @@ export function verdictsOf(
   { ledger, result }: JudgedRun,
   runDir: string,
   cwd: string,
+  rerunCommand?: string,
 ): Pick<RunEnd, "verdict" | "coloredVerdict"> {
   const report = runReport(ledger, result);
   const reportPath = join(runDir, "report.html");
   const reportFile = existsSync(reportPath) ? pathForDisplay(reportPath, cwd) : null;
 
   return {
-    verdict: renderVerdict(report, { color: false, reportFile }),
-    coloredVerdict: renderVerdict(report, { color: true, reportFile }),
+    verdict: renderVerdict(report, { color: false, reportFile, rerunCommand }),
+    coloredVerdict: renderVerdict(report, { color: true, reportFile, rerunCommand }),
   };
 }

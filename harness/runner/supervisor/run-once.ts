@@ -1,4 +1,5 @@
 /** Runs one drill once, and tells the reporters how it ended. */
+import { rerunCommandOf } from "../results/rerun-command.ts";
 import { DrillError, messageOf, redact, type DrillErrorCode, type Outcome } from "../../core/index.ts";
 import type { DrillResult, RunRecord } from "../../judge/index.ts";
 import type { Events } from "../events.ts";
@@ -56,7 +57,7 @@ export async function runOnce(session: Session, spec: RunSpec, place: SuitePlace
 
   try {
     const run = await runInWorker(request, session);
-    return await reportEnd(session, run, place);
+    return await reportEnd(session, request, run, place);
   } catch (thrown) {
     const error = normalizeAbort(thrown, session.interrupts.graceful);
     if (!(error instanceof DrillError)) throw error;
@@ -76,7 +77,12 @@ function normalizeAbort(error: unknown, signal: AbortSignal): unknown {
   return new DrillError("interrupted", "run", "the run was interrupted");
 }
 
-async function reportEnd(session: Session, run: FinishedRun, place: SuitePlace): Promise<RunAttempt> {
+async function reportEnd(
+  session: Session,
+  request: RunRequest,
+  run: FinishedRun,
+  place: SuitePlace,
+): Promise<RunAttempt> {
   const { recordOf } = await import("../results/record.ts");
   const { verdictsOf } = await import("../results/stored-run.ts");
 
@@ -88,7 +94,7 @@ async function reportEnd(session: Session, run: FinishedRun, place: SuitePlace):
     // A run that has a result was neither skipped nor refused.
     outcome: record.outcome as Outcome,
     result,
-    ...verdictsOf(run, runDir, session.cwd),
+    ...verdictsOf(run, runDir, session.cwd, rerunCommandOf(request, session.cwd)),
     reportDir: runDir,
     problems,
     connectionHelp,

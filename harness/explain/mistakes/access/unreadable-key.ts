@@ -31,7 +31,7 @@ export const unreadableKey: Mistake = {
       summary: describeTrouble(run, members),
       steps: stepsOf(found),
       action: `left ${path} with the mode ${mode.toString(8)}, owned by ${owner}. ${run.program} runs as ${user}.`,
-      fix: `after that, run ${command} ${paths} on ${nodesOf(members)}.`,
+      fix: `after {line}, run ${command} ${paths} on ${nodesOf(members)}.`,
     };
   },
 };

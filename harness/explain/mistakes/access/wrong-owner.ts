@@ -47,7 +47,7 @@ function blame(run: FailedRun, start: MemberState, where: string): Omit<Diagnosi
 
   const { denied, path } = data;
   const runsAs = `${run.program} runs as ${user}`;
-  const fixWith = (command: string, when = "after that line"): string => `${when}, run ${command} on ${where}.`;
+  const fixWith = (command: string, when = "after {line}"): string => `${when}, run ${command} on ${where}.`;
 
   if (data.found === "missing") {
     const removal = removalOf(run, { node, path, atMs });

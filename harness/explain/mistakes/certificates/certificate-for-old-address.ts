@@ -22,7 +22,7 @@ export const certificateForOldAddress: Mistake = {
 
       const paths = listOf(staleFiles.map(({ path }) => path));
       const withKubeadm =
-        `after that line, delete ${paths}, each with its key. ` +
+        `after {line}, delete ${paths}, each with its key. ` +
         "Then run kubeadm init phase certs all with the new address in its --config. " +
         "Once etcd runs, etcdctl member update must give it the new peer URL.";
       const byHand = `on ${member.node}, issue ${paths} again, with IP:${pasteableAddress(to.address)} in subjectAltName.`;

@@ -29,7 +29,7 @@ export const certificateNotRenewed: Mistake = {
       return {
         summary: `The kubelet's certificate is still expired on ${nodesOf(expired)}.`,
         steps,
-        action: "renewed only the other certificates.",
+        action: "renewed only some of the certificates.",
         fix: KUBELET_FIX,
       };
     }
@@ -37,7 +37,7 @@ export const certificateNotRenewed: Mistake = {
     return {
       summary: `Certificates are still expired on ${nodesOf(expired)}.`,
       steps,
-      action: renewed.length > 0 ? "renewed only the other certificates." : "renewed none.",
+      action: renewed.length > 0 ? "renewed only some of the certificates." : "renewed none.",
       fix: `renew ${listOf(expired.map(({ path }) => path))} there.`,
     };
   },

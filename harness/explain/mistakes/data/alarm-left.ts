@@ -56,7 +56,7 @@ function blame(run: FailedRun, members: readonly Member[]): Omit<Diagnosis, "sum
     return {
       steps,
       action: "made room, and no later step disarmed the alarm.",
-      fix: "after that, run etcdctl alarm disarm.",
+      fix: "after {line}, run etcdctl alarm disarm.",
     };
   }
 
@@ -92,7 +92,7 @@ function blameHalfDoneWork(run: FailedRun): Omit<Diagnosis, "summary"> {
     return {
       steps: [compaction],
       action: "compacted, and no later step made the database smaller.",
-      fix: "after that line, run etcdctl defrag --cluster, and then etcdctl alarm disarm.",
+      fix: "after {line}, run etcdctl defrag --cluster, and then etcdctl alarm disarm.",
     };
   }
 

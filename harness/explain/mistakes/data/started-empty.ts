@@ -67,7 +67,7 @@ export const startedEmpty: Mistake = {
       summary,
       steps,
       action: `started ${run.program} without data in ${folder}.`,
-      fix: hasBackup ? `before that line, restore a backup into ${folder}.` : undefined,
+      fix: hasBackup ? `before {line}, restore a backup into ${folder}.` : undefined,
     };
   },
 };

@@ -41,7 +41,7 @@ export const segmentsMixed: Mistake = {
       summary: hasComplained ? describeTrouble(run, members) : `The Raft log of ${nodesOf(members)} is a mix of two.`,
       steps: stepsOf(members.map(({ dataWrite }) => dataWrite)),
       action: `wrote into ${folder}, beside the node's own segments.`,
-      fix: `before that line, delete 0000*, open-* and snapshot-* in ${folder}.`,
+      fix: `before {line}, delete 0000*, open-* and snapshot-* in ${folder}.`,
     };
   },
 };

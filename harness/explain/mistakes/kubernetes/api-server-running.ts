@@ -35,7 +35,7 @@ export const apiServerRunning: Mistake = {
       summary: `The API server on ${nodesOf(members)} serves old data from its cache.`,
       steps: stepsOf(members.map(({ restore }) => restore)),
       action: "restored etcd while the API server ran on.",
-      fix: "before that line, move kube-apiserver.yaml out of /etc/kubernetes/manifests. Move it back once etcd runs.",
+      fix: "before {line}, move kube-apiserver.yaml out of /etc/kubernetes/manifests. Move it back once etcd runs.",
     };
   },
 };

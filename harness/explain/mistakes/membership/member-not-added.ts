@@ -47,7 +47,7 @@ export const memberNotAdded: Mistake = {
       action: entry
         ? "started it empty, while the cluster still lists its old member."
         : "started it, but it was not added to the cluster.",
-      fix: entry ? `before that line, run ${replace}.` : `before that line, run ${add}.`,
+      fix: entry ? `before {line}, run ${replace}.` : `before {line}, run ${add}.`,
     };
   },
 };

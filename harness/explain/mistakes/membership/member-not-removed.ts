@@ -27,7 +27,7 @@ export const memberNotRemoved: Mistake = {
       summary: summaryOfState(run, "member-down") ?? `The cluster still lists the lost member ${nodesOf(dead)}.`,
       steps: added.flatMap((member) => stepsThatAdded(run, member)),
       action: `added ${nodesOf(successors)} without removing the lost member.`,
-      fix: `before that line, run ${removals.join("; ")}.`,
+      fix: `before {line}, run ${removals.join("; ")}.`,
     };
   },
 };

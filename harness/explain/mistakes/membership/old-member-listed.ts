@@ -27,7 +27,7 @@ export const oldMemberListed: Mistake = {
         summary: `${node} cannot join, because etcd still lists its old member.`,
         steps: join.steps,
         action: `set up a control plane on ${node}, and no step had removed its old member.`,
-        fix: `before that line, run etcdctl member remove ${idOf(nameOf(member))} on a healthy control plane.`,
+        fix: `before {line}, run etcdctl member remove ${idOf(nameOf(member))} on a healthy control plane.`,
       };
     }
     return undefined;

@@ -47,7 +47,7 @@ export const restoreIntoLiveFolder: Mistake = {
       summary: `The restore${where} refuses ${folder}, which is not empty.`,
       steps: [step],
       action: `tried to restore into a directory that is not empty.${elsewhere}`,
-      fix: `before that line, stop etcd and run mv ${folder} ${folder}.old.`,
+      fix: `before {line}, stop etcd and run mv ${folder} ${folder}.old.`,
     };
   },
 };

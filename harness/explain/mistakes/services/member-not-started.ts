@@ -41,8 +41,9 @@ export const memberNotStarted: Mistake = {
     }
 
     const stops = members.flatMap((member) => stepsThatStopped(run, member));
-    if (stops.length > 0)
+    if (stops.length > 0) {
       return { summary, steps: stops, action: "stopped the member, and no step started it again.", fix };
+    }
     return { summary, steps: stepsOf(preparations), action: "prepared the member, and no step started it.", fix };
   },
 };

@@ -26,7 +26,7 @@ export const notReloaded: Mistake = {
       summary: `systemd started ${run.program} on ${nodesOf(members)} with its old settings.`,
       steps: stepsOf(edits),
       action: `wrote ${edits[0].path}, which had no effect. systemd reads it only at a reload.`,
-      fix: "after that line, run systemctl daemon-reload.",
+      fix: "after {line}, run systemctl daemon-reload.",
     };
   },
 };

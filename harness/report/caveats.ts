@@ -1,0 +1,69 @@
+/** What a run has tolerated, changed or left untested, as labelled rows. */
+import { describeExpectedFailure, remarksOf, timingRemarksOf } from "./remarks.ts";
+import { plainText } from "./plain-text.ts";
+import { toSentence } from "./format.ts";
+import type { Fact } from "./facts.ts";
+import { summarizeDrift } from "./changes.ts";
+import { formatProbed } from "../core/index.ts";
+import type { DrillResult } from "../judge/index.ts";
+import type { Ledger } from "../ledger/index.ts";
+import { describeLacks } from "./lacks.ts";
+import { describePassedOver, describeWaitingStarts } from "./departures.ts";
+import { limitsOfPass } from "./limits.ts";
+import { describeEnvironment, describeOwnRestarts, describeSiteGaps } from "./site.ts";
+import { describeSkippedPlays, describeStepCoverage } from "./steps.ts";
+
+const MAX_NOTES_IN_VERDICT = 3;
+
+/**
+ * The reports show every row. The verdict shows all that limit a pass, and otherwise only those that may explain it.
+ * @param notes those of the result that the headline has not used.
+ */
+export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly string[]): readonly Fact[] {
+  const { findings, outcome, person } = result;
+  const { standIns = [] } = ledger.header.spec;
+  const isCoverageKnown = outcome !== "interrupted" && person === undefined;
+  const allowances = findings.flatMap(({ allowed }) => allowed ?? []);
+  const checkNotes = findings.flatMap((finding) => finding.notes ?? []).map(toSentence);
+
+  const always = rowsShownIf(true);
+  const inPass = rowsShownIf(outcome === "passed");
+  const inReport = rowsShownIf(false);
+
+  return [
+    ...always("expected", describeExpectedFailure(result)),
+    ...inReport("expected", result.expected?.asExpected === true ? result.expected.details : []),
+    ...inPass("commands", isCoverageKnown ? describeStepCoverage(ledger) : []),
+    ...inPass("commands", describeWaitingStarts(ledger)),
+    ...always("commands", describeSkippedPlays(ledger)),
+    ...always("tolerated", [...describePassedOver(result), ...describeLacks(ledger)]),
+    ...inPass("allowed", allowances),
+    ...inPass("environment", [describeEnvironment(ledger, result)]),
+    ...always("simulated", standIns.length === 0 ? [] : [standIns.join("; ")]),
+    ...always("not tested", describeSiteGaps(ledger)),
+    ...inPass("not tested", [...describeNewCluster(result), ...limitsOfPass(ledger, result)]),
+    ...inPass("drift", summarizeDrift(result)),
+    ...inPass("timing", [...describeOwnRestarts(ledger), ...timingRemarksOf(ledger, result)]),
+    ...always("note", [...remarksOf(ledger, result), ...describeEarlierAttempts(ledger), ...notes.map(plainText)]),
+    ...inPass("note", checkNotes.slice(0, MAX_NOTES_IN_VERDICT)),
+    ...inReport("note", checkNotes.slice(MAX_NOTES_IN_VERDICT)),
+  ];
+}
+
+function rowsShownIf(isInVerdict: boolean): (label: string, values: readonly string[]) => readonly Fact[] {
+  return (label, values) => values.map((value) => ({ label, value, isInVerdict }));
+}
+
+function describeNewCluster({ measurements: { newClusterMs } }: DrillResult): readonly string[] {
+  if (newClusterMs === undefined) return [];
+
+  return [
+    `Making the new cluster took ${formatProbed(newClusterMs)}, which the recovery time leaves out.`,
+    "The old etcd, objects, credentials and machines were not checked.",
+  ];
+}
+
+function describeEarlierAttempts({ header: { earlierAttempts } }: Ledger): readonly string[] {
+  if (earlierAttempts === undefined) return [];
+  return [`This is attempt ${earlierAttempts.length + 1}, after ${earlierAttempts.join(", ")} gave no verdict.`];
+}

@@ -1,0 +1,150 @@
+/** Describes a failure: the worst thing that happened in one sentence, and then what the code frame does not say. */
+import { isLeftEmpty } from "../changes/index.ts";
+import { unique } from "../core/index.ts";
+import {
+  flawOfRecovery,
+  isAboutDeadService,
+  isAboutLostData,
+  sortGravestFirst,
+  type DrillResult,
+  type Finding,
+} from "../judge/index.ts";
+import type { CheckId, Ledger } from "../ledger/index.ts";
+import { conditionOf, describeQuote, stateBehindStop } from "./causes.ts";
+import { count, OUTCOME_MEANING, toClause, toSentence, toStore } from "./format.ts";
+import { plainText, sentencesOf } from "./plain-text.ts";
+import { countCommands, describeLine, type FailedStep } from "./steps.ts";
+
+/** Continues a sentence about lost data. */
+const OUTAGE_CLAUSES: Partial<Record<CheckId, string>> = {
+  converged: "the cluster did not recover",
+  "credentials-accepted": "the old credentials are not accepted",
+  "new-pods-run": "new pods do not run",
+  "services-routed": "a Service does not work",
+  "application-answers": "the application does not answer",
+  "survives-rolling-restart": "the cluster did not survive a restart",
+  "every-member-writes": "a member stopped taking writes",
+};
+
+/** The user has written these checks, so no cause speaks for them. */
+const OWN_CHECKS: ReadonlySet<CheckId> = new Set(["user-checks", "load-within-thresholds", "application-answers"]);
+
+/** Of a failure without a known cause. The report has the rest. */
+const MAX_FINDINGS = 3;
+
+export function describeStop(ledger: Ledger, result: DrillResult, { place, step }: FailedStep): string {
+  const stop = `Stopped at ${describeLine(ledger, place)}`;
+  if (step.part === "preparation") return `${stop}, before the fault.`;
+
+  const loss = failuresOf(result).find(isAboutLostData);
+  if (loss !== undefined) {
+    // Otherwise the lost writes would cast doubt on the backup.
+    const link = isLeftEmpty(ledger) ? " before any data was restored, so" : ", and";
+    return `${stop}${link} ${toClause(describeFinding(result, loss))}.`;
+  }
+
+  const reason = stateBehindStop(ledger, result, step);
+  if (reason !== undefined) return `${stop}, because ${toClause(conditionOf(reason))}.`;
+
+  const { total, unreached } = countCommands(ledger);
+  if (unreached > 0) return `${stop}, so ${unreached} of ${total} commands did not run.`;
+
+  const state = result.troubles?.[0];
+  return state === undefined ? `${stop}.` : `${stop}, and ${toClause(conditionOf(state))}.`;
+}
+
+export function describeWorstFailure(result: DrillResult): string {
+  const failures = failuresOf(result);
+  const [worst] = failures;
+  if (worst === undefined) {
+    return result.expected === null ? OUTCOME_MEANING.failed : "No check failed, but the drill expects one to.";
+  }
+
+  // The state says why the cluster is down. The check only says that it is.
+  const state = result.troubles?.[0];
+  if (worst.checkId === "converged" && state !== undefined) return conditionOf(state);
+
+  // What a short wait has seen of a dead service is graver than the failure that has ended the wait.
+  const glimpse = sortGravestFirst(result.findings).find(({ reason }) => reason === "cut-short");
+  const isGrave = isAboutLostData(worst) || isAboutDeadService(worst);
+  if (!isGrave && glimpse !== undefined && isAboutDeadService(glimpse)) return describeFinding(result, glimpse);
+
+  // Members serve on from deleted files. After their restart they are not read back, so no check counts the loss.
+  const missingData = result.troubles?.find((trouble) => trouble.state === "data-missing");
+  const wasHealthy = flawOfRecovery(result) === "dead-service";
+  if (missingData !== undefined && wasHealthy) return withOutage(missingData.summary, worst);
+  if (worst.checkId === "survives-rolling-restart" && state?.state === "member-down") return conditionOf(state);
+
+  const sentence = describeFinding(result, worst);
+  const mayHideOutage = isAboutLostData(worst) && worst.reason !== "lost-at-restart";
+  const outage = mayHideOutage ? failures.find(isAboutDeadService) : undefined;
+  return outage === undefined ? sentence : withOutage(sentence, outage);
+}
+
+/**
+ * The causes and the members' states. If no cause is known, also what the failed checks have found.
+ * @param shown the headline and the code frame, which are not repeated.
+ */
+export function explainFailure(result: DrillResult, problems: readonly Finding[], shown: string): readonly string[] {
+  const { causes = [], troubles = [] } = result;
+  const isNew = (sentence: string): boolean => !shown.toLowerCase().includes(sentence.slice(0, -1).toLowerCase());
+
+  const states = troubles.flatMap((state) =>
+    isNew(conditionOf(state)) ? state.summary : (describeQuote(state) ?? []),
+  );
+
+  // The finding about the watches already gives the revision rollback as its reason.
+  const hasMissedWrites = problems.some(({ reason }) => reason === "revision-went-back");
+  const rollback = problems.filter(({ checkId }) => hasMissedWrites && checkId === "revision-monotonic");
+  const covered = new Set([...troubles, ...rollback].map(({ summary }) => summary));
+  const effects = causes.flatMap(({ action, places, summary }) => [
+    ...(covered.has(summary) ? [] : sentencesOf(summary)),
+    ...(places.length === 0 ? [`The runbook ${action}`] : []),
+  ]);
+
+  const unexplained = problems.filter(({ checkId }) => causes.length === 0 || OWN_CHECKS.has(checkId));
+  const findings = describeFindings(result, unexplained);
+  const background = causes[0]?.background ?? [];
+  return unique([states, effects, findings, background].flat()).filter(isNew);
+}
+
+function describeFindings({ troubles }: DrillResult, problems: readonly Finding[]): readonly string[] {
+  const isShown = ({ checkId }: Finding): boolean =>
+    checkId === "every-step-ran" || (checkId === "converged" && troubles !== undefined);
+  const failures = problems.filter((finding) => finding.outcome === "failed" && !isShown(finding));
+
+  return failures.slice(0, MAX_FINDINGS).flatMap((finding) => {
+    const { details, reason, summary } = finding;
+    const sentences = sentencesOf(plainText(summary));
+    // The headline has its own count of the lost writes.
+    if (reason === "lost-writes") return sentences.slice(1);
+
+    const needsExample = finding === problems[0] && troubles === undefined && !isAboutLostData(finding);
+    return needsExample ? [...sentences, ...details.slice(0, 1).map(plainText).map(toSentence)] : sentences;
+  });
+}
+
+function failuresOf({ findings }: DrillResult): readonly Finding[] {
+  return sortGravestFirst(findings.filter(({ outcome }) => outcome === "failed"));
+}
+
+function describeFinding(result: DrillResult, finding: Finding): string {
+  const [firstSentence = ""] = sentencesOf(plainText(finding.summary));
+  return toSentence(describeLostWrites(result, finding) ?? firstSentence);
+}
+
+function withOutage(sentence: string, { checkId }: Finding): string {
+  return `${sentence.slice(0, -1)}, and ${OUTAGE_CLAUSES[checkId] ?? "the service is down"}.`;
+}
+
+/** Counts as the verdict's table does. Undefined unless the finding is about the clients' lost writes. */
+function describeLostWrites(result: DrillResult, { checkId, reason }: Finding): string | undefined {
+  const { acknowledged, lost, lostAtLeast = 0, lostGuaranteed } = result.measurements.writes;
+  const lostCount = lost?.low ?? lostAtLeast;
+  if (checkId !== "acknowledged-writes-kept" || reason !== "lost-writes") return undefined;
+
+  const bound = lost === null ? "at least " : "";
+  const loss = `${bound}${count(lostCount)} of ${count(acknowledged)} acknowledged writes${toStore(result)} ${lostCount === 1 ? "is" : "are"} lost`;
+  const isPartlyAllowed = lostGuaranteed !== null && lostGuaranteed.low < lostCount;
+  return isPartlyAllowed ? `${loss}, of which ${count(lostGuaranteed.low)} should have survived` : loss;
+}

@@ -1,0 +1,95 @@
+/** The code frame of a verdict: the lines that caused the failure, and the line at which the runbook stopped. */
+import { escapeOutput } from "./escape.ts";
+import { listOf, unique } from "../core/index.ts";
+import { lastWordsOf } from "../explain/index.ts";
+import type { Cause, DrillResult, Place } from "../judge/index.ts";
+import { entriesOf, type Ledger } from "../ledger/index.ts";
+import { describeQuote, stateBehindStop } from "./causes.ts";
+import { plainLines } from "./plain-text.ts";
+import { placeOfStep, stepOutcome, type FailedStep } from "./steps.ts";
+
+/** A line of the runbook, and the text to print below it. */
+interface Annotation extends Place {
+  readonly notes: readonly string[];
+}
+
+const MAX_SOURCE_LINES = 5;
+const MAX_OUTPUT_LINES = 3;
+
+/** Returns the frame's lines, file by file. Empty if the failure has no line. */
+export function frameOf(ledger: Ledger, result: DrillResult, failedStep: FailedStep | null): readonly string[] {
+  const annotations = (result.causes ?? []).flatMap(annotateCause);
+  if (failedStep !== null) annotations.push({ ...failedStep.place, notes: describeStop(ledger, result, failedStep) });
+
+  const byFile = Map.groupBy(annotations, ({ file }) => file);
+  return [...byFile].flatMap(([file, inFile]) => [file, ...renderFile(ledger, file, inFile)]);
+}
+
+/** If several lines share a cause, the note stands below the last of them. */
+function annotateCause({ action, places }: Cause): readonly Annotation[] {
+  const lines = unique(places.map(({ line }) => String(line)));
+  const calls = places.flatMap(({ calledAt }) => (calledAt === undefined ? [] : `line ${calledAt}`));
+
+  const subject = lines.length > 1 ? `lines ${listOf(lines)} ` : "";
+  const caller = calls.length > 0 ? ` (called at ${listOf(calls)})` : "";
+  const note = `^ ${subject}${action.replace(/\.$/, "")}${caller}`;
+
+  return places.map((place) => ({ ...place, notes: place === places.at(-1) ? [note] : [] }));
+}
+
+function describeStop(ledger: Ledger, result: DrillResult, { step }: FailedStep): readonly string[] {
+  const { text } = stepOutcome(step);
+  const ending = step.node === null ? `^ ${text}` : `^ ${text} on ${step.node}`;
+
+  // A failed start only refers to the member's log, which has the reason.
+  const quote = describeQuote(stateBehindStop(ledger, result, step));
+  if (quote !== undefined) return [`${ending}. ${quote}`];
+
+  const output = errorLinesOf(step.outputTail);
+  if (output.length === 0) return [ending];
+  return output.length === 1 ? [`${ending}: "${output[0]}"`] : [`${ending}:`, ...output.map((line) => `  ${line}`)];
+}
+
+/** The end of the output. If a stack trace or a usage text has pushed the error out of it, that error instead. */
+function errorLinesOf(outputTail: string): readonly string[] {
+  const lines = plainLines(escapeOutput(outputTail));
+  const lastLines = lines.slice(-MAX_OUTPUT_LINES);
+
+  const error = lastWordsOf({ outputTail: lines.join("\n") });
+  const isInLastLines = error === undefined || error === lastWordsOf({ outputTail: lastLines.join("\n") });
+  return isInLastLines ? lastLines : [error];
+}
+
+function renderFile(ledger: Ledger, file: string, annotations: readonly Annotation[]): readonly string[] {
+  const inOrder = annotations.toSorted((first, second) => first.line - second.line);
+
+  const rows = [...Map.groupBy(inOrder, ({ line }) => line)].flatMap(([line, atLine]) => [
+    ...sourceAt(ledger, { file, line }).map((text, index) => ({ gutter: String(line + index), text })),
+    ...unique(atLine.flatMap(({ notes }) => notes)).map((text) => ({ gutter: "", text })),
+  ]);
+
+  const width = Math.max(...rows.map(({ gutter }) => gutter.length));
+  return rows.map(({ gutter, text }) => `${gutter.padStart(width)} | ${text}`);
+}
+
+/** The command that begins at this line, with its continuation lines, and without its indentation. */
+function sourceAt(ledger: Ledger, place: Place): readonly string[] {
+  const lines = textFrom(ledger, place).slice(0, MAX_SOURCE_LINES);
+  const lastIndex = lines.findIndex((line) => !/(?:\\|\||&&)$/.test(line));
+  const command = lastIndex < 0 ? lines : lines.slice(0, lastIndex + 1);
+
+  const indentation = /^\s*/.exec(command[0] ?? "")?.[0] ?? "";
+  return command.map((line) => (line.startsWith(indentation) ? line.slice(indentation.length) : line));
+}
+
+/** The ledger has the text of the runbook. Of the plan and of other files, it has only the commands that ran. */
+function textFrom(ledger: Ledger, { file, line }: Place): readonly string[] {
+  const { runbook } = ledger.header;
+  if (file === runbook?.file) return runbook.text.split(/\r?\n/).slice(line - 1);
+
+  const step = entriesOf(ledger, "step").find((candidate) => {
+    const place = placeOfStep(ledger, candidate);
+    return place.file === file && place.line === line;
+  });
+  return (step?.command ?? step?.id ?? "").split("\n");
+}

@@ -1,0 +1,28 @@
+import { relative } from "node:path";
+import { isInside, pathForDisplay, PROGRAM, shellQuote } from "../../core/index.ts";
+import { availableDrills } from "../load/catalogue.ts";
+import type { RunRequest } from "../request.ts";
+
+/**
+ * The command that repeats a run, with each option that can change its verdict. Undefined if `drillbook run` cannot
+ * repeat it: with generated data, or with a runbook outside the project, such as a temporary checkout of `compare`.
+ */
+export function rerunCommandOf(request: RunRequest, cwd: string): string | undefined {
+  const { control, data, drill, gigabytes, load, rate, runbook, seed, substrate } = request;
+  if (gigabytes !== undefined || (runbook !== undefined && !isInside(cwd, runbook))) return undefined;
+
+  const hasName = availableDrills(cwd, request.scenariosDir).some(({ file }) => file === drill.file);
+  const args = [hasName ? drill.id : relative(cwd, drill.file), "--seed", String(seed)];
+
+  for (const [flag, path] of Object.entries({ runbook, data, load })) {
+    if (path !== undefined) args.push(`--${flag}`, pathForDisplay(path, cwd));
+  }
+  for (const [program, version] of Object.entries(request.with ?? {})) args.push("--with", `${program}=${version}`);
+
+  if (rate !== undefined) args.push("--rate", String(rate));
+  if (substrate !== "process") args.push("--substrate", substrate);
+  if (control !== "none") args.push("--controls", control);
+
+  const words = args.map((arg) => (/^[\w./=-]+$/.test(arg) ? arg : shellQuote(arg)));
+  return `${PROGRAM} run ${words.join(" ")}`;
+}
