@@ -33,8 +33,10 @@ test.concurrent("passes a company's runbook, and states the harm that its plan a
     COMPANY_FILES,
   );
 
-  expect(verdict).toMatch(
-    /^PASSED .*\nRecovered in .* made after the backup\.\n.*The revision went back, as the drill allows\. Watches missed \d+ acknowledged writes after that\. 29 of 33 commands ran as written \(3 from the plan, 1 skipped, 4 failed and tolerated, 24 in parallel\)\./m,
+  expect(verdict).toMatch(/^PASSED .*: recovered in .* made after the backup$/m);
+  expect(verdict).toMatch(/Allowed +The revision went back, as the drill allows\.\s+Watches missed \d+ acknowledged/);
+  expect(verdict).toContain(
+    "29 of 33 commands ran as written (3 from the plan, 1 skipped, 4 failed and tolerated, 24 in parallel).",
   );
 });
 
@@ -47,10 +49,9 @@ test.concurrent("names the step and the member's last log line when a step fails
       "runbook: runbook.md\nvariables: [HEALTHY_NAME]\nsteps: [{ block: ssh, on: workstation, name: Wipe }]",
   });
 
-  expect(verdict).toMatch(/failed on workstation: exit 1/);
-  expect(verdict).toContain("runbook.md:5");
-  expect(verdict).toMatch(/etcd does not start on n\d.*has already been bootstrapped/);
-  expect(verdict).toMatch(/The cluster took writes until step .*"Wipe" \(runbook.md:3\)|^INCONCLUSIVE/m);
+  expect(verdict).toMatch(/exit 1 on workstation/);
+  expect(verdict).toContain("5 | systemctl start etcd");
+  expect(verdict).toMatch(/etcd does not start on n\d[^]*has already been bootstrapped/);
 });
 
 test.concurrent.for(["kill", "pause"])("passes after a temporary %s of a machine", async (name, context) => {

@@ -34,6 +34,6 @@ test("fails a restore without a revision bump, and names the flag", async (conte
   const verdict = await verdictOf(context, `cluster: ${cluster}, fault: ${fault}`, PLAIN_RESTORE);
 
   expect(verdict).toMatch(/^FAILED .*: watches missed \d+ acknowledged writes, because the revision went back/m);
-  expect(verdict).toContain("5 of 5 commands ran as written.");
+  expect(verdict).toContain("Restoring a fresh one hides the problem");
   expect(verdict).toContain("--bump-revision");
 });

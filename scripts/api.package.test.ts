@@ -60,16 +60,14 @@ test("keeps the examples short, and type-checks them", async () => {
 });
 
 test("recovers a custom platform from a loss of quorum", async (context) => {
-  expect(await run(context, `${DRILLBOOK} run onekube`)).toEqual(
-    ending(0, /^PASSED .*\n.*lost no acknowledged write/m),
-  );
+  expect(await run(context, `${DRILLBOOK} run onekube`)).toEqual(ending(0, /^PASSED .* with no data loss/m));
 });
 
 test("fails a custom platform with an empty runbook", async (context) => {
   write("empty.md", "```sh\ntrue\n```\n");
   write("empty.plan.yaml", "runbook: empty.md\nsteps: [{ block: true, on: survivor }]");
   expect(await run(context, `${DRILLBOOK} run onekube --runbook empty.md`)).toEqual(
-    ending(1, /^FAILED .*\n.*not recover/m),
+    ending(1, /^FAILED [^]*not recovered/m),
   );
 });
 
@@ -89,8 +87,7 @@ test("passes a drill in Vitest, and fails a runbook that breaks a custom check",
   await shell(`${DRILLBOOK} read drills/careless/runbook.md --accept`);
   const { all } = await shell(`NO_COLOR=1 ${NODE_24} node_modules/vitest/vitest.mjs run config-lost careless`);
   if (isUndecided(all)) context.skip(all.slice(-1000));
-  const [, lines] = /^Verdict: FAILED .*careless.*\n.*\n((?: .*\n)+)/m.exec(all) ?? [];
-  expect(lines, all).toContain(' check user-checks failed: Your check "the settings are not wor');
+  expect(all).toMatch(/^Verdict: FAILED .*careless[^]*[Yy]our check "the settings are not wor/m);
   expect(all).toMatch(/Tests +1 failed \| 1 passed/);
 });
 

@@ -26,13 +26,14 @@ function ledgerOf(...entries: readonly LedgerEntry[]): Ledger {
   return { ...healthy, entries: [started, step(1), step(2), ...entries] };
 }
 
-test("names each running line once, the local one first, and none that only awaits jobs", () => {
+test("names only the local step if one ran, and otherwise each line that does not only await jobs", () => {
   const ledger = ledgerOf(
     step(3, { startMs: 11 }),
     step(3, { startMs: 12, node: "n2" }),
     step(4, { startMs: 13, awaitsJobs: true }),
   );
-  expect(stepsAt(ledger, { atMs: 15, node: "n2" })).toMatchObject([{ line: 3, node: "n2" }, { line: 1 }]);
+  expect(stepsAt(ledger, { atMs: 15, node: "n2" })).toMatchObject([{ line: 3, node: "n2" }]);
+  expect(stepsAt(ledger, { atMs: 15, node: "n3" })).toMatchObject([{ line: 1 }, { line: 3 }]);
 });
 
 test("names every step between two polls", () => {

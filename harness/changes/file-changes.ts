@@ -95,16 +95,19 @@ function netChange(
     from: _from,
     isByStore: _isByStore,
     removedFiles: _files,
+    isOnlyDatabase: _isOnlyDatabase,
     replaced: _replaced,
     ...fields
   } = last;
   const { after } = last;
   const sameAs = history.findLast(({ change }) => change !== "access")?.sameAs;
+  const onlyDatabase = history.every(({ isOnlyDatabase }) => isOnlyDatabase) && ({ isOnlyDatabase: true } as const);
   const onlyRemoves = history.every(({ removedFiles }) => removedFiles !== undefined);
   const removal = onlyRemoves && { removedFiles: history.flatMap(({ removedFiles = [] }) => removedFiles) };
   const net = {
     ...fields,
     ...removal,
+    ...onlyDatabase,
     ...(sameAs && { sameAs }),
     steps: unique(history.flatMap(({ steps }) => steps)),
   };

@@ -20,7 +20,7 @@ export interface Platform {
   readonly addresses?: Readonly<Record<string, string>> | undefined;
   /** What the machines look like, from `loadSite`. Default: none. */
   readonly site?: Site | undefined;
-  /** What the site says and this platform leaves out, for the verdict's first lines. Default: nothing. */
+  /** What the site says and this platform leaves out, for the verdict. Default: nothing. */
   readonly notApplied?: readonly string[] | undefined;
   readonly member: Member;
   /** Installed in /usr/local/bin of every machine, by name. The ledger records each one's digest. */

@@ -285,3 +285,37 @@ test("does not deny a revision bump that was too small", async () => {
   expect(verdictOf(original)).toContain("restored without a revision bump.");
   expect(verdictOf(ledger)).toContain("restored without a large enough revision bump.");
 });
+
+test("blames the step on the changed machine, and not one that ran elsewhere at the same time", () => {
+  const entries = THREE_MISTAKES.entries.flatMap((entry) =>
+    entry.kind === "step" && entry.line === 43 ? [entry, { ...entry, line: 3, node: "n1" }] : [entry],
+  );
+
+  const cause = judge({ ...THREE_MISTAKES, entries }).causes?.find(({ mistake }) => mistake === null);
+
+  expect(cause?.places).toEqual([{ file: "restore.md", line: 43 }]);
+});
+
+test("quotes a long fatal error in full", async () => {
+  const error = `${"a long reason ".repeat(40)}and its end`;
+  const ledger = edited(await readRecording("no-chown"), (entry) =>
+    entry.kind === "trouble" && entry.level === "fatal" ? { ...entry, message: "failed to start", error } : entry,
+  );
+
+  expect(verdictOf(ledger)).toContain(`etcd logged: "failed to start: ${error}"`);
+});
+
+test("names no flag of the stand-in for k8s-dqlite", async () => {
+  const result = judge(await readRecording("microk8s-all-but-one-lost.archive-only.failed"));
+
+  expect(JSON.stringify(result)).not.toMatch(/set db to|db was|"name":"db"/);
+});
+
+test("does not deny the restarts of an interrupted run", async () => {
+  const ledger = await readRecording("undo-deletion");
+  const entries = ledger.entries.filter((entry) => entry.kind !== "restart" || entry.event !== "steady-again");
+
+  const finding = judge({ ...ledger, entries }).findings.find(({ checkId }) => checkId === "configuration-kept");
+
+  expect(finding?.summary).toContain("could not confirm a restart");
+});

@@ -56,6 +56,8 @@ export const FILE_ENTRIES = taggedSchemas("kind", { atMs })({
     replaced: fileState.exactOptional(),
     /** For `data` that has lost files and gained none: how many of each part are gone, and how many are left. */
     removedFiles: z.array(z.strictObject({ part: dataPart, count: id, left: id })).exactOptional(),
+    /** For `data`: set if its database file was written, and its log was not. */
+    isOnlyDatabase: z.literal(true).exactOptional(),
     /** The first few files that had the new contents already, the oldest first. */
     sameAs: z.array(z.strictObject({ node: safe, path: setting })).exactOptional(),
     /** For a large folder: how many paths in it changed in the same way, and have no entry. */

@@ -49,7 +49,7 @@ export function adviceOf({ causes = [], troubles = [] }: DrillResult): readonly 
   ];
 }
 
-export function describeCause({ action, places }: Cause): string {
+export function describeCause({ action, places }: Pick<Cause, "action" | "places">): string {
   return `${describePlaces(places)} ${action}`;
 }
 

@@ -3,7 +3,7 @@ import { healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { fileChange, fileState } from "../../fixtures/ledgers/file-entries.ts";
 import { judge, parseResult, serializeResult } from "../judge/index.ts";
 import { entriesOf, type LedgerEntry } from "../ledger/index.ts";
-import { diffOfSteps, summarizeLastingChanges } from "./changes.ts";
+import { diffOfSteps, lastingChanges } from "./changes.ts";
 import { renderPage } from "./html/page.ts";
 import { runReport } from "./run-report.ts";
 import { renderSummary } from "./summary.ts";
@@ -40,7 +40,7 @@ test("shows a step's changes as a diff, with one line for all machines and for a
 test("lists what a pass leaves different in every format, but nothing in /tmp", () => {
   const { ledger, report, result } = judgeWith(created, { ...created, path: "/tmp/a" });
 
-  expect(summarizeLastingChanges(result)).toBe("/opt/<new>");
+  expect(lastingChanges(result)).toBe("/opt/<new>");
   expect(renderVerdict(report, { color: false, reportFile: null })).toMatch(/Drift +1 path changed/);
   expect(renderSummary(report)).toContain("Drift</summary>\n\n    + n1: /opt/<new>");
   expect(renderPage(ledger, result).match(/\+ n1: \/opt\/&[^;]+;new/g)).toHaveLength(2);
@@ -54,7 +54,7 @@ test("does not list a static pod that a step has stopped and started again", () 
     { ...pod, event: "started" },
   );
 
-  expect(summarizeLastingChanges(result)).toBe("");
+  expect(lastingChanges(result)).toEqual([]);
 });
 
 test("does not list an enabled unit that a step starts after a power cut", () => {
@@ -74,13 +74,13 @@ test("does not list an enabled unit that a step starts after a power cut", () =>
     { ...start, unit: "new.service" },
   );
 
-  expect(summarizeLastingChanges(result)).toBe("new.service");
+  expect(lastingChanges(result)).toMatchObject([{ name: "new.service" }]);
 });
 
 test("names a gap, and gives no step the changes in it", () => {
   const gap = { kind: "change-gap", sinceMs: 0, atMs: inStepMs, node: "n1", reason: "overflow", detail: "" } as const;
   const { report, result } = judgeWith(created, gap);
 
-  expect(report.remarks.join()).toContain("files of n1 (too many changes)");
+  expect(JSON.stringify(report.caveats)).toContain("files of n1 (too many changes)");
   expect(diffOfSteps(result).join()).not.toContain("/opt");
 });

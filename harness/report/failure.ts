@@ -10,7 +10,7 @@ import {
   type Finding,
 } from "../judge/index.ts";
 import type { CheckId, Ledger } from "../ledger/index.ts";
-import { conditionOf, describeQuote, stateBehindStop } from "./causes.ts";
+import { conditionOf, describeCause, describeQuote, stateBehindStop } from "./causes.ts";
 import { count, OUTCOME_MEANING, toClause, toSentence, toStore } from "./format.ts";
 import { plainText, sentencesOf } from "./plain-text.ts";
 import { countCommands, describeLine, type FailedStep } from "./steps.ts";
@@ -104,8 +104,17 @@ export function explainFailure(result: DrillResult, problems: readonly Finding[]
 
   const unexplained = problems.filter(({ checkId }) => causes.length === 0 || OWN_CHECKS.has(checkId));
   const findings = describeFindings(result, unexplained);
-  const background = causes[0]?.background ?? [];
+  const background = causes.length === 0 ? describeLastChange(result) : (causes[0]?.background ?? []);
   return unique([states, effects, findings, background].flat()).filter(isNew);
+}
+
+/** Gives the reader a place to start. A member that was only left down needs none. */
+function describeLastChange({ troubles = [] }: DrillResult): readonly string[] {
+  const state = troubles.find((trouble) => trouble.state !== "member-down");
+  const change = state?.differences[0];
+  if (change === undefined) return [];
+
+  return [`The cause is not known. Most recently, ${describeCause(change)}.`];
 }
 
 function describeFindings({ troubles }: DrillResult, problems: readonly Finding[]): readonly string[] {

@@ -22,11 +22,42 @@ async function recordedVerdict(name: string): Promise<string> {
 }
 
 test("shows the result of a pass, and its limits in labelled rows", async () => {
-  expect(await recordedVerdict("undo-deletion")).toMatchInlineSnapshot();
+  expect(await recordedVerdict("undo-deletion")).toMatchInlineSnapshot(`
+    "PASSED  restore: recovered in 9.2 s, and lost 136 writes made after the backup
+
+      Scenario       undo-deletion (seed 2603328814)
+      Recovery time  9.2 s (RTO 5m)
+      Data loss      136 of 440 writes (8.1 s of data; RPO 1h)
+      Commands       6 of 7 commands ran as written (1 from the plan).
+      Allowed        The restore also discarded 21 writes made after the fault.
+      Environment    single host
+
+      Report  reports/run/report.html
+    "
+  `);
 });
 
 test("shows the cause and the stop in one code frame, with one help and the command to debug", async () => {
-  expect(await recordedVerdict("drop-in-not-loaded")).toMatchInlineSnapshot();
+  expect(await recordedVerdict("drop-in-not-loaded")).toMatchInlineSnapshot(`
+    "FAILED  restore: stopped at line 11, because etcd has no quorum: it lists 3 voters (n1, n2 and n3), and only n2 runs
+
+      restore.md
+      10 | printf '[Service]\\nEnvironment=ETCD_FORCE_NEW_CLUSTER=true\\n' >/run/systemd/system/etcd.service.d/force.conf
+         | ^ wrote /run/systemd/system/etcd.service.d/force.conf, which had no effect. systemd reads it only at a reload
+      11 | timeout 6 systemctl restart etcd
+         | ^ exit 124 on n2
+
+      systemd started etcd on n2 with its old settings.
+
+      help: After line 10, run systemctl daemon-reload.
+
+      Recovery time  not recovered after 15.4 s (RTO 5m)
+      Data loss      could not be measured (RPO 0s)
+
+      Debug   drillbook run restore --seed 1 --debug
+      Report  reports/run/report.html
+    "
+  `);
 });
 
 test("says how old the backup was if the revision was not bumped", async () => {

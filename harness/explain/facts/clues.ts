@@ -225,18 +225,21 @@ function* dataClues(run: FailedRun, member: Member): Iterable<Clue> {
   const change = restore ?? dataWrite ?? changes.at(-1);
   if (change === undefined) return;
 
-  const { steps } = change;
+  const action = describeDataChange(run, member, change, path);
+  yield { steps: change.steps, action, terms, isUsual: !keepsPartOfOldData(run, member) };
+}
+
+function describeDataChange(run: FailedRun, member: Member, change: FileChange, path: string): string {
+  if (change.isOnlyDatabase) return "overwrote the database file, but kept the old write-ahead log";
   if (keepsPartOfOldData(run, member)) {
-    const action = `changed only a part of ${change.path}, and left the rest of the old data`;
-    yield { steps, action, terms, isUsual: false };
-    return;
+    return `changed only a part of ${change.path}, and left the rest of the old data`;
   }
 
   // A folder that has only become smaller may have lost files.
   const hasShrunk = (change.after?.sizeBytes ?? 0) < (change.before?.sizeBytes ?? 0) && change.sameAs === undefined;
-  const action =
-    dataWrite && !hasShrunk ? `wrote the data that ${run.program} found in ${path}` : describeChange(change);
-  yield { steps, action, terms, isUsual: true };
+  return member.dataWrite && !hasShrunk
+    ? `wrote the data that ${run.program} found in ${path}`
+    : describeChange(change);
 }
 
 /** Whether a step has changed the data in place, and what is left has no log, or still has the fault's damage. */

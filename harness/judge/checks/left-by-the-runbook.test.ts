@@ -617,7 +617,13 @@ const cases: readonly PlantedBugCase[] = [
     "inconclusive",
     /scan for processes/,
   ],
-  ["configuration-kept", "no member was restarted", without(healthy, "restart"), "inconclusive", /did not restart/],
+  [
+    "configuration-kept",
+    "no member was restarted",
+    without(healthy, "restart"),
+    "inconclusive",
+    /not confirm a restart/,
+  ],
   [
     "configuration-kept",
     "a node's start is not recorded",

@@ -49,7 +49,7 @@ test("lets the same request through with allowOutside, and says so in the verdic
 
   const verdict = await verdictOf(context, drill, { "restore.sh": script });
 
-  const lineBelowHeadline = /^FAILED .*\n.*\n(.*)/m.exec(verdict)?.[1];
-  expect(lineBelowHeadline).toContain("The machines were allowed to reach the outside (allowOutside)");
+  expect(verdict).toMatch(/^FAILED /m);
+  expect(verdict).toContain("The machines were allowed to reach the outside (allowOutside)");
   expect(outside.requests).toEqual(["/hook"]);
 });

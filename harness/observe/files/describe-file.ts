@@ -15,6 +15,8 @@ export interface SeenFile {
   readonly version: string;
   /** For `data`: what each of the store's files holds, by the file's identity. */
   readonly dataParts?: ReadonlyMap<string, DataPart>;
+  /** For `data`: like `version`, for each part that the folder has. */
+  readonly partVersions?: ReadonlyMap<DataPart | undefined, string>;
   readonly changedAtUnixMs: number;
   readonly seenAtUnixMs: number;
 }
@@ -71,7 +73,6 @@ export class FileDescriber {
 
     const files = storeFiles.filter(({ isFile }) => isFile);
     const sizeBytes = files.reduce((sum, file) => sum + file.sizeBytes, 0);
-    const versions = files.map((file) => `${file.modifiedAtUnixNs} ${file.sizeBytes}`);
 
     const owners = unique(storeFiles.map((file) => this.#accessOf(file).owner));
     const otherOwners = owners.filter((owner) => owner !== access.owner).toSorted();
@@ -84,8 +85,10 @@ export class FileDescriber {
       ...(otherOwners.length > 0 && { otherOwners }),
       ...(storeFiles.some(locksOwnerOut) && { hasLockedFiles: true }),
     };
-    const seen = seenNow({ state, stats, version: versions.toSorted().join() }, storeFiles);
-    return { ...seen, dataParts: this.#partsOf(files) };
+    const seen = seenNow({ state, stats, version: versionOf(files) }, storeFiles);
+    const filesByPart = Map.groupBy(files, ({ path }) => this.#dataPartOf(path));
+    const partVersions = new Map([...filesByPart].map(([part, partFiles]) => [part, versionOf(partFiles)]));
+    return { ...seen, dataParts: this.#partsOf(files), partVersions };
   }
 
   #partsOf(files: readonly StoreFile[]): ReadonlyMap<string, DataPart> {
@@ -145,6 +148,11 @@ export class FileDescriber {
     const buffer = Buffer.allocUnsafe(length);
     return buffer.subarray(0, readSync(file.descriptor, buffer, { position }));
   }
+}
+
+function versionOf(files: readonly StoreFile[]): string {
+  const versions = files.map((file) => `${file.modifiedAtUnixNs} ${file.sizeBytes}`);
+  return versions.toSorted().join();
 }
 
 function locksOwnerOut({ isFolder, mode }: FileStats): boolean {

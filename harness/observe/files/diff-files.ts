@@ -87,7 +87,14 @@ function diffPath(path: string, before: SeenFile | undefined, files: Files): Dif
 
   const difference = { path, change, before: before.state, after: after.state, atUnixMs };
   const removedFiles = removedFilesOf(before, after);
-  return removedFiles.length === 0 ? difference : { ...difference, removedFiles };
+  if (removedFiles.length > 0) return { ...difference, removedFiles };
+
+  return isOnlyDatabaseWritten(before, after) ? { ...difference, isOnlyDatabase: true } : difference;
+}
+
+function isOnlyDatabaseWritten({ partVersions: before }: SeenFile, { partVersions: after }: SeenFile): boolean {
+  if (!before?.has("log") || !after?.has("database")) return false;
+  return before.get("log") === after.get("log") && before.get("database") !== after.get("database");
 }
 
 /** The store's files that a data folder has lost. Empty if it has gained any, since its data was then replaced. */

@@ -107,6 +107,18 @@ test.for([
   expect(observed.log.changes.map((change) => change.removedFiles)).toEqual([removedFiles]);
 });
 
+test.for([
+  ["echo new >member/snap/db", true],
+  ["echo new | tee member/wal/1.wal >member/snap/db", undefined],
+] as const)("records whether %s writes only the database", async ([command, isOnlyDatabase]) => {
+  using observed = await observe(ETCD_DATA);
+  observed.machine.isMemberRunning = () => false;
+  await observed.step(":");
+  await observed.step(command);
+
+  expect(observed.log.changes.map((change) => change.isOnlyDatabase)).toEqual([isOnlyDatabase]);
+});
+
 test("goes on watching a folder after it has moved", async () => {
   using observed = await observe("mkdir -p a/b");
   await observed.step("mv a c");

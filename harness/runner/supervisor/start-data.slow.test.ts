@@ -71,14 +71,14 @@ test.for([
 });
 
 test.for([
-  ["hides the backup's keys and values", "", /1 key gone\./],
+  ["hides the backup's keys and values", "", /1 key gone$/m],
   ["shows them with --show-data", " --show-data", /1 key gone \(.*hidden-name-1/],
 ] as const)("fails a drill that loses a key of the backup, and %s", async ([, flag, verdict], context) => {
   await using run = await start(context, `run own/drill.ts --rate 20 --data night.db.gz${flag}`);
   await run.ended;
   const output = run.out() + run.err();
   expect(output).toMatch(verdict);
-  const [, source] = /^FAILED [^]*data +[\d.]+ kB from (.*)/m.exec(output) ?? [];
+  const [, source] = /^FAILED [^]*Data +[\d.]+ kB from (.*)/m.exec(output) ?? [];
   expect(source).toMatch(/^night\.db\.gz \(.* old, by the file's/);
   expect([output.includes("hidden-"), filesWithData().length > 0]).toEqual([flag !== "", flag !== ""]);
 });
