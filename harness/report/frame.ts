@@ -16,6 +16,9 @@ interface Annotation extends Place {
 const MAX_SOURCE_LINES = 5;
 const MAX_OUTPUT_LINES = 3;
 
+/** In older ledgers, a step's line is the fence that opens its block. */
+const CONTINUED_LINE = /(?:\\|\||&&)$|^\s*```\w/;
+
 /** Returns the frame's lines, file by file. Empty if the failure has no line. */
 export function frameOf(ledger: Ledger, result: DrillResult, failedStep: FailedStep | null): readonly string[] {
   const annotations = (result.causes ?? []).flatMap(annotateCause);
@@ -75,7 +78,7 @@ function renderFile(ledger: Ledger, file: string, annotations: readonly Annotati
 /** The command that begins at this line, with its continuation lines, and without its indentation. */
 function sourceAt(ledger: Ledger, place: Place): readonly string[] {
   const lines = textFrom(ledger, place).slice(0, MAX_SOURCE_LINES);
-  const lastIndex = lines.findIndex((line) => !/(?:\\|\||&&)$/.test(line));
+  const lastIndex = lines.findIndex((line) => !CONTINUED_LINE.test(line));
   const command = lastIndex < 0 ? lines : lines.slice(0, lastIndex + 1);
 
   const indentation = /^\s*/.exec(command[0] ?? "")?.[0] ?? "";

@@ -89,6 +89,7 @@ test("orders the sections and collapses those that passed", () => {
   const sections = all.filter(({ tagName }) => tagName === "section" || tagName === "header");
   expect(sections.map((element) => element.properties["id"])).toEqual([
     undefined,
+    "scope",
     "timeline",
     "measurements",
     "findings",
