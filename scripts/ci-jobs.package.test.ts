@@ -69,14 +69,18 @@ test("fails a GitHub pull request that breaks a runbook, and names the line", as
     `git clone -q file://${project} .`,
     change,
     restoreCache("$XDG_CACHE_HOME/drillbook"),
-    "trap 'cat comment.md' EXIT",
+    // The step prints the comment, too. Check the file that the next job posts.
+    "trap 'sed s/^/comment:/ comment.md' EXIT",
   ];
 
   const { all, exitCode } = await job([...prepare, ...steps], {});
   if (isUndecided(all)) context.skip(all.slice(-1000));
   expect(exitCode, all).toBe(1);
-  expect(all.match(/^### .*/gm)).toEqual(["### drills/second/runbook.md: no longer works"]);
-  expect(all).toMatch(/^Head: .*drills\/second\/runbook\.md:3/m);
+
+  const comment = all.match(/(?<=^comment:).*/gm)?.join("\n") ?? "";
+  expect(comment.match(/^### .*/gm)).toEqual(["### drills/second/runbook.md: no longer works"]);
+  expect(comment).toMatch(/^\+false$[^]*^\| first \| not run \|/m);
+  expect(comment).toMatch(/^Head: [^]*drills\/second\/runbook\.md:3/m);
 });
 
 test("adds a failed GitLab run to the history branch", async (context) => {

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
 import { test } from "vitest";
+import { commitChange, createRepository, PROJECT_WITH_SITE, UNIT_FILE } from "../../fixtures/git-project.ts";
 import { startDrillbook } from "../../fixtures/live/drillbook-process.ts";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
 
@@ -65,7 +66,8 @@ test.concurrent.for(Object.entries(FORMS))(
     context.expect((await run.ended).exitCode, run.err()).toBe(1);
 
     const paragraphs = run.out().split("\n\n");
-    const [heading, headline] = paragraphs;
+    const [heading] = paragraphs;
+    const headline = paragraphs.find((paragraph) => paragraph.startsWith("Head: "));
     const tableIndex = paragraphs.findIndex((paragraph) => paragraph.startsWith("|"));
     const failedStep = paragraphs[tableIndex - 1];
     context.expect(heading).toMatch(/^### stopped\/.*: no longer works$/);
@@ -73,3 +75,19 @@ test.concurrent.for(Object.entries(FORMS))(
     context.expect(failedStep).toContain(`failed on n1: exit 1 \\(stopped/${place}\\)`);
   },
 );
+
+test.for([
+  ["no longer works", "a typo in a helper", "sed -i 's/systemctl start/systemctl strat/' lib/start.sh", 1],
+  ["no longer works", "another data directory in the site", `sed -i s,/var/lib/etcd,/srv/etcd, ${UNIT_FILE}`, 1],
+  ["still works", "a comment in the runbook", "echo '# A comment' >>runbooks/restart.sh", 0],
+] as const)("answers %s for a pull request with %s", async ([answer, , change, exitCode], context) => {
+  await programsOrSkip(context, "etcd");
+  const cwd = createRepository(PROJECT_WITH_SITE);
+  commitChange(cwd, change);
+
+  const args = ["compare", "--base=HEAD~", "--rate=20", "--fail-on=worse"];
+  await using run = startDrillbook(args, { cwd, stateDir: join(cwd, "state") });
+
+  context.expect((await run.ended).exitCode, run.err()).toBe(exitCode);
+  context.expect(run.out(), run.err()).toContain(`### runbooks/restart.sh: ${answer}`);
+});

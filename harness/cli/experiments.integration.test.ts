@@ -26,7 +26,7 @@ test("compare finds the runbook's drill, and runs each seed with both versions",
       .err()
       .matchAll(/^Pair .*: (\w+)\n.*seed (\d+)/gm),
   ].map(([, side, seed]) => `${side} ${seed}`);
-  expect([runs.length, ...runs.slice(0, 4)]).toEqual([12, "head 1", "base 1", "base 2", "head 2"]);
+  expect([runs.length, ...runs.slice(0, 4)]).toEqual([12, "base 1", "head 1", "head 2", "base 2"]);
   expect(await drillbook("history")).toBe(2);
 });
 
@@ -37,7 +37,7 @@ test("compare runs one pair of the drill's own runbook by default", async () => 
     terminal()
       .err()
       .match(/^Pair .*/gm),
-  ).toEqual(["Pair 1 of 1: head", "Pair 1 of 1: base"]);
+  ).toEqual(["Pair 1 of 1: base", "Pair 1 of 1: head"]);
 });
 
 test("rto stops when the objective is refuted, and writes the statement", async () => {
@@ -51,6 +51,7 @@ test.for([
   [`compare --base=nowhere --runbook=${RUNBOOK}`, "git cannot read nowhere"],
   ["compare passes --base=HEAD --runbook=new.md", "There is no new.md in HEAD"],
   ["compare --base=HEAD", "Name a drill"],
+  ["compare --base=HEAD~ --head=HEAD", "omit --head"],
   ["rto passes --objective=5m --runs=58", "It takes 59"],
   ["rto * --objective=5m", "Name one of these drills: fails, passes"],
 ] as const)("rejects %s", async ([command, message]) => {

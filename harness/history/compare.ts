@@ -1,6 +1,7 @@
 /** Compares two versions of a runbook from pairs of runs with the same seed. */
 import { lostWritesOf, recoveryMsOf, runRecord, type DrillResult } from "../judge/index.ts";
-import { count, formatRecoveryTime, mdEscape, markdownTable, seconds } from "../report/index.ts";
+import { count, formatRecoveryTime, seconds } from "../report/index.ts";
+import { describeDiscardedPairs, qualifyAnswer } from "./discarded-pairs.ts";
 import { hasVerdict } from "./history.ts";
 import { ALPHA, binomialCdf, medianWithCi, type MedianWithCi } from "./statistics.ts";
 import { bothHaveVerdict, type ComparedRun, type RunPair } from "./run-pair.ts";
@@ -16,6 +17,8 @@ const MIN_RELATIVE_DIFFERENCE = 0.05;
 /** A median difference above this fraction of the old runbook's median is never reported as "no difference". */
 const MAX_NO_DIFFERENCE_SHARE = 0.25;
 
+const DIFFERENT_OBJECTIVES = "The versions promise different objectives.";
+
 interface MetricChange {
   readonly base: number;
   readonly head: number;
@@ -23,7 +26,7 @@ interface MetricChange {
   readonly verdict: Verdict;
 }
 
-interface Comparison {
+export interface Comparison {
   readonly verdict: Verdict;
   /** The verdict in the comment's heading. */
   readonly answer: string;
@@ -90,8 +93,8 @@ export function compareRuns(allPairs: readonly RunPair[]): Comparison {
   const { drillId, seed } = allPairs[0]?.head.result ?? {};
   return {
     verdict,
-    answer: verdict,
-    reasons,
+    answer: qualifyAnswer(verdict, allPairs, pairs),
+    reasons: [...describeDiscardedPairs(allPairs, pairs), ...reasons],
     rows: [
       ["runs passed", passes("base"), passes("head"), "", ""],
       ["recovery time", ...differenceCells(time, seconds)],
@@ -125,6 +128,8 @@ const ANSWER_BY_OUTCOMES: Readonly<Record<string, Pick<Comparison, "verdict" | "
   "passed failed": { verdict: "worse", answer: "no longer works" },
   "failed passed": { verdict: "better", answer: "works again" },
   "failed failed": { verdict: "inconclusive", answer: "still fails" },
+  // The change may repair what breaks the base, such as its site's setup.
+  "broken passed": { verdict: "no difference", answer: "works, but the base could not be drilled" },
 };
 
 /** Answers "does it still work?" from one pair: the last, unless the head has failed before. Judges no time. */
@@ -133,7 +138,7 @@ export function compareOutcomes(pairs: readonly RunPair[]): Comparison {
     chosen.head.result.outcome === "failed" && next.head.result.outcome !== "failed" ? chosen : next,
   );
   const { base, head } = pair;
-  const caveats = head.result.outcome === "passed" ? findCaveats([pair]) : [];
+  const caveats = head.result.outcome === "passed" && relaxesObjective(pair) ? [DIFFERENT_OBJECTIVES] : [];
   const known = caveats.length === 0 ? ANSWER_BY_OUTCOMES[`${base.result.outcome} ${head.result.outcome}`] : undefined;
   const { verdict = "inconclusive", answer = "inconclusive" } = known ?? {};
 
@@ -148,8 +153,8 @@ export function compareOutcomes(pairs: readonly RunPair[]): Comparison {
   ];
   return {
     verdict,
-    answer,
-    reasons,
+    answer: qualifyAnswer(answer, pairs, [pair]),
+    reasons: [...describeDiscardedPairs(pairs, [pair]), ...reasons],
     rows: [
       row("outcome", ({ outcome }) => outcome),
       row("recovery time", (result) =>
@@ -159,6 +164,14 @@ export function compareOutcomes(pairs: readonly RunPair[]): Comparison {
     ],
     methodNote: `${head.result.drillId}, seed ${head.result.seed}. One run of each version cannot show a difference in time or loss; --pairs 6 can.`,
   };
+}
+
+/** A head that passes by stricter objectives would also pass by those of the base. */
+function relaxesObjective({ base, head }: RunPair): boolean {
+  return base.result.objectives.some(({ id, limit }) => {
+    const headLimit = head.result.objectives.find((objective) => objective.id === id)?.limit;
+    return (headLimit ?? Infinity) > (limit ?? Infinity);
+  });
 }
 
 /** Lists the reasons why these runs could hide a regression in the new runbook. */
@@ -172,7 +185,7 @@ function findCaveats(pairs: readonly RunPair[]): readonly string[] {
 
   const limitsOf = (side: keyof RunPair): string =>
     String(pairs[0]?.[side].result.objectives.map(({ limit }) => limit));
-  if (limitsOf("base") !== limitsOf("head")) caveats.push("The versions promise different objectives.");
+  if (limitsOf("base") !== limitsOf("head")) caveats.push(DIFFERENT_OBJECTIVES);
 
   return caveats;
 }
@@ -189,16 +202,4 @@ function differenceCells(
     formatSigned(median),
     high === Infinity ? "not known" : `${formatSigned(low)} to ${formatSigned(high)}`,
   ];
-}
-
-/** Renders the comparison as a Markdown comment for a pull request. */
-export function renderComparison(
-  { answer, methodNote, reasons, rows }: Comparison,
-  names: Record<"runbook" | keyof RunPair, string>,
-): string {
-  const columns = ["", `base: ${names.base}`, `head: ${names.head}`, "difference", "95 % interval"];
-  const table = markdownTable(columns.slice(0, rows[0]?.length), rows);
-  const heading = `### ${mdEscape(names.runbook)}: ${answer}`;
-  const blocks = [heading, ...reasons.map(mdEscape), table.join("\n"), mdEscape(methodNote)];
-  return `${blocks.join("\n\n")}\n`;
 }

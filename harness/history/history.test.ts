@@ -182,6 +182,7 @@ describe("compare", () => {
     ["failed failed", "inconclusive", "still fails"],
     ["passed broken, passed inconclusive", "inconclusive", "inconclusive"],
     ["passed broken, passed passed", "no difference", "still works"],
+    ["broken passed, broken passed", "no difference", "works, but the base could not be drilled"],
     ["broken failed, passed failed", "worse", "no longer works"],
     ["broken failed, passed passed", "inconclusive", "inconclusive"],
   ] as const)("judges the outcomes %s as %s without --pairs", ([outcomes, verdict, answer]) => {

@@ -1,5 +1,14 @@
 /** Statistics over many runs: trends, runbook comparisons and RTO tests. Does no I/O. */
-export { compareOutcomes, compareRuns, renderComparison } from "./compare.ts";
+export {
+  renderComment,
+  renderProjectComment,
+  sectionOfComparison,
+  type ChangedLines,
+  type DrillAccount,
+  type ReportLink,
+  type Section,
+} from "./comment.ts";
+export { compareOutcomes, compareRuns, type Comparison } from "./compare.ts";
 export { trendsOf } from "./history.ts";
 export { renderHistoryPage } from "./page.ts";
 export { renderMetrics } from "./metrics.ts";

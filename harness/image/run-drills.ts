@@ -27,8 +27,13 @@ export async function runDrills(
   return { ...suiteRun, reporterErrors: [...suiteRun.reporterErrors, ...events.reporterErrors] };
 }
 
+export async function runComparison(request: RequestOf<"compare">, caller: TaskCaller): Promise<ResultOf<"compare">> {
+  const inputs = await inputsOf(async () => [request.drill], request.options, caller.cwd);
+  return runTask({ task: "compare", request, ...inputs }, caller);
+}
+
 /** For the tasks that repeat one drill. */
-export async function runSeries<Name extends "compare" | "rto" | "sizes">(
+export async function runSeries<Name extends "rto" | "sizes">(
   task: Name,
   request: RequestOf<Name>,
   caller: TaskCaller,

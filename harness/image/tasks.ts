@@ -4,7 +4,7 @@ import type { BackupFinding } from "../backup/findings.ts";
 import type { TrialOptions } from "../backup/trial-restore.ts";
 import type { CatalogueEntry } from "../runner/load/catalogue.ts";
 import type { Cleanup } from "../runner/clean.ts";
-import type { CompareOptions, RunbookComparison } from "../runner/series/compare.ts";
+import type { CompareRequest, RunbookComparison } from "../runner/series/compare.ts";
 import { Events } from "../runner/events.ts";
 import { rejectOnAbort } from "../runner/interrupts.ts";
 import type { RunOptions } from "../runner/request.ts";
@@ -14,7 +14,7 @@ import type { Caller } from "../runner/session.ts";
 
 interface Signatures {
   run(request: { drills: readonly CatalogueEntry[]; options: RunOptions }): SuiteRun;
-  compare(request: { drill: string | undefined; options: CompareOptions }): RunbookComparison;
+  compare(request: CompareRequest): RunbookComparison;
   rto(request: { drill: string; options: RtoOptions }): RtoResult;
   sizes(request: { drill: string; options: RtoOptions }): SizesResult;
   restore(request: {
@@ -39,9 +39,9 @@ export const TASKS: Tasks = {
     return runSuite(drills, options, caller);
   },
 
-  async compare({ drill, options }, caller) {
+  async compare(request, caller) {
     const { compareRunbooks } = await import("../runner/series/compare.ts");
-    return compareRunbooks(drill, options, caller);
+    return compareRunbooks(request, caller);
   },
 
   async rto({ drill, options }, caller) {

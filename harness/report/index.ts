@@ -1,11 +1,11 @@
 /** Renders and writes reports. */
 export { briefOf, runReport } from "./run-report.ts";
 export { stepDurationMs } from "./steps.ts";
-export { outcomeReasons } from "./suite/describe.ts";
+export { outcomeReasons, suiteWarnings } from "./suite/describe.ts";
 export { renderSuiteVerdict, writeSuiteReports } from "./suite/suite.ts";
 export { renderCause, renderVerdict, type RenderVerdictOptions } from "./verdict.ts";
 export { writeReports, writeSkippedReports, type WriteReportsOptions } from "./write.ts";
 export { renderDocument } from "./html/document.ts";
 export * as html from "./html/parts.ts";
-export { mdEscape, table as markdownTable } from "./markdown.ts";
+export { joinMarkdownBlocks, mdEscape, table as markdownTable } from "./markdown.ts";
 export { count, describeData, formatRecoveryTime, RECOVERY_TIME_CAVEAT, seconds, textTable } from "./format.ts";

@@ -20,7 +20,7 @@ export { expandMachineNames, type RunEnv } from "./plan/values.ts";
 export * from "./code/api.ts";
 export { formOf, isRole, loadCode, type Code, type TrackedFiles } from "./code/code.ts";
 export { inventoryFileOf } from "./code/inventory.ts";
-export { digestOf, partsOf } from "./code/folder.ts";
+export { digestOf, isLeftOut, partsOf } from "./code/folder.ts";
 export { passageOf } from "./code/outline.ts";
 export type { FromFunction, MachineFacts, ToFunction } from "./code/function-messages.ts";
 export type { StepStart } from "./code/step-log.ts";

@@ -63,6 +63,8 @@ export interface RunOptions {
 export interface RunRequest extends RunOptions {
   readonly runId: string;
   readonly drill: CatalogueEntry;
+  /** The worker's working directory, if the drill is in a checkout of another version. Default: that of this process. */
+  readonly cwd?: string;
   readonly seed: number;
   readonly substrate: SubstrateKind;
   /** Which control experiment to run (e.g. `no-fault`: the drill without its fault), or `none` for a normal run. */

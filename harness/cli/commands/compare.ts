@@ -1,4 +1,5 @@
 import { Option, type Command } from "commander";
+import { exitCodeOf, worstOutcome } from "../../core/index.ts";
 import type { CompareOptions } from "../../runner/series/compare.ts";
 import { TerminalReporter } from "../../terminal/index.ts";
 import type { CommandContext } from "../command.ts";
@@ -10,15 +11,16 @@ interface CompareFlags extends CompareOptions {
   readonly failOn?: "worse";
 }
 
-const EXIT_CODE_BY_VERDICT = { worse: 1, inconclusive: 4, better: 0, "no difference": 0 } as const;
-
 export function addCompareCommand(program: Command, { exitWith, overrides, terminal }: CommandContext): void {
   addRunOptions(program.command("compare"))
-    .summary("compare two versions of a runbook")
+    .summary("check whether a change breaks a recovery")
     .description(
-      "Runs both versions once with the same fault and seed, to see whether the runbook still works. Prints a Markdown comment for the pull request to stdout.",
+      "Runs a drill with the old and the new version of your repository, with the same seed, to see whether the runbook still works. Prints a Markdown comment for the pull request to stdout.",
     )
-    .argument("[drill]", "the drill to run (default: the one that uses the runbook)")
+    .argument(
+      "[drill]",
+      "the drill to run (default: the one that uses --runbook, or else all that the change may affect)",
+    )
     .option("--runbook <file>", "the runbook in any form, or its NAME.plan.yaml (default: the drill's)")
     .requiredOption("--base <ref>", "git ref of the old version")
     .option("--head <ref>", "git ref of the new version (default: the working tree)")
@@ -34,13 +36,19 @@ export function addCompareCommand(program: Command, { exitWith, overrides, termi
       ).choices(["worse"]),
     )
     .action(async (drill: string | undefined, { failOn, ...flags }: CompareFlags) => {
-      const { runSeries } = await import("../../image/run-drills.ts");
+      const { compareAffectedDrills, compareOneDrill } = await import("../compare.ts");
       using interrupts = watchInterrupts();
       const reporters = [new TerminalReporter(terminal, { output: terminal.stderr })];
       const caller = { cwd: terminal.cwd, reporters, interrupts, confirm: confirmAt(terminal) };
 
-      const { comment, verdict } = await runSeries("compare", { drill, options: { ...flags, ...overrides } }, caller);
+      const options = { ...flags, ...overrides };
+      const { comment, outcomes } =
+        drill === undefined && options.runbook === undefined
+          ? await compareAffectedDrills(options, { caller, terminal })
+          : await compareOneDrill(drill, options, { caller, terminal });
+
       terminal.stdout.write(comment);
-      if (failOn !== undefined) exitWith(EXIT_CODE_BY_VERDICT[verdict]);
+      // A change that affects no drill passes.
+      if (failOn !== undefined) exitWith(exitCodeOf(worstOutcome(["passed", ...outcomes])));
     });
 }

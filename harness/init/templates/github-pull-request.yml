@@ -1,4 +1,4 @@
-# Checks each runbook that a pull request changes: `read` annotates its lines, and `compare` runs both versions.
+# Runs each drill that a pull request may affect, with and without the change, and comments with the results.
 name: Runbooks
 on: pull_request
 concurrency: { group: "runbooks-${{ github.ref }}", cancel-in-progress: true }

@@ -51,6 +51,12 @@ export function readProjectConfig(cwd: string): z.infer<typeof CONFIG_SCHEMA> | 
   }
 }
 
+/** Returns the absolute path of the directory for the user's own drills, which need not exist. */
+export function projectDrillsDir(cwd: string): string {
+  const config = readProjectConfig(cwd) ?? CONFIG_SCHEMA.parse({});
+  return resolve(cwd, config.scenarios);
+}
+
 /** Lists the user's own drill folders, then the built-in ones whose names the user has not taken. */
 export function availableDrills(cwd: string, builtInDir?: string): readonly CatalogueEntry[] {
   const config = readProjectConfig(cwd);

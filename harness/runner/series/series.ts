@@ -32,7 +32,7 @@ export async function selectOneDrill(
 
 /** A session whose runs must be comparable. */
 export class Series extends Session {
-  readonly #firstRunbookByPath = new Map<string | undefined, string>();
+  readonly #firstRunbookByPath = new Map<string, string>();
 
   /** @throws DrillError if the run has no result, or its runbook has changed since an earlier run. */
   async run(heading: string, spec: RunSpec): Promise<JudgedRun> {
@@ -45,7 +45,8 @@ export class Series extends Session {
     }
 
     const runbook = JSON.stringify(run.ledger.header.runbook);
-    const firstRunbook = this.#firstRunbookByPath.get(spec.runbook) ?? runbook;
+    const path = spec.runbook ?? spec.drill.file;
+    const firstRunbook = this.#firstRunbookByPath.get(path) ?? runbook;
     if (runbook !== firstRunbook) {
       throw new DrillError(
         "environment",
@@ -54,7 +55,7 @@ export class Series extends Session {
       );
     }
 
-    this.#firstRunbookByPath.set(spec.runbook, runbook);
+    this.#firstRunbookByPath.set(path, runbook);
     return run;
   }
 }

@@ -33,7 +33,12 @@ export class WorkerProcess implements Disposable {
     const [program, ...args] = isolationCommand(isolation, [process.execPath, file, JSON.stringify(request)]);
     // The worker and its programs, such as k6, talk only to the drill's own addresses, which no proxy can reach.
     const env = { ...process.env, NO_PROXY: "*", no_proxy: "*", [RUN_LABEL_VARIABLE]: request.runId };
-    const child = spawn(program, args, { detached: true, stdio: ["ignore", "pipe", "pipe", "ipc"], env });
+    const child = spawn(program, args, {
+      cwd: request.cwd,
+      detached: true,
+      stdio: ["ignore", "pipe", "pipe", "ipc"],
+      env,
+    });
     this.child = child;
     for (const stream of [child.stdout, child.stderr]) stream?.on("data", this.output.write);
 

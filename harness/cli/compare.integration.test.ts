@@ -1,0 +1,81 @@
+/** `compare` without a drill's name. The fake worker takes each run's outcome from the name of its drill. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { beforeEach, expect, test } from "vitest";
+import { commitChange, drillSource } from "../../fixtures/git-project.ts";
+import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
+import { writeFilesIn } from "../../fixtures/sites/write-files.ts";
+import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
+
+const { drillbook, reports, terminal } = setUpCommandLine([]);
+
+beforeEach(skipWithoutMachines);
+
+/** Commits the drills, then the change, and returns the exit code of the job for pull requests. */
+async function checkChange(drillIds: readonly string[], change: string): Promise<number> {
+  const { cwd } = terminal();
+  for (const id of drillIds) {
+    writeFilesIn(cwd, {
+      [`drills/${id}/drill.ts`]: drillSource('runbook: api.script("start.sh", { on: "n1" })'),
+      [`drills/${id}/start.sh`]: "systemctl start etcd\n",
+    });
+  }
+  commitChange(cwd, "echo {} >drillbook.config.json");
+  commitChange(cwd, change);
+
+  return drillbook("compare", "--base=HEAD~", "--fail-on=worse");
+}
+
+test("runs only the affected drill, and accounts for the others", async () => {
+  const change = "echo '# ETCD_PASSWORD=zq8Hk2mVx91LpT4w' >>drills/passes/start.sh; rm -r drills/deleted";
+
+  expect(await checkChange(["passes", "fails", "deleted"], change), terminal().err()).toBe(0);
+
+  const comment = terminal().out();
+  expect(comment).toMatch(/^## 2 drills: .*\n\nChanged: \*\*drills\/passes\/start.sh\*\*\n\n```diff\n[^`]*\+# ETCD_/);
+  expect(comment).not.toContain("zq8Hk2mVx91LpT4w");
+  expect(comment).toContain("| passes | still works | Its files have changed: drills/passes/start.sh. |");
+  expect(comment).toContain("| fails | not run | Nothing that it imports, reads or receives has changed. |");
+  expect(comment).toContain("| drills/deleted/drill.ts | not run | It was deleted or renamed. |");
+
+  const links = [...comment.matchAll(/\]\(<(.+)>\)/g)].map(([, path = ""]) => join(terminal().cwd, path));
+  expect(links.filter(existsSync)).toHaveLength(2);
+});
+
+test("passes without a run if the change affects no drill", async () => {
+  expect(await checkChange(["fails"], "touch README.md")).toBe(0);
+
+  expect(terminal().out()).toContain("| fails | not run |");
+  expect(reports()).toEqual([]);
+});
+
+test("fails for a new drill that fails, and links to the artifact on GitHub", async () => {
+  Object.assign(terminal().environment, {
+    GITHUB_ACTIONS: "true",
+    GITHUB_SERVER_URL: "https://github.example",
+    GITHUB_REPOSITORY: "team/ops",
+    GITHUB_RUN_ID: "7",
+  });
+
+  expect(await checkChange(["passes"], "mv drills/passes drills/fails")).toBe(1);
+
+  expect(terminal().out()).toContain(
+    "### fails: failed\n\nThe head was not compared with the base. There is no drills/fails/",
+  );
+  expect(terminal().out()).toContain("report.html](<https://github.example/team/ops/actions/runs/7#artifacts>)");
+});
+
+test("fails if drills cannot run, and gives the reason for each", async () => {
+  const change = "rm drills/a/start.sh; echo 'throw new Error(\"typo\")' >drills/b/drill.ts";
+
+  expect(await checkChange(["a", "b"], change)).toBe(1);
+
+  expect(terminal().out()).toContain("### a: could not run\n\nThere is no runbook drills/a/start.sh.");
+  expect(terminal().out()).toMatch(/### b: could not run\n\n.*typo/);
+});
+
+test("does not pass if the host skips an affected drill", async () => {
+  expect(await checkChange(["is-skipped"], "touch package-lock.json")).toBe(4);
+
+  expect(terminal().out()).toContain("### is-skipped: could not run\n\nmissing prerequisites");
+});

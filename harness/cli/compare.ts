@@ -1,0 +1,199 @@
+/** `compare`: checks one drill, or all drills that a change may affect, and builds the comment. */
+import { join, relative, resolve } from "node:path";
+import { badInput, DrillError, PROGRAM, redact, type Outcome } from "../core/index.ts";
+import {
+  renderComment,
+  renderProjectComment,
+  sectionOfComparison,
+  type DrillAccount,
+  type ReportLink,
+  type Section,
+} from "../history/index.ts";
+import { runComparison, runDrills } from "../image/run-drills.ts";
+import type { TaskCaller } from "../image/run-task.ts";
+import { read } from "../read/read.ts";
+import { outcomeReasons, suiteWarnings } from "../report/index.ts";
+import { findCauses } from "../runner/affected/causes.ts";
+import { changedLinesOf } from "../runner/affected/changed-lines.ts";
+import { findInputs } from "../runner/affected/inputs.ts";
+import { selectAffectedDrills } from "../runner/affected/select.ts";
+import { changedFiles } from "../runner/git/changes.ts";
+import { repositoryRootOf } from "../runner/git/repository.ts";
+import type { DrillSummary } from "../runner/load/read-scenarios.ts";
+import type { RunError } from "../runner/reporter.ts";
+import { makeRunFolder, newRunId } from "../runner/results/run-folder.ts";
+import type { CompareOptions, CompareRequest } from "../runner/series/compare.ts";
+import { selectOneDrill } from "../runner/series/series.ts";
+import type { Terminal } from "../terminal/index.ts";
+
+interface Context {
+  readonly caller: TaskCaller;
+  readonly terminal: Terminal;
+}
+
+interface CompareResult {
+  readonly comment: string;
+  /** What each drill that was checked counts as. */
+  readonly outcomes: readonly Outcome[];
+}
+
+interface CheckedDrill {
+  readonly outcome: Outcome;
+  readonly section: Section;
+}
+
+const OUTCOME_BY_VERDICT = {
+  worse: "failed",
+  inconclusive: "inconclusive",
+  better: "passed",
+  "no difference": "passed",
+} as const;
+
+const OUTCOME_BY_ERROR_CODE = {
+  usage: "failed",
+  skipped: "inconclusive",
+  environment: "broken",
+  harness: "broken",
+} as const;
+
+/** Compares the named drill, or the one that uses `options.runbook`, whether or not it has changed. */
+export async function compareOneDrill(
+  name: string | undefined,
+  options: CompareOptions,
+  context: Context,
+): Promise<CompareResult> {
+  const { cwd } = context.terminal;
+  const drill = await selectOneDrill(name, options, cwd);
+  if (drill.loadError !== undefined) throw badInput(drill.loadError);
+
+  const root = repositoryRootOf(cwd);
+  const inputs = await findInputs(drill, options.runbook && resolve(cwd, options.runbook));
+  const causes = findCauses(drill.file, inputs, { root, changed: changedFiles(options, root), untracked: [] });
+
+  const { outcome, section } = await compareVersions({ drill, inputs, options }, context);
+  return { comment: renderComment(section, changedLinesOf(causes, options, root)), outcomes: [outcome] };
+}
+
+/** Checks each of the project's drills that the difference between the base and the working tree may affect. */
+export async function compareAffectedDrills(options: CompareOptions, context: Context): Promise<CompareResult> {
+  const { cwd, stderr } = context.terminal;
+  if (options.head !== undefined) {
+    throw badInput(
+      `Drills are selected from the working tree. Check out ${options.head} and omit --head, or name a drill.`,
+    );
+  }
+
+  const { decisions, deletedDrills } = await selectAffectedDrills(options.base, cwd);
+  for (const { causes, drill, reason } of decisions) {
+    stderr.write(`${causes.length > 0 ? "Running" : "Not running"} ${drill.id}. ${reason}\n`);
+  }
+
+  const accounts: DrillAccount[] = [];
+  const outcomes: Outcome[] = [];
+  for (const { causes, drill, inputs, reason } of decisions) {
+    if (causes.length === 0) {
+      accounts.push({ drillId: drill.id, reason });
+      continue;
+    }
+
+    const { outcome, section } = await checkOrExplain({ drill, inputs, options }, context);
+    accounts.push({ drillId: drill.id, reason, section });
+    outcomes.push(outcome);
+  }
+
+  const allCauses = decisions.flatMap(({ causes }) => causes);
+  const changes = changedLinesOf(allCauses, options, repositoryRootOf(cwd));
+  return { comment: renderProjectComment(accounts, deletedDrills, changes), outcomes };
+}
+
+/** Turns an error into a section of the comment, so that the other drills still run. */
+async function checkOrExplain(request: CompareRequest, { caller, terminal }: Context): Promise<CheckedDrill> {
+  const runErrors: string[] = [];
+  const errorCollector = { onRunError: ({ message }: RunError) => void runErrors.push(message) };
+  const reporters = [...caller.reporters, errorCollector];
+
+  try {
+    return await checkDrill(request, { caller: { ...caller, reporters }, terminal });
+  } catch (error) {
+    if (!(error instanceof DrillError) || error.code === "interrupted") throw error;
+
+    const paragraphs = [...runErrors, redact(error.message)].flatMap((message) => message.split("\n"));
+    const section = { subject: request.drill.id, answer: "could not run", paragraphs, reports: [] };
+    return { outcome: OUTCOME_BY_ERROR_CODE[error.code], section };
+  }
+}
+
+async function checkDrill(request: CompareRequest, context: Context): Promise<CheckedDrill> {
+  const { drill } = request;
+  if (drill.loadError !== undefined) throw badInput(drill.loadError);
+  await requireReadableRunbook(drill, context.terminal);
+
+  if (drill.expected === "failed") {
+    return runHeadOnly(request, "The drill declares a failure, and is checked against that declaration.", context);
+  }
+
+  try {
+    return await compareVersions(request, context);
+  } catch (error) {
+    if (!(error instanceof DrillError) || error.code !== "usage") throw error;
+    return runHeadOnly(request, error.message, context);
+  }
+}
+
+/** Prints what `read` finds. On GitHub, that annotates the runbook's lines. */
+async function requireReadableRunbook(drill: DrillSummary, terminal: Terminal): Promise<void> {
+  if (drill.runbook === undefined) return;
+
+  const file = relative(terminal.cwd, drill.runbook);
+  const format = isOnGitHub(terminal) ? "github" : "text";
+  const exitCode = await read(
+    { file, drill: drill.id, format, write: false },
+    { ...terminal, stdout: terminal.stderr },
+  );
+  if (exitCode === 0) return;
+
+  throw badInput(`${file} has unresolved problems. To see them: ${PROGRAM} read ${file} --drill ${drill.id}`);
+}
+
+async function compareVersions(request: CompareRequest, { caller, terminal }: Context): Promise<CheckedDrill> {
+  const { base, head = "working tree" } = request.options;
+  const { runbook, runs, ...comparison } = await runComparison(request, caller);
+
+  const reports = runs.map(({ name, reportDir }) => linkToReport(name, reportDir, terminal));
+  const section = sectionOfComparison(comparison, { runbook, base, head }, reports);
+  return { outcome: OUTCOME_BY_VERDICT[comparison.verdict], section };
+}
+
+/** Runs a drill that cannot be compared, such as a new one, as the nightly job would. */
+async function runHeadOnly(
+  { drill, options }: CompareRequest,
+  whyNotCompared: string,
+  { caller, terminal }: Context,
+): Promise<CheckedDrill> {
+  // A subdirectory keeps these runs out of `history`.
+  const out = makeRunFolder(resolve(terminal.cwd, options.out), `compare-${newRunId(drill.id)}`).runDir;
+  const { suite, summary } = await runDrills([drill], { ...options, out, retries: 1 }, caller);
+  if (suite.interrupted) throw new DrillError("interrupted", "compare", "Interrupted before a decision.");
+  if (summary.outcome === "refused") throw badInput(whyNotCompared);
+
+  const paragraphs = [
+    `The head was not compared with the base. ${whyNotCompared}`,
+    ...suiteWarnings(suite),
+    ...suite.drills.flatMap(outcomeReasons),
+  ];
+  const reports = summary.runs.map(({ outcome, reportDir }) => linkToReport(outcome, reportDir, terminal));
+  return { outcome: suite.outcome, section: { subject: drill.id, answer: summary.outcome, paragraphs, reports } };
+}
+
+function linkToReport(name: string, reportDir: string, terminal: Terminal): ReportLink {
+  const path = relative(terminal.cwd, join(reportDir, "report.html"));
+  if (!isOnGitHub(terminal)) return { name, path, url: encodeURI(path) };
+
+  // A file inside an artifact has no URL of its own.
+  const { GITHUB_REPOSITORY, GITHUB_RUN_ID, GITHUB_SERVER_URL } = terminal.environment;
+  return { name, path, url: `${GITHUB_SERVER_URL}/${GITHUB_REPOSITORY}/actions/runs/${GITHUB_RUN_ID}#artifacts` };
+}
+
+function isOnGitHub({ environment }: Terminal): boolean {
+  return environment["GITHUB_ACTIONS"] === "true";
+}

@@ -1,0 +1,77 @@
+import { fromMarkdown } from "mdast-util-from-markdown";
+import { expect, test } from "vitest";
+import { healthyLedger } from "../../fixtures/ledgers/build.ts";
+import { patchEntries } from "../../fixtures/ledgers/edit.ts";
+import { judge } from "../judge/index.ts";
+import type { Ledger } from "../ledger/index.ts";
+import { renderComment, sectionOfComparison } from "./comment.ts";
+import { compareOutcomes, compareRuns, type Comparison } from "./compare.ts";
+import type { ComparedRun } from "./run-pair.ts";
+
+const runOf = (ledger: Ledger): ComparedRun => ({ result: judge(ledger), runbook: "", summary: "" });
+
+const BUSY_LEDGER = patchEntries(healthyLedger(), "processor-wait", {}, { waitedMs: 3000, timeslices: 100 });
+const EXCUSED = runOf(
+  patchEntries(BUSY_LEDGER, "step", { id: "replace-first" }, { status: "timed-out", exitCode: null }),
+);
+const PASSED = runOf(healthyLedger());
+const PASSING_PAIR = { base: PASSED, head: PASSED };
+
+function commentOn(comparison: Comparison, hunks = ""): string {
+  const section = sectionOfComparison(comparison, { runbook: "restore.md", base: "main", head: "fix" }, []);
+  return renderComment(section, { files: [{ path: "restore.md", hunks }], omittedCount: 0 });
+}
+
+test.for([
+  ["still works", compareOutcomes, 1],
+  ["no difference", compareRuns, 6],
+] as const)("names the step that failed in a discarded pair if the answer is %s", ([answer, compare, length]) => {
+  const validPairs = Array.from({ length }, () => PASSING_PAIR);
+
+  const comment = commentOn(compare([{ base: PASSED, head: EXCUSED }, ...validPairs]));
+
+  expect(comment).toContain(`### restore.md: ${answer}, with a failure in a discarded run\n`);
+  expect(comment).toMatch(/^Pair 1 .* was discarded. The head was inconclusive./m);
+  expect(comment).toMatch(/^In that pair, the head failed .*replace-first/m);
+});
+
+test("names a discarded failure of the base without holding it against the head", () => {
+  const comment = commentOn(compareOutcomes([{ base: EXCUSED, head: PASSED }, PASSING_PAIR]));
+
+  expect(comment).toContain("### restore.md: still works\n");
+  expect(comment).toMatch(/^In that pair, the base failed .*replace-first/m);
+});
+
+test.for([
+  ["still works", 0.5],
+  ["inconclusive", 2],
+] as const)("answers %s if the head multiplies its objectives by %d", ([answer, factor]) => {
+  const objectives = PASSED.result.objectives.map(({ limit, ...rest }) => ({
+    ...rest,
+    limit: limit && limit * factor,
+  }));
+  const head = { ...PASSED, result: { ...PASSED.result, objectives } };
+
+  expect(compareOutcomes([{ base: PASSED, head }]).answer).toBe(answer);
+});
+
+test("begins with the changed lines, in one code block even if they contain a fence", () => {
+  const hunks = "@@ -1,2 +1,3 @@\n ```\n+@everyone";
+
+  const blocks = fromMarkdown(commentOn(compareOutcomes([PASSING_PAIR]), hunks)).children;
+
+  expect(blocks.slice(0, 3)).toMatchObject([
+    { type: "heading" },
+    { type: "paragraph" },
+    { lang: "diff", value: hunks },
+  ]);
+});
+
+test("truncates a long diff", () => {
+  const hunks = Array.from({ length: 1000 }, () => `+${"x".repeat(1000)}`).join("\n");
+
+  const comment = commentOn(compareOutcomes([PASSING_PAIR]), hunks);
+
+  expect(comment).toContain("... 980 more lines");
+  expect(comment.length).toBeLessThan(10_000);
+});

@@ -1,0 +1,51 @@
+/** The difference between two versions of the repository. */
+import { git, gitList, treeOf } from "./repository.ts";
+
+/** Two git refs. Without `head`, the new version is the working tree. */
+export interface Refs {
+  readonly base: string;
+  readonly head?: string;
+}
+
+export interface ChangedFile {
+  /** Relative to the repository's root. */
+  readonly path: string;
+  readonly isDeleted: boolean;
+  /** Whether it is a symlink in either version. */
+  readonly isSymlink: boolean;
+}
+
+const SYMLINK_MODE = "120000";
+/** A rename counts as a deletion and an addition, because a drill may use either path. */
+const DIFF_OPTIONS = ["--no-renames", "--no-ext-diff", "--no-textconv", "--no-color", "--ignore-submodules=untracked"];
+
+/** Lists the tracked files and submodules that differ. @throws DrillError `usage` for an unknown ref. */
+export function changedFiles(refs: Refs, root: string): readonly ChangedFile[] {
+  const output = git(root, ["diff", "--raw", "-z", ...DIFF_OPTIONS, ...treesOf(refs, root), "--"]);
+
+  // See "Raw output format" in git-diff(1).
+  const records = output.matchAll(/:(\d+) (\d+) \S+ \S+ (\w+)\0([^\0]+)\0/g);
+  return [...records].map(([, oldMode, newMode, status, path = ""]) => ({
+    path,
+    isDeleted: status === "D",
+    isSymlink: oldMode === SYMLINK_MODE || newMode === SYMLINK_MODE,
+  }));
+}
+
+/** Lists the paths that git does not track, ignored or not. A directory stands for all that it contains. */
+export function untrackedPaths(root: string): readonly string[] {
+  return gitList(root, "ls-files", ["--others", "--directory", "--no-empty-directory"]);
+}
+
+/** Returns the hunks of one file's unified diff. Empty if no line has changed, as for a binary file or a new mode. */
+export function hunksOf(path: string, refs: Refs, root: string): string {
+  const diff = git(root, ["diff", "--unified=1", ...DIFF_OPTIONS, ...treesOf(refs, root), "--", path]);
+
+  const start = diff.search(/^@@/m);
+  return start === -1 ? "" : diff.slice(start);
+}
+
+function treesOf({ base, head }: Refs, root: string): readonly string[] {
+  const refs = head === undefined ? [base] : [base, head];
+  return refs.map((ref) => treeOf(ref, root));
+}
