@@ -57,6 +57,6 @@ test.concurrent.for(ENDINGS)(
     expect(outcome, JSON.stringify([notes, broken])).toBeOneOf(
       isFinished ? ["interrupted", "passed"] : ["interrupted"],
     );
-    expect(broken.filter(({ checkId }) => checkId !== "steady-before-fault")).toEqual([]);
+    expect(broken).toEqual([]);
   },
 );

@@ -65,3 +65,10 @@ export function stepsToBlame(ledger: Ledger, steps: readonly StepEntry[]): reado
 export function lineOf({ callers = [], file, line }: StepEntry): string {
   return [file, line, ...callers].join();
 }
+
+/** The failed step, and the lines that called it. In `tool || die`, a script ends inside `die`, but `tool` has failed. */
+export function stepsAtStop(steps: readonly StepEntry[], stop: StepEntry): readonly StepEntry[] {
+  const stepsOfPart = steps.filter(({ part }) => part === stop.part);
+  const callers = stop.callers?.flatMap((caller) => stepsOfPart.findLast(({ line }) => line === caller) ?? []) ?? [];
+  return [stop, ...callers];
+}

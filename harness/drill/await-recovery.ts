@@ -4,6 +4,9 @@ import { awaitSteady } from "./convergence.ts";
 import { convergeWithinMs } from "./spec.ts";
 import type { Context, RunningDrill } from "./stage.ts";
 
+/** After a stop, the probes get this many timeouts to tell an outage from an election. */
+const PROBE_TIMEOUTS_AFTER_STOP = 3;
+
 /** Waits for steady state and, beside it, for the observers' service. That comes before any restart of ours. */
 export async function awaitRecovery(
   ctx: RunningDrill,
@@ -15,8 +18,12 @@ export async function awaitRecovery(
 
   // A failed step decides the verdict. Only an expected failure and a control need to see what follows from it.
   if (hasStepFailed && control.kind === "none" && expected.kind === "passed") {
-    const { steady } = await awaitSteady(ctx, { withinMs: holdForMs + 1000, holdForMs });
-    return { isSteady: steady, mayRestart: false };
+    const timeoutMs = ctx.settings.serviceProbeTimeoutMs;
+    const { steady } = await awaitSteady(ctx, {
+      withinMs: PROBE_TIMEOUTS_AFTER_STOP * timeoutMs,
+      holdForMs: timeoutMs,
+    });
+    return { isSteady: steady, mayRestart: false, endsAtStop: true };
   }
 
   const withinMs = convergeWithinMs(ctx.settings, control);

@@ -1,4 +1,4 @@
-/** On real machines: what stops a drill before its fault, and which stops are not the runbook's failure. */
+/** On real machines: what stops a drill before its fault, and which stops get a hint. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -91,24 +91,17 @@ interface Around {
   readonly fault?: string;
 }
 
-/** @returns `passed`, `failed`, or the message of a broken run; and the lacks in the ledger. */
+/** @returns `passed`, `failed`, or the message of a broken run; and each hint after its line. */
 async function drill(context: TestContext, unopened: Runbook, { fault = "true", setup = "true" }: Around = {}) {
   const cluster = await (started ??= startMachines(context));
   const onNode = async (command: string) =>
     runOn((cluster.nodes[0] as ClusterNode).machine, command, { ...run, timeoutMs: 30_000 });
 
   const entries: LedgerEntry[] = [];
-  let listener: ((entry: LedgerEntry) => void) | undefined;
   const ledger = {
-    record: (entry: LedgerEntry) => {
-      entries.push(entry);
-      listener?.(entry);
-    },
+    record: (entry: LedgerEntry) => void entries.push(entry),
     flush: () => {},
-    subscribe: (added: (entry: LedgerEntry) => void) => {
-      listener = added;
-      return new DisposableStack();
-    },
+    subscribe: () => new DisposableStack(),
   };
 
   await onNode(setup);
@@ -121,7 +114,7 @@ async function drill(context: TestContext, unopened: Runbook, { fault = "true", 
     recorder: ledger,
   });
   await using runbook = await openRunbook(unopened, { run });
-  using lacks = new LackWatch({ changeLog, cluster, drill: { platform: etcd() }, ledger, run }, runbook);
+  const lacks = new LackWatch({ changeLog, cluster, drill: { platform: etcd() }, ledger, run }, runbook);
 
   let ending: string;
   try {
@@ -131,13 +124,20 @@ async function drill(context: TestContext, unopened: Runbook, { fault = "true", 
 
     const options = { runbook, cluster, changeLog, run, recorder: ledger, bindings: [], variant: null };
     const isSuccess = await followRunbook({ ...options, part: "recovery" });
-    await lacks.checkSteps();
     ending = isSuccess ? "passed" : "failed";
   } catch (error) {
     if (!(error instanceof DrillError)) throw error;
     ending = error.message;
   }
-  return { ending, entries, lacks: entries.filter((entry) => entry.kind === "lack") };
+
+  const hints = entries
+    .map((entry) => lacks.withHint(entry))
+    .flatMap((entry) => (entry.kind === "step" && entry.hint ? `${entry.line}: ${entry.hint}` : []));
+  return { ending, entries, hints, lacks: entries.filter((entry) => entry.kind === "missing-dependency") };
+}
+
+function failureWithHint(line: number, pattern = ""): object {
+  return { ending: "failed", hints: expect.arrayContaining([expect.stringMatching(`^${line}: .*${pattern}`)]) };
 }
 
 describe.for(Object.entries(FORMS))("in %s", ([, runbookOf]) => {
@@ -168,50 +168,44 @@ describe.for(Object.entries(FORMS))("in %s", ([, runbookOf]) => {
     ["timeout 5 vendor-tool", 'program "vendor-tool"'],
     ["ssh workstation vendor-tool", 'program "vendor-tool"'],
     ["/srv/vendor/tool", 'program "/srv/vendor/tool"'],
-    ["ssh kv-9 true", 'host "kv-9"'],
+    ["ssh kv-9 true", 'called "kv-9"'],
     ["ssh ops@workstation true", 'user "ops"'],
     ["sudo -u ops true", 'user "ops"'],
     ["chown ops: /root", 'user "ops"'],
-    ["systemctl stop kv", 'unit "kv.service"'],
-    ["systemctl enable kv", 'unit "kv.service"'],
-  ])("is broken if %j stops in a branch", async ([command, lack], context) => {
-    const { ending } = await drill(context, runbookOf(`if [ -d /etc ]; then ${command}; fi`));
+    ["systemctl stop kv", 'service "kv"'],
+    ["systemctl enable kv", 'service "kv"'],
+  ])("fails with a hint if %j stops in a branch", async ([command, lack], context) => {
+    const result = await drill(context, runbookOf(`if [ -d /etc ]; then ${command}; fi`));
 
-    expect(ending).toContain(`:3 stopped on n1 for the ${lack}`);
+    expect(result).toMatchObject(failureWithHint(3, lack));
   });
 
-  test("is broken if it stops in a branch for a file of settings", async (context) => {
-    const { ending } = await drill(context, runbookOf("if [ -d /etc ]; then cat /etc/kv/env; fi"));
+  test("fails with a hint if it stops in a branch for a file of settings", async (context) => {
+    const result = await drill(context, runbookOf("if [ -d /etc ]; then cat /etc/kv/env; fi"));
 
-    expect(ending).toMatch(/:3 (?:stopped|needs what the drill does not give it) on n1.*\/etc\/kv\/env/);
+    expect(result).toMatchObject(failureWithHint(3, "/etc/kv/env"));
   });
 
   test.for(["apt-get install -y vendor-tool", "apt install -y vendor-tool"])(
-    "is broken if %j finds no packages",
+    "fails with a hint if %j finds no packages",
     async (command, context) => {
-      const { ending } = await drill(context, runbookOf(command));
+      const result = await drill(context, runbookOf(command));
 
-      expect(ending).toContain(":3 stopped on n1, since apt can install nothing");
+      expect(result).toMatchObject(failureWithHint(3, "apt can install nothing"));
     },
   );
 
-  test("excuses no later failure by missing packages", async (context) => {
-    const { ending, lacks } = await drill(context, runbookOf("apt-get install -y vendor-tool || true\nfalse"));
-
-    expect({ ending, lacks }).toEqual({ ending: "failed", lacks: [] });
-  });
-
   test("records no missing file if the runbook continues", async (context) => {
-    const { ending, lacks } = await drill(context, runbookOf("cat /etc/kv/env || true\nsync"));
+    const { ending, hints } = await drill(context, runbookOf("cat /etc/kv/env || true\nsync"));
 
-    expect({ ending, lacks }).toEqual({ ending: "passed", lacks: [] });
+    expect({ ending, hints }).toEqual({ ending: "passed", hints: [] });
   });
 
-  test("records a lack although the runbook continues", async (context) => {
-    const { ending, lacks } = await drill(context, runbookOf("vendor-tool || true\nsync"));
+  test("gives a hint although the runbook continues", async (context) => {
+    const { ending, hints } = await drill(context, runbookOf("vendor-tool || true\nsync"));
 
     expect(ending).toBe("passed");
-    expect(lacks).toMatchObject([{ effect: "went-on", need: "program", name: "vendor-tool", line: 3 }]);
+    expect(hints).toEqual([expect.stringMatching(/^3: .*program "vendor-tool"/)]);
   });
 
   const MAKE_UNIT = "printf '[Service]\\nExecStart=/bin/true' >/etc/systemd/system/own.service";
@@ -233,18 +227,18 @@ describe.for(Object.entries(FORMS))("in %s", ([, runbookOf]) => {
     ["a backup that is missing", "cat /var/backups/none.db", {}],
     ["a program outside its PATH", "(PATH=/nowhere; date)", {}],
   ])("fails at %s", async ([, commands, around], context) => {
-    const { ending, lacks } = await drill(context, runbookOf(commands), around);
+    const { ending, hints } = await drill(context, runbookOf(commands), around);
 
-    expect({ ending, lacks }).toEqual({ ending: "failed", lacks: [] });
+    expect({ ending, hints }).toEqual({ ending: "failed", hints: [] });
   });
 });
 
 test("fails Markdown at a file that the fault has removed", async (context) => {
   const around = { setup: "touch /etc/lost", fault: "rm /etc/lost" };
 
-  const { ending, lacks } = await drill(context, markdownOf("cat /etc/lost"), around);
+  const { ending, hints } = await drill(context, markdownOf("cat /etc/lost"), around);
 
-  expect({ ending, lacks }).toEqual({ ending: "failed", lacks: [] });
+  expect({ ending, hints }).toEqual({ ending: "failed", hints: [] });
 });
 
 test("finds a host in ssh's configuration, and a program in a login shell's PATH", async (context) => {
@@ -256,29 +250,29 @@ test("finds a host in ssh's configuration, and a program in a login shell's PATH
   expect(ending).toBe("passed");
 });
 
-test("is broken if a script reports its lack in a function", async (context) => {
-  const { ending } = await drill(context, FORMS.bash("die() { exit 9; }\nvendor-tool || die"));
+test("fails with a hint if a script reports its lack in a function", async (context) => {
+  const result = await drill(context, FORMS.bash("die() { exit 9; }\nvendor-tool || die"));
 
-  expect(ending).toContain(':4 stopped on n1 for the program "vendor-tool"');
+  expect(result).toMatchObject(failureWithHint(4, 'program "vendor-tool"'));
 });
 
 test.for([
   ["command: vendor-tool", 'program "vendor-tool"'],
-  ["systemd: { name: kv, state: started }", 'unit "kv.service"'],
+  ["systemd: { name: kv, state: started }", 'service "kv"'],
   ["file: { path: /root, owner: ops }", 'user "ops"'],
-])("is broken if the task %j stops under a condition", async ([task, lack], context) => {
-  const { ending } = await drill(context, playbookOf(`${task}\n    when: true`));
+])("fails with a hint if the task %j stops under a condition", async ([task, lack], context) => {
+  const result = await drill(context, playbookOf(`${task}\n    when: true`));
 
-  expect(ending).toContain(`:3 stopped on n1 for the ${lack}`);
+  expect(result).toMatchObject(failureWithHint(3, lack));
 });
 
 test.for([
   ["ansible.builtin.apt: { name: vendor-tool, update_cache: true, update_cache_retries: 1 }", "apt-get"],
   ["package: name={{ item }}\n    loop: [vendor-tool]", "apt-get"],
   ["yum: { name: vendor-tool }", "dnf"],
-] as const)("is broken if the task %j finds no packages, until %s is a stub", async ([task, name], context) => {
-  const { ending } = await drill(context, playbookOf(task));
-  expect(ending).toMatch(new RegExp(`:3 stopped on n1.* ${name} .*"stubs"`));
+] as const)("fails with a hint if the task %j finds no packages, until %s is a stub", async ([task, name], context) => {
+  const result = await drill(context, playbookOf(task));
+  expect(result).toMatchObject(failureWithHint(3, ` ${name} .*"stubs"`));
 
   const cluster = await (started ??= startMachines(context));
   const { machine: node } = cluster.nodes[0] as ClusterNode;
@@ -293,10 +287,10 @@ test.for([
   expect(stubsRunOn(node.disk, stubs)).toEqual(stubs);
 });
 
-test("is broken if a program that cannot be read stops for a lack", async (context) => {
+test("fails with a hint if a program that cannot be read stops for a lack", async (context) => {
   const script = '#!/usr/bin/perl\nsystem("systemctl start kv") == 0 or exit 1;\n';
 
-  const { ending } = await drill(context, codeOf("r.pl", script, "n1"));
+  const result = await drill(context, codeOf("r.pl", script, "n1"));
 
-  expect(ending).toContain('stopped on n1 for the unit "kv.service"');
+  expect(result).toMatchObject(failureWithHint(1, 'service "kv"'));
 });

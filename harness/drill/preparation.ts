@@ -7,7 +7,7 @@ import type { RoleBinding } from "../store/index.ts";
 import type { BackupSearch } from "./backups.ts";
 import { assertSteadyBeforeFault, awaitSteadyBeforeFault, type SteadyWaitResult } from "./convergence.ts";
 import { bindPreparationRoles } from "./bind-roles.ts";
-import { enterPhase, type Context, type RunningDrill } from "./stage.ts";
+import { enterPhase, stepRecorderOf, type Context, type RunningDrill } from "./stage.ts";
 
 /**
  * Runs the steps before the fault (e.g. a backup), then lets the clients write and waits for a stable cluster.
@@ -15,7 +15,7 @@ import { enterPhase, type Context, type RunningDrill } from "./stage.ts";
  * @throws DrillError `environment` if the cluster does not become steady.
  */
 export async function prepare(ctx: RunningDrill, backups: BackupSearch): Promise<readonly RoleBinding[] | null> {
-  const { cluster, ledger, observers, run, runbook, settings } = ctx;
+  const { cluster, observers, run, runbook, settings } = ctx;
   if (runbook === null || !hasPreparation(runbook)) {
     // Do not throw if the cluster never becomes steady: the verdict reports that.
     await warmUp(ctx);
@@ -35,7 +35,7 @@ export async function prepare(ctx: RunningDrill, backups: BackupSearch): Promise
     variant,
     bindings,
     cluster: withWorkers(cluster),
-    recorder: ledger,
+    recorder: stepRecorderOf(ctx),
     changeLog: ctx.changeLog,
     repeatAfter: ctx.drill.earlierBackup ? async () => pauseBetweenBackups(ctx) : undefined,
     run,

@@ -3,7 +3,7 @@
  * up. Each member is read at its own revision of the marker, because diverged members can disagree on that revision.
  */
 import type { ReadBackPass } from "../ledger/index.ts";
-import { currentMembers } from "../observe/context.ts";
+import { currentMembers, statusesOf } from "../observe/context.ts";
 import { hashValue, type ClusterNode, type Marker } from "../store/index.ts";
 import { WORKLOAD_PREFIX, type Watchers } from "../workload/index.ts";
 import { awaitEntry, enterPhase, type Context } from "./stage.ts";
@@ -20,12 +20,30 @@ export async function readBack(ctx: Context, pass: ReadBackPass): Promise<void> 
   await Promise.all([readBackMembers(ctx, members, pass), awaitNextProbeRound(ctx, members)]);
 }
 
-async function readBackMembers(ctx: Context, members: readonly ClusterNode[], pass: ReadBackPass): Promise<void> {
+/** Reads only the members that answer, and gives them little time to catch up. */
+export async function readBackAfterStop(ctx: Context): Promise<void> {
+  const [members, statuses] = await Promise.all([currentMembers(ctx), statusesOf(ctx)]);
+  const answering = members.filter(({ name }) => statuses.some(({ answered, node }) => answered && node === name));
+
+  await Promise.all([
+    readBackMembers(ctx, answering, "after-convergence", ctx.spec.electionTimeoutMs),
+    awaitNextProbeRound(ctx, members),
+  ]);
+}
+
+async function readBackMembers(
+  ctx: Context,
+  members: readonly ClusterNode[],
+  pass: ReadBackPass,
+  catchUpMs = CATCH_UP_TIMEOUT_MS,
+): Promise<void> {
   const marker = await writeMarker(ctx, members, pass);
   if (marker === null) return;
 
   const { revision } = marker;
-  if (revision !== null) await Promise.all(members.map(async ({ name }) => waitForRevision(ctx, name, revision)));
+  if (revision !== null) {
+    await Promise.all(members.map(async ({ name }) => waitForRevision(ctx, name, revision, catchUpMs)));
+  }
 
   for (const node of members) await readBackMemberKeys(ctx, pass, node.name, marker);
 }
@@ -50,7 +68,8 @@ async function writeMarker(ctx: Context, members: readonly ClusterNode[], pass: 
     reasons.push(`${node.name}: ${reason ?? outcome}`);
   }
 
-  const failureFields = { acknowledged: false, key: null, valueHash: null, revision: null, reason: reasons.join("; ") };
+  const reason = members.length === 0 ? "no member answers" : reasons.join("; ");
+  const failureFields = { acknowledged: false, key: null, valueHash: null, revision: null, reason };
   ledger.record({ kind: "marker", atMs: run.clock.nowMs(), pass, ...failureFields });
   return null;
 }
@@ -70,10 +89,10 @@ async function readBackMemberKeys(ctx: Context, pass: ReadBackPass, node: string
   ledger.record({ kind: "read-back-end", atMs: run.clock.nowMs(), pass, node, keys: keyCount, ...page.value });
 }
 
-/** Waits up to 10 s for cluster probes to show the member at this revision. */
-async function waitForRevision(ctx: Context, node: string, revision: string): Promise<boolean> {
+/** Waits for cluster probes to show the member at this revision. */
+async function waitForRevision(ctx: Context, node: string, revision: string, timeoutMs: number): Promise<boolean> {
   const targetRevision = BigInt(revision);
-  return awaitEntry(ctx, CATCH_UP_TIMEOUT_MS, (entry) => {
+  return awaitEntry(ctx, timeoutMs, (entry) => {
     if (entry.kind !== "cluster-probe") return false;
 
     // Members of kine (etcd's API on SQL) report no revision. Don't wait here; the scan waits for the marker write.

@@ -7,7 +7,7 @@ import type { RoleBinding } from "../store/index.ts";
 import { bindRecoveryRoles, selectCluster } from "./bind-roles.ts";
 import { markExpectedStop } from "./expected-stops.ts";
 import { needsRunbook, type Restartable } from "./own-restarts.ts";
-import { awaitEntry, enterPhase, type Context } from "./stage.ts";
+import { awaitEntry, enterPhase, stepRecorderOf, type Context } from "./stage.ts";
 
 /**
  * Waits until the outage is detected, picks a node for each runbook role (e.g. `survivor`) and runs the runbook.
@@ -28,13 +28,14 @@ export async function runRecovery(
   // Only now, since a member that restarts without its data would look like a survivor.
   if (!(await needsRunbook(ctx, fault))) return null;
 
-  const { ledger, spec, run } = ctx;
+  const { spec, run } = ctx;
   if (spec.control.kind === "no-fault" || spec.control.kind === "no-recovery") return null;
 
   enterPhase(ctx, "runbook");
   if (spec.control.kind === "restart-only") return keepRestartingMembers(ctx);
 
   const findCluster = async (name: string) => selectCluster(ctx, preparationRoles, name, "the runbook names it");
+  const recorder = stepRecorderOf(ctx);
   await followRunbook({
     runbook,
     part: "recovery",
@@ -42,9 +43,9 @@ export async function runRecovery(
     ...target,
     cluster: target.cluster === ctx.cluster ? withWorkers(ctx.cluster) : target.cluster,
     findCluster,
-    recorder: { record: (entry) => ledger.record(markExpectedStop(entry, spec)), flush: () => ledger.flush() },
+    recorder: { ...recorder, record: (entry) => recorder.record(markExpectedStop(entry, spec)) },
     changeLog: ctx.changeLog,
-    leeway: ctx.leeway,
+    quorum: ctx.quorum,
     run,
   });
   return null;

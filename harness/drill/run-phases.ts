@@ -18,13 +18,13 @@ import { assertSteadyBeforeFault } from "./convergence.ts";
 import type { Drill } from "./drill.ts";
 import { chooseLeader, injectFault, type InjectedFault } from "./inject.ts";
 import { LackWatch } from "./lacks.ts";
-import { RecoveryLeeway } from "./leeway.ts";
+import { QuorumWatcher } from "./quorum-watch.ts";
 import { startObservers } from "./observers.ts";
 import { tryRejoinWithOldData } from "./old-data.ts";
 import { buildSpec, type SpecOptions } from "./spec.ts";
 import { validateCommands } from "./preflight.ts";
 import { prepare } from "./preparation.ts";
-import { endWatches, readBack } from "./read-back.ts";
+import { endWatches, readBack, readBackAfterStop } from "./read-back.ts";
 import { runRecovery } from "./recover.ts";
 import { restartEveryMember } from "./rolling-restart.ts";
 import { enterPhase, type Context, type RunningDrill } from "./stage.ts";
@@ -90,13 +90,11 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
   await using cleanup = new AsyncDisposableStack();
   const ctx = await provision(drill, options, cleanup);
   await reachSteadyState(ctx, options);
-  const lacks = ctx.runbook && cleanup.use(new LackWatch(ctx, ctx.runbook));
-  await lacks?.checkMachines();
+  await ctx.lacks?.checkMachines();
   const clients = startClients(ctx, options);
 
   // 2. Take the backup.
   const preparation = await takeBackup(ctx);
-  await lacks?.checkSteps();
   if (preparation === undefined) return;
 
   // 3. Inject the fault, and prove it.
@@ -104,7 +102,6 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
 
   // 4. Wait for the alert, and follow the runbook.
   const recovery = await recover(ctx, fault, preparation, options);
-  await lacks?.checkSteps();
 
   // 5. Wait until the cluster is steady again, and read every key.
   const state = await converge(ctx, clients, fault, { ...recovery, pauseAfterChecks: options.pauseAfterChecks });
@@ -138,13 +135,14 @@ async function provision(
 
   const context: Context = { drill, settings, spec, cluster, run, ledger, hasLoad: Boolean(options.load) };
   const changeLog = runbook === null ? undefined : cleanup.use(createChangeLog(context));
-  const leeway = runbook === null ? undefined : cleanup.use(new RecoveryLeeway(context));
+  const lacks = runbook === null ? undefined : new LackWatch({ ...context, changeLog }, runbook);
+  const quorum = runbook === null ? undefined : cleanup.use(new QuorumWatcher(context));
   const probes = cleanup.use(startProbes({ ...context, recorder: ledger }));
   // Record the teardown phase even after an early exit, so that the recovery is not blamed for stopping the processes.
   cleanup.defer(() => ledger.record({ kind: "phase", atMs: run.clock.nowMs(), phase: "teardown" }));
 
   const observers = cleanup.use(new ObserverGroup());
-  const ctx = { ...context, changeLog, cleanup, leeway, observers, probes, runbook, substrate };
+  const ctx = { ...context, changeLog, cleanup, lacks, observers, probes, quorum, runbook, substrate };
   await startObservers(ctx, "booted");
 
   await prepareWorkstation(cluster.workstation, drill.trackedFiles, drill.platform.site, run);
@@ -295,7 +293,7 @@ async function stopClientsAndRead(ctx: RunningDrill, clients: Clients, state: Re
   enterPhase(ctx, "read-back");
   await clients.workload.stop();
   const writesEndedAtMs = ctx.run.clock.nowMs();
-  await readBack(ctx, "after-convergence");
+  await (state.endsAtStop ? readBackAfterStop(ctx) : readBack(ctx, "after-convergence"));
 
   // The watches only wait for late events, so the observers look meanwhile.
   await settleAllOrThrow([endWatches(ctx, clients.watchers, writesEndedAtMs), ctx.observers.afterReadBack(state)]);

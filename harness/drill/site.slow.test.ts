@@ -99,7 +99,7 @@ test("does not blame a script that stops over a stub's empty download", async (c
 
   const verdict = await runProject(await writeRepository(tracked));
 
-  expect(verdict).toMatch(/^INCONCLUSIVE/m);
+  expect(verdict).toMatch(/^BROKEN/m);
   expect(verdict).toContain("https://files.example.test answered a download with nothing");
 });
 

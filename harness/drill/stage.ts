@@ -1,11 +1,12 @@
 /** Context and wait helpers shared by all drill phases. */
 import { DrillError } from "../core/index.ts";
-import type { LedgerEntry, Phase } from "../ledger/index.ts";
+import type { LedgerEntry, Phase, Recorder } from "../ledger/index.ts";
 import type { Substrate } from "../machine/index.ts";
 import type { ObserverContext } from "../observe/context.ts";
 import type { ObserverGroup } from "../observe/observer-group.ts";
-import type { Leeway, Runbook } from "../runbook/index.ts";
+import type { QuorumObserver, Runbook } from "../runbook/index.ts";
 import type { Probes } from "../store/index.ts";
+import type { LackWatch } from "./lacks.ts";
 import type { Drill, DrillSettings } from "./drill.ts";
 
 /** What every phase of a running drill works with: its definition, settings, checks, cluster and ledger. */
@@ -13,7 +14,8 @@ export interface Context extends ObserverContext {
   readonly drill: Drill;
   readonly settings: DrillSettings;
   /** Undefined without a runbook. */
-  readonly leeway?: Leeway | undefined;
+  readonly quorum?: QuorumObserver | undefined;
+  readonly lacks?: LackWatch | undefined;
 }
 
 /** The context, with what the drill has started. */
@@ -68,4 +70,9 @@ export async function awaitEntry(
     throw new DrillError("harness", "wait", "a waiting rule failed", { cause: matcherError });
   }
   return hasMatched;
+}
+
+/** Records a runbook's steps with what the drill knows about them. */
+export function stepRecorderOf({ lacks, ledger }: Context): Recorder {
+  return { record: (entry) => ledger.record(lacks?.withHint(entry) ?? entry), flush: () => ledger.flush() };
 }

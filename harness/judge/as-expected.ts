@@ -1,17 +1,12 @@
 /** Checks whether a run that is expected to fail has failed in the expected way. */
-import { worstOutcome, type Outcome } from "../core/index.ts";
+import { worstOutcome } from "../core/index.ts";
 import type { ExpectedFailureSpec, ExpectedSpec, StepEntry } from "../ledger/index.ts";
 import { CHECKS } from "./checks/index.ts";
 import type { Gap } from "./gaps.ts";
 import { isAboutDeadService, isAboutLostData } from "./gravity.ts";
+import type { Reason } from "./outcome.ts";
 import type { ExpectedResult, Finding } from "./result.ts";
 import { couldNotRun, type StoppingStep } from "./evidence.ts";
-
-/** A problem that no check covers, such as a harness error, and the outcome that it causes. */
-export interface Reason {
-  readonly outcome: Outcome;
-  readonly text: string;
-}
 
 export interface JudgedRun {
   readonly findings: readonly Finding[];

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { healthyLedger, patchEntries } from "../../fixtures/ledgers/build.ts";
+import { healthyLedger, mapEntries, patchEntries } from "../../fixtures/ledgers/build.ts";
 import { entriesOf, type Ledger } from "../ledger/index.ts";
 import { judge } from "./judge.ts";
 
@@ -16,7 +16,7 @@ function withRequest(ledger: Ledger, atMs: number, destinationId = 0): Ledger {
 test("does not blame a step that fails after a blocked request, despite other background traffic", () => {
   const result = judge(withRequest(withRequest(stopped, 0, 1), startMs));
 
-  expect(result.outcome).toBe("inconclusive");
+  expect(result.outcome).toBe("broken");
   expect(result.blockedDestinations).toEqual(["hooks.example.test"]);
 });
 
@@ -41,16 +41,11 @@ test("passes a runbook that continues after a blocked request, and names the req
   });
 });
 
-test.for([
-  { state: "answer", answered: true, outcome: "inconclusive" },
-  { state: "are down", answered: false, outcome: "failed" },
-])("gives $outcome if a script fails long after a blocked request, and the members $state", ({ answered, outcome }) => {
+test("fails a script that ignores a blocked request, and stops at a later line", () => {
   const lastStep = entriesOf(healthy, "step").at(-1);
-  const entries = healthy.entries.map((entry) => {
-    if (entry === lastStep) return { ...lastStep, number: 9, exitCode: 1 };
-    if (answered || entry.kind !== "cluster-probe" || entry.atMs < startMs) return entry;
-    return { ...entry, statuses: entry.statuses.map((status) => ({ ...status, answered })) };
-  });
+  const ledger = mapEntries(healthy, "step", (step) =>
+    step === lastStep ? { ...step, number: 9, exitCode: 1 } : step,
+  );
 
-  expect(judge(withRequest({ ...healthy, entries }, startMs)).outcome).toBe(outcome);
+  expect(judge(withRequest(ledger, startMs)).outcome).toBe("failed");
 });

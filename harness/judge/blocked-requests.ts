@@ -1,41 +1,27 @@
 /** Decides whether a step failed because the drill's network is closed. */
+import { stepsAtStop } from "../changes/index.ts";
 import { unique } from "../core/index.ts";
 import type { EntryOf, StepEntry } from "../ledger/index.ts";
-import { isFailedStep, passedOverSteps, type Evidence } from "./evidence.ts";
+import type { Evidence } from "./evidence.ts";
 
 type BlockedRequest = EntryOf<"blocked-request">;
 
 /** A request is refused at once, so a step that goes on for longer has got over it. etcdctl gives up after this time. */
 const MAX_FAILURE_DELAY_MS = 5000;
 
-/** Whether a blocked request may have stopped the runbook, or made a step fail that the drill has passed over. */
-export function isStoppedByBlock(evidence: Evidence): boolean {
-  if (passedOverSteps(evidence).some((step) => endsAtBlock(step, evidence))) return true;
+/** The request that was blocked in the last moments of the line at which the runbook stopped. */
+export function findRequestBlockedAt(evidence: Evidence, stop: StepEntry): BlockedRequest | undefined {
+  if (stop.exitCode === 0) return undefined;
 
-  const stoppingStep = evidence.all("step").find(isFailedStep);
-  if (stoppingStep === undefined || stoppingStep.exitCode === 0) return false;
-
-  if (endsAtBlock(stoppingStep, evidence)) return true;
-
-  // Code can keep a failure for its end, as with `|| status=1`. Then its exit code alone proves nothing.
-  const isCode = stoppingStep.number !== undefined;
-  const startMs = evidence.timeline.runbookStartedAtMs ?? Infinity;
-  return isCode && requestsOfSteps(evidence).some(({ atMs }) => atMs >= startMs) && areMembersBack(evidence);
-}
-
-function endsAtBlock(step: StepEntry, evidence: Evidence): boolean {
-  const ownRequest = requestsOfSteps(evidence).findLast((request) => isDuring(step, request));
-  return ownRequest !== undefined && endOf(step) - ownRequest.atMs <= MAX_FAILURE_DELAY_MS;
+  const steps = stepsAtStop(evidence.all("step"), stop);
+  return requestsOfSteps(evidence).findLast((request) =>
+    steps.some((step) => isDuring(step, request) && endOf(step) - request.atMs <= MAX_FAILURE_DELAY_MS),
+  );
 }
 
 /** Lists what steps tried to reach, also if the runbook went on. */
 export function blockedDestinationsOf(evidence: Evidence): readonly string[] {
   return unique(requestsOfSteps(evidence).map(({ destination }) => destination));
-}
-
-function areMembersBack({ inRecovery, startingNodes }: Evidence): boolean {
-  const statuses = inRecovery("cluster-probe").at(-1)?.statuses ?? [];
-  return statuses.filter(({ answered }) => answered).length >= startingNodes.length;
 }
 
 function requestsOfSteps({ all }: Evidence): readonly BlockedRequest[] {

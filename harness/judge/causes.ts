@@ -4,7 +4,7 @@ import { differencesOf, stepsToBlame, type Difference } from "../changes/index.t
 import { explain, MISTAKES, statesOf, stepsBehind, type FailedRun } from "../explain/index.ts";
 import { entriesOf, type Ledger, type StepEntry } from "../ledger/index.ts";
 import { gravestOf, isAllowed } from "./checks/configuration.ts";
-import { isFailedStep, type Evidence } from "./evidence.ts";
+import { isFailedStep, stopOf, type Evidence } from "./evidence.ts";
 import type { DrillResult, Finding, Place } from "./result.ts";
 
 /** The causes of a failed run, and the states of its cluster. */
@@ -14,7 +14,7 @@ export function explainFailure(
   mistakes: typeof MISTAKES = MISTAKES,
 ): Pick<DrillResult, "causes" | "troubles"> {
   const { ledger, spec } = evidence;
-  const failures = findings.filter(({ outcome }) => outcome === "failed");
+  const failures = failuresToExplain(findings);
   if (failures.length === 0 || spec.control.kind !== "none") return {};
 
   const run = failedRunOf(evidence, failures);
@@ -52,13 +52,14 @@ export function explainFailure(
   return { ...(causes.length > 0 && { causes }), ...(troubles.length > 0 && { troubles }) };
 }
 
-/** The sentence of the cluster's first state when this step ended. Undefined if it had none. */
-export function describeStateAt(evidence: Evidence, { atMs }: StepEntry): string | undefined {
-  const { ledger, startingNodes } = evidence;
-  const entries = ledger.entries.filter((entry) => entry.atMs <= atMs);
+/** The failures that count or, if there are none, the excused ones. */
+function failuresToExplain(findings: readonly Finding[]): readonly Finding[] {
+  const failures = findings.filter(({ outcome }) => outcome === "failed");
+  if (failures.length > 0) return failures;
 
-  const run = { ...failedRunOf(evidence, []), ledger: { ...ledger, entries }, nodes: startingNodes, lostWrites: [] };
-  return statesOf(run)[0]?.summary;
+  return findings
+    .filter(({ isExcused }) => isExcused)
+    .map(({ excuse = "", ...finding }) => ({ ...finding, summary: finding.summary.replace(excuse, "").trimEnd() }));
 }
 
 function failedRunOf(evidence: Evidence, failures: readonly Finding[]): FailedRun {
@@ -72,7 +73,7 @@ function failedRunOf(evidence: Evidence, failures: readonly Finding[]): FailedRu
     nodes,
     // A library has the name of its package, such as libdqlite0.
     program: ledger.header.storeProgram.replace(/^lib(\D+).*/, "$1"),
-    failedStep: evidence.all("step").find(isFailedStep),
+    failedStep: stopOf(evidence),
     lostWrites: audit.lost.filter(({ afterRecoveryPoint }) => !afterRecoveryPoint).map(({ write }) => write),
     harms: lastingHarmsOf(evidence),
     hasFailed: (...checkIds) => summaryOf(...checkIds) !== undefined,

@@ -12,7 +12,7 @@ import {
   withSpec,
 } from "../../fixtures/ledgers/build.ts";
 import { findingOf } from "../../fixtures/ledgers/planted.ts";
-import { clusterChanges, hasRunbookChangedBy } from "../changes/index.ts";
+import { clusterChanges } from "../changes/index.ts";
 import type { Ledger, LedgerEntry } from "../ledger/index.ts";
 import { runReport } from "../report/index.ts";
 import { judge } from "./index.ts";
@@ -82,7 +82,6 @@ test.for([
   const ledger = withEntries(unchanged, [...emptyStartsAt(15_000), { ...change, atMs: untilMs, fromMs, untilMs }]);
   const run = { ledger, nodes: [], timeline: judge(ledger).timeline };
 
-  expect(hasRunbookChangedBy(ledger, untilMs)).toBe(isBlamed);
   expect(clusterChanges(run, "authentication")).toHaveLength(isBlamed ? 1 : 0);
 });
 
@@ -102,13 +101,13 @@ test("advises to start a member only if the others were restored", () => {
 test.for([
   { when: "before", outcome: "broken" },
   { when: "after", outcome: "failed" },
-])("is $outcome with lost writes if a lack stops the runbook $when its restore", ({ outcome, when }) => {
+])("is $outcome with lost writes if the harness stops the runbook $when its restore", ({ outcome, when }) => {
   const error = {
     kind: "run-error",
     atMs: AT.teardown,
     outcome: "broken",
     phase: "runbook",
-    message: "a lack",
+    message: "the disk is full",
   } as const;
   const dataChanges = entriesOf(NEVER_STARTED, "file-change").map(
     (change) => ({ ...change, change: "moved" }) as const,

@@ -103,9 +103,9 @@ export function isFailedStep(step: StepEntry): boolean {
   return step.status !== "not-chosen" && !hasSucceeded(step);
 }
 
-/** The steps that failed before the runbook's first change, and after which the drill went on without the plan's leave. */
-export function passedOverSteps({ all }: Evidence): readonly StepEntry[] {
-  return all("step").filter(({ passedOver }) => passedOver !== undefined);
+/** The first step that failed, before or after the fault. */
+export function stopOf({ all }: Evidence): StepEntry | undefined {
+  return all("step").find(isFailedStep);
 }
 
 export function spanOfStep({ atMs, startMs }: StepEntry): Span {

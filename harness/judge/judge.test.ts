@@ -175,7 +175,7 @@ describe("an aborted run", () => {
   test("takes the outcome and message of its run error, unless a failure is proven", () => {
     const withRunError = (outcome: "broken" | "interrupted"): Ledger =>
       withEntries(healthy, [{ kind: "run-error", atMs: AT.end - 1, outcome, phase: "teardown", message: "it burns" }]);
-    expect(judge(withRunError("broken"))).toMatchObject({ outcome: "broken", notes: ["teardown: it burns"] });
+    expect(judge(withRunError("broken"))).toMatchObject({ outcome: "broken", notes: ["it burns"] });
     expect(judge(withRunError("interrupted")).outcome).toBe("interrupted");
 
     const lossy = withLostKeys(new Set([acknowledgedLast.find((entry) => entry.op === "put")?.key ?? ""]), "n1");

@@ -2,7 +2,6 @@
  * The judge: a pure function from a ledger to the result. No clock, no files, no network; the same ledger gives the same
  * result, byte for byte.
  */
-import { worstOutcome, type Outcome } from "../core/index.ts";
 import type { CheckSpec, Ledger, StepEntry } from "../ledger/index.ts";
 import {
   backupStartOf,
@@ -13,18 +12,17 @@ import {
   timeSpent,
 } from "../measure/index.ts";
 import { applicationFiguresOf } from "./application-audit.ts";
-import { asExpected, type Reason } from "./as-expected.ts";
+import { asExpected } from "./as-expected.ts";
 import { blockedDestinationsOf } from "./blocked-requests.ts";
 import { explainFailure } from "./causes.ts";
 import { changeLogResult, changesByStep } from "./change-log/index.ts";
 import { applyCheck } from "./checks/index.ts";
-import { evidenceOf, findStoppingStep, isFailedStep, type Evidence } from "./evidence.ts";
-import { ledgerProblems } from "./excuses.ts";
+import { evidenceOf, findStoppingStep, type Evidence } from "./evidence.ts";
 import { faultProof } from "./fault-proof.ts";
 import type { Gap } from "./gaps.ts";
 import { describeTimeDisturbance, possibleDelayMs } from "./noise.ts";
-import { passedOverOf, recoveryWithoutSteps } from "./passed-over.ts";
-import { hasPerson, PERSON_TOOK_PART, personOf } from "./person.ts";
+import { decideOutcome } from "./outcome.ts";
+import { hasPerson, personOf } from "./person.ts";
 import {
   RESULT_SCHEMA_VERSION,
   type DrillResult,
@@ -32,7 +30,7 @@ import {
   type RunbookResult,
   type StepResult,
 } from "./result.ts";
-import { unsupportedFeaturesOf } from "./unsupported-features.ts";
+import { stopResultOf, toleratedFailuresOf } from "./failed-steps.ts";
 
 /**
  * Computes a run's result from its ledger, using the checks and objectives in the ledger's header.
@@ -52,11 +50,8 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
   });
 
   const outcomes = findings.flatMap(({ outcome }) => (outcome === "skipped" ? [] : [outcome]));
-  const otherReasons = reasonsAgainstPass(evidence, outcomes);
-  const withoutSteps = otherReasons.length === 0 ? recoveryWithoutSteps(evidence, findings) : undefined;
-  const reasons: readonly Reason[] =
-    withoutSteps === undefined ? otherReasons : [{ outcome: "inconclusive", text: withoutSteps }];
-  const overallOutcome = worstOutcome([...outcomes, ...reasons.map(({ outcome }) => outcome)]);
+  const decision = decideOutcome(evidence, outcomes);
+  const { reasons } = decision;
 
   const gapsOf = (finding: Finding): readonly Gap[] => gapsByFinding.get(finding) ?? [];
   const stop = findStoppingStep(evidence);
@@ -84,13 +79,13 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
     runbookKind: header.spec.runbookKind,
     variant: header.spec.variant,
     ...(header.spec.allowOutside && { allowOutside: true }),
-    // If the drill expects a failure, a run that passes all checks counts as failed.
-    outcome: overallOutcome === "passed" && expected !== null ? "failed" : overallOutcome,
+    outcome: decision.outcome,
     ...(blockedDestinations.length > 0 && { blockedDestinations }),
     ...(wasUnsteadyBeforeFault(evidence) && { wasUnsteadyBeforeFault: true }),
     ...explanation,
     ...personOf(outcomes, reasons),
-    ...passedOverOf(evidence, withoutSteps !== undefined, explanation.troubles),
+    ...stopResultOf(evidence, explanation),
+    ...toleratedFailuresOf(evidence),
     ...(header.isRecording && { isRecording: true }),
     expected,
     startedAt: header.startedAt,
@@ -193,64 +188,6 @@ function longestLossMs(evidence: Evidence): number | null {
   if (evidence.spec.replacesCluster) return applicationMs;
 
   return storeMs === null || applicationMs === null ? null : Math.max(storeMs, applicationMs);
-}
-
-/** Finds problems outside the checks that prevent a pass. A drill cannot turn these rules off. */
-function reasonsAgainstPass(evidence: Evidence, outcomes: readonly Outcome[]): readonly Reason[] {
-  const { audit, all, ledger, spec } = evidence;
-  const reasons: Reason[] = [];
-  const addReason = (outcome: Outcome, text: string): void => void reasons.push({ outcome, text });
-
-  if (ledger.header.isRecording) {
-    addReason(
-      "inconclusive",
-      "No drill ran here: this run was RECORDED on another computer, and counts in no history.",
-    );
-  }
-
-  for (const { outcome, phase, message } of all("run-error")) addReason(outcome, `${phase}: ${message}`);
-  for (const { advice, file, line } of all("lack")) {
-    if (advice !== undefined) addReason("broken", `${file}:${line}: ${advice}`);
-  }
-  for (const problem of ledgerProblems(evidence)) addReason("broken", `The ledger is inconsistent: ${problem}.`);
-  for (const contradiction of unsupportedFeaturesOf(ledger).contradicted) addReason("broken", contradiction);
-  if (all("end").length === 0) addReason("interrupted", "The ledger is incomplete: the run did not finish.");
-
-  if (all("own-restart").some(({ hasHealed, isExpected }) => hasHealed && !isExpected)) {
-    addReason(
-      "inconclusive",
-      "The runbook was not tested: the unit's Restart= healed the cluster before the first step. Choose a fault that needs the runbook, or set controls.selfHealing.",
-    );
-  }
-
-  const { runbook } = ledger.header;
-  const [unreviewedLine] = runbook?.plan?.unreviewed ?? [];
-  if (unreviewedLine !== undefined) {
-    addReason(
-      "inconclusive",
-      `The runbook has text that nobody has confirmed (${runbook?.file}:${unreviewedLine}), and a step may hide in it. \`drillbook read\` shows it, and --accept confirms it.`,
-    );
-  }
-
-  if (outcomes.length === 0) addReason("inconclusive", "No check was applied: nothing passes by default.");
-  const hasFault = spec.control.kind !== "no-fault" && spec.control.kind !== "recovery-only";
-  if (hasFault && faultProof(evidence) !== "confirmed") {
-    addReason("inconclusive", describeUnconfirmedFault(evidence));
-  }
-  if (audit.totals.acknowledged === 0) {
-    addReason("inconclusive", "No write was acknowledged: data loss was not tested.");
-  }
-
-  if (hasPerson(evidence)) reasons.push(PERSON_TOOK_PART);
-  return reasons;
-}
-
-function describeUnconfirmedFault({ all, timeline }: Evidence): string {
-  const hasPreparationFailed = all("step").some((step) => step.part === "preparation" && isFailedStep(step));
-
-  return timeline.injectedAtMs === null && hasPreparationFailed
-    ? "The backup or another preparation has failed, so no fault was injected."
-    : "The fault was not confirmed: without that there is no pass.";
 }
 
 /** The longest event-loop lag of the harness's two threads during the recovery, or null if it was not measured. */

@@ -50,5 +50,5 @@ test("does not fail a restore whose pod waits for an image that the nodes lack",
   const result = judge(ledger);
 
   expect(result.outcome).toBe("inconclusive");
-  expect(runReport(ledger, result).summary).toContain("a pod waited for velero/velero:v1.16.0");
+  expect(runReport(ledger, result).summary).toContain("pod waited for velero/velero:v1.16.0");
 });

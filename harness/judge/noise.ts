@@ -1,8 +1,9 @@
 /** Measures how a busy host and Drillbook itself have slowed a run down. */
 import { formatMs, memoize } from "../core/index.ts";
-import type { ProcessorWaitEntry } from "../ledger/index.ts";
+import type { ProcessorWaitEntry, StepEntry } from "../ledger/index.ts";
 import { longestProbeGap, loopLag, MAX_HOLD_GAP_MS, warmUpStartOf, type Span } from "../measure/index.ts";
-import type { Evidence } from "./evidence.ts";
+import { spanOfStep, type Evidence } from "./evidence.ts";
+import { hasRefusedStart } from "./refused-start.ts";
 
 /**
  * The host counts as overloaded if members wait longer than this for a CPU, on average over any second. Measured on two
@@ -18,6 +19,9 @@ const MIN_WARM_UP_SHARE = 0.95;
 
 /** Code can wait outside its steps. So only this much of the time between two of them counts as Drillbook's. */
 const MAX_DELAY_IN_CODE_MS = 1000;
+
+/** An overload this long before the fault can still show at the injection. */
+const BEFORE_FAULT_MS = 5000;
 
 /** A sign that the host was too slow. */
 export interface Noise {
@@ -88,6 +92,28 @@ export function describeDisturbance(evidence: Evidence, span: Span): string | un
 
   const lagMs = loopLag(evidence.all("loop-lag"), "drill", span).maxMs ?? 0;
   return lagMs > MAX_LAG_MS ? `Drillbook stalled for ${formatMs(lagMs)}` : undefined;
+}
+
+/** The span in which slowness can explain that the cluster is down. Undefined if a member has refused to start. */
+export function excusableSpan(evidence: Evidence, span: Span): Span | undefined {
+  return hasRefusedStart(evidence, span.untilMs) ? undefined : span;
+}
+
+/** The span in which slowness can explain that this step has failed, if it can at all. */
+export function excusableSpanOfStep(evidence: Evidence, step: StepEntry): Span | undefined {
+  // bash exits with 126 if a command is not executable, and with 127 if it is not found.
+  const lacksCommand = step.exitCode === 126 || step.exitCode === 127;
+  return lacksCommand ? undefined : excusableSpan(evidence, spanOfStep(step));
+}
+
+export function spanBeforeFault({ timeline }: Evidence): Span {
+  const untilMs = timeline.injectedAtMs ?? 0;
+  return { fromMs: untilMs - BEFORE_FAULT_MS, untilMs };
+}
+
+export function spanAfterFault({ recovery, timeline }: Evidence): Span {
+  const fromMs = timeline.injectedAtMs ?? 0;
+  return { fromMs, untilMs: fromMs + (recovery.waitDurationMs ?? 0) };
 }
 
 /** From the injection to the upper bound of the recovery or, without one, to when the cluster was last seen down. */

@@ -251,6 +251,28 @@ const trouble = z.strictObject({
   differences: z.array(z.strictObject({ places: z.array(place), action: text })),
 });
 
+const stop = z.strictObject({
+  file: text,
+  line,
+  node,
+  /** Names a dependency that the step has missed, and how to supply it. It never changes the outcome. */
+  hint: text.exactOptional(),
+  /** Says why a person might continue after this command, and how the plan allows that. */
+  mayFail: text.exactOptional(),
+});
+
+const toleratedFailure = z.strictObject({
+  file: text,
+  line,
+  node,
+  /** 0 if the line itself hides the failure, as in `tool || true`. */
+  exitCode,
+  /** `plan`: the command has `mayFail`. `code`: the runbook itself ignores the error. */
+  by: z.enum(["plan", "code"]),
+  /** The decisive line of the command's output. */
+  error: text.exactOptional(),
+});
+
 const objective = z.strictObject({
   id: z.enum(["rto", "rpo"]),
   /** The longest allowed time. For the RPO, null means that any data loss is allowed. */
@@ -295,15 +317,10 @@ const DRILL_RESULT_SCHEMA = z.strictObject({
   outcome,
   /** Set if the cluster did not become healthy before the fault, so that the run says nothing about the recovery. */
   wasUnsteadyBeforeFault: z.exactOptional(z.literal(true)),
-  /** Set if a command failed before the runbook's first change, and the drill went on without the plan's leave. */
-  passedOver: z.exactOptional(
-    z.strictObject({
-      /** The first such command, with its error. */
-      summary: text,
-      /** Whether nothing else keeps the run from passing. */
-      hasRecovered: z.boolean(),
-    }),
-  ),
+  /** The step at which the runbook stopped, even if that is excused. Omitted if none failed. */
+  stop: z.exactOptional(stop),
+  /** The commands that failed without stopping the runbook, once for each line and machine. Omitted if there are none. */
+  tolerated: z.exactOptional(z.array(toleratedFailure)),
   /** Why the run failed, causes before their consequences. Omitted if the ledger shows none. */
   causes: z.exactOptional(z.array(cause)),
   /** The members of a failed run that take no writes, grouped by their trouble. Omitted if there are none. */

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { matchesVersion, OUTCOMES_WORST_FIRST, worstOutcome } from "../core/index.ts";
 import { CONTROLS, RUNBOOK_KINDS, type CheckId, type LedgerHeader } from "../ledger/index.ts";
-import type { Reason } from "./as-expected.ts";
+import type { Reason } from "./outcome.ts";
 import { flawOfRecovery } from "./gravity.ts";
 import type { DrillResult } from "./result.ts";
 

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { OUTCOMES_WORST_FIRST, worstOutcome } from "../core/index.ts";
 import { CONTROLS, isInShard } from "../ledger/index.ts";
-import type { Reason } from "./as-expected.ts";
+import type { Reason } from "./outcome.ts";
 import type { RecoveryTime } from "./result.ts";
 import { isReplaced } from "./retries.ts";
 import { RUN_RECORD, type RunRecord } from "./run-record.ts";

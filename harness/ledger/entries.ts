@@ -476,15 +476,19 @@ export const ENTRY_SCHEMAS = {
       replaced: z.literal(true).exactOptional(),
       /** How often the command failed and ran again, as the plan's `retry` allows. */
       retries: id.exactOptional(),
-      /** The line in the plan, if the command is the plan's own. Its failure then is not the runbook's. */
+      /** The line in the plan, if the command is the plan's own. */
       planLine: id.exactOptional(),
       /** The exit code that the plan expects, if not 0. `handled`: the step failed, and the run went on. */
       expect: z.enum(["failure", "any", "handled"]).exactOptional(),
       /**
-       * Set if the step failed before the runbook's first change, and the drill went on without the plan's leave. `entry`
-       * would give that leave. It replaces the entry at `planLine`, or follows it if it `isNew`.
+       * Set on a failed step that `mayFail` would have let pass. `entry` has that option. It replaces the entry at
+       * `planLine`, or follows it if it `isNew`. `isDiagnostic`: the command is known to only ask for the cluster's state.
        */
-      passedOver: z.strictObject({ entry: authored, planLine: id, isNew: z.boolean() }).exactOptional(),
+      mayFailEdit: z
+        .strictObject({ entry: authored, planLine: id, isNew: z.boolean(), isDiagnostic: z.boolean() })
+        .exactOptional(),
+      /** Advice on a dependency that the output names as missing. It never changes the outcome. */
+      hint: marked(text, "dispensable").nullable().exactOptional(),
       /** From this time on, the step's member waited for a quorum, and the block began on the next machine. */
       waitingSinceMs: atMs.exactOptional(),
       /** Steps with the same number run at the same time on their machines. */
@@ -519,17 +523,14 @@ export const ENTRY_SCHEMAS = {
     "stub-ran": { name: authored },
     /** The stub of a URL has answered a GET with an empty body, at this time or earlier. Each is recorded once. */
     "stub-download": { name: authored },
-    /** The runbook needs something that the machines never had. */
-    lack: {
-      /** `refused`: the machines were asked before the fault. Otherwise a step has missed it, and the runbook has stopped or not. */
-      effect: z.enum(["refused", "stopped", "went-on"]),
-      /** For `packages`, the name is that of the package manager. */
-      need: z.enum(["program", "host", "user", "unit", "file", "url", "packages"]),
+    /** The check before the fault has found that the machines lack something that the runbook certainly needs. */
+    "missing-dependency": {
+      need: z.enum(["program", "host", "user", "unit", "file", "url"]),
       name: marked(text, "quoted"),
       file: authored,
       line: id,
-      /** For `refused`: what is missing, with both readings and their answers. */
-      advice: authored.exactOptional(),
+      /** What is missing, and how to correct the site or the runbook. */
+      advice: authored,
     },
     /** Rolling restart progress: one member restarted, or the final wait for steady state ended. */
     restart: {
@@ -720,7 +721,7 @@ export type RestartEntry = EntryByKind["restart"];
 export type RoleEntry = EntryByKind["role"];
 export type ServiceProbeEntry = EntryByKind["service-probe"];
 export type ServiceReadEntry = EntryByKind["service-read"];
-export type NeedKind = Exclude<EntryByKind["lack"]["need"], "packages">;
+export type NeedKind = EntryByKind["missing-dependency"]["need"];
 export type StepEntry = EntryByKind["step"];
 export type RunErrorEntry = EntryByKind["run-error"];
 export type UpgradeEntry = EntryByKind["upgrade"];

@@ -86,8 +86,22 @@ function isInterruptCheck({ id }: RawLine): boolean {
   return id === "second-start-harmless";
 }
 
+/** A drill could continue after a failed step, and a step's output could excuse a failure. Now such a step has failed. */
+const ONE_RULE: Upgrade = {
+  entry: (entry) => {
+    if (entry["kind"] === "lack") {
+      const { effect, ...dependency } = entry;
+      return effect === "refused" ? { ...dependency, kind: "missing-dependency" } : undefined;
+    }
+    if (entry["passedOver"] === undefined) return entry;
+
+    const { expect: _expect, passedOver: _passedOver, ...failedStep } = entry;
+    return failedStep;
+  },
+};
+
 /** Oldest first. Append to this list, and never change an upgrade that has been released. */
-const UPGRADES: readonly Upgrade[] = [FIXED_RATES, COUNTED_WRITES, PLAN_TO_SPEC, WITHOUT_INTERRUPT];
+const UPGRADES: readonly Upgrade[] = [FIXED_RATES, COUNTED_WRITES, PLAN_TO_SPEC, WITHOUT_INTERRUPT, ONE_RULE];
 
 /** The schema version that this Drillbook writes. */
 export const LEDGER_SCHEMA_VERSION: number = OLDEST_SCHEMA_VERSION + UPGRADES.length;

@@ -29,6 +29,8 @@ export interface RecoveryState {
   readonly isSteady: boolean;
   /** Whether the drill goes on to the rolling restart. */
   readonly mayRestart: boolean;
+  /** Set if a failed step has decided the verdict, so that the drill only records the state. */
+  readonly endsAtStop?: true;
 }
 
 /** What must work besides the store, such as Kubernetes' pods. The drill waits for it after the runbook and the restart. */

@@ -48,7 +48,6 @@ test.for([
 
   await drillbook("read", "r.md", "--drill=quorum-loss");
 
-  expect(terminal().out().includes("From line 2 until its first change")).toBe(hasNotes);
   expect(terminal().out().includes("waits for a quorum in the blocks at lines 2 and 5")).toBe(hasNotes);
 });
 

@@ -1,6 +1,6 @@
 /** Formats a plan's commands for `read`. */
 import { listOf } from "../core/index.ts";
-import { mayPassOverFailures, runEnvOf, type Drill } from "../drill/index.ts";
+import { runEnvOf, type Drill } from "../drill/index.ts";
 import { leewayOf, passagesOf, type Plan, type Row, type RunbookSource } from "../runbook/index.ts";
 import type { Numbered } from "./changes.ts";
 
@@ -64,14 +64,9 @@ export function planSummary({ rows }: Plan, { plan }: RunbookSource): string {
 export function leewayNotes(plan: Plan, drill: Drill | null): readonly string[] {
   if (drill === null) return [];
 
-  const { passOverFrom, inTurn } = leewayOf(plan, runEnvOf(drill));
+  const { inTurn } = leewayOf(plan, runEnvOf(drill));
   const notes: string[] = [];
 
-  if (passOverFrom !== undefined && mayPassOverFailures(drill)) {
-    notes.push(
-      `From line ${passOverFrom} until its first change, the runbook goes on after a failure, but cannot pass then.`,
-    );
-  }
   if (inTurn.length > 0) {
     const blocks = `${inTurn.length === 1 ? "block at line" : "blocks at lines"} ${listOf(inTurn.map(String))}`;
     notes.push(`If a start waits for a quorum in the ${blocks}, the next machine begins meanwhile.`);

@@ -7,8 +7,7 @@ import { summarizeDrift } from "./changes.ts";
 import { formatProbed } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import type { Ledger } from "../ledger/index.ts";
-import { describeLacks } from "./lacks.ts";
-import { describePassedOver, describeWaitingStarts } from "./departures.ts";
+import { describeWaitingStarts } from "./departures.ts";
 import { limitsOfPass } from "./limits.ts";
 import { describeEnvironment, describeOwnRestarts, describeSiteGaps } from "./site.ts";
 import { describeSkippedPlays, describeStepCoverage } from "./steps.ts";
@@ -36,7 +35,6 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
     ...inPass("commands", isCoverageKnown ? describeStepCoverage(ledger) : []),
     ...inPass("commands", describeWaitingStarts(ledger)),
     ...always("commands", describeSkippedPlays(ledger)),
-    ...always("tolerated", [...describePassedOver(result), ...describeLacks(ledger)]),
     ...inPass("allowed", allowances),
     ...inPass("environment", [describeEnvironment(ledger, result)]),
     ...always("simulated", standIns.length === 0 ? [] : [standIns.join("; ")]),

@@ -63,7 +63,7 @@ function explainMissingVerdict(ledger: Ledger, result: DrillResult, failedStep: 
   const reasons = reason === undefined ? [] : [toSentence(reason)];
   if (!isNoteFirst && !finding.isExcused) reasons.push(...finding.details.slice(0, 1).map(toSentence));
   // A lack may also mean that the runbook is stale.
-  const isLack = entriesOf(ledger, "lack").some(({ effect }) => effect !== "went-on");
+  const isLack = entriesOf(ledger, "missing-dependency").length > 0;
   if (outcome === "broken" && !isLack) reasons.push(OUTCOME_MEANING.broken);
   return { texts: reasons, notes: notes.slice(isNoteFirst ? 1 : 0) };
 }

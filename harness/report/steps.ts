@@ -123,8 +123,7 @@ export function describeStepCoverage(ledger: Ledger): readonly string[] {
     retried: started.filter(({ retries }) => retries !== undefined).length,
     skipped,
     "never reached": unreached,
-    "failed and tolerated": tolerated.filter(({ passedOver }) => passedOver === undefined).length,
-    "failed and passed over": tolerated.filter(({ passedOver }) => passedOver !== undefined).length,
+    "failed and tolerated": tolerated.length,
     "waited for a quorum": started.filter(({ waitingSinceMs }) => waitingSinceMs !== undefined).length,
     "in parallel": started.filter(({ parallel }) => parallel !== undefined).length,
     [`${sections} skipped`]: plan.skippedSections.length,
@@ -137,6 +136,6 @@ export function describeStepCoverage(ledger: Ledger): readonly string[] {
   return [`${asWritten} of ${total + skipped} commands ran as written${note}.`];
 }
 
-function isAsWritten({ passedOver, replaced, retries, waitingSinceMs }: StepEntry): boolean {
-  return [passedOver, replaced, retries, waitingSinceMs].every((departure) => departure === undefined);
+function isAsWritten({ replaced, retries, waitingSinceMs }: StepEntry): boolean {
+  return [replaced, retries, waitingSinceMs].every((departure) => departure === undefined);
 }

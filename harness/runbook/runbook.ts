@@ -29,7 +29,18 @@ export interface Runbook extends Omit<RunbookRecord, "redactions">, StepListener
 /** One command on one machine. The ledger's `step` entry documents the fields that both have. */
 export interface RunbookStep extends Pick<
   StepEntry,
-  "backup" | "expect" | "id" | "line" | "mutates" | "onlyIf" | "parallel" | "part" | "planLine" | "replaced" | "role"
+  | "backup"
+  | "expect"
+  | "id"
+  | "line"
+  | "mayFailEdit"
+  | "mutates"
+  | "onlyIf"
+  | "parallel"
+  | "part"
+  | "planLine"
+  | "replaced"
+  | "role"
 > {
   /** The command as `read` prints it. */
   readonly command: string;
@@ -38,8 +49,6 @@ export interface RunbookStep extends Pick<
   readonly timeoutMs: number;
   /** For how long the step runs again after a failure. Default: it runs once. */
   readonly retryMs?: number;
-  /** The entry that would allow it to fail. Without one, a failure that the plan does not expect always stops the runbook. */
-  readonly leave?: NonNullable<StepEntry["passedOver"]>;
   /** Steps with the same number are a block that runs on one machine after another, unless a start waits for a quorum. */
   readonly inTurn?: number;
   /** The step's last line of output names the cluster that later steps run on. */

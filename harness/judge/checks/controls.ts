@@ -2,7 +2,7 @@
 import { formatMs, formatProbed, unique } from "../../core/index.ts";
 import type { CheckId, LedgerEntry, StepEntry } from "../../ledger/index.ts";
 import { endsRecoveryWait, longestProbeGap, healthWithoutRunbook, type Recovery } from "../../measure/index.ts";
-import { spanAfterFault } from "../excuses.ts";
+import { spanAfterFault } from "../noise.ts";
 import {
   broken,
   failed,

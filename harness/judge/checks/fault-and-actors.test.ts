@@ -43,7 +43,7 @@ const planted: readonly PlantedBugCase[] = [
     "steady-before-fault",
     "a member is unhealthy at the injection",
     withFailedProbes(healthy, "n2", 10_000),
-    "broken",
+    "inconclusive",
     /not steady/,
   ],
   [
@@ -60,7 +60,7 @@ const planted: readonly PlantedBugCase[] = [
           }
         : probe,
     ),
-    "broken",
+    "inconclusive",
     /different leaders/,
   ],
   [
@@ -85,14 +85,14 @@ const planted: readonly PlantedBugCase[] = [
     "fault-confirmed",
     "the injector did nothing",
     mapEntries(healthy, "witness", (entry) => (entry.when === "after" ? { ...entry, seen: false } : entry)),
-    "broken",
+    "inconclusive",
     /not there after/,
   ],
   [
     "fault-confirmed",
     "a symptom was present before the fault",
     mapEntries(healthy, "witness", (entry, index) => (index === 1 ? { ...entry, seen: true } : entry)),
-    "broken",
+    "inconclusive",
     /seen before/,
   ],
   [

@@ -1,6 +1,6 @@
 import type { CheckId, CheckSpec, StoreFeature, UnsupportedFeatures } from "../../ledger/index.ts";
 import { broken, skipped, type Check, type Checks, type DrillFacts, type RunKind, type CheckResult } from "../check.ts";
-import { applyExcuses } from "../excuses.ts";
+import { applyExcuses } from "../outcome.ts";
 import type { Evidence } from "../evidence.ts";
 import { whySkippedForPerson } from "../person.ts";
 import { AFTER_RECOVERY_CHECKS } from "./after-recovery.ts";
@@ -69,7 +69,7 @@ export function applyCheck(spec: CheckSpec, evidence: Evidence): CheckResult {
 
   const missingFeature = missingFeatureOfCheck(spec.id, evidence.unsupported);
   return missingFeature === null
-    ? applyExcuses(evidence, check.judge(evidence, spec, { apply: applyCheck, checks: CHECKS }))
+    ? applyExcuses(evidence, spec.id, check.judge(evidence, spec, { apply: applyCheck, checks: CHECKS }))
     : skipped(`Not judged, since the store does not support ${missingFeature.feature}: ${missingFeature.reason}`);
 }
 

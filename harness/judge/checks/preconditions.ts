@@ -4,7 +4,7 @@ import { isFirstOfRequest, type LedgerEntry, type ProcessEntry } from "../../led
 import { loopLag, replayPreFaultProbes, warmUpStartOf } from "../../measure/index.ts";
 import { broken, ALL_RUN_KINDS, inconclusive, passed, skipped, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
-import { spanAfterFault, spanBeforeFault } from "../excuses.ts";
+import { spanAfterFault, spanBeforeFault } from "../noise.ts";
 import { confirmFault } from "../fault-proof.ts";
 import { describeMissingOperations } from "../key-histories.ts";
 
@@ -24,11 +24,8 @@ export const PRECONDITION_CHECKS = {
       const { status, wasSteady } = replayPreFaultProbes(ledger);
       if (!status.steady) {
         if (status.sawFailedProbe) {
-          return broken(
-            "The cluster was not steady when the fault was injected.",
-            status.problems,
-            spanBeforeFault(evidence),
-          );
+          const summary = "The cluster was not steady when the fault was injected.";
+          return { ...inconclusive(summary, status.problems), period: spanBeforeFault(evidence) };
         }
 
         return inconclusive(
@@ -74,7 +71,7 @@ export const PRECONDITION_CHECKS = {
       }
 
       const summary = "The fault was injected, but its symptoms did not appear.";
-      return broken(summary, problems, spanBeforeFault(evidence));
+      return { ...inconclusive(summary, problems), period: spanBeforeFault(evidence) };
     },
   },
 

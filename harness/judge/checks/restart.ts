@@ -4,7 +4,7 @@ import { healthAfterRestart, statusOf } from "../../measure/index.ts";
 import { readErrorAfterRestart } from "../application-audit.ts";
 import { broken, failed, inconclusive, passed, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
-import { excusableSpan } from "../excuses.ts";
+import { excusableSpan } from "../noise.ts";
 import { restartGapReason } from "../gaps.ts";
 import { judgeConfigurationKept } from "./configuration.ts";
 import { phaseAtMs } from "./quiet-periods.ts";

@@ -12,8 +12,7 @@ import {
 import { checkCommands, statusOf, type CommandNote } from "../../measure/index.ts";
 import { broken, failed, inconclusive, passed, proven, skipped, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
-import { excusableSpanOfStep } from "../excuses.ts";
-import { judgePassedOver } from "../passed-over.ts";
+import { excusableSpanOfStep } from "../noise.ts";
 
 export const RUNBOOK_CHECKS = {
   /** Compares the runbook's commands with each program's `--help`. Commands that cannot be parsed are only reported. */
@@ -139,9 +138,6 @@ function judgeSteps(evidence: Evidence): CheckResult {
   if (!steps.some(({ part }) => part === "recovery")) {
     return failed("In this variant the runbook has no step: it cannot recover anything.");
   }
-
-  const passedOver = judgePassedOver(evidence);
-  if (passedOver !== undefined) return passedOver;
 
   const variantNote = stepCount === steps.length ? "" : `; ${stepCount - steps.length} are of other variants`;
   const tolerated = steps.filter(hasExitedWithError);

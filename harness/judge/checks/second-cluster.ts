@@ -2,7 +2,8 @@
 import { formatMs, worstOutcome, plural } from "../../core/index.ts";
 import type { CheckSpec, MemberStatus, ServiceProbeEntry } from "../../ledger/index.ts";
 import { secondClusterLedger, statusOf, type Span } from "../../measure/index.ts";
-import { applyExcuses, spanAfterFault } from "../excuses.ts";
+import { spanAfterFault } from "../noise.ts";
+import { applyExcuses } from "../outcome.ts";
 import { broken, failed, inconclusive, passed, proven, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import { evidenceOf, type Evidence } from "../evidence.ts";
 
@@ -40,7 +41,11 @@ export const SECOND_CLUSTER_CHECKS = {
       const results = [
         ...SECOND_CLUSTER_DATA_CHECKS.map((checkSpec) => apply(checkSpec, clusterEvidence)),
         idChanges.length > 0 ? failed("It is not the same cluster any more.", idChanges) : passed(""),
-        applyExcuses(evidence, judgeUptime(clusterEvidence, outage, spec.noServiceForMs, spanAfterFault(evidence))),
+        applyExcuses(
+          evidence,
+          spec.id,
+          judgeUptime(clusterEvidence, outage, spec.noServiceForMs, spanAfterFault(evidence)),
+        ),
       ];
       const outageText = formatMs(outage.highMs, "up");
 

@@ -2,7 +2,7 @@
 import { formatMs, listOf, plural, unique } from "../../core/index.ts";
 import type { PromisedService } from "../../ledger/index.ts";
 import type { ProblemsAtEnd, Span } from "../../measure/index.ts";
-import { excusableSpan, spanAfterFault } from "../excuses.ts";
+import { excusableSpan, spanAfterFault } from "../noise.ts";
 import {
   ALL_RUN_KINDS,
   failed,
@@ -13,7 +13,7 @@ import {
   type CheckResult,
   type Checks,
 } from "../check.ts";
-import type { Evidence } from "../evidence.ts";
+import { stopOf, type Evidence } from "../evidence.ts";
 import { memberGapCause, readBackGap, allWritesFailed } from "../gaps.ts";
 import { cutShortResult } from "../grace.ts";
 import { judgeLoadThresholds } from "./load-thresholds.ts";
@@ -55,6 +55,9 @@ export const SERVICE_CHECKS = {
       const reachedConvergencePhase = evidence.inRecovery("phase").some((entry) => entry.phase === "convergence");
       if (!recovery.waitCompleted || !reachedConvergencePhase) {
         return inconclusive("The wait for convergence was cut short.", status.problems);
+      }
+      if (endProblems.ongoing.length === 0 && hasEndedAtStop(evidence)) {
+        return inconclusive("The runbook stopped, so the drill did not wait for a steady state.");
       }
       if (endProblems.late.length > 0) return judgeUnsteadyEnd(evidence, endProblems);
 
@@ -151,6 +154,12 @@ export const SERVICE_CHECKS = {
     },
   },
 } satisfies Partial<Checks>;
+
+/** Whether the drill ended so soon after a failed step that no cluster could have completed its hold. */
+function hasEndedAtStop(evidence: Evidence): boolean {
+  const stop = stopOf(evidence);
+  return stop !== undefined && spanAfterFault(evidence).untilMs - stop.atMs < evidence.spec.holdForMs;
+}
 
 interface ServiceFinding {
   readonly kind: "wrong" | "unanswered" | "unknown";

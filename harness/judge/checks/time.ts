@@ -3,8 +3,7 @@ import { formatLimit, formatMs, formatProbed, formatProbedRange } from "../../co
 import { alertRule, loopLag, MAX_HOLD_GAP_MS, type Span } from "../../measure/index.ts";
 import { failed, inconclusive, passed, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
-import { excusableSpan } from "../excuses.ts";
-import { findOverload, MAX_LAG_MS, possibleDelayMs, spanOfRecovery } from "../noise.ts";
+import { findOverload, MAX_LAG_MS, possibleDelayMs, spanOfRecovery, excusableSpan } from "../noise.ts";
 
 /** A stall or a slow host makes a recovery look longer, never shorter. So it can excuse a miss, but spoils no pass. */
 export const TIME_CHECKS = {
@@ -53,7 +52,7 @@ function judgeMiss(evidence: Evidence, missMs: number, summary: string): CheckRe
   if (missMs > delayMs) return failed(summary);
 
   const excuse = `Drillbook's own delays and the members' wait for a CPU can explain up to ${formatMs(delayMs, "up")}.`;
-  return { ...inconclusive(`${summary} ${excuse}`), isExcused: true, period };
+  return { ...inconclusive(`${summary} ${excuse}`), isExcused: true, excuse, period };
 }
 
 function judgeTimeReliability(evidence: Evidence): CheckResult {

@@ -1,6 +1,6 @@
 /** Finds missing, repeated and reordered watch events. */
 import { formatMs, plural } from "../../core/index.ts";
-import { spanAfterFault } from "../excuses.ts";
+import { spanAfterFault } from "../noise.ts";
 import {
   broken,
   failed,

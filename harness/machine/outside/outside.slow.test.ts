@@ -11,9 +11,8 @@ test("does not blame a script whose webhook was blocked", async (context) => {
     "restore.sh": script,
   });
 
-  expect(verdict).toMatch(/^INCONCLUSIVE .*\n.*to hooks.example.test\.\n.*skip the command/m);
+  expect(verdict).toMatch(/^BROKEN [^]*to hooks.example.test\.[^]*skip\s+the\s+command/m);
   expect(verdict).not.toContain("allowOutside");
-  expect(verdict).toContain("does not count against the runbook: a request to the outside");
 });
 
 test("does not blame a Markdown step whose request to an address was blocked", async (context) => {
@@ -25,5 +24,5 @@ test("does not blame a Markdown step whose request to an address was blocked", a
     "runbook.plan.yaml": "runbook: runbook.md\nsteps: [{ block: notify, on: n1 }]",
   });
 
-  expect(verdict).toMatch(/^INCONCLUSIVE .*\n.*to 203.0.113.7:8080\.\n.*skip the command/m);
+  expect(verdict).toMatch(/^BROKEN [^]*to 203.0.113.7:8080\.[^]*skip\s+the\s+command/m);
 });

@@ -62,7 +62,7 @@ interface Case extends Partial<CodeCall> {
   readonly timeoutMs?: number;
 }
 
-/** Follows the code. `ending` is `passed`, the place of the failure, or what the drill lacks. */
+/** Follows the code. `ending` is `passed`, the place of the failure, or the error of a broken run. */
 async function follow(
   context: TestContext,
   file: string,
@@ -127,7 +127,6 @@ async function follow(
 }
 
 type Row = readonly [title: string, text: string, ending: string, options?: Case];
-const lacks = (line: number): string => `:${line} needs what the drill does not give it`;
 
 describe.for(["bash", "sh"])("a script for %s", (shell) => {
   test.for<Row>([
@@ -144,7 +143,7 @@ describe.for(["bash", "sh"])("a script for %s", (shell) => {
       { args: ["$SURVIVOR_NAME"], env: { A: "b c" } },
     ],
     ["gets a command's output as an argument", '[ "$1" = a.sh ]', "passed", { args: ["$(ls a.s*)"] }],
-    ["breaks the run if an argument's command prints nothing", "false", "printed nothing", { args: ["$(ls /none)"] }],
+    ["fails if an argument's command prints nothing", "false", ":1 1", { args: ["$(ls /none)"] }],
     ["has no variables of the drill", '[ -z "$ETCDCTL_CERT$SURVIVOR_NAME$BASH_ENV" ]', "passed"],
     ["has the files beside it", '. ./lib.sh\n[ "$x" = 1 ]', "passed", { files: { "lib.sh": "x=1" } }],
     ["runs on a role", '[ "$(hostname -I)" = "10.0.1.11 " ]', "passed", { on: "survivor" }],
@@ -162,11 +161,11 @@ describe.for(["bash", "sh"])("a script for %s", (shell) => {
     ],
     ["times out at the line that hangs", "true\nsleep 100", ":3 timed-out", { timeoutMs: 1500 }],
     ["reports a syntax error", "true\n\nfi", ":4 2"],
-    ["breaks the run if it lacks a reply", 'echo "Sure?"\nread a', lacks(3)],
-    ["breaks the run if it lacks a file", "cat /etc/ssl/etcd/ca.pem", lacks(2)],
+    ["fails if it lacks a reply", 'echo "Sure?"\nread a', ":3 timed-out"],
+    ["fails if it lacks a file", "cat /etc/ssl/etcd/ca.pem", ":2 "],
     ["fails at a file that it has removed itself", "touch /etc/own.pem\nrm /etc/own.pem\ncat /etc/own.pem", ":4 1"],
     ["fails at a file that it has left on another machine", "touch /opt/own.db\nssh n1 cat /opt/own.db", ":3 1"],
-    ["breaks the run if it lacks an argument", "set -u\necho $1", lacks(3)],
+    ["fails if it lacks an argument", "set -u\necho $1", ":3 "],
   ])("%s", async ([, text, ending, options], context) => {
     expect((await follow(context, "a.sh", `#!/bin/${shell}\n${text}\n`, options)).ending).toContain(ending);
   });
@@ -361,8 +360,8 @@ describe("a playbook", () => {
         },
       },
     ],
-    ["breaks the run if its inventory lacks a variable", play("debug: { msg: '{{ hostvars.n1.rack }}' }"), lacks(4)],
-    ["breaks the run if its inventory lacks a group", play("debug: { msg: '{{ groups.kv }}' }"), lacks(4)],
+    ["fails if its inventory lacks a variable", play("debug: { msg: '{{ hostvars.n1.rack }}' }"), ":4 "],
+    ["fails if its inventory lacks a group", play("debug: { msg: '{{ groups.kv }}' }"), ":4 "],
     [
       "gets its reply",
       play("pause: { prompt: Sure }, register: r", "assert: { that: r.user_input == 'yes' }"),
@@ -370,23 +369,23 @@ describe("a playbook", () => {
       { answers: { Sure: "yes" } },
     ],
     ["times out at the line that hangs", play("pause: { minutes: 5 }"), ":4 timed-out", { timeoutMs: 6000 }],
-    ["breaks the run if it lacks a reply", play("pause: { prompt: Sure }"), lacks(4)],
-    ["breaks the run if it lacks a variable", play("debug: { msg: '{{ snapshot }}' }"), lacks(4)],
+    ["fails if it lacks a reply", play("pause: { prompt: Sure }"), ":4 timed-out"],
+    ["fails if it lacks a variable", play("debug: { msg: '{{ snapshot }}' }"), ":4 "],
     [
       "breaks the run if it lacks a collection",
       play("community.general.ufw: "),
       "environment: Ansible cannot load a.yml:4",
     ],
     [
-      "breaks the run if it lacks a collection that it includes",
+      "fails if it lacks a collection that it includes",
       play("include_tasks: b.yml"),
-      "environment: Ansible cannot load b.yml:1",
+      "b.yml:1 4",
       { files: { "b.yml": "- community.general.ufw:\n" } },
     ],
     [
-      "breaks the run if it includes a malformed file",
+      "fails if it includes a malformed file",
       play("include_tasks: b.yml"),
-      "environment: Ansible cannot load b.yml:2",
+      "b.yml:2 4",
       { files: { "b.yml": "- debug:\n- name: a: b\n" } },
     ],
     [
@@ -453,7 +452,7 @@ describe("a function", () => {
       "passed",
     ],
     ["gives no presets to other programs", "await machine('workstation').$`! printenv ETCDCTL_CERT`;", "passed"],
-    ["breaks the run if it lacks a role", "machine('good');", lacks(2)],
+    ["fails if it lacks a role", "machine('good');", ":2 "],
     ["reports a syntax error", "}", "environment: a.ts cannot be loaded"],
   ])("%s", async ([, body, ending, options], context) => {
     const text = `export default async ({ survivor: { $ }, machine, step, waitFor }: any) => {\n${body}\n};\n`;

@@ -27,4 +27,4 @@ export type FromFunction =
   | { readonly kind: "begin"; readonly key: number; readonly start: StepStart }
   | { readonly kind: "output"; readonly key: number; readonly chunk: Uint8Array | string }
   | { readonly kind: "end"; readonly key: number; readonly exitCode: number | undefined }
-  | { readonly kind: "done"; readonly failedKey?: number; readonly lacks?: string | undefined };
+  | { readonly kind: "done"; readonly failedKey?: number };

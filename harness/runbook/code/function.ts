@@ -47,7 +47,7 @@ async function loadFunction(code: BoundCode, run: RunContext, cleanup: AsyncDisp
 }
 
 async function runFunction(child: ChildProcess, code: BoundCode, options: RunOptions): Promise<Ending> {
-  const { log } = options;
+  const { log, run } = options;
   using gateFolder = mkdtempDisposableSync(join(tmpdir(), "drillbook-gate-"));
   await using gate = await openGate(folderDisk(gateFolder.path), "/", log);
   const wait = waitAtGate(gateFolder.path);
@@ -77,7 +77,7 @@ async function runFunction(child: ChildProcess, code: BoundCode, options: RunOpt
   sendMachines();
   cleanup.use(setInterval(sendMachines, UPDATE_EVERY_MS));
   cleanup.use(setTimeout(() => resolve(steps.stop("timed-out")), code.timeoutMs));
-  cleanup.use(addAbortListener(log.signal, () => reject(log.signal.reason)));
+  cleanup.use(addAbortListener(run.signal, () => reject(run.signal.reason)));
 
   const result = await promise;
   // After a failure, commands that ran side by side must not go on.
@@ -134,9 +134,7 @@ class FunctionSteps {
     }
   }
 
-  #finish({ failedKey, lacks }: Extract<FromFunction, { kind: "done" }>): Ending {
-    if (lacks !== undefined) this.#log.lacks(this.#lastStart, lacks);
-
+  #finish({ failedKey }: Extract<FromFunction, { kind: "done" }>): Ending {
     const failedStep = failedKey === undefined ? undefined : this.#stepByKey.get(failedKey);
     if (failedStep === undefined) return { status: "ran", exitCode: 0, failed: [] };
     return { status: "ran", exitCode: 1, failed: [failedStep] };

@@ -4,11 +4,10 @@
  */
 import { readFile } from "node:fs/promises";
 import { basename, dirname, posix } from "node:path";
-import { DrillError, redact, shellQuote, type RunContext } from "../../core/index.ts";
+import { DrillError, shellQuote, type RunContext } from "../../core/index.ts";
 import { runOn, type MachineDriver } from "../../machine/index.ts";
 import { currentHost } from "../../store/index.ts";
 import type { Runbook } from "../runbook.ts";
-import { findInventoryLack } from "./check-playbook.ts";
 import { isRole } from "./code.ts";
 import { inventoryFileOf } from "./inventory.ts";
 import { PlaybookSteps } from "./playbook-steps.ts";
@@ -133,18 +132,16 @@ async function runPlaybook(code: BoundCode, options: RunOptions): Promise<Ending
 
   // Ansible reads the file of an `include_tasks` only when it gets there.
   if (result.exitCode === PARSER_ERROR_EXIT_CODE && steps.failed === undefined) {
-    throw loadError(code, redact(output));
+    const { place, reason } = parseLoadError(code, output);
+    steps.playbook.start = { ...steps.playbook.start, ...place };
+    steps.playbook.write(reason);
+    return { ...result, failed: [steps.playbook] };
   }
 
   steps.playbook.write(output);
   if (result.exitCode === 0) return { ...result, failed: [] };
 
   const failed = [...(steps.failed ?? [])];
-  for (const { start, tail } of failed) {
-    const lack = findInventoryLack(code, tail);
-    if (lack !== undefined) options.log.lacks(start, lack);
-  }
-
   if (result.status !== "ran") failed.push(...steps.running);
   return { ...result, failed: failed.length > 0 ? failed : [steps.playbook] };
 }
@@ -229,13 +226,19 @@ function playOfRole(path: string): string {
 }
 
 function loadError(code: BoundCode, output: string): DrillError {
+  const { place, reason } = parseLoadError(code, output);
+  const where = place === undefined ? code.file : `${place.file}:${place.line}`;
+  return new DrillError("environment", "runbook", `Ansible cannot load ${where}.\n${reason}`);
+}
+
+function parseLoadError(code: BoundCode, output: string) {
   // The second form is that of ansible-core 2.19.
   const origin = /The error appears to be in '(.+)': line (\d+)/.exec(output) ?? /^Origin: (.+?):(\d+)/m.exec(output);
   const [, path = "/", line] = origin ?? [];
   const file = fileOf(code, path);
-  const place = file === undefined ? code.file : `${file}:${line}`;
+  const place = file === undefined ? undefined : { file, line: Number(line) };
 
   // After the origin Ansible quotes the file, which may hold variables.
   const reason = output.slice(0, origin?.index).trim();
-  return new DrillError("environment", "runbook", `Ansible cannot load ${place}.\n${reason}`);
+  return { place, reason };
 }

@@ -6,12 +6,15 @@ const UNANSWERED_AFTER_MS = 3000;
 /** Ansible discards what was typed before it has set up the terminal. */
 const TYPE_AFTER_MS = 100;
 
-/** Watches a terminal as a person would, and types the drill's `answers`. A prompt without one breaks the run. */
+/** Watches a terminal as a person would, and types the drill's `answers`. A prompt without one stops the runbook. */
 export class Prompts implements Disposable {
   readonly #answers: Readonly<Record<string, string>>;
   readonly #log: StepLog;
   readonly #type: (text: string) => void;
   readonly #timers = new DisposableStack();
+  readonly #unanswered = new AbortController();
+  /** Aborts when the code waits for a reply that the drill does not have. */
+  readonly signal: AbortSignal = this.#unanswered.signal;
   /** What was printed since the last reply. */
   #screen = "";
   #unansweredTimer: NodeJS.Timeout | undefined;
@@ -51,8 +54,9 @@ export class Prompts implements Disposable {
     this.#timers.dispose();
   }
 
-  #reportUnanswered({ start }: Step): void {
+  #reportUnanswered(step: Step): void {
     const lines = redact(this.#screen).slice(-1000).trim().split("\n");
-    this.#log.lacks(start, `a reply in "answers" to "${lines.at(-1)}"`);
+    step.hint = `The step waited for a reply to "${lines.at(-1)}". Add one to the drill's "answers".`;
+    this.#unanswered.abort();
   }
 }

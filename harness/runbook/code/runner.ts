@@ -27,7 +27,7 @@ export interface RunOptions extends StartOptions {
   readonly variables: Readonly<Record<string, string>>;
 }
 
-/** Runs code from the top, and reports each step to `log`. It stops when `log.signal` aborts. */
+/** Runs code from the top, and reports each step to `log`. It stops when `run.signal` aborts. */
 export type Runner = (options: RunOptions) => Promise<Ending>;
 
 /** Code that is ready to run. `stepCount` is set once it has. */

@@ -1,11 +1,10 @@
 /** Records the steps of a script, a playbook or a function, as they turn out while it runs. */
 import { basename, join, posix } from "node:path";
-import { docsPath, DrillError, redact, runSecrets } from "../../core/index.ts";
+import { redact, runSecrets } from "../../core/index.ts";
 import type { StepEntry } from "../../ledger/index.ts";
 import { attemptSuffix, type StartOptions } from "../follow/follow-options.ts";
 import { openStepOutput, TAIL_CHARACTERS, type StepOutput } from "../follow/step-output.ts";
 import type { Code } from "./code.ts";
-import { findMissingInput } from "./missing-inputs.ts";
 
 /** What runs, and where. Steps with the same `unit` belong to one top-level command, task or `step()`; "" is none. */
 export interface StepStart extends Pick<StepEntry, "id" | "line"> {
@@ -26,6 +25,8 @@ export interface Step {
   startMs: number;
   exitCode?: number | null;
   endMs?: number;
+  /** Set if Drillbook itself knows what the step has missed. */
+  hint?: string;
   write(chunk: Uint8Array | string): void;
   /** Ends the step. A failure is recorded once it is known whether the code goes on after it. */
   end(exitCode: number | null, isHandled?: boolean): void;
@@ -56,9 +57,6 @@ const MAX_REPEATS = 100;
 export class StepLog {
   /** The number of recorded steps. */
   count = 0;
-  /** Aborts when the run does, or when the drill lacks something. */
-  readonly signal: AbortSignal;
-  readonly #lack = new AbortController();
   readonly #options: StartOptions;
   readonly #code: Code;
   readonly #pending = new Map<Step, StepState>();
@@ -75,7 +73,6 @@ export class StepLog {
   constructor(code: Code, options: StartOptions) {
     this.#code = code;
     this.#options = options;
-    this.signal = AbortSignal.any([options.run.signal, this.#lack.signal]);
     runSecrets.addVariables(options.cluster.workstation.environment);
   }
 
@@ -124,25 +121,17 @@ export class StepLog {
     if (step !== undefined) step.startMs = settledAtMs ?? run.clock.nowMs();
   }
 
-  /** Ends the run as broken, since the runbook is not to blame for what the drill lacks. */
-  lacks({ file = this.#code.file, line, node }: StepStart, what: string): void {
-    const message = `${file}:${line} needs what the drill does not give it on ${node}: ${what}. See ${docsPath("reference/code-runbooks.md")}`;
-    this.#lack.abort(new DrillError("environment", "runbook", redact(message)));
-  }
-
-  /** Records the remaining steps. @throws DrillError `environment` if the drill lacks something; the abort reason. */
+  /** Records the remaining steps. @throws the run's abort reason. */
   async close(ending: Ending | null): Promise<void> {
     await this.#options.changeLog?.settle();
 
     for (const step of ending?.failed ?? []) {
       step.exitCode ??= ending?.exitCode ?? null;
-      // What a repetition misses, the first run may have moved.
-      if (!this.#options.isRepetition) this.#checkOutput(step);
     }
 
     if (!this.#options.run.signal.aborted) this.#recordPending(ending);
     await this.#recording;
-    this.signal.throwIfAborted();
+    this.#options.run.signal.throwIfAborted();
   }
 
   /** @returns how often this line has now begun on this machine. */
@@ -205,7 +194,7 @@ export class StepLog {
 
   #recordPending(ending: Ending | null): void {
     for (const [step, state] of this.#pending) {
-      const isFailure = ending !== null && ending.failed.includes(step) && !this.signal.aborted;
+      const isFailure = ending !== null && ending.failed.includes(step);
       const isOpenGroup = step.endMs === undefined && step.start.command === undefined;
       if (isOpenGroup && !isFailure) continue;
 
@@ -244,6 +233,7 @@ export class StepLog {
         mutates: true,
         onlyIf: null,
         ...this.#optionalFields(start, !isFailure && exitCode !== 0),
+        ...(step.hint !== undefined && { hint: step.hint }),
         ...outputFields,
       });
     });
@@ -269,18 +259,5 @@ export class StepLog {
     const { bytes, error, redactions, tail } = await output.close();
     const path = posix.join(basename(this.#options.run.evidenceDir), "steps", state.outputName);
     return { outputTail: tail, outputBytes: bytes, redactions, outputFile: error === null ? path : null };
-  }
-
-  #checkOutput({ start, tail }: Step): void {
-    const changes = this.#options.changeLog?.changes;
-    if (findMissingInput(tail, changes) !== undefined) {
-      const redacted = redact(Buffer.from(tail, "latin1").toString());
-      this.lacks(start, findMissingInput(redacted, changes) ?? "something whose name is a secret");
-      return;
-    }
-
-    // A member's certificate has only the names that its platform knows.
-    const alias = Object.keys(this.#code.hosts ?? {}).find((host) => tail.includes(`, not ${host}`));
-    if (alias !== undefined) this.lacks(start, `a certificate for ${alias}`);
   }
 }

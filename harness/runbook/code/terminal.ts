@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { realpathSync } from "node:fs";
 import { dirname, join, posix, relative } from "node:path";
-import { DrillError, isInside, redact, runSecrets, shellQuote, type RunContext } from "../../core/index.ts";
+import { isInside, runSecrets, shellQuote, type RunContext } from "../../core/index.ts";
 import { runOn, UNSET_LIST_VARIABLE, type BlockResult, type MachineDriver } from "../../machine/index.ts";
 import { ETCDCTL_VARIABLES } from "../plan/steps.ts";
 import { addArguments } from "../secrets.ts";
@@ -135,23 +135,32 @@ export async function runInTerminal(code: BoundCode, program: Program, options: 
   const output = traceSplitter(onOutput, onTrace);
   const unset = ETCDCTL_VARIABLES.filter((name) => !options.runbook.siteVariables?.includes(name));
   await using session = await machine.openSession({ [UNSET_LIST_VARIABLE]: unset.join(" ") });
-  const limits = { timeoutMs: code.timeoutMs, signal: log.signal, output };
+  const limits = { timeoutMs: code.timeoutMs, signal: AbortSignal.any([run.signal, prompts.signal]), output };
 
   const enterFolder = `${moveFilesCommand(tempFolder, folder)}; cd ${shellQuote(folder)}; rm .keep`;
   const entered = await session.run(enterFolder, limits);
   if (entered.exitCode !== 0) return entered;
   await changeLog?.skip();
 
-  const block = await terminalCommands(code, program, options);
-  const result = await session.run(block, limits);
-  if (result.status === "timed-out") prompts.reportOpenPrompt();
-  return result;
+  try {
+    const block = await terminalCommands(code, program, options);
+    const result = await session.run(block, limits);
+    if (result.status === "timed-out") prompts.reportOpenPrompt();
+    return result;
+  } catch (error) {
+    run.signal.throwIfAborted();
+    if (prompts.signal.aborted) return { status: "timed-out", exitCode: null };
+    if (!(error instanceof EmptyValueError)) throw error;
+
+    program.onOutput(Buffer.from(`${error.message}\n`));
+    return { status: "ran", exitCode: 1 };
+  }
 }
 
-/**
- * Puts in the drill's variables, and the output of a `$(COMMAND)`.
- * @throws DrillError `environment` if that is empty. The command is the drill's, so the runbook is not to blame.
- */
+/** The code cannot start, because a `$(COMMAND)` in its arguments or variables has printed nothing. */
+class EmptyValueError extends Error {}
+
+/** Puts in the drill's variables, and the output of a `$(COMMAND)`. @throws EmptyValueError */
 async function evaluate(word: string, code: BoundCode, machine: MachineDriver, options: RunOptions): Promise<string> {
   const limits = { signal: options.run.signal, timeoutMs: code.timeoutMs };
   // What a repetition misses, the first run may have moved.
@@ -161,8 +170,7 @@ async function evaluate(word: string, code: BoundCode, machine: MachineDriver, o
     const output = await runOn(machine, `cd ${shellQuote(folderOf(code))} && ${command}`, limits);
     if (output !== "" || mayBeEmpty) return output;
 
-    const problem = `${code.file} cannot start: ${word} printed nothing on ${machine.name}`;
-    throw new DrillError("environment", "runbook", redact(problem));
+    throw new EmptyValueError(`${code.file} cannot start: ${word} printed nothing on ${machine.name}`);
   });
 }
 

@@ -5,7 +5,7 @@ import { COMMON_PROGRAMS } from "../commands/lines.ts";
 import type { Command } from "../commands/split.ts";
 import { sentencesOf, type Passage } from "../markdown/passages.ts";
 import { UNANSWERED, type Entry } from "../plan/plan-file.ts";
-import { isReadOnly, isStatusQuery } from "./checks.ts";
+import { isReadOnly, isStatusQuery } from "../commands/diagnostic.ts";
 import { machineOfCommand } from "./machines.ts";
 import { isConditional, settingsCommand } from "./prose.ts";
 import { quoteOf, shortQuote } from "../plan/quotes.ts";

@@ -39,12 +39,10 @@ export interface ChangeObserver {
  */
 export type QuorumWatch = (machine: MachineDriver, signal: AbortSignal) => Promise<boolean>;
 
-/** Where a Markdown runbook may go on as a person would. Code never does. */
-export interface Leeway {
-  /** Whether the runbook may go on after the step that has just failed, since it has changed nothing so far. */
-  mayPassOver(): Promise<boolean>;
+/** Lets a Markdown block begin on the next machine while a start waits for a quorum. */
+export interface QuorumObserver {
   /** Call it when a block for several machines begins. */
-  watchQuorum(): QuorumWatch;
+  watchBlock(): QuorumWatch;
 }
 
 /** The cluster that the steps operate on. */
@@ -71,7 +69,7 @@ export interface PartOptions extends Target {
   readonly run: RunContext;
   readonly changeLog?: ChangeObserver | undefined;
   /** Default: none. */
-  readonly leeway?: Leeway | undefined;
+  readonly quorum?: QuorumObserver | undefined;
   /** Follows the whole part a second time, in new shells, after this pause. */
   readonly repeatAfter?: (() => Promise<void>) | undefined;
   /** With `--debug`: 2 or more, once a person has gone on after a failure. */

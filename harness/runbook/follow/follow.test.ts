@@ -283,17 +283,12 @@ test.each([
 });
 
 describe("when the first command fails before any change", () => {
-  const leeway = { mayPassOver: async () => true, watchQuorum: () => async () => false };
-  const failsFirst = (result: BlockResult): Script => {
-    return (block) => (block === "command 1" ? result : RAN);
-  };
-
-  test("goes on, and records the entry that would allow it", async () => {
-    await followRunbook(options(["on=n1", "on=n1"], failsFirst({ status: "ran", exitCode: 1 }), { leeway }));
+  test("stops, and records the entry that would allow the failure", async () => {
+    await followRunbook(options(["on=n1", "on=n1"], () => ({ status: "ran", exitCode: 1 })));
 
     expect(steps()).toMatchObject([
-      { exitCode: 1, passedOver: { entry: "{ block: command 1, on: n1, mayFail: true }", isNew: false } },
-      { exitCode: 0 },
+      { exitCode: 1, mayFailEdit: { entry: "{ block: command 1, on: n1, mayFail: true }", isDiagnostic: false } },
+      { status: "skipped" },
     ]);
   });
 
@@ -301,20 +296,15 @@ describe("when the first command fails before any change", () => {
     ["its program is misspelt", "on=n1", { status: "ran", exitCode: 127 }],
     ["it times out", "on=n1", { status: "timed-out", exitCode: null }],
     ["the plan expects a success", "on=n1 expect=success", { status: "ran", exitCode: 1 }],
-    ["it is the plan's own", "on=n1 run=command+1", { status: "ran", exitCode: 1 }],
-  ])("stops if %s", async ([, fence, result]) => {
-    expect(await followRunbook(options([fence, "on=n1"], failsFirst(result), { leeway }))).toBe(false);
-  });
-
-  test("stops if it is also the last", async () => {
-    const script = failsFirst({ status: "ran", exitCode: 1 });
-    expect(await followRunbook(options(["on=n1"], script, { leeway }))).toBe(false);
+  ])("records no such entry if %s", async ([, fence, result]) => {
+    expect(await followRunbook(options([fence, "on=n1"], () => result))).toBe(false);
+    expect(steps()[0]).not.toHaveProperty("mayFailEdit");
   });
 });
 
 test("fails if a start that has waited for a quorum fails in the end", async () => {
   const secondStart = Promise.withResolvers<BlockResult>();
-  const leeway = { mayPassOver: async () => false, watchQuorum: () => async () => true };
+  const quorum = { watchBlock: () => async () => true };
   const script: Script = async () => {
     if (!log.some((line) => line.startsWith("n3: "))) return secondStart.promise;
 
@@ -322,7 +312,7 @@ test("fails if a start that has waited for a quorum fails in the end", async () 
     return RAN;
   };
 
-  expect(await followRunbook(options(["on=n1,n3", "on=n2"], script, { leeway }))).toBe(false);
+  expect(await followRunbook(options(["on=n1,n3", "on=n2"], script, { quorum }))).toBe(false);
   expect(steps().find(({ node }) => node === "n1")).toMatchObject({ exitCode: 1, waitingSinceMs: 0 });
   expect(steps().at(-1)?.status).toBe("skipped");
 });

@@ -38,7 +38,7 @@ type Start = FollowOptions & StartOptions;
  * recorded as skipped. Steps of another variant are recorded as not chosen. Each machine keeps one shell for all its
  * steps, until a step selects another cluster.
  * @returns whether every step ended as the plan expects. A failing step does not throw.
- * @throws DrillError `environment` if code needs what the drill lacks; the run's abort reason, without recording the interrupted step.
+ * @throws DrillError `environment` if code needs a role that has no machine; the run's abort reason, without recording the interrupted step.
  */
 export async function followRunbook(options: FollowOptions): Promise<boolean> {
   const { runbook, part, recorder, run } = options;
@@ -83,7 +83,7 @@ export async function followUnattended(options: Start): Promise<boolean> {
   if (runner !== undefined) return followCode(runner, options);
 
   await using shells = new MachineShells(options);
-  return await followSteps(options, { steps: stepsOf(runbook, part), shells, isUnattended: true });
+  return await followSteps(options, { steps: stepsOf(runbook, part), shells });
 }
 
 async function followCode(runner: OpenCode, options: Start): Promise<boolean> {
@@ -132,15 +132,13 @@ export function variablesOf({ bindings, cluster, variables }: Target): Readonly<
 interface Course {
   readonly steps: readonly RunbookStep[];
   readonly shells: MachineShells;
-  /** Set if no person is there to decide about a failure. */
-  readonly isUnattended?: true;
   /** Called for each step that ran. */
   readonly onStepEnd?: (step: RunbookStep, isSuccess: boolean) => void;
 }
 
 export async function followSteps(options: Start, course: Course): Promise<boolean> {
-  const { leeway, recorder, run } = options;
-  const { isUnattended, onStepEnd, shells } = course;
+  const { quorum, recorder, run } = options;
+  const { onStepEnd, shells } = course;
   const waitingSinceMsByStep = new Map<RunbookStep, number>();
   let hasFailed = false;
 
@@ -159,7 +157,7 @@ export async function followSteps(options: Start, course: Course): Promise<boole
 
     const shell = await shells.on(machine, step.isSnapshot);
     const ended = await runStep(step, shell, options);
-    const entry = isUnattended ? await passOverIfHarmless(step, ended, options) : ended;
+    const entry = withMayFailEdit(ended, step);
 
     const waitingSinceMs = waitingSinceMsByStep.get(step);
     recorder.record(waitingSinceMs === undefined ? entry : { ...entry, waitingSinceMs });
@@ -176,7 +174,7 @@ export async function followSteps(options: Start, course: Course): Promise<boole
   };
 
   const followInTurn = async (lanes: readonly Lane[]): Promise<void> => {
-    const awaitWaiting = hasFailed ? undefined : leeway?.watchQuorum();
+    const awaitWaiting = hasFailed ? undefined : quorum?.watchBlock();
 
     await inTurn(lanes, follow, async (step, signal) => {
       const machine = machineFor(step.role, shells.currentTarget)?.machine;
@@ -196,14 +194,10 @@ export async function followSteps(options: Start, course: Course): Promise<boole
   return !hasFailed;
 }
 
-/** A command that fails before the runbook's first change may be a look at the outage. A person would go on. */
-async function passOverIfHarmless({ leave }: RunbookStep, entry: StepEntry, options: Start): Promise<StepEntry> {
-  const { leeway, run } = options;
-  const wouldSucceedWithLeave = !hasSucceeded(entry) && hasSucceeded({ ...entry, expect: "any" });
-  if (leave === undefined || !wouldSucceedWithLeave) return entry;
-  if ((await leeway?.mayPassOver()) !== true) return entry;
-
-  return { ...entry, atMs: run.clock.nowMs(), expect: "handled", passedOver: leave };
+/** Adds the edit of the plan after which this failure would not stop the runbook. The judge decides whether to offer it. */
+function withMayFailEdit(entry: StepEntry, { mayFailEdit }: RunbookStep): StepEntry {
+  const wouldHelp = !hasSucceeded(entry) && hasSucceeded({ ...entry, expect: "any" });
+  return wouldHelp && mayFailEdit !== undefined ? { ...entry, mayFailEdit } : entry;
 }
 
 /** The machine for a runbook role (e.g. `survivor`) and its name in the ledger. Null if there are none or several. */
@@ -364,7 +358,7 @@ function commonFields(step: RunbookStep, atMs: number) {
     command: _command,
     inTurn: _inTurn,
     isSnapshot: _isSnapshot,
-    leave: _leave,
+    mayFailEdit: _edit,
     namesCluster: _names,
     retryMs: _retry,
     text: _text,

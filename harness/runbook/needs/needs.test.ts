@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Snippet } from "../commands/snippet.ts";
 import { callsIn } from "../commands/list-calls.ts";
 import type { RunEnv } from "../plan/values.ts";
-import { complaintsOf } from "./complaints.ts";
+import { complaintsOf } from "./hints.ts";
 import { listNeeds } from "./list-needs.ts";
 import { failedPackageManagerIn } from "./packages.ts";
 

@@ -1,6 +1,8 @@
 /** Finds the entry by which a plan allows one command to fail. */
 import { stringify } from "yaml";
 import { memoize } from "../../core/index.ts";
+import type { StepEntry } from "../../ledger/index.ts";
+import { looksAtCluster } from "../commands/diagnostic.ts";
 import { passagesOf } from "../markdown/markdown.ts";
 import { UNANSWERED, type Entry, type PlanFile, type PlanPath, type RunbookSource } from "./plan-file.ts";
 import { quoteOf } from "./quotes.ts";
@@ -39,10 +41,18 @@ export function unansweredLeavesIn(plan: PlanFile): readonly PlanPath[] {
   );
 }
 
-/** The command's own entry with `mayFail`, as one line of YAML. */
-export function leaveFor(row: Row, source: RunbookSource): { entry: string; planLine: number; isNew: boolean } {
+/** The command's own entry with `mayFail`, as one line of YAML. Undefined if the plan has decided how it must end. */
+export function mayFailEditFor(row: Row, source: RunbookSource): StepEntry["mayFailEdit"] {
+  const { expect, mayFail, namesCluster } = row.entry;
+  if (row.part !== "recovery" || expect !== undefined || mayFail !== undefined || namesCluster) return undefined;
+
   const { entry, isNew, path } = ownEntryOf(row, source);
   const text = stringify({ ...entry, mayFail: true }, { collectionStyle: "flow", lineWidth: 0 });
 
-  return { entry: text.trim().replaceAll(/\n\s*/g, " "), planLine: source.lineOf(path), isNew };
+  return {
+    entry: text.trim().replaceAll(/\n\s*/g, " "),
+    planLine: source.lineOf(path),
+    isNew,
+    isDiagnostic: looksAtCluster({ text: row.command }),
+  };
 }

@@ -4,8 +4,7 @@ import { posix } from "node:path";
 import { millisecondsOf, unique } from "../../core/index.ts";
 import type { StepCondition } from "../../ledger/index.ts";
 import { variablePrefix } from "../../store/index.ts";
-import { shellsAfter } from "../commands/shells.ts";
-import { leaveFor } from "./leave.ts";
+import { mayFailEditFor } from "./leave.ts";
 import type { Entry, RunbookSource } from "./plan-file.ts";
 import type { Plan } from "./plan.ts";
 import type { Row } from "./row.ts";
@@ -86,8 +85,7 @@ function stepsFromRows(rows: readonly Row[], source: RunbookSource, env: RunEnv,
     else if (mayWaitForQuorum(first, env)) numbers.inTurn = parallel;
 
     for (const row of onEachMachine(group, env)) {
-      const leave = mayBePassedOver(row, groups) && { leave: leaveFor(row, source) };
-      steps.push({ ...stepOf(row, source, timeoutMs), ...numbers, ...leave });
+      steps.push({ ...stepOf(row, source, timeoutMs), ...numbers });
     }
   }
   return steps;
@@ -95,8 +93,6 @@ function stepsFromRows(rows: readonly Row[], source: RunbookSource, env: RunEnv,
 
 /** Where a drill may go on as a person would. */
 interface PlannedLeeway {
-  /** The first line that may be passed over if it fails. */
-  readonly passOverFrom: number | undefined;
   /** The first line of each block in which a start may wait for a quorum. */
   readonly inTurn: readonly number[];
 }
@@ -109,7 +105,6 @@ export function leewayOf({ rows }: Plan, env: RunEnv): PlannedLeeway {
   );
 
   return {
-    passOverFrom: groups.flat().find((row) => mayBePassedOver(row, groups))?.line,
     inTurn: unique(inTurn.map(({ line }) => line)),
   };
 }
@@ -120,18 +115,6 @@ function runsInParallel({ entry }: Row, next: Row | undefined): boolean {
 
 function mayWaitForQuorum({ entry, on, part }: Row, env: RunEnv): boolean {
   return part === "recovery" && entry.parallel === undefined && expandMachineNames(on ?? "", env).length > 1;
-}
-
-/** Whether the drill may go on if the command fails before the runbook's first change. */
-function mayBePassedOver(row: Row, groups: readonly Group[]): boolean {
-  const { entry, part, planLine, shells } = row;
-  const isSettledByPlan = entry.expect !== undefined || entry.mayFail === true || planLine !== undefined;
-  // The later commands would have no shell, or no cluster.
-  const isNeeded = shellsAfter(row).length !== shells.length || entry.namesCluster === true;
-  const last = groups.at(-1)?.at(-1);
-  const isLast = row.line === last?.line && isSameBlock(row, last);
-
-  return part === "recovery" && !isSettledByPlan && !isNeeded && !isLast;
 }
 
 /** Commands that all run on one machine before any runs on the next. */
@@ -213,5 +196,7 @@ function stepOf(row: Row, source: RunbookSource, timeoutMs: number): RunbookStep
   if (takesBackup(row)) step.backup = true;
   if (how === "replaced") step.replaced = true;
   if (planLine !== undefined) step.planLine = planLine;
-  return step;
+
+  const mayFailEdit = mayFailEditFor(row, source);
+  return mayFailEdit === undefined ? step : { ...step, mayFailEdit };
 }

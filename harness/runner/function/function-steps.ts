@@ -7,7 +7,7 @@ import { startCommand, type ShellCall } from "../../cluster/index.ts";
 import { exec } from "../../core/index.ts";
 import type { FromFunction, StepStart } from "../../runbook/index.ts";
 
-/** The drill lacks what the function asks for, so this is not the runbook's failure. */
+/** The drill lacks what the function asks for, so trying again cannot help. */
 export class LackError extends Error {}
 
 export function send(message: FromFunction): void {
@@ -87,8 +87,7 @@ export class StepReporter {
   fail(error: unknown): void {
     const failedCommand = this.#commands.find(({ command }) => command.output === error);
     const failedKey = failedCommand?.key ?? this.#reportThrow(error);
-    const lacks = error instanceof LackError ? error.message.replace(/\.$/, "") : undefined;
-    send({ kind: "done", failedKey, lacks });
+    send({ kind: "done", failedKey });
   }
 
   /** Makes the command wait at the gate. zx starts it at once, so this cannot be awaited. */

@@ -14,10 +14,10 @@ import { noRecoveryLedger } from "../../fixtures/ledgers/controls.ts";
 import { findingOf } from "../../fixtures/ledgers/planted.ts";
 import { MUTANTS } from "../../fixtures/mutants/index.ts";
 import { CHECK_IDS, baselineLedger } from "../../fixtures/mutants/matrix.ts";
-import type { Ledger, ProcessEntry, ProcessorWaitEntry } from "../ledger/index.ts";
+import type { Ledger, ProcessEntry, ProcessorWaitEntry, StepEntry } from "../ledger/index.ts";
 import { failed, proven } from "./check.ts";
 import { evidenceOf } from "./evidence.ts";
-import { applyExcuses } from "./excuses.ts";
+import { applyExcuses } from "./outcome.ts";
 import { judge } from "./judge.ts";
 import { MAX_CPU_WAIT_MS } from "./noise.ts";
 
@@ -42,11 +42,11 @@ test.each(CHECK_IDS.filter((id) => MUTANTS[id].outcome === undefined))(
 );
 
 test.each(["steady-before-fault", "fault-confirmed"] as const)(
-  "%s is inconclusive instead of broken on an overloaded host",
+  "%s is inconclusive, and names an overloaded host",
   (id) => {
     const ledger = MUTANTS[id].plant(baselineLedger(id));
-    expect(findingOf(ledger, id).outcome).toBe("broken");
-    expect(findingOf(overloaded(ledger), id).outcome).toBe("inconclusive");
+    expect(findingOf(ledger, id).outcome).toBe("inconclusive");
+    expect(findingOf(overloaded(ledger), id).reason).toBe("host-overloaded");
   },
 );
 
@@ -86,7 +86,9 @@ test.each([
 ])("judges a timeout among %i members that wait 4 ms for a CPU as %s", (size, outcome) => {
   const busy = mapEntries(healthyLedger(), "processor-wait", (entry) => ({ ...entry, waitedMs: 4 * entry.timeslices }));
   const evidence = { ...evidenceOf(busy), startingNodes: Array.from({ length: size }, (_, index) => `n${index}`) };
-  expect(applyExcuses(evidence, failed("Writes timed out.", [], { fromMs: 0, untilMs: Infinity }))).toMatchObject({
+  expect(
+    applyExcuses(evidence, "converged", failed("Writes timed out.", [], { fromMs: 0, untilMs: Infinity })),
+  ).toMatchObject({
     outcome,
   });
 });
@@ -96,12 +98,12 @@ const WHOLE_RUN = { fromMs: 0, untilMs: Infinity };
 test("lets a poor warm-up excuse only what slowness can cause", () => {
   const evidence = evidenceOf(withFailedProbes(healthyLedger(), "n2", AT.workload + 500, AT.workload + 2500));
 
-  expect(applyExcuses(evidence, failed("It is down.", [], WHOLE_RUN))).toMatchObject({
+  expect(applyExcuses(evidence, "converged", failed("It is down.", [], WHOLE_RUN))).toMatchObject({
     outcome: "inconclusive",
     summary: expect.stringContaining("even before the fault") as string,
   });
-  expect(applyExcuses(evidence, failed("A member has a bad setting.")).outcome).toBe("failed");
-  expect(applyExcuses(evidence, proven("A write is lost.")).outcome).toBe("failed");
+  expect(applyExcuses(evidence, "converged", failed("A member has a bad setting.")).outcome).toBe("failed");
+  expect(applyExcuses(evidence, "converged", proven("A write is lost.")).outcome).toBe("failed");
 });
 
 test("does not excuse a failure with the probes that timed out while the backup was aged", () => {
@@ -109,7 +111,7 @@ test("does not excuse a failure with the probes that timed out while the backup 
   const strained = withFailedProbes(healthyLedger(), "n2", AT.workload + 500, agedAtMs);
   const ledger = withEntries(strained, [{ kind: "backup-aged", atMs: agedAtMs, toRevision: "1" }]);
 
-  expect(applyExcuses(evidenceOf(ledger), failed("It is down.", [], WHOLE_RUN)).outcome).toBe("failed");
+  expect(applyExcuses(evidenceOf(ledger), "converged", failed("It is down.", [], WHOLE_RUN)).outcome).toBe("failed");
 });
 
 test.for<[string, string, Partial<ProcessEntry>, Partial<ProcessEntry>]>([
@@ -173,7 +175,7 @@ test("does not blame the runbook for a stop after a stub's empty download", () =
   const stub = { atMs: AT.runbookEnded, name: "https://files.example.com" };
 
   expect(judge(withEntries(stopped, [{ kind: "stub-ran", ...stub }])).outcome).toBe("failed");
-  expect(judge(withEntries(stopped, [{ kind: "stub-download", ...stub }])).outcome).toBe("inconclusive");
+  expect(judge(withEntries(stopped, [{ kind: "stub-download", ...stub }])).outcome).toBe("broken");
 });
 
 test("does not blame the runbook for a step whose role has no machine", () => {
@@ -181,6 +183,44 @@ test("does not blame the runbook for a step whose role has no machine", () => {
   const neverRan = { status: "skipped", node: null, exitCode: null, startMs: null, endMs: null } as const;
   const ledger = mapEntries(unbound, "step", (step) => ({ ...step, ...neverRan }));
 
-  expect(judge(ledger).outcome).toBe("inconclusive");
+  expect(judge(ledger).outcome).toBe("broken");
   expect(findingOf(ledger, "every-step-ran").excuse).toContain("which machine");
+});
+
+const STOPPED = MUTANTS["every-step-ran"].plant(healthyLedger());
+
+test.for<[string, Partial<StepEntry>]>([
+  ["misses a program", { hint: 'The machines have no program "jq".' }],
+  ["comes from the plan", { planLine: 3 }],
+  ["misses a file below /opt", { outputTail: "open /opt/nigthly.db: no such file or directory" }],
+  ["misses a variable", { outputTail: "restore.sh: line 7: DATA_DRI: unbound variable" }],
+])("fails a runbook that stops at a command that %s", ([, fields]) => {
+  expect(judge(mapEntries(STOPPED, "step", (step) => ({ ...step, ...fields }))).outcome).toBe("failed");
+});
+
+test.for([
+  { when: "during the runbook", atMs: AT.runbookEnded - 1, outcome: "broken" },
+  { when: "after the runbook", atMs: AT.allRestarted, outcome: "failed" },
+])("judges a stop as $outcome if the harness fails $when", ({ atMs, outcome }) => {
+  const ledger = withEntries(STOPPED, [{ kind: "run-error", atMs, outcome: "broken", phase: "drill", message: "" }]);
+  expect(judge(ledger).outcome).toBe(outcome);
+});
+
+test.for([
+  ["converged", "inconclusive"],
+  ["configuration-kept", "failed"],
+  ["acknowledged-writes-kept", "failed"],
+] as const)("judges a failure of %s as %s if a pod waits for an image", ([id, outcome]) => {
+  const missingImage = { kind: "missing-images", atMs: AT.allRestarted, images: ["tools:1"] } as const;
+  const ledger = withEntries(MUTANTS[id].plant(baselineLedger(id)), [missingImage]);
+
+  expect(findingOf(ledger, id).outcome).toBe(outcome);
+});
+
+test("keeps the state, the cause and the stop of an excused failure", async () => {
+  const ledger = await readRecording("script.force.no-reload");
+  const { causes, stop, troubles } = judge(ledger);
+
+  expect(causes).toBeDefined();
+  expect(judge(overloaded(ledger))).toMatchObject({ outcome: "inconclusive", causes, stop, troubles });
 });

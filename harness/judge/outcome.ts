@@ -1,0 +1,205 @@
+/**
+ * The one rule that names a run's outcome, as docs/explanation/verdicts.md states it. A failure counts unless Drillbook's
+ * own interference can have caused it. What a program printed, and who wrote a command, play no part.
+ */
+import { awaitsRestore } from "../changes/index.ts";
+import { memoize, worstOutcome, type Outcome } from "../core/index.ts";
+import { KUBERNETES_CHECK_IDS, type CheckId } from "../ledger/index.ts";
+import type { CheckResult } from "./check.ts";
+import { isFailedStep, stopOf, type Evidence } from "./evidence.ts";
+import { faultProof } from "./fault-proof.ts";
+import {
+  findAwaitedRefusal,
+  findBackupLag,
+  findInvalidSetup,
+  findOverloadIn,
+  findRefusalAtStop,
+  findSlownessIn,
+  ledgerProblems,
+  type Interference,
+} from "./interference.ts";
+import { describeDisturbance, excusableSpanOfStep, findPoorWarmUp } from "./noise.ts";
+import { hasPerson, PERSON_TOOK_PART } from "./person.ts";
+import { unsupportedFeaturesOf } from "./unsupported-features.ts";
+
+/** A problem that no check covers, such as a harness error, and the outcome that it causes. */
+export interface Reason {
+  readonly outcome: Outcome;
+  readonly text: string;
+}
+
+interface Decision {
+  readonly outcome: Outcome;
+  /** Those that only make the run inconclusive come last. */
+  readonly reasons: readonly Reason[];
+}
+
+/** The checks that see the writes that a backup lacks. */
+const FAILED_BY_BACKUP_LAG: ReadonlySet<CheckId> = new Set([
+  "backup-usable",
+  "acknowledged-writes-kept",
+  "loss-within-objective",
+  "no-stale-values",
+  "linearizable",
+  "watches-complete",
+]);
+
+/** The checks that can fail because a pod or a member never comes up. */
+const FAILED_BY_WAITING: ReadonlySet<CheckId> = new Set([
+  ...KUBERNETES_CHECK_IDS,
+  "converged",
+  "every-member-writes",
+  "membership-as-promised",
+  "no-learner",
+  "survives-rolling-restart",
+  "damage-repaired",
+  "application-answers",
+  "application-data-kept",
+  "recovery-time-within-objective",
+]);
+
+/** The worst of the checks' outcomes, after `applyExcuses`, and of all else that prevents a pass. */
+export function decideOutcome(evidence: Evidence, checkOutcomes: readonly Outcome[]): Decision {
+  const reasons = [...failuresOfRun(evidence), ...limitsOfRun(evidence, checkOutcomes)];
+  const outcome = worstOutcome([...checkOutcomes, ...reasons.map((reason) => reason.outcome)]);
+
+  const lacksDeclaredFailure = outcome === "passed" && evidence.spec.expected.kind === "failed";
+  return { outcome: lacksDeclaredFailure ? "failed" : outcome, reasons };
+}
+
+/** Makes a check's result inconclusive if interference can have caused it. */
+export function applyExcuses(evidence: Evidence, checkId: CheckId, checked: CheckResult): CheckResult {
+  const { period, isProven: _isProven, ...result } = checked;
+  if (result.outcome === "inconclusive") {
+    const noise = period && (describeDisturbance(evidence, period) ?? findPoorWarmUp(evidence));
+    return noise === undefined ? result : { ...result, reason: "host-overloaded" };
+  }
+
+  // An overload can also fake a pass: a control run passes if the cluster stays down.
+  const hasFailed = result.outcome === "failed";
+  const excuse = hasFailed ? findExcuse(evidence, checkId, checked) : findOverloadIn(evidence, period);
+  if (excuse === undefined) return result;
+
+  return {
+    ...result,
+    ...(hasFailed && { isExcused: true }),
+    ...(excuse.kind === "overload" && { reason: "host-overloaded" }),
+    outcome: "inconclusive",
+    summary: `${result.summary} ${excuse.text}`,
+    excuse: excuse.text,
+  };
+}
+
+function findExcuse(evidence: Evidence, checkId: CheckId, { isProven, period }: CheckResult): Interference | undefined {
+  const stopExcuse = findExcuseForStop(evidence);
+  if (checkId === "every-step-ran") return stopExcuse;
+
+  // `backup-usable` measures the lag itself, from the backup's revision.
+  const provenLag = isProven ? period : undefined;
+  const backupLag = FAILED_BY_BACKUP_LAG.has(checkId) ? findBackupLag(evidence, provenLag) : undefined;
+  if (backupLag !== undefined) return backupLag;
+
+  // Until the restore, missing data proves only the disaster.
+  if (isProven) return awaitsRestore(evidence.ledger) ? stopExcuse : undefined;
+
+  const awaitedRefusal = FAILED_BY_WAITING.has(checkId) ? findAwaitedRefusal(evidence) : undefined;
+  return (
+    stopExcuse ??
+    findInvalidSetup(evidence, period?.untilMs ?? Infinity) ??
+    awaitedRefusal ??
+    findSlownessIn(evidence, period)
+  );
+}
+
+/** What excuses the stop also excuses what the runbook has left undone. */
+const findExcuseForStop = memoize((evidence: Evidence): Interference | undefined => {
+  const stop = stopOf(evidence);
+  if (stop === undefined) {
+    // An error of the harness ends the runbook without a failed step.
+    const hasEnded = evidence.all("runbook").some(({ event, part }) => part === "recovery" && event === "ended");
+    const wasAborted = evidence.all("run-error").some(({ phase }) => !hasEnded || phase === "runbook");
+    return wasAborted ? findInvalidSetup(evidence, Infinity) : undefined;
+  }
+
+  // Undefined if no wait can explain the failure, as with a command that does not exist.
+  const wait = excusableSpanOfStep(evidence, stop);
+  const awaitedRefusal = wait && findAwaitedRefusal(evidence);
+
+  return (
+    findInvalidSetup(evidence, stop.atMs) ??
+    findRefusalAtStop(evidence, stop) ??
+    awaitedRefusal ??
+    findSlownessIn(evidence, wait)
+  );
+});
+
+/** Why the run is broken or interrupted. */
+function failuresOfRun(evidence: Evidence): readonly Reason[] {
+  const { all, ledger } = evidence;
+  const reasons: Reason[] = [];
+  const addReason = (outcome: Outcome, text: string): void => void reasons.push({ outcome, text });
+
+  for (const { outcome, message } of all("run-error")) addReason(outcome, message);
+  for (const { advice, file, line } of all("missing-dependency")) {
+    addReason("broken", `${file}:${line}: ${advice}`);
+  }
+  for (const problem of ledgerProblems(evidence)) addReason("broken", `The ledger is inconsistent: ${problem}.`);
+  for (const contradiction of unsupportedFeaturesOf(ledger).contradicted) addReason("broken", contradiction);
+
+  const stopExcuse = findExcuseForStop(evidence);
+  if (stopExcuse?.kind === "refusal") addReason("broken", stopExcuse.text);
+
+  if (all("end").length === 0) addReason("interrupted", "The ledger is incomplete: the run did not finish.");
+
+  return reasons;
+}
+
+/** Why the run proves too little for a pass. A drill cannot turn these rules off. */
+function limitsOfRun(evidence: Evidence, outcomes: readonly Outcome[]): readonly Reason[] {
+  const { audit, all, ledger, spec } = evidence;
+  const reasons: Reason[] = [];
+  const addReason = (outcome: Outcome, text: string): void => void reasons.push({ outcome, text });
+
+  if (ledger.header.isRecording) {
+    addReason(
+      "inconclusive",
+      "No drill ran here: this run was RECORDED on another computer, and counts in no history.",
+    );
+  }
+
+  if (all("own-restart").some(({ hasHealed, isExpected }) => hasHealed && !isExpected)) {
+    addReason(
+      "inconclusive",
+      "The runbook was not tested: the unit's Restart= healed the cluster before the first step. Choose a fault that needs the runbook, or set controls.selfHealing.",
+    );
+  }
+
+  const { runbook } = ledger.header;
+  const [unreviewedLine] = runbook?.plan?.unreviewed ?? [];
+  if (unreviewedLine !== undefined) {
+    addReason(
+      "inconclusive",
+      `The runbook has text that nobody has confirmed (${runbook?.file}:${unreviewedLine}), and a step may hide in it. \`drillbook read\` shows it, and --accept confirms it.`,
+    );
+  }
+
+  if (outcomes.length === 0) addReason("inconclusive", "No check was applied: nothing passes by default.");
+  const hasFault = spec.control.kind !== "no-fault" && spec.control.kind !== "recovery-only";
+  if (hasFault && faultProof(evidence) !== "confirmed") {
+    addReason("inconclusive", describeUnconfirmedFault(evidence));
+  }
+  if (audit.totals.acknowledged === 0) {
+    addReason("inconclusive", "No write was acknowledged: data loss was not tested.");
+  }
+
+  if (hasPerson(evidence)) reasons.push(PERSON_TOOK_PART);
+  return reasons;
+}
+
+function describeUnconfirmedFault({ all, timeline }: Evidence): string {
+  const hasPreparationFailed = all("step").some((step) => step.part === "preparation" && isFailedStep(step));
+
+  return timeline.injectedAtMs === null && hasPreparationFailed
+    ? "The backup or another preparation has failed, so no fault was injected."
+    : "The fault was not confirmed: without that there is no pass.";
+}
