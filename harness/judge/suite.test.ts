@@ -97,8 +97,8 @@ describe("several versions", () => {
   const of = (version: string, ranWith = version): RunRecord => {
     const [name = "", number = ""] = ranWith.split(" ");
     const programs = [
-      { name, version: number, source: "cache", sha256: "ab" },
-      { name: "etcd-next", version: "3.6.14", source: "cache", sha256: "cd" },
+      { name, version: number, source: "go", sha256: "ab" },
+      { name: "etcd-next", version: "3.6.14", source: "go", sha256: "cd" },
     ];
     return ran({ environment: { ...sampleResult().environment, programs } }, { version });
   };
@@ -118,7 +118,7 @@ describe("several versions", () => {
     ["kubernetes 1.34", "broken"],
     ["etcd 3.5.21", "broken"],
   ])("hold the label %s against what the servers reported", (version, outcome) => {
-    const programs = [{ name: "etcd", version: "3.5.21", source: "cache", sha256: "ab" }];
+    const programs = [{ name: "etcd", version: "3.5.21", source: "go", sha256: "ab" }];
     const serverVersions = [
       { name: "etcd", version: "3.7.0" },
       { name: "kubernetes", version: "1.37.2" },

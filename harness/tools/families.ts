@@ -22,7 +22,7 @@ export const ETCD: ProgramGroup = {
     })),
   ],
   minimum: { version: "3.5", reason: "etcdutl, which restores snapshots, does not exist before it" },
-  sources: ["release", "cache", "path", "debian"],
+  sources: ["release", "go", "path", "debian"],
   isOptional: false,
   release: {
     url: (version, arch) =>
@@ -76,7 +76,7 @@ const KINE: ProgramGroup = {
     },
   ],
   minimum: { version: "0.17", reason: "only what is pinned here was tried" },
-  sources: ["cache"],
+  sources: ["go"],
   isOptional: true,
   go: {
     module: "github.com/k3s-io/kine",
@@ -125,7 +125,7 @@ export const KUBERNETES: ProgramGroup = {
     kubernetesProgram("kubeadm", ["version", "--output=short"], /\bv(\S+)$/m),
   ],
   minimum: { version: "1.34", reason: "no older one was tried" },
-  sources: ["release", "conda", "cache"],
+  sources: ["release", "conda", "go"],
   isOptional: true,
   release: KUBERNETES_RELEASE,
   conda: {
@@ -171,7 +171,7 @@ const KIND: ProgramGroup = {
     { name: "kind", goPackage: "sigs.k8s.io/kind", versionArguments: ["version"], versionPattern: /^kind v(\S+)/m },
   ],
   minimum: { version: "0.33", reason: "older ones cannot start Kubernetes 1.37" },
-  sources: ["release", "cache", "path"],
+  sources: ["release", "go", "path"],
   isOptional: true,
   release: {
     url: (version, arch) => `https://kind.sigs.k8s.io/dl/v${version}/kind-linux-${arch}`,
@@ -198,7 +198,7 @@ const CRICTL: ProgramGroup = {
     },
   ],
   minimum: { version: "1.34", reason: "only what is pinned here was tried" },
-  sources: ["release", "cache", "path"],
+  sources: ["release", "go", "path"],
   isOptional: true,
   release: {
     url: (version, arch) =>
@@ -226,7 +226,7 @@ const DRUID: ProgramGroup = {
     { name: "druid-stand-in", goPackage: "drillbook.invalid/programs/druid-stand-in", versionArguments: [] },
   ],
   minimum: { version: "0.25", reason: "only what is pinned here was tried" },
-  sources: ["cache"],
+  sources: ["go"],
   isOptional: true,
   go: { module: "github.com/gardener/etcd-druid", buildTime: "3 minutes", assets: "charts/druid" },
 };
@@ -236,7 +236,7 @@ const K6: ProgramGroup = {
   name: "k6",
   programs: [{ name: "k6", goPackage: "go.k6.io/k6", versionArguments: ["version"], versionPattern: /^k6 v(\S+)/m }],
   minimum: { version: "1.0", reason: "scripts are written for it" },
-  sources: ["release", "conda", "cache", "path"],
+  sources: ["release", "conda", "go", "path"],
   release: {
     url: (version, arch) =>
       `https://github.com/grafana/k6/releases/download/v${version}/k6-v${version}-linux-${arch}.tar.gz`,
@@ -260,7 +260,7 @@ const RCLONE: ProgramGroup = {
     },
   ],
   minimum: { version: "1.65", reason: "older ones cannot serve S3" },
-  sources: ["conda", "path", "cache"],
+  sources: ["conda", "path", "go"],
   go: { module: "github.com/rclone/rclone", buildTime: "3 minutes" },
   conda: { version: "1.73.3", sha256: { rclone: "62d4238a154f04d6c925a80912dc4c7622e7366c8395f6ed819466c99c778dd1" } },
   isOptional: true,
@@ -278,7 +278,7 @@ const MC: ProgramGroup = {
     },
   ],
   minimum: { version: "0", reason: "its versions are dates" },
-  sources: ["conda", "cache"],
+  sources: ["conda", "go"],
   go: {
     module: "github.com/minio/mc",
     buildTime: "2 minutes",
@@ -314,7 +314,7 @@ export const VELERO: ProgramGroup = {
   ],
   minimum: { version: "1.10", reason: "older ones have no node agent" },
   // Never from PATH: its version decides which image the cluster needs.
-  sources: ["release", "cache"],
+  sources: ["release", "go"],
   isOptional: true,
   release: {
     url: (version, arch) =>

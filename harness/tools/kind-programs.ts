@@ -11,7 +11,7 @@ function builtFromSource(name: string, programs: readonly ProgramSpec[], go: GoB
     name,
     programs,
     minimum: { version: "0", reason: "only what is pinned here was tried" },
-    sources: ["cache"],
+    sources: ["go"],
     isOptional: true,
     go,
   };

@@ -53,7 +53,7 @@ test("builds the pinned version into the programs, and reports it to doctor", as
 
   const programs = await resolvePrograms(NAMES, { progress() {}, machine });
   expect(programs.map(({ name, version, source }) => [name, version, source])).toEqual(
-    NAMES.map((name) => [name, PINNED, "cache"]),
+    NAMES.map((name) => [name, PINNED, "go"]),
   );
 
   const after = (await inspectTools(machine)).find(({ family }) => family === "kubernetes");

@@ -4,8 +4,8 @@ import { fileURLToPath } from "node:url";
 import { matchesVersion, ownFolder, tryOr } from "../core/index.ts";
 import type { ProgramRecord } from "../ledger/index.ts";
 
-/** Where a program comes from. `cache` means that it was built from Go modules, and `host` that it was copied. */
-export type ProgramSourceId = "release" | "conda" | "pypi" | "cache" | "path" | "host" | "debian" | "image" | "file";
+/** Where a program comes from. `go` means that it was built from Go modules, and `host` that it was copied. */
+export type ProgramSourceId = "release" | "conda" | "pypi" | "go" | "path" | "host" | "debian" | "image" | "file";
 
 /**
  * A program that a platform brings itself. It must run on the drill's machines, so link it statically if you can.

@@ -46,7 +46,7 @@ describe("source order", () => {
     machine.addGo("1.26.8");
     machine.addEtcd("3.5.21");
     const { programs, progress } = await resolve(machine);
-    expect(sources(programs)).toEqual([`cache ${PINNED_VERSION}`]);
+    expect(sources(programs)).toEqual([`go ${PINNED_VERSION}`]);
     expect(programs.map(({ name }) => name)).toEqual(NAMES);
     expect(progress.join("\n")).toContain(`building etcd, etcdctl, etcdutl ${PINNED_VERSION}`);
   });
@@ -145,7 +145,7 @@ describe("the cache", () => {
     const good = readFileSync(path, "utf8");
     writeFileSync(path, good.replaceAll(PINNED_VERSION, "3.6.99"));
     const second = await resolve(machine);
-    expect(sources(second.programs)).toEqual([`cache ${PINNED_VERSION}`]);
+    expect(sources(second.programs)).toEqual([`go ${PINNED_VERSION}`]);
     expect(readFileSync(path, "utf8")).toBe(good);
     expect(machine.count("go build")).toBe(2);
   });
@@ -187,7 +187,7 @@ describe("the cache", () => {
     expect(machine.count("go build")).toBe(2);
 
     rmSync(join(machine.searchPath[0] ?? "", "go"));
-    expect(sources((await resolve(machine)).programs)).toEqual([`cache ${PINNED_VERSION}`]);
+    expect(sources((await resolve(machine)).programs)).toEqual([`go ${PINNED_VERSION}`]);
   });
 
   test("discards a build that reports another version than the pinned one", async () => {
@@ -274,7 +274,7 @@ describe("inspectTools", () => {
     expect(report?.state).toBe("obtainable");
     expect(report?.sources.map(({ source, state }) => [source, state])).toEqual([
       ["release", process.platform === "linux" ? "obtainable" : "absent"],
-      ["cache", "obtainable"],
+      ["go", "obtainable"],
       ["path", "ready"],
       ["debian", "absent"],
     ]);

@@ -133,7 +133,7 @@ export async function lookUpGoBuild(group: ProgramGroup, machine: ToolHost, want
 
   // The cache folder's name includes all build inputs, so a stale build is never reused.
   const prefix = `${group.name}-${version}-${pins?.digest ?? "unpinned"}-go`;
-  const entry = { group, machine, version, source: "cache", name: `${prefix}${go?.version}` } as const;
+  const entry = { group, machine, version, source: "go", name: `${prefix}${go?.version}` } as const;
 
   // Without a usable Go toolchain, accept a cached build of the same modules by any Go version.
   const acceptedNames = canBuild ? [entry.name] : cachedFolders(machine, prefix).toReversed();

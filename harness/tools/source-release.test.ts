@@ -135,7 +135,7 @@ test.for<readonly [string, string, Answer, string]>([
 ])("discards the download and builds etcd after %s", async ([, path, answer, reason], { mirror }) => {
   mirror.machine.addGo("1.26.8", VERSION);
   mirror.answers.set(path, answer);
-  expect(await mirror.resolve()).toBe(`cache ${VERSION}`);
+  expect(await mirror.resolve()).toBe(`go ${VERSION}`);
   expect(mirror.lines[1]).toContain(reason);
   expect(cached(mirror.machine)).toEqual([expect.stringMatching(/-go1\.26\.8$/)]);
 

@@ -29,7 +29,7 @@ export const SOURCES: Readonly<Record<ProgramGroup["sources"][number], Source>> 
     choosesVersion: true,
     lookUp: lookUpPypi,
   },
-  cache: {
+  go: {
     title: "built from pinned Go modules",
     reason: "slow, but it gives the tested or requested version",
     isPinned: true,

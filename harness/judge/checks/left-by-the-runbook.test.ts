@@ -92,7 +92,7 @@ const startedAs = (...command: readonly string[]): Ledger =>
 /** Records a further program in the header, such as another version of etcd. */
 const withServerAtHand = (ledger: Ledger, name: string, version: string): Ledger => {
   const { header } = ledger;
-  const programs = [...header.environment.programs, { name, version, source: "cache", sha256: "04".repeat(32) }];
+  const programs = [...header.environment.programs, { name, version, source: "go", sha256: "04".repeat(32) }];
   return { ...ledger, header: { ...header, environment: { ...header.environment, programs } } };
 };
 
