@@ -36,7 +36,7 @@ const ASSETS = [
   "scenarios/*/commands/*",
 ];
 
-const CONTRIBUTOR_DOCS = ["docs/contributing/**", "docs/last-runs.md"];
+const CONTRIBUTOR_DOCS = ["docs/contributing/**"];
 
 /** Bundling moves code into chunks, so rewrite `import.meta.url` to each module's original path under dist/. */
 const MODULE_URL_PATTERN = /__MODULE_URL__\("([^"]+)"\)/g;

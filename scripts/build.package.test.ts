@@ -56,7 +56,7 @@ test("leaves the clone's path out of the code and the source maps", () => {
 });
 
 test("leaves the contributors' docs out", () => {
-  expect(globSync("docs/{README.md,last-runs.md,contributing}", { cwd: dist })).toEqual(["docs/README.md"]);
+  expect(globSync("docs/{README.md,contributing}", { cwd: dist })).toEqual(["docs/README.md"]);
 });
 
 test("lists every bundled package with its licence in CycloneDX", () => {

@@ -1,6 +1,6 @@
 /**
  * `npm run nightly` runs every case with a new seed, and the slow tests, the stalest slice first. It updates
- * docs/last-runs.md after each job. `npm run nightly:slice` runs this commit's share of that, for CI.
+ * nightly/last-runs.json after each job. `npm run nightly:slice` runs this commit's share of that, for CI.
  *
  * Both test a copy of HEAD, so that you can edit meanwhile. The drills run from the packed package, as they do for users.
  * The exit codes are those of `drillbook run`.
@@ -24,7 +24,7 @@ import {
   type ListedCase,
   type Slice,
 } from "./nightly/slices.ts";
-import { formatTable, listedRows, parseTable, stalestFirst, type Table } from "./nightly/table.ts";
+import { formatTable, parseTable, stalestFirst, type Table } from "./nightly/table.ts";
 import { exitCodeOfNight, resultOfDrill, tallyOf, withResult, type Result } from "./nightly/results.ts";
 import { parseScriptOptions } from "./script-options.ts";
 
@@ -42,7 +42,7 @@ const options = parseScriptOptions(USAGE, DEFAULTS, ["allow-skips", "list", "jso
 if (!/^\d*$/.test(options.slices + options.seed)) exitWithUsage("--slices and --seed take a number.");
 
 const ROOT = dirname(import.meta.dirname);
-const TABLE_FILE = join(ROOT, "docs/last-runs.md");
+const TABLE_FILE = "scripts/nightly/last-runs.json";
 const REPORTS_DIR = join(ROOT, "reports/nightly");
 
 /** If any of these has changed since the last drill on kind, CI runs `KIND_DRILL`. */
@@ -89,7 +89,7 @@ const commit = await git("rev-parse", "--short=8", `${revision}^{commit}`).catch
 
 const namedCandidate = readTable().candidate?.commit;
 if (testsCandidate && namedCandidate !== commit) {
-  exitWithUsage(`docs/last-runs.md names the candidate ${namedCandidate}. To start a new release, delete that line.`);
+  exitWithUsage(`${TABLE_FILE} names the candidate ${namedCandidate}. To start a new release, delete its "candidate".`);
 }
 
 const environment: Record<string, string> = {};
@@ -136,12 +136,8 @@ async function main(): Promise<number> {
   return summarize(results);
 }
 
-function tableText(): string {
-  return tryOr(() => readFileSync(TABLE_FILE, "utf8"), "");
-}
-
 function readTable(): Table {
-  const table = parseTable(tableText());
+  const table = parseTable(readFileSync(join(ROOT, TABLE_FILE), "utf8"));
   return testsCandidate ? { candidate: { commit, outcomes: new Map() }, ...table } : table;
 }
 
@@ -179,7 +175,7 @@ async function runSlice(slice: Slice, seed: string, allSlices: readonly Slice[])
 
 /** Copies the commit to `checkout`, packs it, and installs the package in `project`. */
 async function installCommit(): Promise<void> {
-  if ((await git("status", "--porcelain", "--", ".", ":!docs")) !== "") {
+  if ((await git("status", "--porcelain", "--", ".", ":!docs", `:!${TABLE_FILE}`)) !== "") {
     console.log(`Uncommitted changes are not tested.`);
   }
 
@@ -212,7 +208,7 @@ function selectedSlices(slices: readonly Slice[], cases: readonly ListedCase[]):
 
   const done = testsCandidate ? readTable().candidate?.outcomes : undefined;
   const openRows = namedRows.filter((row) => done?.has(row) !== true);
-  if (openRows.length === 0) console.error("All of these have run on the candidate. See docs/last-runs.md.");
+  if (openRows.length === 0) console.error(`All of these have run on the candidate. See ${TABLE_FILE}.`);
 
   const selected = slicesFor(openRows, slices, cases);
   const limit = options.slices === "" ? Infinity : Number(options.slices);
@@ -237,7 +233,7 @@ async function slicesOfThisCommit(slices: readonly Slice[]): Promise<readonly Sl
   if (failed) names.push(KIND_DRILL);
   else console.log(`Skipped: a drill on kind. Its code has not changed since its last run, at ${lastCommit}.`);
 
-  console.log(`Skipped: all slices but ${names.join(" and ")}. \`npm run nightly\` runs them; see docs/last-runs.md.`);
+  console.log(`Skipped: all slices but ${names.join(" and ")}. \`npm run nightly\` runs them; see ${TABLE_FILE}.`);
   return slices.filter(({ name }) => names.includes(name)).map((slice) => onKubernetes(slice, KUBERNETES_IN_CI));
 }
 
@@ -321,9 +317,9 @@ function record(results: readonly Result[], slices: readonly Slice[]): void {
   for (const result of results) table = withResult(table, result, { commit, time });
 
   // A candidate lacks the cases that were added after it.
-  const keptRows = testsCandidate ? listedRows(tableText()) : [];
+  const keptRows = testsCandidate ? table.runs.keys() : [];
   const allRows = new Set([...slices.flatMap(({ rows }) => rows), ...keptRows]);
-  writeFileSync(TABLE_FILE, formatTable([...allRows], table));
+  writeFileSync(join(ROOT, TABLE_FILE), formatTable([...allRows], table));
 }
 
 /** Repeats what did not pass, and why. Returns the exit code. */

@@ -18,4 +18,4 @@ jobs:
       - run: bash scripts/in-image.sh bash .ci/run
       - if: always()
         uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
-        with: { name: reports, path: "docs/last-runs.md\nreports/nightly", overwrite: true }
+        with: { name: reports, path: "scripts/nightly/last-runs.json\nreports/nightly", overwrite: true }

@@ -34,4 +34,9 @@ jobs:
         run: bash scripts/in-image.sh npm run nightly -- --only "$SLICE"
       - if: always()
         uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
-        with: { name: "slice-${{ strategy.job-index }}", path: "docs/last-runs.md\nreports/nightly", overwrite: true }
+        with:
+          {
+            name: "slice-${{ strategy.job-index }}",
+            path: "scripts/nightly/last-runs.json\nreports/nightly",
+            overwrite: true,
+          }

@@ -95,7 +95,7 @@ export async function drillsPage(): Promise<string[]> {
 
   return [
     "# Built-in drills",
-    "Run one in a clone with `npm run drill -- run NAME`. [Last runs](../last-runs.md) says when each came out as expected.",
+    "Run one in a clone with `npm run drill -- run NAME`. [Last runs](../../scripts/nightly/last-runs.json) says when each came out as expected.",
     ...(await Promise.all(sections)),
   ];
 }

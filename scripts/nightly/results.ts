@@ -39,7 +39,7 @@ function reasonForRetry({ excusedFailures, messages }: RunRecord): string {
   return (excusedFailures ?? messages)[0] ?? "a run without a verdict";
 }
 
-/** Records the first attempt before the last, so that the candidate's column shows a row that needed a retry. */
+/** Records the first attempt before the last, so that the candidate's outcomes show a row that needed a retry. */
 export function withResult(table: Table, result: Result, { commit, time }: Pick<LastRun, "commit" | "time">): Table {
   const { firstAttempt, note, outcome, row } = result;
   const withFirst = firstAttempt === undefined ? table : withRun(table, row, { ...firstAttempt, commit, time });

@@ -16,7 +16,7 @@ export type Job =
 
 export interface Slice {
   readonly name: string;
-  /** The slice's rows in docs/last-runs.md. */
+  /** The slice's rows in last-runs.json. */
   readonly rows: readonly string[];
   /** `kind` means Docker and kind's images. */
   readonly needs: "nothing" | "docker" | "kind";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { formatTable, listedRows, parseTable, stalestFirst, withRun, type LastRun, type Table } from "./table.ts";
+import { formatTable, parseTable, stalestFirst, withRun, type LastRun, type Table } from "./table.ts";
 
 const TABLE: Table = {
   runs: new Map([
@@ -12,18 +12,13 @@ const TABLE: Table = {
 const CANDIDATE = "8c9d0e1f";
 
 function runOf(outcome: string, commit = CANDIDATE): LastRun {
-  return { outcome, commit, time: "2026-12-04T10:00Z", note: "a | b\nin /home/me/x" };
+  return { outcome, commit, time: "2026-12-04T10:00Z", note: "a b\nin /home/me/x" };
 }
 
-test("lists a new case as never run, and drops a deleted case", () => {
+test("stores neither a deleted case nor one that never ran", () => {
   const text = formatTable(["new", "c", "b"], TABLE);
 
-  expect(text).toContain("| `new` | never ran |");
   expect([...parseTable(text).runs]).toEqual([...TABLE.runs].slice(1));
-});
-
-test("reads the name of a case from the table even if the case never ran", () => {
-  expect(listedRows(formatTable(["new", "b"], TABLE))).toEqual(["b", "new"]);
 });
 
 test("orders slices by their oldest row, after those that never ran", () => {

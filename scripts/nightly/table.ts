@@ -1,4 +1,4 @@
-/** docs/last-runs.md: the last outcome of each case and each slow test file. */
+/** Reads and writes last-runs.json: the last outcome of each case and each slow test file. */
 
 /** The last run of a case or a test file. */
 export interface LastRun {
@@ -24,83 +24,57 @@ export interface Table {
   readonly candidate?: Candidate;
 }
 
-const INTRODUCTION = `# Last runs
-
-The last outcome of each case and each slow test file. A case that fails as it declares has passed.
-\`npm run nightly\` writes this table. It starts with the rows that did not pass, and then the oldest.
-See [CONTRIBUTING.md](../CONTRIBUTING.md#the-nightly-run).
-`;
-
-const CANDIDATE_LINE = /^Release candidate: (\w+)$/m;
-
-const HEADER = `| case or test file | outcome | commit | time | note | on the release candidate |
-|---|---|---|---|---|---|
-`;
-
-const NEVER_RAN: LastRun = { outcome: "never ran", commit: "", time: "", note: "" };
+/** The table as the file stores it. */
+interface StoredTable {
+  readonly candidate?: { readonly commit: string; readonly outcomes: Record<string, string> } | undefined;
+  readonly runs: Record<string, LastRun>;
+}
 
 /** These say nothing about a commit. */
 const UNFINISHED = new Set(["skipped", "interrupted"]);
 
-/** The cells of each row, starting with its name. */
-function cellsOf(text: string): string[][] {
-  const rows = text.split("\n").filter((line) => line.startsWith("| `"));
-
-  return rows.map((row) => {
-    const [, quotedId = "", ...cells] = row.split("|").map((cell) => cell.trim());
-    return [quotedId.replaceAll("`", ""), ...cells];
-  });
-}
-
-/** Names every row, also one that never ran. */
-export function listedRows(text: string): string[] {
-  return cellsOf(text).map(([id = ""]) => id);
-}
-
-/** Reads the rows that have run. Without a line that names a candidate, it ignores the candidate's column. */
 export function parseTable(text: string): Table {
-  const runs = new Map<string, LastRun>();
-  const outcomes = new Map<string, string>();
+  const stored = JSON.parse(text) as StoredTable;
+  const runs = new Map(Object.entries(stored.runs));
+  if (stored.candidate === undefined) return { runs };
 
-  for (const [id = "", outcome = "", commit = "", time = "", note = "", onCandidate = ""] of cellsOf(text)) {
-    if (commit !== "") runs.set(id, { outcome, commit, time, note });
-    if (onCandidate !== "") outcomes.set(id, onCandidate);
-  }
-
-  const commit = CANDIDATE_LINE.exec(text)?.[1];
-  return commit === undefined ? { runs } : { runs, candidate: { commit, outcomes } };
+  const outcomes = new Map(Object.entries(stored.candidate.outcomes));
+  return { runs, candidate: { commit: stored.candidate.commit, outcomes } };
 }
 
 /** Replaces a row's last run. Its first outcome on the candidate stays, so that a second try cannot hide a failure. */
 export function withRun(table: Table, id: string, run: LastRun): Table {
   const { candidate } = table;
-  const runs = new Map(table.runs).set(id, run);
+  const note = withoutHostDetails(run.note);
+  const runs = new Map(table.runs).set(id, { ...run, note });
 
   const isFirstOnCandidate = candidate?.commit === run.commit && !candidate.outcomes.has(id);
   if (!isFirstOnCandidate || UNFINISHED.has(run.outcome)) return { ...table, runs };
 
-  const outcome = run.outcome === "passed" ? run.outcome : `${run.outcome}: ${run.note}`;
+  const outcome = run.outcome === "passed" ? run.outcome : `${run.outcome}: ${note}`;
   return { runs, candidate: { ...candidate, outcomes: new Map(candidate.outcomes).set(id, outcome) } };
 }
 
-/** Lists exactly `ids`, so that a new case shows and a deleted one disappears. */
+/** Keeps only the rows in `ids`, so that a deleted case disappears. Sorts them, so that diffs stay small. */
 export function formatTable(ids: readonly string[], { candidate, runs }: Table): string {
-  const rows = ids.toSorted().map((id) => {
-    const { outcome, commit, time, note } = runs.get(id) ?? NEVER_RAN;
-    const onCandidate = candidate?.outcomes.get(id) ?? "";
-    return `| \`${id}\` | ${outcome} | ${commit} | ${time} | ${asCell(note)} | ${asCell(onCandidate)} |\n`;
-  });
+  function keptRows<T>(rows: ReadonlyMap<string, T>): Record<string, T> {
+    const kept = [...rows].filter(([id]) => ids.includes(id));
+    return Object.fromEntries(kept.toSorted(([a], [b]) => (a < b ? -1 : 1)));
+  }
 
-  const candidateLines = candidate === undefined ? [] : [`Release candidate: ${candidate.commit}\n`];
-  return [INTRODUCTION, ...candidateLines, HEADER + rows.join("")].join("\n");
+  const stored: StoredTable = {
+    candidate: candidate && { commit: candidate.commit, outcomes: keptRows(candidate.outcomes) },
+    runs: keptRows(runs),
+  };
+  return `${JSON.stringify(stored, null, 2)}\n`;
 }
 
 /** The table is committed, so a reason must not carry the host's paths or the addresses of its mirrors. */
-function asCell(note: string): string {
+function withoutHostDetails(note: string): string {
   return note
     .replaceAll(/\w+:\/\/\S+/g, "ADDRESS")
     .replaceAll(/(?<![\w.])\/\S+/g, "PATH")
-    .replaceAll(/[\s|]+/g, " ");
+    .replaceAll(/\s+/g, " ");
 }
 
 /** Sorts by each item's oldest row. A row that did not pass is the oldest. Ties keep their order. */
