@@ -1,4 +1,5 @@
 /** Each fault on Kubernetes is a mismatch when its injector does nothing. The first then acts, as a control. */
+// @images kind-images *
 import { expect, test } from "vitest";
 import { injectInIsolatedWorker } from "../fixtures/live/isolated-fault.ts";
 import { platformProgramsOrSkip } from "../fixtures/live/programs.ts";

@@ -59,6 +59,14 @@ test("leaves the contributors' docs out", () => {
   expect(globSync("docs/{README.md,contributing}", { cwd: dist })).toEqual(["docs/README.md"]);
 });
 
+test("leaves the contributors' Docker engine and imitations out", () => {
+  const files = globSync("**/*.js", { cwd: dist });
+  const developmentSetup = /drillbook-engine|npm run docker-engine|debootstrap/;
+
+  expect(files.filter((file) => developmentSetup.test(readPacked(file)))).toEqual([]);
+  expect(globSync("**/{kind-base,coredns}", { cwd: dist })).toEqual([]);
+});
+
 test("lists every bundled package with its licence in CycloneDX", () => {
   const sources = globSync("**/*.js.map", { cwd: dist }).flatMap((file) => JSON.parse(readPacked(file)).sources);
   const folders = new Set(

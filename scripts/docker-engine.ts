@@ -4,9 +4,15 @@
  * available. Exit codes: 0 success; 3 failure; 4 unsupported host (`status`: not running); 130 interrupted.
  */
 import { messageOf } from "../harness/core/index.ts";
-import { findEngine, PRIVATE_DOCKER_HOST } from "../harness/tools/docker.ts";
+import { findEngine } from "../harness/tools/docker.ts";
 import { localHost } from "../harness/tools/program.ts";
-import { startPrivateEngine, engineStatus, stopPrivateEngine } from "./docker-engine/private.ts";
+import {
+  startPrivateEngine,
+  engineStatus,
+  findPrivateEngine,
+  PRIVATE_DOCKER_HOST,
+  stopPrivateEngine,
+} from "./docker-engine/private.ts";
 import { whyEngineUnavailable } from "./docker-engine/programs.ts";
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
@@ -39,10 +45,11 @@ try {
 }
 
 async function startEngine(): Promise<number> {
-  const engine = await findEngine();
+  const usualEngine = await findEngine();
+  const engine = "version" in usualEngine ? usualEngine : ((await findPrivateEngine()) ?? usualEngine);
   if ("version" in engine) {
-    log(`a Docker engine ${engine.version} answers already (${engine.origin}); none is started`);
-    if (engine.origin === "private") process.stdout.write(`DOCKER_HOST=${PRIVATE_DOCKER_HOST}\n`);
+    log(`a Docker engine ${engine.version} answers already; none is started`);
+    if (engine.host === PRIVATE_DOCKER_HOST) process.stdout.write(`DOCKER_HOST=${PRIVATE_DOCKER_HOST}\n`);
     return 0;
   }
 

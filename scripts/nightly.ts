@@ -9,13 +9,16 @@ import { randomInt } from "node:crypto";
 import { existsSync, globSync, mkdirSync, mkdtempDisposableSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
-import { execa } from "execa";
+import { execa, ExecaError } from "execa";
 import picomatch from "picomatch";
 import type { JsonTestResults } from "vitest/node";
 import { tryOr, unknownName } from "../harness/core/index.ts";
 import { parseSuite } from "../harness/judge/index.ts";
-import { DEFAULT_KUBERNETES } from "../harness/tools/index.ts";
+import { isImageSet, requireEngine } from "../harness/runner/install.ts";
+import { isRegistryReachable } from "./build-imitations/registry.ts";
+import { engineStatus, PRIVATE_DOCKER_HOST, privateEngineVariables } from "./docker-engine/private.ts";
 import {
+  imageNamesOf,
   NUMBERED_SLICES,
   onKubernetes,
   slicesFor,
@@ -28,16 +31,17 @@ import { formatTable, parseTable, stalestFirst, type Table } from "./nightly/tab
 import { exitCodeOfNight, resultOfDrill, tallyOf, withResult, type Result } from "./nightly/results.ts";
 import { parseScriptOptions } from "./script-options.ts";
 
-const USAGE = `Usage: npm run nightly -- [--only '3,deckhouse-*'] [--slices N] [--seed N] [--candidate COMMIT] [--allow-skips] [--list [--json]]
+const USAGE = `Usage: npm run nightly -- [--only '3,deckhouse-*'] [--slices N] [--seed N] [--kubernetes VERSION] [--candidate COMMIT] [--allow-skips] [--list [--json]]
   --only         names or patterns of slices and cases
   --slices       stop after this many
   --seed         repeat a run (default: a new seed for each slice)
+  --kubernetes   run the cases on kind with this version
   --candidate    test this release candidate instead of HEAD, and leave out what has run on it
   --allow-skips  do not exit with 4 for what this computer cannot run
   --list         print the slices, the stalest first
   --json         list only their names, as one line of JSON`;
 
-const DEFAULTS = { only: "**", slices: "", seed: "", candidate: "" };
+const DEFAULTS = { only: "**", slices: "", seed: "", kubernetes: "", candidate: "" };
 const options = parseScriptOptions(USAGE, DEFAULTS, ["allow-skips", "list", "json", "of-this-commit"]);
 if (!/^\d*$/.test(options.slices + options.seed)) exitWithUsage("--slices and --seed take a number.");
 
@@ -56,8 +60,10 @@ const KUBERNETES_CODE = [
   "harness/observe/kubernetes",
   "harness/machine/kind",
   "harness/machine/containers",
+  "harness/tools/docker.ts",
   "harness/tools/images",
   "harness/tools/kind-*.ts",
+  "scripts/build-imitations*",
   "scripts/docker-engine",
   ":!*.test.ts",
 ];
@@ -92,8 +98,6 @@ if (testsCandidate && namedCandidate !== commit) {
   exitWithUsage(`${TABLE_FILE} names the candidate ${namedCandidate}. To start a new release, delete its "candidate".`);
 }
 
-const environment: Record<string, string> = {};
-
 using scratch = mkdtempDisposableSync(join(tmpdir(), "drillbook-nightly-"));
 const checkout = join(scratch.path, "checkout");
 const project = join(scratch.path, "project");
@@ -126,9 +130,8 @@ async function main(): Promise<number> {
     if (isInterrupted) break;
 
     const seed = options.seed || String(randomInt(2 ** 32));
-    console.log(
-      `\n=== Slice ${slice.name} at ${commit}. To repeat it: npm run nightly -- --only ${slice.name} --seed ${seed}`,
-    );
+    const flags = ["--only", slice.name, "--seed", seed, ...kubernetesFlag(slice)];
+    console.log(`\n=== Slice ${slice.name} at ${commit}. To repeat it: npm run nightly -- ${flags.join(" ")}`);
     results.push(...(await runSlice(slice, seed, allSlices)));
   }
 
@@ -212,7 +215,8 @@ function selectedSlices(slices: readonly Slice[], cases: readonly ListedCase[]):
 
   const selected = slicesFor(openRows, slices, cases);
   const limit = options.slices === "" ? Infinity : Number(options.slices);
-  return stalestFirst(selected, readTable()).slice(0, limit);
+  const stalest = stalestFirst(selected, readTable()).slice(0, limit);
+  return options.kubernetes === "" ? stalest : stalest.map((slice) => onKubernetes(slice, options.kubernetes));
 }
 
 /** The numbered slice that the number of commits picks, and a drill on kind if its code has changed. */
@@ -238,30 +242,63 @@ async function slicesOfThisCommit(slices: readonly Slice[]): Promise<readonly Sl
 }
 
 /** Provides a Docker engine and images if the slice needs them. Returns why the slice cannot run, or null. */
-async function prepare({ kubernetes = DEFAULT_KUBERNETES, needs }: Slice): Promise<Omit<Result, "row"> | null> {
-  if (needs === "nothing") return null;
+async function prepare(slice: Slice): Promise<Omit<Result, "row"> | null> {
+  if (slice.needs === "nothing") return null;
 
-  const engineOptions = { cwd: checkout, env: environment, stderr: ["inherit", "pipe"], reject: false } as const;
-  const engine = async (command: string) =>
-    execa(process.execPath, ["scripts/docker-engine.ts", command], engineOptions);
+  try {
+    await provideEngine();
+    await provideImages(slice);
+    return null;
+  } catch (error) {
+    if (!(error instanceof ExecaError)) throw error;
 
-  const wasRunning = (await engine("status")).exitCode === 0;
-  const start = await engine("start");
-  const [, host] = /^DOCKER_HOST=(.*)/.exec(start.stdout) ?? [];
-  if (host !== undefined) environment["DOCKER_HOST"] = host;
-  if (host !== undefined && !wasRunning) cleanup.defer(async () => void (await engine("stop")));
-  const imageArgs = [cli, "install", needs === "kind" ? `kind-images@${kubernetes}` : "images"];
-  const last = start.failed ? start : await execa(process.execPath, imageArgs, { ...engineOptions, stdout: "inherit" });
+    const note = String(error.stderr).split("\n").at(-1) ?? "";
+    return { outcome: error.exitCode === 4 ? "skipped" : "broken", note };
+  }
+}
 
-  if (!last.failed) return null;
+async function provideEngine(): Promise<void> {
+  const script = "scripts/docker-engine.ts";
+  const wasRunning = engineStatus().kind === "running";
 
-  return { outcome: last.exitCode === 4 ? "skipped" : "broken", note: last.stderr.split("\n").at(-1) ?? "" };
+  const output = await runPreparation(script, "start");
+  if (!output.includes(PRIVATE_DOCKER_HOST)) return;
+
+  Object.assign(process.env, privateEngineVariables());
+  if (wasRunning) return;
+
+  cleanup.defer(async () => {
+    await execa(process.execPath, [script, "stop"], { cwd: checkout, stderr: "inherit", reject: false });
+  });
+}
+
+async function provideImages(slice: Slice): Promise<void> {
+  const names = imageNamesOf(slice, (file) => readFileSync(join(checkout, file), "utf8"));
+
+  if (!(await isRegistryReachable(await requireEngine()))) {
+    console.log("No registry is reachable, so this slice uses imitations of the images that the engine lacks.");
+    await runPreparation("scripts/build-imitations.ts", ...names, ...kubernetesFlag(slice));
+  }
+
+  // A drill gets its images by itself, but a test has no time for that within its timeout.
+  const imageSets = names.filter(isImageSet);
+  if (imageSets.length > 0) await runPreparation(cli, "install", ...imageSets);
+}
+
+function kubernetesFlag({ kubernetes }: Slice): readonly string[] {
+  return kubernetes === undefined ? [] : ["--kubernetes", kubernetes];
+}
+
+/** Runs a script in the checkout, and returns its stdout. @throws ExecaError if it fails. */
+async function runPreparation(...args: readonly string[]): Promise<string> {
+  const shownAndKept = ["inherit", "pipe"] as const;
+  const { stdout } = await execa(process.execPath, args, { cwd: checkout, stdout: shownAndKept, stderr: shownAndKept });
+  return stdout;
 }
 
 async function node(args: readonly string[], cwd: string, stdout: "inherit" | "pipe" = "inherit") {
   return execa(process.execPath, args, {
     cwd,
-    env: environment,
     stdio: ["ignore", stdout, "inherit"],
     reject: false,
     cancelSignal: termination.signal,

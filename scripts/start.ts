@@ -5,6 +5,8 @@ import { parseArgs } from "node:util";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { chooseWay } from "../harness/image/choose-way.ts";
 import { LEDGER_FILE, RESULT_FILE } from "../harness/runner/results/run-folder.ts";
+import { BASE_IMAGE, findImage, type DockerEngine } from "../harness/tools/index.ts";
+import { isRegistryReachable } from "./build-imitations/registry.ts";
 
 const ROOT = dirname(import.meta.dirname);
 const DRILL = "etcd-quorum-loss";
@@ -15,8 +17,21 @@ if (way.kind === "neither") {
   console.error(`No drill can run here: ${way.obstacle}. Drillbook's image cannot run either: ${way.reason}.`);
   console.error(`To run a drill, ${way.remedy}.\n`);
   judgeRecording();
+} else if (way.kind === "image" && !(await canGetImage(way.engine))) {
+  console.error(
+    `No drill can run here: ${way.obstacle}. Drillbook's image needs ${BASE_IMAGE}, and no registry answers.`,
+  );
+  console.error("To run a drill, connect to a registry, or see docs/contributing/docker.md.\n");
+  judgeRecording();
 } else {
   execDrillbook(["run", DRILL, ...process.argv.slice(2)]);
+}
+
+async function canGetImage(engine: DockerEngine): Promise<boolean> {
+  if (process.env["DRILLBOOK_IMAGE_NAME"]) return true;
+
+  const hasBase = (await findImage(engine, BASE_IMAGE)) !== undefined;
+  return hasBase || isRegistryReachable(engine);
 }
 
 function judgeRecording(): void {

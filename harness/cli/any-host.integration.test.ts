@@ -31,8 +31,16 @@ for (const name of ["accessSync", "existsSync", "readFileSync", "readdirSync", "
 syncBuiltinESMExports();`;
 writeFileSync(join(cwd, "mac.mjs"), AS_ON_A_MAC);
 
+/** As a proxy, it keeps these tests off the network. */
+const CLOSED_PORT = "http://127.0.0.1:1";
+
 async function onMac(script: string, ...args: readonly string[]): Promise<readonly [number | undefined, string]> {
-  const env = { HOME: cwd, PATH: join(cwd, "bin"), NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] ?? "" };
+  const env = {
+    HOME: cwd,
+    PATH: join(cwd, "bin"),
+    HTTPS_PROXY: CLOSED_PORT,
+    NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] ?? "",
+  };
   const options = { cwd, env, extendEnv: false, all: true, reject: false, stdin: "ignore" } as const;
   const { all, exitCode } = await execa(process.execPath, ["--import=./mac.mjs", join(ROOT, script), ...args], options);
   return [exitCode, all];
@@ -114,6 +122,16 @@ test("offers the privileged image in npm start if Docker answers, without buildi
 
   expect(await onMac("scripts/start.ts")).toEqual([4, expect.stringMatching(/DRILLBOOK_IMAGE=allow.*privileged/)]);
   expect(readFileSync(join(cwd, "calls"), "utf8")).not.toMatch(/build|run/);
+});
+
+test("shows a recorded run in npm start if only the image could run, and no registry answers", async () => {
+  installDockerClient("6.10.14-linuxkit");
+  writeFileSync(join(cwd, "bin/no-registry"), "");
+
+  expect(await onMac("scripts/start.ts", "--out", "offline")).toEqual([
+    4,
+    expect.stringMatching(/no registry answers[^]*^RECORDED /m),
+  ]);
 });
 
 test("reports that drills can run in the image only after consent", async () => {

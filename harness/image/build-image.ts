@@ -6,13 +6,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DrillError, tryOr } from "../core/index.ts";
 import {
-  baseFlag,
+  BASE_IMAGE,
   buildOnlineImage,
   dockerCommand,
-  ensureBaseImage,
+  ensureImagePulled,
   imageId,
   IMAGES_DIR,
   localHost,
+  nameOnBase,
   outputOf,
   runCommand,
   type DockerEngine,
@@ -56,9 +57,12 @@ export async function provideImage(engine: DockerEngine, options: FetchOptions):
   const { image } = createRequire(import.meta.url)("../../package.json") as { readonly image?: string };
   if (image !== undefined && (await tryPull(engine, image, options))) return image;
 
+  const name = nameOnBase(tag, await ensureImagePulled(engine, BASE_IMAGE, options));
+  if ((await imageId(engine, name, options.signal)) !== undefined) return name;
+
   using context = mkdtempDisposableSync(join(tmpdir(), "drillbook-image-"));
-  await buildTarget(engine, { tag, target: "runner", contextDir: context.path }, options);
-  return tag;
+  await buildTarget(engine, { tag: name, target: "runner", contextDir: context.path }, options);
+  return name;
 }
 
 async function tryPull(engine: DockerEngine, image: string, { progress, signal }: FetchOptions): Promise<boolean> {
@@ -74,18 +78,15 @@ async function tryPull(engine: DockerEngine, image: string, { progress, signal }
 export async function buildTarget(engine: DockerEngine, build: Build, options: FetchOptions): Promise<void> {
   const { contextDir, tag, target } = build;
   const { progress, signal } = options;
+  const base = await ensureImagePulled(engine, BASE_IMAGE, options);
   progress(`building the image ${tag}: only the first time, a few minutes`);
-
-  // debootstrap, which stands in for a registry, needs root.
-  if (process.platform === "linux" && process.getuid?.() === 0) await ensureBaseImage(engine, options);
 
   const arch = outputOf("docker version", await dockerCommand(engine, ["version", "--format={{.Server.Arch}}"]));
   await writeContext(contextDir, [arch], signal);
 
   // Only BuildKit sets TARGETARCH by itself.
-  const buildArgs = [`TARGETARCH=${arch}`, "GOPROXY"];
+  const buildArgs = [`TARGETARCH=${arch}`, "GOPROXY", `BASE=${base}`];
   const flags = ["--force-rm", `--target=${target}`, ...buildArgs.map((value) => `--build-arg=${value}`)];
-  flags.push(await baseFlag(engine));
 
   const { ok, stderr, stdout } = await buildOnlineImage(engine, { tag, context: contextDir, flags }, { signal });
   if (ok) return;

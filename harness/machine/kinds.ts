@@ -26,8 +26,8 @@ export interface HostSupport {
 export interface HostSetup {
   /** The nodes' container image; null without Docker. */
   readonly image: ProgramRecord | null;
-  /** Whether one of the platform's images is Drillbook's own build, because no registry gave it. */
-  readonly hasStandInImages?: boolean;
+  /** The official images for which the run uses a contributor's imitation. */
+  readonly imitatedImages?: readonly string[];
 }
 
 /** One way to run machines. The CLI calls `find`; the child process that runs the drill calls the other two. */
@@ -77,7 +77,8 @@ const NEEDS_ROOT_MESSAGE = "the docker substrate needs root on the engine's Linu
 async function findDocker(): Promise<HostSupport> {
   if (process.platform !== "linux" || process.getuid?.() !== 0) throw new HostError(NEEDS_ROOT_MESSAGE);
 
-  const { ensureImage, ensureImageBuilt, findEngine, usesStandIn } = await import("../tools/index.ts");
+  const { BASE_IMAGE, ensureImage, ensureImageBuilt, findEngine, isImitation, officialImageOf } =
+    await import("../tools/index.ts");
   const engine = await findEngine();
   if (!("version" in engine)) {
     throw new HostError(`no Docker engine answers (${engine.reason})`, engine.remedy);
@@ -91,14 +92,19 @@ async function findDocker(): Promise<HostSupport> {
     isolation: { kind: "mounts" },
     engine: { client: engine.client, host: engine.host },
     prepare: async ({ images = [], nestedDocker, ...options }) => {
-      for (const name of images) await ensureImage(engine, name, options);
-      const standIns = await Promise.all(images.map(async (name) => usesStandIn(engine, name)));
+      const imitatedImages = new Set<string>();
+      for (const name of images) {
+        const localName = await ensureImage(engine, name, options);
+        if (isImitation(localName)) imitatedImages.add(officialImageOf(name));
+      }
 
       // The Dockerfiles of both images are in harness/tools/images/.
       const { id, reference } = await ensureImageBuilt(engine, nestedDocker ? "vm" : "node", options);
+      if (isImitation(reference)) imitatedImages.add(BASE_IMAGE);
+
       const [repository = "", version = ""] = reference.split(":");
       const image = { name: repository, version, source: "docker", sha256: id.replace("sha256:", "") };
-      return { image, hasStandInImages: standIns.includes(true) };
+      return { image, imitatedImages: [...imitatedImages] };
     },
   };
 }

@@ -2,9 +2,11 @@
 import { DrillError } from "../core/index.ts";
 import {
   DEFAULT_KUBERNETES,
+  ensureImage,
   findEngine,
+  kindNodeImage,
   KUBERNETES,
-  makeImages,
+  LOAD_BALANCER_IMAGE,
   refuseOldVersion,
   resolvePrograms,
   type DockerEngine,
@@ -26,22 +28,31 @@ function kindVersionOf(name: string): string | undefined {
   return set === "kind-images" ? version : undefined;
 }
 
+/** The images that a name such as `kind-images@1.34` stands for. @throws DrillError `usage` for a bad version. */
+export function imagesOfSet(name: string): readonly string[] {
+  const machineImages = ["drillbook/node", "drillbook/vm"];
+  const version = kindVersionOf(name);
+  if (version === undefined) return machineImages;
+
+  refuseOldVersion(KUBERNETES, version);
+  return [...machineImages, kindNodeImage(version), LOAD_BALANCER_IMAGE];
+}
+
 /**
- * Installs the programs into the cache and reports their versions. Then builds the images that are missing.
- * @throws the errors of `resolvePrograms`; for images, DrillError `skipped` without Docker, `environment` if a build fails.
+ * Installs the programs into the cache and reports their versions. Then pulls or builds the images that are missing.
+ * @throws the errors of `resolvePrograms`; for images, DrillError `skipped` without Docker, `environment` if a pull or a build fails.
  */
 export async function install(names: readonly string[], options: InstallOptions): Promise<void> {
-  const kindVersions = names.flatMap((name) => kindVersionOf(name) ?? []);
-  for (const version of kindVersions) refuseOldVersion(KUBERNETES, version);
+  const images = names.filter(isImageSet).flatMap(imagesOfSet);
 
   const programNames = names.filter((name) => !isImageSet(name));
   for (const { name, path, version } of await resolvePrograms(programNames, options)) {
     options.progress(`${name} ${version}: ${path}`);
   }
 
-  if (names.some(isImageSet)) {
+  if (images.length > 0) {
     const engine = await requireEngine();
-    await makeImages(engine, { ...options, kindVersions });
+    for (const image of images) await ensureImage(engine, image, options);
     options.progress("The images are there.");
   }
 }

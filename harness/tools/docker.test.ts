@@ -1,24 +1,14 @@
+import { hash } from "node:crypto";
 import { expect, test } from "vitest";
-import { fakeEngine, type FakeEngine } from "../../fixtures/tools/fake-engine.ts";
+import { engineOf, fakeEngine, type FakeEngine } from "../../fixtures/tools/fake-engine.ts";
 import { fakeMachine } from "../../fixtures/tools/fake-machine.ts";
-import {
-  ensureImageBuilt,
-  findEngine,
-  PRIVATE_DOCKER_HOST,
-  ensureImagePulled,
-  programsOfImage,
-  usesStandIn,
-  type DockerEngine,
-} from "./docker.ts";
+import { ensureImageBuilt, findEngine, ensureImage, ensureImagePulled, programsOfImage } from "./docker.ts";
 import { inspectDocker } from "./inspect.ts";
 
 const DOCKERFILE = "FROM debian:trixie-slim\nRUN true\n";
-
-async function engineOf(machine: FakeEngine): Promise<DockerEngine> {
-  const engine = await findEngine(machine);
-  if ("version" in engine) return engine;
-  throw new Error(engine.reason);
-}
+const KIND_BASE = "kindest/node:v1@sha256:0";
+const NODE_ON_KIND = `drillbook/node@${KIND_BASE}`;
+const SILENT = { progress() {} };
 
 async function buildNodeImage(machine: FakeEngine, signal?: AbortSignal) {
   const progress: string[] = [];
@@ -27,31 +17,14 @@ async function buildNodeImage(machine: FakeEngine, signal?: AbortSignal) {
 }
 
 test.each<readonly [string, readonly string[], string | undefined, object]>([
-  ["the default engine first", ["default", PRIVATE_DOCKER_HOST], undefined, { origin: "default", host: null }],
+  ["the default engine without DOCKER_HOST", ["default"], undefined, { host: null }],
+  ["the engine that DOCKER_HOST names", ["tcp://x", "default"], "tcp://x", { host: "tcp://x" }],
+  ["no engine if the one in DOCKER_HOST is down", ["default"], "tcp://x", { reason: "Cannot connect to tcp://x" }],
   [
-    "the private engine if the default one is down",
-    [PRIVATE_DOCKER_HOST],
+    "no engine if only the contributors' private one answers",
+    ["unix:///run/drillbook-engine/docker.sock"],
     undefined,
-    { origin: "private", host: PRIVATE_DOCKER_HOST },
-  ],
-  ["the engine that DOCKER_HOST names", ["tcp://x", "default"], "tcp://x", { origin: "named", host: "tcp://x" }],
-  [
-    "the private engine if DOCKER_HOST names it",
-    [PRIVATE_DOCKER_HOST],
-    PRIVATE_DOCKER_HOST,
-    { origin: "private", host: PRIVATE_DOCKER_HOST },
-  ],
-  [
-    "no engine if the one in DOCKER_HOST is down",
-    ["default", PRIVATE_DOCKER_HOST],
-    "tcp://x",
-    { reason: "Cannot connect to tcp://x" },
-  ],
-  [
-    "no engine if none answers",
-    [],
-    undefined,
-    { reason: "Cannot connect to default", remedy: expect.stringContaining("docker-engine") },
+    { reason: "Cannot connect to default", remedy: expect.not.stringContaining("npm run") },
   ],
 ])("finds %s", async (_name, reachableHosts, dockerHost, expected) => {
   using engine = fakeEngine({ reachableHosts, ...(dockerHost === undefined ? {} : { dockerHost }) });
@@ -59,7 +32,7 @@ test.each<readonly [string, readonly string[], string | undefined, object]>([
 });
 
 test("builds an image once, and again when its Dockerfile changes", async () => {
-  using engine = fakeEngine();
+  using engine = fakeEngine({ pulledImage: {} });
   engine.addImageFile("node/Dockerfile", DOCKERFILE);
   const first = await buildNodeImage(engine);
   expect(first.reference).toMatch(/^drillbook\/node:[0-9a-f]{12}$/);
@@ -74,7 +47,7 @@ test("builds an image once, and again when its Dockerfile changes", async () => 
 });
 
 test("passes the proxy to a build, in the spelling that apt reads", async () => {
-  using engine = fakeEngine();
+  using engine = fakeEngine({ pulledImage: {} });
   engine.addImageFile("node/Dockerfile", DOCKERFILE);
   const environment = { ...engine.environment, HTTP_PROXY: "http://proxy.example:3128" };
 
@@ -83,17 +56,17 @@ test("passes the proxy to a build, in the spelling that apt reads", async () => 
   expect(engine.calls()).toContainEqual(expect.stringContaining(" --build-arg=HTTP_PROXY --build-arg=http_proxy "));
 });
 
-test("reports a failed build with its last output and a remedy", async () => {
-  using engine = fakeEngine({ buildError: "E: No such package" });
+test("reports a failed build with its last output", async () => {
+  using engine = fakeEngine({ pulledImage: {}, buildError: "E: No such package" });
   engine.addImageFile("node/Dockerfile", DOCKERFILE);
   await expect(buildNodeImage(engine)).rejects.toMatchObject({
     code: "environment",
-    message: expect.stringMatching(/failed: E: No such package\n.*drillbook install images/),
+    message: expect.stringMatching(/failed: E: No such package$/),
   });
 });
 
 test("builds nothing if the signal has aborted", async () => {
-  using engine = fakeEngine();
+  using engine = fakeEngine({ pulledImage: {} });
   engine.addImageFile("node/Dockerfile", DOCKERFILE);
   await expect(buildNodeImage(engine, AbortSignal.abort())).rejects.toMatchObject({ code: "interrupted" });
   expect(engine.calls()).toEqual([]);
@@ -111,7 +84,7 @@ test("pulls an image once, and reports a broken environment if no registry answe
   using other = fakeEngine();
   await expect(ensureImagePulled(await engineOf(other), "kindest/node:v1", { progress })).rejects.toMatchObject({
     code: "environment",
-    message: expect.stringMatching(/no such host.*docker login.*install kind-images/),
+    message: expect.stringMatching(/no such host.*docker login/),
   });
 });
 
@@ -121,7 +94,7 @@ test("reports the engine to doctor, or why there is none", async () => {
   const { client } = await engineOf(engine);
   expect(await inspectDocker(engine)).toEqual({
     client,
-    engine: { version: "26.1.5", clientVersion: "28.2.2", origin: "default" },
+    engine: { version: "26.1.5", clientVersion: "28.2.2" },
     error: null,
     base,
   });
@@ -135,19 +108,47 @@ test("reports the engine to doctor, or why there is none", async () => {
   });
 });
 
-test.for([
-  { images: ["drillbook/stand-in/kindest/node:v1"], base: "drillbook/stand-in/kindest/node:v1", isStandIn: true },
-  { images: [], base: "kindest/node:v1@sha256:0", isStandIn: false },
-])("builds on $base if the engine has $images", async ({ base, images, isStandIn }) => {
+test.for(["postgres:17", "velero/velero:v1.18.3", "drillbook/node", NODE_ON_KIND])(
+  "builds nothing, and reports the registry's message, if the pull for %s fails",
+  async (image) => {
+    const pullError = "toomanyrequests: rate limit reached\nTry again later";
+    using fake = fakeEngine({ pullError });
+    fake.addImageFile("node/Dockerfile", DOCKERFILE);
+
+    await expect(ensureImage(await engineOf(fake), image, SILENT)).rejects.toMatchObject({
+      code: "environment",
+      message: expect.stringContaining(pullError),
+    });
+    expect(fake.changes()).toEqual([expect.stringMatching(/^pull /)]);
+  },
+);
+
+test("pulls and builds again if 0.5.0 left an imitation, and an image on top of it", async () => {
+  using fake = fakeEngine({ pulledImage: {} });
+  fake.addImageFile("node/Dockerfile", DOCKERFILE);
+  fake.addImage("drillbook/stand-in/kindest/node:v1", {});
+  fake.addImage(`drillbook/node:${hash("sha256", DOCKERFILE + KIND_BASE).slice(0, 12)}`, {});
+
+  await ensureImage(await engineOf(fake), NODE_ON_KIND, SILENT);
+
+  expect(fake.changes()).toEqual([`pull --quiet ${KIND_BASE}`, expect.stringContaining(`BASE=${KIND_BASE} `)]);
+});
+
+test("builds on a contributor's imitation only until the engine has the official image", async () => {
   using fake = fakeEngine();
   fake.addImageFile("node/Dockerfile", DOCKERFILE);
-  for (const image of images) fake.addImage(image, {});
   const engine = await engineOf(fake);
 
-  await ensureImageBuilt(engine, "node@kindest/node:v1@sha256:0", { progress() {} });
+  fake.addImage("drillbook/imitation/kindest/node:v1", {});
+  expect(await ensureImage(engine, NODE_ON_KIND, SILENT)).toContain("drillbook/imitation/");
 
-  expect(fake.calls()).toContainEqual(expect.stringContaining(`--build-arg=BASE=${base} `));
-  expect(await usesStandIn(engine, "drillbook/node@kindest/node:v1@sha256:0")).toBe(isStandIn);
+  fake.addImage(KIND_BASE, {});
+  expect(await ensureImage(engine, NODE_ON_KIND, SILENT)).not.toContain("imitation");
+
+  expect(fake.changes()).toEqual([
+    expect.stringContaining("BASE=drillbook/imitation/kindest/node:v1 "),
+    expect.stringContaining(`BASE=${KIND_BASE} `),
+  ]);
 });
 
 test.for(["reboot", "socat", "hostnamectl"])("does not offer %s, which kind's official node cannot run", (program) => {

@@ -1,8 +1,8 @@
 /** Finds a running Docker engine and provides a drill's images. */
 import { hash } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { DrillError, messageOf, PROGRAM } from "../core/index.ts";
+import { DrillError } from "../core/index.ts";
 import { runCommand, type CommandOptions, type CommandResult } from "./command.ts";
 import { findOnPath, IMAGES_DIR, localHost, type ObtainOptions, type ToolHost } from "./program.ts";
 import { proxySettingsOf } from "./proxy.ts";
@@ -14,15 +14,7 @@ export const IMAGE_TIMEOUT_MS = 600_000;
 export const BASE_RELEASE = "trixie";
 export const BASE_IMAGE: string = `debian:${BASE_RELEASE}-slim`;
 
-/** The socket of Drillbook's own engine, started by `npm run docker-engine`. A reboot clears it, as it is in /run. */
-export const PRIVATE_DOCKER_HOST = "unix:///run/drillbook-engine/docker.sock";
-
-export function privateProgramsFolder({ cacheDir }: ToolHost): string {
-  return join(cacheDir, "docker-engine", "programs");
-}
-
-const NO_DOCKER_REMEDY =
-  "start one, and set DOCKER_HOST to it; or, on a Debian with root, `npm run docker-engine -- start` in a clone of Drillbook";
+const NO_DOCKER_REMEDY = "install and start Docker, or choose an engine with DOCKER_HOST or `docker context use`";
 
 export interface DockerEngine {
   readonly machine: ToolHost;
@@ -31,7 +23,6 @@ export interface DockerEngine {
   readonly host: string | null;
   readonly clientVersion: string;
   readonly version: string;
-  readonly origin: "named" | "default" | "private";
 }
 
 export interface NoDockerEngine {
@@ -39,37 +30,23 @@ export interface NoDockerEngine {
   readonly remedy: string;
 }
 
-/** Finds a running Docker engine: DOCKER_HOST if set, else the default engine, else Drillbook's private engine. */
+/** Finds the engine that `docker` uses: the one in DOCKER_HOST, or else that of the current context. */
 export async function findEngine(machine: ToolHost = localHost()): Promise<DockerEngine | NoDockerEngine> {
   const client = dockerClient(machine);
   if (client === undefined) return { reason: "no docker client on PATH", remedy: NO_DOCKER_REMEDY };
 
-  const envHost = machine.environment["DOCKER_HOST"] ?? "";
-  const hosts = envHost === "" ? [null, PRIVATE_DOCKER_HOST] : [envHost];
-  const errors: string[] = [];
+  const engine = { machine, client, host: machine.environment["DOCKER_HOST"] || null };
+  const format = "{{.Client.Version}} {{.Server.Version}}";
+  const result = await dockerCommand(engine, ["version", "--format", format], { timeoutMs: RESPONSE_TIMEOUT_MS });
 
-  for (const host of hosts) {
-    const engine = { machine, client, host, origin: originOf(host) };
-    const format = "{{.Client.Version}} {{.Server.Version}}";
-    const result = await dockerCommand(engine, ["version", "--format", format], { timeoutMs: RESPONSE_TIMEOUT_MS });
+  const [clientVersion = "", version = ""] = result.stdout.trim().split(" ");
+  if (result.ok && version !== "") return { ...engine, clientVersion, version };
 
-    const [clientVersion = "", version = ""] = result.stdout.trim().split(" ");
-    if (result.ok && version !== "") return { ...engine, clientVersion, version };
-
-    errors.push(result.ok ? "it says no version" : result.error);
-  }
-
-  return { reason: errors[0] ?? "", remedy: NO_DOCKER_REMEDY };
-}
-
-function originOf(host: string | null): DockerEngine["origin"] {
-  if (host === null) return "default";
-  return host === PRIVATE_DOCKER_HOST ? "private" : "named";
+  return { reason: result.ok ? "it reports no version" : result.error, remedy: NO_DOCKER_REMEDY };
 }
 
 export function dockerClient(machine: ToolHost = localHost()): string | undefined {
-  const privateDockerPath = join(privateProgramsFolder(machine), "usr/bin/docker");
-  return findOnPath(machine, "docker") ?? (existsSync(privateDockerPath) ? privateDockerPath : undefined);
+  return findOnPath(machine, "docker");
 }
 
 export async function dockerCommand(
@@ -82,47 +59,59 @@ export async function dockerCommand(
 }
 
 export interface DockerImage {
-  /** The image's name and tag: `drillbook/<name>:<digest of its Dockerfile>`. */
+  /** The image's name and tag in the engine. */
   readonly reference: string;
   readonly id: string;
 }
 
 /** Starts the name of an image that is built from a folder of harness/tools/images/. */
-export const OWN_IMAGE_PREFIX = "drillbook/";
+const OWN_IMAGE_PREFIX = "drillbook/";
 
-export const NO_REGISTRY_REMEDY: string = `Where no registry answers, \`${PROGRAM} install kind-images\` builds kind's images, and \`kind-images@1.34\` those of 1.34.`;
+/**
+ * Contributors without a registry build imitations of official images under this prefix (scripts/build-imitations.ts).
+ * Do not use `drillbook/stand-in/`: 0.5.0 left images there after any failed pull, without being asked.
+ */
+const IMITATION_PREFIX = "drillbook/imitation/";
 
-/** The name of the image that Drillbook builds where no registry gives `image`. It never takes the official name. */
-export function standInOf(image: string): string {
+/** The name of an imitation of `image`. An imitation never takes the official name. */
+export function imitationOf(image: string): string {
   const [nameAndTag] = image.split("@");
-  return `${OWN_IMAGE_PREFIX}stand-in/${nameAndTag}`;
+  return `${IMITATION_PREFIX}${nameAndTag}`;
+}
+
+export function isImitation(name: string): boolean {
+  return name.startsWith(IMITATION_PREFIX);
+}
+
+/** An image that is built on an imitation is named as one too, so that it never passes for a build on the official base. */
+export function nameOnBase(name: string, base: string): string {
+  return isImitation(base) ? imitationOf(name) : name;
 }
 
 type Client = Pick<DockerEngine, "client" | "host" | "machine">;
 
-/** The name under which the engine has `image` or, failing that, its stand-in. Undefined if it has neither. */
+/** The name under which the engine has `image` or, failing that, its imitation. Undefined if it has neither. */
 export async function findImage(engine: Client, image: string, signal?: AbortSignal): Promise<string | undefined> {
-  for (const name of [image, standInOf(image)]) {
+  for (const name of [image, imitationOf(image)]) {
     if ((await imageId(engine, name, signal)) !== undefined) return name;
   }
 
   return undefined;
 }
 
-/** Whether the engine has only a stand-in for `image`, or for the base of `NAME@BASE`. */
-export async function usesStandIn(engine: Client, image: string): Promise<boolean> {
-  const official = splitBase(image).base || image;
-  return (await findImage(engine, official)) === standInOf(official);
+/** The official image that `image` needs: the base for one of Drillbook's own images, and otherwise the image itself. */
+export function officialImageOf(image: string): string {
+  return image.startsWith(OWN_IMAGE_PREFIX) ? splitBase(image).base : image;
 }
 
-/** Splits `NAME@BASE`. The base may have a digest. */
+/** Splits `NAME@BASE`. The base may have a digest, and defaults to Debian. */
 function splitBase(image: string): { readonly name: string; readonly base: string } {
   const [name = "", ...base] = image.split("@");
-  return { name, base: base.join("@") };
+  return { name, base: base.join("@") || BASE_IMAGE };
 }
 
 /**
- * Adds the tag to an image name such as `drillbook/node`: the digest of its Dockerfile, the build's only input.
+ * Adds the tag to an image name such as `drillbook/node`: the digest of its base's name and its Dockerfile.
  * `NAME@BASE` stands for the same image on another base.
  */
 export function builtImageReference(
@@ -131,7 +120,7 @@ export function builtImageReference(
 ): string {
   const { base, name } = splitBase(image);
   const dockerfile = readFileSync(join(imagesDir, name.slice(OWN_IMAGE_PREFIX.length), "Dockerfile"), "utf8");
-  return `${name}:${hash("sha256", dockerfile + base).slice(0, 12)}`;
+  return `${name}:${hash("sha256", base + dockerfile).slice(0, 12)}`;
 }
 
 /**
@@ -143,41 +132,53 @@ export function programsOfImage(name: "node" | "vm" | "kind-node" | "runner"): R
 }
 
 /**
+ * Builds one of Drillbook's own images, or pulls any other, if it is missing. Returns its name in the engine.
+ * @throws DrillError `environment` if a pull or the build fails.
+ */
+export async function ensureImage(engine: DockerEngine, image: string, options: ObtainOptions): Promise<string> {
+  if (!image.startsWith(OWN_IMAGE_PREFIX)) return ensureImagePulled(engine, image, options);
+
+  const { reference } = await ensureImageBuilt(engine, image.slice(OWN_IMAGE_PREFIX.length), options);
+  return reference;
+}
+
+/**
  * Builds the image of a folder in harness/tools/images/ if it is missing. `NAME@BASE` sets the Dockerfile's `ARG BASE`.
- * @throws DrillError `environment` if the build fails.
+ * @throws DrillError `environment` if the pull of the base or the build fails.
  */
 export async function ensureImageBuilt(
   engine: DockerEngine,
   name: string,
-  { progress, signal }: ObtainOptions,
+  options: ObtainOptions,
 ): Promise<DockerImage> {
+  const { progress, signal } = options;
   const { base, name: folderName } = splitBase(name);
   const folder = join(engine.machine.imagesDir, folderName);
-  const reference = builtImageReference(OWN_IMAGE_PREFIX + name, engine.machine);
+
+  const plainReference = builtImageReference(OWN_IMAGE_PREFIX + name, engine.machine);
+  const plainId = await imageId(engine, plainReference, signal);
+  if (plainId !== undefined) return { reference: plainReference, id: plainId };
+
+  const localBase = await ensureImagePulled(engine, base, options);
+  const reference = nameOnBase(plainReference, localBase);
   const existingId = await imageId(engine, reference, signal);
   if (existingId !== undefined) return { reference, id: existingId };
 
   progress(`building ${reference}`);
-  const build = { tag: reference, context: folder, flags: [await baseFlag(engine, base || BASE_IMAGE)] };
+  const build = { tag: reference, context: folder, flags: [`--build-arg=BASE=${localBase}`] };
   const { ok, stderr, stdout, error } = await buildOnlineImage(engine, build, { signal, timeoutMs: IMAGE_TIMEOUT_MS });
   const id = ok ? await imageId(engine, reference, signal) : undefined;
   if (id !== undefined) return { reference, id };
 
   // Docker's classic builder writes errors to both stdout and stderr.
   const lines = `${stdout}\n${stderr}`.split("\n").filter((line) => line.trim() !== "");
-  const cause = `docker build of ${folder} failed: ${lines.slice(-6).join("\n") || error}`;
-  const remedy = `Where no registry gives ${BASE_IMAGE}: \`${PROGRAM} install images\` builds it.`;
-  throw new DrillError("environment", "docker", `${cause}\n${remedy}`, { cause });
-}
-
-/** The flag of `docker build` that sets a Dockerfile's `ARG BASE` to an image, or to its stand-in. */
-export async function baseFlag(engine: DockerEngine, image: string = BASE_IMAGE): Promise<string> {
-  return `--build-arg=BASE=${(await findImage(engine, image)) ?? image}`;
+  const message = `docker build of ${folder} failed: ${lines.slice(-6).join("\n") || error}`;
+  throw new DrillError("environment", "docker", message);
 }
 
 /**
- * Builds an image that installs packages. It gets the host's proxy, and the host's network, because containers of
- * Drillbook's private engine have no outside access. Testcontainers' builder has no option for that. It also discards
+ * Builds an image that installs packages. It gets the host's proxy, and the host's network, because some engines
+ * give their containers no external network. Testcontainers' builder has no option for that. It also discards
  * the output that explains a failed download, and cannot be aborted.
  */
 export async function buildOnlineImage(
@@ -194,54 +195,25 @@ export async function buildOnlineImage(
 }
 
 /**
- * Builds an image that needs no network, with Testcontainers. It replaces any image with that tag.
- * @throws DrillError `environment` if the build fails.
+ * Pulls the image unless the engine has it or its imitation. Returns its name in the engine.
+ * @throws DrillError `environment` with the registry's message if the pull fails.
  */
-export async function buildOfflineImage(
-  engine: DockerEngine,
-  tag: string,
-  context: string,
-  signal?: AbortSignal,
-): Promise<void> {
-  // Testcontainers checks only that the tag exists afterwards, so an older image would hide a failure.
-  await dockerCommand(engine, ["image", "rm", "--force", tag], { signal });
-
-  // Testcontainers takes these settings only from the environment. Ryuk would have to come from a registry.
-  process.env["TESTCONTAINERS_RYUK_DISABLED"] = "true";
-  if (engine.host !== null) process.env["DOCKER_HOST"] = engine.host;
-
-  const { GenericContainer } = await import("testcontainers");
-
-  try {
-    await GenericContainer.fromDockerfile(context).build(tag, { deleteOnExit: false });
-
-    // Testcontainers remembers every tag that it has seen, so ask the engine too.
-    if ((await imageId(engine, tag)) === undefined) {
-      throw new Error("the build left no image");
-    }
-  } catch (cause) {
-    const message = `${tag}: ${messageOf(cause)}. To see the build's output, set DEBUG=testcontainers:build.`;
-    throw new DrillError("environment", "images", message, { cause });
-  }
-}
-
-/** Pulls the image unless the engine has it or its stand-in. @throws DrillError `environment` if the pull fails. */
 export async function ensureImagePulled(
   engine: DockerEngine,
   reference: string,
   { progress, signal }: ObtainOptions,
-): Promise<void> {
-  if ((await findImage(engine, reference, signal)) !== undefined) return;
+): Promise<string> {
+  const localName = await findImage(engine, reference, signal);
+  if (localName !== undefined) return localName;
 
   progress(`pulling ${reference}`);
   const result = await dockerCommand(engine, ["pull", "--quiet", reference], { signal, timeoutMs: IMAGE_TIMEOUT_MS });
-  if (result.ok) return;
+  if (result.ok) return reference;
 
-  throw new DrillError(
-    "environment",
-    "docker",
-    `cannot pull ${reference} (${result.error}). Check the name, the network and \`docker login\`. ${NO_REGISTRY_REMEDY}`,
-  );
+  // A registry's message can have several lines, and `error` is only the last.
+  const reason = result.stderr.trim() || result.error;
+  const message = `cannot pull ${reference} (${reason}). Check the name, the network and \`docker login\`.`;
+  throw new DrillError("environment", "docker", message);
 }
 
 export async function imageId(engine: Client, reference: string, signal?: AbortSignal): Promise<string | undefined> {

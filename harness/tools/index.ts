@@ -1,27 +1,28 @@
 /** Finds or builds external programs. */
-export { ensureBaseImage } from "./base-image.ts";
 export { outputOf, runCommand, runAndCaptureOutput, inspectK6Script, type ProgramOutput } from "./command.ts";
 export {
-  baseFlag,
+  BASE_IMAGE,
   builtImageReference,
   dockerClient,
   dockerCommand,
+  ensureImage,
   ensureImageBuilt,
+  ensureImagePulled,
   programsOfImage,
   findEngine,
   findImage,
   imageId,
   buildOnlineImage,
-  usesStandIn,
+  isImitation,
+  nameOnBase,
+  officialImageOf,
   type DockerEngine,
   type NoDockerEngine,
 } from "./docker.ts";
 export { installCommand } from "./debian-packages.ts";
 export { httpGet } from "./download.ts";
-export { ensureImage } from "./ensure-image.ts";
 export { inspectDocker, inspectTools, missingPrograms, type DockerReport, type ToolReport } from "./inspect.ts";
 export { KUBERNETES } from "./families.ts";
-export { makeImages } from "./kind-images.ts";
 export { DEFAULT_KUBERNETES, etcdOfKubeadm, kindNodeImage, LOAD_BALANCER_IMAGE } from "./kind-versions.ts";
 export { IMAGES_DIR, localHost } from "./program.ts";
 export type { OwnProgram, ProgramSourceId, ResolvedProgram, ToolHost } from "./program.ts";

@@ -63,7 +63,7 @@ async function inspectProgramGroup(group: ProgramGroup, host: ToolHost) {
 
 export interface DockerReport {
   readonly client: string | null;
-  readonly engine: Pick<DockerEngine, "version" | "clientVersion" | "origin"> | null;
+  readonly engine: Pick<DockerEngine, "version" | "clientVersion"> | null;
   readonly error: NoDockerEngine | null;
   /** The machines' base image. `id` is null if the engine lacks it. */
   readonly base: { readonly reference: string; readonly id: string | null };
@@ -74,10 +74,10 @@ export async function inspectDocker(host: ToolHost = localHost()): Promise<Docke
   const client = dockerClient(host) ?? null;
   if (!("version" in engine)) return { client, engine: null, error: engine, base: { reference: BASE_IMAGE, id: null } };
 
-  const { clientVersion, version, origin } = engine;
+  const { clientVersion, version } = engine;
   const reference = (await findImage(engine, BASE_IMAGE)) ?? BASE_IMAGE;
   const id = (await imageId(engine, reference)) ?? null;
-  return { client, engine: { version, clientVersion, origin }, error: null, base: { reference, id } };
+  return { client, engine: { version, clientVersion }, error: null, base: { reference, id } };
 }
 
 function describeLookup(lookup: Lookup): string {

@@ -8,14 +8,6 @@ export const DEFAULT_KUBERNETES = "1.37";
 /** The load balancer that kind 0.33 puts in front of several control planes. */
 export const LOAD_BALANCER_IMAGE = "docker.io/envoyproxy/envoy:v1.36.2";
 
-/** What kind 0.33's node images hold besides kubeadm's components (pkg/build/nodeimage). */
-export const KIND_OWN_IMAGES = {
-  pause: "registry.k8s.io/pause:3.10",
-  network: "docker.io/kindest/kindnetd:v20260820-69b56db7",
-  storage: "docker.io/kindest/local-path-provisioner:v20260820-69b56db7",
-  helper: "docker.io/kindest/local-path-helper:v20260131-7181c60a",
-} as const;
-
 /** The node images that were released with kind 0.33: 1.34.11, 1.35.8, 1.36.4 and 1.37.0. */
 const NODE_DIGESTS: Readonly<Record<string, string>> = {
   "1.34": "44e222ee2132dab25ff87301682f89eb82c7880ea3a1bf543bfe9708fd08d67d",

@@ -19,13 +19,13 @@ describe("requested versions", () => {
     machine.addGo("1.26.8");
     await resolve(machine, {});
     machine.addGo("1.26.8", "3.5.21");
-    expect(await said(resolve(machine, { etcd: "3.5.21" }))).toEqual(NAMES.map((name) => `${name} 3.5.21 cache`));
+    expect(await said(resolve(machine, { etcd: "3.5.21" }))).toEqual(NAMES.map((name) => `${name} 3.5.21 go`));
 
     await resolve(machine, { etcd: "3.5.21" });
     expect(machine.count("go build")).toBe(2);
     expect(machine.count("go list")).toBe(0);
     expect(await said(resolve(machine, { etcd: PINNED_VERSION }))).toEqual(
-      NAMES.map((name) => `${name} ${PINNED_VERSION} cache`),
+      NAMES.map((name) => `${name} ${PINNED_VERSION} go`),
     );
     expect(machine.count("go build")).toBe(2);
   });

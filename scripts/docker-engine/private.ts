@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { tryOr } from "../../harness/core/index.ts";
 import { identityOf, isAlive, type ProcessIdentity } from "../../harness/machine/process/labelled-processes.ts";
 import { runCommand } from "../../harness/tools/command.ts";
-import { dockerCommand, findEngine, PRIVATE_DOCKER_HOST, type DockerEngine } from "../../harness/tools/docker.ts";
+import { dockerCommand, findEngine, type DockerEngine } from "../../harness/tools/docker.ts";
 import { localHost } from "../../harness/tools/program.ts";
 import {
   CONTAINERS_CGROUP,
@@ -19,7 +19,10 @@ import {
   thawEngineCgroups,
 } from "./group.ts";
 import { ADDRESS_POOL, DEFAULT_BRIDGE, tearDownNetwork, setUpNetwork, type CommandRunner } from "./network.ts";
-import { engineEnvironment, fetchPrograms } from "./programs.ts";
+import { engineEnvironment, fetchPrograms, privateProgramsFolder } from "./programs.ts";
+
+/** A reboot clears this socket, as it is in /run. */
+export const PRIVATE_DOCKER_HOST = "unix:///run/drillbook-engine/docker.sock";
 
 /** The timeout for dockerd's start, which usually takes up to 6 s. */
 const START_TIMEOUT_MS = 60_000;
@@ -208,14 +211,15 @@ function commandRunner(): CommandRunner {
   return (file, ...args) => runCommand(machine, file, args, { environment, timeoutMs: 20_000 });
 }
 
-/** Returns a client for the Docker engine that this script starts, or undefined if it does not answer. */
-async function findPrivateEngine(): Promise<DockerEngine | undefined> {
-  const machine = localHost();
-  const engine = await findEngine({
-    ...machine,
-    environment: { ...machine.environment, DOCKER_HOST: PRIVATE_DOCKER_HOST },
-  });
+/** The variables that point Drillbook to this engine, and to its client if the host has none. node.sh sets them too. */
+export function privateEngineVariables(): Readonly<Record<string, string>> {
+  const clientFolder = join(privateProgramsFolder(localHost()), "usr/bin");
+  return { DOCKER_HOST: PRIVATE_DOCKER_HOST, PATH: `${process.env["PATH"]}:${clientFolder}` };
+}
 
+/** Returns a client for the Docker engine that this script starts, or undefined if it does not answer. */
+export async function findPrivateEngine(): Promise<DockerEngine | undefined> {
+  const engine = await findEngine(localHost({ ...process.env, ...privateEngineVariables() }));
   return "version" in engine ? engine : undefined;
 }
 

@@ -1,12 +1,9 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { fakeEngine } from "../../fixtures/tools/fake-engine.ts";
 import { fakeMachine, type FakeMachine } from "../../fixtures/tools/fake-machine.ts";
-import { findEngine, privateProgramsFolder } from "../../harness/tools/docker.ts";
-import { ensureBaseImage } from "../../harness/tools/base-image.ts";
 import type { KernelFolders } from "./group.ts";
-import { whyEngineUnavailable } from "./programs.ts";
+import { privateProgramsFolder, whyEngineUnavailable } from "./programs.ts";
 
 /** A host with fakes of everything that a private engine needs. */
 function ableMachine(): { machine: FakeMachine; kernel: KernelFolders } {
@@ -47,17 +44,4 @@ test("names each obstacle and its remedy", () => {
   expect(whyEngineUnavailable(machine, kernel, 0)).toBe(
     "no ip on PATH. To have them: apt-get install iproute2 util-linux mount",
   );
-});
-
-test.each([
-  ["keeps the base image if the engine has it", true, undefined, []],
-  ["pulls the base image if a registry answers", false, {}, ["pull --quiet debian:trixie-slim"]],
-])("%s", async (_name, isThere, pulledImage, expected) => {
-  using machine = fakeEngine(pulledImage === undefined ? {} : { pulledImage });
-  if (isThere) machine.addImage("debian:trixie-slim", {});
-  const engine = await findEngine(machine);
-  if (!("version" in engine)) throw new Error(engine.reason);
-
-  await ensureBaseImage(engine, { progress: () => undefined, signal: new AbortController().signal });
-  expect(machine.calls().filter((call) => !call.startsWith("image inspect"))).toEqual(expected);
 });

@@ -7,7 +7,6 @@ import { existsSync, mkdirSync, mkdtempDisposableSync, renameSync, rmSync, symli
 import { cp } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { whyAptUnavailable, unpackPackages } from "../../harness/tools/debian-packages.ts";
-import { privateProgramsFolder } from "../../harness/tools/docker.ts";
 import { findOnPath, type ToolHost } from "../../harness/tools/program.ts";
 import { cgroupHierarchyPath, KERNEL_FOLDERS, type KernelFolders } from "./group.ts";
 
@@ -26,6 +25,10 @@ const PACKAGES_BY_RELEASE: Readonly<Record<string, readonly string[]>> = {
     "libnftnl11",
   ],
 };
+
+export function privateProgramsFolder({ cacheDir }: ToolHost): string {
+  return join(cacheDir, "docker-engine", "programs");
+}
 
 /** Why this host cannot run Drillbook's own Docker engine and how to fix that, or undefined if it can. */
 export function whyEngineUnavailable(

@@ -3,7 +3,7 @@ import { listScenariosIn } from "../../harness/runner/load/catalogue.ts";
 import { selectDrills } from "../../harness/runner/load/select-drills.ts";
 import { readScenarios } from "../../harness/runner/load/read-scenarios.ts";
 import { isInShard } from "../../harness/ledger/index.ts";
-import { slicesFor, slicesOf, type Job } from "./slices.ts";
+import { imageNamesOf, slicesFor, slicesOf, type Job } from "./slices.ts";
 
 const drills = await readScenarios(listScenariosIn());
 const cases = drills.map(({ id, needs = [], system = "" }) => ({ drillId: id, needs, system }));
@@ -57,4 +57,15 @@ test("runs exactly the rows that are asked for, also from parts of slices", asyn
 
   expect(run.flat().toSorted()).toEqual(rows.toSorted());
   expect(selected.map(({ name }) => name)).toContain("3");
+});
+
+test.for([
+  { name: "etcd-quorum-loss@docker", source: "", expected: ["etcd-quorum-loss"] },
+  { name: "one.docker.test.ts", source: "", expected: ["images"] },
+  { name: "one.kubernetes.test.ts", source: "", expected: ["kind-images"] },
+  { name: "one.kubernetes.test.ts", source: "// @images images registry:2\n", expected: ["images", "registry:2"] },
+])("asks for the images $expected before $name", ({ expected, name, source }) => {
+  const slice = slices.find((candidate) => candidate.name === name) ?? expect.unreachable();
+
+  expect(imageNamesOf(slice, () => source)).toEqual(expected);
 });

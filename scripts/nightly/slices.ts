@@ -66,11 +66,24 @@ export function slicesFor(rows: readonly string[], slices: readonly Slice[], cas
 
 /** Runs a slice's drills on kind with this version. Other slices stay as they are. */
 export function onKubernetes(slice: Slice, kubernetes: string): Slice {
-  if (slice.needs !== "kind") return slice;
+  if (slice.needs !== "kind" || slice.jobs.some(({ kind }) => kind === "tests")) return slice;
 
   const option = ["--with", `kubernetes=${kubernetes}`];
   const jobs = slice.jobs.map((job) => (job.kind === "drills" ? { ...job, args: [...job.args, ...option] } : job));
   return { ...slice, kubernetes, jobs };
+}
+
+/**
+ * Names the images of a slice that needs Docker, as `npm run build-imitations` takes them. A test file gets `images` or
+ * `kind-images`, unless it has a line such as `// @images kind-images registry:2`.
+ */
+export function imageNamesOf({ jobs, needs }: Slice, readSource: (file: string) => string): readonly string[] {
+  return jobs.flatMap((job) => {
+    if (job.kind === "drills") return job.args.slice(0, 1);
+
+    const [, declared] = /^\/\/ @images (.+)$/m.exec(readSource(job.file)) ?? [];
+    return declared?.split(" ") ?? [needs === "kind" ? "kind-images" : "images"];
+  });
 }
 
 function shardSlice(cases: readonly ListedCase[], index: number, shardCount: number): Slice {

@@ -10,8 +10,8 @@ export function addInstallCommand(program: Command, { terminal }: CommandContext
     .summary("download or build programs and images ahead of a run")
     .description(
       "Puts programs into the cache, e.g. for an image or a computer that will be offline. `run` does this by itself. `install image` builds Drillbook's own image, and prints its name.\n\n" +
-        "Where no registry answers, `install images` builds the drills' container images from Debian's packages; it needs root, Docker and an apt mirror. " +
-        "`install kind-images` also builds kind's; it needs Go, and takes half an hour once. `kind-images@1.34` takes half of that, since conda-forge has that Kubernetes.",
+        "`install images` pulls Debian and builds the machines' container images on it. " +
+        "`install kind-images` also prepares kind's node and load balancer; `kind-images@1.34` chooses the version of Kubernetes.",
     )
     .argument("<name...>", "e.g. etcd, etcd@3.5.21, dqlite, k6, kind, kubectl, image, images, kind-images")
     .action(async (names: string[], { image }: { readonly image?: boolean }) => {

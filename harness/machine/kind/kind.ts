@@ -175,7 +175,7 @@ function planNodes(
 
 /** kind starts and awaits these containers itself, so Testcontainers has no part in them. */
 async function createNodes(setup: Setup, plannedNodes: readonly PlannedNode[]): Promise<void> {
-  const image = builtImageReference(kindNodeImage(setup.version));
+  const image = await localImageName(setup.engine, builtImageReference(kindNodeImage(setup.version)));
   const wait = setup.awaitsNodes === false ? "0s" : "3m";
   const args = ["create", "cluster", "--name", setup.clusterName, "--image", image, "--wait", wait, "--config", "-"];
   const nodes = plannedNodes.map(({ role }) => ({ role }));

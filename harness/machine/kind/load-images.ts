@@ -6,7 +6,7 @@ import { engineEnvironment, runDocker, type EngineAddress } from "../containers/
 const LOAD_TIMEOUT_MS = 600_000;
 const CTR_IMAGES = ["ctr", "--namespace=k8s.io", "images"];
 
-/** The name of `image` in the engine, or that of its stand-in. */
+/** The name of `image` in the engine, or that of its imitation. */
 export async function localImageName(engine: EngineAddress, image: string): Promise<string> {
   return (await findImage({ ...engine, machine: localHost() }, image)) ?? image;
 }

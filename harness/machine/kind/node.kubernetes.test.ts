@@ -1,4 +1,4 @@
-/** What a node must do on kind's official image. Where no registry answers, the stand-in differs in none of this. */
+/** What a node must do on kind's official image. Where no registry answers, the imitation differs in none of this. */
 import { expect, test } from "vitest";
 import { expectOffer } from "../../../fixtures/live/expect-offer.ts";
 import { startKindOrSkip } from "../../../fixtures/live/kind-cluster.ts";

@@ -1,3 +1,4 @@
+// @images kind-images registry:2
 import { expect, test } from "vitest";
 import { startKindOrSkip } from "../../../fixtures/live/kind-cluster.ts";
 import { scratchRun } from "../../../fixtures/machine/scratch-run.ts";

@@ -1,3 +1,4 @@
+// @images kind-images@1.34
 import { expect, test } from "vitest";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
 import { runProject, writeRepository } from "../../../fixtures/sites/run-project.ts";

@@ -39,7 +39,7 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
   const { image, load, programs } = payload;
   const { runbook, runbookKind } = prepared;
 
-  const drill = withStandInImages(withUnpackedBackup(prepared.drill, payload), payload);
+  const drill = withImitatedImages(withUnpackedBackup(prepared.drill, payload), payload);
   const settings = requestedSettings(drill, request);
   const control = controlSpec(drill, request.control, request.pastRecovery);
   const specOptions = { settings, control, runbookKind, load, runbook, isPractice: request.practice };
@@ -117,10 +117,12 @@ function withUnpackedBackup(drill: Drill, payload: StartPayload): Drill {
   return { ...drill, platform: { ...drill.platform, data } };
 }
 
-function withStandInImages(drill: Drill, { hasStandInImages }: StartPayload): Drill {
-  if (!hasStandInImages) return drill;
+function withImitatedImages(drill: Drill, { imitatedImages = [] }: StartPayload): Drill {
+  if (imitatedImages.length === 0) return drill;
 
-  const standIns = [...(drill.platform.standIns ?? []), "our own builds for the official images"];
+  const namesWithoutDigest = imitatedImages.map((image) => image.split("@")[0]);
+  const imitations = namesWithoutDigest.map((name) => `an imitation of the image ${name}`);
+  const standIns = [...(drill.platform.standIns ?? []), ...imitations];
   return { ...drill, platform: { ...drill.platform, standIns } };
 }
 

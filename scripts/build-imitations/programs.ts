@@ -1,6 +1,7 @@
-/** The Go programs that only the stand-ins for images need. */
-import { VELERO_BUILD } from "./families.ts";
-import type { GoBuild, ProgramGroup, ProgramSpec } from "./program.ts";
+/** The Go programs that only the imitations need. */
+import { join } from "node:path";
+import { VELERO_BUILD } from "../../harness/tools/families.ts";
+import type { GoBuild, ProgramGroup, ProgramSpec } from "../../harness/tools/program.ts";
 
 const CONTAINERD_MODULE = "github.com/containerd/containerd/v2";
 
@@ -57,6 +58,9 @@ const LOCAL_PATH_PROVISIONER = builtFromSource(
     linkerFlags: (version) => [`-X=main.VERSION=v${version}`],
   },
 );
+
+/** The pinned modules of `NODE_PROGRAM_GROUPS`. Velero's helpers share the pins of its CLI, which users get too. */
+export const NODE_PINS_DIR: string = join(import.meta.dirname, "programs");
 
 export const NODE_PROGRAM_GROUPS: readonly ProgramGroup[] = [CONTAINERD, COREDNS, LOCAL_PATH_PROVISIONER];
 
