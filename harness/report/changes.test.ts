@@ -40,7 +40,7 @@ test("shows a step's changes as a diff, with one line for all machines and for a
 test("lists what a pass leaves different in every format, but nothing in /tmp", () => {
   const { ledger, report, result } = judgeWith(created, { ...created, path: "/tmp/a" });
 
-  expect(lastingChanges(result)).toBe("/opt/<new>");
+  expect(lastingChanges(result)).toMatchObject([{ name: "/opt/<new>" }]);
   expect(renderVerdict(report, { color: false, reportFile: null })).toMatch(/Drift +1 path changed/);
   expect(renderSummary(report)).toContain("Drift</summary>\n\n    + n1: /opt/<new>");
   expect(renderPage(ledger, result).match(/\+ n1: \/opt\/&[^;]+;new/g)).toHaveLength(2);

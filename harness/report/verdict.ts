@@ -35,8 +35,12 @@ export function renderVerdict(report: RunReport, options: RenderVerdictOptions):
   const outcome = options.color ? styleText(style, label, { validateStream: false }) : label;
   const heading = `${outcome}  ${toSafeLine(`${result.drillId}: ${toClause(headline)}`)}`;
 
+  // If nothing else explains why members are down, their last errors may.
+  const isUnexplained = frame.length === 0 && result.troubles === undefined && result.outcome !== "interrupted";
+  const logs = isUnexplained ? report.logs : [];
+
   const tables = [figureRows(report), nextStepRows(report, options)].map(alignRows);
-  return `${heading}\n\n${renderParagraphs([frame, explanation, helpLines(help), ...tables])}\n`;
+  return `${heading}\n\n${renderParagraphs([frame, explanation, logs, helpLines(help), ...tables])}\n`;
 }
 
 /** Explains the failure of a drill that is paused. Leaves out the outcome and the figures, which are not final. */

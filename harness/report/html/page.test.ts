@@ -117,7 +117,7 @@ test("opens with the failed step's source and output, and shows each step's resu
   const { line } = ledger.entries.find((step) => step.kind === "step" && step.id === "replace-first") as StepEntry;
   const [fence = "", command = ""] = RUNBOOK_RECORD.text.split("\n").slice(line - 1);
   expect(byId(html, "failure")).toContain(`${line} | ${fence} ${line + 1} | ${command}`);
-  expect(byId(html, "failure")).toContain("Its output it failed ");
+  expect(byId(html, "failure")).toContain('exit 7 on n2: "it failed"');
 
   const blocks = elements(parsed(html)).filter((element) => String(element.properties["className"]) === "block");
   const texts = blocks.map((element) => textOf(element).replace(/\s+/g, " "));
