@@ -104,6 +104,7 @@ test("lists problems in the message, and writes the same files for the same ledg
   const { drill, writer } = written(result);
   expect(drill.statusDetails.message?.split("\n")).toEqual([
     expect.stringMatching(/^inconclusive: A note\./),
+    "environment: single host",
     expect.stringMatching(/^check \S+ inconclusive: nobody was asked$/),
   ]);
 

@@ -1,14 +1,14 @@
 /** What a run has tolerated, changed or left untested, as labelled rows. */
-import { describeExpectedFailure, remarksOf, timingRemarksOf } from "./remarks.ts";
-import { plainText } from "./plain-text.ts";
-import { toSentence } from "./format.ts";
-import type { Fact } from "./facts.ts";
-import { summarizeDrift } from "./changes.ts";
 import { formatProbed } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import type { Ledger } from "../ledger/index.ts";
-import { describeWaitingStarts } from "./departures.ts";
+import { summarizeDrift } from "./changes.ts";
+import { describeToleratedFailures, describeWaitingStarts } from "./departures.ts";
+import type { Fact } from "./facts.ts";
+import { toSentence } from "./format.ts";
 import { limitsOfPass } from "./limits.ts";
+import { plainText } from "./plain-text.ts";
+import { describeExpectedFailure, remarksOf, timingRemarksOf } from "./remarks.ts";
 import { describeEnvironment, describeOwnRestarts, describeSiteGaps } from "./site.ts";
 import { describeSkippedPlays, describeStepCoverage } from "./steps.ts";
 
@@ -35,6 +35,7 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
     ...inPass("commands", isCoverageKnown ? describeStepCoverage(ledger) : []),
     ...inPass("commands", describeWaitingStarts(ledger)),
     ...always("commands", describeSkippedPlays(ledger)),
+    ...always("tolerated", describeToleratedFailures(ledger, result)),
     ...inPass("allowed", allowances),
     ...inPass("environment", [describeEnvironment(ledger, result)]),
     ...always("simulated", standIns.length === 0 ? [] : [standIns.join("; ")]),
@@ -42,7 +43,11 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
     ...inPass("not tested", [...describeNewCluster(result), ...limitsOfPass(ledger, result)]),
     ...inPass("drift", summarizeDrift(result)),
     ...inPass("timing", [...describeOwnRestarts(ledger), ...timingRemarksOf(ledger, result)]),
-    ...always("note", [...remarksOf(ledger, result), ...describeEarlierAttempts(ledger), ...notes.map(plainText)]),
+    ...always("note", [
+      ...remarksOf(ledger, result),
+      ...describeEarlierAttempts(ledger),
+      ...notes.map(plainText).map(toSentence),
+    ]),
     ...inPass("note", checkNotes.slice(0, MAX_NOTES_IN_VERDICT)),
     ...inReport("note", checkNotes.slice(MAX_NOTES_IN_VERDICT)),
   ];

@@ -1,6 +1,9 @@
-/** Where a drill has gone on as a person would, and not as the runbook is written. */
+/** Where a drill continued although a command had failed, or had not finished. */
 import { listOf } from "../core/index.ts";
+import type { DrillResult } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../ledger/index.ts";
+import { plainText } from "./plain-text.ts";
+import { describeLine } from "./steps.ts";
 
 export function describeWaitingStarts(ledger: Ledger): readonly string[] {
   const steps = entriesOf(ledger, "step").filter(({ waitingSinceMs }) => waitingSinceMs !== undefined);
@@ -8,5 +11,19 @@ export function describeWaitingStarts(ledger: Ledger): readonly string[] {
   return [...Map.groupBy(steps, ({ line }) => line)].map(([line, runs]) => {
     const nodes = listOf(runs.flatMap(({ node }) => node ?? []).toSorted());
     return `${ledger.header.runbook?.file}:${line} waited for a quorum on ${nodes}, so the drill began on the next machine.`;
+  });
+}
+
+/** One sentence for each line that failed under `mayFail`, or whose failure a script ignored. */
+export function describeToleratedFailures(ledger: Ledger, { tolerated = [] }: DrillResult): readonly string[] {
+  const failuresByLine = Map.groupBy(tolerated, (failure) => describeLine(ledger, failure));
+
+  return [...failuresByLine].map(([line, failures]) => {
+    const nodes = listOf(failures.flatMap(({ node }) => node ?? []).toSorted());
+    const reason = failures.some(({ by }) => by === "plan") ? "mayFail" : "ignored by the runbook";
+    const error = failures.find((failure) => failure.error !== undefined)?.error;
+
+    const sentence = `${line} failed on ${nodes} (${reason})`;
+    return error === undefined ? sentence : `${sentence}: "${plainText(error)}"`;
   });
 }

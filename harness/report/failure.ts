@@ -128,7 +128,8 @@ function describeFindings({ troubles }: DrillResult, problems: readonly Finding[
     // The headline has its own count of the lost writes.
     if (reason === "lost-writes") return sentences.slice(1);
 
-    const needsExample = finding === problems[0] && troubles === undefined && !isAboutLostData(finding);
+    const isSpecific = isAboutLostData(finding) || finding.allowedBy !== undefined;
+    const needsExample = finding === problems[0] && troubles === undefined && !isSpecific;
     return needsExample ? [...sentences, ...details.slice(0, 1).map(plainText).map(toSentence)] : sentences;
   });
 }

@@ -1,10 +1,10 @@
 /** The code frame of a verdict: the lines that caused the failure, and the line at which the runbook stopped. */
-import { escapeOutput } from "./escape.ts";
 import { listOf, unique } from "../core/index.ts";
 import { lastWordsOf } from "../explain/index.ts";
 import type { Cause, DrillResult, Place } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../ledger/index.ts";
 import { describeQuote, stateBehindStop } from "./causes.ts";
+import { escapeOutput } from "./escape.ts";
 import { plainLines } from "./plain-text.ts";
 import { placeOfStep, stepOutcome, type FailedStep } from "./steps.ts";
 

@@ -1,4 +1,5 @@
 /** The sentence that opens a verdict. It states the result, or why there is none. */
+import { unique } from "../core/index.ts";
 import { sortGravestFirst, type DrillResult, type Finding } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../ledger/index.ts";
 import { describeStop, describeWorstFailure } from "./failure.ts";
@@ -18,13 +19,10 @@ export interface Opening {
 export function openingOf(ledger: Ledger, result: DrillResult, failedStep: FailedStep | null): Opening {
   const { notes, texts } = explainOutcome(ledger, result, failedStep);
 
-  // A blocked request that may have stopped the runbook makes the run inconclusive. Any other is not the cause.
-  const outside = describeOutside(result);
-  const isOutsideFirst = result.outcome === "inconclusive" && result.blockedDestinations !== undefined;
-  const orderedTexts = isOutsideFirst ? [outside, ...texts] : [...texts, outside];
-
-  const sentences = orderedTexts.flatMap((text) => sentencesOf(plainText(text)));
-  const [headline = OUTCOME_MEANING[result.outcome], ...rest] = sentences;
+  // The excuse for a stop may already describe the blocked request.
+  const [first = "", ...others] = unique([...texts, describeOutside(result)]).map(plainText);
+  const [headline = OUTCOME_MEANING[result.outcome], ...following] = sentencesOf(first);
+  const rest = [following.join(" "), ...others].filter((text) => text !== "");
   return { headline, rest, notes };
 }
 
@@ -51,26 +49,31 @@ function explainOutcome(ledger: Ledger, result: DrillResult, failedStep: FailedS
 function explainMissingVerdict(ledger: Ledger, result: DrillResult, failedStep: FailedStep | null): Explanation {
   const { notes, outcome } = result;
 
-  // A step that a busy host or the plan has stopped is also the reason for the notes, such as a missing fault.
-  const stop = result.findings.find(({ checkId, isExcused }) => checkId === "every-step-ran" && isExcused);
-  if (outcome === "inconclusive" && stop !== undefined && failedStep !== null) {
-    return { texts: [describeStop(ledger, result, failedStep), stop.excuse ?? ""], notes };
+  // This may also mean that the runbook is out of date. The other notes only say that nothing was tested.
+  const missing = entriesOf(ledger, "missing-dependency").map(({ advice, file, line }) => `${file}:${line}: ${advice}`);
+  if (missing.length > 0) {
+    return { texts: [toSentence(notes[0] ?? ""), ...missing], notes: [] };
+  }
+
+  const hasRunError = entriesOf(ledger, "run-error").length > 0;
+  const excuse = result.findings.find(({ checkId }) => checkId === "every-step-ran")?.excuse;
+  if (failedStep !== null && excuse !== undefined && !hasRunError) {
+    const otherNotes = notes.filter((note) => note !== excuse);
+    return { texts: [describeStop(ledger, result, failedStep), excuse], notes: otherNotes };
   }
 
   const finding = findingWithoutVerdict(result);
-  const isNoteFirst = finding === undefined || hasReasonInNotes(ledger, result);
+  const isNoteFirst = finding === undefined || hasRunError || hasReasonInNotes(result);
   const reason = isNoteFirst ? notes[0] : finding.summary;
   const reasons = reason === undefined ? [] : [toSentence(reason)];
   if (!isNoteFirst && !finding.isExcused) reasons.push(...finding.details.slice(0, 1).map(toSentence));
-  // A lack may also mean that the runbook is stale.
-  const isLack = entriesOf(ledger, "missing-dependency").length > 0;
-  if (outcome === "broken" && !isLack) reasons.push(OUTCOME_MEANING.broken);
+  if (outcome === "broken") reasons.push(OUTCOME_MEANING.broken);
+
   return { texts: reasons, notes: notes.slice(isNoteFirst ? 1 : 0) };
 }
 
 /** Whether the first note says more than a check. That a person took part, for example, explains no broken check. */
-function hasReasonInNotes(ledger: Ledger, { notes, outcome, person }: DrillResult): boolean {
-  if (outcome === "broken" && entriesOf(ledger, "run-error").length > 0) return true;
+function hasReasonInNotes({ notes, outcome, person }: DrillResult): boolean {
   return outcome === "inconclusive" && notes.length > (person === undefined ? 0 : 1);
 }
 
@@ -83,9 +86,7 @@ function findingWithoutVerdict({ findings, outcome }: DrillResult): Finding | un
 /** Names the step that was running. If the run was killed, the ledger has only the last step that ended. */
 function describeInterruption(ledger: Ledger, notes: readonly string[]): string {
   const [error] = entriesOf(ledger, "run-error");
-  // A note begins with its phase, and "run" tells the reader nothing.
-  const message = error?.phase === "run" ? error.message : notes[0];
-  const reason = toSentence(message ?? "The run was interrupted");
+  const reason = toSentence(notes[0] ?? "The run was interrupted");
 
   const step = entriesOf(ledger, "step").findLast(({ startMs }) => startMs !== null);
   if (step === undefined || error?.stoppedStep || entriesOf(ledger, "runbook").at(-1)?.event === "ended") {

@@ -1,6 +1,5 @@
 /** Chooses the one piece of advice that a verdict gives. The report has the fixes of all causes. */
 import { stringify } from "yaml";
-import { failedStepOf } from "./steps.ts";
 import type { DrillResult, Finding } from "../judge/index.ts";
 import type { Ledger } from "../ledger/index.ts";
 import { describeHowToRecover } from "./causes.ts";
@@ -10,11 +9,15 @@ type Promises = NonNullable<Finding["allowedBy"]>;
 
 /** Returns the lines of the help: how to fix the failure, and how to allow it if a plan can. May be empty. */
 export function helpOf(ledger: Ledger, result: DrillResult): readonly string[] {
+  const { stop } = result;
+  const helpAtStop = stop?.hint ?? stop?.mayFail;
+  if (helpAtStop !== undefined) return [helpAtStop];
+
   const lines = [describeFix(result), describeAllowance(ledger, result)].filter((line) => line !== undefined);
   if (lines.length > 0) return lines;
 
   // After a stop, the next thing to look at is the failed command.
-  return failedStepOf(ledger) === null ? describeHowToRecover(result.troubles?.slice(0, 1)) : [];
+  return stop === undefined ? describeHowToRecover(result.troubles?.slice(0, 1)) : [];
 }
 
 function describeFix({ causes = [] }: DrillResult): string | undefined {

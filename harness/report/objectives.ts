@@ -71,6 +71,9 @@ function describeTime({ note, outcome }: Omit<Row, "value">, result: DrillResult
     return { outcome, value: time, note: outcome === "inconclusive" ? `${note} not evaluated` : note };
   }
 
+  // After a stop, the drill does not wait for a recovery.
+  if (result.stop !== undefined) return { outcome, value: "not measured", note };
+
   const { low } = recoveryTimeMs;
   const state = isRecoveryUndecided(result) ? "not confirmed" : "not recovered";
   return { outcome, value: low === null ? "not measured" : `${state} after ${formatProbed(low, "down")}`, note };

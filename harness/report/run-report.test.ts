@@ -127,7 +127,7 @@ test("gives the failed check as the reason when no step failed", () => {
 test("explains a broken run once, without blaming the runbook", () => {
   const { caveats, summary } = report({ outcome: "broken", notes: ["fault: no space left", "another"] });
   expect(summary).toMatch(/^Fault: no space left\. .* says nothing about the runbook\./);
-  expect(caveats.filter(({ label }) => label === "note")).toMatchObject([{ value: "another" }]);
+  expect(caveats.filter(({ label }) => label === "note")).toMatchObject([{ value: "Another." }]);
 });
 
 test("counts a step as successful only when it ran, and none failed", () => {
@@ -232,14 +232,10 @@ test.for([
   expect(textOf(runReport(ledger, judge(ledger)).caveats).includes("stopped again")).toBe(hasOne);
 });
 
-test.for([
-  { outcome: "inconclusive", isFirst: true },
-  { outcome: "failed", isFirst: false },
-] as const)("opens a verdict that is $outcome with a blocked request: $isFirst", ({ isFirst, outcome }) => {
-  const { summary } = report({ outcome, blockedDestinations: ["hooks.example.test"] });
+test("names a blocked request below the headline", () => {
+  const { explanation } = report({ outcome: "failed", blockedDestinations: ["hooks.example.test"] });
 
-  expect(summary).toContain("hooks.example.test");
-  expect(summary.startsWith("Drillbook blocked")).toBe(isFirst);
+  expect(explanation.join()).toContain("hooks.example.test");
 });
 
 test("names the step that ended the writes once, although it ran on several machines", () => {

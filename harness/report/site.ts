@@ -1,6 +1,6 @@
 /** Where the drill's machines differed from the user's site. */
-import type { DrillResult } from "../judge/index.ts";
 import { formatProbed, listOf, matchesVersion } from "../core/index.ts";
+import type { DrillResult } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../ledger/index.ts";
 
 export function describeSiteGaps(ledger: Ledger): readonly string[] {

@@ -1,6 +1,6 @@
 /** Describes the steps of a runbook: how each ended, which failed, and how many ran as written. */
-import type { Place } from "../judge/index.ts";
 import { unique } from "../core/index.ts";
+import type { Place } from "../judge/index.ts";
 import { entriesOf, hasSucceeded, type Ledger, type StepEntry } from "../ledger/index.ts";
 import { escapeOutput, keepLastChars } from "./escape.ts";
 import { UNKNOWN_TEXT } from "./format.ts";

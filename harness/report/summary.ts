@@ -2,14 +2,14 @@
  * Renders `summary.md` for a CI job's summary page: the failures, then the numbers, then collapsed details. Untrusted
  * text is escaped, so it cannot create links, HTML elements or table cells.
  */
-import { plainText } from "./plain-text.ts";
 import type { Finding } from "../judge/index.ts";
 import { diffLines, diffOfSteps, lastingChanges } from "./changes.ts";
-import { formatSecondsOr } from "./format.ts";
-import { stepDurationMs, stepOutcome } from "./steps.ts";
-import type { RunReport } from "./run-report.ts";
 import { keepFirstItems } from "./escape.ts";
+import { formatSecondsOr } from "./format.ts";
 import { codeBlock, collapsed, collapsedTable, joinMarkdownBlocks, mdEscape, table } from "./markdown.ts";
+import { plainText } from "./plain-text.ts";
+import type { RunReport } from "./run-report.ts";
+import { stepDurationMs, stepOutcome } from "./steps.ts";
 
 /** The maximum number of details listed per check. report.html and result.json have the rest. */
 const MAX_DETAILS_PER_CHECK = 10;

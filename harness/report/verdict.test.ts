@@ -51,13 +51,33 @@ test("shows the cause and the stop in one code frame, with one help and the comm
 
       help: After line 10, run systemctl daemon-reload.
 
-      Recovery time  not recovered after 15.4 s (RTO 5m)
+      Recovery time  not measured (RTO 5m)
       Data loss      could not be measured (RPO 0s)
 
       Debug   drillbook run restore --seed 1 --debug
       Report  reports/run/report.html
     "
   `);
+});
+
+test.for([
+  { name: "diagnostic-stops", help: /help: .*mayFail: true/ },
+  { name: "dependency-missing-at-step", help: /help: .*site/ },
+])("gives the help for the stop of $name", async ({ help, name }) => {
+  expect(await recordedVerdict(name)).toMatch(help);
+});
+
+test("names a blocked request once", async () => {
+  const verdict = await recordedVerdict("request-blocked");
+
+  expect(verdict.match(/Drillbook blocked/g)).toHaveLength(1);
+});
+
+test("lists each line that failed under mayFail in a pass", () => {
+  const failure = { file: "check.sh", line: 4, exitCode: 1, by: "plan", error: "unhealthy" } as const;
+  const tolerated = ["n1", "n2"].map((node) => ({ ...failure, node }));
+
+  expect(verdictOf(sampleResult({ tolerated }))).toContain('check.sh:4 failed on n1 and n2 (mayFail): "unhealthy"');
 });
 
 test("says how old the backup was if the revision was not bumped", async () => {
@@ -92,9 +112,11 @@ test.for([
   const recorded = await readRecording("etcd-quorum-loss.passed");
   const entries = recorded.entries.slice(0, recorded.entries.findIndex(({ kind }) => kind === "step") + 1);
   entries.push({ kind: "run-error", atMs: 0, outcome: "interrupted", phase: "run", ...error });
-  const note = `run: ${error.message}`;
 
-  const text = verdictOf(sampleResult({ outcome: "interrupted", notes: [note] }), PLAIN, { ...recorded, entries });
+  const text = verdictOf(sampleResult({ outcome: "interrupted", notes: [error.message] }), PLAIN, {
+    ...recorded,
+    entries,
+  });
   expect(text).toMatch(says);
   expect(text).not.toContain("ran as written");
 });
@@ -134,7 +156,7 @@ test("leaves the ids of checks to the report", () => {
   const text = verdictOf(sampleResult({ outcome: "failed", findings, notes: ["the record was cut"] }));
   expect(text).not.toMatch(/check \S+ failed/);
   expect(text).not.toContain("no-interference");
-  expect(text).toContain("the record was cut");
+  expect(text).toContain("The record was cut");
 });
 
 test("shows a failed step's source and last output after the reason", () => {

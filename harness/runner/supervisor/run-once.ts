@@ -1,14 +1,14 @@
 /** Runs one drill once, and tells the reporters how it ended. */
-import { rerunCommandOf } from "../results/rerun-command.ts";
 import { DrillError, messageOf, redact, type DrillErrorCode, type Outcome } from "../../core/index.ts";
 import type { DrillResult, RunRecord } from "../../judge/index.ts";
 import type { Events } from "../events.ts";
 import type { RunEnd, RunError } from "../reporter.ts";
 import type { RunRequest } from "../request.ts";
+import { rerunCommandOf } from "../results/rerun-command.ts";
 import { newRunId } from "../results/run-folder.ts";
 import type { Session } from "../session.ts";
-import { NeedsContainersError, writeSkippedRun } from "./skipped-run.ts";
 import type { FinishedRun } from "./finish-run.ts";
+import { NeedsContainersError, writeSkippedRun } from "./skipped-run.ts";
 
 /** What sets a run apart from the session's options. By default it is the drill itself, with its runbook as written. */
 export type RunSpec = Pick<RunRequest, "drill" | "seed"> & Partial<RunRequest>;
