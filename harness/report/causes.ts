@@ -28,21 +28,28 @@ export function describeQuote(state: Trouble | undefined): string | undefined {
   return state?.quote ? `${state.quoteSource} logged: "${state.quote}"` : undefined;
 }
 
-/** The state that made this step fail: a member first started while the step ran, and then exited or had no quorum. */
+/** The state that made this step fail: the step started a member, which then exited or had no quorum. */
 export function stateBehindStop(ledger: Ledger, { troubles = [] }: DrillResult, step: StepEntry): Trouble | undefined {
-  const starts = entriesOf(ledger, "process").filter(
-    ({ actor, atMs, event }) =>
-      event === "started" && actor === "runbook" && (step.startMs ?? Infinity) <= atMs && atMs <= (step.endMs ?? 0),
+  const { endMs, startMs } = step;
+  if (startMs === null || endMs === null) return undefined;
+
+  // A process event tells a step's start from a restart by systemd, but may be recorded after the step has ended.
+  const ownStarts = entriesOf(ledger, "process").filter(
+    ({ actor, atMs, event }) => event === "started" && actor === "runbook" && atMs >= startMs,
   );
+  const starts = entriesOf(ledger, "member-state")
+    .filter(({ startedAtMs }) => startMs <= startedAtMs && startedAtMs <= endMs)
+    .filter(({ node }) => ownStarts.some((start) => start.node === node));
 
   return troubles
     .filter(({ state }) => state === "exits" || state === "no-quorum")
     .find(({ nodes }) => starts.some(({ node }) => nodes.includes(node)));
 }
 
-/** What the reports add to the verdict: every cause with its fix, other changes to the members, and how to recover. */
+/** For the reports: the members' errors, every cause with its fix, other changes, and how to recover. */
 export function adviceOf({ causes = [], troubles = [] }: DrillResult): readonly string[] {
   return [
+    ...troubles.flatMap((state) => describeQuote(state) ?? []),
     ...causes.map((cause) => describeCause(cause) + (cause.fix === null ? "" : ` Fix: ${cause.fix}`)),
     ...describeOtherSteps(troubles, causes),
     ...describeHowToRecover(troubles),

@@ -180,7 +180,7 @@ function objectiveNote({ objectives }: DrillResult, id: ObjectiveResult["id"]): 
 
   const { limit, met } = objective;
   const name = `${id.toUpperCase()} ${limit === null ? "none" : formatLimit(limit)}`;
-  if (met === null) return ` (${name}: not decided)`;
+  if (met === null) return ` (${name}: not evaluated)`;
   return ` (${name}: ${met ? "met" : "missed"})`;
 }
 

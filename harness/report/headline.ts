@@ -35,7 +35,10 @@ function explainOutcome(ledger: Ledger, result: DrillResult, failedStep: FailedS
   const { notes, outcome, person } = result;
 
   if (outcome === "passed" || person?.hasRecovered) return { texts: describeFigures(ledger, result), notes };
-  if (outcome === "interrupted") {
+
+  // The ledger of a drill that is paused at a failed step is unfinished, too.
+  const isAtStop = result.stop !== undefined && entriesOf(ledger, "run-error").length === 0;
+  if (outcome === "interrupted" && !isAtStop) {
     return { texts: [describeInterruption(ledger, notes), "This says nothing about the runbook."], notes: [] };
   }
   if (outcome === "failed") {

@@ -97,7 +97,7 @@ test("never shows an unknown value as zero", () => {
     fact("acknowledged writes lost", withWrites({ lost: { low: 2, high: 2 }, lostGuaranteed: null, lostTimeMs: null })),
   ).toMatch(/^2 of 907; how many should have survived is not known/);
   const objectives = [{ id: "rto", limit: 1000, measured: null, met: null }] as const;
-  expect(fact("full recovery", { objectives })).toContain("RTO 1s: not decided");
+  expect(fact("full recovery", { objectives })).toContain("RTO 1s: not evaluated");
 });
 
 test("gives the failed step as the reason, with its line and output", () => {

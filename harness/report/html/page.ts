@@ -77,7 +77,7 @@ function failureSection({ advice, failedStep, frame, help, logs, problems, stop 
   const parts = [
     frame.length === 0 ? null : h("pre.output.frame", h("code", frame.join("\n"))),
     list("cautions", help.map(renderHelp)),
-    list("advice", advice),
+    advice.length === 0 ? null : folded("All causes, fixes and changes", [list("advice", advice)]),
     failedStep === null ? null : h(".error", excerpt(stop ?? "Its output", failedStep.output || "(no output)")),
     logs.length === 0 ? null : h(".error", excerpt("Last errors of the members", logs.join("\n"))),
     ...problems.map(renderFinding),
