@@ -1,0 +1,24 @@
+import { drillName } from "../../drill/index.ts";
+import type { CatalogueEntry } from "./catalogue.ts";
+import { filesOfDrill, programsOfDrill } from "./drill-inputs.ts";
+import { loadScenario, runbookFileOf } from "./load-scenario.ts";
+import type { DrillSummary } from "./read-scenarios.ts";
+import { needsOf } from "./needs.ts";
+
+/** Imports a drill.ts in this thread, and describes its drills. `readScenarios` also survives one that hangs. */
+export async function summarizeScenario(scenario: CatalogueEntry): Promise<readonly DrillSummary[]> {
+  const drills = await loadScenario(scenario);
+
+  return drills.map((drill): DrillSummary => ({
+    id: drillName(drill),
+    file: scenario.file,
+    title: drill.title,
+    system: drill.platform.name,
+    proves: drill.proves,
+    runbook: drill.runbook === null ? undefined : runbookFileOf(scenario, drill),
+    needs: needsOf(drill),
+    programs: programsOfDrill(drill),
+    files: filesOfDrill(scenario, drill),
+    expected: drill.expected.kind,
+  }));
+}
