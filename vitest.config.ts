@@ -41,8 +41,12 @@ function onHost(options: TestProjectInlineConfiguration["test"]): TestProjectInl
   };
 }
 
-/** Runs real programs on real machines, one file at a time, each in its own namespaces. */
-function onMachines(name: string, groupOrder: number): TestProjectInlineConfiguration {
+/** Runs real programs on real machines, each file in its own namespaces. */
+function onMachines(
+  name: string,
+  groupOrder: number,
+  twoAtOnce: "files" | "tests" = "tests",
+): TestProjectInlineConfiguration {
   return {
     plugins: [skipFilesWithoutMachines],
     test: {
@@ -52,9 +56,9 @@ function onMachines(name: string, groupOrder: number): TestProjectInlineConfigur
       // The default of 40 characters cuts a drill's case out of the test's title.
       taskTitleValueFormatTruncate: 100,
       include: [filesOf(name)],
-      fileParallelism: false,
-      // Run two concurrent tests at a time. Their clusters are mostly idle, so two fit on two cores.
-      maxConcurrency: 2,
+      // Clusters are mostly idle, so two fit on two cores.
+      maxWorkers: twoAtOnce === "files" ? 2 : 1,
+      maxConcurrency: twoAtOnce === "tests" ? 2 : 1,
       // Runs after the unit tests, whose CPU load would distort timings.
       sequence: { groupOrder },
       globalSetup: ["fixtures/live/setup.ts"],
@@ -80,7 +84,7 @@ const config: ViteUserConfig = defineConfig({
         globalSetup: ["fixtures/workers/bundle-fake-worker.ts"],
       }),
       onMachines("smoke", 2),
-      onMachines("live", 3),
+      onMachines("live", 3, "files"),
       onMachines("slow", 4),
       {
         test: {
