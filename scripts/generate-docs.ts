@@ -1,4 +1,4 @@
-/** `npm run generate-docs`: writes the generated pages of docs/. docs.test.ts compares them. */
+/** `npm run generate-docs`: writes the generated pages of docs/. docs.integration.test.ts compares them. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PLANTED_BUGS } from "../fixtures/defects/planted.ts";
