@@ -37,7 +37,9 @@ export function listDiagnostics(diagnostics: readonly Diagnostic[]): readonly st
 
 /** Formats the doubts as a list with a heading. */
 export function doubtList(doubts: readonly Diagnostic[]): readonly string[] {
-  return doubts.length === 0 ? [] : ["Only a run can tell whether this stops it:", ...listDiagnostics(doubts)];
+  return doubts.length === 0
+    ? []
+    : ["Warnings (only a run can tell whether these stop the runbook):", ...listDiagnostics(doubts)];
 }
 
 /** The diagnostics that have one of these severities. */

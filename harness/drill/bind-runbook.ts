@@ -48,6 +48,7 @@ export function runEnvOf(
     siteVariables: Object.keys(platform.site?.variables ?? {}),
     dataDir: hasFeature(platform, "machines") ? platform.member.dataDir : undefined,
     files: hasFeature(platform, "pods") ? undefined : files,
+    faultTargets: fault.nodes,
     isAllDataDestroyed: fault.destroysAllData === true,
     trackedPaths: trackedFiles?.paths,
     hasBackup: backup !== undefined,

@@ -15,11 +15,12 @@ import { withinLimits } from "../runner/load/within-limits.ts";
 import type { Terminal } from "../terminal/index.ts";
 import { chooseMachines, platformOfSite, takesSite, type MachineFlags, type Machines } from "./choose-machines.ts";
 import { PLATFORMS, type DrillChoice, type PlatformChoice } from "./drill-module.ts";
+import { chooseObjectives, type Objectives } from "./choose-objectives.ts";
 import { Interview } from "./interview.ts";
 import type { Project } from "../read/project.ts";
 import type { OutlinedRunbook } from "../read/outline.ts";
 
-export interface ChoiceFlags extends MachineFlags {
+export interface ChoiceFlags extends MachineFlags, Partial<Objectives> {
   readonly platform?: string;
   readonly fault?: string;
   readonly backup?: string;
@@ -33,6 +34,10 @@ interface Context {
   readonly runbook: OutlinedRunbook;
 }
 
+const ANY_MEMBER = {
+  value: "(any)",
+  description: "each run picks one; choose this if the runbook works for any member",
+};
 const OWN_BACKUP = { value: "FILE", description: "your backup script or playbook runs" };
 
 const GROUP_BY_SCOPE: Readonly<Record<OfferedDisaster["scope"], string>> = {
@@ -63,8 +68,12 @@ export async function chooseDrill(
     return undefined;
   }
 
+  const losesWrites = backup !== "none" || disaster.fault.drillDefaults?.recoveryPoint?.kind === "database";
+  const defaults = { rto: platform.value === "etcd" ? "2m" : "5m", rpo: losesWrites ? "1h" : "0s" };
+  const objectives = await chooseObjectives(flags, defaults, interview);
+
   interview.say("");
-  return { platform, machines, disaster, backup, members };
+  return { platform, machines, disaster, backup, members, objectives };
 }
 
 async function choosePlatform(context: Context): Promise<PlatformChoice | undefined> {
@@ -124,7 +133,25 @@ async function chooseDisaster(
     given: context.flags.fault,
     choices,
   });
-  return disasters.find(({ name }) => name === chosen);
+
+  const disaster = disasters.find(({ name }) => name === chosen);
+  // Only a site's members have the names that a runbook may use.
+  return disaster && machines.site ? chooseTarget(disaster, cluster.members, context.interview) : disaster;
+}
+
+/** Asks which member a disaster of one member hits. Without a terminal, `read` asks if the runbook depends on it. */
+async function chooseTarget(
+  disaster: OfferedDisaster,
+  members: readonly string[],
+  { prompts }: Interview,
+): Promise<OfferedDisaster> {
+  if (disaster.scope !== "one-member" || members.length === 1 || prompts === undefined) return disaster;
+
+  const choices = [ANY_MEMBER, ...members.map((value) => ({ value, description: "" }))];
+  const member = await prompts.choose("Which member should the drill break?", choices);
+  if (member === ANY_MEMBER.value) return disaster;
+
+  return { ...disaster, options: { ...(disaster.options as object), targets: { nodes: [member] } } };
 }
 
 function needsPeers({ fitsSingleMember = false, scope }: OfferedDisaster): boolean {

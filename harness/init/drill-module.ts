@@ -16,6 +16,7 @@ import {
 } from "../runbook/draft/index.ts";
 import type { Code } from "../runbook/index.ts";
 import type { Machines } from "./choose-machines.ts";
+import type { Objectives } from "./choose-objectives.ts";
 import type { Choice } from "./prompts.ts";
 import type { OutlinedRunbook } from "../read/outline.ts";
 
@@ -58,6 +59,7 @@ export interface DrillChoice {
   readonly disaster: OfferedDisaster;
   readonly backup: Backup | Code;
   readonly members: number;
+  readonly objectives: Objectives;
 }
 
 /** @param pathFromDrill makes a path of the command line relative to drill.ts. */
@@ -66,7 +68,7 @@ export function renderDrillModule(
   choice: DrillChoice,
   pathFromDrill: (path: string) => string,
 ): string {
-  const { backup, disaster, platform } = choice;
+  const { backup, disaster, objectives, platform } = choice;
   const { code } = runbook;
 
   const faultName = disaster.fault.name ?? disaster.fault.id;
@@ -77,8 +79,6 @@ export function renderDrillModule(
   const imports = new Set(["defineDrill", platform.value, faultName, ...helpers]);
   if (application !== undefined) imports.add("withBucket");
 
-  const losesWrites = backup !== "none" || disaster.fault.drillDefaults?.recoveryPoint?.kind === "database";
-  const objectives = { rto: platform.value === "etcd" ? "2m" : "5m", rpo: losesWrites ? "1h" : "0s" };
   const cluster = `${platform.value}(${renderValue(clusterOptions(choice, pathFromDrill))})`;
   const fields = [
     `title: ${JSON.stringify(disaster.title)}`,

@@ -32,7 +32,9 @@ test("drafts a kubeadm restore that leaves nothing open, and shows the line that
 
   expect(terminal().out()).toMatch(/Platform: kind.*\n.*:11:/);
   expect(contentOf("drills/r/drill.ts")).toMatch(/controlPlanes: 1[^]*rpo: "1h"/);
-  expect(terminal().out()).toMatch(/before: master-0 +etcdctl[^]*ls -t \/b\/etcd-\*\.db[^]*retry: 2m/);
+  expect(terminal().out()).toMatch(
+    /Before the fault[^]*on master-0\n +5 +etcdctl[^]*ls -t \/b\/etcd-\*\.db[^]*retry: 2m/,
+  );
   expect(await drillbook("read", "r.md", "--accept")).toBe(0);
 });
 
@@ -61,6 +63,7 @@ test.each([
   ["--fault=quorum-los", "Did you mean quorum-loss?"],
   ["--fault=disk-full", 'unknown value "disk-full"'],
   ["--fault=all-machines-lost --backup=snapshot", 'unknown value "snapshot"'],
+  ["--fault=quorum-loss --backup=none --rto=soon", "--rto: Expected a duration"],
   ["--backup=99", 'unknown value "99"'],
   ["--fault=quorum-loss --control-planes=1", "needs 3"],
 ])("refuses %s on kind", async (flags, message) => {
@@ -68,6 +71,23 @@ test.each([
 
   expect(await drillbook("init", "r.md", ...flags.split(" "))).toBe(2);
   expect(terminal().err()).toContain(message);
+});
+
+test("writes the given objectives, and does not raise an RPO that the backup cannot meet", async () => {
+  write("r.md", `On n1:${sh(RESTORE)}`);
+
+  await drillbook(
+    "init",
+    "r.md",
+    "--platform=etcd",
+    "--fault=all-data-lost",
+    "--backup=snapshot",
+    "--rto=15m",
+    "--rpo=0s",
+  );
+
+  expect(contentOf("drills/r/drill.ts")).toContain('objectives: { rto: "15m", rpo: "0s" }');
+  expect(terminal().out()).toContain("allows no loss");
 });
 
 describe("a page with several procedures", () => {
@@ -470,9 +490,9 @@ describe("a plan that cannot make sense", () => {
     [{ ...sound, steps: [{ ...restore, run: "./a.sh", readOnly: true, retry: "1m" }] }, "never for a script"],
     [
       { ...sound, before: [{ snapshot: "/b/a.db", on: "master-0" }], steps: [{ ...save, mayFail: true }, restore] },
-      "Nothing is open.",
+      "To run the drill:",
     ],
-    [sound, "Nothing is open."],
+    [sound, "To run the drill:"],
   ])("answers %j with %j", async (plan, message) => {
     write("r.md", sh(SAVE) + sh(RESTORE));
     await drillbook("init", "r.md", "--platform=kind", "--fault=all-corrupt", "--backup=none", "--control-planes=1");
@@ -503,9 +523,9 @@ test.each([
   ["rm -rf /srv/etcd", { "/srv/etcd": "/var/lib/etcd" }, 0],
   ["rm -rf /srv/etcd", { "/srv/etcd": "/srv/etcd" }, 0],
 ])("looks for another data folder in %j with the values %j: exit code %i", async (command, values, exitCode) => {
-  await drillbook("init");
   write("r.md", sh(command));
+  await drillbook("init", "r.md", "--platform=etcd", "--fault=quorum-loss", "--backup=none");
   write("r.plan.yaml", JSON.stringify({ runbook: "r.md", values, steps: [{ block: "etcd", on: "n1" }] }));
 
-  expect(await drillbook("read", "r.md", "--drill=quorum-loss", "--accept")).toBe(exitCode);
+  expect(await drillbook("read", "r.md", "--accept")).toBe(exitCode);
 });

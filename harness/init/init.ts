@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, parse, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { CONFIG_FILE, badInput, exitCodeOf, PROGRAM, printable } from "../core/index.ts";
+import { CONFIG_FILE, badInput, exitCodeOf, PROGRAM, printable, schemaComment } from "../core/index.ts";
 import { outlineOfSection, withProposedCwd } from "../runbook/draft/index.ts";
 import { defaultPlanPath, isRole, type Section } from "../runbook/index.ts";
 import { listScenariosIn, readProjectConfig } from "../runner/load/catalogue.ts";
@@ -41,7 +41,7 @@ export async function init(runbook: string | undefined, flags: InitFlags, termin
   } catch (error) {
     if (!(error instanceof CancelledError)) throw error;
 
-    terminal.stdout.write(`\nTo go on: ${PROGRAM} init ${printable(runbook ?? "")}\n`);
+    terminal.stdout.write(`\nTo continue: ${PROGRAM} init ${printable(runbook ?? "")}\n`);
     return exitCodeOf("interrupted");
   }
 }
@@ -184,7 +184,10 @@ function addExample(context: Context): void {
   const { scenarioDir, terminal } = context;
 
   addFile(join(scenarioDir, "drill.ts"), readTemplate("drill.ts.txt"), context);
-  for (const file of ["runbook.md", "runbook.plan.yaml"]) addFile(join(scenarioDir, file), readTemplate(file), context);
+  addFile(join(scenarioDir, "runbook.md"), readTemplate("runbook.md"), context);
+
+  const plan = `#${schemaComment("plan", scenarioDir)}\n${readTemplate("runbook.plan.yaml")}`;
+  addFile(join(scenarioDir, "runbook.plan.yaml"), plan, context);
   terminal.stdout.write(`\nRun it: ${PROGRAM} run ${basename(scenarioDir)}\n`);
 }
 

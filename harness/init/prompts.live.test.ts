@@ -38,9 +38,17 @@ test("takes Enter for a proposal, and asks again where there is none", async () 
   await terminal.choose("A failure of all members");
   await terminal.choose("all-killed");
   await terminal.choose("none");
+  await terminal.waitFor("What is your RTO");
+  terminal.type(`15${ENTER}`);
+  await terminal.waitFor("Expected a duration");
+  terminal.type(`m${ENTER}`);
+  await terminal.waitFor("What is your RPO");
+  terminal.type(ENTER);
 
   expect(await terminal.exitCode).toBe(0);
-  expect(readFileSync(join(cwd, "drills/restart/drill.ts"), "utf8")).toContain("All members are killed");
+  expect(readFileSync(join(cwd, "drills/restart/drill.ts"), "utf8")).toMatch(
+    /All members are killed[^]*rto: "15m", rpo: "0s"/,
+  );
 });
 
 test("captures the hosts that a person names, and takes their version", async () => {
@@ -58,7 +66,7 @@ test("captures the hosts that a person names, and takes their version", async ()
   ];
   writeFileSync(join(cwd, "ssh"), `#!/bin/sh\ncat >/dev/null\necho '${answer.join("\n")}'`, { mode: 0o755 });
 
-  const flags = ["--platform=etcd", "--fault=all-killed", "--backup=none"];
+  const flags = ["--platform=etcd", "--fault=all-killed", "--backup=none", "--rto=2m", "--rpo=0s"];
   await using terminal = openTerminal([...INIT, ...flags], { cwd, env: { PATH: `${cwd}:${process.env["PATH"]}` } });
   await terminal.choose("capture");
   await terminal.waitFor("Which hosts?");
@@ -67,6 +75,21 @@ test("captures the hosts that a person names, and takes their version", async ()
 
   expect(await terminal.exitCode).toBe(0);
   expect(readFileSync(join(cwd, "drills/restart/drill.ts"), "utf8")).toContain('etcd({ site: "../../site" })');
+});
+
+test("keeps the plan's answers after Ctrl-C at a later question", async () => {
+  const cwd = createProject();
+  writeFileSync(join(cwd, "r.md"), "On etcd-a:\n```sh\nrm <file>\n```\n");
+  const machineFlags = ["--platform=etcd", "--site=defaults", "--cluster-version=3.6.14"];
+  const drillFlags = ["--fault=all-killed", "--backup=none", "--rto=2m", "--rpo=0s"];
+  await using terminal = openTerminal([...DRILLBOOK, "init", "r.md", ...machineFlags, ...drillFlags], { cwd, env: {} });
+
+  await terminal.choose("n2");
+  await terminal.waitFor("<file>");
+  terminal.type(CTRL_C);
+
+  expect(await terminal.exitCode).toBe(130);
+  expect(readFileSync(join(cwd, "r.plan.yaml"), "utf8")).toContain("etcd-a: n2");
 });
 
 test("writes nothing after Ctrl-C at a question", async () => {

@@ -17,13 +17,19 @@ export interface Prompts {
   readonly choose: (question: string, choices: readonly Choice[], proposal?: string) => Promise<string>;
   readonly confirm: (question: string) => Promise<boolean>;
   readonly ask: Ask;
+  /** Enter alone takes the fallback. `findProblem` returns the message for a reply that is refused. */
+  readonly askUntilValid: (
+    question: string,
+    fallback: string,
+    findProblem: (reply: string) => string | undefined,
+  ) => Promise<string>;
 }
 
 export class CancelledError extends Error {}
 
 const NO_CHOICE = { value: "", label: "(choose one)" };
 const BACK = { value: "(back)", description: "" };
-const OTHER_REPLY = { value: "...", description: "several, or decide later" };
+const OTHER_REPLY = { value: "...", description: "type another answer, or decide later" };
 
 /** Undefined if nobody sits at the terminal. */
 export function promptsFor({ stdout }: Terminal): Prompts | undefined {
@@ -61,7 +67,17 @@ export function promptsFor({ stdout }: Terminal): Prompts | undefined {
     return replyOf(await text({ message: printableLines(question), initialValue: printable(suggestion), output }));
   };
 
-  return { choose, ask, confirm: async (message) => replyOf(await confirm({ message, initialValue: false, output })) };
+  const askUntilValid: Prompts["askUntilValid"] = async (message, fallback, findProblem) => {
+    const validate = (reply = ""): string | undefined => findProblem(reply || fallback);
+    return replyOf(await text({ message, placeholder: fallback, defaultValue: fallback, validate, output }));
+  };
+
+  return {
+    choose,
+    ask,
+    askUntilValid,
+    confirm: async (message) => replyOf(await confirm({ message, initialValue: false, output })),
+  };
 }
 
 /** One line for each choice, in two columns. */

@@ -1,4 +1,4 @@
-/** "Nothing is open" means that the runbook can run, on every platform and in every form. */
+/** "To run the drill:" means that the runbook can run, on every platform and in every form. */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
@@ -7,8 +7,8 @@ import { withSeverity, type Diagnostic } from "../core/index.ts";
 
 const { drillbook, terminal } = setUpCommandLine([]);
 
-const READY = "Nothing is open.";
-const IN_DOUBT = "not all could be checked";
+const READY = "To run the drill:";
+const IN_DOUBT = "To run the drill anyway:";
 
 function write(files: Readonly<Record<string, string>>): void {
   writeFileSync(join(terminal().cwd, "drillbook.config.json"), '{ "scenarios": "drills" }');
@@ -133,7 +133,7 @@ export default defineCases({ title: "t", cluster: etcd(), fault: kill({ targets:
     write({ ...markdownOf("true", "n1"), "a.sh": "true", "drill.ts": drill });
 
     await expectReading("r.md", READY, "--accept");
-    expect(terminal().out()).toContain("Checked against the drill d.b.");
+    expect(terminal().out()).toContain("run d.b");
   });
 
   test.each([
@@ -264,7 +264,7 @@ describe("earlierBackup", () => {
     write({ ...runbook, "drill.ts": drillOf("etcd()", '"r.md"', options) });
 
     await drillbook("read", "drills/d/r.md");
-    expect(terminal().out()).toMatch(/earlier: n1 .*a\.db[^]*before: n1 .*a\.db/);
+    expect(terminal().out()).toMatch(/runs twice[^]*on n1\n.*a\.db/);
   });
 
   test("prints both runs of a backup that is code", async () => {

@@ -9,6 +9,8 @@ import { digestOf, loadCode } from "../runbook/index.ts";
 const { drillbook, terminal } = setUpCommandLine([]);
 const at = (name: string): string => join(terminal().cwd, name);
 
+const CONFIG = '{ "scenarios": "drills" }';
+
 const SCRIPT = `#!/bin/bash
 f() {
   etcdutl snapshot restore "$1" --initial-cluster n1=https://n1:2380,n2=https://n2:2380
@@ -36,7 +38,7 @@ test.each([
   ]).toEqual([0, 0]);
   expect(readFileSync(at("drills/r/drill.ts"), "utf8")).toContain(call);
   expect(terminal().out()).toContain(printed);
-  expect(terminal().out()).toContain(file === "r.ts" ? "Try it:" : "Nothing is open. Run it:");
+  expect(terminal().out()).toContain(file === "r.ts" ? "To run the drill anyway:" : "To run the drill:");
   expect(await drillbook("read", file, "--accept")).toBe(2);
 });
 
@@ -54,6 +56,7 @@ test.each([
   ["if command -v vendor-tool; then vendor-tool; fi\nown() { :; }\nown", "{}", null],
   ["read a\nread b <file", '{ answers: { Sure: "yes" } }', null],
 ])("read checks %j with %s against the drill", async (text, options, question) => {
+  writeFileSync(at("drillbook.config.json"), CONFIG);
   mkdirSync(at("drills/d"), { recursive: true });
   writeFileSync(at("drills/d/r.sh"), text);
   writeFileSync(
@@ -62,8 +65,8 @@ test.each([
 export default defineDrill({ title: "t", cluster: etcd(), fault: loseMajority({ survivor: "leader" }), runbook: script("r.sh", ${options}) });`,
   );
 
-  expect(await drillbook("read", "drills/d/r.sh", "--drill", "drills/d")).toBe(question === null ? 0 : 3);
-  expect(terminal().out()).toContain(question ?? "Nothing is open.");
+  expect(await drillbook("read", "drills/d/r.sh")).toBe(question === null ? 0 : 3);
+  expect(terminal().out()).toContain(question ?? "To run the drill:");
 });
 
 test.each([
@@ -122,6 +125,7 @@ export default defineDrill({ title: "t", cluster: etcd(), fault: loseMajority({ 
     mkdirSync(dirname(at(name)), { recursive: true });
     writeFileSync(at(name), text);
   };
+  write("drillbook.config.json", CONFIG);
   write("drills/d/drill.ts", drill);
   for (const version of ["old", "new"]) {
     for (const [name, text] of Object.entries(files)) write(`${version}/${name}`, text);
@@ -129,8 +133,8 @@ export default defineDrill({ title: "t", cluster: etcd(), fault: loseMajority({ 
   const git = "git init -q && git add . && git -c user.name=t -c user.email=t@example.com commit -qm t";
   execSync(git, { cwd: terminal().cwd });
   rmSync(at("new/roles/rejoin/defaults"), { recursive: true });
-  await drillbook("read", "new/plays/r.yml", "--base", "HEAD", "--drill", "drills/d");
-  await drillbook("read", "old/plays/r.yml", "new/plays/r.yml", "--drill", "drills/d");
+  await drillbook("read", "new/plays/r.yml", "--base", "HEAD");
+  await drillbook("read", "old/plays/r.yml", "new/plays/r.yml");
   expect(terminal().out().split("roles/rejoin/defaults/main.yml:\n- line 1, wipe: false\n")).toHaveLength(3);
 });
 
@@ -139,5 +143,5 @@ test("lists the TODOs of a drafted application", async () => {
   await drillbook("init", "r.sh", "--platform=kind", "--fault=volume-lost", "--backup=snapshot");
 
   expect(terminal().out()).toMatch(/drills\/r\/drill\.ts:\d+: TODO: return all stored ids\./);
-  expect(terminal().out()).not.toContain("Nothing is open.");
+  expect(terminal().out()).not.toContain("To run the drill:");
 });

@@ -1,16 +1,17 @@
 /** `read` for a script, a playbook or a function. */
 import { relative, resolve } from "node:path";
-import { badInput, doubtList, listDiagnostics, PROGRAM, withSeverity, type Diagnostic } from "../core/index.ts";
+import { badInput, doubtList, listDiagnostics, plural, PROGRAM, withSeverity, type Diagnostic } from "../core/index.ts";
 import { loadDrillCode, runEnvOf } from "../drill/index.ts";
 import { loadCode, partsOf, passageOf, type Code } from "../runbook/index.ts";
 import { loadDrill } from "../runner/load/load-scenario.ts";
 import { withinLimits } from "../runner/load/within-limits.ts";
 import type { Project } from "./project.ts";
 import { deletedSince, diffItems, textsAt, type Numbered } from "./changes.ts";
-import { EXIT_MISTAKES, EXIT_OPEN_QUESTIONS, failsOn, invitationToRun, print, type ReadContext } from "./command.ts";
+import { EXIT_MISTAKES, EXIT_OPEN_QUESTIONS, failsOn, print, type ReadContext } from "./command.ts";
 import { formatMistake } from "./formats.ts";
 import { findMistakesInCode, pinnedStoreVersion } from "./mistakes.ts";
-import { backupRunsOf } from "./table.ts";
+import { backupRunsOf, formatNumbered } from "./listing.ts";
+import { conclusionOf, uncheckedList, type Findings } from "./conclusion.ts";
 import { todosOfDrill } from "./todos.ts";
 
 /** Code needs no plan: lists the commands that its text shows, their mistakes, and what the drill lacks. */
@@ -30,20 +31,23 @@ export async function readCode(context: ReadContext): Promise<number> {
   const doubts = withSeverity(diagnostics, "doubt");
 
   const passage = withinLimits(file, () => passageOf(code));
-  const { checkedWith, mistakes } = await findMistakesInCode(code, project, pinnedStoreVersion(drill?.platform));
+  const found = await findMistakesInCode(code, project, pinnedStoreVersion(drill?.platform));
+  const { checkedWith, mistakes } = found;
+  const findings = { ...found, doubts, drill, commandCount: passage.commands.length };
 
   const oldCode =
     old === undefined ? undefined : withinLimits(old, () => loadCode(resolve(cwd, old), old, drill?.code));
   const { changes, notCompared } = await compareCode(code, oldCode ?? command.base, project);
 
   const rows = passage.commands.map(({ line, text }) => ({ line, command: text }));
-  const listing = [...backupRunsOf(drill), `${file} (${code.form})`, ...passage.commands.map(formatCommand)];
+  const listing = [...backupRunsOf(drill), `${file} (${code.form})`, ...passage.commands.map(formatNumbered)];
   const paragraphs = [
     changes?.length === 0 ? ["Nothing has changed."] : (changes ?? listing),
     notCompared.map((name) => `Not compared: ${name} is outside the project, or git ignores it.`),
     mistakes.map(formatMistake),
     doubtList(doubts),
-    nextStep(questions, doubts, context),
+    uncheckedList(findings),
+    nextStep(questions, findings, context),
   ];
   const json = { runbook: file, rows, changes, notCompared, checkedWith };
   await print({ diagnostics: [...mistakes, ...diagnostics], paragraphs, json }, context);
@@ -52,23 +56,22 @@ export async function readCode(context: ReadContext): Promise<number> {
   return questions.length > 0 ? EXIT_OPEN_QUESTIONS : 0;
 }
 
-function formatCommand({ line, text }: Numbered): string {
-  return `${String(line).padStart(5)}  ${text.replaceAll("\n", "\n       ")}`;
-}
-
 function nextStep(
   questions: readonly Diagnostic[],
-  doubts: readonly Diagnostic[],
+  findings: Findings,
   { command, entry, terminal }: ReadContext,
 ): readonly string[] {
-  if (entry === null) return ["Machines and programs were not checked: name a drill with --drill."];
+  if (entry === null) return conclusionOf(findings, undefined);
   if (questions.length > 0) {
     const drillFile = relative(terminal.cwd, entry.file);
-    return [`${questions.length} open. Correct the runbook, or answer in ${drillFile}:`, ...listDiagnostics(questions)];
+    return [
+      `${plural(questions.length, "question")}. Correct the runbook, or answer in ${drillFile}:`,
+      ...listDiagnostics(questions),
+    ];
   }
 
   const flag = command.drill === undefined ? "" : ` --runbook ${command.file}`;
-  return [invitationToRun(`${PROGRAM} run ${entry.id}${flag}`, doubts)];
+  return conclusionOf(findings, `${PROGRAM} run ${entry.id}${flag}`);
 }
 
 /** Compares code and the files that it names with an older version, or with a git revision. */

@@ -57,12 +57,6 @@ function render({ diagnostics, json, paragraphs }: Output, format: ReadArguments
   return printableLines(texts.join("\n\n"));
 }
 
-/** The last line for a runbook without questions. "Nothing is open" promises that it can run. */
-export function invitationToRun(runCommand: string, doubts: readonly Diagnostic[]): string {
-  if (doubts.length > 0) return `No question is left, but not all could be checked. Try it: ${runCommand}`;
-  return `Nothing is open. Run it: ${runCommand}`;
-}
-
 /** Whether `--fail-on` applies. */
 export function failsOn(mistakes: readonly Diagnostic[], { failOn }: ReadArguments): boolean {
   return failOn !== undefined && mistakes.some(({ severity }) => severity === "error" || severity === failOn);

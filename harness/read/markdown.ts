@@ -1,23 +1,18 @@
 /** `read` for a runbook that has a plan, or needs one. */
-import { basename, resolve } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import {
   doubtList,
   EXIT_USAGE,
   formatDiagnostic,
   listDiagnostics,
+  plural,
   PROGRAM,
+  schemaComment,
   withSeverity,
   type Diagnostic,
 } from "../core/index.ts";
 import { drillPlan, loadDrillCode, runEnvOf, withSiteFiles, type Drill } from "../drill/index.ts";
-import {
-  acceptPlan,
-  draftPlan,
-  lintMachines,
-  Questioner,
-  type Ask,
-  type DraftChoices,
-} from "../runbook/draft/index.ts";
+import { acceptPlan, draftPlan, Questioner, type Ask, type DraftChoices } from "../runbook/draft/index.ts";
 import {
   download,
   NotCachedError,
@@ -29,23 +24,15 @@ import {
   type RunbookSource,
   type RunEnv,
 } from "../runbook/index.ts";
-import type { CatalogueEntry } from "../runner/load/catalogue.ts";
 import { drillUsesRunbook, loadDrill } from "../runner/load/load-scenario.ts";
 import { withinLimits } from "../runner/load/within-limits.ts";
 import type { Project } from "./project.ts";
 import { diffItems, textsAt } from "./changes.ts";
-import {
-  EXIT_MISTAKES,
-  EXIT_OPEN_QUESTIONS,
-  failsOn,
-  invitationToRun,
-  print,
-  type ReadArguments,
-  type ReadContext,
-} from "./command.ts";
+import { EXIT_MISTAKES, EXIT_OPEN_QUESTIONS, failsOn, print, type ReadArguments, type ReadContext } from "./command.ts";
 import { formatMistake } from "./formats.ts";
 import { findMistakesInMarkdown, pinnedStoreVersion } from "./mistakes.ts";
-import { backupRunsOf, contentOf, leewayNotes, planSummary, planTable } from "./table.ts";
+import { backupRunsOf, contentOf, departuresOf, planListing } from "./listing.ts";
+import { conclusionOf, uncheckedList } from "./conclusion.ts";
 import { todosOfDrill } from "./todos.ts";
 
 const UNCONFIRMED = { rule: "unconfirmed", severity: "question" } as const;
@@ -72,10 +59,15 @@ class PlanEditor {
 
   /** Returns the plan's text with what it lacks. */
   draft(choices?: DraftChoices): string {
-    const { file } = this.source;
-    return withinLimits(file, () =>
+    const { file, planFile } = this.source;
+    const planText = withinLimits(file, () =>
       draftPlan(this.source, basename(file), this.#env, (source) => this.planOf(source), choices),
     );
+
+    if (this.source.plan.steps !== undefined) return planText;
+
+    const comment = `#${schemaComment("plan", dirname(resolve(this.#project.cwd, planFile)))}\n`;
+    return planText.includes(comment) ? planText : comment + planText;
   }
 
   /** Goes on with this plan, without writing it. */
@@ -95,7 +87,7 @@ class PlanEditor {
     // An answer can raise a new question.
     do {
       askedBefore = questioner.askedCount;
-      this.save(await questioner.answer(this.source, this.planOf()));
+      for await (const planText of questioner.answer(this.source, this.planOf())) this.save(planText);
       this.save(this.draft(choices));
     } while (questioner.askedCount > askedBefore);
   }
@@ -141,23 +133,22 @@ export async function readMarkdown(context: ReadContext): Promise<number> {
     old && withinLimits(file, () => diffItems(contentOf(old, editor.planOf(old)), contentOf(source, plan)));
 
   const version = pinnedStoreVersion(drill?.platform);
-  const { callsEtcd, checkedWith, mistakes: inText } = await findMistakesInMarkdown(source, plan.rows, version);
-  const mistakes = [...inText, ...withinLimits(file, () => lintMachines(source, plan))];
-
-  const summary = [planSummary(plan, source), ...leewayNotes(plan, drill), drillNote(entry, drill)];
-  if (callsEtcd) summary.push(flagsNote(checkedWith, version));
+  const found = await findMistakesInMarkdown(source, plan.rows, version);
+  const { checkedWith, mistakes } = found;
+  const findings = { ...found, doubts, drill, commandCount: plan.rows.filter(({ how }) => how !== "skipped").length };
 
   const commandLines = await commandLinesFor(context);
-  const listing = [...backupRunsOf(drill), file, ...planTable(plan.rows, drill)];
+  const listing = [...backupRunsOf(drill), file, ...withinLimits(file, () => planListing(plan, source, drill, env))];
   const paragraphs = [
     changes?.length === 0 ? ["No command and no paragraph has changed."] : (changes ?? listing),
-    summary,
+    departuresOf(plan, source),
     mistakes.map(formatMistake),
     confirmed.map(formatConfirmed),
     unconfirmedList(plan, source),
     doubtList(doubts),
-    questions.length === 0 ? [] : [`${questions.length} open:`, ...listDiagnostics(questions)],
-    [nextStep(status, source, commandLines, doubts)],
+    uncheckedList(findings),
+    questions.length === 0 ? [] : [`${plural(questions.length, "question")}:`, ...listDiagnostics(questions)],
+    status === "ready" ? conclusionOf(findings, commandLines.run) : [nextStep(status, source, commandLines)],
   ];
   const diagnostics = [...mistakes, ...doubts, ...questions, ...unconfirmedDiagnostics(plan, source, commandLines)];
   const json = { runbook: file, rows: plan.rows, unreviewed: plan.unreviewed, changes, checkedWith };
@@ -215,12 +206,7 @@ async function commandLinesFor({ command, entry, terminal }: ReadContext): Promi
   return isOwnDrill ? { read, run } : { read: `${read} --drill ${name}`, run: `${run} --runbook ${command.file}` };
 }
 
-function nextStep(
-  status: Status,
-  { planFile }: RunbookSource,
-  { read, run }: CommandLines,
-  doubts: readonly Diagnostic[],
-): string {
+function nextStep(status: Exclude<Status, "ready">, { planFile }: RunbookSource, { read }: CommandLines): string {
   switch (status) {
     case "no-plan":
       return `This is a guess: the runbook has no plan. To write it to ${planFile}: ${read} --write`;
@@ -231,25 +217,7 @@ function nextStep(
       return `Answer in the drill's "backup". Then: ${read}`;
     case "unconfirmed":
       return `If the plan in ${planFile} does all that the text says, confirm it: ${read} --accept`;
-    case "ready":
-      return run === undefined
-        ? "The plan is complete. Only a drill can tell whether it runs."
-        : invitationToRun(run, doubts);
   }
-}
-
-function drillNote(entry: CatalogueEntry | null, drill: Drill | null): string {
-  if (entry === null) return "Machines, paths and programs were not checked: name a drill with --drill.";
-
-  const limit = drill?.platform.files === undefined ? ", except for hosts, files and services" : "";
-  return `Checked against the drill ${entry.id}${limit}.`;
-}
-
-function flagsNote(checkedWith: string | null, pinnedVersion: string | undefined): string {
-  if (checkedWith !== null) return `Flags were checked against etcd ${checkedWith}.`;
-
-  const program = pinnedVersion === undefined ? "etcd" : `etcd ${pinnedVersion}`;
-  return `Flags were not checked: ${program} is not installed yet. The first drill installs it.`;
 }
 
 function formatConfirmed(question: Question): string {

@@ -19,10 +19,10 @@ import { storeOf, STORES } from "../store/index.ts";
 import { installedPrograms } from "../tools/index.ts";
 import type { Project } from "./project.ts";
 
-interface Mistakes {
+export interface Mistakes {
   readonly mistakes: readonly Diagnostic[];
   readonly callsEtcd: boolean;
-  /** The version of etcd against which flags were checked. Null if it is not installed. */
+  /** The version of etcd against which flags were checked. Null if it is not installed, or never called. */
   readonly checkedWith: string | null;
 }
 
@@ -64,7 +64,7 @@ async function withUnknownCommands(
   version: string | undefined,
 ): Promise<Mistakes> {
   const { cliSyntax, program } = STORES.etcd;
-  const installed = await installedPrograms(program, version);
+  const installed = calls.length === 0 ? [] : await installedPrograms(program, version);
   const paths = Object.fromEntries(installed.map(({ name, path }) => [name, path]));
 
   // A function's calls are listed again if it runs both in a branch and outside.

@@ -23,32 +23,7 @@ test("keeps answers and comments with --write, and accepts only an answered plan
   expect(readFileSync(at("r.plan.yaml"), "utf8")).toContain('<mode>: 0700 # mine\n  <file>: "?"');
   edit("r.plan.yaml", '"?"', "a");
   expect([await drillbook("read", "r.md"), await drillbook("read", "r.plan.yaml", "--accept")]).toEqual([3, 0]);
-  expect(terminal().out()).toMatch(/3 +workstation +chmod 0700 a/);
-});
-
-test.each([
-  ["microk8s status --wait-ready", false],
-  ["etcdctl member list", true],
-])("says for %j whether etcd's flags were checked: %s", async (command, hasNote) => {
-  writeFileSync(at("r.md"), sh(command));
-
-  await drillbook("read", "r.md");
-
-  expect(terminal().out().includes("Flags were")).toBe(hasNote);
-});
-
-test.for([
-  { fields: {}, hasNotes: true },
-  { fields: { expect: "success", parallel: "never" }, hasNotes: false },
-])("says where the drill may go on as a person would, with $fields: $hasNotes", async ({ fields, hasNotes }) => {
-  const steps = ["ls", "systemctl start"].map((block) => ({ block, on: "each member", ...fields }));
-  writeFileSync(at("r.md"), sh("ls") + sh("systemctl start etcd"));
-  writeFileSync(at("r.plan.yaml"), JSON.stringify({ runbook: "r.md", steps }));
-  await drillbook("init");
-
-  await drillbook("read", "r.md", "--drill=quorum-loss");
-
-  expect(terminal().out().includes("waits for a quorum in the blocks at lines 2 and 5")).toBe(hasNotes);
+  expect(terminal().out()).toMatch(/on workstation\n +3 +chmod 0700 a/);
 });
 
 test("annotates mistakes and unconfirmed text with --format github", async () => {
@@ -74,18 +49,23 @@ test("asks to confirm changed prose, but not a changed command", async () => {
   expect(terminal().out()).toContain("r.md:1: On all nodes:");
 });
 
-test.each([
-  ["On each member:", true],
-  ["On all nodes:", true],
-  ["On the good node:", true],
-  ["On the bad node:", false],
-  ["Then:", false],
-])("notes that %j contradicts a block on the bad node: %s", async (leadIn, hasNote) => {
-  writeFileSync(at("r.md"), `${leadIn}\n${sh("oc a")}`);
-  const machines = "machines: { the bad node: n1, the good node: n2 }";
-  writeFileSync(at("r.plan.yaml"), `${PLAN.replace("workstation", "the bad node")}${machines}`);
-  await drillbook("read", "r.md", "--accept");
-  expect(/r\.md:1: note: .* runs the block on n1\. \[other-machine]/.test(terminal().out())).toBe(hasNote);
+test("does not accept a plan after the text has named another host", async () => {
+  writeFileSync(at("r.md"), `On each node:\n${sh("sync")}`);
+  writeFileSync(at("r.plan.yaml"), "runbook: r.md\nsteps: [{ block: sync, on: each member }]");
+  expect(await drillbook("read", "r.md", "--accept")).toBe(0);
+
+  edit("r.md", "each node", "etcd-a only");
+  expect(await drillbook("read", "r.md", "--accept")).toBe(3);
+  expect(terminal().out()).toContain('r.md:3: The text says "On etcd-a only"');
+});
+
+test("names the schema in a new plan, relative to its folder", async () => {
+  writeFileSync(at("r.md"), sh("sync"));
+
+  await drillbook("read", "r.md", "--write");
+
+  const [, schema = ""] = /^# yaml-language-server: \$schema=(.*)/.exec(readFileSync(at("r.plan.yaml"), "utf8")) ?? [];
+  expect(JSON.parse(readFileSync(at(schema), "utf8"))).toHaveProperty("properties.steps");
 });
 
 test.each([

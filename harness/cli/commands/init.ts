@@ -7,7 +7,7 @@ export function addInitCommand(program: Command, { exitWith, terminal }: Command
     .command("init")
     .summary("create a drill for your runbook, or an example drill")
     .description(
-      "Creates drillbook.config.json and a drill. Asks for the platform, your machines, the disaster and the backup. Without a terminal, it needs --fault and --backup: if an answer is missing, it lists the choices, writes nothing and exits with 3. Overwrites nothing.",
+      "Creates drillbook.config.json and a drill. Asks for the platform, your machines, the disaster, the backup, and your RTO and RPO. Without a terminal, it needs --fault and --backup: if an answer is missing, it lists the choices, writes nothing and exits with 3. Overwrites nothing.",
     )
     .argument(
       "[runbook]",
@@ -25,6 +25,8 @@ export function addInitCommand(program: Command, { exitWith, terminal }: Command
       "what runs before the disaster: none, snapshot, the runbook's line that takes the backup, or your backup script",
     )
     .option("--control-planes <count>", "for kind: 1 or 3")
+    .option("--rto <duration>", "how long the recovery may take (default: 2m on etcd, otherwise 5m)")
+    .option("--rpo <duration>", "how far back writes may be lost (default: 1h with a backup, otherwise usually 0s)")
     .addOption(
       new Option(
         "--ci <system>",

@@ -14,7 +14,7 @@ export function addReadCommand(program: Command, { exitWith, terminal }: Command
     .command("read")
     .summary("show what a runbook would run, and find mistakes in it")
     .description(
-      "Prints a runbook's plan (line, machine, command), its mistakes, and the questions that it leaves open, such as which machine runs a step or what a placeholder stands for. Needs no cluster.",
+      "Prints each block of a runbook with its hosts, the runbook's mistakes, and the questions that it leaves open, such as which machine runs a step or what a placeholder stands for. Needs no cluster.",
     )
     .argument("<runbook>", "a Markdown file or its NAME.plan.yaml, a script, a playbook, or a .ts file")
     .argument("[new]", "a newer version of the runbook; prints what changed")

@@ -5,12 +5,12 @@ import { draftPlan, Questioner } from "./index.ts";
 
 const ENV: RunEnv = { nodes: ["n1", "n2"], members: ["n1", "n2"], roles: { preparation: [], recovery: [] } };
 const sh = (text: string): string => `\n\n\`\`\`sh\n${text}\n\`\`\`\n\n`;
-const planOf = (source: RunbookSource) => resolvePlan(source, ENV);
 
 /** Drafts the plan, and answers each question with its suggestion, or else its first choice. */
-async function interview(text: string, earlierPlan: object | null = null) {
+async function interview(text: string, earlierPlan: object | null = null, env = ENV) {
+  const planOf = (source: RunbookSource) => resolvePlan(source, env);
   const earlier = sourceOf(text, earlierPlan);
-  const drafted = { ...earlier, ...parsePlan("r.plan.yaml", draftPlan(earlier, "r.md", ENV, planOf)) };
+  const drafted = { ...earlier, ...parsePlan("r.plan.yaml", draftPlan(earlier, "r.md", env, planOf)) };
   const questions: string[] = [];
 
   const questioner = new Questioner(
@@ -18,11 +18,17 @@ async function interview(text: string, earlierPlan: object | null = null) {
       questions.push(question);
       return suggestion || (choices[0] ?? "a");
     },
-    ENV,
+    env,
     earlier.plan,
   );
-  const { plan } = parsePlan("r.plan.yaml", await questioner.answer(drafted, planOf(drafted)));
-  return { plan, questions };
+
+  let source = drafted;
+  for (let round = 0; round < 2; round++) {
+    for await (const planText of questioner.answer(source, planOf(source))) {
+      source = { ...drafted, ...parsePlan("r.plan.yaml", planText) };
+    }
+  }
+  return { plan: source.plan, questions, open: planOf(source).questions };
 }
 
 test("asks once about all checks before the first change", async () => {
@@ -30,7 +36,7 @@ test("asks once about all checks before the first change", async () => {
     `On n1:${sh("etcdctl endpoint health\netcdctl member list")}${sh("ls /b\nsystemctl is-active etcd\ncp a b\netcdctl alarm list")}`,
   );
 
-  expect(questions).toEqual([expect.stringMatching(/^Lines 4, 5, 12 are checks/)]);
+  expect(questions).toEqual([expect.stringMatching(/^Lines 4, 5, 12 are diagnostic commands/)]);
   expect(plan.steps?.map(({ mayFail }) => mayFail)).toEqual([true, undefined, true]);
 });
 
@@ -53,4 +59,30 @@ test("does not ask again what the plan has answered", async () => {
   const { questions } = await interview(sh("rm <a> <b>"), earlierPlan);
 
   expect(questions).toEqual([expect.stringContaining("<b>")]);
+});
+
+test.each([
+  ["etcd-a", "etcd-b"],
+  ["alpha", "bravo"],
+])("asks once about %s and %s, and not about their addresses", async (first, second) => {
+  const command = `etcd --initial-cluster ${first}=https://10.0.0.1:2380,${second}=https://10.0.0.2:2380 &`;
+  const { open, plan, questions } = await interview(`On ${first}:${sh(command)}`, null, { ...ENV, files: [] });
+
+  expect(questions).toEqual([expect.stringContaining(first), expect.stringContaining(second)]);
+  expect(plan.machines).toEqual({ [first]: "n1", [second]: "n2", "10.0.0.1": first, "10.0.0.2": second });
+  expect(open).toEqual([]);
+});
+
+test("asks once for a literal member id", async () => {
+  const { plan, questions } = await interview(`On n1:${sh("etcdctl member remove 8e9e05c52164694d")}`);
+
+  expect(questions).toEqual([expect.stringContaining("Which member's id")]);
+  expect(plan.values).toEqual({ "8e9e05c52164694d": "$N1_MEMBER_ID" });
+});
+
+test("records that the plan is right although the text names another host", async () => {
+  const { open, plan } = await interview(`Pack it for n2:${sh("gzip a")}`, { steps: [{ block: "gzip", on: "n1" }] });
+
+  expect(plan.steps?.[0]?.despite).toBe("Pack it for n2");
+  expect(open).toEqual([]);
 });

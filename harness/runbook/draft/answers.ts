@@ -3,6 +3,8 @@ import type { Document } from "yaml";
 import { describeDiagnostic } from "../../core/index.ts";
 import { UNANSWERED, type PlanFile, type PlanPath, type RunbookSource } from "../plan/plan-file.ts";
 import type { Plan } from "../plan/plan.ts";
+import { variablePrefix } from "../../store/index.ts";
+import { hostsOf, isAddress } from "../markdown/hosts.ts";
 import { hasQuote } from "../markdown/passages.ts";
 import { ask, placeIn, type Question } from "../plan/question.ts";
 import { unansweredLeavesIn } from "../plan/leave.ts";
@@ -43,20 +45,12 @@ export class Questioner {
     return this.#replies.size;
   }
 
-  /** @returns the plan's text with the replies. */
-  async answer(source: RunbookSource, plan: Plan): Promise<string> {
+  /** Yields the plan's text after each reply, so that Ctrl-C loses no answer. */
+  async *answer(source: RunbookSource, plan: Plan): AsyncIterable<string> {
     const document = parsePlanDocument(source.planText ?? "");
-    const questions = [
-      ...this.#newNames("machines", source).map((name) =>
-        askForMachine(name, placeIn(source, ["machines", name]), plan.rows),
-      ),
-      ...this.#newNames("values", source).map((name) =>
-        ask("unanswered-value", placeIn(source, ["values", name]), { name }),
-      ),
-      ...plan.questions.filter(({ path }) => path !== undefined && document.getIn(path) === UNANSWERED),
-    ];
+    const askedBefore = this.askedCount;
 
-    for (const question of questions) {
+    for (const question of this.#questionsOf(source, plan, document)) {
       const { path, rule } = question;
       if (path === undefined) continue;
 
@@ -65,43 +59,95 @@ export class Questioner {
       // Two entries may quote the same words, and need different answers.
       if (isAsked && rule !== "unanswered-value") continue;
 
-      const reply = this.#replies.get(key) ?? (await this.#replyTo(question, String(document.getIn(path)), plan));
+      const reply =
+        this.#replies.get(key) ?? (await this.#replyTo(question, String(document.getIn(path)), plan, source));
       this.#replies.set(key, reply);
 
       const paths = rule === "unanswered-may-fail" ? unansweredLeavesIn(source.plan) : [path];
       for (const place of paths) writeReply(document, place, reply);
+      yield formatPlan(document);
     }
-    return formatPlan(document);
+
+    // A new answer may settle a difference between the text and the plan, so these wait for the next round.
+    if (this.askedCount === askedBefore) yield* this.#confirmLocations(plan, document);
   }
 
-  /** The draft's suggestions, which she is to confirm, and what is open. */
+  #questionsOf(source: RunbookSource, plan: Plan, document: Document): readonly Question[] {
+    const { machines = {} } = source.plan;
+    const open = plan.questions.filter(({ path }) => path !== undefined && document.getIn(path) === UNANSWERED);
+
+    const refersToHost = (name: string): boolean => machines[name] === hostsOf(source).nameByAddress.get(name);
+    const machineQuestions = this.#newNames("machines", source)
+      .filter((name) => !refersToHost(name))
+      .map((name) => askForMachine(name, placeIn(source, ["machines", name]), plan.rows));
+
+    const valueQuestions = this.#newNames("values", source)
+      .filter((name) => !open.some(({ rule, subject }) => rule === "member-id" && subject === name))
+      .filter((name) => !this.#replies.has(keyOf({ rule: "member-id", subject: name })))
+      .map((name) => ask("unanswered-value", placeIn(source, ["values", name]), { name }));
+
+    return [...machineQuestions, ...valueQuestions, ...open];
+  }
+
+  async *#confirmLocations({ questions }: Plan, document: Document): AsyncIterable<string> {
+    for (const question of questions.filter(({ rule }) => rule === "other-machine")) {
+      const { after: entry = [], line, message, subject } = question;
+      if (this.#replies.has(keyOf(question))) continue;
+
+      const reply = await this.#ask(`Line ${line}: ${message} Is the plan right?`, "", [...FLAG_BY_REPLY.keys()]);
+      this.#replies.set(keyOf(question), reply);
+
+      if (reply === "yes") document.setIn([...entry, "despite"], subject);
+      yield formatPlan(document);
+    }
+  }
+
+  /** The draft's suggestions, which a person is to confirm, and what is open. */
   #newNames(list: "machines" | "values", { plan }: RunbookSource): readonly string[] {
     return Object.keys(plan[list] ?? {}).filter(
       (name) => (this.#earlierPlan[list]?.[name] ?? UNANSWERED) === UNANSWERED,
     );
   }
 
-  async #replyTo(question: Question, current: string, plan: Plan): Promise<string> {
+  async #replyTo(question: Question, current: string, plan: Plan, source: RunbookSource): Promise<string> {
     if (question.rule === "unanswered-may-fail") {
       const reply = await this.#ask(question.message, "", [...FLAG_BY_REPLY.keys()]);
       return FLAG_BY_REPLY.get(reply.trim()) ?? "";
     }
 
-    const env = this.#env;
-    const choices = question.rule === "unanswered-machine" && env !== null ? machineNames(env, "recovery") : [];
+    const choices = this.#choicesFor(question, source);
     const reply = await this.#ask(promptFor(question, plan), current === UNANSWERED ? "" : current, choices);
     return reply.trim();
+  }
+
+  #choicesFor({ rule }: Question, { plan }: RunbookSource): readonly string[] {
+    const env = this.#env;
+    if (env === null) return [];
+
+    const machines = machineNames(env, "recovery");
+    if (rule === "unanswered-machine") return machines;
+    if (rule === "unanswered-on") {
+      return [...Object.keys(plan.machines ?? {}).filter((words) => !isAddress(words)), ...machines];
+    }
+    if (rule === "member-id") {
+      return [...env.roles.recovery, ...env.members].map((name) => `$${variablePrefix(name)}_MEMBER_ID`);
+    }
+    return [];
   }
 }
 
 /** An entry's place changes when the draft inserts another above it, so a question is known by its subject. */
-function keyOf({ rule, subject = "" }: Question): string {
+function keyOf({ rule, runbookLine, subject = "" }: Partial<Question>): string {
+  // Several blocks may begin with the same words.
+  if (runbookLine !== undefined) return `${rule} ${runbookLine}`;
+
   // `<node-ip>` and `<NODE_IP>` are the same placeholder.
   const name = subject.startsWith("<") ? subject.toLowerCase().replaceAll(/[ _]/g, "-") : subject;
   return `${rule} ${name}`;
 }
 
 function promptFor(question: Question, { questions }: Plan): string {
+  if (question.rule === "member-id") return question.message;
   if (question.rule !== "unanswered-run") return describeDiagnostic(question);
 
   const reasons = questions.filter(

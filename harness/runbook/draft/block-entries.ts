@@ -3,10 +3,11 @@ import { leadingCall } from "../commands/calls.ts";
 import { BACKUP_PROGRAMS } from "../commands/dumps.ts";
 import { COMMON_PROGRAMS } from "../commands/lines.ts";
 import type { Command } from "../commands/split.ts";
+import type { LocationReader } from "../markdown/locations.ts";
 import { sentencesOf, type Passage } from "../markdown/passages.ts";
 import { UNANSWERED, type Entry } from "../plan/plan-file.ts";
 import { isReadOnly, isStatusQuery } from "../commands/diagnostic.ts";
-import { machineOfCommand } from "./machines.ts";
+import { proposeLocation } from "./machines.ts";
 import { isConditional, settingsCommand } from "./prose.ts";
 import { quoteOf, shortQuote } from "../plan/quotes.ts";
 import { hasWord, wordList } from "./words.ts";
@@ -30,6 +31,7 @@ export function blockEntries(
   on: string,
   leadIn: string,
   checks: ReadonlySet<Command>,
+  reader: LocationReader,
 ): readonly Entry[] {
   const { commands, text } = passage;
   const block = shortQuote(commands[0]?.text ?? text) || "(empty)";
@@ -51,7 +53,7 @@ export function blockEntries(
   const retried = commands.filter((command) => checks.has(command) && mustSucceed(command));
   if (retried.length === commands.length) entry.retry = RETRY;
 
-  return [entry, ...commandEntries(commands, entry, sentence, retried)];
+  return [entry, ...commandEntries(commands, entry, sentence, retried, reader)];
 }
 
 /** Gives an entry to each command that differs from its block. */
@@ -60,6 +62,7 @@ function commandEntries(
   blockEntry: Entry,
   sentence: string,
   retried: readonly Command[],
+  reader: LocationReader,
 ): readonly Entry[] {
   const memberNames = memberNamesOf(commands);
   const isExampleForAll = commands.length === 1 && /\bto (?:each|every|all)\b/i.test(sentence);
@@ -69,14 +72,15 @@ function commandEntries(
   for (const [index, command] of commands.entries()) {
     const fields: Entry = {};
 
-    const machine = memberNames[index] ?? machineOfCommand(command);
-    if (index > 0 && machine !== undefined && machine !== currentMachine) {
+    const statement = reader.statementOf(command);
+    const machine = memberNames[index] ?? (statement && proposeLocation(statement));
+    if (index > 0 && machine !== undefined && (machine !== currentMachine || machine === UNANSWERED)) {
       fields.on = machine;
       currentMachine = machine;
     }
     if (isConditional(command.comment)) fields.skip = "an alternative to the command before it";
     if (isExampleForAll && command.text.startsWith("scp ")) fields.run = UNANSWERED;
-    if (isStatusQuery(command) && blockEntry.expect === undefined) fields.mayFail = true;
+    if (isStatusQuery(command) && blockEntry.expect === undefined) fields.mayFail = UNANSWERED;
     if (retried.includes(command) && blockEntry.retry === undefined) {
       fields.readOnly = true;
       fields.retry = RETRY;

@@ -26,7 +26,17 @@ test.each([
   ["## Clean up on all nodes", { on: "all nodes" }],
   ["On all nodes, at the same time in three terminals:", { parallel: "machines" }],
   ["On all nodes, one at a time:", { parallel: "never" }],
-  [`## Stop\nOn etcd-1:${sh("rm b")}Then:`, { on: "etcd-1" }],
+  [`## Stop\nOn etcd-1:${sh("rm b")}Then:`, { on: "?" }],
+  [`## Stop\nOn all nodes:${sh("rm b")}On etcd-a, clean up:`, { on: "etcd-a" }],
+  [`## Stop\nOn all nodes:${sh("scp a bravo:")}On Bravo, clean up:`, { on: "bravo" }],
+  [`## On all nodes\nOn etcd-1:${sh("rm b")}Then:`, { on: "?" }],
+  [`## On all nodes\nFirst:${sh("rm b")}Then:`, { on: "all nodes" }],
+  ["## On all nodes\nOnly n1 needs this:", { on: "?" }],
+  ["On the other two:", { on: "the other two" }],
+  ["On n1, then on n2:", { on: "n1, n2" }],
+  ["On n1 as well as n2:", { on: "?" }],
+  ["On n1 to n3:", { on: "?" }],
+  ["Run it on n1. Repeat it on n2:", { on: "?" }],
   [`## Stop\nOn etcd-1:${sh("rm b")}## Clean`, { on: "the unnamed machine" }],
   [`## Stop${sh("rm c")}On etcd-1:${sh("rm b")}## Clean`, { on: "the unnamed machine in Clean" }],
   [`## Stop${sh("ssh etcd-1 rm b")}Then:`, { on: "the unnamed machine" }],
@@ -116,6 +126,14 @@ test.each([
 ])("drafts after %j for %j the retry %s", (first, second, retry) =>
   expect(draft(sh(first) + sh(second)).steps?.at(-1)?.retry).toBe(retry),
 );
+
+test.each([
+  ["systemctl status etcd", "?"],
+  ["pgrep etcd", "?"],
+  ["etcdctl member remove $ID", undefined],
+])("never decides that %j may fail", (command, mayFail) => {
+  expect(draft(sh("systemctl stop etcd") + sh(command)).steps?.at(-1)?.mayFail).toBe(mayFail);
+});
 
 test("runs all subsections of the backup before the fault", () => {
   const backup = `## Backup\n### Prepare${sh("mkdir /b")}### Save${sh("etcdctl snapshot save /b/a.db")}### Copy${sh("scp /b/a.db n2:")}`;

@@ -1,5 +1,7 @@
 /** Writes guesses and questions into a plan. Keeps its answers and comments. */
 import { Document, visit } from "yaml";
+import { hostsOf } from "../markdown/hosts.ts";
+import { locationReaderFor } from "../plan/check-locations.ts";
 import { savedFilesOf } from "../plan/check-snapshots.ts";
 import { globOf, isLiteralPath, usesSnapshot } from "../commands/snapshots.ts";
 import { parsePlan, UNANSWERED, type Entry, type RunbookSource } from "../plan/plan-file.ts";
@@ -67,7 +69,7 @@ export function draftPlan(
   planOf: (source: RunbookSource) => Plan,
   choices: DraftChoices = {},
 ): string {
-  const { backup, section } = choices;
+  const { section } = choices;
   // A second plan for one page begins as a file that only names the page.
   const isNew = source.planText === null || (section !== undefined && source.plan.steps === undefined);
   const document = isNew ? newPlan(source, runbook, env, choices) : parsePlanDocument(source.planText ?? "");
@@ -81,11 +83,17 @@ export function draftPlan(
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const current = currentSource();
     const passages = followedPassages(current);
-    const draft = { document, source: current, env, passages, guesses: guessEntries(passages) };
+    const draft = {
+      document,
+      source: current,
+      env,
+      passages,
+      guesses: guessEntries(passages, locationReaderFor(current, env)),
+    };
 
     addMachines(draft);
     const plan = planOf(currentSource());
-    const questions = plan.questions.filter((question) => backup !== "none" || question.topic !== "backup");
+    const questions = plan.questions.filter((question) => !wouldOverrule(question, choices));
 
     // The snapshot comes first, because its file answers a placeholder in the restore.
     if (questions.some(({ topic }) => topic === "backup") && !document.has("before")) {
@@ -102,6 +110,11 @@ export function draftPlan(
     if (formatPlan(document) === current.planText) break;
   }
   return formatPlan(document);
+}
+
+/** Whether the draft's answer would undo what a person has told `init`, which asks for the backup and the RPO. */
+function wouldOverrule({ topic }: Question, { backup }: DraftChoices): boolean {
+  return (topic === "backup" && backup === "none") || (topic === "rpo" && backup !== undefined);
 }
 
 /** Entries are inserted first and from the end, so that the places of the others hold. */
@@ -138,7 +151,10 @@ function newPlan(source: RunbookSource, runbook: string, env: RunEnv | null, cho
   const { backup, section } = choices;
   const sections = chooseSections(passagesOf(source.text, source.file), env, backup, section);
   const { skip } = sections;
-  const guesses = guessEntries(followedPassages({ ...source, plan: { runbook, skip } }));
+  const guesses = guessEntries(
+    followedPassages({ ...source, plan: { runbook, skip } }),
+    locationReaderFor(source, env),
+  );
   const document = new Document({
     runbook,
     ...divideEntries(guesses, sections),
@@ -192,9 +208,19 @@ function addMachines(draft: Draft): void {
   }
 }
 
-function addMachine(words: string, { document, env, source }: Draft): void {
+function addMachine(words: string, draft: Draft): void {
+  const { document, env, source } = draft;
+
+  // An address refers to its host, so that one answer covers both.
+  const host = hasSite(env) ? undefined : hostsOf(source).nameByAddress.get(words);
+  if (host !== undefined) {
+    if (env?.nodes.includes(host) !== true) addMachine(host, draft);
+    setNew(document, ["machines", words], host);
+    return;
+  }
+
   const isNamed = !words.startsWith(UNNAMED);
-  const suggestion = isNamed ? suggestMachine(words, source.text, source.plan.machines ?? {}, env) : undefined;
+  const suggestion = isNamed ? suggestMachine(words, source, env) : undefined;
   setNew(document, ["machines", words], suggestion ?? UNANSWERED);
 }
 
@@ -326,7 +352,8 @@ function addSnapshot({ document, guesses }: Pick<Draft, "document" | "guesses">)
     commands.some(({ text }) => usesSnapshot("restore", text)) ? entries : [],
   );
   const machines = new Set(restores.flatMap((entry) => entry.on ?? []));
-  const on = machines.has(SAME_SHELL) || machines.size === 0 ? UNANSWERED : [...machines].join(", ");
+  const on =
+    machines.has(SAME_SHELL) || machines.has(UNANSWERED) || machines.size === 0 ? UNANSWERED : [...machines].join(", ");
 
   insert(document, ["before"], [{ snapshot, on }]);
 }

@@ -2,12 +2,13 @@
 import { leadingCall } from "../commands/calls.ts";
 import { shellsAfter } from "../commands/shells.ts";
 import type { Command } from "../commands/split.ts";
+import { normalizeLocation, type LocationReader, type Statement } from "../markdown/locations.ts";
 import { hasQuote, headingOf, stripMarkup, type Passage } from "../markdown/passages.ts";
 import { UNANSWERED, type Entry } from "../plan/plan-file.ts";
 import { SAME_SHELL } from "../plan/plan.ts";
 import { blockEntries } from "./block-entries.ts";
 import { checksAfterStart } from "./checks.ts";
-import { findMachine, machineOfCommand } from "./machines.ts";
+import { proposeLocation } from "./machines.ts";
 import { findProseStep } from "./prose.ts";
 import { shortQuote } from "../plan/quotes.ts";
 
@@ -26,9 +27,13 @@ interface LastBlock {
 }
 
 /** Guesses the entries of each block, and of each paragraph that is a step. */
-export function guessEntries(passages: readonly Passage[]): ReadonlyMap<Passage, readonly Entry[]> {
+export function guessEntries(
+  passages: readonly Passage[],
+  reader: LocationReader,
+): ReadonlyMap<Passage, readonly Entry[]> {
   const entriesByPassage = new Map<Passage, readonly Entry[]>();
   const checks = checksAfterStart(passages);
+  const statements = reader.statementsIn(passages);
   const names = new MachineNames();
   let last: LastBlock | undefined;
   // The paragraphs since the last block or heading, nearest first.
@@ -42,9 +47,10 @@ export function guessEntries(passages: readonly Passage[]): ReadonlyMap<Passage,
     }
     if (kind === "text" && !text.startsWith("|")) prose.unshift(text);
 
-    const named = namedMachine(passage, prose);
-    const stated = statedMachine(passage, named, last);
-    const shells = named === undefined ? shellsStillOpen(passage, prose, last) : [];
+    const statement = statements.get(passage);
+    const stated = statedMachine(passage, statement, last);
+    const hasOwnLocation = statement !== undefined && !statement.isHeading && statement.locations.length > 0;
+    const shells = hasOwnLocation ? [] : shellsStillOpen(passage, prose, last);
     const machine = names.choose(passage, stated);
     const on = shells.length > 0 ? SAME_SHELL : machine;
 
@@ -54,7 +60,7 @@ export function guessEntries(passages: readonly Passage[]): ReadonlyMap<Passage,
       continue;
     }
 
-    const entries = blockEntries(passage, on, prose[0] ?? "", checks);
+    const entries = blockEntries(passage, on, prose[0] ?? "", checks, reader);
     entriesByPassage.set(passage, entries);
     prose = [];
     if (entries[0]?.skip === undefined) {
@@ -87,28 +93,27 @@ function paragraphEntry(paragraph: Passage, on: string, passages: readonly Passa
   return quote === undefined ? undefined : { text: quote, on, run: step.command ?? UNANSWERED };
 }
 
-/** The machine in the first command's prompt or comment, in the block's title, or in the text above. */
-function namedMachine({ commands: [first], info = "", items }: Passage, prose: readonly string[]): string | undefined {
-  const title = /title="(.*?)"/.exec(info)?.[1] ?? "";
-  const ofCommand = first && machineOfCommand(first);
-  return ofCommand ?? findMachine([title, ...prose, ...items.toReversed()]);
-}
-
-/** The machine that the text gives a passage: by its own words, by an earlier block of its section, or by its headings. */
-function statedMachine(passage: Passage, named: string | undefined, last: LastBlock | undefined): string | undefined {
+/** The machine that the text gives a passage, `?` if that is unclear, or undefined if its section has named none. */
+function statedMachine(
+  passage: Passage,
+  statement: Statement | undefined,
+  last: LastBlock | undefined,
+): string | undefined {
   // It does not matter where `ssh` is typed.
   if (startsWithLogin(passage)) return "workstation";
 
-  if (named !== undefined) {
-    const reachesHosts = hasOnly(passage, ({ text }) => /^(?:ssh|scp) /.test(text));
-    return reachesHosts && /^(?:all|each|every|an?) /.test(named) ? "workstation" : named;
-  }
+  const named = statement && proposeLocation(statement);
+  if ((named ?? UNANSWERED) === UNANSWERED && hasOnlySsh(passage)) return "workstation";
 
-  const continuesSection = last?.isNamed === true && isSameSection(last.passage, passage);
-  const inherited = continuesSection ? last.on : findMachine(passage.headings.toReversed());
-  if (inherited === undefined) return hasOnlySsh(passage) ? "workstation" : undefined;
+  // After "On etcd-a", a block that follows "Then:" may be for etcd-a, or for the heading's machines.
+  const previous = last?.isNamed === true && isSameSection(last.passage, passage) ? last.on : undefined;
+  if (named === undefined) return previous && UNANSWERED;
 
-  return /\bworkstation\b/i.test(inherited) && passage.commands.some(needsNode) ? undefined : inherited;
+  const isInDoubt = previous !== undefined && normalizeLocation(previous) !== normalizeLocation(named);
+  if (statement?.isHeading === true && isInDoubt) return UNANSWERED;
+
+  const reachesHosts = hasOnly(passage, ({ text }) => /^(?:ssh|scp) /.test(text));
+  return reachesHosts && /^(?:all|each|every|an?) /.test(named) ? "workstation" : named;
 }
 
 /** Gives each machine one name, so that a person is asked for it once. */
@@ -142,10 +147,7 @@ class MachineNames {
   #firstSpellingOf(words: string): string {
     if (/[\d,]/.test(words) || words === "workstation") return words;
 
-    const key = words
-      .toLowerCase()
-      .replace(/^the /, "")
-      .replace(/^(?:all|each|every) (?:the )?(.*?)s?$/, "each $1");
+    const key = normalizeLocation(words);
     if (!this.#spellings.has(key)) this.#spellings.set(key, words);
     return this.#spellings.get(key) ?? words;
   }
@@ -194,14 +196,4 @@ function callsApi(command: Command): boolean {
 
 function programOf({ text }: Command): string {
   return leadingCall(text.replace(/^\w+=\$\(|^cat <<.*\| */, ""))[0] ?? "";
-}
-
-/** Whether the command uses a node's own files or services. */
-function needsNode({ text }: Command): boolean {
-  if (/^(?:ssh |scp |kubectl)/.test(text)) return false;
-
-  const [firstLine = ""] = text.split("\n");
-  const usesConfiguration = /\/etc\/(?:kubernetes|etcd)\/(?!pki|etcdctl)/.test(firstLine);
-  const usesServices = /\b(?:systemctl|crictl) /.test(firstLine);
-  return usesConfiguration || usesServices || firstLine.includes("/var/lib/etcd");
 }

@@ -7,7 +7,7 @@ export { proposeControlPlanes, proposePlatform, whyNotDrillable } from "./propos
 export { acceptPlan, Questioner, type Ask } from "./answers.ts";
 export { draftPlan, type DraftChoices } from "./draft.ts";
 export { findEtcdCalls, findEtcdCallsInProse, type EtcdCall } from "./etcd-calls.ts";
-export { lint, lintMachines } from "./lint.ts";
+export { lint } from "./lint.ts";
 export { renderCode, renderSnapshot, snapshotPathFor } from "./code.ts";
 export { proposeApplication, type ProposedApplication } from "./propose-application.ts";
 export { withProposedCwd, worksRemotely } from "./propose-place.ts";

@@ -5,12 +5,9 @@ import { argumentsOf, hasSubcommand } from "../commands/calls.ts";
 import { usesSnapshot } from "../commands/snapshots.ts";
 import { PLACEHOLDER, type Command } from "../commands/split.ts";
 import { passagesOf } from "../markdown/markdown.ts";
-import { sentencesOf, type Passage } from "../markdown/passages.ts";
-import type { RunbookSource } from "../plan/plan-file.ts";
-import { followedPassages, type Plan } from "../plan/plan.ts";
+import type { Passage } from "../markdown/passages.ts";
 import type { Row } from "../plan/row.ts";
 import { matchesIn, type NumberedText } from "./numbered-text.ts";
-import { findMachine } from "./machines.ts";
 import { noteMistakes } from "./mistakes.ts";
 import { wordList } from "./words.ts";
 
@@ -109,36 +106,6 @@ export function lint(
     return [...messageByLine].map(([line, message]): Diagnostic => ({ file, line, rule, severity, message }));
   });
   return [...findings, ...noteMistakes(passages, file, rows)];
-}
-
-/** Finds blocks that the plan runs on other machines than the paragraph before them names. */
-export function lintMachines(source: RunbookSource, { rows }: Plan): readonly Diagnostic[] {
-  const passages = followedPassages(source);
-
-  return passages.flatMap(({ kind, line, text }, index): Diagnostic[] => {
-    const next = passages[index + 1];
-    if (kind !== "text" || next?.kind !== "code") return [];
-
-    const machines = rows.filter(({ block }) => block === next.line).map(({ on }) => on);
-    const [first = null] = machines;
-    // A command may reach the machine by itself, through ssh or kubectl.
-    if (first === null || first === "workstation") return [];
-
-    const words = findMachine(sentencesOf(text).slice(-1)) ?? "";
-    if (machines.some((on) => on !== null && mayMean(words, on, source))) return [];
-
-    const message = `The text says "${words}", but the plan runs the block on ${first}.`;
-    return [{ file: source.file, line, rule: "other-machine", severity: "note", message }];
-  });
-}
-
-/** Whether the runbook's words may mean these machines of the drill. Unknown words may mean any. */
-function mayMean(words: string, on: string, { plan }: RunbookSource): boolean {
-  const meansAll = /^(?:all|each|every) (?:members?|nodes)$/i.test(words);
-  const meant = plan.machines?.[words] ?? (meansAll ? "each " : undefined);
-  if (meant === undefined) return true;
-
-  return on.includes(meant) || (meant.startsWith("each ") && on.includes(","));
 }
 
 function findMissingNamespaces({ commands }: LintInput): readonly RuleHit[] {

@@ -6,7 +6,9 @@ import { usesSnapshot } from "../commands/snapshots.ts";
 import type { Command } from "../commands/split.ts";
 import type { Passage } from "../markdown/passages.ts";
 import type { Row } from "../plan/row.ts";
-import { findMachine } from "./machines.ts";
+import { LocationReader } from "../markdown/locations.ts";
+
+const LOCATION_READER = new LocationReader([]);
 
 export function noteMistakes(passages: readonly Passage[], file: string, rows: readonly Row[]): readonly Diagnostic[] {
   const commands = passages.flatMap((passage) =>
@@ -33,7 +35,7 @@ export function noteMistakes(passages: readonly Passage[], file: string, rows: r
       before: textOf(earlier),
       after: textOf(later),
       leadIn: leadIns.join(" "),
-      machines: findMachine(leadIns) ?? "",
+      machines: LOCATION_READER.firstStatement(leadIns)?.locations.join(", ") ?? "",
       laterText: textOf(passages.filter((other) => other.line > passage.line)),
     };
 

@@ -11,7 +11,8 @@ import { UNANSWERED, type RunbookSource } from "./plan-file.ts";
 import { GIVE_VALUE, REPLACE_COMMAND, type Question } from "./question.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 import type { Row } from "./row.ts";
-import { looksLikeHost, type RunEnv } from "./values.ts";
+import { isHost, type RunEnv } from "./values.ts";
+import { machineMapOf } from "./plan.ts";
 
 type Answer = Pick<Question, "fix" | "topic">;
 
@@ -79,7 +80,7 @@ export function checkCommand(
   const firsts = [...repeats.values()].flatMap((group) => group.slice(0, 1));
 
   return firsts.map((found) => {
-    const answer = answerTo(found);
+    const answer = answerTo(found, source);
     const line = row.isOwnText ? found.line : place.line;
     const subject = answer.topic === "command" ? written : found.subject;
     const question = { ...found, ...place, topic: answer.topic, line, subject };
@@ -94,12 +95,12 @@ function severityInPlan({ severity }: Diagnostic, { topic }: Answer, env: RunEnv
   return env?.files === undefined ? "doubt" : "question";
 }
 
-function answerTo({ rule, subject = "" }: Diagnostic<CommandRule>): Answer {
+function answerTo({ rule, subject = "" }: Diagnostic<CommandRule>, source: RunbookSource): Answer {
   // Another path can replace that of a certificate or of etcd's settings.
   if (rule === "unknown-file" && !/\.(?:crt|key|pem)$|^(?!\/etc\/kubernetes).*etcd/.test(subject)) return WITH_COMMAND;
 
   // In commands, "machines" replaces only words that cannot be anything but a host.
-  return rule === "unknown-host" && !looksLikeHost(subject) ? WITH_VALUE : ANSWERS[rule];
+  return rule === "unknown-host" && !isHost(subject, source) ? WITH_VALUE : ANSWERS[rule];
 }
 
 function isAnswered({ rule, subject = "" }: Diagnostic<CommandRule>, { row, source }: PlannedCommand): boolean {
@@ -107,7 +108,7 @@ function isAnswered({ rule, subject = "" }: Diagnostic<CommandRule>, { row, sour
     case "unknown-host":
     case "unknown-address":
       // The `?` is a question already.
-      return source.plan.machines?.[subject] === UNANSWERED;
+      return machineMapOf(source.plan).get(subject) === UNANSWERED;
     case "other-data-dir":
       return Object.values(source.plan.values ?? {}).includes(subject);
     case "snapshot-of-nothing":

@@ -37,7 +37,7 @@ export function* checkRow(planned: PlannedCommand, env: RunEnv | null): Iterable
   if (env?.files !== undefined) yield* checkEtcdctlVariables(planned, env);
 }
 
-function withoutComment({ command }: Row): string {
+export function withoutComment({ command }: Row): string {
   return command.replace(/\s+# [^"'\n]*$/, "");
 }
 

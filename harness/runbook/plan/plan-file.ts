@@ -44,6 +44,9 @@ const ENTRY = z
     on: text.describe(
       "The machines, separated by commas, or `same shell` to go on where the last command left off, e.g. inside `ssh`.",
     ),
+    despite: text.describe(
+      "Words of the runbook that name other machines than `on`, e.g. `copy it to etcd-b`. Confirms that `on` is right anyway.",
+    ),
     run: text.describe(
       "The command that runs instead. `./name` is a script beside the plan. A block of settings is its input. In `before`, it may stand alone.",
     ),
@@ -113,7 +116,9 @@ const PLAN = z
     runbook: z
       .union([text, z.strictObject({ url: z.url({ protocol: /^https?$/ }), sha256: z.hash("sha256") })])
       .describe("The runbook's path, relative to this file; or its address at one commit, and its digest."),
-    machines: z.record(text, text).describe("The runbook's words for a machine, and the drill's."),
+    machines: z
+      .record(text, text)
+      .describe("The runbook's words for a machine, and the drill's. An address may refer to the name of its host."),
     values: z.record(text, z.string()).describe("A placeholder, variable or example text, and its value."),
     variables: z.array(text).describe("The variables that the shells have without the runbook. `A_*` names several."),
     before: z.array(ENTRY).describe("What runs before the fault."),

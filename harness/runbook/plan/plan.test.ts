@@ -242,7 +242,7 @@ test.each([
   [/stop a([^]*)start a/, "start a$1stop a", "asks"],
   ["然后：", "删除数据。\n\n然后：", "shows"],
   ["在所有节点上：", "", "shows"],
-  ["stop a", "# on all nodes\nstop a", "shows"],
+  ["stop a", "# on all nodes\nstop a", "asks"],
   ["stop a", "kv-2$ stop a", "shows"],
 ])("notices when %j becomes %j, and %s", (from, to, expected) => {
   const { questions, unreviewed } = resolvePlan({ ...CONFIRMED, text: TEXT.replace(from, to) }, ENV);

@@ -3,9 +3,10 @@ import type { Snippet } from "../commands/snippet.ts";
 import { alignBlocks } from "./align.ts";
 import { shellsAfter } from "../commands/shells.ts";
 import type { Command } from "../commands/split.ts";
+import { isAddress } from "../markdown/hosts.ts";
 import { passagesOf } from "../markdown/markdown.ts";
 import { excerpt, hasQuote, headingOf, isUnder, sentencesOf, type Passage } from "../markdown/passages.ts";
-import { UNANSWERED, type Entry, type PlanPath, type RunbookSource } from "./plan-file.ts";
+import { UNANSWERED, type Entry, type PlanFile, type PlanPath, type RunbookSource } from "./plan-file.ts";
 import { ask, placeIn, type Question } from "./question.ts";
 import { review, type Review } from "./review.ts";
 import type { Row } from "./row.ts";
@@ -361,10 +362,19 @@ function addRow({ command, entry, line, passage, path, commandPath = path }: New
   }
 }
 
+/** The plan's `machines`. An address that refers to a host, as in `10.0.0.1: etcd-a`, gets that host's machine. */
+export function machineMapOf({ machines = {} }: PlanFile): ReadonlyMap<string, string> {
+  const written = new Map(Object.entries(machines));
+  const machineOf = (words: string, target: string): string =>
+    isAddress(words) ? (written.get(target) ?? target) : target;
+
+  return new Map([...written].map(([words, target]) => [words, machineOf(words, target)]));
+}
+
 /** Translates the runbook's words for machines into the drill's. */
 function machinesOf(on: string | undefined, { source }: Context): string | null {
   if (on === undefined) return null;
-  const machines = new Map(Object.entries(source.plan.machines ?? {}));
+  const machines = machineMapOf(source.plan);
   const names = (machines.has(on) ? [on] : on.split(/,\s*/)).map((word) => machines.get(word) ?? word);
   return names.includes(UNANSWERED) ? null : names.join(", ");
 }

@@ -1,5 +1,5 @@
 /** Why a plan cannot run yet. Code decides on a question's `rule`; its sentence is made only to be shown. */
-import { didYouMean, unknownName, type Diagnostic } from "../../core/index.ts";
+import { didYouMean, listOf, unknownName, type Diagnostic } from "../../core/index.ts";
 import type { CommandDiagnostic, CommandRule } from "../check/rule-names.ts";
 import { excerpt } from "../markdown/passages.ts";
 import type { PlanPath, RunbookSource } from "./plan-file.ts";
@@ -21,10 +21,14 @@ interface Wording<Details> {
   readonly topic: Topic;
   readonly message: (details: Details) => string;
   /** How to answer in the plan. It is left out where a person answers in another way. */
-  readonly fix: string | undefined;
+  readonly fix: string | ((details: Details) => string) | undefined;
 }
 
-function about<Details>(topic: Topic, message: (details: Details) => string, fix?: string): Wording<Details> {
+function about<Details>(
+  topic: Topic,
+  message: (details: Details) => string,
+  fix?: Wording<Details>["fix"],
+): Wording<Details> {
   return { topic, message, fix };
 }
 
@@ -131,14 +135,17 @@ const WORDINGS = {
   }),
   "unanswered-value": about<Name>("answer", ({ name }) => `What stands for ${name} in the drill?`),
   "unanswered-skip": about<Name>("answer", ({ name }) => `"${name}" is left out.`, "Say why, or follow it instead."),
-  "unanswered-on": about<Quote>("answer", ({ quote }) => `"${quote}": Where does it run?`),
+  "unanswered-on": about<Quote & Lines>(
+    "answer",
+    ({ lines: [line], quote }) => `Where does "${quote}"${line === undefined ? "" : ` (line ${line})`} run?`,
+  ),
   "unanswered-may-fail": about<Lines>(
     "answer",
     ({ lines }) =>
       lines.length === 1
-        ? `Line ${lines.join()} is a check before the first change. May it fail in this disaster?`
-        : `Lines ${lines.join(", ")} are checks before the first change. May they fail in this disaster?`,
-    'Give each "mayFail" true if a person would go on, or else false.',
+        ? `Line ${lines.join()} is a diagnostic command. Would you continue if it fails?`
+        : `Lines ${lines.join(", ")} are diagnostic commands. Would you continue if they fail?`,
+    'Set each "mayFail" to true or false.',
   ),
   "unanswered-run": about<Quote>(
     "answer",
@@ -154,6 +161,12 @@ const WORDINGS = {
     ({ quote }) => `The block "${quote}" is not in the plan.`,
     "Say where it runs, or why it is skipped.",
   ),
+  "other-machine": about<Quote & { machines: string; entry: string }>(
+    "answer",
+    ({ machines, quote }) => `The text says "${quote}", but the plan runs this on ${machines}.`,
+    ({ entry, quote }) =>
+      `Correct "on" in ${entry}. If the plan is right, add despite: ${JSON.stringify(quote)} to that entry.`,
+  ),
   "new-section": about<Name>(
     "review",
     ({ name }) => `The section "${name}" is new.`,
@@ -167,6 +180,19 @@ const WORDINGS = {
 
   // Commands to which the plan does not give what they need.
   placeholder: about<Subject>("value", ({ subject }) => `What is ${subject}?`, GIVE_VALUE),
+  "member-id": about<Subject>(
+    "value",
+    ({ subject }) => `The drill's members have their own ids. Which member's id is ${subject}?`,
+    'Answer under "values", for example with $FAILED_MEMBER_ID.',
+  ),
+  "other-member": about<Name & Known>(
+    "answer",
+    ({ name }) =>
+      `This command replaces ${name}, but the drill may break another member. Which member should it break?`,
+    ({ known, name }) =>
+      `To break ${name}, give the fault targets: { nodes: ["${name}"] } in drill.ts. ` +
+      `If ${name} is only an example, add ${listOf(known.map((host) => `"${host}: failed"`))} under "machines".`,
+  ),
   "unset-variable": about<Subject>(
     "variable",
     ({ subject }) => `Nothing sets $${subject} in this shell.`,
@@ -212,6 +238,8 @@ export interface Question extends Diagnostic<keyof Wordings | CommandRule>, Pick
 export interface Place extends Pick<Diagnostic, "file" | "line"> {
   /** Set if it is in the plan. */
   readonly path?: PlanPath;
+  /** For a question about where a command runs, the line of that command. */
+  readonly runbookLine?: number | undefined;
   /** The entry after which the answer belongs. */
   readonly after?: PlanPath | undefined;
 }
@@ -230,5 +258,6 @@ export function ask<Rule extends keyof Wordings>(
 ): Question {
   const { fix, message, topic } = WORDINGS[rule] as Wording<unknown>;
   const { name, quote, subject = name ?? quote } = (details ?? {}) as Partial<Name & Quote & Subject>;
-  return { ...place, rule, severity: "question", topic, subject, message: message(details), fix };
+  const fixText = typeof fix === "function" ? fix(details) : fix;
+  return { ...place, rule, severity: "question", topic, subject, message: message(details), fix: fixText };
 }

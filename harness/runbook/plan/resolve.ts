@@ -2,6 +2,8 @@
 import { unique, withSeverity } from "../../core/index.ts";
 import type { Snippet } from "../commands/snippet.ts";
 import { checkCommand, snippetOf } from "./check-commands.ts";
+import { checkLocations } from "./check-locations.ts";
+import { checkMemberIds, checkReplacedMember } from "./check-members.ts";
 import { checkRow } from "./check-row.ts";
 import { checkRestore } from "./check-snapshots.ts";
 import { unansweredLeavesIn } from "./leave.ts";
@@ -21,7 +23,12 @@ export function resolvePlan(given: RunbookSource, env: RunEnv | null): Plan {
   const source = withSiteVariables(given, env);
   const plan = buildPlan(source);
   const rows = withValues(plan.rows, source, env);
-  const found = [...unansweredIn(source.plan, [], source, rows), ...unansweredLooks(rows, source), ...plan.questions];
+  const found = [
+    ...unansweredIn(source.plan, [], source, rows),
+    ...unansweredLooks(rows, source),
+    ...plan.questions,
+    ...checkLocations(plan.rows, source, env),
+  ];
 
   const running = rows.filter(({ command, how }) => how !== "skipped" && !command.startsWith(UNANSWERED));
   const snippets: Snippet[] = [];
@@ -48,15 +55,12 @@ export function resolvePlan(given: RunbookSource, env: RunEnv | null): Plan {
       ...checkRow(planned, env),
       ...checkCommand(planned, snippets.slice(0, index), env),
       ...checkRestore(planned, env),
+      ...checkMemberIds(planned),
+      ...checkReplacedMember(planned, env),
     );
   }
 
-  // A `?` in the plan is a question already.
-  const { values = {} } = source.plan;
-  const open = withoutDuplicates(found).filter(
-    ({ subject = "", topic }) => topic !== "value" || values[subject] !== UNANSWERED,
-  );
-
+  const open = withOneQuestionPerValue(withoutDuplicates(found), source);
   const questions = withSeverity(open, "question");
   if (questions.length === 0 && !running.some(({ part }) => part === "recovery")) {
     questions.push(ask("no-steps", placeIn(source, 1)));
@@ -65,6 +69,17 @@ export function resolvePlan(given: RunbookSource, env: RunEnv | null): Plan {
   // A doubt needs no answer.
   const doubts = withSeverity(open, "doubt").map((doubt) => ({ ...doubt, fix: undefined }));
   return { ...plan, rows, questions, doubts, snippets: chosenSnippets };
+}
+
+/** A `?` under `values` is a question already. For a member id, it takes the wording that says why it is there. */
+function withOneQuestionPerValue(questions: readonly Question[], { plan }: RunbookSource): readonly Question[] {
+  return questions.flatMap((question) => {
+    const { rule, subject = "", topic } = question;
+    if (topic === "value" && plan.values?.[subject] === UNANSWERED) return [];
+
+    const isMemberId = questions.some((other) => other.rule === "member-id" && other.subject === subject);
+    return rule === "unanswered-value" && isMemberId ? ask("member-id", question, { subject }) : question;
+  });
 }
 
 function withoutDuplicates(questions: readonly Question[]): readonly Question[] {
@@ -120,7 +135,12 @@ function askForField(key: string, entry: Entry, place: Place, rows: readonly Row
   }
 
   const quote = entry.command ?? entry.block ?? entry.text ?? entry.run ?? UNANSWERED;
-  return ask(key === "on" ? "unanswered-on" : "unanswered-run", place, { quote });
+  if (key !== "on") return ask("unanswered-run", place, { quote });
+
+  const entryPath = place.path?.slice(0, 2).join();
+  const ownRows = rows.filter(({ commandPath, path }) => [path.join(), commandPath?.join()].includes(entryPath));
+  const lines = ownRows.filter(({ block }) => block > 0).map(({ line }) => line);
+  return ask("unanswered-on", { ...place, runbookLine: lines[0] }, { quote, lines });
 }
 
 function unknownChoices({ entry }: Row, { choices = {} }: RunEnv, place: Place): readonly Question[] {

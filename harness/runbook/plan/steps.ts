@@ -91,22 +91,15 @@ function stepsFromRows(rows: readonly Row[], source: RunbookSource, env: RunEnv,
   return steps;
 }
 
-/** Where a drill may go on as a person would. */
-interface PlannedLeeway {
-  /** The first line of each block in which a start may wait for a quorum. */
-  readonly inTurn: readonly number[];
-}
-
-export function leewayOf({ rows }: Plan, env: RunEnv): PlannedLeeway {
+/** The first line of each block in which the next machine begins early if a start waits for a quorum. */
+export function earlyStartLinesOf({ rows }: Plan, env: RunEnv): readonly number[] {
   const groups = groupsOf(rows);
   const firstRows = groups.map(([first]) => first);
   const inTurn = firstRows.filter(
     (row, index) => !runsInParallel(row, firstRows[index + 1]) && mayWaitForQuorum(row, env),
   );
 
-  return {
-    inTurn: unique(inTurn.map(({ line }) => line)),
-  };
+  return unique(inTurn.map(({ line }) => line));
 }
 
 function runsInParallel({ entry }: Row, next: Row | undefined): boolean {

@@ -1,13 +1,15 @@
 /** Puts a plan's values into its commands. */
 import type { Member, Offer } from "../../cluster/index.ts";
+import { listOf, unique } from "../../core/index.ts";
 import type { Choices, Variant, RunbookPart } from "../../ledger/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../../store/index.ts";
 import type { Snippet } from "../commands/snippet.ts";
 import { shellsAfter, withoutTerminalFlag } from "../commands/shells.ts";
 import { syntaxNodes } from "../commands/split.ts";
+import { hostsOf, isAddress, looksLikeHost } from "../markdown/hosts.ts";
 import { excerpt } from "../markdown/passages.ts";
 import { UNANSWERED, type RunbookSource } from "./plan-file.ts";
-import { wholeWord } from "./plan.ts";
+import { machineMapOf, wholeWord } from "./plan.ts";
 import type { Row } from "./row.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 
@@ -35,6 +37,8 @@ export interface RunEnv {
   readonly variant?: Variant | undefined;
   /** The paths of the cluster's files on a plain machine. If omitted, the members' names and settings are not checked. */
   readonly files?: readonly string[] | undefined;
+  /** The nodes that the fault hits, if the drill names them. */
+  readonly faultTargets?: readonly string[] | undefined;
   /** Whether the fault leaves no member with usable data. */
   readonly isAllDataDestroyed?: boolean;
   /** Whether the drill takes a backup by itself, and not through the runbook's plan. */
@@ -87,9 +91,27 @@ export function isSetByShell(name: string): boolean {
   return SHELL_VARIABLES.has(name) || name.startsWith("BASH");
 }
 
-/** Whether the phrase looks like a host name or IP address, and so may also appear in commands. */
-export function looksLikeHost(phrase: string): boolean {
-  return /^[\w.-]+$/.test(phrase) && /[\d.-]/.test(phrase);
+/** Whether these words under `machines` are a host's name or address, and so are also replaced in commands. */
+export function isHost(words: string, source: RunbookSource): boolean {
+  return looksLikeHost(words) || hostsOf(source).names.includes(words);
+}
+
+/** Names the drill's machines as the runbook does, such as "etcd-b and etcd-c (each replacement)". */
+export function describeMachines(on: string, source: RunbookSource, env: RunEnv | null): string {
+  const hosts = [...machineMapOf(source.plan)].filter(([words]) => isHost(words, source));
+  const hostOf = (machine: string): string | undefined => {
+    const spellings = hosts.filter(([, target]) => target === machine).map(([host]) => host);
+    return spellings.find((host) => !isAddress(host)) ?? spellings[0];
+  };
+
+  const targets = unique(on.split(/,\s*/));
+  const machines = env === null ? targets : expandMachineNames(on, env);
+  const hostsOfRoles = env?.roles.recovery.flatMap((role) => hostOf(role) ?? []) ?? [];
+
+  // Which member gets which role is decided in the run, but together the roles are all members.
+  const areRolesAllMembers = targets.join() === "each member" && hostsOfRoles.length === machines.length;
+  const names = listOf(areRolesAllMembers ? hostsOfRoles : machines.map((machine) => hostOf(machine) ?? machine));
+  return names === listOf(targets) ? names : `${names} (${targets.join(", ")})`;
 }
 
 /** Whether the plan lists the variable under `variables`. */
@@ -215,19 +237,20 @@ function valueSubstitutions(source: RunbookSource): readonly Substitution[] {
 }
 
 /** A host in a URL and an IP address become the machine's address. Any other host becomes its name. */
-function hostSubstitutions({ plan }: RunbookSource, env: RunEnv | null): readonly Substitution[] {
-  const { machines, values = {} } = plan;
+function hostSubstitutions(source: RunbookSource, env: RunEnv | null): readonly Substitution[] {
+  const { values = {} } = source.plan;
+  const machines = Object.fromEntries(machineMapOf(source.plan));
 
   return Object.entries({ ...env?.replacedAddresses, ...machines }).flatMap(([key, target]) => {
     const isSingleMachine = !/[ ,?]/.test(target);
-    if (!looksLikeHost(key) || !isSingleMachine || key in values) return [];
+    const isKnownHost = isHost(key, source) || env?.nodes.includes(key) === true;
+    if (!isKnownHost || !isSingleMachine || key in values) return [];
 
     const variable = (suffix: string): string =>
       target === WORKSTATION_ROLE ? target : `{{${variablePrefix(target)}_${suffix}}}`;
-    const isAddress = /^[\d.]+$/.test(key);
     return [
       { key, pattern: `(?<=//)${wholeWord(key)}(?!\\.)`, replacement: variable("ADDRESS") },
-      { key, pattern: `${wholeWord(key)}(?!\\.\\w)`, replacement: variable(isAddress ? "ADDRESS" : "NAME") },
+      { key, pattern: `${wholeWord(key)}(?!\\.\\w)`, replacement: variable(isAddress(key) ? "ADDRESS" : "NAME") },
     ];
   });
 }

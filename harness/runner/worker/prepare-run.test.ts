@@ -53,7 +53,7 @@ test("refuses a backup and a runbook at once, with all that the machines may lac
 
   const prepared = prepareRun({ ...REQUEST, drill: { id: "own", file: join(project, "drill.ts") } });
 
-  await expect(prepared).rejects.toThrow(/kv-8[^]*kv-9[^]*Only a run can tell[^]*\/etc\/kv\/env/);
+  await expect(prepared).rejects.toThrow(/kv-8[^]*kv-9[^]*Warnings[^]*\/etc\/kv\/env/);
 });
 
 async function platformOnKind(versions: Readonly<Record<string, string>>) {

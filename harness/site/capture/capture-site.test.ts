@@ -52,6 +52,7 @@ test("writes each host's names, its peer address and its files", async () => {
   await capture({ "ops@kv-1.example.com": memberAnswer(1), "198.51.100.2": memberAnswer(2, byName) });
 
   const files = readFiles(site);
+  expect(files["site.yaml"]).toMatch(/^# yaml-language-server: \$schema=.*site\.schema\.json\n/);
   expect(parse(files["site.yaml"] ?? "")).toEqual({
     versions: { etcd: "3.5.21" },
     hosts: {

@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import { isDeepStrictEqual } from "node:util";
 import type { Document } from "yaml";
-import { badInput, listOf, parseInput, unique } from "../../core/index.ts";
+import { badInput, listOf, parseInput, schemaComment, unique } from "../../core/index.ts";
 import { SITE_SCHEMA, type SiteYaml } from "../schema.ts";
 import { SiteFolder } from "../site-folder.ts";
 import { parseAnswer, type Answer } from "./answer.ts";
@@ -59,6 +59,7 @@ export async function captureSite(destinations: readonly string[], options: Capt
   const notes = [...updateVersions(site, hosts), ...updateKubeadm(update, site, hosts)];
 
   for (const host of hosts) updateHost(site, host, listed);
+  if (update.read(SITE_FILE) === undefined) site.commentBefore = schemaComment("site", folder.path);
   update.setYaml(SITE_FILE, site);
 
   const captured = hosts.map((host) => [host.name, updateFiles(update, host, record)]);

@@ -1,0 +1,53 @@
+/** The end of `read`: what was checked and what was not, and the command to run next. */
+import { listOf, plural, withSeverity, type Diagnostic } from "../core/index.ts";
+import type { Drill } from "../drill/index.ts";
+import { pinnedStoreVersion, type Mistakes } from "./mistakes.ts";
+
+export interface Findings extends Mistakes {
+  readonly commandCount: number;
+  readonly doubts: readonly Diagnostic[];
+  readonly drill: Drill | null;
+}
+
+/** Lists the checks that could not run, each with its reason. */
+export function uncheckedList({ callsEtcd, checkedWith, drill }: Findings): readonly string[] {
+  const items: string[] = [];
+
+  if (drill === null) {
+    items.push("Hosts, paths and programs, because no drill follows this runbook. Name one with --drill.");
+  } else if (drill.platform.files === undefined) {
+    items.push("Hosts, files and services, because this platform knows them only once its machines run.");
+  }
+
+  if (callsEtcd && checkedWith === null) {
+    const program = ["etcd", pinnedStoreVersion(drill?.platform)].join(" ").trim();
+    items.push(`etcd's subcommands and flags, because ${program} is not installed yet. The first drill installs it.`);
+  }
+  return items.length === 0 ? [] : ["Not checked:", ...items.map((item) => `  ${item}`)];
+}
+
+/** The last lines for a runbook that leaves no question open. */
+export function conclusionOf(findings: Findings, runCommand: string | undefined): readonly string[] {
+  const summary = summaryOf(findings);
+  if (runCommand === undefined) return [summary];
+
+  const mayStop = findings.doubts.length > 0 || withSeverity(findings.mistakes, "error").length > 0;
+  return [summary, "", mayStop ? "To run the drill anyway:" : "To run the drill:", `  ${runCommand}`];
+}
+
+function summaryOf(findings: Findings): string {
+  const { checkedWith, commandCount, doubts, mistakes } = findings;
+  const against = checkedWith === null ? "" : ` against etcd ${checkedWith}`;
+  const checked = `${plural(commandCount, "command")} checked${against}.`;
+
+  const counts = {
+    error: withSeverity(mistakes, "error").length,
+    warning: doubts.length,
+    note: withSeverity(mistakes, "note").length,
+  };
+  const problems = Object.entries(counts).flatMap(([noun, count]) => (count === 0 ? [] : plural(count, noun)));
+
+  if (problems.length > 0) return `${counts.error > 0 ? "✗" : "!"} ${checked} Found ${listOf(problems)}.`;
+  if (uncheckedList(findings).length > 0) return `! ${checked} No problems found, but some checks could not run.`;
+  return `✓ ${checked} No problems found.`;
+}

@@ -1,0 +1,178 @@
+/** Formats a plan's commands for `read`. */
+import type { Drill } from "../drill/index.ts";
+import {
+  describeMachines,
+  earlyStartLinesOf,
+  passagesOf,
+  stripMarkup,
+  type Passage,
+  type Plan,
+  type Row,
+  type RunbookSource,
+  type RunEnv,
+} from "../runbook/index.ts";
+import type { Numbered } from "./changes.ts";
+
+const INDENT = " ".repeat(7);
+
+/** The machine, followed by the first and the last word of each login, such as `n1 > ssh n2`. */
+function withLogins(machine: string, { shells }: Row): string {
+  const logins = shells.map((shell) => shell.replace(/^(\S+) .* /, "$1 "));
+  return [machine, ...logins].join(" > ");
+}
+
+function machineLabelOf(row: Row): string {
+  if (row.how === "skipped") return "skipped";
+
+  const machine = withLogins(row.on ?? "?", row);
+  return row.part === "preparation" ? `before: ${machine}` : machine;
+}
+
+/** The command, with each departure from the text. */
+function commandOf({ command, entry, how, quote }: Row): string {
+  const marks: string[] = [];
+  if (quote !== undefined) marks.push(how === "skipped" ? `"${quote}"` : `for "${quote}"`);
+  for (const field of ["parallel", "expect", "if", "timeout", "retry"] as const) {
+    if (entry[field] !== undefined) marks.push(`${field}: ${entry[field]}`);
+  }
+  if (entry.mayFail === true) marks.push("may fail");
+  if (entry.readOnly === true) marks.push("read-only");
+
+  return marks.length === 0 ? command : `${command}   [${marks.join("; ")}]`;
+}
+
+/** The two runs of a backup that is code, if the drill asks for an earlier one. */
+export function backupRunsOf(drill: Drill | null): readonly string[] {
+  if (drill?.earlierBackup !== true || drill.backup === undefined) return [];
+  return [`earlier: ${drill.backup.file}`, `before: ${drill.backup.file}`];
+}
+
+interface Context {
+  readonly source: RunbookSource;
+  readonly env: RunEnv | null;
+  readonly passages: readonly Passage[];
+  /** The lines from which the next machine may begin early. */
+  readonly earlyStarts: readonly number[];
+}
+
+/** Lists each block with the text before it, its hosts, its commands and its comments. */
+export function planListing(
+  plan: Plan,
+  source: RunbookSource,
+  drill: Drill | null,
+  env: RunEnv | null,
+): readonly string[] {
+  const passages = passagesOf(source.text, source.file);
+  const context = { source, env, passages, earlyStarts: env === null ? [] : earlyStartLinesOf(plan, env) };
+  const titles = {
+    preparation:
+      drill?.earlierBackup === true ? "Before the fault (runs twice, to leave an earlier backup)" : "Before the fault",
+    recovery: "Recovery",
+  };
+
+  return [...Map.groupBy(plan.rows, ({ part }) => part)].flatMap(([part, rows]) => {
+    const blocks = [...Map.groupBy(rows, ({ path }) => path.join()).values()];
+    return ["", titles[part], ...blocks.flatMap((blockRows) => ["", ...formatBlock(blockRows, context)])];
+  });
+}
+
+function formatBlock(rows: readonly Row[], context: Context): readonly string[] {
+  const passage = context.passages.find(({ line }) => line === rows[0]?.block);
+  const repeat = context.passages.find(({ line }) => line === rows[0]?.repeatedAt);
+  const lines = [...introductionOf(repeat ?? passage, context)];
+
+  let comments = passage === undefined ? [] : commentsOf(passage, rows);
+  let currentHosts: string | undefined;
+
+  for (const row of rows) {
+    const isSkipped = row.how === "skipped";
+    const hosts = hostsOf(row, context);
+    if (!isSkipped && hosts !== currentHosts) {
+      lines.push(`${INDENT}→ on ${hosts}${orderOf(row, context)}`);
+      currentHosts = hosts;
+    }
+
+    lines.push(...comments.filter(({ line }) => line < row.line).map(formatNumbered));
+    comments = comments.filter(({ line }) => line >= row.line);
+
+    const text = isSkipped ? `skipped: ${commandOf(row)}` : commandOf(row);
+    lines.push(passage === undefined ? INDENT + text : formatNumbered({ line: row.line, text }));
+  }
+  return [...lines, ...comments.map(formatNumbered)];
+}
+
+/** The paragraph or heading before a block. A paragraph that is a step introduces itself. */
+function introductionOf(passage: Passage | undefined, { passages }: Context): readonly string[] {
+  if (passage === undefined) return ["  From the plan:"];
+
+  const introduction =
+    passage.kind === "text"
+      ? passage
+      : passages.findLast(({ line, text }) => line < passage.line && !/^[|<]/.test(text));
+  return introduction === undefined || introduction.kind === "code" ? [] : [`  ${stripMarkup(introduction.text)}`];
+}
+
+function hostsOf(row: Row, { env, source }: Context): string {
+  return withLogins(describeMachines(row.on ?? "?", source, env), row);
+}
+
+function orderOf({ line }: Row, { earlyStarts }: Context): string {
+  return earlyStarts.includes(line) ? ", one at a time unless a start waits for a quorum" : "";
+}
+
+/** A comment may say to wait or to repeat. One inside a command that runs is shown with that command. */
+function commentsOf(block: Passage, rows: readonly Row[]): readonly Numbered[] {
+  if (block.kind !== "code") return [];
+
+  const blockLines = block.text.split("\n");
+  const hasFence = block.info !== undefined || block.tab !== null;
+  const firstLine = hasFence ? block.line + 1 : block.line;
+
+  const running = block.commands.filter(({ line }) => rows.some((row) => row.line === line && row.isOwnText));
+  const isShown = (number: number): boolean =>
+    running.some(({ line, text }) => line <= number && number < line + text.split("\n").length);
+
+  return blockLines.flatMap((text, index) => {
+    const line = firstLine + index;
+    const comment = /^\s*#.*\w.*|\s# .*/.exec(text)?.[0];
+    return comment === undefined || isShown(line) ? [] : [{ line, text: comment.trim() }];
+  });
+}
+
+export function formatNumbered({ line, text }: Numbered): string {
+  return `${String(line).padStart(5)}  ${text.replaceAll("\n", `\n${INDENT}`)}`;
+}
+
+/** Says where the plan departs from the runbook. Empty if everything runs as written. */
+export function departuresOf({ rows }: Plan, { plan }: RunbookSource): readonly string[] {
+  const count = (how: Row["how"]): number => rows.filter((row) => row.how === how).length;
+  const sections = Object.keys(plan.skip ?? {}).map((section) => `"${section}"`);
+  const lines: string[] = [];
+
+  if (count("as written") < rows.length) {
+    lines.push(
+      `Commands: ${count("as written")} as written, ${count("replaced")} from the plan, ${count("skipped")} skipped.`,
+    );
+  }
+  if (sections.length > 0) lines.push(`Skipped sections: ${sections.join(", ")}.`);
+  return lines;
+}
+
+/** The plan's commands with their machines, and all other text of the runbook. */
+export function contentOf({ file, text }: RunbookSource, { rows }: Plan): readonly Numbered[] {
+  const running = new Set(rows.filter(({ isOwnText }) => isOwnText).map(({ line }) => line));
+  const prose = passagesOf(text, file).flatMap((passage) => {
+    const planned = passage.commands.filter(({ line }) => running.has(line));
+    const rest = planned
+      .reduce((block, command) => block.replace(command.text, ""), passage.text)
+      .replaceAll(/\s+/g, " ")
+      .trim();
+    return /\p{L}/u.test(rest) ? [{ line: passage.line, text: `text: ${rest}` }] : [];
+  });
+
+  const commands = rows.map((row) => ({
+    line: row.line,
+    text: `${machineLabelOf(row)}: ${commandOf(row).replaceAll(/\s*\\\n\s*/g, " ")}`,
+  }));
+  return [...commands, ...prose];
+}
