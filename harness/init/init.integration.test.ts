@@ -4,8 +4,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 import { FAULT_TYPES, faultType } from "../fault/fault-type.ts";
-import { disastersOf, noFault } from "../fault/index.ts";
-import { PLATFORMS } from "./drill-module.ts";
+import { noFault } from "../fault/index.ts";
 
 const { drillbook, terminal } = setUpCommandLine([]);
 const at = (name: string): string => join(terminal().cwd, name);
@@ -223,60 +222,6 @@ test("drafts an application for a script that restores into a new cluster", asyn
   expect(contentOf("drills/r/drill.ts")).toMatch(/Velero's images[^]*application: \{[^]*loseCluster\(\)/);
 });
 
-test.each(PLATFORMS)("writes a short drill that loads for each disaster of $value", async (platform) => {
-  const offered = disastersOf(platform.create()).filter(
-    ({ needsSmallQuota }) => !needsSmallQuota || platform.smallQuota,
-  );
-  const names = offered.map(({ name }) => name);
-  expect(names).toEqual([...new Set(names)]);
-
-  const flags = [`--platform=${platform.value}`, "--backup=backup.sh"];
-  if (platform.value === "kind") flags.push("--control-planes=3");
-  write("backup.sh", "true");
-
-  const lengthsWithApplication: Record<string, number> = { "cluster-lost": 22, "volume-lost": 23 };
-  for (const { name } of offered) {
-    write(`${name}.sh`, "true");
-    expect(await drillbook("init", `${name}.sh`, `--fault=${name}`, ...flags), terminal().err()).toBe(0);
-    expect(terminal().out()).toContain(`run ${name}\n`);
-
-    const lines = contentOf(`drills/${name}/drill.ts`).trimEnd().split("\n");
-    expect(lines).toHaveLength(lengthsWithApplication[name] ?? 10);
-  }
-});
-
-test.each([
-  ["microk8s", "member-machine-lost", "healthy", "n1"],
-  ["microk8s", "majority-machines-lost", "survivor", "n1"],
-  ["microk8s", "all-data-lost", "n1", "n1"],
-  ["etcd", "quorum-loss", "survivor", "survivor"],
-])("runs a script for %s and %s on %s, and its backup on %s", async (platform, fault, on, backupOn) => {
-  write("r.sh", "true");
-  write("b.sh", "true");
-
-  await drillbook("init", "r.sh", `--platform=${platform}`, `--fault=${fault}`, "--backup=b.sh");
-
-  expect(contentOf("drills/r/drill.ts")).toContain(`r.sh", { on: "${on}" }`);
-  expect(contentOf("drills/r/drill.ts")).toContain(`b.sh", { on: "${backupOn}" }`);
-});
-
-test.each([
-  ["ssh n2 systemctl stop etcd", "workstation"],
-  ['on() { ssh n2 "$@"; }\non rm -r /var/lib/etcd', "workstation"],
-  ["echo See /etc/kubernetes\nkubectl get nodes", "workstation"],
-  ["sudo systemctl stop etcd\nssh n2 sync", "n1"],
-  ["mv /var/lib/etcd /root\nkubectl get nodes", "n1"],
-  ["DATA=/var/lib/etcd\nmv $DATA /root\nkubectl get nodes", "n1"],
-])("runs the script %j on %s, and says so", async (text, on) => {
-  write("r.sh", text);
-
-  await drillbook("init", "r.sh", "--platform=etcd", "--fault=all-data-lost", "--backup=snapshot");
-
-  expect(contentOf("drills/r/drill.ts")).toContain(`r.sh", { on: "${on}" }`);
-  expect(contentOf("drills/r/drill.ts").includes("for host in n2 n3 workstation;")).toBe(on === "workstation");
-  expect(terminal().out()).toContain(`r.sh runs on: ${on}`);
-});
-
 test.each([
   ["ops/r.sh", "./ops/lib.sh", "ops/lib.sh", ".."],
   ["ops/r.sh", "./lib.sh", "ops/lib.sh", undefined],
@@ -339,6 +284,7 @@ test("copies the snapshot to each member that may run the script", async () => {
   await drillbook("init", "r.sh", "--platform=etcd", "--fault=quorum-loss", "--backup=snapshot");
 
   expect(contentOf("drills/r/drill.ts")).toContain("for host in n2 n3; do");
+  expect(terminal().out()).toContain("r.sh runs on: survivor");
 });
 
 test("takes no host, address or path of the machines from the runbook", async () => {

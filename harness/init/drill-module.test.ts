@@ -1,0 +1,82 @@
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, assert, expect, test } from "vitest";
+import { loadDrillCode, runEnvOf } from "../drill/index.ts";
+import { disastersOf } from "../fault/index.ts";
+import { loadOutline, type OutlinedRunbook } from "../read/outline.ts";
+import { loadDrill } from "../runner/load/load-scenario.ts";
+import { PLATFORMS, renderDrillModule, type DrillChoice } from "./drill-module.ts";
+
+const folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-module-"));
+afterAll(() => folder.remove());
+
+function writeScript(file: string, text: string): OutlinedRunbook {
+  writeFileSync(join(folder.path, file), text);
+  return loadOutline(file, text, folder.path);
+}
+
+const BACKUP = writeScript("b.sh", "true").code;
+const DISASTERS = new Map(PLATFORMS.map((platform) => [platform, disastersOf(platform.create())]));
+
+function render(
+  platformName: string,
+  fault: string,
+  script = "true",
+  backup: DrillChoice["backup"] | undefined = BACKUP,
+): string {
+  const platform = PLATFORMS.find(({ value }) => value === platformName);
+  const disaster = platform && DISASTERS.get(platform)?.find(({ name }) => name === fault);
+  assert(platform !== undefined && disaster !== undefined && backup !== undefined);
+
+  const choice = { platform, disaster, backup, machines: {}, members: 3, objectives: { rto: "2m", rpo: "1h" } };
+  return renderDrillModule(writeScript("r.sh", script), choice, String);
+}
+
+test.each(PLATFORMS)("writes a short drill without questions for each disaster of $value", async (platform) => {
+  const offered = (DISASTERS.get(platform) ?? []).filter(
+    ({ needsSmallQuota }) => !needsSmallQuota || platform.smallQuota,
+  );
+  const names = offered.map(({ name }) => name);
+  expect(names).toEqual([...new Set(names)]);
+
+  const lengthsWithApplication: Record<string, number> = { "cluster-lost": 22, "volume-lost": 23 };
+  for (const name of names) {
+    const text = render(platform.value, name);
+    expect(text.trimEnd().split("\n")).toHaveLength(lengthsWithApplication[name] ?? 10);
+
+    const file = join(folder.path, `${platform.value}-${name}.ts`);
+    writeFileSync(file, text);
+
+    const drill = await loadDrill({ id: name, file });
+    const places = { drillFile: file, formatPath: String };
+    const { diagnostics } = loadDrillCode(drill, join(folder.path, "r.sh"), runEnvOf(drill), places);
+    expect(diagnostics, name).toEqual([]);
+  }
+});
+
+test.each([
+  ["microk8s", "member-machine-lost", "healthy", "n1"],
+  ["microk8s", "majority-machines-lost", "survivor", "n1"],
+  ["microk8s", "all-data-lost", "n1", "n1"],
+  ["etcd", "quorum-loss", "survivor", "survivor"],
+])("runs a script for %s and %s on %s, and its backup on %s", (platform, fault, on, backupOn) => {
+  const text = render(platform, fault);
+
+  expect(text).toContain(`r.sh", { on: "${on}" }`);
+  expect(text).toContain(`b.sh", { on: "${backupOn}" }`);
+});
+
+test.each([
+  ["ssh n2 systemctl stop etcd", "workstation"],
+  ['on() { ssh n2 "$@"; }\non rm -r /var/lib/etcd', "workstation"],
+  ["echo See /etc/kubernetes\nkubectl get nodes", "workstation"],
+  ["sudo systemctl stop etcd\nssh n2 sync", "n1"],
+  ["mv /var/lib/etcd /root\nkubectl get nodes", "n1"],
+  ["DATA=/var/lib/etcd\nmv $DATA /root\nkubectl get nodes", "n1"],
+])("runs the script %j on %s", (script, on) => {
+  const text = render("etcd", "all-data-lost", script, "snapshot");
+
+  expect(text).toContain(`r.sh", { on: "${on}" }`);
+  expect(text.includes("for host in n2 n3 workstation;")).toBe(on === "workstation");
+});
