@@ -70,3 +70,12 @@ test.each([
 ])("applies despite to %j only if it quotes all that the text names", (prose, rules) => {
   expect(questionsFor(prose, { on: "etcd-a", despite: "copy it to etcd-b" })).toEqual(rules);
 });
+
+test("names the planned machines as the runbook does, also for a block with several commands", () => {
+  const plan = { machines: MACHINES, steps: [{ block: "sync", on: "each member" }] };
+  const source = sourceOf(`${HOSTS}\n\nOn etcd-a:\n\`\`\`sh\nsync\nls\n\`\`\``, plan);
+
+  const [question] = resolvePlan(source, ENV).questions;
+
+  expect(question?.message).toContain("on etcd-a, etcd-b and charlie (each member)");
+});

@@ -105,7 +105,7 @@ export function describeMachines(on: string, source: RunbookSource, env: RunEnv 
   };
 
   const targets = unique(on.split(/,\s*/));
-  const machines = env === null ? targets : expandMachineNames(on, env);
+  const machines = env === null ? targets : unique(expandMachineNames(on, env));
   const hostsOfRoles = env?.roles.recovery.flatMap((role) => hostOf(role) ?? []) ?? [];
 
   // Which member gets which role is decided in the run, but together the roles are all members.
