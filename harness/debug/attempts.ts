@@ -15,7 +15,7 @@ import {
 export class Attempts implements AsyncDisposable {
   /** The steps that failed in the last attempt. */
   failures: StepEntry[] = [];
-  /** Set if the last attempt needed what the drill lacks, such as a program whose name is misspelled. */
+  /** Set if the last attempt needed what the drill lacks, such as a machine for a role. */
   lack: DrillError | undefined;
 
   #options: FollowOptions;

@@ -1,32 +1,58 @@
 /** Records the changes of members and alarms that the cluster's probes show. */
-import type { ClusterProbeEntry, EntryOf, MemberStatus } from "../../ledger/index.ts";
-import type { ObserverContext } from "../context.ts";
+import type { ClusterProbeEntry, EntryOf, LedgerEntry, MemberStatus } from "../../ledger/index.ts";
+import type { WatchContext } from "../context.ts";
 
 type Change = Pick<EntryOf<"cluster-change">, "change" | "name" | "subject">;
 
+/** By then, the next probe has answered the same question. */
+const POLL_TIMEOUT_MS = 250;
+
 /** The leader's status. Other members may lag behind, or belong to the cluster that a restore has replaced. */
 export function leaderIn({ statuses }: ClusterProbeEntry): MemberStatus | undefined {
-  return statuses.find(
-    ({ leaderId, memberId, members }) => leaderId !== null && leaderId === memberId && members !== null,
-  );
+  return statuses.find(isLeader);
 }
 
-export function watchMembership({ ledger }: Pick<ObserverContext, "ledger">): Disposable {
+function isLeader({ leaderId, memberId, members }: MemberStatus): boolean {
+  return leaderId !== null && leaderId === memberId && members !== null;
+}
+
+export function watchMembership({ cluster, ledger, run }: WatchContext): Disposable {
   let last: { readonly status: MemberStatus; readonly sentAtMs: number } | undefined;
+  let leader: string | undefined;
+
+  // Several steps can run between two probes. A poll after each tells which of them have changed nothing.
+  const confirmUnchanged = async (node: string): Promise<void> => {
+    const sentAtMs = run.clock.nowMs();
+    const status = await cluster.status(node, { timeoutMs: POLL_TIMEOUT_MS }).catch(() => undefined);
+    if (status === undefined || !isLeader(status) || last === undefined || sentAtMs < last.sentAtMs) return;
+
+    if (changesBetween(last.status, status).length === 0) last = { status, sentAtMs };
+  };
 
   return ledger.subscribe((entry) => {
+    if (leader !== undefined && isPlannedRecoveryStep(entry)) void confirmUnchanged(leader);
     if (entry.kind !== "cluster-probe" || entry.sentAtMs < (last?.sentAtMs ?? 0)) return;
 
     const { atMs, sentAtMs } = entry;
     const status = leaderIn(entry);
+    leader = status?.node;
     if (status === undefined) return;
 
     const earlier = last ?? { status, sentAtMs };
     last = { status, sentAtMs };
-    for (const change of [...memberChanges(earlier.status, status), ...alarmChanges(earlier.status, status)]) {
+    for (const change of changesBetween(earlier.status, status)) {
       ledger.record({ kind: "cluster-change", atMs, fromMs: earlier.sentAtMs, untilMs: atMs, ...change, count: 1 });
     }
   });
+}
+
+/** Leaves out the steps of code, which may come by the thousand. */
+function isPlannedRecoveryStep(entry: LedgerEntry): boolean {
+  return entry.kind === "step" && entry.part === "recovery" && entry.status === "ran" && entry.number === undefined;
+}
+
+function changesBetween(before: MemberStatus, after: MemberStatus): readonly Change[] {
+  return [...memberChanges(before, after), ...alarmChanges(before, after)];
 }
 
 function* memberChanges(before: MemberStatus, after: MemberStatus): Generator<Change> {
