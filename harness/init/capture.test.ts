@@ -22,4 +22,5 @@ test.for([
 
   expect(await capture(["kv1"], "site", { ...terminal, cwd: writeFiles({}), environment })).toBe(exitCode);
   expect(terminal.out()).toContain(output);
+  expect(terminal.err()).toContain("Waiting for kv1");
 });

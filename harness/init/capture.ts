@@ -9,10 +9,16 @@ import type { Terminal } from "../terminal/index.ts";
 
 /** @returns the exit code. @throws DrillError `usage` if a host cannot be captured. */
 export async function capture(hosts: readonly string[], folder: string, terminal: Terminal): Promise<number> {
-  const { cwd, environment, stdout } = terminal;
+  const { cwd, environment, stderr, stdout } = terminal;
   const say = (...lines: readonly string[]): void => void stdout.write(`${printableLines(lines.join("\n"))}\n`);
 
-  const { changes, notes, platform, withheld } = await captureSite(hosts, { folder, cwd, environment });
+  const onHost = (host: string): void => void stderr.write(`Waiting for ${host}...\n`);
+  const { changes, notes, platform, redactions, withheld } = await captureSite(hosts, {
+    folder,
+    cwd,
+    environment,
+    onHost,
+  });
 
   for (const { change, path } of changes) say(`${change} ${join(folder, path)}`);
   if (changes.length === 0) say(`${folder} is up to date.`);
@@ -20,6 +26,10 @@ export async function capture(hosts: readonly string[], folder: string, terminal
   for (const note of notes) say("", note);
   if (withheld.length > 0) {
     say("", `The values of ${listOf(withheld)} stayed on the hosts. If you fill one in, the next capture keeps it.`);
+  }
+  if (redactions.length > 0) {
+    say("", "These lines were redacted:");
+    for (const { line, path } of redactions) say(`  ${join(folder, path)}:${line}`);
   }
   if (changes.length > 0) say("", "Read these files before you commit them: a secret in an unusual place can get in.");
 

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { badInput, docsPath, DrillError, issuesOf, parseYaml, unknownName, type YamlPath } from "../core/index.ts";
 import { parseKubeadm } from "./kubeadm.ts";
-import { SITE_SCHEMA, type SiteYaml } from "./schema.ts";
+import { BUILT_IN_HOST_NAMES, SITE_SCHEMA, type SiteYaml } from "./schema.ts";
 import { SiteFolder } from "./site-folder.ts";
 import type { Site, SiteHost, SiteStub } from "./site.ts";
 import { parseStub, stubProblem } from "./stubs.ts";
@@ -79,7 +79,7 @@ function schemaProblems(value: unknown): readonly Problem[] {
 }
 
 function* hostProblems({ certificates = [], hosts }: SiteYaml): Generator<Problem> {
-  const taken = new Set(["workstation", "localhost"]);
+  const taken = new Set(BUILT_IN_HOST_NAMES);
   for (const [name, { address, aliases = [] }] of Object.entries(hosts)) {
     for (const word of new Set([name, address, ...aliases].filter((part) => part !== undefined))) {
       if (taken.has(word)) yield { path: ["hosts", name], message: `another machine has ${word}.` };

@@ -2,8 +2,15 @@
 import { z } from "zod";
 import { WHOLE_VERSION, YAML_BOOLEAN } from "../core/index.ts";
 
+/** Every drill has machines of these names. */
+export const BUILT_IN_HOST_NAMES: readonly string[] = ["workstation", "localhost"];
+
 const text = z.string().trim().min(1);
-const hostName = z.string().regex(/^[a-z\d][a-z\d.-]{0,62}$/, "expected a name such as node-1, in lower case.");
+const hostName = z
+  .string()
+  .regex(/^[a-z\d][a-z\d.-]{0,62}$/, "expected a name such as node-1, in lower case.")
+  // Hosts are looked up by name in plain objects, which all inherit `constructor`.
+  .refine((name) => !(name in Object.prototype), "is a reserved name.");
 const alias = z.string().regex(/^[a-z\d][a-z\d.-]{0,252}$/i, "expected a host name such as kv-1.example.com.");
 const userName = z.string().regex(/^[a-z_][\w.-]{0,31}$/, "expected a user name such as ops.");
 const variableName = z.string().regex(/^[A-Za-z_]\w*$/, "expected a name such as ETCDCTL_CACERT.");
@@ -82,6 +89,11 @@ export type SiteYaml = z.infer<typeof SITE_SCHEMA>;
 /** The JSON Schema that is published in docs/. */
 export function siteJsonSchema(): object {
   return z.toJSONSchema(SITE_SCHEMA);
+}
+
+/** Whether a host may have this name. */
+export function isHostName(word: string): boolean {
+  return hostName.safeParse(word).success && !BUILT_IN_HOST_NAMES.includes(word);
 }
 
 /** Whether a host may have this address. */

@@ -83,3 +83,9 @@ test("names the line that needs a missing file", () => {
 
   expect(() => serviceOf({ [UNIT]: unit })).toThrow(`${UNIT}:2: the site lacks /etc/kv.env.`);
 });
+
+test("treats a key or a variable named constructor like any other", () => {
+  const service = serviceOf({ [UNIT]: "[Service]\nconstructor=1\nExecStart=/usr/bin/etcd $constructor\n" });
+
+  expect(service?.command).toEqual(["/usr/bin/etcd"]);
+});

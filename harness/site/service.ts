@@ -40,7 +40,7 @@ const SHELLS = new Set(["sh", "bash"]);
  */
 export function findService(host: Host, program: string): SiteService | undefined {
   const units = serviceNamesOf(host)
-    .map((name) => readUnit(host, name))
+    .map((name) => readUnit(host, name, unitFilesOf(host, name)))
     .filter(({ command }) => posix.basename(command[0] ?? "") === program);
 
   if (units.length > 1) {
@@ -50,6 +50,15 @@ export function findService(host: Host, program: string): SiteService | undefine
 
   const [unit] = units;
   return unit && withSettings(host, unit);
+}
+
+/**
+ * The environment files and the configuration file that a unit names, whether or not the host has them.
+ * @param unitFiles the unit, and then its drop-ins.
+ */
+export function filesNamedBy(host: Host, unitFiles: readonly [string, ...string[]]): readonly string[] {
+  const unit = readUnit(host, posix.basename(unitFiles[0], ".service"), unitFiles);
+  return [...environmentFilesIn(unit.directives), configFileOf(unit)].filter((path) => path !== undefined);
 }
 
 function serviceNamesOf({ files }: Host): readonly string[] {
@@ -63,16 +72,12 @@ interface Unit extends Omit<SiteService, "configFile" | "directives" | "settings
   readonly directives: readonly Directive[];
 }
 
-function readUnit(host: Host, name: string): Unit {
-  const unitFiles = unitFilesOf(host, name);
+function readUnit(host: Host, name: string, unitFiles: readonly string[]): Unit {
   const written = unitFiles.flatMap((path) => parseUnit(host.folder + path, textOf(host, path)));
   const directives = inEffect(written).map((directive) => withSpecifiers(directive, host, name));
-  const valuesOf = (key: string): string[] => directives.filter((each) => each.key === key).map(({ value }) => value);
 
-  const environmentFiles = valuesOf("EnvironmentFile")
-    .map((value) => value.replace(/^-/, ""))
-    .filter((path) => path in host.files);
-  const assignments = valuesOf("Environment").flatMap(splitWords);
+  const environmentFiles = environmentFilesIn(directives).filter((path) => path in host.files);
+  const assignments = valuesOf(directives, "Environment").flatMap(splitWords);
   const variables: Record<string, string> = Object.fromEntries(assignments.map((word) => word.split(/=(.*)/s, 2)));
   // The files win over `Environment=`, whatever their order.
   for (const path of environmentFiles) Object.assign(variables, parseEnvironmentFile(textOf(host, path)));
@@ -81,6 +86,24 @@ function readUnit(host: Host, name: string): Unit {
   const command = withoutShell(commandOf(start?.value ?? "", variables), variables);
   const place = start === undefined ? host.folder : placeOf(start);
   return { name, place, unitFiles, environmentFiles, directives, command, variables };
+}
+
+function valuesOf(directives: readonly Directive[], key: string): readonly string[] {
+  return directives.filter((directive) => directive.key === key).map(({ value }) => value);
+}
+
+function environmentFilesIn(directives: readonly Directive[]): readonly string[] {
+  return valuesOf(directives, "EnvironmentFile").map((value) => value.replace(/^-/, ""));
+}
+
+function assignmentsOf({ variables }: Unit): readonly string[] {
+  return Object.entries(variables).map(([name, value]) => `${name}=${value}`);
+}
+
+function configFileOf(unit: Unit): string | undefined {
+  const name = effectiveSettings({ command: unit.command, variables: assignmentsOf(unit) }).get("config-file");
+  const workingDirectory = valuesOf(unit.directives, "WorkingDirectory").at(-1)?.replace(/^-/, "") ?? "/";
+  return name ? posix.resolve("/", workingDirectory, name) : undefined;
 }
 
 /** Drop-ins apply in the order of their names. Of two with the same name, the one in the first folder counts. */
@@ -129,9 +152,14 @@ function commandOf(execStart: string, variables: Variables): readonly string[] {
   const words = splitWords(execStart.replace(/^[-+!]+/, ""));
 
   return words.flatMap((word) => {
-    if (/^\$\w+$/.test(word)) return splitWords(variables[word.slice(1)] ?? "");
-    return word.replaceAll(/\$\$|\$\{(\w+)\}/g, (_, name?: string) => (name ? (variables[name] ?? "") : "$"));
+    if (/^\$\w+$/.test(word)) return splitWords(lookUp(variables, word.slice(1)) ?? "");
+    return word.replaceAll(/\$\$|\$\{(\w+)\}/g, (_, name?: string) => (name ? (lookUp(variables, name) ?? "") : "$"));
   });
+}
+
+/** Ignores what every object inherits, such as `constructor`. */
+function lookUp(variables: Variables, name: string): string | undefined {
+  return Object.hasOwn(variables, name) ? variables[name] : undefined;
 }
 
 /** The units of Fedora and RHEL start `bash -c "GOMAXPROCS=$(nproc) /usr/bin/etcd ..."`. */
@@ -144,7 +172,7 @@ function withoutShell(command: readonly string[], variables: Variables): readonl
   if (call?.type !== "Command" || call.name === undefined || otherStatements.length > 0) return command;
 
   const words = [call.name, ...call.suffix.filter((part) => part.type === "Word")].flatMap(({ text, value }) => {
-    const expanded = value.replaceAll(/\$\{?(\w+)\}?/g, (whole, name: string) => variables[name] ?? whole);
+    const expanded = value.replaceAll(/\$\{?(\w+)\}?/g, (whole, name: string) => lookUp(variables, name) ?? whole);
     return text.startsWith("$") ? splitWords(expanded) : expanded;
   });
   return words[0] === "exec" ? words.slice(1) : words;
@@ -156,18 +184,15 @@ function withSettings(host: Host, unit: Unit): SiteService {
     if (!(path in host.files)) throw badInput(`${where}: the site lacks ${path}. Copy it to ${host.folder}${path}.`);
   };
 
-  const directives: Record<string, string[]> = {};
   for (const directive of unit.directives) {
     const { key, value } = directive;
     if (key === "EnvironmentFile" && !value.startsWith("-")) requireFile(value, placeOf(directive));
-    (directives[key] ??= []).push(value);
   }
 
-  const variables = Object.entries(unit.variables).map(([name, value]) => `${name}=${value}`);
-  const configName = effectiveSettings({ command, variables }).get("config-file");
-  const workingDirectory = directives["WorkingDirectory"]?.at(-1)?.replace(/^-/, "") ?? "/";
-  const configFile = configName ? posix.resolve("/", workingDirectory, configName) : undefined;
+  const keys = unique(unit.directives.map(({ key }) => key));
+  const directives = Object.fromEntries(keys.map((key) => [key, valuesOf(unit.directives, key)]));
 
+  const configFile = configFileOf(unit);
   let configuration: string | undefined;
   if (configFile !== undefined) {
     requireFile(configFile, place);
@@ -176,7 +201,7 @@ function withSettings(host: Host, unit: Unit): SiteService {
     parseYaml(host.folder + configFile, configuration);
   }
 
-  const settings = Object.fromEntries(effectiveSettings({ command, variables, configuration }));
+  const settings = Object.fromEntries(effectiveSettings({ command, variables: assignmentsOf(unit), configuration }));
   return { ...unit, configFile, directives, settings };
 }
 

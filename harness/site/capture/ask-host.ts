@@ -1,8 +1,10 @@
 /** Runs the script on a host, through the user's own ssh with its configuration and its checks of host keys. */
 import { readFileSync } from "node:fs";
 import { execa } from "execa";
-import { badInput, printable, printableLines } from "../../core/index.ts";
+import { badInput, formatMs, printable, printableLines, redact } from "../../core/index.ts";
 
+/** The script needs a few seconds. The rest is for a password or a question about a host key. */
+const DEFAULT_TIMEOUT_MS = 60_000;
 const MAX_ANSWER_BYTES = 1_000_000;
 const MAX_ERROR_CHARACTERS = 2000;
 
@@ -24,17 +26,41 @@ export function checkDestination(destination: string): void {
   throw badInput(`${printable(destination)} is not HOST or USER@HOST. Put ports and other options into ~/.ssh/config.`);
 }
 
-/** @returns what the host printed. @throws DrillError `usage` if ssh, sudo or the script fails. */
-export async function askHost(destination: string, environment: NodeJS.ProcessEnv): Promise<string> {
-  const result = await execa("ssh", ["-T", destination, BASH_AS_ROOT], {
+export interface AskOptions {
+  /** The variables for ssh. */
+  readonly environment: NodeJS.ProcessEnv;
+  /** How long each host may take, including the login. Default: one minute. */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** @returns what the host printed. @throws DrillError `usage` if ssh, sudo or the script fails, or takes too long. */
+export async function askHost(destination: string, options: AskOptions): Promise<string> {
+  const { environment, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+  const fail = (reason: string): never => {
+    throw badInput(`${destination} was not captured, and nothing was written:\n${printableLines(reason.trim())}`);
+  };
+
+  const timeout = AbortSignal.timeout(timeoutMs);
+  const ssh = execa("ssh", ["-T", destination, BASH_AS_ROOT], {
     input: captureScript(),
     env: environment,
     maxBuffer: MAX_ANSWER_BYTES,
+    cancelSignal: timeout,
     reject: false,
   });
-  if (!result.failed) return result.stdout;
+  // A ProxyCommand can outlive ssh and keep these pipes open, and execa would wait for it.
+  timeout.addEventListener("abort", () => {
+    ssh.stdout.destroy();
+    ssh.stderr.destroy();
+  });
 
-  const hasOwnWords = result.exitCode !== undefined && !result.isMaxBuffer && result.stderr !== "";
-  const reason = hasOwnWords ? result.stderr.slice(-MAX_ERROR_CHARACTERS) : (result.shortMessage ?? "");
-  throw badInput(`${destination} was not captured, and nothing was written:\n${printableLines(reason.trim())}`);
+  const { failed, isCanceled, isMaxBuffer, shortMessage = "", stderr, stdout } = await ssh;
+  if (!failed) return stdout;
+
+  if (isMaxBuffer) fail(`Its answer has more than ${MAX_ANSWER_BYTES / 1e6} MB.`);
+  if (isCanceled) {
+    fail(`It did not answer within ${formatMs(timeoutMs)}. Check that \`ssh ${destination}\` logs you in.`);
+  }
+
+  return fail(redact(stderr).slice(-MAX_ERROR_CHARACTERS) || shortMessage);
 }

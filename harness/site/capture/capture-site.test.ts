@@ -27,6 +27,11 @@ function memberAnswer(number: number, files: Files = {}, version = "3.5.21"): st
   });
 }
 
+/** The answer of a host whose unit names this path as an environment file. */
+function answerNaming(path: string, nameInUnit = path): string {
+  return memberAnswer(2, { [DROP_IN]: `[Service]\nEnvironmentFile=-${nameInUnit}`, [path]: "A=1" });
+}
+
 function createProject(siteFiles: Files = {}): {
   readonly root: string;
   readonly site: string;
@@ -103,7 +108,7 @@ test("shows a drift, and keeps what was written by hand", async () => {
 test("keeps a unit below /lib where the site has it", async () => {
   const { capture } = createProject({ "hosts/kv-1/lib/a.service": "[Unit]\n" });
 
-  const { changes } = await capture({ "kv-1": memberAnswer(1, { "/usr/lib/a.service": "[Service]" }) });
+  const { changes } = await capture({ "kv-1": memberAnswer(1).replace(UNIT, "/usr/lib/a.service") });
 
   expect(changes).toContainEqual({ path: "hosts/kv-1/lib/a.service", change: "changed" });
 });
@@ -121,7 +126,18 @@ test.for([
   ["a path with ..", memberAnswer(2, { "/../kv-1/etc/kv.env": "x" }), "plain absolute path"],
   ["a relative path", memberAnswer(2, { "etc/kv.env": "x" }), "plain absolute path"],
   ["a file of git", memberAnswer(2, { "/etc/.GitIgnore": "*" }), "plain absolute path"],
-  ["a drill", memberAnswer(2, { "/etc/drill.ts": "x" }), "expected a unit or settings"],
+  ["a drill", memberAnswer(2, { "/etc/drill.ts": "x" }), "not a file that kv.service names"],
+  ["a git repository", memberAnswer(2, { "/HEAD": "x", "/objects/x": "", "/refs/x": "" }), "/HEAD is not a file"],
+  ["a second unit", memberAnswer(2, { "/etc/systemd/system/b.service": "" }), "not a file that kv.service names"],
+  ["another unit's drop-in", memberAnswer(2, { "/etc/systemd/system/b.service.d/a.conf": "" }), "is not a file"],
+  ["code among the drop-ins", memberAnswer(2, { [`${UNIT}.d/conftest.py`]: "" }), "is not a file"],
+  ["no unit", answerOf(["role etcd", "name kv-2"]), "has no unit"],
+  ["a file of a worker", answerOf(["role worker", "name w"], { "/etc/x": "" }), "kubeadm's manifests"],
+  ["an unknown kind of directive", memberAnswer(2, { [DROP_IN]: "constructor=1" }), "not a directive"],
+  ["the name constructor", memberAnswer(2).replace("name kv-2", "name constructor"), "reserved name"],
+  ["the name workstation", memberAnswer(2).replace("name kv-2", "name workstation"), "reserved name"],
+  ["a path for a version", memberAnswer(2, {}, "3.5.1/../x"), "expected a version"],
+  ["too many lines", memberAnswer(2, { [DROP_IN]: "A=1\n".repeat(100_000) }), "more than 5000 lines"],
   ["a file in a file", memberAnswer(2, { [`${SETTINGS}/x`]: "x" }), "inside another"],
   ["a terminal escape", memberAnswer(2, { "/etc/x": "\u001B[2K" }), "control character"],
   ["a path for a name", memberAnswer(2).replace("name kv-2", "name ../.."), "expected a host name"],
@@ -129,7 +145,7 @@ test.for([
   ["the name of the other host", memberAnswer(1), "are both kv-1"],
   ["the name of a listed host", memberAnswer(3), "the site has already"],
   ["no end", memberAnswer(2).replace(/end$/, ""), "not complete"],
-  ["two megabytes", memberAnswer(2, { "/etc/x": "x".repeat(2e6) }), "not captured"],
+  ["two megabytes", memberAnswer(2, { "/etc/x": "x".repeat(2e6) }), "more than 1 MB"],
   ["a node of Kubernetes", answerOf(["role worker", "name w"]), "one or the other"],
 ] as const)("writes nothing if a host answers with %s", async ([, answer, message]) => {
   const { capture, root } = createProject({ "site.yaml": "hosts:\n  kv-3:\n" });
@@ -138,6 +154,64 @@ test.for([
   await expect(capture({ good: memberAnswer(1), evil: answer })).rejects.toThrow(message);
 
   expect(readFiles(root)).toEqual(before);
+});
+
+test.for([
+  "/HEAD",
+  "/etc/head",
+  "/etc/HEAD.",
+  "/conftest.py",
+  "/etc/etcd.test.ts",
+  "/etc/etcd.sh",
+  "/.envrc",
+  "/.circleci/config.yml",
+  "/node_modules/a/index",
+  "/etc/default/makefile",
+  "/package.json",
+  "/setup.cfg",
+])("refuses the file %s although the unit names it", async (path) => {
+  await expect(createProject().capture({ evil: answerNaming(path) })).rejects.toThrow("tools in your project");
+});
+
+test.for([
+  ["/etc/default/kv", "/etc/default/%p"],
+  ["/etc/sysconfig/etcd", "/etc//sysconfig/etcd"],
+  ["/etc/kv/kv-2.conf", "/etc/kv/%H.conf"],
+  ["/etc/kv/tuning.env", "/etc/kv/*.env"],
+  ["/usr/lib/kv/etcd.cfg", "/lib/kv/etcd.cfg"],
+] as const)("accepts the file %s if the unit names %s", async ([path, nameInUnit]) => {
+  const { changes } = await createProject().capture({ "kv-2": answerNaming(path, nameInUnit) });
+
+  expect(changes).toContainEqual({ path: `hosts/kv-2${path}`, change: "created" });
+});
+
+test("redacts a secret that the host has sent, also in an earlier capture, and reports its line", async () => {
+  const dropIn = "[Service]\nExecStartPre=sshpass -p CANARY ssh backup\nExecStop=\nExecStop=a --token=<withheld> b";
+  const { capture, site } = createProject({ [`hosts/kv-1${DROP_IN}`]: dropIn });
+
+  const { redactions } = await capture({ "kv-1": memberAnswer(1, { [DROP_IN]: dropIn }) });
+
+  expect(JSON.stringify(readFiles(site))).not.toContain("CANARY");
+  expect(redactions).toEqual([2, 4].map((line) => ({ path: `hosts/kv-1${DROP_IN}`, line })));
+});
+
+test("says that a wrapper script was not captured", async () => {
+  const answer = memberAnswer(1).replace("role etcd", "role etcd\nwrapper /usr/bin/etcd");
+
+  const { notes } = await createProject().capture({ "kv-1": answer });
+
+  expect(notes).toEqual([expect.stringContaining("wrapper script /usr/bin/etcd")]);
+});
+
+test("gives up on a host that does not answer, even if a child of ssh lives on", async () => {
+  // The child ends once its pipe is closed.
+  const bin = writeFiles({ ssh: "#!/bin/sh\nwhile echo; do sleep 0.1; done &\nwait" });
+  chmodSync(join(bin, "ssh"), 0o755);
+  const environment = { PATH: `${bin}:${process.env["PATH"]}` };
+
+  const capturing = captureSite(["kv-1"], { folder: "site", cwd: writeFiles({}), environment, timeoutMs: 200 });
+
+  await expect(capturing).rejects.toThrow(/kv-1 was not captured.*did not answer within/s);
 });
 
 test("gives a listed host's answer neither the folder nor the name of another", async () => {
@@ -196,6 +270,31 @@ function controlPlaneAnswer(name: string, schedulerFlags: readonly string[]): st
     "/etc/kubernetes/manifests/kube-scheduler.yaml": pod({ command: ["kube-scheduler", ...schedulerFlags] }),
   });
 }
+
+test("redacts a secret in a flag of a control plane, and reports its line", async () => {
+  const { capture, site } = createProject();
+  const flags = ["--hook=https://example.com/?sig=CANARY", "--client-secret=<withheld>"];
+
+  const { redactions, withheld } = await capture({ "cp-1": controlPlaneAnswer("cp-1", flags) });
+
+  const lines = redactions.map(({ line, path }) => readFiles(site)[path]?.split("\n")[line - 1]?.trim());
+  expect(lines).toEqual(["value: https://example.com/?sig=secret-left-out"]);
+  expect(withheld).toEqual(["--client-secret"]);
+});
+
+test("refuses a control character that a manifest spells as an escape", async () => {
+  const answer = controlPlaneAnswer("cp-1", ["FLAG"]).replace("FLAG", String.raw`"--v=\u202E"`);
+
+  await expect(createProject().capture({ "cp-1": answer })).rejects.toThrow("control character");
+});
+
+test("captures a control plane whose etcdctl reports no version, and says so", async () => {
+  const answer = controlPlaneAnswer("cp-1", []).replace("etcdctl 3.5.21", "etcdctl ");
+
+  const { notes } = await createProject().capture({ "cp-1": answer });
+
+  expect(notes).toEqual([expect.stringContaining("Set versions.etcdctl")]);
+});
 
 test("writes what differs from kubeadm's defaults, and keeps the other fields", async () => {
   const { capture, site } = createProject({

@@ -6,10 +6,12 @@ import { badInput, listOf, parseInput, schemaComment, unique } from "../../core/
 import { SITE_SCHEMA, type SiteYaml } from "../schema.ts";
 import { SiteFolder } from "../site-folder.ts";
 import { parseAnswer, type Answer } from "./answer.ts";
-import { askHost, checkDestination } from "./ask-host.ts";
+import { askHost, checkDestination, type AskOptions } from "./ask-host.ts";
+import { refuseUnexpectedFiles } from "./expected-files.ts";
 import { hostOf, identifyHosts, type CapturedHost, type Reply } from "./identity.ts";
 import { controlPlaneOf, EMPTY_KUBEADM_CONFIGURATION, updateKubeadmConfiguration } from "./kubeadm.ts";
 import { readRecord, writeRecord, type CaptureRecord } from "./record.ts";
+import { redactedLinesIn } from "./redact-file.ts";
 import { setValue } from "./set-value.ts";
 import { SiteUpdate, type FileChange } from "./site-update.ts";
 import { fillWithheld, withheldNamesIn } from "./withheld.ts";
@@ -17,12 +19,18 @@ import { fillWithheld, withheldNamesIn } from "./withheld.ts";
 const SITE_FILE = "site.yaml";
 const KUBEADM_FILE = "kubeadm.yaml";
 
-interface CaptureOptions {
+interface CaptureOptions extends AskOptions {
   /** The site's folder, relative to `cwd`. */
   readonly folder: string;
   readonly cwd: string;
-  /** The variables for ssh. */
-  readonly environment: NodeJS.ProcessEnv;
+  /** Called before each host is contacted. */
+  readonly onHost?: (destination: string) => void;
+}
+
+interface Redaction {
+  /** Relative to the site's folder. */
+  readonly path: string;
+  readonly line: number;
 }
 
 export interface Capture {
@@ -31,7 +39,9 @@ export interface Capture {
   readonly changes: readonly FileChange[];
   /** The variables, flags and keys whose values stayed on the hosts. */
   readonly withheld: readonly string[];
-  /** Where the hosts differ in something that a site has once. */
+  /** The lines of the site in which a value was replaced or left empty. */
+  readonly redactions: readonly Redaction[];
+  /** What could not be captured, and where the hosts differ in something that a site has once. */
   readonly notes: readonly string[];
 }
 
@@ -51,22 +61,58 @@ export async function captureSite(destinations: readonly string[], options: Capt
   // One at a time, since ssh may ask about a host key or for a password.
   const replies: Reply[] = [];
   for (const destination of destinations) {
-    replies.push({ destination, answer: parseAnswer(destination, await askHost(destination, options.environment)) });
+    options.onHost?.(destination);
+    const answer = parseAnswer(destination, await askHost(destination, options));
+
+    refuseUnexpectedFiles(destination, answer);
+    replies.push({ destination, answer });
   }
 
   const platform = platformOf(replies);
   const hosts = identifyHosts(replies, listed, record);
-  const notes = [...updateVersions(site, hosts), ...updateKubeadm(update, site, hosts)];
+  const notes = [...notesOnPrograms(hosts), ...updateVersions(site, hosts), ...updateKubeadm(update, site, hosts)];
 
   for (const host of hosts) updateHost(site, host, listed);
   if (update.read(SITE_FILE) === undefined) site.commentBefore = schemaComment("site", folder.path);
   update.setYaml(SITE_FILE, site);
 
-  const captured = hosts.map((host) => [host.name, updateFiles(update, host, record)]);
-  writeRecord(update, { ...record, ...Object.fromEntries(captured) });
+  const captured = Object.fromEntries(hosts.map((host) => [host.name, updateFiles(update, host, record)]));
+  writeRecord(update, { ...record, ...captured });
 
-  const withheld = hosts.flatMap(ownFilesOf).flatMap(({ content }) => withheldNamesIn(content));
-  return { platform, changes: update.apply(), withheld: unique(withheld).toSorted(), notes };
+  const withheld = unique(hosts.flatMap(withheldNamesOf)).toSorted();
+  const redactions = redactionsIn(update, captured, withheld);
+  return { platform, changes: update.apply(), withheld, redactions, notes };
+}
+
+function* notesOnPrograms(hosts: readonly CapturedHost[]): Generator<string> {
+  for (const { answer, name } of hosts) {
+    if (answer.wrapper !== undefined) {
+      yield (
+        `${name} starts etcd through the wrapper script ${answer.wrapper}, which was not captured. ` +
+        "If the script sets flags or variables, add them to the site in a drop-in."
+      );
+    }
+    if (answer.hasEtcdctl && answer.versions.etcdctl === undefined) {
+      yield `The etcdctl of ${name} reported no version when run as nobody. Set versions.etcdctl in ${SITE_FILE}.`;
+    }
+  }
+}
+
+/** Of a manifest, only the flags reach the site, so its withheld keys are of no interest. */
+function withheldNamesOf({ answer }: CapturedHost): readonly string[] {
+  const names = answer.files.flatMap(({ content }) => withheldNamesIn(content));
+  return answer.role === "etcd" ? names : names.filter((name) => name.startsWith("--"));
+}
+
+function redactionsIn(update: SiteUpdate, captured: CaptureRecord, withheld: readonly string[]): readonly Redaction[] {
+  const hostFiles = Object.entries(captured).flatMap(([name, { files }]) =>
+    files.map((path) => `hosts/${name}${path}`),
+  );
+
+  return [...hostFiles, KUBEADM_FILE].flatMap((path) => {
+    const lines = redactedLinesIn(update.readUpdated(path) ?? "", withheld);
+    return lines.map((line) => ({ path, line }));
+  });
 }
 
 function platformOf(replies: readonly Reply[]): Capture["platform"] {

@@ -1,11 +1,17 @@
 #!/bin/bash
 # `drillbook capture` runs this as root on each host. It prints how etcd or kubeadm is set up there, and only reads.
 # It opens no key, no kubeconfig and no data. Of a variable or a key that is no setting, it prints only the name.
+# etcd's user may be hostile, so nothing that it controls is run or followed as root.
 # It avoids here-documents and here-strings, for which bash may write temporary files.
 set -euo pipefail
 export LC_ALL=C PATH=$PATH:/usr/local/bin:/usr/sbin
 
 WITHHELD='<withheld>'
+REDACTED=secret-left-out
+MAX_FILE_BYTES=100000
+MAX_SYMLINKS=40
+# The options with which setpriv switches to the user nobody.
+NOBODY=(--reuid=65534 --regid=65534 --clear-groups)
 MANIFESTS=/etc/kubernetes/manifests
 POD_KEYS=(spec containers name image command args volumeMounts mountPath readOnly volumes hostPath path type)
 # The flags and YAML keys that `etcd --help` does not list (server/embed/config.go, 3.5.21 and 3.6.14).
@@ -21,9 +27,10 @@ fail() { echo "$*" >&2 && exit 1; }
 read_line() { IFS= read -r "${1?}" || [[ ${!1} ]]; }
 property() { systemctl show --property="$2" -- "$1" | cut -d= -f2-; }
 pids_of() { grep -slx "$1" /proc/[0-9]*/comm | cut -d/ -f3 || true; }
-flag_of() { tr '\0' ' ' <"/proc/$1/cmdline" | sed -En "s/.* --?$2[= ]([^ ]+).*/\1/p"; }
+flag_of() { tr '\0\n' '  ' <"/proc/$1/cmdline" | sed -En "s/.* --?$2[= ]([^ ]+).*/\1/p"; }
+id_of() { sed -En "s/^$2:\s+([0-9]+).*/\1/p" "/proc/$1/status"; }
 
-# Withholds the values of flags and variables such as --password, and removes the logins of URLs and of curl or etcdctl.
+# Withholds the values of flags and variables such as --password, and redacts the logins of URLs and of curl or etcdctl.
 # etcd's --initial-cluster-token and --auth-token are no credentials, so \x01 hides their names meanwhile.
 without_credentials() {
   local name='(pass|passwd|password|passphrase|secret|token|(access|api|secret).?key|discovery|discovery.user)'
@@ -32,9 +39,9 @@ without_credentials() {
   sed -Ez "s/(cluster.tok|--auth-tok|ETCD_AUTH_TOK)(en)/\1\x01\2/gI
     s/(--[a-z-]*$name)[ \t]+(\\\\\n[ \t]*)?$value/\1=$WITHHELD/gI
     s/($name=)$value/\1$WITHHELD/gI
-    s/([ =]--?(u|user)[= ]+[\"']?[^[:space:]:\"']+:)[^[:space:]\"']+/\1/g
-    s/(authorization: *)[^[:space:]\"'][^\n\"']*/\1/gI
-    s,://[^/[:space:]]*@,://,g
+    s/([ =]--?(u|user)[= ]+[\"']?[^[:space:]:\"']+:)[^[:space:]\"']+/\1$REDACTED/g
+    s/(authorization: *)[^[:space:]\"'][^\n\"']*/\1$REDACTED/gI
+    s,://[^/[:space:]]*@,://$REDACTED@,g
     s/\x01//g"
 }
 
@@ -60,15 +67,17 @@ select_environment() {
   done
 }
 
+# Drops comments, and the other lines that systemd ignores.
 select_unit() {
   local line next words assignment=$'(["\']?[A-Za-z_][A-Za-z0-9_]*=)'
   local word=$'^([[:space:]]|\\\\\n)*(("([^"\\]|\\\\.)*"|\'[^\']*\'|\\\\[^\n]|[^[:space:]"\'\\])+)(.*)'
+  local unit_syntax='^[[:space:]]*($|\[|[A-Z][A-Za-z0-9_-]*[[:space:]]*=)'
 
   sed -E '/^\s*[#;]/d' | while read_line line; do
     while [[ $line == *\\ ]] && read_line next; do line+=$'\n'$next; done
 
     if [[ $line =~ ^[[:space:]]*(SetCredential[A-Za-z]*|StandardInput(Text|Data))\ *= ]]; then
-      echo "${BASH_REMATCH[1]}="
+      echo "${BASH_REMATCH[1]}=$WITHHELD"
     elif [[ $line =~ ^[[:space:]]*Environment\ *=(.*) ]]; then
       line=${BASH_REMATCH[1]} words=''
       while [[ $line =~ $word ]]; do
@@ -76,7 +85,7 @@ select_unit() {
         if [[ $next =~ ^$assignment ]]; then words+=" $(select_variable "$next")"; fi
       done
       echo "Environment=${words# }"
-    else
+    elif [[ $line =~ $unit_syntax ]]; then
       printf '%s\n' "$line"
     fi
   done
@@ -84,10 +93,10 @@ select_unit() {
 
 # Drops the value of each key that is not allowed, with all lines below it.
 select_yaml() {
-  local line indent hidden_column=-1 inline_map='(^ *|[:-] +|\[)\{ *([^ }]|$)'
+  local line indent has_key=false hidden_column=-1 inline_map='(^ *|[:-] +|\[)\{ *([^ }]|$)'
   local key=$'^( *(- +)?)["\']?([A-Za-z0-9_][A-Za-z0-9_ ./-]*)["\']?:([[:space:]]|$)'
 
-  sed -E '/^\s*(#|$|---)/d; s/\s+#.*//' | while read_line line; do
+  sed -E '/^\s*(#|$|---|%YAML)/d; s/\s+#.*//' | while read_line line; do
     indent=${line%%[! ]*}
     # The items of a list may start in the column of their key.
     [[ $line != "$indent- "* ]] || indent+=' '
@@ -99,81 +108,279 @@ select_yaml() {
       line="${BASH_REMATCH[1]}${BASH_REMATCH[3]}: $WITHHELD"
     elif [[ $line =~ $inline_map ]]; then
       fail "A map in braces cannot be searched for settings. Write one key on each line."
+    elif [[ $has_key == false && ! $line =~ $key ]]; then
+      fail "The file does not start with a YAML key."
     fi
+
+    has_key=true
     printf '%s\n' "$line"
   done
 }
 
-# Usage: send SELECTOR FILE
+# Usage: read_as FILE SETPRIV_OPTION...
+# The kernel checks that user's permissions, so no symlink gives access to more than the user has.
+read_as() {
+  env -i PATH="$PATH" setpriv "${@:2}" --no-new-privs \
+    dd if="$1" iflag=nonblock,fullblock bs="$MAX_FILE_BYTES" count=1 status=none
+}
+
+is_writable_by_others() {
+  [[ $(stat -c %u "$1") != 0 ]] || (($(stat -c 0%a "$1") & 022))
+}
+
+# Usage: resolve_path FILE
+# Sets `resolved` to the path without symlinks, and `is_exposed` to whether another user can change a directory on the way.
+# Below such a directory it follows no symlink: it stops, and leaves that symlink in `resolved`.
+resolve_path() {
+  local rest=$1/ name target symlink_count=0
+  resolved='' is_exposed=false
+
+  while [[ $rest ]]; do
+    name=${rest%%/*} rest=${rest#*/}
+    if [[ $name == .. ]]; then resolved=${resolved%/*}; fi
+    [[ $name && $name != . && $name != .. ]] || continue
+
+    if is_writable_by_others "$resolved/"; then is_exposed=true; fi
+    resolved+=/$name
+    [[ -L $resolved ]] || continue
+    [[ $is_exposed == false ]] || return 0
+
+    ((++symlink_count <= MAX_SYMLINKS)) || fail "$1 has a loop of symlinks."
+    target=$(readlink "$resolved")
+    rest=$target/$rest
+    if [[ $target == /* ]]; then resolved=''; else resolved=${resolved%/*}; fi
+  done
+}
+
+# Usage: read_as_root FILE [MAX_BYTES]
+read_as_root() (
+  local resolved is_exposed directory
+  resolve_path "$1"
+
+  if [[ -L $resolved ]]; then
+    # The other user can also rename a symlink of root's into place, so that one may only lead to a public file.
+    if [[ $(stat -c %u "$resolved") == 0 ]] && read_as "$1" "${NOBODY[@]}" 2>/dev/null; then return; fi
+    fail "$resolved is a symlink that a user other than root could have planted. Check it, and use its target instead."
+  fi
+  if [[ $is_exposed == true && $(stat -c %h "$resolved") != 1 ]]; then
+    fail "$resolved is a hard link that a user other than root could have planted. Check it, and use a copy instead."
+  fi
+
+  # A symlink may have been swapped in since the check. So hold the directory open, and let the kernel refuse one in it.
+  directory=$(dirname "$resolved")
+  cd "$directory" || exit
+  [[ $(readlink /proc/self/cwd) == "$directory" ]] || fail "$directory was replaced during the capture."
+  dd if="${resolved##*/}" iflag=nofollow,nonblock,count_bytes bs=64K count="${2:-$MAX_FILE_BYTES}" status=none
+)
+
+# Usage: read_as_service FILE PID UNIT
+read_as_service() {
+  local uid gid groups
+  uid=$(id_of "$2" Uid)
+  gid=$(id_of "$2" Gid)
+  groups=$(sed -n "s/^Groups:/$gid/p" "/proc/$2/status" | xargs | tr ' ' ,)
+
+  if [[ $uid != 0 ]]; then
+    read_as "$1" --reuid="$uid" --regid="$gid" --groups="$groups" ||
+      fail "The user of $3 may not read $1. If it is a symlink, check who made it."
+  elif [[ $(property "$3" User) =~ ^(root|0)?$ ]]; then
+    read_as_root "$1"
+  else
+    fail "etcd runs as root, although $3 names another user."
+  fi
+}
+
+# Usage: filter SELECTOR
+filter() {
+  tr -d '\r' | "$1" | without_credentials | cat -s | sed 's/^/|/'
+}
+
+# Usage: send SELECTOR READER FILE [READER_ARGUMENT...]
 send() {
-  echo "file $2"
-  tr -d '\r' <"$2" | "$1" | without_credentials | cat -s | sed 's/^/|/' || fail "$2 cannot be captured."
+  local selector=$1 file=$3 content
+  shift
+
+  # A line break in the name would add lines to the answer.
+  [[ $file == /* && $file != *[![:print:]]* ]] || fail "'$file' is not a plain absolute path."
+  # A symlink to /dev/null is how systemd masks a drop-in.
+  [[ -f $file || $file -ef /dev/null ]] || fail "$file is not a regular file."
+  (($(stat -Lc %s "$file") <= MAX_FILE_BYTES)) || fail "$file has more than $MAX_FILE_BYTES bytes."
+
+  content=$("$@") || exit
+  # The owner of a directory can rename a key in it, even one that only root may read.
+  [[ $content != -----BEGIN* ]] || fail "$file holds a key or a certificate instead of settings."
+
+  echo "file $file"
+  printf '%s' "$content" | filter "$selector" || fail "$file cannot be captured."
 }
 
-# Usage: ask_program PID FLAG. The program runs as the user that already runs it, who must not become root this way.
-ask_program() {
-  local owner
-  owner=$(sed -En 's/^[UG]id:\s+([0-9]+).*/\1/p' "/proc/$1/status" | paste -sd:)
-  chroot --userspec="$owner" / env -i /proc/self/fd/3 "$2" 3<"/proc/$1/exe" 2>&1
+# Usage: run_copy NAME ARGUMENT <PROGRAM
+# Only run_confined calls this, in a mount namespace of its own, so the host sees none of these mounts.
+run_copy() {
+  local directory
+  for directory in /var/tmp /dev/shm /run /tmp; do
+    if [[ -d $directory ]]; then mount -n -t tmpfs -o mode=755,size=512m,nosuid tmpfs "$directory"; fi
+  done
+
+  # The copy is executable for nobody even if the original is not, and has no setuid bit or file capabilities.
+  cat >"/tmp/$1"
+  chmod 755 "/tmp/$1"
+  cd /
+  timeout --signal=KILL 10 setpriv "${NOBODY[@]}" --no-new-privs env -i ETCDCTL_API=3 "/tmp/$1" "$2" </dev/null 2>&1
 }
 
-describe_etcd() {
-  local pid=$1 unit=$2 flags file
-  echo "version etcd $(ask_program "$pid" --version | sed -n 's/^etcd Version: //p')"
+# Usage: run_confined NAME ARGUMENT <PROGRAM
+# Runs a program as nobody, without capabilities or a network. Every process that it starts ends with it.
+# The callers go by its output, whatever its exit code.
+run_confined() {
+  local script
+  script="$(declare -p NOBODY); $(declare -f run_copy); run_copy $1 $2"
+  unshare --mount --propagation private --net --ipc --pid --fork bash -ec "$script" | head -c "$MAX_FILE_BYTES" || true
+}
 
-  flags=$(ask_program "$pid" --help | sed -En 's/^ +--([a-z0-9-]+).*/\1/p' | grep -Evx 'discovery(-token|-user|-password)?' | xargs)
+# Usage: version_of NAME ARGUMENT <PROGRAM. Prints nothing if the program reports no version.
+version_of() {
+  run_confined "$1" "$2" | sed -En "s/^$1 [Vv]ersion: ([0-9A-Za-z.-]+).*/\1/p" | sed -n 1p
+}
+
+# Prints the first script among the paths on stdin.
+first_script() {
+  local path
+  while read_line path; do
+    if [[ -f $path && $(read_as_root "$path" 2 2>/dev/null) == '#!' ]]; then echo "$path"; fi
+  done | sed -n 1p
+}
+
+# Usage: program_of UNIT
+program_of() { property "$1" ExecStart | sed -En 's/^\{ path=([^ ]+).*/\1/p'; }
+# Usage: paths_named_etcd UNIT_PATTERN
+paths_named_etcd() { property "$1" ExecStart 2>/dev/null | tr ' ' '\n' | sed -En 's,^(path=)?(/.*/etcd)$,\2,p' || true; }
+
+# Usage: fail_for_wrapper SCRIPT
+fail_for_wrapper() {
+  fail "$1 is a wrapper script, and its service has no process of etcd itself, as when etcd runs in a container." \
+    "Drillbook cannot read etcd's settings from a script. Write the site by hand: see docs/reference/site.md."
+}
+
+# Usage: service_of PID. Prints nothing if the process belongs to no system service.
+service_of() {
+  local cgroup
+  cgroup=$(sed -En 's,^[0-9]+:(name=systemd)?:((/.*)?/system\.slice/.*\.service)$,\2,p' "/proc/$1/cgroup" | sed -n 1p)
+
+  # Users can give their own cgroups any name, so systemd must confirm it.
+  if [[ $cgroup && $(property "${cgroup##*/}" ControlGroup) == "$cgroup" ]]; then echo "${cgroup##*/}"; fi
+}
+
+# Usage: allow_settings PID UNIT
+allow_settings() {
+  local flags
+  flags=$(run_confined etcd --help <"/proc/$1/exe" | sed -En '/^ +--discovery(-token|-user|-password)?( |$)/d; s/^ +--([a-z0-9-]+).*/\1/p' | xargs)
+  [[ $flags ]] || fail "The etcd of $2 lists no settings for --help."
+
   flags+=" ${UNLISTED_SETTINGS[*]}"
   allow "$flags" "$(echo " $flags" | tr a-z- A-Z_ | sed 's/ / ETCD_/g')"
-  allow "$(property "$unit" ExecStart | without_credentials | grep -Eo '\$\{?\w+' | tr -d '{$' | grep -Eiv 'pass|secret' | xargs)"
+  allow "$(property "$2" ExecStart | without_credentials | grep -Eo '\$\{?\w+' | tr -d '{$' | grep -Eiv 'pass|secret' | xargs)"
+}
 
-  send select_unit "$(property "$unit" FragmentPath)"
-  for file in $(property "$unit" DropInPaths); do
-    if [[ $file == */$unit.d/* ]]; then send select_unit "$file"; fi
-  done
-  for file in $(property "$unit" EnvironmentFiles | cut -d' ' -f1); do
-    if [[ -f $file ]]; then send select_environment "$file"; fi
+# Usage: send_unit_files UNIT
+send_unit_files() {
+  local file
+  send select_unit read_as_root "$(property "$1" FragmentPath)"
+
+  # A drop-in for all services belongs to the operating system, unless it names one of the files below.
+  for file in $(property "$1" DropInPaths); do
+    if [[ $file == */$1.d/* || $(read_as_root "$file") == *EnvironmentFile=* ]]; then
+      send select_unit read_as_root "$file"
+    fi
   done
 
-  file=$(flag_of "$pid" config-file)
-  [[ $file ]] || file=$(tr '\0' '\n' <"/proc/$pid/environ" | sed -n 's/^ETCD_CONFIG_FILE=//p')
-  [[ $file == /* || ! $file ]] || file=$(readlink "/proc/$pid/cwd")/$file
-  if [[ $file ]]; then send select_yaml "$file"; fi
+  for file in $(property "$1" EnvironmentFiles | cut -d' ' -f1); do
+    if [[ -e $file && ! -d $file && ! -c $file ]]; then send select_environment read_as_root "$file"; fi
+  done
+}
+
+# Usage: send_configuration PID UNIT
+send_configuration() {
+  local file
+  file=$(flag_of "$1" config-file)
+  [[ $file ]] || file=$(tr '\0' '\n' <"/proc/$1/environ" | sed -n 's/^ETCD_CONFIG_FILE=//p')
+  [[ $file ]] || return 0
+
+  [[ $file == /* ]] || file=$(property "$2" WorkingDirectory | sed 's,^[^/]*,,')/$file
+  send select_yaml read_as_service "$(realpath --canonicalize-missing --no-symlinks "$file")" "$1" "$2"
+}
+
+# Usage: describe_etcd UNIT PID...
+describe_etcd() {
+  local unit=$1 pid version wrapper
+  wrapper=$({ program_of "$unit" && paths_named_etcd "$unit"; } | first_script)
+
+  # A script named etcd gives that name to its shell, too.
+  for pid in "${@:2}"; do
+    version=$(version_of etcd --version <"/proc/$pid/exe")
+    [[ ! $version ]] || break
+  done
+  [[ $version || ! $wrapper ]] || fail_for_wrapper "$wrapper"
+  [[ $version ]] || fail "$unit runs $(readlink "/proc/$pid/exe"), which reported no version of etcd when run as nobody."
+
+  echo "version etcd $version"
+  if [[ $wrapper ]]; then echo "wrapper $wrapper"; fi
+
+  allow_settings "$pid" "$unit"
+  send_unit_files "$unit"
+  send_configuration "$pid" "$unit"
 }
 
 describe_control_plane() {
-  local pod
+  local pod etcdctl
 
-  if type etcdctl &>/dev/null; then
-    echo "version etcdctl $(env -i PATH="$PATH" ETCDCTL_API=3 etcdctl version | sed -n 's/^etcdctl version: //p')"
+  if etcdctl=$(type -P etcdctl); then
+    echo "version etcdctl $(read_as_root "$etcdctl" 512M | version_of etcdctl version)"
   fi
 
   allow "${POD_KEYS[@]}"
-  for pod in etcd kube-apiserver kube-controller-manager kube-scheduler; do send select_yaml "$MANIFESTS/$pod.yaml"; done
+  for pod in etcd kube-apiserver kube-controller-manager kube-scheduler; do
+    send select_yaml read_as_root "$MANIFESTS/$pod.yaml"
+  done
+}
+
+# Any user can name a process kubelet, and so choose the host's name and address.
+kubelet_of_root() {
+  local pid
+  for pid in $(pids_of kubelet); do
+    if [[ $(id_of "$pid" Uid) == 0 ]]; then echo "$pid"; fi
+  done | sed -n 1p
 }
 
 main() {
-  local pid unit kubelet name='' members=()
+  local pid unit kubelet wrapper name='' units=() pids=()
   ((EUID == 0)) || fail "Only root may read etcd's settings."
+  type setpriv unshare >/dev/null || fail "Install util-linux, which has setpriv and unshare."
 
   for pid in $(pids_of etcd); do
-    unit=$(sed -En '\,/system\.slice/,s,.*/([^/]+\.service)$,\1,p' "/proc/$pid/cgroup" | sort -u)
-    if [[ $unit ]]; then members+=("$pid $unit"); fi
+    unit=$(service_of "$pid")
+    [[ $unit ]] || continue
+
+    pids+=("$pid")
+    [[ " ${units[*]-} " == *" $unit "* ]] || units+=("$unit")
   done
-  kubelet=$(pids_of kubelet | sed -n 1p)
+  kubelet=$(kubelet_of_root)
 
   echo "drillbook capture"
   if [[ -f $MANIFESTS/etcd.yaml ]]; then
     echo "role control-plane"
     describe_control_plane
-  elif ((${#members[@]} > 1)); then
-    fail "Several services run etcd: ${members[*]#* }. A host of a site has one member."
-  elif ((${#members[@]} == 1)); then
+  elif ((${#units[@]} > 1)); then
+    fail "Several services run etcd: ${units[*]}. A host of a site has one member."
+  elif ((${#units[@]} == 1)); then
     echo "role etcd"
-    describe_etcd "${members[0]% *}" "${members[0]#* }"
+    describe_etcd "${units[0]}" "${pids[@]}"
     kubelet=
   elif [[ $kubelet && ! -f $MANIFESTS/kube-apiserver.yaml ]]; then
     echo "role worker"
   else
+    wrapper=$(paths_named_etcd '*.service' | first_script)
+    [[ ! $wrapper ]] || fail_for_wrapper "$wrapper"
     fail "No service of systemd runs etcd here, and kubeadm has no static pod for it."
   fi
 

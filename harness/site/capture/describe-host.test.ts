@@ -7,7 +7,7 @@ import { fillWithheld } from "./withheld.ts";
 const ALLOWED = "ETCD_NAME ETCD_INITIAL_CLUSTER_TOKEN ETCD_AUTH_TOKEN ARGS name log-outputs tls cert-file";
 
 async function select(selector: string, text: string): Promise<string> {
-  const script = captureScript().replace(/^main .*/m, `allow ${ALLOWED}; send ${selector} <(cat)`);
+  const script = captureScript().replace(/^main .*/m, `allow ${ALLOWED}; filter ${selector}`);
   const { stdout } = await execa("bash", ["-c", script], { input: text });
 
   const lines = stdout.split("\n").filter((line) => line.startsWith("|"));
@@ -25,7 +25,7 @@ test.for([
   ['PEM="-----BEGIN\nCANARY==\nETCD_NAME=CANARY\n-----END"\nETCD_NAME=a', "PEM=\nETCD_NAME=a"],
   ["A='x\nCANARY='\nB=x\\\nCANARY=\nC=it's\nETCD_NAME=a\\\nb", "A=\nB=\nC=\nETCD_NAME=a\\\nb"],
   ['ARGS="--discovery-password CANARY --name a"', 'ARGS="--discovery-password= --name a"'],
-  ["ARGS=--discovery-proxy=http://me:CANARY@proxy:80", "ARGS=--discovery-proxy=http://proxy:80"],
+  ["ARGS=--discovery-proxy=http://me:CANARY@proxy:80", "ARGS=--discovery-proxy=http://secret-left-out@proxy:80"],
   ["ETCD_INITIAL_CLUSTER_TOKEN=a\nETCD_AUTH_TOKEN=simple", "ETCD_INITIAL_CLUSTER_TOKEN=a\nETCD_AUTH_TOKEN=simple"],
 ] as const)("selects from the environment file %j", async ([text, expected]) => {
   await expectSelection("select_environment", text, expected);
@@ -37,6 +37,7 @@ test.for([
     `Environment="A=x CANARY=" ETCD_NAME=%H \\\n  B='x CANARY=' "ARGS=-a -b"`,
     `Environment=A= ETCD_NAME=%H B= "ARGS=-a -b"`,
   ],
+  ["[Service]\nthe login is CANARY\npin=CANARY\nUser=etcd", "[Service]\nUser=etcd"],
   ["Environment=\nSetCredential=db:CANARY", "Environment=\nSetCredential="],
   [
     "ExecStart=/bin/etcd \\\n#  --old=CANARY \\\n  --initial-cluster-token a \\\n  --discovery-password \\\n  CANARY --key-file=/k",
@@ -46,8 +47,14 @@ test.for([
     String.raw`ExecStart=/bin/sh -c "etcd --discovery-token=\"a CANARY\""`,
     'ExecStart=/bin/sh -c "etcd --discovery-token="',
   ],
-  ["ExecStop=/bin/etcdctl --user root:CANARY --endpoints a:1", "ExecStop=/bin/etcdctl --user root: --endpoints a:1"],
-  ['ExecStop=/bin/curl -H "Authorization: Bearer CANARY" a', 'ExecStop=/bin/curl -H "Authorization: " a'],
+  [
+    "ExecStop=/bin/etcdctl --user root:CANARY --endpoints a:1",
+    "ExecStop=/bin/etcdctl --user root:secret-left-out --endpoints a:1",
+  ],
+  [
+    'ExecStop=/bin/curl -H "Authorization: Bearer CANARY" a',
+    'ExecStop=/bin/curl -H "Authorization: secret-left-out" a',
+  ],
 ] as const)("selects from the unit %j", async ([text, expected]) => {
   await expectSelection("select_unit", text, expected);
 });
@@ -62,7 +69,7 @@ test.for([
   await expectSelection("select_yaml", text, expected);
 });
 
-test.for(['{ "name": "a", "note": "CANARY" }', "tls: { cert-file: /c, note: CANARY }"])(
+test.for(['{ "name": "a", "note": "CANARY" }', "tls: { cert-file: /c, note: CANARY }", "CANARY"])(
   "refuses to select from the YAML %j",
   async (text) => {
     const error = await select("select_yaml", text).catch((failure: unknown) => failure);

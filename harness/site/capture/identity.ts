@@ -1,12 +1,12 @@
 /** Decides which host of the site an answer is about, and which names and address that host has. */
 import { isIP, isIPv4 } from "node:net";
 import { badInput, tryOr, unique } from "../../core/index.ts";
-import { isAlias, isHostAddress, type SiteYaml } from "../schema.ts";
+import { BUILT_IN_HOST_NAMES, isAlias, isHostAddress, isHostName, type SiteYaml } from "../schema.ts";
 import { findService } from "../service.ts";
 import type { Answer } from "./answer.ts";
+import { siteHostOf } from "./expected-files.ts";
 import { controlPlaneOf } from "./kubeadm.ts";
 import type { CaptureRecord } from "./record.ts";
-import { fillWithheld } from "./withheld.ts";
 
 /** The settings with a member's own URLs. The address at which its peers reach it comes first. */
 const OWN_URL_SETTINGS = [
@@ -46,6 +46,10 @@ export function identifyHosts(
   const named = replies.map(({ answer, destination }) => {
     const listedName = ownerByWord.get(hostOf(destination));
     const name = listedName ?? answer.name;
+    if (!isHostName(name)) {
+      const fix = `List the host in site.yaml, with ${hostOf(destination)} as its name or one of its aliases.`;
+      throw badInput(`${destination} says that it is ${name}, which is a reserved name. ${fix}`);
+    }
 
     const earlier = destinationByName.get(name);
     if (earlier !== undefined) throw badInput(`${earlier} and ${destination} are both ${name}. Name each host once.`);
@@ -62,7 +66,7 @@ export function identifyHosts(
   return named.map(({ answer, destination, name }) => {
     const ownHosts = ownHostsOf(answer);
     const aliases = unique([answer.name, hostOf(destination), ...ownHosts]).filter(
-      (word) => isIP(word) === 0 && word !== "localhost" && isAlias(word) && !ownerByWord.has(word),
+      (word) => isIP(word) === 0 && !BUILT_IN_HOST_NAMES.includes(word) && isAlias(word) && !ownerByWord.has(word),
     );
     for (const alias of aliases) ownerByWord.set(alias, name);
 
@@ -84,10 +88,8 @@ export function hostOf(destination: string): string {
 function ownHostsOf(answer: Answer): readonly string[] {
   if (answer.role === "control-plane") return [controlPlaneOf(answer).address ?? ""];
 
-  const entries = answer.files.map(({ content, path }) => [path, { content: fillWithheld(content), mode: 0o644 }]);
-  const host = { name: answer.name, folder: answer.name, files: Object.fromEntries(entries) };
   // The files are written all the same, and loading the site then says what is wrong with them.
-  const settings = tryOr(() => findService(host, "etcd")?.settings, undefined) ?? {};
+  const settings = tryOr(() => findService(siteHostOf(answer), "etcd")?.settings, undefined) ?? {};
 
   const urls = OWN_URL_SETTINGS.flatMap((setting) => settings[setting]?.split(",") ?? []);
   return urls.flatMap((url) => URL.parse(url)?.hostname ?? []);

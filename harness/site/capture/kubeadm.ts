@@ -5,25 +5,25 @@
 import type { Document } from "yaml";
 import { z } from "zod";
 import { parseInput, parseYaml } from "../../core/index.ts";
-import type { Answer } from "./answer.ts";
+import { VISIBLE_TEXT, type Answer } from "./answer.ts";
 import { COMPONENTS, DEFAULT_VOLUMES } from "./kubeadm-defaults.ts";
 import { setValue } from "./set-value.ts";
 import { fillWithheld } from "./withheld.ts";
 
 export const EMPTY_KUBEADM_CONFIGURATION = { apiVersion: "kubeadm.k8s.io/v1beta4", kind: "ClusterConfiguration" };
 
-const words = z.array(z.string()).default([]);
+// An escape of YAML can spell a character that the answer itself may not have.
+const text = VISIBLE_TEXT;
+const words = z.array(text).default([]);
 const CONTAINER = z.object({
-  image: z.string(),
+  image: text,
   command: words,
   args: words,
-  volumeMounts: z
-    .array(z.object({ name: z.string(), mountPath: z.string(), readOnly: z.string().optional() }))
-    .default([]),
+  volumeMounts: z.array(z.object({ name: text, mountPath: text, readOnly: text.optional() })).default([]),
 });
 const VOLUME = z.object({
-  name: z.string(),
-  hostPath: z.object({ path: z.string(), type: z.string().optional() }).optional(),
+  name: text,
+  hostPath: z.object({ path: text, type: text.optional() }).optional(),
 });
 const POD = z.object({
   spec: z.object({ containers: z.tuple([CONTAINER], z.unknown()), volumes: z.array(VOLUME).default([]) }),
@@ -50,10 +50,14 @@ interface ControlPlane {
   }[];
 }
 
+export function manifestOf(pod: string): string {
+  return `/etc/kubernetes/manifests/${pod}.yaml`;
+}
+
 /** @throws DrillError `usage` if a manifest is missing or is no pod. */
 export function controlPlaneOf({ files, name }: Answer): ControlPlane {
   const podOf = (pod: string): Pod => {
-    const path = `/etc/kubernetes/manifests/${pod}.yaml`;
+    const path = manifestOf(pod);
     const content = fillWithheld(files.find((file) => file.path === path)?.content ?? "");
     return parseInput(`${name}:${path}`, POD, parseYaml(`${name}:${path}`, content).value).spec;
   };

@@ -26,6 +26,11 @@ export class SiteUpdate {
     return existsSync(this.#folder.locate(path)) ? this.#folder.readText(path) : undefined;
   }
 
+  /** The file as it will be after `apply`. Undefined if there is none. */
+  readUpdated(path: string): string | undefined {
+    return this.#contentByPath.has(path) ? this.#contentByPath.get(path) : this.read(path);
+  }
+
   /**
    * A YAML file with its comments, or else `initial`.
    * @param options Default: all scalars are strings, as in `site.yaml`.
