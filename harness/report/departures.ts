@@ -15,8 +15,10 @@ export function describeWaitingStarts(ledger: Ledger): readonly string[] {
 }
 
 /** One sentence for each line that failed under `mayFail`, or whose failure a script ignored. */
-export function describeToleratedFailures(ledger: Ledger, { tolerated = [] }: DrillResult): readonly string[] {
-  const failuresByLine = Map.groupBy(tolerated, (failure) => describeLine(ledger, failure));
+export function describeToleratedFailures(ledger: Ledger, { stop, tolerated = [] }: DrillResult): readonly string[] {
+  // The failed attempts of a wait that timed out belong to the stop.
+  const atOtherLines = tolerated.filter(({ file, line }) => file !== stop?.file || line !== stop.line);
+  const failuresByLine = Map.groupBy(atOtherLines, (failure) => describeLine(ledger, failure));
 
   return [...failuresByLine].map(([line, failures]) => {
     const nodes = listOf(failures.flatMap(({ node }) => node ?? []).toSorted());

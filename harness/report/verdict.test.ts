@@ -67,6 +67,20 @@ test.for([
   expect(await recordedVerdict(name)).toMatch(help);
 });
 
+test("does not call the line of the stop tolerated", async () => {
+  expect(await recordedVerdict("function.dqlite.segments-stay")).not.toContain("Tolerated");
+});
+
+test("passes a raised quota with the promise that its verdict prints", async () => {
+  const ledger = await readRecording("quota-raised-without-promise");
+  const { header } = ledger;
+  const checks = header.spec.checks.map((check) =>
+    check.id === "quota-as-promised" ? { ...check, quota: "raised" as const } : check,
+  );
+
+  expect(judge({ ...ledger, header: { ...header, spec: { ...header.spec, checks } } }).outcome).toBe("passed");
+});
+
 test("names a blocked request once", async () => {
   const verdict = await recordedVerdict("request-blocked");
 
