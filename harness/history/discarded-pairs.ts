@@ -8,8 +8,10 @@ export function describeDiscardedPairs(allPairs: readonly RunPair[], kept: reado
   return allPairs.flatMap((pair, index) => (kept.includes(pair) ? [] : describePair(pair, index + 1)));
 }
 
-/** Adds a warning to the answer if something failed in a discarded run of the head. */
+/** Adds a warning to the answer if the head failed only in a discarded run. */
 export function qualifyAnswer(answer: string, allPairs: readonly RunPair[], kept: readonly RunPair[]): string {
+  if (kept.some(({ head }) => head.result.outcome === "failed")) return answer;
+
   const hasFailure = allPairs.some((pair) => !kept.includes(pair) && failuresOf(pair.head.result).length > 0);
   return hasFailure ? `${answer}, with a failure in a discarded run` : answer;
 }
