@@ -69,7 +69,7 @@ export class LackWatch {
     const code = entry.number === undefined ? undefined : this.#runbook.code?.find(({ part }) => part === entry.part);
     const form = code === undefined ? "markdown" : "code";
     const describeIfMissing = (need: Need): string | undefined =>
-      this.#wasMissing(need) && !this.#isInChangeLog(need)
+      this.#wasMissing(need, entry.node) && !this.#isInChangeLog(need)
         ? this.#describe({ ...need, form, machine: undefined })
         : undefined;
 
@@ -84,11 +84,14 @@ export class LackWatch {
     return !surveys.some((survey) => survey.has(need));
   }
 
-  #wasMissing(need: Need): boolean {
+  #wasMissing(need: Need, node: string | null): boolean {
     const isSame = ({ kind, name }: Need): boolean => kind === need.kind && name === need.name;
     const wasAsked = !isPath(need) || this.#runbook.needs?.some(isSame) === true;
     const answers = [...this.#before.values()].map((survey) => survey.has(need));
     if (!wasAsked || answers.length === 0) return false;
+
+    // If the step's own machine had it, then the fault or a step has removed it.
+    if (node !== null && this.#before.get(node)?.has(need)) return false;
 
     // The workstation's programs are our choice. But a unit or a user of another machine was used on the wrong one.
     return need.kind === "program" && !isPath(need) ? answers.includes(false) : !answers.includes(true);
