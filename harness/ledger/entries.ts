@@ -497,8 +497,11 @@ export const ENTRY_SCHEMAS = {
       mutates: z.boolean(),
       /** The step's `if` condition. Null if the step always runs. */
       onlyIf: stepCondition.nullable(),
-      /** `skipped`: an earlier step failed. `not-chosen`: the step's `onlyIf` condition did not hold. */
-      status: z.enum(["ran", "timed-out", "skipped", "not-chosen", "session-ended"]),
+      /**
+       * `skipped`: an earlier step failed. `not-chosen`: the step's `onlyIf` condition did not hold. `cancelled`: it was
+       * waiting for a quorum when a step on another machine failed.
+       */
+      status: z.enum(["ran", "timed-out", "skipped", "not-chosen", "session-ended", "cancelled"]),
       /** Exit code of the first failed command, or 0. Null unless `status` is `ran`, and at a background job's end. */
       exitCode: z.int().nullable(),
       startMs: atMs.nullable(),

@@ -23,6 +23,7 @@ const TEXT_BY_STATUS = {
   "timed-out": "timed out",
   "not-chosen": "not chosen",
   "session-ended": "the shell ended",
+  cancelled: "cancelled",
   skipped: "skipped",
 };
 

@@ -103,5 +103,6 @@ function durationOf(commands: readonly StepEntry[]): string {
 
 function describeEnding({ exitCode, status }: StepEntry): string {
   if (status === "timed-out") return "timed out";
+  if (status === "cancelled") return "cancelled while it waited for a quorum";
   return status === "ran" ? `exit ${exitCode}` : "its shell ended";
 }

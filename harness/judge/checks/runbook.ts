@@ -224,6 +224,7 @@ function describeStep(step: StepEntry): string {
     skipped: "was skipped",
     "not-chosen": "is of another variant",
     "session-ended": "ended its own shell",
+    cancelled: "was cancelled while it waited for a quorum",
   }[step.status];
   const place = step.file === undefined ? `line ${step.line}` : `${step.file}:${step.line}`;
 

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -315,6 +316,45 @@ test("fails if a start that has waited for a quorum fails in the end", async () 
   expect(await followRunbook(options(["on=n1,n3", "on=n2"], script, { quorum }))).toBe(false);
   expect(steps().find(({ node }) => node === "n1")).toMatchObject({ exitCode: 1, waitingSinceMs: 0 });
   expect(steps().at(-1)?.status).toBe("skipped");
+});
+
+test.for(["on=n1,n3", "on=n1,n3 parallel=machines"])(
+  "cancels a start that waits for a quorum once another has failed (%s)",
+  async (fence) => {
+    const quorum = { watchBlock: () => async () => true };
+    let startCount = 0;
+    const script: Script = async (_block, { signal }) => {
+      startCount++;
+      if (startCount === 2) return { status: "ran", exitCode: 1 };
+
+      await once(signal, "abort");
+      throw signal.reason;
+    };
+
+    expect(await followRunbook(options([fence, "on=n2"], script, { quorum }))).toBe(false);
+    expect(steps()).toMatchObject([{ exitCode: 1 }, { status: "cancelled" }, { status: "skipped" }]);
+  },
+);
+
+test("lets a parallel step end after a failure if it does not wait for a quorum", async () => {
+  const decision = Promise.withResolvers<void>();
+  const isWaiting = async (): Promise<boolean> => {
+    setImmediate(decision.resolve);
+    return false;
+  };
+
+  let startCount = 0;
+  const script: Script = async (_block, { signal }) => {
+    startCount++;
+    if (startCount === 2) return { status: "ran", exitCode: 1 };
+
+    await decision.promise;
+    signal.throwIfAborted();
+    return RAN;
+  };
+
+  await followRunbook(options(["on=n1,n3 parallel=machines"], script, { quorum: { watchBlock: () => isWaiting } }));
+  expect(steps()).toMatchObject([{ exitCode: 1 }, { exitCode: 0 }]);
 });
 
 test("starts parallel steps together, and the next step after them", async () => {

@@ -2,7 +2,7 @@
 import { basename, join, posix } from "node:path";
 import { runSecrets } from "../../core/index.ts";
 import { hasSucceeded, type Recorder, type RunbookPart, type StepEntry } from "../../ledger/index.ts";
-import { UNSET_LIST_VARIABLE, type BlockResult, type ShellSession } from "../../machine/index.ts";
+import { UNSET_LIST_VARIABLE, type ShellSession } from "../../machine/index.ts";
 import { BackgroundJobs } from "./background-jobs.ts";
 import type { OpenCode } from "../code/runner.ts";
 import { StepLog } from "../code/step-log.ts";
@@ -14,7 +14,7 @@ import {
   type StartOptions,
   type Target,
 } from "./follow-options.ts";
-import { atOnce, inTurn, type Lane } from "./machine-order.ts";
+import { atOnce, cancelIfWaitingAfterStop, inTurn, type AwaitWaiting, type Lane } from "./machine-order.ts";
 import { withRetries } from "./retry.ts";
 import {
   runsInVariant,
@@ -140,23 +140,25 @@ export async function followSteps(options: Start, course: Course): Promise<boole
   const { quorum, recorder, run } = options;
   const { onStepEnd, shells } = course;
   const waitingSinceMsByStep = new Map<RunbookStep, number>();
-  let hasFailed = false;
+  const stop = new AbortController();
 
-  const follow = async (step: RunbookStep): Promise<void> => {
+  const follow = async (step: RunbookStep, awaitWaiting: AwaitWaiting): Promise<void> => {
     if (!runsInVariant(step, options.variant)) {
       recorder.record(notRunEntry(step, "not-chosen", run.clock.nowMs()));
       return;
     }
 
     const machine = machineFor(step.role, shells.currentTarget);
-    if (hasFailed || machine === null) {
+    if (stop.signal.aborted || machine === null) {
       recorder.record(notRunEntry(step, "skipped", run.clock.nowMs()));
-      hasFailed = true;
+      stop.abort();
       return;
     }
 
     const shell = await shells.on(machine, step.isSnapshot);
-    const ended = await runStep(step, shell, options);
+    const ended = await cancelIfWaitingAfterStop(step, stop.signal, awaitWaiting, async (cancellation) =>
+      runStep(step, shell, options, cancellation),
+    );
     const entry = withMayFailEdit(ended, step);
 
     const waitingSinceMs = waitingSinceMsByStep.get(step);
@@ -165,20 +167,26 @@ export async function followSteps(options: Start, course: Course): Promise<boole
     if (options.savesShellState && !step.isSnapshot) await saveShellState(shell.session, run);
 
     if (!hasSucceeded(entry)) {
-      hasFailed = true;
+      stop.abort();
     } else if (step.namesCluster) {
       const lastLine = entry.outputTail.trimEnd().split("\n").at(-1) ?? "";
       const isFound = await shells.switchToCluster(lastLine);
-      if (!isFound) hasFailed = true;
+      if (!isFound) stop.abort();
     }
   };
 
-  const followInTurn = async (lanes: readonly Lane[]): Promise<void> => {
-    const awaitWaiting = hasFailed ? undefined : quorum?.watchBlock();
-
-    await inTurn(lanes, follow, async (step, signal) => {
+  const followBlock = async (lanes: readonly Lane[], order: "at-once" | "in-turn"): Promise<void> => {
+    const watch = stop.signal.aborted || lanes.length === 1 ? undefined : quorum?.watchBlock();
+    const awaitWaiting: AwaitWaiting = async (step, signal) => {
       const machine = machineFor(step.role, shells.currentTarget)?.machine;
-      const isWaiting = machine !== undefined && (await awaitWaiting?.(machine, signal)) === true;
+      return machine !== undefined && (await watch?.(machine, signal)) === true;
+    };
+
+    const followStep = async (step: RunbookStep): Promise<void> => follow(step, awaitWaiting);
+    if (order === "at-once") return atOnce(lanes, followStep);
+
+    return inTurn(lanes, followStep, async (step, signal) => {
+      const isWaiting = await awaitWaiting(step, signal);
       if (isWaiting) waitingSinceMsByStep.set(step, run.clock.nowMs());
       return isWaiting;
     });
@@ -189,9 +197,9 @@ export async function followSteps(options: Start, course: Course): Promise<boole
     const [first] = steps;
 
     const lanes = [...Map.groupBy(steps, ({ role }) => machineFor(role, shells.currentTarget)?.name).values()];
-    await (first?.inTurn === undefined ? atOnce(lanes, follow) : followInTurn(lanes));
+    await followBlock(lanes, first?.inTurn === undefined ? "at-once" : "in-turn");
   }
-  return !hasFailed;
+  return !stop.signal.aborted;
 }
 
 /** Adds the edit of the plan after which this failure would not stop the runbook. The judge decides whether to offer it. */
@@ -283,6 +291,7 @@ async function runStep(
   step: RunbookStep,
   { environment, jobs, name, session }: MachineShell,
   options: Start,
+  cancellation: AbortSignal,
 ): Promise<StepEntry> {
   const { recorder, run, runbook } = options;
   run.signal.throwIfAborted();
@@ -296,15 +305,21 @@ async function runStep(
     text.replaceAll(/\{\{([A-Z\d_]+)\}\}/g, (match, variable: string) => environment[variable] ?? match);
 
   const startMs = (await options.changeLog?.settleBeforeStep()) ?? run.clock.nowMs();
-  let result: BlockResult;
+  let result: Pick<StepEntry, "exitCode" | "status">;
   let retries: number;
   let endMs: number;
   let settling: Promise<number> | undefined;
   let capturedOutput;
   try {
     const onJobs = (pids: readonly number[]): void => jobs.update(pids, startMs);
-    const limits = { timeoutMs: step.timeoutMs, signal: run.signal, output: output.write, onJobs };
-    ({ result, retries } = await withRetries(step, run, async () => session.run(expandVariables(step.text), limits)));
+    const signal = AbortSignal.any([run.signal, cancellation]);
+    const limits = { timeoutMs: step.timeoutMs, signal, output: output.write, onJobs };
+    const attempts = withRetries(step, run, async () => session.run(expandVariables(step.text), limits));
+
+    ({ result, retries } = await attempts.catch((error: unknown) => {
+      if (!cancellation.aborted) throw error;
+      return { result: { status: "cancelled", exitCode: null }, retries: 0 } as const;
+    }));
     endMs = run.clock.nowMs();
     settling = options.changeLog?.settle(endMs);
     if (result.status !== "ran" || result.exitCode !== 0) run.signal.throwIfAborted();

@@ -1,4 +1,5 @@
 /** The orders in which a block for several machines can run. */
+import { addAbortListener } from "node:events";
 import type { RunbookStep } from "../runbook.ts";
 
 /** The steps of one machine. */
@@ -7,7 +8,7 @@ export type Lane = readonly RunbookStep[];
 type Follow = (step: RunbookStep) => Promise<void>;
 
 /** Resolves with true once the running step waits for a quorum, and with false if it cannot, or once the signal aborts. */
-type AwaitWaiting = (step: RunbookStep, signal: AbortSignal) => Promise<boolean>;
+export type AwaitWaiting = (step: RunbookStep, signal: AbortSignal) => Promise<boolean>;
 
 /** Follows each machine's steps in order, and all machines at the same time. */
 export async function atOnce(lanes: readonly Lane[], follow: Follow): Promise<void> {
@@ -50,9 +51,34 @@ export async function inTurn(lanes: readonly Lane[], follow: Follow, awaitWaitin
   if (rest.length > 0) await inTurn(rest, follow, awaitWaiting);
 }
 
+/**
+ * Runs a step, and cancels it if it still waits for a quorum after the runbook has stopped. No further member will be
+ * started then, so the step would only run into its timeout.
+ */
+export async function cancelIfWaitingAfterStop<Result>(
+  step: RunbookStep,
+  stop: AbortSignal,
+  awaitWaiting: AwaitWaiting,
+  run: (cancellation: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const cancellation = new AbortController();
+  const running = run(cancellation.signal);
+
+  const stopped = Promise.withResolvers<void>();
+  using _listener = addAbortListener(stop, () => stopped.resolve());
+
+  const isStuck = await waitsBefore(running, async (signal) => {
+    await stopped.promise;
+    return awaitWaiting(step, signal);
+  });
+  if (isStuck) cancellation.abort();
+
+  return await running;
+}
+
 /** Resolves with true once the step waits for a quorum, and with false once it has ended. */
 async function waitsBefore(
-  ended: Promise<void>,
+  ended: Promise<unknown>,
   awaitWaiting: (signal: AbortSignal) => Promise<boolean>,
 ): Promise<boolean> {
   const watch = new AbortController();
