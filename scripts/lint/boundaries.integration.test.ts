@@ -52,7 +52,7 @@ function isAllowed(from: string, to: string): boolean {
   if (["read", "init"].includes(to)) return false;
   if (to === "observe") return from === "drill";
   if (from === "observe") return isAllowed("drill", to) && !["tools", "fault", "judge", "backup"].includes(to);
-  if (to === "explain") return ["runbook", "judge"].includes(from);
+  if (to === "explain") return ["runbook", "judge", "report"].includes(from);
   if (from === "runner") return !["cli", "image", "terminal", "platforms", "fault", "changes", "measure"].includes(to);
   if (from === "history" && ["changes", "measure"].includes(to)) return false;
   if (from === "drill" && ["changes", "measure", "judge", "backup"].includes(to)) return true;
