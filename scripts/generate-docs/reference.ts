@@ -1,6 +1,5 @@
 /** Renders the reference of commands, plans, checks and built-in drills. */
-import { capturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
-import { runCommandLine } from "../../harness/cli/command-line.ts";
+import { execaNode } from "execa";
 import { listScenariosIn } from "../../harness/runner/load/catalogue.ts";
 import { loadScenario } from "../../harness/runner/load/load-scenario.ts";
 import { drillName } from "../../harness/drill/index.ts";
@@ -8,17 +7,19 @@ import { CHECKS } from "../../harness/judge/index.ts";
 import { planJsonSchema } from "../../harness/runbook/plan/plan-file.ts";
 import { linkToFinding } from "./findings.ts";
 
+const DRILLBOOK = new URL("../../harness/cli/drillbook.js", import.meta.url);
+
 export function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]): string => `| ${cells.map((c) => c.replaceAll("|", "\\|")).join(" | ")} |`;
   return [line(header), `|${"---|".repeat(header.length)}`, ...rows.map(line)].join("\n");
 }
 
 async function helpOf(...command: readonly string[]): Promise<string> {
-  using terminal = capturedTerminal();
-  const exitCode = await runCommandLine([...command, "--help"], { ...terminal, environment: { COLUMNS: "110" } });
-  if (exitCode !== 0) throw new Error(terminal.err());
-
-  return terminal.out().replace(/\n$/, "");
+  const { stdout } = await execaNode(DRILLBOOK, [...command, "--help"], {
+    nodeOptions: [],
+    env: { COLUMNS: "110", NO_COLOR: "1" },
+  });
+  return stdout;
 }
 
 export async function commandsPage(): Promise<string[]> {

@@ -375,8 +375,8 @@ test.each([
   ["3.6.0", false],
   ["3.7.0", true],
 ])("reports a stale database of %s without .snap files as damaged: %j", (clusterVersion, isExpected) => {
-  const { findings } = read(etcdFolder({ ...MEMBER, applied: 7, snaps: [], clusterVersion }));
-  expect(findings.some(({ kind }) => kind === "damage")).toBe(isExpected);
+  const folder = etcdFolder({ ...MEMBER, applied: 7, snaps: [], clusterVersion });
+  expect(findings(folder).some(({ kind }) => kind === "damage")).toBe(isExpected);
 });
 
 function lastWrittenByte(file: Buffer): number {
