@@ -97,7 +97,13 @@ async function choosePlatform(context: Context): Promise<PlatformChoice | undefi
     otherwise: `You can add a platform (${docsPath("how-to/add-a-platform.md")}).`,
   });
 
-  if (name === undefined) interview.say("Disaster: open. The choices of --fault depend on the platform.");
+  if (name === undefined) {
+    interview.say(
+      flags.fault === undefined
+        ? "Disaster: open. The choices of --fault depend on the platform."
+        : `Disaster: ${flags.fault}. It is checked once the platform is known.`,
+    );
+  }
   return PLATFORMS.find(({ value }) => value === name);
 }
 

@@ -37,6 +37,31 @@ test("drafts a kubeadm restore that leaves nothing open, and shows the line that
   expect(await drillbook("read", "r.md", "--accept")).toBe(0);
 });
 
+test("does not call a given disaster open if the platform is open", async () => {
+  write("r.md", sh("true"));
+
+  expect(await drillbook("init", "r.md", "--fault=member-corrupt")).toBe(3);
+  expect(terminal().out()).toContain("Disaster: member-corrupt.");
+});
+
+test("lists only the runbook's prose as text to confirm", async () => {
+  write("r.md", `# R\n\nThis is slow.\n\n<a id="repair"></a>\n\n## Repair${sh("sync")}`);
+
+  await drillbook("init", "r.md", "--platform=etcd", "--fault=member-corrupt", "--backup=none");
+
+  expect(terminal().out()).toContain(
+    "\nNobody has confirmed the plan. Does this text ask for a step?\n  r.md:3: This is slow.\n\n",
+  );
+});
+
+test("says how to drill a section that the draft skips", async () => {
+  write("r.md", `# R\n## Repair${sh("sync")}## Troubleshooting${sh("ls")}`);
+
+  await drillbook("init", "r.md", "--platform=etcd", "--fault=member-corrupt", "--backup=none");
+
+  expect(terminal().out()).toMatch(/Skipped sections: "Troubleshooting"\.\n.*init "r\.md#HEADING"/);
+});
+
 test("needs --fault and --backup even if the runbook states both", async () => {
   write("r.md", `# Quorum is lost\n## Backups${sh(SAVE)}## Restore${sh(RESTORE)}`);
 

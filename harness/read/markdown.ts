@@ -141,7 +141,7 @@ export async function readMarkdown(context: ReadContext): Promise<number> {
   const listing = [...backupRunsOf(drill), file, ...withinLimits(file, () => planListing(plan, source, drill, env))];
   const paragraphs = [
     changes?.length === 0 ? ["No command and no paragraph has changed."] : (changes ?? listing),
-    departuresOf(plan, source),
+    [...departuresOf(plan, source), ...skippedSectionHint(command, source)],
     mistakes.map(formatMistake),
     confirmed.map(formatConfirmed),
     unconfirmedList(plan, source),
@@ -224,9 +224,22 @@ function formatConfirmed(question: Question): string {
   return `Confirmed: ${formatDiagnostic({ ...question, fix: undefined })}`;
 }
 
-function unconfirmedList({ unreviewed }: Plan, { file }: RunbookSource): readonly string[] {
-  const items = listDiagnostics(unreviewed.map(({ line, text }) => ({ ...UNCONFIRMED, file, line, message: text })));
-  return items.length === 0 ? [] : ["Not confirmed. Does this text ask for a step?", ...items];
+/** `init` has guessed which sections are the recovery, unless a person has named one. */
+function skippedSectionHint({ choices }: ReadArguments, { file, plan }: RunbookSource): readonly string[] {
+  const isGuessed = choices !== undefined && choices.section === undefined;
+  if (!isGuessed || plan.skip === undefined) return [];
+
+  return [`To drill a skipped section instead: ${PROGRAM} init "${file}#HEADING"`];
+}
+
+function unconfirmedList({ unreviewed }: Plan, { file, plan }: RunbookSource): readonly string[] {
+  const isNewPlan = plan.reviewed === undefined;
+  const status = isNewPlan ? "Nobody has confirmed the plan." : "Not confirmed.";
+  const texts = isNewPlan ? unreviewed.slice(1) : unreviewed;
+  if (texts.length === 0) return isNewPlan ? [status] : [];
+
+  const items = listDiagnostics(texts.map(({ line, text }) => ({ ...UNCONFIRMED, file, line, message: text })));
+  return [`${status} Does this text ask for a step?`, ...items];
 }
 
 function unconfirmedDiagnostics(

@@ -86,6 +86,58 @@ test("suggests no machine for blocks that name none, even if there is one member
   });
 });
 
+const ONE_FAILED: RunEnv = { ...ENV, roles: { preparation: [], recovery: ["failed", "healthy"] } };
+
+function draftForFailedMember(text: string, plan: object | null = null) {
+  const planText = draftPlan(sourceOf(text, plan), "r.md", ONE_FAILED, (source) => resolvePlan(source, ONE_FAILED));
+  return parsePlan("r.plan.yaml", planText).plan;
+}
+
+test.each([
+  ["<id>", "$FAILED_MEMBER_ID"],
+  ["<MEMBER_ID>", "$FAILED_MEMBER_ID"],
+  ["<broken-member-id>", "$FAILED_MEMBER_ID"],
+  ["<HEALTHY_MEMBER_ID>", "?"],
+  ["<leader-id>", "?"],
+  ["<CLUSTER_ID>", "?"],
+])("drafts the id %s as %s", (name, value) => {
+  expect(draftForFailedMember(sh(`etcdctl member remove ${name}`)).values?.[name]).toBe(value);
+});
+
+test.each([
+  ["a healthy node", "healthy"],
+  ["one of the healthy nodes", "healthy"],
+  ["all nodes", "each member"],
+  ["both healthy nodes", "?"],
+  ["the surviving members", "?"],
+  ["the two broken hosts", "?"],
+  ["each healthy node", "?"],
+])("drafts the machine for %j as %s", (words, machine) => {
+  expect(draftForFailedMember(`On ${words}:${sh("sync")}`).machines?.[words]).toBe(machine);
+});
+
+test("inserts new blocks among the steps in prose in the order of the text", () => {
+  const text = `Drain it.${sh("echo a")}${sh("echo b")}Pause.${sh("echo c")}${sh("echo d")}Resume.`;
+  const { steps = [] } = draftForFailedMember(text, {
+    steps: [
+      { text: "Drain", on: "n1", run: "true" },
+      { block: "echo b", on: "n1" },
+      { text: "Pause", on: "n1", run: "true" },
+      { text: "Resume", on: "n1", run: "true" },
+    ],
+  });
+
+  const quotes = steps.map((entry) => entry.block ?? entry.text);
+  expect(quotes).toEqual(["Drain", "echo a", "echo b", "Pause", "echo c", "echo d", "Resume"]);
+});
+
+test("keeps a command's new entry below its block if the next block is new too", () => {
+  const text = sh("alias e=ls") + sh("echo a");
+  const { steps } = draftForFailedMember(text, { steps: [{ block: "alias", on: "n1" }] });
+
+  expect(steps).toMatchObject([{ block: "alias" }, { run: "?" }, { block: "echo a" }]);
+});
+
 test("skips sample output, a rollback and all tabs but the last", () => {
   const tab = (name: string): string => `{{< tab header="${name}" lang="bash" >}}\nrm ${name}\n{{< /tab >}}\n`;
   const { skip, steps } = draft(

@@ -34,7 +34,11 @@ const DEFAULT_MACHINE_VALUES = [
 
 /** Common placeholders of runbooks, each with the variable that stands for it. */
 const PLACEHOLDER_VALUES = [
-  { pattern: /^\W*(?:\w+[_-])?(?:member[_-]?id|id)\W*$/i, value: "$FAILED_MEMBER_ID" },
+  // Any other id is a question: the failed member's would correct a runbook that removes the wrong member.
+  {
+    pattern: /^\W*(?:(?:bad|failed|broken|corrupt|unhealthy)[_-])?(?:member[_-]?)?id\W*$/i,
+    value: "$FAILED_MEMBER_ID",
+  },
   { pattern: /^\W*(?:own[_-])?peer[_-]?url\W*$/i, value: "$PEER_URL" },
   { pattern: /^\W*(?:(?:node|host|member)[_-]?name|host)\W*$/i, value: "$NODE_NAME" },
   { pattern: /^\W*(?:node|host|member)[_-]?(?:ip|address)\W*$/i, value: "$NODE_ADDRESS" },
@@ -122,7 +126,7 @@ function inAnswerOrder(questions: readonly Question[]): readonly Question[] {
   const needsEntry = (question: Question): boolean => ["block", "command"].includes(question.topic);
   const indexOf = ({ after }: Question): number => Number(after?.[1] ?? -1);
 
-  const insertions = questions.filter(needsEntry).sort((a, b) => indexOf(a) - indexOf(b));
+  const insertions = questions.filter(needsEntry).sort((a, b) => indexOf(a) - indexOf(b) || a.line - b.line);
   return [...insertions.toReversed(), ...questions.filter((question) => !needsEntry(question))];
 }
 

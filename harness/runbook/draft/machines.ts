@@ -1,9 +1,13 @@
 /** Proposes where a block runs, and which of the drill's machines that is. */
-import { hostsOf, isAddress } from "../markdown/hosts.ts";
+import { hostsOf, isAddress, MACHINE_NOUN } from "../markdown/hosts.ts";
 import type { Statement } from "../markdown/locations.ts";
 import { UNANSWERED, type RunbookSource } from "../plan/plan-file.ts";
 import { wholeWord } from "../plan/plan.ts";
 import { isHost, type RunEnv } from "../plan/values.ts";
+
+const FAILED = /\b(?:bad|failed|broken|corrupt\w*|affected|unhealthy)\b/i;
+const HEALTHY = /\b(?:healthy|good|working|surviv\w+)\b/i;
+const PLURAL_NOUN = new RegExp(String.raw`\b${MACHINE_NOUN}(?<=s)\b`, "i");
 
 /** The `on` for a statement, or `?` if a person must read it. */
 export function proposeLocation({ hosts, locations, text }: Statement): string {
@@ -39,13 +43,22 @@ function suggestMember(words: string, roles: readonly string[], members: readonl
   if (/\b(?:other|remaining|rest\b|replacements|except)/i.test(words)) {
     return role("replacement-1") && "each replacement";
   }
-  if (/^(?:all|each|every)\b/i.test(words)) return "each member";
-  if (/\b(?:bad|failed|broken|corrupt\w*|affected|unhealthy)\b/i.test(words)) return role("failed");
-  if (/\b(?:healthy|good|working|surviv\w+)\b/i.test(words)) return role("healthy", "survivor");
+
+  // A role is one machine, and "each member" has both the failed and the healthy ones.
+  const namesState = FAILED.test(words) || HEALTHY.test(words);
+  if (/^(?:all|each|every)\b/i.test(words)) return namesState ? undefined : "each member";
+  if (namesSeveral(words) && members.length > 1) return undefined;
+
+  if (FAILED.test(words)) return role("failed");
+  if (HEALTHY.test(words)) return role("healthy", "survivor");
   if (/\bleader\b/i.test(words)) return role("leader", "survivor");
 
   const isAnyMember = /^(?:any|an?|one|the first)\b/i.test(words) || members.length === 1;
   return isAnyMember ? (role("survivor", "healthy") ?? members[0]) : undefined;
+}
+
+function namesSeveral(words: string): boolean {
+  return PLURAL_NOUN.test(words) && !/\b(?:any|one|either|first) of\b/i.test(words);
 }
 
 function suggestHost(host: string, source: RunbookSource, env: RunEnv): string | undefined {

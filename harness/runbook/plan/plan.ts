@@ -62,7 +62,7 @@ export function buildPlan(source: RunbookSource): Omit<Plan, "doubts" | "snippet
   const steps = placeEntries("steps", context);
   const blockByEntry = pairWithBlocks(before, steps, context);
   for (const placed of [...before, ...steps]) planEntry(placed, blockByEntry.get(placed), context);
-  checkBlocks(blockByEntry, context);
+  checkBlocks([...before, ...steps], blockByEntry, context);
 
   const { digests, questions, unreviewed } = review(passages, context.rows, source);
   return { questions: [...context.questions, ...questions], digests, unreviewed, rows: context.rows };
@@ -133,8 +133,8 @@ function pairWithBlocks(
 }
 
 /** Asks about each block that has no closing fence, or no entry. */
-function checkBlocks(blockByEntry: BlockByEntry, { passages, questions, source }: Context): void {
-  const entries = [...blockByEntry.keys()];
+function checkBlocks(entries: readonly Placed[], blockByEntry: BlockByEntry, context: Context): void {
+  const { passages, questions, source } = context;
   const plannedBlocks = new Set(blockByEntry.values());
 
   for (const block of passages.filter(({ kind }) => kind === "code")) {
@@ -142,11 +142,38 @@ function checkBlocks(blockByEntry: BlockByEntry, { passages, questions, source }
     if (unclosedAt !== undefined) questions.push(ask("unclosed-fence", placeIn(source, line)));
     if (plannedBlocks.has(block)) continue;
 
-    const blockAbove = entries.findLast((placed) => (blockByEntry.get(placed)?.line ?? Infinity) < line);
-    const entryAbove = blockAbove?.commands.at(-1) ?? blockAbove;
+    const entryAbove = findEntryAbove(line, entries, blockByEntry, passages);
     const place = { ...placeIn(source, line), after: entryAbove?.path };
     questions.push(ask("unplanned-block", place, { quote: excerpt(text) }));
   }
+}
+
+/** The entry after which a new block belongs: that of the block above it, or of a step in prose between the two. */
+function findEntryAbove(
+  line: number,
+  entries: readonly Placed[],
+  blockByEntry: BlockByEntry,
+  passages: readonly Passage[],
+): Placed | undefined {
+  const blockAbove = entries.findLast((placed) => (blockByEntry.get(placed)?.line ?? Infinity) < line);
+  const following =
+    blockAbove === undefined
+      ? entries.filter(({ path }) => path[0] === "steps")
+      : entries.slice(entries.indexOf(blockAbove) + 1);
+  let entryAbove: Placed | undefined = blockAbove?.commands.at(-1) ?? blockAbove;
+
+  for (const placed of following) {
+    if (blockByEntry.get(placed) !== undefined) break;
+    if (placed.entry.text === undefined) continue;
+
+    const [paragraph] = paragraphsWithQuote(passages, placed.entry.text);
+    if (paragraph !== undefined && paragraph.line < line) entryAbove = placed;
+  }
+  return entryAbove;
+}
+
+function paragraphsWithQuote(passages: readonly Passage[], quote: string): readonly Passage[] {
+  return passages.filter(({ kind, text }) => kind === "text" && hasQuote(text, quote));
 }
 
 function planEntry(placed: Placed, block: Passage | undefined, context: Context): void {
@@ -231,7 +258,7 @@ function planParagraph(placed: Placed, context: Context): void {
   const { entry, path } = placed;
   const { passages, questions, source } = context;
   const quote = entry.text ?? "";
-  const hits = passages.filter(({ kind, text }) => kind === "text" && hasQuote(text, quote));
+  const hits = paragraphsWithQuote(passages, quote);
   const [paragraph] = hits;
 
   if (paragraph === undefined) {

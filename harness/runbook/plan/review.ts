@@ -15,6 +15,7 @@ export interface Unreviewed {
 export interface Review {
   /** What `read --accept` writes under `reviewed`. */
   readonly digests: Readonly<Record<string, string>>;
+  /** For a plan without `reviewed`, the first item stands for the plan itself. */
   readonly unreviewed: readonly Unreviewed[];
 }
 
@@ -25,6 +26,9 @@ interface Item extends Unreviewed {
 
 /** Marks the digest of lines that may be output. */
 const OUTPUT_MARK = "~";
+
+/** The target of a link, which shows no text. */
+const HTML_ANCHOR = /^<a\s[^<>]*>\s*(?:<\/a>)?$/i;
 
 /** Compares the followed passages with the plan's `reviewed`. A new section and new output are questions. */
 export function review(
@@ -87,6 +91,8 @@ function digestsOf(items: readonly Item[]): string[] {
 /** Whether it is a paragraph or a comment that neither is a step nor introduces a command. A step may hide there. */
 function isProseOnly({ passage }: Item, passages: readonly Passage[], rows: readonly Row[]): boolean {
   if (passage.kind === "code") return passage.commands.length > 0 && /^\s*#.*(?:\n\s*\n|(?![^]))/m.test(passage.text);
+  if (HTML_ANCHOR.test(passage.text)) return false;
+
   const isLeadIn = passages[passages.indexOf(passage) + 1]?.kind === "code";
   return passage.kind === "text" && !isLeadIn && !isStep(passage, rows);
 }
