@@ -41,6 +41,17 @@ test("turns a run of --interrupt into a broken run", () => {
   ]);
 });
 
+test("keeps a missing dependency of 0.5.0 only if it was found before the fault", () => {
+  const entries = [
+    { kind: "lack", effect: "refused", name: "jq" },
+    { kind: "lack", effect: "went-on", name: "figlet" },
+  ];
+
+  const upgraded = upgradeLedger({ header: { schemaVersion: 14, spec: { checks: [] } }, entries });
+
+  expect(upgraded.entries).toEqual([{ kind: "missing-dependency", name: "jq" }, undefined]);
+});
+
 // If this fails, add an upgrade. Users have archived such files, so the recording must stay as it is.
 test("reads and judges a ledger as Drillbook 0.4.0 wrote it", async () => {
   const path = recordingFile("microk8s-reinstall-dbctl.failed");
