@@ -259,7 +259,7 @@ paths_named_etcd() { property "$1" ExecStart 2>/dev/null | tr ' ' '\n' | sed -En
 # Usage: fail_for_wrapper SCRIPT
 fail_for_wrapper() {
   fail "$1 is a wrapper script, and its service has no process of etcd itself, as when etcd runs in a container." \
-    "Drillbook cannot read etcd's settings from a script. Write the site by hand: see docs/reference/site.md."
+    "Drillbook cannot read etcd's settings from a script. Write the site by hand instead."
 }
 
 # Usage: service_of PID. Prints nothing if the process belongs to no system service.
