@@ -46,6 +46,16 @@ test("blames the copy beside old segments, and not the reconfiguration of its so
   expect(causes).toMatchObject([{ mistake: "segments-mixed", places: [{ line: 45 }] }]);
 });
 
+test("blames a start for a removed member's data only if the removal came first", async () => {
+  const removedFirst = await readRecording("markdown.replace.old-data-stays");
+  const removedLater = edited(removedFirst, (entry) =>
+    entry.kind === "cluster-change" ? { ...entry, fromMs: entry.untilMs } : entry,
+  );
+
+  expect(verdictOf(removedFirst)).toContain("belongs to a removed member");
+  expect(verdictOf(removedLater)).not.toContain("belongs to a removed member");
+});
+
 const LEADERLESS = await readRecording("microk8s-api.stale-node.failed");
 
 test("blames mixed segments if their node has led, and the running majority has no leader since", () => {

@@ -1,5 +1,7 @@
-import { listedMembers } from "../../facts/cluster.ts";
-import { failingMembers, stepsThatStarted } from "../../facts/members.ts";
+import { clusterChanges } from "../../../changes/index.ts";
+import type { FailedRun } from "../../diagnosis.ts";
+import { listedMembers, resolveUrl } from "../../facts/cluster.ts";
+import { failingMembers, stepsThatStarted, type StartedMember } from "../../facts/members.ts";
 import { idleStepsBefore } from "../../facts/steps.ts";
 import { describeTrouble, nodesOf } from "../../facts/trouble.ts";
 import { forcedWrongMember } from "../membership/forced-wrong-member.ts";
@@ -18,10 +20,11 @@ export const oldDataKept: Mistake = {
 
   find(run) {
     const listed = listedMembers(run);
-    const members = failingMembers(run).filter(({ dataWrite, firstStart: { data } }) => {
+    const removedMembers = failingMembers(run).filter(({ dataWrite, firstStart: { data } }) => {
       const oldId = dataWrite === undefined ? data?.memberId : undefined;
       return oldId && listed.length > 0 && listed.every(({ memberId }) => memberId !== oldId);
     });
+    const members = removedMembers.filter((member) => !wasRemovedAfterStart(run, member));
     if (members[0] === undefined || run.program !== "etcd") return undefined;
 
     const folder = members[0].start.data?.path;
@@ -40,3 +43,12 @@ export const oldDataKept: Mistake = {
     return { summary, steps: [...idle.slice(-1), ...starts], action, fix };
   },
 };
+
+/** For example, systemd may restart a corrupt member just before the runbook stops and removes it. */
+function wasRemovedAfterStart(run: FailedRun, { peerUrl, start }: StartedMember): boolean {
+  const removal = clusterChanges(run, "member").find(
+    ({ change, name }) => change === "removed" && resolveUrl(run, name ?? "") === peerUrl,
+  );
+
+  return removal !== undefined && removal.fromMs > start.startedAtMs;
+}
