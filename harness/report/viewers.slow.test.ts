@@ -106,7 +106,7 @@ test.for(RECORDED)("opens %s offline, in print, in dark mode and on a phone", as
 
 test.for([
   ["never-copies-the-snapshot", ["72 | etcdutl snapshot restore", "snapshot.db: no such file or directory"]],
-  ["one-into-live", ["restore.md:8 restored only", "8 | etcdutl snapshot restore"]],
+  ["one-into-live", ["^ restored only", "8 | etcdutl snapshot restore"]],
   ["other-token", ["n3 logged: cluster ID mismatch"]],
 ] as const)("shows the cause of %s without scrolling", async ([name, texts], context) => {
   const { page } = await open(context, (await recorded(name)).runId);
@@ -166,7 +166,7 @@ test("writes JUnit XML that Allure reads, for a run and for a suite", async (con
   });
 
   expect(await read(`data/test-cases/${cases.find(({ name }) => name === "verdict")?.uid}.json`)).toMatchObject({
-    statusMessage: expect.stringContaining("The cluster did not recover"),
+    statusMessage: expect.stringContaining("Stopped at line 72"),
     statusTrace: expect.stringMatching(/never-copies-the-snapshot\.md:72.*no such file or directory/s),
   });
 });
