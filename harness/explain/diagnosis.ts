@@ -28,7 +28,7 @@ export interface Diagnosis {
   readonly steps: readonly StepEntry[];
   /** What they did, in the past tense. It stands below their line, so it must make sense without the summary. */
   readonly action: string;
-  /** The verdict prints it after "help:". It must work as it stands. `{line}` becomes the line of `steps`. */
+  /** The verdict prints it after "help:". It must work as it stands. `{line}` becomes the place of `steps`. */
   readonly fix?: string | undefined;
   /** Why the drill shows a problem that the team may never have seen, in full sentences. */
   readonly background?: string | undefined;

@@ -1,6 +1,6 @@
 import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { assert, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { readRecording, recordingFile } from "../../fixtures/verdicts/recordings.ts";
 import { judge } from "../judge/index.ts";
 import { entriesOf, readLedger, type Ledger, type LedgerEntry } from "../ledger/index.ts";
@@ -54,17 +54,6 @@ test("blames a start for a removed member's data only if the removal came first"
 
   expect(verdictOf(removedFirst)).toContain("belongs to a removed member");
   expect(verdictOf(removedLater)).not.toContain("belongs to a removed member");
-});
-
-test("names all lines of a continued command in the help", async () => {
-  const ledger = await readRecording("no-chown");
-  const { runbook } = ledger.header;
-  assert(runbook);
-
-  const text = runbook.text.replaceAll(/ --(?=name|mark-compacted)/g, " \\\n  --");
-  const header = { ...ledger.header, runbook: { ...runbook, text } };
-
-  expect(verdictOf({ ...ledger, header })).toContain("After lines 9 to 11, run chown");
 });
 
 const LEADERLESS = await readRecording("microk8s-api.stale-node.failed");

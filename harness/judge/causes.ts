@@ -34,7 +34,7 @@ export function explainFailure(
       summary,
       places,
       action,
-      fix: fix?.replace("{line}", describeLines(ledger, places)) ?? null,
+      fix: fix?.replace("{line}", describeLines(places)) ?? null,
       ...(background !== undefined && { background }),
       source: mistake?.source ?? null,
     };
@@ -94,20 +94,10 @@ function lastingHarmsOf(evidence: Evidence): readonly Difference[] {
   return isCutShort ? harms.filter(({ kind }) => kind === "key-readable" || kind === "address-lost") : harms;
 }
 
-function describeLines(ledger: Ledger, places: readonly Place[]): string {
-  const lines = places.map((place) => describeCommandLines(ledger, place));
-  return lines.length === 0 ? "that step" : listOf(lines);
-}
-
-/** Includes the continuation lines, so that nobody inserts a fix in the middle of a command. */
-function describeCommandLines({ header: { runbook } }: Ledger, { calledAt, file, line }: Place): string {
-  const sourceLines = file === runbook?.file ? runbook.text.split(/\r?\n/) : [];
-  const first = calledAt ?? line;
-
-  let last = first;
-  while (sourceLines[last - 1]?.endsWith("\\")) last++;
-
-  return last === first ? `line ${first}` : `lines ${first} to ${last}`;
+/** It says "the command", since a fix that goes right after a continued line would end up inside that command. */
+function describeLines(places: readonly Place[]): string {
+  const lines = places.map(({ calledAt, line }) => `line ${calledAt ?? line}`);
+  return lines.length === 0 ? "that step" : `the command at ${listOf(lines)}`;
 }
 
 function placesOf(ledger: Ledger, steps: readonly StepEntry[]): readonly Place[] {

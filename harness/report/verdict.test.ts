@@ -49,7 +49,7 @@ test("shows the cause and the stop in one code frame, with one help and the comm
 
       systemd started etcd on n2 with its old settings.
 
-      help: After line 10, run systemctl daemon-reload.
+      help: After the command at line 10, run systemctl daemon-reload.
 
       Recovery time  not measured (RTO 5m)
       Data loss      could not be measured (RPO 0s)
