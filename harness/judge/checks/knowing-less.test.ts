@@ -233,7 +233,7 @@ describe("a drill with a broken precondition", () => {
       expect(judge(ledger).outcome).toBe("failed");
 
       const result = judge(spoil(ledger));
-      expect(result.outcome).toBe("broken");
+      expect(result.outcome).toBe("inconclusive");
 
       const finding = result.findings.find(({ checkId }) => checkId === id);
       expect(finding?.outcome).toBe("inconclusive");

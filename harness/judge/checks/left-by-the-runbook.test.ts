@@ -731,7 +731,7 @@ describe("a ledger that ends during the wait for recovery", () => {
 test("does not blame the runbook for an alarm when a member was unhealthy before the fault", () => {
   const unhealthy = unanswered("n2", 10_000, 10_001, withStatuses(22_000, 22_400, n2({ alarms: ["CORRUPT"] })));
   expect(findingOf(unhealthy, "no-alarm").outcome).toBe("inconclusive");
-  expect(judge(unhealthy).outcome).toBe("broken");
+  expect(judge(unhealthy).outcome).toBe("inconclusive");
 });
 
 test("leaves the membership checks inconclusive when any one member does not answer", () => {

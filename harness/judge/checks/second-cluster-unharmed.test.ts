@@ -120,8 +120,10 @@ test.each<readonly [string, Ledger]>([
   expect(judgeSecondCluster(ledger)).toMatchObject({ outcome: "passed" });
 });
 
-test("is broken if unhealthy before the fault, and excuses only outages after a harness error", () => {
-  expect(judgeSecondCluster(withProbeResults(false, AT.injecting - 500, AT.injecting, /n3/)).outcome).toBe("broken");
+test("is inconclusive if unhealthy before the fault, and excuses only outages after a harness error", () => {
+  expect(judgeSecondCluster(withProbeResults(false, AT.injecting - 500, AT.injecting, /n3/)).outcome).toBe(
+    "inconclusive",
+  );
 
   const runError: LedgerEntry = {
     kind: "run-error",
