@@ -4,11 +4,11 @@ import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 import { withSeverity, type Diagnostic } from "../core/index.ts";
+import { installedPrograms } from "../tools/index.ts";
 
 const { drillbook, terminal } = setUpCommandLine([]);
 
 interface Reading {
-  readonly checkedWith: string | null;
   readonly diagnostics: readonly Diagnostic[];
   readonly rows: readonly { readonly line: number }[];
 }
@@ -107,8 +107,10 @@ test.for([
   { task: "shell: |\n      etcdctl member list\n      ls --all\n      etcdctl defrag --all", lines: [6] },
   { task: "shell: |\n      etcdctl defrag \\\n      {% if 1 %}\n      --cluster\n      {% endif %}", lines: [] },
 ])("finds errors in $task on the lines $lines", async ({ lines, task }, { skip }) => {
-  const { checkedWith, diagnostics } = await read(playbookOf(task));
-  skip(checkedWith === null, "etcd is not installed: run `drillbook install etcd`");
+  const installed = await installedPrograms("etcd", undefined);
+  skip(installed.length === 0, "etcd is not installed: run `drillbook install etcd`");
+
+  const { diagnostics } = await read(playbookOf(task));
 
   expect(withSeverity(diagnostics, "error").map(({ line }) => line)).toEqual(lines);
 });

@@ -74,7 +74,7 @@ export function playbook(file: string, options: PlaybookOptions = {}): CodeCall 
 /** A runbook or a backup in TypeScript. It runs in a process of its own, and fails if it throws. */
 export type RunbookFunction = (context: RunbookContext) => unknown;
 
-/** What a function gets. Using a role that the drill does not have ends the run as broken. */
+/** What a function gets. Using a role that the drill does not have stops the runbook. */
 export interface RunbookContext extends Readonly<Record<"failed" | "healthy" | "survivor", Machine>> {
   readonly workstation: Machine;
   /** The machines that had a member before the fault. */
