@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { startTestCluster } from "../../fixtures/live/etcd-cluster.ts";
 import { platformProgramsOrSkip, programsOrSkip } from "../../fixtures/live/programs.ts";
 import { runProject, writeRepository } from "../../fixtures/sites/run-project.ts";
+import { siteFiles } from "../../fixtures/sites/site-files.ts";
 import { writeFiles } from "../../fixtures/sites/write-files.ts";
 import { etcd } from "../index.ts";
 import { definePlatform, loadSite } from "../extend.ts";
@@ -170,4 +171,24 @@ test("gives a replacement the site's names, users and stubs, also after a reboot
   await node.run("ssh ops@kv.example.test 'sudo apt-get update && curl --fail https://hooks.example.test'");
   await node.run("curl --fail 192.0.2.99:9093 && systemctl is-active patroni");
   await expect(node.run("ssh hooks.example.test true")).rejects.toThrow("Could not resolve hostname");
+});
+
+test.for([
+  { users: {}, expected: /^BROKEN[^]*no user "etcd"/m },
+  { users: { etcd: {} }, expected: /^PASSED/m },
+])("has the user etcd only if a site that runs as root lists it: $users", async ({ expected, users }, context) => {
+  await programsOrSkip(context, "etcd", "sudo");
+  const tracked = {
+    ...siteFiles({ members: 1, user: "root", fields: { users } }),
+    "drills/own/drill.ts": `import { defineDrill, etcd, kill } from "drillbook";
+      export default defineDrill({
+        title: "own",
+        cluster: etcd({ site: "../../site" }),
+        fault: kill({ targets: "all", temporary: null }),
+        runbook: "restore.sh",
+      });`,
+    "drills/own/restore.sh": "set -e\nssh n1 install -d -o etcd -g etcd /srv/restore\nssh n1 systemctl start etcd\n",
+  };
+
+  expect(await runProject(await writeRepository(tracked))).toMatch(expected);
 });

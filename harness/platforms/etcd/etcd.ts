@@ -6,7 +6,7 @@ import { clusterOf, readEtcdSite, type EtcdSite } from "./etcd-site.ts";
 import { LAYOUT } from "./layout.ts";
 import type { EtcdMember } from "./member.ts";
 import { checkMemberFlags, parseEtcdOptions, type EtcdOptions } from "./options.ts";
-import { filesOf, installHost } from "./prepare-host.ts";
+import { filesOf, installHost, removeUnusedAccount } from "./prepare-host.ts";
 import { realTimeDirectivesOf } from "./real-time.ts";
 import { setUpEtcd } from "./setup.ts";
 import { switchToNextVersion } from "./upgrade.ts";
@@ -65,6 +65,8 @@ export function etcd(input: EtcdOptions = {}): Platform {
     data: options.data ?? {},
     install: async (node) => installHost(node, declared),
     setup: async (context) => {
+      await removeUnusedAccount(context.workstation, site, first);
+
       const quotaFlags = quotaFlagsFor(context.dataBytes, first);
       const inRun = readEtcdSite(siteInRun(context), (node) => [...quotaFlags, ...flagsOf(node)]);
       return setUpEtcd(context, { ...inRun, options, clusters });

@@ -1,6 +1,6 @@
 /** Makes a machine look like a host of the site: its files, certificates, folders and enabled unit. */
 import { posix } from "node:path";
-import { commandFromFile, type Authority, type Machine, type SiteHost } from "../../api.ts";
+import { commandFromFile, type Authority, type Machine, type Site, type SiteHost } from "../../api.ts";
 import { commandLineOf } from "../shared.ts";
 import { certificatesOfSettings, certificatesOfSite, pathsOf, writeCertificates } from "./certificates.ts";
 import type { EtcdSite } from "./etcd-site.ts";
@@ -18,11 +18,24 @@ export async function installHost(node: Machine, { first, memberByHost, site }: 
   const host = site.hosts.find(({ name }) => name === node.name) ?? member.host;
   const { group, user } = member;
 
+  await removeUnusedAccount(node, site, member);
   if (!BUILT_IN_ACCOUNTS.has(user) || !BUILT_IN_ACCOUNTS.has(group)) {
     await node.run(commandFromFile(new URL("add-account.sh", import.meta.url), { args: [user, group] }));
   }
   await placePrograms(node, host, member);
   await overrideRealTimePriority(node, member);
+}
+
+/**
+ * Every machine starts with a user and a group `etcd`. If the site has none, they would let `chown etcd` succeed in a
+ * drill although it fails on the real hosts.
+ */
+export async function removeUnusedAccount(machine: Machine, site: Site, { group, user }: EtcdMember): Promise<void> {
+  if (user === "etcd" || "etcd" in site.users) return;
+
+  // Without subordinate IDs, the user is an alias of root, and userdel refuses a user who has processes.
+  const files = group === "etcd" ? "/etc/passwd" : "/etc/passwd /etc/group";
+  await machine.run(`sed -i /^etcd:/d ${files}`);
 }
 
 /** The paths that `installHost` and `prepareHost` make on the hosts. */
