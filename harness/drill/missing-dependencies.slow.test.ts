@@ -15,6 +15,7 @@ import { FileLog } from "../observe/files/file-log.ts";
 import { observedMachines } from "../observe/files/observed-machines.ts";
 import {
   followRunbook,
+  installAnsiblePackages,
   listNeeds,
   loadCode,
   openRunbook,
@@ -53,6 +54,8 @@ async function startMachines(context: TestContext): Promise<Cluster> {
   const programs = await programsOrSkip(context, ...SYSTEM_PROGRAMS, "ansible-playbook");
   const machine = await substrate.createNode({ name: "n1", programs });
   const workstation = await substrate.createWorkstation({ name: "workstation", programs });
+  // This also installs the callback through which a stub replaces a package module.
+  await installAnsiblePackages(workstation, [], run);
 
   const nodes = [{ name: "n1", initialRole: "member", peerUrl: "", process: "etcd", machine } as ClusterNode];
   return { nodes, workstation, roleEnvironment: () => ({}) } as Partial<Cluster> as Cluster;
@@ -68,7 +71,7 @@ function codeOf(file: string, text: string, on?: string): Runbook {
   const path = join(mkdtempSync(join(folder, "code-")), file);
   writeFileSync(path, text);
 
-  const loaded = { ...loadCode(path, file), ...(on !== undefined && { on }) };
+  const loaded = { ...loadCode(path, file), ...(on !== undefined && { on, machines: [on] }) };
   const code = { ...loaded, part: "recovery", case: null, timeoutMs: 60_000, hostsByGroup: { all: ["n1"] } } as const;
   const needs = listNeeds(snippetsOf(code, "recovery"), ENV, {});
   return { file, text, sha256: "", steps: [], unset: [], code: [code], needs };

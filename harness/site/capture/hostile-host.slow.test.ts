@@ -148,7 +148,7 @@ test("runs the program of a root service without root's rights", async (context)
   await host.machine.disk.write("/root/etcd.c", source);
   await host.run("systemctl stop kv; cc -o /opt/etcd /root/etcd.c; chmod u+s /opt/etcd");
 
-  await expectAnswer(host, "systemd-run --service-type=exec /opt/etcd", "version etcd 3.6.65534\nfile ");
+  await expectAnswer(host, "systemd-run --service-type=exec /opt/etcd", "version etcd 3.6.65534\nprogram etcd ");
   expect(host.machine.disk.exists("/etc/marker")).toBe(false);
 });
 
