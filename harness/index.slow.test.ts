@@ -34,8 +34,9 @@ test.concurrent("passes a company's runbook, and states the harm that its plan a
   );
 
   expect(verdict).toMatch(/^PASSED .*: recovered in .* made after the backup$/m);
+  // If a write was acknowledged while the fault was being injected, its loss is listed first.
   expect(verdict).toMatch(
-    /Allowed +A revision rollback occurred, which the drill allows\.\s+Watches missed \d+ acknowledged/,
+    /Allowed +(?:The restore also discarded .*\n +)?A revision rollback occurred, which the drill allows\.\s+Watches missed \d+ acknowledged/,
   );
   expect(verdict).toContain(
     "29 of 33 commands ran as written (3 adapted for the drill, 1 skipped, 4 failed and tolerated, 24 in parallel).",

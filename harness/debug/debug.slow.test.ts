@@ -1,5 +1,5 @@
 /** `run --debug`, `shell` and `practice`, in a real terminal and on a real cluster. */
-import { globSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { CHOWN_LINE, createProject, type Project } from "../../fixtures/debug/project.ts";
@@ -213,7 +213,9 @@ test("gives a person's shell no way to her terminal or files, and leaves nothing
   await terminal.waitFor("asleep0");
   terminal.close();
 
-  await vi.waitUntil(() => globSync(runFile("ledger.ndjson.gz")).length > 0, { timeout: 60_000 });
+  // The run writes this file last. Until then, removing the project would race with its reports.
+  await vi.waitUntil(() => existsSync(runFile("allure-results/categories.json")), { timeout: 60_000 });
+  expect(existsSync(runFile("ledger.ndjson.gz"))).toBe(true);
   expectNothingLeft();
 });
 
