@@ -145,3 +145,16 @@ test("lists the TODOs of a drafted application", async () => {
   expect(terminal().out()).toMatch(/drills\/r\/drill\.ts:\d+: TODO: return every id/);
   expect(terminal().out()).not.toContain("To run the drill:");
 });
+
+test("suggests running a drill by its path if --drill names a path", async () => {
+  mkdirSync(at("unlisted"));
+  writeFileSync(at("r.sh"), "true");
+  writeFileSync(
+    at("unlisted/drill.ts"),
+    `import { defineDrill, etcd, loseMajority } from "drillbook";
+export default defineDrill({ title: "t", cluster: etcd(), fault: loseMajority({ survivor: "leader" }), runbook: "../r.sh" });`,
+  );
+
+  expect(await drillbook("read", "r.sh", "--drill", "./unlisted")).toBe(0);
+  expect(terminal().out()).toContain("run ./unlisted --runbook r.sh");
+});

@@ -80,8 +80,8 @@ function nextStep(
     ];
   }
 
-  const flag = command.drill === undefined ? "" : ` --runbook ${command.file}`;
-  return conclusionOf(findings, `${PROGRAM} run ${entry.id}${flag}`);
+  const runArguments = command.drill === undefined ? entry.id : `${command.drill} --runbook ${command.file}`;
+  return conclusionOf(findings, `${PROGRAM} run ${runArguments}`);
 }
 
 /** Compares code and the files that it names with an older version, or with a git revision. */
