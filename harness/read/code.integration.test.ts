@@ -42,6 +42,32 @@ test.each([
   expect(await drillbook("read", file, "--accept")).toBe(2);
 });
 
+function writeDrillWith(runbook: string): void {
+  const drill = `import { defineDrill, etcd, loseData } from "drillbook";
+export default defineDrill({ title: "t", cluster: etcd(), fault: loseData({ targets: "all" }), runbook: ${runbook} });`;
+
+  mkdirSync(at("drills/d"), { recursive: true });
+  writeFileSync(at("drills/d/drill.ts"), drill);
+  writeFileSync(at("drillbook.config.json"), CONFIG);
+}
+
+test("refuses a drill's file in place of its runbook", async () => {
+  writeFileSync(at("r.sh"), SCRIPT);
+  writeDrillWith('"../../r.sh"');
+
+  expect(await drillbook("read", "drills/d/drill.ts")).toBe(2);
+  expect(terminal().err()).toContain("read RUNBOOK --drill drills/d/drill.ts");
+
+  await drillbook("read", "r.sh", "--drill", "drills/d/drill.ts");
+  expect(terminal().out()).toContain("r.sh (script)");
+});
+
+test("reads a drill's file if the runbook is a function in it", async () => {
+  writeDrillWith("async () => {}");
+
+  expect(await drillbook("read", "drills/d/drill.ts")).toBe(0);
+});
+
 test.each([
   ["#!/usr/bin/env no-such-shell", "{}", "r.sh:1: The drill's machines have no no-such-shell."],
   ["true\nvendor-tool restore", "{}", 'r.sh:2: The drill\'s machines have no program "vendor-tool".'],

@@ -107,6 +107,18 @@ test.for([
   expect(found).toEqual(expected);
 });
 
+test.for([
+  ["curl -f http://192.0.2.9:9093/silence", []],
+  ["curl -f http://192.0.2.8:9093/silence", ["warning unknown-address"]],
+  ["ssh 192.0.2.9 sync", ["question unknown-address"]],
+] as const)("checks the address in %j against the site's stubbed URL", async ([command, expected]) => {
+  const site = { "site/site.yaml": 'hosts: { master-0: }\nstubs: ["http://192.0.2.9:9093"]' };
+
+  const { found } = await read({ "r.sh": command, ...site }, ON_SITE);
+
+  expect(found).toEqual(expected);
+});
+
 test("finds a script among the workstation's tracked files", async () => {
   const files = {
     "r.md": "```sh\nbin/other.sh\n```\n",

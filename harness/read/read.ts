@@ -1,10 +1,10 @@
 /** `read`: prints a runbook's plan, mistakes, open questions and unconfirmed text, without starting a cluster. */
 import { existsSync } from "node:fs";
-import { dirname, resolve } from "node:path";
-import { badInput, readTextFile, tryOr } from "../core/index.ts";
+import { basename, dirname, resolve } from "node:path";
+import { badInput, PROGRAM, readTextFile, tryOr } from "../core/index.ts";
 import { drillName } from "../drill/index.ts";
 import { defaultPlanPath, formOf } from "../runbook/index.ts";
-import { availableDrills, SCENARIOS_DIR, type CatalogueEntry } from "../runner/load/catalogue.ts";
+import { availableDrills, DRILL_MODULE_NAMES, SCENARIOS_DIR, type CatalogueEntry } from "../runner/load/catalogue.ts";
 import { selectDrills } from "../runner/load/select-drills.ts";
 import { drillUsesRunbook, loadScenario } from "../runner/load/load-scenario.ts";
 import { readScenarios } from "../runner/load/read-scenarios.ts";
@@ -32,6 +32,11 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
   const form = withinLimits(command.file, () => formOf(resolve(cwd, command.file)));
   const entry =
     command.drill === undefined ? await findOwnDrill(command.file, project) : await findDrill(command.drill, cwd);
+
+  // A drill whose runbook is an inline function has just been found as that runbook's drill.
+  if (entry === null && DRILL_MODULE_NAMES.includes(basename(command.file))) {
+    throw badInput(`${command.file} is a drill. Name its runbook: ${PROGRAM} read RUNBOOK --drill ${command.file}`);
+  }
 
   const context = { command, entry, project, terminal };
   const refusalCode = entry === null ? await readUndrillable(text, context) : undefined;

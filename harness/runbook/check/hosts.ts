@@ -3,6 +3,7 @@ import type { Call } from "../commands/list-calls.ts";
 import { addressesIn, domainsIn, membersIn } from "../commands/mentions.ts";
 import { describeMissingDependency } from "../needs/describe-missing-dependency.ts";
 import { needsAt } from "../needs/list-needs.ts";
+import { hasStubbedUrl } from "./missing-dependencies.ts";
 import { severityOf, type Context, type Hits } from "./rule.ts";
 
 /** A client may do without one of its URLs, and a member's name need not be a host's. */
@@ -46,8 +47,11 @@ export function* checkAddresses(call: Call, context: Context): Hits {
       continue;
     }
 
-    // Her site is the truth, so the drill shows what a stale address does, as among the peers of a restore.
+    // A stub answers HTTP requests, but `ssh` still needs a host.
     const need = needsAt(call, context).find(({ kind, name }) => kind === "host" && name === subject);
+    if (need === undefined && hasStubbedUrl(subject, offer)) continue;
+
+    // Her site is the truth, so the drill shows what a stale address does, as among the peers of a restore.
     const { fix } = describeMissingDependency({ kind: "host", name: subject, form: context.snippet.form }, offer);
     yield { ...hit, severity: severityOf(need?.isCertain === true && !offer.hasSetup), fix, isMissingDependency: true };
   }

@@ -73,8 +73,7 @@ function presenceOf(need: PlacedNeed, offer: Offer): Presence {
       return presenceOfHost(name, offer);
     case "url": {
       const host = hostOfUrl(name);
-      const isStubbed = offer.stubs.some((stub) => URL.parse(stub)?.hostname === host);
-      return isStubbed ? "present" : presenceOfHost(host, offer);
+      return hasStubbedUrl(host, offer) ? "present" : presenceOfHost(host, offer);
     }
     case "user":
       return SYSTEM_USERS.has(name) ? "unknown" : absentUnless(offer.users.has(name));
@@ -86,6 +85,11 @@ function presenceOf(need: PlacedNeed, offer: Offer): Presence {
     case "program":
       return presenceOfFile(name, offer);
   }
+}
+
+/** Whether the site stubs a URL on this host, which is a name or an address. */
+export function hasStubbedUrl(host: string, { stubs }: Offer): boolean {
+  return stubs.some((stub) => URL.parse(stub)?.hostname === host);
 }
 
 /** Debian's base-passwd, and the accounts that Drillbook's machines add. */

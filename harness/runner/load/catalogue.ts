@@ -22,7 +22,7 @@ export interface CatalogueEntry {
 export const SCENARIOS_DIR: string = fileURLToPath(new URL("../../../scenarios", import.meta.url));
 
 /** The name of the file that defines a drill: drill.ts in a clone, drill.js in the compiled package. */
-const DRILL_MODULE_NAMES = ["drill.ts", "drill.js"];
+export const DRILL_MODULE_NAMES: readonly string[] = ["drill.ts", "drill.js"];
 
 /** Matches a kebab-case name. Drill folders and their cases (the drills within one folder) must have one. */
 export const NAME: RegExp = /^[a-z0-9]+(-[a-z0-9]+)*$/;
