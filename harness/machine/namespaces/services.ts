@@ -23,7 +23,7 @@ import {
   startOf,
   type Start,
 } from "./service-processes.ts";
-import { hasHelperCommands, readEndedRun, unitFilesOf } from "./unit.ts";
+import { endsWithFirstProcess, hasHelperCommands, readEndedRun, unitFilesOf } from "./unit.ts";
 
 interface ServicesOptions extends ServiceLogOptions {
   /** The machine's cgroup. systemd creates a child cgroup in it for each service. */
@@ -273,7 +273,10 @@ export class Services implements AsyncDisposable {
     const invocationLink = `/run/systemd/units/invocation:${name}.service`;
     const invocation = invocationOf(identity.pid) || tryOr(() => disk.readLink(invocationLink), "");
     const found = { identity, firstSeen, invocation };
-    if (!hasHelperCommands(name, disk)) return this.#onStart(name, found);
+
+    // After a crash, the main process's children stay in the cgroup until systemd has killed them.
+    const mayBeLeftover = invocation === this.#lastInvocations.get(name) && endsWithFirstProcess(name, disk);
+    if (!mayBeLeftover && !hasHelperCommands(name, disk)) return this.#onStart(name, found);
 
     const pid = pidOnMachine(identity.pid);
     this.#lastCheckedPids.set(name, identity.pid);

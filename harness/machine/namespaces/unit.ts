@@ -32,10 +32,22 @@ export function unitFilesOf(service: string, disk: Disk): readonly string[] {
  * forks, because systemd learns its main process only later.
  */
 export function hasHelperCommands(service: string, disk: Disk): boolean {
-  const texts = unitFilesOf(service, disk).map((file) => tryOr(() => disk.readText(file), ""));
-  const unit = texts.join("\n");
-
+  const unit = unitTextOf(service, disk);
   return /^\s*Exec(?:Condition|StartPre|StartPost|Stop|StopPost)\s*=/m.test(unit) && !/^Type=forking/m.test(unit);
+}
+
+/** Settings with which a service's processes can keep running after the first has exited (systemd.service(5)). */
+const KEEPS_CHILDREN = /^\s*(?:Type=(?:forking|oneshot)|RemainAfterExit=|ExitType=cgroup|KillMode=(?:process|none))/m;
+
+/** Whether systemd ends a service once its first process has exited. False if the service has no unit file. */
+export function endsWithFirstProcess(service: string, disk: Disk): boolean {
+  const unit = unitTextOf(service, disk);
+  return unit !== "" && !KEEPS_CHILDREN.test(unit);
+}
+
+function unitTextOf(service: string, disk: Disk): string {
+  const texts = unitFilesOf(service, disk).map((file) => tryOr(() => disk.readText(file), ""));
+  return texts.join("\n");
 }
 
 type RunAsRoot = (command: readonly string[]) => Promise<string>;
