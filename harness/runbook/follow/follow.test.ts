@@ -304,9 +304,12 @@ describe("when the first command fails before any change", () => {
 });
 
 test("fails if a start that has waited for a quorum fails in the end", async () => {
+  const isFirstWaiting = Promise.withResolvers<boolean>();
   const secondStart = Promise.withResolvers<BlockResult>();
-  const quorum = { watchBlock: () => async () => true };
+  // If the wait were reported before n1's command has started, n3 could overtake it.
+  const quorum = { watchBlock: () => async () => isFirstWaiting.promise };
   const script: Script = async () => {
+    isFirstWaiting.resolve(true);
     if (!log.some((line) => line.startsWith("n3: "))) return secondStart.promise;
 
     secondStart.resolve({ status: "ran", exitCode: 1 });
