@@ -33,9 +33,9 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
   const entry =
     command.drill === undefined ? await findOwnDrill(command.file, project) : await findDrill(command.drill, cwd);
 
-  // A drill whose runbook is an inline function has just been found as that runbook's drill.
+  // If the drill's runbook is a function in this same file, `findOwnDrill` has found it, and the file can be read.
   if (entry === null && DRILL_MODULE_NAMES.includes(basename(command.file))) {
-    throw badInput(`${command.file} is a drill. Name its runbook: ${PROGRAM} read RUNBOOK --drill ${command.file}`);
+    throw badInput(`${command.file} is a drill. Pass its runbook: ${PROGRAM} read RUNBOOK --drill ${command.file}`);
   }
 
   const context = { command, entry, project, terminal };
