@@ -119,6 +119,21 @@ test.for([
   expect(found).toEqual(expected);
 });
 
+test.for([
+  ["http://alerts.example.org:9093/silence", "http://alerts.example.org:9093", []],
+  ["http://alerts.example.org:9093/silence", "http://alerts.example.org", ["question outside-url"]],
+  ["https://alerts.example.org/silence", "http://alerts.example.org", ["question outside-url"]],
+  ["https://alerts.example.org:443/silence", "https://alerts.example.org", []],
+  ["http://alerts.example.org:$(date +%Y)/silence", "http://alerts.example.org:9093", []],
+  ["http://alerts.example.org:$(date +%Y)/silence", "http://pager.example.org:9093", ["question outside-url"]],
+] as const)("checks the scheme and port of %s against the stub %s", async ([url, stub, expected]) => {
+  const site = { "site/site.yaml": `hosts: { master-0: }\nstubs: ["${stub}"]` };
+
+  const { found } = await read({ "r.sh": `set -e\ncurl -f ${url}`, ...site }, ON_SITE);
+
+  expect(found).toEqual(expected);
+});
+
 test("finds a script among the workstation's tracked files", async () => {
   const files = {
     "r.md": "```sh\nbin/other.sh\n```\n",

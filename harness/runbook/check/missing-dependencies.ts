@@ -6,7 +6,7 @@ import type { NeedKind } from "../../ledger/index.ts";
 import type { Call } from "../commands/list-calls.ts";
 import { describeMissingDependency } from "../needs/describe-missing-dependency.ts";
 import { needsAt } from "../needs/list-needs.ts";
-import { hostOfUrl, unitFilesOf, type PlacedNeed } from "../needs/need.ts";
+import { hostOfUrl, unitFilesOf, UNKNOWN_PORT, type PlacedNeed } from "../needs/need.ts";
 import { describeMisplacedProgram, hasProgram } from "./programs.ts";
 import type { CommandRule } from "./rule-names.ts";
 import { severityOf, type Context, type Hits } from "./rule.ts";
@@ -73,7 +73,8 @@ function presenceOf(need: PlacedNeed, offer: Offer): Presence {
       return presenceOfHost(name, offer);
     case "url": {
       const host = hostOfUrl(name);
-      return hasStubbedUrl(host, offer) ? "present" : presenceOfHost(host, offer);
+      const mayBeStubbed = name.endsWith(UNKNOWN_PORT) && hasStubbedUrl(host, offer);
+      return mayBeStubbed ? "unknown" : presenceOfHost(host, offer);
     }
     case "user":
       return SYSTEM_USERS.has(name) ? "unknown" : absentUnless(offer.users.has(name));

@@ -3,7 +3,7 @@ import type { NeedKind, RunbookPart } from "../../ledger/index.ts";
 /** Something that a command expects on the machines. */
 export interface Need {
   readonly kind: NeedKind;
-  /** A unit has its suffix, as in `etcd.service`. A URL has only its scheme and host. */
+  /** A unit has its suffix, as in `etcd.service`. A URL has only its scheme, host and port. */
   readonly name: string;
 }
 
@@ -34,6 +34,9 @@ export function unitFilesOf(unit: string): readonly string[] {
   return [unit, unit.replace(/@.*(?=\.\w+$)/, "@")];
 }
 
+/** Ends the name of a URL whose port is known only at run time, for example because it comes from a variable. */
+export const UNKNOWN_PORT = ":PORT";
+
 export function hostOfUrl(url: string): string {
-  return new URL(url).hostname;
+  return new URL(url.replace(UNKNOWN_PORT, "")).hostname;
 }

@@ -41,6 +41,9 @@ test.for([
   ["etcdctl --cacert /etc/kv//ca.pem member list", "file /etc/kv/ca.pem"],
   ['cp -a "$DATA" "$DATA.old"\ncat /etc/kv/env', "file /etc/kv/env"],
   ["curl -fsS https://user:secret@hooks.example.com/a", "url https://hooks.example.com"],
+  ["curl http://alerts.example.com:9093/a", "url http://alerts.example.com:9093"],
+  ["curl https://alerts.example.com:443?a", "url https://alerts.example.com"],
+  ["curl http://alerts.example.com:$ALERT_PORT/a", "url http://alerts.example.com:PORT"],
 ])("finds that %j needs the %s", ([script = "", need]) => {
   expect(certainNeedsOf(script)).toContain(need);
 });

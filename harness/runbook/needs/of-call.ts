@@ -6,7 +6,7 @@ import { readSsh } from "../commands/inner-script.ts";
 import { assignmentsOf, programOf, type Call } from "../commands/list-calls.ts";
 import { addressesIn } from "../commands/mentions.ts";
 import { usesSnapshot } from "../commands/snapshots.ts";
-import { unitNeed, type Need } from "./need.ts";
+import { unitNeed, UNKNOWN_PORT, type Need } from "./need.ts";
 
 export interface CallNeed extends Need {
   /** A script may stop a unit or copy a file in case there is one. Nobody calls a program or a host that way. */
@@ -236,6 +236,8 @@ function scriptsOf(call: Call): Words {
 const OTHER_ROUTE = /^(?:--resolve|--connect-to|--proxy|--unix-socket|-x)\b/;
 /** After these options, a URL is only data. */
 const DATA_OPTION = /^(?:-[dHFe]|--(?:data|json|header|form|referer|post-data)[\w-]*)$/;
+/** Captures the scheme, the host, and the port with its colon. */
+const URL_START = /^(https?:\/\/)(?:[^/@]*@)?([a-z\d.-]+)(:[^/?]*)?(?:[/?]|$)/i;
 
 /** The servers outside the cluster that curl and wget call. */
 function urlsOf(call: Call): Words {
@@ -243,8 +245,12 @@ function urlsOf(call: Call): Words {
   if (!["curl", "wget"].includes(programOf(call)) || args.some((word) => OTHER_ROUTE.test(word))) return [];
 
   return args.flatMap((word, index) => {
-    const [, scheme, host = ""] = /^(https?:\/\/)(?:[^/@]*@)?([a-z\d.-]+)(?:[:/?]|$)/i.exec(word) ?? [];
-    return isOutsideName(host) && !DATA_OPTION.test(args[index - 1] ?? "") ? `${scheme}${host}`.toLowerCase() : [];
+    const [, scheme, host = "", port = ""] = URL_START.exec(word) ?? [];
+    if (!isOutsideName(host) || DATA_OPTION.test(args[index - 1] ?? "")) return [];
+
+    // A site's stubs are origins too, so both omit a default port.
+    const server = `${scheme}${host}`.toLowerCase();
+    return URL.parse(server + port)?.origin ?? server + UNKNOWN_PORT;
   });
 }
 
