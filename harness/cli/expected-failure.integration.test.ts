@@ -19,7 +19,9 @@ beforeEach(skipWithoutMachines);
 
 test("passes an expected failure in every output if its corrected runbook passes", async () => {
   expect(await drillbook("run", "fails-as-expected", "--seed", "7")).toBe(0);
-  expect(terminal().out()).toContain("seed 7: failed as expected: These checks failed as expected: every-step-ran.");
+  expect(terminal().out()).toContain(
+    "seed 7: failed as expected: The drill expects these checks to fail: every-step-ran.",
+  );
   expect(verdict()).toMatchObject({
     outcome: "passed",
     runs: [

@@ -44,7 +44,7 @@ test("counts as passed and keeps the failed outcome when exactly the expected ch
   expect(result.outcome).toBe("failed");
   expect(expectation).toMatchObject({ asExpected: true, countsAs: "passed", undecidedChecks: [] });
   expect(expectation.details).toEqual([
-    "These checks failed as expected: every-step-ran. The runbook stops at replace-first.",
+    "The drill expects these checks to fail: every-step-ran. The runbook stops at replace-first.",
   ]);
 });
 
@@ -82,7 +82,7 @@ test("names a check of mayAlsoFail with its reason only if it has failed", () =>
   const expected = { ...failure, mayAlsoFailBecause: { "every-step-ran": "a step waits for the cluster" } };
   const detailsOf = (ledger: Ledger) => judged(withSpec(ledger, { expected })).expected.details;
 
-  expect(detailsOf(relapsed)).toEqual(["These checks failed as expected: converged."]);
+  expect(detailsOf(relapsed)).toEqual(["The drill expects these checks to fail: converged."]);
   expect(detailsOf(relapsedAndStopped())).toContain(
     "every-step-ran also failed, as the drill allows: a step waits for the cluster.",
   );

@@ -98,7 +98,7 @@ export function asExpected(expected: ExpectedSpec, run: JudgedRun): ExpectedResu
 
   const stopText = didStopEarly && stop.known && stop.at !== null ? ` The runbook stops at ${stop.at.id}.` : "";
   const failedIds = failures.filter(expectsFailure).map(({ checkId }) => checkId);
-  const summary = `These checks failed as expected: ${failedIds.join(", ")}.${stopText}`;
+  const summary = `The drill expects these checks to fail: ${failedIds.join(", ")}.${stopText}`;
   const furtherFailures = failures
     .filter((finding) => !expectsFailure(finding))
     .map((finding) => describeFurtherFailure(finding, expected));

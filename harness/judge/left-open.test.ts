@@ -66,7 +66,7 @@ describe("counts as expected when", () => {
     expect([asExpected, countsAs, details]).toEqual([
       true,
       "passed",
-      [expect.stringMatching(/^These checks failed as expected/)],
+      [expect.stringMatching(/^The drill expects these checks to fail/)],
     ]);
     expect(new Set(undecidedChecks)).toEqual(
       new Set<CheckId>([
@@ -98,7 +98,7 @@ describe("counts as expected when", () => {
 
   test("no member accepts the marker write, so that nothing is read back", () => {
     const { asExpected, details } = expectedOf(noMemberWritesLedger());
-    expect([asExpected, details]).toEqual([true, [expect.stringMatching(/^These checks failed as expected/)]]);
+    expect([asExpected, details]).toEqual([true, [expect.stringMatching(/^The drill expects these checks to fail/)]]);
   });
 
   test("every member refuses the marker and its probes, though a probe gets through now and then", () => {
@@ -111,23 +111,23 @@ describe("counts as expected when", () => {
   test("a member takes writes, and cannot be read because its database is corrupt", () => {
     const corrupt = withFailedReadBack(healthyLedger(), "n2", "after-convergence", DATABASE_CORRUPT);
     const { asExpected, details } = expectedOf(withExpectedFailures(corrupt, "read-back-complete"));
-    expect([asExpected, details]).toEqual([true, [expect.stringMatching(/^These checks failed as expected/)]]);
+    expect([asExpected, details]).toEqual([true, [expect.stringMatching(/^The drill expects these checks to fail/)]]);
   });
 
   test("a member answers, but never reaches the marker's revision", () => {
     const { asExpected, details } = expectedOf(laggingLedger());
-    expect([asExpected, details]).toEqual([true, [expect.stringMatching(/^These checks failed as expected/)]]);
+    expect([asExpected, details]).toEqual([true, [expect.stringMatching(/^The drill expects these checks to fail/)]]);
   });
 
   test("a watch reopens after the last accepted write", () => {
     const { asExpected, undecidedChecks, details } = expectedOf(withLateWatch(noMemberWritesLedger()));
-    expect([asExpected, details]).toEqual([true, [expect.stringMatching(/^These checks failed as expected/)]]);
+    expect([asExpected, details]).toEqual([true, [expect.stringMatching(/^The drill expects these checks to fail/)]]);
     expect(undecidedChecks).toContain("watches-complete");
   });
 
   test("a member cannot be started again in the restart", () => {
     const { asExpected, undecidedChecks, details } = expectedOf(restartFailedLedger());
-    expect([asExpected, details]).toEqual([true, [expect.stringMatching(/^These checks failed as expected/)]]);
+    expect([asExpected, details]).toEqual([true, [expect.stringMatching(/^The drill expects these checks to fail/)]]);
     expect(undecidedChecks).toContain("no-fatal-log-line");
   });
 
@@ -136,7 +136,7 @@ describe("counts as expected when", () => {
     expect([asExpected, countsAs, details]).toEqual([
       true,
       "passed",
-      [expect.stringMatching(/^These checks failed as expected/)],
+      [expect.stringMatching(/^The drill expects these checks to fail/)],
     ]);
     expect(undecidedChecks).toContain("acknowledged-writes-kept");
     expect(undecidedChecks).toContain("old-data-cannot-rejoin");

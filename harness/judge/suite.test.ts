@@ -170,7 +170,7 @@ describe("a runbook that is expected to fail", () => {
     asExpected: true,
     countsAs: "passed",
     undecidedChecks: [],
-    details: ["These checks failed as expected: converged."],
+    details: ["The drill expects these checks to fail: converged."],
   };
 
   const first = (expected: Partial<ExpectedResult> = {}, outcome: Outcome = "failed"): DrillResult =>
