@@ -1,9 +1,9 @@
 /** Finds the secrets that a runbook brings into a run. */
-import { globSync, readFileSync, statSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { tryOr, type KnownSecrets } from "../core/index.ts";
 import type { Code } from "./code/code.ts";
-import { isLeftOut } from "./code/folder.ts";
+import { globUserFiles } from "./code/folder.ts";
 import type { Runbook } from "./runbook.ts";
 
 /** Where code keeps its variables. */
@@ -53,9 +53,8 @@ export function addArguments(args: readonly string[], secrets: KnownSecrets): vo
 
 /** Reads the small files that the code names, and those in which code usually keeps variables. */
 function textsBeside({ root, text }: Code): readonly string[] {
-  const options = { cwd: root, exclude: isLeftOut };
-  const namedFiles = globSync("{,*/}{*,.*}", options).filter((path) => text.includes(basename(path)));
-  const paths = new Set([...namedFiles, ...globSync(VARIABLE_FILES, options)]);
+  const namedFiles = globUserFiles(root, "{,*/}{*,.*}").filter((path) => text.includes(basename(path)));
+  const paths = new Set([...namedFiles, ...globUserFiles(root, VARIABLE_FILES)]);
 
   return [...paths].slice(0, MAX_FILES).map((path) => tryOr(() => readIfSmall(join(root, path)), ""));
 }

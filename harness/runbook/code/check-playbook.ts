@@ -1,5 +1,5 @@
 /** Checks a playbook's groups, prompts, variables and imports, by its text alone. */
-import { existsSync, globSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join, posix } from "node:path";
 import { didYouMean, listOf, tryOr, unique, type Diagnostic } from "../../core/index.ts";
 import { severityOf } from "../check/rule.ts";
@@ -7,7 +7,7 @@ import { isLiteralPath } from "../commands/snapshots.ts";
 import type { RunEnv } from "../plan/values.ts";
 import { parseAnsibleYaml } from "./ansible-yaml.ts";
 import type { Code } from "./code.ts";
-import { isLeftOut, partsOf } from "./folder.ts";
+import { globUserFiles, partsOf } from "./folder.ts";
 import { findInventoryFiles, inventoryFileOf } from "./inventory.ts";
 import { groupsIn, groupVariablesIn, variablesIn, type VariableUse } from "./jinja.ts";
 import { fieldsOf } from "./outline.ts";
@@ -131,7 +131,7 @@ function missingImportOf(item: PlacedItem, code: Code): Diagnostic | undefined {
   if (isOfCollection || !isInFolder || existsSync(join(code.root, target))) return undefined;
 
   // Ansible also looks for tasks in the folders of the role, and of the files that lead here.
-  const names = globSync("**/*.{yml,yaml}", { cwd: code.root, exclude: isLeftOut });
+  const names = globUserFiles(code.root, "**/*.{yml,yaml}");
   const mayBeElsewhere = names.some((name) => posix.basename(name) === posix.basename(subject));
   if (module === "import_tasks" && mayBeElsewhere) return undefined;
 

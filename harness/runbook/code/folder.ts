@@ -1,8 +1,9 @@
 /** The files around a script, a playbook or a function: which are copied with it, and which are part of it. */
 import { hash } from "node:crypto";
-import { globSync, lstatSync, readdirSync } from "node:fs";
+import { globSync, lstatSync, readdirSync, realpathSync } from "node:fs";
 import { basename, join, matchesGlob, relative } from "node:path";
-import { readTextFile, tryOr } from "../../core/index.ts";
+import { isInside, readTextFile, tryOr } from "../../core/index.ts";
+import { stateFolder } from "../../machine/index.ts";
 import type { Code } from "./code.ts";
 import { inventoryFileOf } from "./inventory.ts";
 
@@ -16,6 +17,34 @@ const ROLE_FOLDERS = new Set(["tasks", "handlers", "vars", "defaults", "template
 /** Whether this is one of the folders that are not copied with the code. */
 export function isLeftOut(path: string): boolean {
   return NOT_COPIED.has(basename(path));
+}
+
+/**
+ * Returns a filter for paths below `root` that rejects those folders, and also Drillbook's state folder.
+ * The state folder holds the machines' disks, so a copy to a machine would copy it into itself.
+ */
+export function userFilesFilter(root: string): (path: string) => boolean {
+  // `read` must also work on a host without a usable state folder.
+  const statePath = tryOr(() => stateFolderBelow(root), undefined);
+  const isState = (path: string): boolean => statePath !== undefined && isInside(statePath, path);
+
+  return (path) => !isLeftOut(path) && !isState(path);
+}
+
+/** The state folder is below `root` if, for example, a script is in the home directory. `root` may contain symlinks. */
+function stateFolderBelow(root: string): string | undefined {
+  const realRoot = realpathSync(root);
+  const state = stateFolder();
+
+  return isInside(realRoot, state) ? join(root, relative(realRoot, state)) : undefined;
+}
+
+/** Finds the user's files below `root` that match the patterns. The paths are relative to `root`. */
+export function globUserFiles(root: string, patterns: string | readonly string[]): string[] {
+  const isUserFile = userFilesFilter(root);
+  const matches = globSync(patterns, { cwd: root, exclude: isLeftOut });
+
+  return matches.filter((name) => isUserFile(join(root, name)));
 }
 
 /** Whether the folder has more than 20,000 files or 1 GB to copy. */
@@ -37,14 +66,14 @@ export function exceedsLimits(files: Iterable<string>): boolean {
 }
 
 /** The paths below a folder that are copied with it, other than folders. Follows no link. */
-export function* filesIn(folder: string): Generator<string> {
+export function* filesIn(folder: string, isUserFile = userFilesFilter(folder)): Generator<string> {
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
     const path = join(folder, entry.name);
 
     if (!entry.isDirectory()) {
       yield path;
-    } else if (!isLeftOut(path)) {
-      yield* filesIn(path);
+    } else if (isUserFile(path)) {
+      yield* filesIn(path, isUserFile);
     }
   }
 }
@@ -62,7 +91,7 @@ export function partsOf(
 ): ReadonlyMap<string, string> {
   const { form, path, root, text } = code;
   const inventoryFile = inventoryFileOf(code);
-  const presentNames = globSync(PARTS, { cwd: root, exclude: isLeftOut });
+  const presentNames = globUserFiles(root, PARTS);
   if (inventoryFile !== undefined) presentNames.push(inventoryFile);
 
   const formerNames = former.filter((name) => matchesGlob(name, PARTS));

@@ -8,7 +8,7 @@ import { ETCDCTL_VARIABLES } from "../plan/steps.ts";
 import { addArguments } from "../secrets.ts";
 import { DEFAULT_REPOSITORY_PATH, type Code } from "./code.ts";
 import { registerCopy } from "./copied-files.ts";
-import { isLeftOut } from "./folder.ts";
+import { userFilesFilter } from "./folder.ts";
 import { openGate } from "./gate.ts";
 import { Prompts } from "./prompts.ts";
 import type { BoundCode, RunOptions } from "./runner.ts";
@@ -63,7 +63,8 @@ export async function copyFolder(
   run: RunContext,
   isWanted: (path: string) => boolean = () => true,
 ): Promise<void> {
-  const isOwn = (path: string): boolean => !isLeftOut(path) && path !== dirname(run.evidenceDir);
+  const isUserFile = userFilesFilter(code.root);
+  const isOwn = (path: string): boolean => isUserFile(path) && path !== dirname(run.evidenceDir);
   const isAllowed = strictFilterOf(code) ?? isOwn;
 
   await machine.disk.copyIn(code.root, target, {
