@@ -12,12 +12,17 @@ const XDG_FOLDERS = {
 
 const XDG_ADVICE = "Set XDG_CACHE_HOME and XDG_STATE_HOME to folders that only you can write";
 
-/** Creates Drillbook's cache or state folder and returns its real path. Throws if other users could modify it. */
-export function ownFolder(kind: keyof typeof XDG_FOLDERS, environment: NodeJS.ProcessEnv = process.env): string {
+/** Returns the path of Drillbook's cache or state folder, without creating or checking it. To use the folder, call `ownFolder`. */
+export function ownFolderPath(kind: keyof typeof XDG_FOLDERS, environment: NodeJS.ProcessEnv = process.env): string {
   const { variable, fallback } = XDG_FOLDERS[kind];
   const fromEnv = environment[variable];
   const parent = fromEnv !== undefined && isAbsolute(fromEnv) ? fromEnv : join(ownHome(), fallback);
-  const folder = join(parent, "drillbook");
+  return join(parent, "drillbook");
+}
+
+/** Creates Drillbook's cache or state folder and returns its real path. Throws if other users could modify it. */
+export function ownFolder(kind: keyof typeof XDG_FOLDERS, environment: NodeJS.ProcessEnv = process.env): string {
+  const folder = ownFolderPath(kind, environment);
 
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });

@@ -36,7 +36,14 @@ export { atNormalPriority, raiseHarnessPriority, inNewSession } from "./process/
 export * from "./process/private-folder.ts";
 export * from "./process/registry.ts";
 export { ownToolsVariables } from "./own-tools.ts";
-export { privateEvidenceDirOf, runsFolder, runStateFolder, stateFolder, workDirOf } from "./process/paths.ts";
+export {
+  privateEvidenceDirOf,
+  runsFolder,
+  runStateFolder,
+  stateFolder,
+  stateFolderPath,
+  workDirOf,
+} from "./process/paths.ts";
 export { UNSET_LIST_VARIABLE, VARIABLES_FILE } from "./shell-driver.ts";
 export { HostError } from "./host-error.ts";
 export { inotifyProblem, kernelVersionProblem, trafficControlProblem, type KernelProblem } from "./kernel.ts";

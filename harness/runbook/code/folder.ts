@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import { globSync, lstatSync, readdirSync, realpathSync } from "node:fs";
 import { basename, join, matchesGlob, relative } from "node:path";
 import { isInside, readTextFile, tryOr } from "../../core/index.ts";
-import { stateFolder } from "../../machine/index.ts";
+import { stateFolderPath } from "../../machine/index.ts";
 import type { Code } from "./code.ts";
 import { inventoryFileOf } from "./inventory.ts";
 
@@ -24,7 +24,7 @@ export function isLeftOut(path: string): boolean {
  * The state folder holds the machines' disks, so a copy to a machine would copy it into itself.
  */
 export function userFilesFilter(root: string): (path: string) => boolean {
-  // `read` must also work on a host without a usable state folder.
+  // Before the first drill, the state folder does not exist.
   const statePath = tryOr(() => stateFolderBelow(root), undefined);
   const isState = (path: string): boolean => statePath !== undefined && isInside(statePath, path);
 
@@ -34,7 +34,7 @@ export function userFilesFilter(root: string): (path: string) => boolean {
 /** The state folder is below `root` if, for example, a script is in the home directory. `root` may contain symlinks. */
 function stateFolderBelow(root: string): string | undefined {
   const realRoot = realpathSync(root);
-  const state = stateFolder();
+  const state = realpathSync(stateFolderPath());
 
   return isInside(realRoot, state) ? join(root, relative(realRoot, state)) : undefined;
 }
