@@ -20,8 +20,8 @@ export function isLeftOut(path: string): boolean {
 }
 
 /**
- * Returns a filter for paths below `root` that rejects those folders, and also Drillbook's state folder.
- * The state folder holds the machines' disks, so a copy to a machine would copy it into itself.
+ * Returns a filter for paths below `root` that rejects the folders in `NOT_COPIED` and Drillbook's state folder.
+ * The state folder holds the machines' disks, so copying it to a machine would never end.
  */
 export function userFilesFilter(root: string): (path: string) => boolean {
   // Before the first drill, the state folder does not exist.
