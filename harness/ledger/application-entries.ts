@@ -28,7 +28,8 @@ export const APPLICATION_ENTRIES = taggedSchemas("kind", { atMs })({
     sentAtMs: atMs,
     /** Counts the writes from 0. */
     number: id,
-    outcome: z.enum(["acknowledged", "unknown"]),
+    /** `paused`: `write` was due but not called, because the application's `workload` had no replicas. */
+    outcome: z.enum(["acknowledged", "unknown", "paused"]),
     error: text.nullable(),
   },
   /** One call of the application's `readAll`. The first that succeeds comes before any write. */
@@ -43,6 +44,8 @@ export const APPLICATION_ENTRIES = taggedSchemas("kind", { atMs })({
         writes: z.array(z.tuple([id, id])),
         /** How many it shows of the ids from before the first write. The ids themselves are never recorded. */
         earlierCount: id,
+        /** How many ids it shows more often than the last read before the fault did. Omitted if there are none. */
+        duplicateCount: id.exactOptional(),
       })
       .nullable(),
     error: text.nullable(),

@@ -27,6 +27,7 @@ export const CHECK_IDS = [
   "volumes-kept",
   "application-data-kept",
   "application-answers",
+  "no-duplicate-rows",
   "timing-reliable",
   "recovery-time-within-objective",
   "read-back-complete",

@@ -53,7 +53,7 @@ const PARAMETERS = taggedSchemas("id")({
   /** The least time after the runbook's end that the application gets. It also gets until the RTO. */
   "application-data-kept": {
     withinMs: durationMs,
-    /** Whether the data must also survive a replacement of the pods. Drillbook 0.5.0 did not try that. */
+    /** Whether the data must also survive a replacement of the pods. Unset without pods, and in ledgers of 0.5.0. */
     needsRollout: z.literal(true).exactOptional(),
   },
   "application-answers": { withinMs: durationMs },
@@ -275,6 +275,8 @@ const spec = z.strictObject({
   memberServices: z.array(safe).exactOptional(),
   /** The name of the user's application, if the drill has one. */
   application: authored.exactOptional(),
+  /** How long the application must work without an outage after the runbook. Unset if it has no hold of its own. */
+  applicationHoldMs: durationMs.exactOptional(),
   /** Set if the fault deletes the cluster, and makes an empty one. */
   replacesCluster: z.literal(true).exactOptional(),
   /** The prefixes of the keys that other clients own. */

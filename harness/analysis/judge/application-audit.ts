@@ -113,7 +113,7 @@ export function applicationFiguresOf(evidence: Evidence): Pick<DrillResult["meas
     application: {
       name: spec.application,
       acknowledged: history.acknowledged.length,
-      unknown: all("application-write").length - history.acknowledged.length,
+      unknown: all("application-write").filter(({ outcome }) => outcome === "unknown").length,
       earlierIds: history.earlierCount,
       recoveredRows: countRecoveredRows(evidence),
       lost: reads["after-convergence"] === undefined ? null : loss,

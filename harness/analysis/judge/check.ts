@@ -49,7 +49,8 @@ export interface DrillFacts {
   };
   readonly service: readonly PromisedService[] | null;
   readonly userChecks?: readonly string[];
-  readonly hasApplication?: boolean;
+  /** Set if the drill has an application: the least time that it gets after the runbook. */
+  readonly applicationWithinMs?: number | undefined;
   /** Set on a kubeadm control plane. */
   readonly kubernetesWithinMs?: number | undefined;
   /** Set where the shop has objects and no pods. */

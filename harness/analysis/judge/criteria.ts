@@ -64,6 +64,8 @@ export const CRITERIA = z.strictObject({
   /** Null allows any loss. */
   rpoMs: z.number().nullable(),
   holdForMs: z.number(),
+  /** Omitted unless the application has a hold period of its own. */
+  applicationHoldMs: z.number().exactOptional(),
   writesPerSecond: z.number(),
   voters: z.int(),
   recoveryPoint: z.enum(RECOVERY_POINTS_STRICTEST_FIRST),
@@ -80,11 +82,12 @@ type Requirement = Criteria["requirements"][number];
 type Declaration = Pick<LedgerHeader, "fault" | "runbook" | "spec" | "system">;
 
 export function criteriaOf(declaration: Declaration): Criteria {
-  const { checks, holdForMs, objectives, recoveryPoint, steadyState, workload } = declaration.spec;
+  const { applicationHoldMs, checks, holdForMs, objectives, recoveryPoint, steadyState, workload } = declaration.spec;
 
   return {
     ...objectives,
     holdForMs,
+    ...(applicationHoldMs !== undefined && { applicationHoldMs }),
     writesPerSecond: workload.writesPerSecond,
     voters: steadyState.voters,
     recoveryPoint: recoveryPoint.kind,
@@ -187,6 +190,13 @@ function* relaxedLimits(base: Criteria, head: Criteria): Generator<string> {
   if (head.holdForMs < base.holdForMs) {
     yield `The time for which the cluster must stay healthy was reduced ${describeChange(base.holdForMs, head.holdForMs)}.`;
   }
+
+  const { applicationHoldMs: baseHoldMs = 0 } = base;
+  const { applicationHoldMs: headHoldMs = 0 } = head;
+  if (headHoldMs < baseHoldMs) {
+    yield `The time for which the application must keep working was reduced ${describeChange(baseHoldMs, headHoldMs)}.`;
+  }
+
   if (head.writesPerSecond < base.writesPerSecond) {
     yield `The write rate was reduced from ${base.writesPerSecond} to ${head.writesPerSecond} per second.`;
   }

@@ -26,6 +26,7 @@ const WRONG_DATA: readonly CheckId[] = [
   "no-stale-values",
   "transactions-atomic",
   "no-duplicate-writes",
+  "no-duplicate-rows",
   "linearizable",
 ];
 

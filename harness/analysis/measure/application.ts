@@ -4,6 +4,9 @@ import { declaredBackupSteps } from "./backups.ts";
 
 export const APPLICATION_WRITES: ProbeSchedule = { periodMs: 200, timeoutMs: 2000 };
 
+/** A failed call is an outage if it lasts this long, or if another call of the same function fails within this time. */
+export const OUTAGE_WINDOW_MS = 5000;
+
 type Write = EntryOf<"application-write">;
 type Read = EntryOf<"application-read">;
 
@@ -96,31 +99,66 @@ export function lostSpanMs(lost: readonly Write[], { faultAtMs }: ApplicationHis
   return Math.round(Math.max(newest.atMs, faultAtMs) - oldest.sentAtMs);
 }
 
-interface Return {
-  /** When the last request was sent that failed, lacked data, or was discarded later. */
+/** When the application was back. */
+export interface ApplicationReturn {
+  /** When the last request was sent that was part of an outage, lacked data, or was discarded later. */
   readonly lowMs: number;
   /** From when on the application took writes and had its data. Null if it did not by the end of the wait. */
   readonly highMs: number | null;
+  /** Until when both `write` and `readAll` were seen to work. -Infinity if `highMs` is null. */
+  readonly workedUntilMs: number;
 }
 
 /** @param waitEntries those from the fault until the end of the wait for the recovery. */
-export function applicationReturnOf(waitEntries: readonly LedgerEntry[], history: ApplicationHistory): Return {
+export function applicationReturnOf(
+  waitEntries: readonly LedgerEntry[],
+  history: ApplicationHistory,
+): ApplicationReturn {
   const writes = waitEntries.filter((entry) => entry.kind === "application-write");
   const reads = waitEntries.filter((entry) => entry.kind === "application-read");
-  const lastRead = reads.at(-1);
+  const lastAnswer = reads.findLast(({ found }) => found !== null);
 
   const failures = [
-    ...writes.filter(({ outcome }) => outcome === "unknown"),
-    ...reads.filter((read) => lossIn(read, history)?.isAllowed !== true),
+    ...findCallsInOutages(writes),
+    ...findCallsInOutages(reads),
+    ...reads.filter((read) => lossIn(read, history)?.isAllowed === false),
     // A write that is discarded shows that the restore was still to come.
-    ...((lastRead && lossIn(lastRead, history)?.later) ?? []),
+    ...((lastAnswer && lossIn(lastAnswer, history)?.later) ?? []),
   ];
-  const lowMs = failures.reduce((latestMs, { sentAtMs }) => Math.max(latestMs, sentAtMs), -Infinity);
+  const lowMs = lastSendTimeOf(failures);
 
-  const firstWrite = writes.find(({ sentAtMs }) => sentAtMs > lowMs);
-  const firstRead = reads.find(({ sentAtMs }) => sentAtMs > lowMs);
-  if (firstWrite === undefined || firstRead === undefined) return { lowMs, highMs: null };
+  const hasWorkedSince = ({ error, sentAtMs }: Read | Write): boolean => error === null && sentAtMs > lowMs;
+  const laterWrites = writes.filter(hasWorkedSince);
+  const laterReads = reads.filter(hasWorkedSince);
+  const workedUntilMs = Math.min(lastSendTimeOf(laterWrites), lastSendTimeOf(laterReads));
+
+  const [firstWrite] = laterWrites;
+  const [firstRead] = laterReads;
+  if (firstWrite === undefined || firstRead === undefined) return { lowMs, highMs: null, workedUntilMs };
 
   const wasNeverDown = lowMs === -Infinity;
-  return { lowMs, highMs: wasNeverDown ? history.faultAtMs : Math.max(firstWrite.atMs, firstRead.atMs) };
+  const highMs = wasNeverDown ? history.faultAtMs : Math.max(firstWrite.atMs, firstRead.atMs);
+  return { lowMs, highMs, workedUntilMs };
+}
+
+/** How long the application has worked since `startMs`, or since its last outage if that was later. */
+export function heldForMs({ lowMs, workedUntilMs }: ApplicationReturn, startMs: number): number {
+  return Math.max(0, workedUntilMs - Math.max(lowMs, startMs));
+}
+
+/** The failed calls of one function, except for single ones, which a healthy application has too. */
+function findCallsInOutages(calls: readonly (Read | Write)[]): readonly (Read | Write)[] {
+  const failures = calls.filter(({ error }) => error !== null).toSorted((a, b) => a.sentAtMs - b.sentAtMs);
+
+  return failures.filter(({ atMs, sentAtMs }, index) => {
+    const sincePreviousMs = sentAtMs - (failures[index - 1]?.atMs ?? -Infinity);
+    const untilNextMs = (failures[index + 1]?.sentAtMs ?? Infinity) - atMs;
+    const durationMs = atMs - sentAtMs;
+
+    return Math.min(sincePreviousMs, untilNextMs) < OUTAGE_WINDOW_MS || durationMs >= OUTAGE_WINDOW_MS;
+  });
+}
+
+function lastSendTimeOf(calls: readonly (Read | Write)[]): number {
+  return calls.reduce((latestMs, { sentAtMs }) => Math.max(latestMs, sentAtMs), -Infinity);
 }

@@ -1,10 +1,15 @@
 /** The recovery of the user's application, as opposed to that of the cluster around it. */
-import { formatProbed } from "../../core/index.ts";
+import { formatProbed, plural } from "../../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
-import type { CheckId } from "../../ledger/index.ts";
-import { formatRows, timeAfterFaultMs } from "./format.ts";
+import { entriesOf, type CheckId, type Ledger } from "../../ledger/index.ts";
+import { formatRows, timeAfterFaultMs, toSentence } from "./format.ts";
+import { failedStepOf } from "./steps.ts";
 
-const APPLICATION_CHECKS: ReadonlySet<CheckId> = new Set(["application-data-kept", "application-answers"]);
+const APPLICATION_CHECKS: ReadonlySet<CheckId> = new Set([
+  "application-data-kept",
+  "application-answers",
+  "no-duplicate-rows",
+]);
 
 export interface ApplicationRecovery {
   readonly outcome: "passed" | "failed" | "inconclusive";
@@ -46,4 +51,34 @@ function outcomeOfApplication({ findings }: DrillResult): ApplicationRecovery["o
   if (outcomes.includes("failed")) return "failed";
 
   return outcomes.length > 0 && outcomes.every((outcome) => outcome === "passed") ? "passed" : "inconclusive";
+}
+
+/**
+ * Quotes the error of the last `write`, if that call and the run have both failed.
+ * @param shown the text of the verdict so far, which may already have the error.
+ */
+export function quoteLastWriteError(ledger: Ledger, { outcome }: DrillResult, shown: string): readonly string[] {
+  const write = entriesOf(ledger, "application-write").at(-1);
+  if (outcome !== "failed" || !write?.error || shown.includes(write.error)) return [];
+
+  return [toSentence(write.outcome === "paused" ? write.error : `the last call of \`write\` failed: ${write.error}`)];
+}
+
+/** Drillbook's own writes can break a restore that needs an idle database. */
+export function applicationHintsOf(ledger: Ledger, { outcome }: DrillResult): readonly string[] {
+  const { endMs = null, startMs = null } = failedStepOf(ledger)?.step ?? {};
+  if (outcome === "passed" || startMs === null || endMs === null) return [];
+
+  const writes = entriesOf(ledger, "application-write");
+  const landed = writes.filter(
+    (write) => write.outcome === "acknowledged" && write.atMs >= startMs && write.sentAtMs <= endMs,
+  );
+  if (landed.length === 0) return [];
+
+  const fact = `Drillbook made ${plural(landed.length, "write")} to ${ledger.header.spec.application} during the step that failed.`;
+  const hasPods = entriesOf(ledger, "application-pods").length > 0;
+  const wasPaused = writes.some((write) => write.outcome === "paused");
+  if (!hasPods || wasPaused) return [fact];
+
+  return [`${fact} If your runbook scales its writers to 0 first, name their workload in \`application.workload\`.`];
 }

@@ -2,6 +2,7 @@
 import { formatProbed } from "../../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
+import { applicationHintsOf } from "./application.ts";
 import { summarizeDrift } from "./changes.ts";
 import { describeToleratedFailures, describeWaitingStarts } from "./departures.ts";
 import type { Fact } from "./facts.ts";
@@ -13,6 +14,7 @@ import { plainText } from "./plain-text.ts";
 import { describeExpectedFailure, remarksOf, timingRemarksOf } from "./remarks.ts";
 import { describeEnvironment, describeLimitsOfSites, describeAutomaticRestarts, describeSiteGaps } from "./site.ts";
 import { describeSkippedPlays, describeStepCoverage } from "./steps.ts";
+import { describeTermRollback } from "./term-rollback.ts";
 
 const MAX_NOTES_IN_VERDICT = 3;
 
@@ -35,6 +37,7 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
   return [
     ...always("hint", sandboxHintsOf(ledger, result)),
     ...always("hint", otherClientHintsOf(ledger)),
+    ...always("hint", applicationHintsOf(ledger, result)),
     ...always("expected", describeExpectedFailure(result)),
     ...inReport("expected", result.expected?.asExpected === true ? result.expected.details : []),
     ...inPass("commands", isCoverageKnown ? describeStepCoverage(ledger) : []),
@@ -51,6 +54,7 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
     ...inPass("timing", [...describeAutomaticRestarts(ledger), ...timingRemarksOf(ledger, result)]),
     ...always("note", [
       ...remarksOf(ledger, result),
+      ...describeTermRollback(ledger, result),
       ...describeEarlierAttempts(ledger),
       ...notes.map(plainText).map(toSentence),
     ]),

@@ -1,5 +1,5 @@
 /** What a pass does not cover. */
-import { listOf } from "../../core/index.ts";
+import { formatLimit, listOf } from "../../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import { entriesOf, type Ledger, type StepEntry } from "../../ledger/index.ts";
 
@@ -8,6 +8,7 @@ export function limitsOfPass(ledger: Ledger, { control, environment, outcome, ru
 
   const limits = [
     ...applicationNotes(ledger),
+    ...applicationHoldNote(ledger),
     ...fixedNamesNote(ledger),
     ...newTimersNote(ledger),
     ...changedFilesNote(ledger),
@@ -37,6 +38,14 @@ function applicationNotes(ledger: Ledger): string[] {
   if (keptPods.length === 0) return [coverage];
 
   return [coverage, `Pods without a controller were not replaced: ${listOf(keptPods)}.`];
+}
+
+function applicationHoldNote({ header: { spec } }: Ledger): string[] {
+  if (spec.applicationHoldMs === undefined) return [];
+
+  return [
+    `Drillbook watched ${spec.application} for ${formatLimit(spec.applicationHoldMs)} before the reboot. If it can take longer to fail, raise \`application.holdFor\`.`,
+  ];
 }
 
 function newTimersNote(ledger: Ledger): string[] {

@@ -3,6 +3,7 @@ import type { Outcome } from "../../core/index.ts";
 import { separateOtherServices, type Ledger } from "../../ledger/index.ts";
 import { CHECKS, sortBySeverity, type DrillResult, type Finding } from "../judge/index.ts";
 import { adviceOf, describeCause } from "./causes.ts";
+import { quoteLastWriteError } from "./application.ts";
 import { caveatsOf } from "./caveats.ts";
 import { factsOf, volumeFacts, type Fact } from "./facts.ts";
 import { explainFailure } from "./failure.ts";
@@ -71,6 +72,7 @@ export function runReport(recorded: Ledger, result: DrillResult): RunReport {
   const { headline, notes, rest } = openingOf(ledger, result, failedStep);
   const frame = frameOf(ledger, result, failedStep);
   const explanation = [...rest, ...explainFailure(result, problems, [headline, ...rest, ...frame].join("\n"))];
+  explanation.push(...quoteLastWriteError(ledger, result, [headline, ...explanation].join("\n")));
 
   return {
     result,

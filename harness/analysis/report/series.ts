@@ -72,7 +72,7 @@ export function bucketApplicationWrites(
   const writes = entries
     .filter((entry) => entry.kind === "application-write")
     .filter(({ sentAtMs }) => sentAtMs >= fromMs && sentAtMs < toMs)
-    .map(({ atMs, outcome, sentAtMs }) => ({ atMs, outcome, scheduledAtMs: sentAtMs }));
+    .flatMap(({ atMs, outcome, sentAtMs }) => (outcome === "paused" ? [] : { atMs, outcome, scheduledAtMs: sentAtMs }));
   return splitIntoBuckets(writes, APPLICATION_WRITES.periodMs, toMs, MIN_APPLICATION_BUCKET_MS);
 }
 

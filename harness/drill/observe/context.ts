@@ -21,7 +21,7 @@ export interface WatchContext {
 
 export interface ObserverContext extends WatchContext {
   readonly drill: ObservedDrill;
-  readonly settings: ClusterSettings & { readonly kubernetesWithinMs: number };
+  readonly settings: ClusterSettings & { readonly applicationWithinMs: number; readonly kubernetesWithinMs: number };
   readonly spec: DrillSpec;
   /** Undefined without a runbook. */
   readonly changeLog?: FileLog | undefined;

@@ -12,6 +12,7 @@ import { badInput, millisecondsOf, parseInput, unknownName } from "../../core/in
 import { fitFault, isFault, type Fault } from "../fault/index.ts";
 import { checkId, promisedService } from "../../ledger/index.ts";
 import { CAPABILITIES } from "../../sandbox/machine/index.ts";
+import type { Application } from "../observe/application/application.ts";
 import type { UserCheck } from "../observe/user-checks/user-check.ts";
 import { DURATION_SCHEMA, type CodeCall, type RunbookFunction } from "../../runbook/index.ts";
 import { failedAndHealthy, noRoles } from "../../sandbox/store/index.ts";
@@ -46,6 +47,14 @@ const FIELD_SCHEMAS = {
     name: z.string().regex(/^\w[\w-]*$/, "expected a name such as orders."),
     write: functionSchema,
     readAll: functionSchema,
+    holdFor: DURATION_SCHEMA.optional(),
+    workload: z
+      .string()
+      .regex(
+        /^[a-z\d-]+\/(?:deployment|statefulset)\/[a-z\d][a-z\d.-]*$/,
+        "expected NAMESPACE/deployment/NAME or NAMESPACE/statefulset/NAME.",
+      )
+      .optional(),
   }),
   load: objectFromCallSchema('k6("checkout.ts")', "k6"),
   verify: z.preprocess(
@@ -188,10 +197,7 @@ function refuseContradictions(definition: DrillDefinition, fault: Fault): void {
     );
   }
 
-  if (application !== undefined && !hasFeature(platform, "kubeadm")) {
-    throw badInput(`defineDrill: application: needs pods and Services, which ${platform.name} lacks. Use kind().`);
-  }
-
+  if (application !== undefined) refuseUnfitForApplication(application, platform);
   if (fault.replacesCluster) refuseUnfitForNewCluster(definition, fault);
 
   const allowsNoLoss = millisecondsOf(objectives?.rpo ?? "0s") === 0;
@@ -199,6 +205,19 @@ function refuseContradictions(definition: DrillDefinition, fault: Fault): void {
     throw badInput(
       'defineDrill: objectives.rpo: restoring a backup loses all later writes, so the RPO must be above zero. For example, use "1h".',
     );
+  }
+}
+
+function refuseUnfitForApplication({ workload }: Application, platform: Platform): void {
+  if (hasFeature(platform, "kubeadm")) return;
+
+  if (platform.site === undefined) {
+    throw badInput(
+      `defineDrill: application: needs pods or the machines of a site, which ${platform.name} lacks. Use kind() or etcd().`,
+    );
+  }
+  if (workload !== undefined) {
+    throw badInput(`defineDrill: application.workload: ${platform.name} has no Kubernetes workloads. Remove it.`);
   }
 }
 

@@ -47,8 +47,8 @@ export interface DrillDefinition {
   /** Your own checks. Each must pass before the fault and again after the recovery. Default: none. */
   readonly verify?: readonly UserCheck[] | Extract<UserCheck["run"], object>;
   /**
-   * Your application on `kind()`. Drillbook writes to it during the drill, and checks that it recovers with its data.
-   * Default: none.
+   * Your application, in pods on `kind()` or as services on the machines of `etcd()`. Drillbook writes to it during the
+   * drill, and checks that it recovers with its data. Default: none.
    */
   readonly application?: Application;
   /** The user's own load, which runs through the whole disaster, e.g. `k6("checkout.ts")`. Default: none. */
@@ -202,6 +202,11 @@ export interface DrillSettings extends ClusterSettings {
   readonly detectWithinMs: number;
   /** On kubeadm: how long after the runbook's end the nodes, pods and Services may take to work again. */
   readonly kubernetesWithinMs: number;
+  /**
+   * On `etcd()`: how long the application may take to work at the start, after the runbook and after the reboot. After
+   * the runbook, it also gets until the RTO. In pods, it gets `kubernetesWithinMs` instead.
+   */
+  readonly applicationWithinMs: number;
   /** The operator's assumed reaction time. Only used in the report; the drill does not wait for it. */
   readonly assumedReactionMs: number | null;
 }

@@ -52,7 +52,7 @@ const OBSERVERS: readonly ListedObserver[] = [
   { when: "steady", start: watchLeftRunning },
   { when: "steady", start: watchFiles },
   { when: "steady", start: async (ctx) => watchKubernetes(ctx, async () => mayBackupHoldStore(ctx)) },
-  // It needs the cluster's DNS, which `watchKubernetes` has waited for.
+  // On Kubernetes, it needs the cluster's DNS, which `watchKubernetes` has waited for.
   { when: "steady", start: watchApplication },
   { when: "steady", start: watchVolumes },
   { when: "steady", start: watchImages },

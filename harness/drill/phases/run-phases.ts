@@ -31,6 +31,7 @@ import { tryRejoinWithOldData } from "./old-data.ts";
 import { buildSpec, type SpecOptions } from "./spec.ts";
 import { validateCommands } from "./preflight.ts";
 import { prepare } from "./preparation.ts";
+import { raiseTermForApplication } from "./raise-term.ts";
 import { endWatches, readBack, readBackAfterStop } from "./read-back.ts";
 import { runRecovery } from "./recover.ts";
 import { restartEveryMember } from "./rolling-restart.ts";
@@ -173,6 +174,8 @@ function createChangeLog({ cluster, drill, ledger, run }: PhaseContext): FileLog
 
 async function reachSteadyState(ctx: RunningDrill, { versions }: RunPhasesOptions): Promise<void> {
   enterPhase(ctx, "steady-state");
+  await raiseTermForApplication(ctx);
+
   if (ctx.drill.siteSetup !== undefined) {
     await assertSteadyBeforeFault(ctx);
     await runSetup(ctx.drill.siteSetup, withWorkers(ctx.cluster), ctx.run);

@@ -37,6 +37,8 @@ export const DEFAULT_SETTINGS: DrillSettings = {
   // After an outage, a client such as kube-proxy waits up to 60 s to watch again and, if its revision has expired, up to
   // 60 s more to list (client-go, tools/cache/reflector.go). A new pod then gets 30 s to serve.
   kubernetesWithinMs: 150_000,
+  // About twice a failover with Patroni's defaults, which waits for a lease of 30 s and a loop of 10 s.
+  applicationWithinMs: 90_000,
 };
 
 /** These settings scale with the election timeout. Their defaults assume an election timeout of 1 s, as in etcd. */

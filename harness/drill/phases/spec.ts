@@ -15,6 +15,7 @@ import {
   type RunbookKind,
   type RunbookRecord,
 } from "../../ledger/index.ts";
+import { applicationTimeoutMs } from "../observe/application/watch.ts";
 import { hasShopWithoutPods, OBJECTS_WITHIN_MS } from "../observe/kubernetes/objects.ts";
 import { storeOf, type RoleBinder } from "../../sandbox/store/index.ts";
 import type { LoadScript } from "../workload/index.ts";
@@ -23,6 +24,9 @@ import { siteSpecOf } from "./site.ts";
 import { WATCH_EVENT_TIMEOUT_MS } from "./read-back.ts";
 import { secondClusterCheckSpec } from "./second-cluster.ts";
 import { minimumWorkload } from "./settings.ts";
+
+/** Longer than the lease (30 s) and one loop (10 s) of Patroni's defaults. */
+const DEFAULT_APPLICATION_HOLD = "45s";
 
 export interface SpecOptions {
   readonly settings: DrillSettings;
@@ -47,7 +51,7 @@ export function buildSpec(drill: Drill, { settings, control, runbookKind, load }
     ...(drill.allowOutside && { allowOutside: true }),
     ...(takesSite && { hasOwnSite: site?.folder !== undefined }),
     ...("service" in member.runsAs && { memberServices: servicesOf({ process: member.runsAs.service }, member) }),
-    ...(drill.application && { application: drill.application.name }),
+    ...applicationSpecOf(drill),
     ...(faultToInject(drill, control).replacesCluster && { replacesCluster: true }),
     ...optionalCriteriaOf(drill),
     expected: expectedOutcome(drill, control),
@@ -72,6 +76,15 @@ export function buildSpec(drill: Drill, { settings, control, runbookKind, load }
       minimum: minimumWorkload(settings.writesPerSecond),
     },
   };
+}
+
+function applicationSpecOf({ application, platform }: Drill): Pick<DrillSpec, "application" | "applicationHoldMs"> {
+  if (application === undefined) return {};
+
+  // Pods are not clients of etcd, so they have no lease there that could expire later.
+  const defaultHold = hasFeature(platform, "kubeadm") ? undefined : DEFAULT_APPLICATION_HOLD;
+  const { holdFor = defaultHold, name } = application;
+  return { application: name, ...(holdFor && { applicationHoldMs: millisecondsOf(holdFor) }) };
 }
 
 /** The fields from which `compare` learns whether a change has weakened the drill. */
@@ -107,7 +120,7 @@ function drillFactsOf(
     membership: expectedMembership(drill, control),
     service: drill.service ?? null,
     userChecks: (drill.verify ?? []).map(({ name }) => name),
-    hasApplication: drill.application !== undefined,
+    applicationWithinMs: drill.application && applicationTimeoutMs(drill.platform, settings),
     kubernetesWithinMs: hasFeature(drill.platform, "kubeadm") ? settings.kubernetesWithinMs : undefined,
     objectsWithinMs: hasShopWithoutPods(drill.platform) ? OBJECTS_WITHIN_MS : undefined,
     deliverWithinMs: WATCH_EVENT_TIMEOUT_MS,

@@ -1,5 +1,6 @@
 /** The process in which an application's functions run, so that they cannot hold up or end the recorder. */
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { messageOf } from "../../core/index.ts";
 import type {
   Application,
@@ -10,20 +11,27 @@ import type {
   ToApplication,
 } from "../../drill/phases/index.ts";
 import { importUserModule } from "../load/user-module.ts";
-import { Ids, parseIds } from "./ids.ts";
+import { countDuplicates, Ids, parseIds, type IdCounts } from "./ids.ts";
 
 /** observe/application/process.ts reads it. */
 const REPLY_DESCRIPTOR = 3;
 
-const [drillFile = "", caseName, earlierIdsFile = ""] = process.argv.slice(2);
-// An earlier process may have left the file.
-let ids = existsSync(earlierIdsFile)
-  ? new Ids(JSON.parse(readFileSync(earlierIdsFile, "utf8")) as string[])
-  : undefined;
+const [drillFile = "", caseName, workDir = ""] = process.argv.slice(2);
+const earlierIdsFile = join(workDir, "earlier-ids");
+const baselineFile = join(workDir, "ids-before-fault");
+
+// An earlier process may have left the files.
+const earlierIds = loadIds(earlierIdsFile);
+let ids = earlierIds && new Ids(earlierIds.keys());
+let baseline: IdCounts = loadIds(baselineFile) ?? new Map();
 
 const context: ApplicationContext = {
   service: (name, port) => {
-    if (!name.includes(".")) throw new Error(`service("${name}"): expected NAME.NAMESPACE, such as db.orders`);
+    if (!name.includes(".")) {
+      throw new Error(
+        `service("${name}"): expected NAME.NAMESPACE, such as db.orders. To reach a machine, use its name as the host`,
+      );
+    }
     return { host: `${name}.svc.cluster.local`, port };
   },
 };
@@ -42,23 +50,37 @@ async function loadApplication(): Promise<Application> {
 }
 
 async function answer(application: Application, request: ToApplication): Promise<ApplicationReply> {
-  if (request.kind === "read") {
-    const stored = parseIds(await application.readAll(context));
-    ids ??= keepEarlierIds(stored);
-    return { found: ids.find(stored) };
-  }
+  if (request.kind === "read") return read(application, request.baselineWrites);
 
   if (ids === undefined) throw new Error("nothing was read before the first write");
   await application.write(ids.idOf(request.number), context);
   return {};
 }
 
-function keepEarlierIds(stored: ReadonlySet<string>): Ids {
-  // The process may be killed at any moment.
-  writeFileSync(`${earlierIdsFile}.new`, JSON.stringify([...stored]), { mode: 0o600 });
-  renameSync(`${earlierIdsFile}.new`, earlierIdsFile);
+async function read(application: Application, baselineWrites?: readonly number[]): Promise<ApplicationReply> {
+  const stored = parseIds(await application.readAll(context));
 
-  return new Ids(stored);
+  if (ids === undefined) {
+    saveIds(earlierIdsFile, stored);
+    ids = new Ids(stored.keys());
+  }
+  if (baselineWrites !== undefined) {
+    baseline = ids.withoutOpenWrites(stored, baselineWrites);
+    saveIds(baselineFile, baseline);
+  }
+
+  const duplicateCount = countDuplicates(stored, baseline);
+  return { found: { ...ids.find(stored), ...(duplicateCount > 0 && { duplicateCount }) } };
+}
+
+function saveIds(file: string, counts: IdCounts): void {
+  // The process may be killed at any moment.
+  writeFileSync(`${file}.new`, JSON.stringify([...counts]), { mode: 0o600 });
+  renameSync(`${file}.new`, file);
+}
+
+function loadIds(file: string): IdCounts | undefined {
+  return existsSync(file) ? new Map(JSON.parse(readFileSync(file, "utf8")) as [string, number][]) : undefined;
 }
 
 /** `fetch` says only "fetch failed" without its cause, and a failed connection to several addresses has no message. */

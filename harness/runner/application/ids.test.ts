@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { Ids, parseIds } from "./ids.ts";
+import { countDuplicates, Ids, parseIds } from "./ids.ts";
 
 test("gives no write an id that the application had before", () => {
   const nearOurs = fc.integer({ min: 0, max: 5 }).map((block) => 1e9 + block * 1e6);
@@ -10,7 +10,7 @@ test("gives no write an id that the application had before", () => {
       const ids = new Ids(earlier.map(String));
 
       expect(earlier).not.toContain(ids.idOf(0));
-      expect(ids.find(new Set(earlier.map(String))).writes).toEqual([]);
+      expect(ids.find(parseIds(earlier)).writes).toEqual([]);
     }),
   );
 });
@@ -35,3 +35,22 @@ test.for([undefined, "123", { rows: [] }, [{ id: 1 }], [null]].map((result) => (
     expect(() => parseIds(result)).toThrow("readAll must return a list");
   },
 );
+
+const ACKNOWLEDGED = 1e9;
+const IN_FLIGHT = 1e9 + 1;
+
+test.for([
+  {
+    condition: "every row is loaded twice",
+    before: [1, ACKNOWLEDGED],
+    after: [1, 1, ACKNOWLEDGED, ACKNOWLEDGED],
+    count: 2,
+  },
+  { condition: "an id always had two rows", before: [1, 1], after: [1, 1], count: 0 },
+  { condition: "a write in flight adds its second row", before: [IN_FLIGHT], after: [IN_FLIGHT, IN_FLIGHT], count: 0 },
+  { condition: "a new id has two rows", before: [1], after: [2, 2], count: 0 },
+])("counts $count duplicates if $condition", ({ after, before, count }) => {
+  const baseline = new Ids(["1"]).withoutOpenWrites(parseIds(before), [0]);
+
+  expect(countDuplicates(parseIds(after), baseline)).toBe(count);
+});

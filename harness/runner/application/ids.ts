@@ -6,6 +6,9 @@ const LOWEST_FIRST_ID = 1_000_000_000;
 /** More than a drill writes in two days. */
 const MAX_WRITES = 1_000_000;
 
+/** How often each id is stored. */
+export type IdCounts = ReadonlyMap<string, number>;
+
 export class Ids {
   readonly #earlier: ReadonlySet<string>;
   readonly #firstId: number;
@@ -27,11 +30,8 @@ export class Ids {
   }
 
   /** Which writes and how many earlier ids are among these. Any other id is ignored. */
-  find(stored: ReadonlySet<string>): NonNullable<ApplicationReply["found"]> {
-    const numbers = [...stored]
-      .map((id) => Number(id) - this.#firstId)
-      .filter((number) => Number.isInteger(number) && number >= 0 && number < MAX_WRITES)
-      .sort((a, b) => a - b);
+  find(stored: IdCounts): NonNullable<ApplicationReply["found"]> {
+    const numbers = [...stored.keys()].flatMap((id) => this.#writeNumberOf(id) ?? []).sort((a, b) => a - b);
 
     const writes: [number, number][] = [];
     for (const number of numbers) {
@@ -42,13 +42,38 @@ export class Ids {
 
     return { writes, earlierCount: this.#earlier.intersection(stored).size };
   }
+
+  /** Leaves out the writes that were not acknowledged, because only some of their rows may be stored so far. */
+  withoutOpenWrites(stored: IdCounts, acknowledgedWrites: readonly number[]): IdCounts {
+    const acknowledged = new Set(acknowledgedWrites);
+
+    const settled = stored.entries().filter(([id]) => {
+      const number = this.#writeNumberOf(id);
+      return number === undefined || acknowledged.has(number);
+    });
+    return new Map(settled);
+  }
+
+  #writeNumberOf(id: string): number | undefined {
+    const number = Number(id) - this.#firstId;
+    return Number.isInteger(number) && number >= 0 && number < MAX_WRITES ? number : undefined;
+  }
+}
+
+/** How many ids of the baseline are now stored more often. */
+export function countDuplicates(stored: IdCounts, baseline: IdCounts): number {
+  return [...baseline].filter(([id, count]) => (stored.get(id) ?? 0) > count).length;
 }
 
 /** Takes the result of `readAll`. @throws if it is no list of ids. */
-export function parseIds(result: unknown): ReadonlySet<string> {
+export function parseIds(result: unknown): IdCounts {
   const isList = typeof result === "object" && result !== null && Symbol.iterator in result;
   const ids = isList ? [...(result as Iterable<unknown>)] : [];
-  if (isList && ids.every((id) => ["bigint", "number", "string"].includes(typeof id))) return new Set(ids.map(String));
+  if (!isList || !ids.every((id) => ["bigint", "number", "string"].includes(typeof id))) {
+    throw new Error("readAll must return a list of numbers or strings, as in rows.map((row) => row.id)");
+  }
 
-  throw new Error("readAll must return a list of numbers or strings, as in rows.map((row) => row.id)");
+  const counts = new Map<string, number>();
+  for (const id of ids.map(String)) counts.set(id, (counts.get(id) ?? 0) + 1);
+  return counts;
 }

@@ -12,7 +12,7 @@ const PLACE_ORDER = `
 export const ORDERS: Application = {
   name: "orders",
   write: async (id, context) => query(context, PLACE_ORDER, [id]),
-  readAll: async (context) => query(context, "select distinct order_id as id from order_items"),
+  readAll: async (context) => query(context, "select order_id as id from order_items"),
 };
 
 /** `readAll` reads only one of the two tables. */

@@ -15,6 +15,7 @@ export interface Difference {
     | "ca-added"
     | "unit-disabled"
     | "unit-stopped"
+    | "unit-crashed"
     | "job-lost"
     | "job-changed"
     | "unit-setting"

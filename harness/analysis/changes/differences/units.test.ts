@@ -84,6 +84,16 @@ test.for([
   expect(judge(withServiceDown([exit])).outcome).toBe(outcome);
 });
 
+test("does not advise a start if the runbook has started the service, and it has crashed since", () => {
+  const start = { ...KILL, atMs: RUNBOOK_END_MS, event: "started", signal: null } as const;
+  const crash = { ...CLEAN_EXIT, atMs: RUNBOOK_END_MS + 1, exitCode: 1 };
+  const result = judge(withServiceDown([unitChange("stopped", IN_STEP_MS), start, crash]));
+
+  expect(result.outcome).toBe("failed");
+  expect(JSON.stringify(result)).toContain("did not stay up");
+  expect(JSON.stringify(result.causes ?? [])).not.toContain("systemctl start");
+});
+
 test("blames the step that killed a service, even if its exit was noticed later", () => {
   const lateKill = { ...KILL, atMs: RUNBOOK_END_MS + 1 };
   const { causes } = judge(withServiceDown([unitChange("failed", IN_STEP_MS), lateKill]));

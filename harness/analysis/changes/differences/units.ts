@@ -64,6 +64,12 @@ function inactiveService(service: UnitAt, run: RecordedRun): Difference {
   const atMs = stopTimeByRunbook(run, service);
   if (atMs !== undefined) {
     const steps = stepsAt(run.ledger, { node, atMs });
+    const hasRestarted = serviceEventsOf(run, service).some((event) => event.event === "started" && event.atMs > atMs);
+    if (hasRestarted) {
+      const text = `${node}: ${unit} was restarted, but did not stay up`;
+      return { ...common, kind: "unit-crashed", text, isHarmful: true, steps };
+    }
+
     return { ...common, text: `${node}: ${unit} is left stopped`, isHarmful: true, steps };
   }
 
@@ -94,7 +100,7 @@ function* lateCrashes(service: UnitAt, run: RecordedRun): Generator<Difference> 
   if (crashes.length === 0) return;
 
   const text = `${node}: ${unit} is active, but crashed ${plural(crashes.length, "time")} after the runbook had ended`;
-  yield { kind: "unit-stopped", name: unit, node, text, isHarmful: false, steps: [] };
+  yield { kind: "unit-crashed", name: unit, node, text, isHarmful: false, steps: [] };
 }
 
 function* changedUnitSettings({

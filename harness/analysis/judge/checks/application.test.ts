@@ -13,12 +13,13 @@ import { expectedFailure } from "../../../../fixtures/ledgers/expected-failures.
 import { findingOf, registerPlantedBugTests } from "../../../../fixtures/ledgers/planted.ts";
 import { BACKUP_AT_MS, ledgerWithApplication, ROLLOUT_AT_MS } from "../../../../fixtures/ledgers/with-application.ts";
 import { ledgerWithClaim, withNewVolume } from "../../../../fixtures/ledgers/with-claim.ts";
-import type { Ledger } from "../../../ledger/index.ts";
+import type { EntryOf, Ledger } from "../../../ledger/index.ts";
 import { renderVerdict, runReport } from "../../report/index.ts";
 import { judge, runRecord } from "../index.ts";
 
 const DATA = "application-data-kept";
 const ANSWERS = "application-answers";
+const DUPLICATES = "no-duplicate-rows";
 
 const sound = ledgerWithApplication();
 const neverRestored = ledgerWithApplication({ restoredAtMs: Infinity });
@@ -172,6 +173,91 @@ registerPlantedBugTests([
     "has all",
   ],
 ]);
+
+/** The application must work for 2 s. The calls at these times fail. */
+function holding(failedAtMs: readonly number[], rtoMs = 11_000): Ledger {
+  const ledger = ledgerWithApplication({ isDown: (atMs) => failedAtMs.includes(atMs), rtoMs });
+  return withSpec(ledger, { applicationHoldMs: 2000 });
+}
+
+function withDuplicates(isAffected: (read: EntryOf<"application-read">) => boolean): Ledger {
+  return mapEntries(sound, "application-read", (read) =>
+    read.found !== null && isAffected(read) ? { ...read, found: { ...read.found, duplicateCount: 39 } } : read,
+  );
+}
+
+/** Two consecutive writes, about a second before the wait ends. */
+const LATE_WRITES = entriesOf(sound, "application-write")
+  .slice(-8, -6)
+  .map(({ sentAtMs }) => sentAtMs);
+
+registerPlantedBugTests([
+  [ANSWERS, "the hold has no outage", holding([]), "passed", "for 2s without an outage"],
+  [ANSWERS, "a single write fails during the hold", holding(LATE_WRITES.slice(1)), "passed", "without an outage"],
+  [
+    ANSWERS,
+    "an outage breaks the last hold",
+    holding(LATE_WRITES),
+    "failed",
+    ["did not keep working", "connection refused"],
+  ],
+  [ANSWERS, "the wait ends early during a hold", holding(LATE_WRITES, 60_000), "inconclusive", "not yet worked for 2s"],
+  [
+    DUPLICATES,
+    "the dump is loaded twice",
+    withDuplicates(({ pass }) => pass !== undefined),
+    "failed",
+    "39 ids more often",
+  ],
+  [
+    DUPLICATES,
+    "a new pod loads the dump again",
+    withDuplicates(({ pass }) => pass === "after-rollout"),
+    "failed",
+    "39 ids",
+  ],
+  [
+    DUPLICATES,
+    "the runbook removes its duplicates",
+    withDuplicates(({ pass }) => pass === undefined),
+    "passed",
+    "no new",
+  ],
+  [DUPLICATES, "readAll keeps failing", withFailingReads(sound), "inconclusive", "could not be read"],
+]);
+
+test("counts an outage during the hold as recovery time, but not a single failed write", () => {
+  const backAtMs = (ledger: Ledger) => judge(ledger).timeline.applicationBackAtMs;
+
+  expect(backAtMs(holding(LATE_WRITES.slice(1)))).toBe(backAtMs(sound));
+  expect(backAtMs(holding(LATE_WRITES))).toBeGreaterThan(Math.max(...LATE_WRITES));
+});
+
+test("quotes the last error of write if the application can be read, but has lost its data", () => {
+  const ledger = mapEntries(neverRestored, "application-write", (write) =>
+    write.sentAtMs < AT.injecting ? write : { ...write, outcome: "unknown", error: "duplicate key" },
+  );
+
+  expect(verdictOf(ledger)).toContain("duplicate key");
+  expect(verdictOf(ledger)).not.toContain("does not answer");
+});
+
+test("counts paused writes as downtime, and not as unknown writes", () => {
+  const ledger = mapEntries(sound, "application-write", (write) =>
+    LATE_WRITES.includes(write.sentAtMs) ? { ...write, outcome: "paused", error: "scaled to 0" } : write,
+  );
+
+  expect(judge(ledger).measurements.application).toMatchObject({ unknown: 0, downtime: { totalMs: 400 } });
+});
+
+test("says that writes landed during a failed step, only if some did", () => {
+  const stopped = (ledger: Ledger) => patchEntries(ledger, "step", { part: "recovery" }, { exitCode: 1 });
+
+  expect(verdictOf(stopped(withPod({})))).toMatch(
+    /made \d+ writes? to orders during the step that failed.*application.workload/,
+  );
+  expect(verdictOf(stopped(staysDown))).not.toContain("during the step that failed");
+});
 
 test("says which data a pass covers, and which pods were not replaced", () => {
   const verdict = verdictOf(withPod({}));

@@ -1,11 +1,15 @@
 /** Checks that the user's application is back, with its data. */
 import { formatLimit, formatProbed, listOf, plural, unique } from "../../../core/index.ts";
+import type { EntryOf } from "../../../ledger/index.ts";
 import {
+  applicationReturnOf,
   applicationWritesOf,
   countRequiredWrites,
+  heldForMs,
   isBeforeReboot,
   lossIn,
   lostSpanMs,
+  OUTAGE_WINDOW_MS,
   type ApplicationPass,
 } from "../../measure/index.ts";
 import { auditApplication, readErrorAfterRestart, type ApplicationAudit } from "../application-audit.ts";
@@ -28,13 +32,14 @@ import { judgeStaysDown } from "../stays-down.ts";
 export const APPLICATION_CHECKS = {
   "application-data-kept": {
     proves:
-      "The application kept every row from before the drill and every write from before the backup, even after a reboot and a replacement of its pods. It lost no more of the later writes than the RPO allows, and none that were made after the restore.",
+      "The application kept every row from before the drill and every write from before the backup, even after a reboot and a replacement of any pods. It lost no more of the later writes than the RPO allows, and none that were made after the restore.",
     reason: "A restore can report success, but leave you with an empty database.",
     source: "https://jepsen-io.github.io/jepsen/jepsen.checker.html#var-set",
     appliesTo: FULL_RUNS,
     parameters: (facts) => {
       const parameters = parametersOf(facts);
-      return parameters && { ...parameters, needsRollout: true };
+      const hasPods = facts.kubernetesWithinMs !== undefined;
+      return parameters !== null && hasPods ? { ...parameters, needsRollout: true } : parameters;
     },
     causes: ["application-answers", "recovery-time-within-objective"],
     explainsGaps: ["never-steady-again", "never-restarted"],
@@ -43,7 +48,8 @@ export const APPLICATION_CHECKS = {
   },
 
   "application-answers": {
-    proves: "At the end of the recovery, the application accepted writes and served reads.",
+    proves:
+      "At the end of the recovery, the application accepted writes and served reads. If it has a hold period, it did so for that long without an outage.",
     reason: "A pod can be Running and Ready while its database lacks a table, a user or a password.",
     source: "docs/reference/application.md#the-checks",
     appliesTo: FULL_RUNS,
@@ -52,10 +58,19 @@ export const APPLICATION_CHECKS = {
     explainsGaps: ["never-steady-again", "never-restarted"],
     judge: (evidence, { withinMs }) => judgeAnswers(evidence, withinMs),
   },
+
+  "no-duplicate-rows": {
+    proves: "The application returns no id more often after the recovery than it did before the fault.",
+    reason: "A table without a unique key accepts a dump that is loaded twice, or on top of the surviving rows.",
+    source: "docs/reference/application.md#the-checks",
+    appliesTo: FULL_RUNS,
+    parameters: (facts) => parametersOf(facts) && {},
+    judge: judgeDuplicates,
+  },
 } satisfies Partial<Checks>;
 
-function parametersOf({ hasApplication, kubernetesWithinMs }: DrillFacts): { readonly withinMs: number } | null {
-  return hasApplication && kubernetesWithinMs !== undefined ? { withinMs: kubernetesWithinMs } : null;
+function parametersOf({ applicationWithinMs }: DrillFacts): { readonly withinMs: number } | null {
+  return applicationWithinMs === undefined ? null : { withinMs: applicationWithinMs };
 }
 
 function nameOf({ spec }: Evidence): string {
@@ -104,9 +119,51 @@ function judgeAnswers(evidence: Evidence, withinMs: number): CheckResult {
   const hasAnswered = [writes, reads].every((requests) =>
     requests.some(({ ok, sentAtMs }) => ok === true && sentAtMs >= waitStartOf(evidence)),
   );
-  return hasAnswered
-    ? { ...passed(`${name} accepts writes and serves reads.`), ...noteUnreadyPods(evidence) }
-    : inconclusive(`${name} was not observed responding after the runbook.`, [], ["never-steady-again"]);
+  if (!hasAnswered) {
+    return inconclusive(`${name} was not observed responding after the runbook.`, [], ["never-steady-again"]);
+  }
+
+  return { ...judgeHold(evidence, shared.isFullWait), ...noteUnreadyPods(evidence) };
+}
+
+/** A client of etcd may work on for half a minute after a restore, until a lease or a retry times out. */
+function judgeHold(evidence: Evidence, hasWaitedFully: boolean): CheckResult {
+  const { recovery, spec } = evidence;
+  const name = nameOf(evidence);
+  const { history, reads } = auditApplication(evidence);
+
+  // Missing rows also restart the hold, but `application-data-kept` reports those.
+  const read = reads["after-convergence"];
+  const lacksData = read !== undefined && lossIn(read, history)?.isAllowed === false;
+  if (spec.applicationHoldMs === undefined || lacksData) return passed(`${name} accepts writes and serves reads.`);
+
+  const hold = formatLimit(spec.applicationHoldMs);
+  const back = applicationReturnOf(recovery.entriesDuringWait, history);
+  if (heldForMs(back, waitStartOf(evidence)) >= spec.applicationHoldMs) {
+    return passed(`${name} accepted writes and served reads for ${hold} without an outage.`);
+  }
+
+  const hasHadOutage = back.lowMs >= waitStartOf(evidence);
+  if (!hasWaitedFully || !hasHadOutage) {
+    return inconclusive(`${name} had not yet worked for ${hold} when the wait ended.`, [], ["never-steady-again"]);
+  }
+
+  const details = [...explainOutage(evidence, "application-write"), ...explainOutage(evidence, "application-read")];
+  const lastOutage = { fromMs: back.lowMs - OUTAGE_WINDOW_MS, untilMs: back.lowMs + OUTAGE_WINDOW_MS };
+  return failed(`${name} did not keep working for ${hold} after the runbook.`, unique(details), lastOutage);
+}
+
+function judgeDuplicates(evidence: Evidence): CheckResult {
+  const name = nameOf(evidence);
+  const contents = Object.values(auditApplication(evidence).reads).flatMap((read) => read?.found ?? []);
+  if (contents.length === 0) {
+    return inconclusive(`${name} could not be read after the recovery.`, [], ["never-steady-again"]);
+  }
+
+  const count = Math.max(...contents.map(({ duplicateCount = 0 }) => duplicateCount));
+  return count === 0
+    ? passed(`${name} has no new duplicates.`)
+    : proven(`${name} has duplicate rows: it returns ${plural(count, "id")} more often than before the fault.`);
 }
 
 /** The database may be back while another part of the application lacks its Secret. */
@@ -128,12 +185,17 @@ function explainOutage(
 ): readonly string[] {
   const pods = all("unready-pods").flatMap((entry) => entry.pods);
   const lastCalls = inRecovery(kind).slice(-LAST_CALLS).toReversed();
-  const errors = unique(lastCalls.flatMap(({ error }) => error ?? []));
+  const errors = unique(lastCalls.flatMap((call) => describeError(call) ?? []));
 
   return [
     ...pods.map(({ message, name, state }) => `the pod ${name} is not ready (${state}): ${message}`),
-    ...errors.slice(0, MAX_ERRORS).map((error) => `your client reported: ${error}`),
+    ...errors.slice(0, MAX_ERRORS),
   ];
+}
+
+function describeError(call: EntryOf<"application-read"> | EntryOf<"application-write">): string | null {
+  const isPaused = call.kind === "application-write" && call.outcome === "paused";
+  return call.error === null || isPaused ? call.error : `your client reported: ${call.error}`;
 }
 
 function judgeData(evidence: Evidence, { needsRollout, withinMs }: SpecOf<"application-data-kept">): CheckResult {

@@ -72,14 +72,17 @@ function describeDeletedBackups(evidence: Evidence): readonly string[] {
   return places.length === 0 ? [] : [`the runbook deleted the backup ${listOf(places)}`];
 }
 
-/** On kubeadm, a backup may be a dump or Velero's. It is taken for that unless the store has needed a snapshot. */
+/**
+ * On kubeadm or with an application, a backup may be a dump or Velero's. It is taken for that unless the store has
+ * needed a snapshot.
+ */
 function isForApplication({ audit, inRecovery, ledger, spec, timeline }: Evidence): boolean {
-  const isOnKubeadm = spec.checks.some(({ id }) => id === "new-pods-run");
+  const hasOtherData = spec.application !== undefined || spec.checks.some(({ id }) => id === "new-pods-run");
   const hasSnapshot = backupsOf(ledger).files.some(({ kind }) => kind !== "unknown");
   const haveMembersRunOn = inRecovery("process").length === 0;
   const hasStoreHealed = timeline.steadyAgainSinceMs !== null && audit.lost.length === 0;
 
-  return isOnKubeadm && !hasSnapshot && (haveMembersRunOn || hasStoreHealed || spec.replacesCluster === true);
+  return hasOtherData && !hasSnapshot && (haveMembersRunOn || hasStoreHealed || spec.replacesCluster === true);
 }
 
 function judgeMissingBackup(evidence: Evidence): CheckResult {

@@ -79,6 +79,7 @@ export function applicationErrorsSection(ledger: Ledger, { timeline }: DrillResu
   const rebootAtMs = entriesOf(ledger, "phase").find(({ phase }) => phase === "rolling-restart")?.atMs ?? Infinity;
   const failures = ledger.entries
     .filter((entry) => entry.kind === "application-write" || entry.kind === "application-read")
+    .filter((call) => call.kind === "application-read" || call.outcome !== "paused")
     .flatMap(({ atMs, error }) => (error === null ? [] : { atMs, error }))
     .filter(({ atMs }) => atMs >= faultAtMs && atMs < rebootAtMs);
   if (failures.length === 0) return null;

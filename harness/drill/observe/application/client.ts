@@ -2,14 +2,18 @@
 import type { EntryOf, LedgerEntry } from "../../../ledger/index.ts";
 import {
   applicationHistoryOf,
+  applicationReturnOf,
   APPLICATION_WRITES,
   countRequiredWrites,
   lossIn,
   type ApplicationLoss,
   type ApplicationPass,
+  type ApplicationReturn,
 } from "../../../analysis/measure/index.ts";
 import { repeatInBackground, type ObserverContext } from "../context.ts";
+import type { ReadRequest } from "./messages.ts";
 import type { ApplicationProcess } from "./process.ts";
+import type { WatchedWorkload } from "./workload.ts";
 
 export const READ_TIMEOUT_MS = 30_000;
 const READ_PAUSE_MS = 1000;
@@ -35,13 +39,15 @@ export class ApplicationClient implements Disposable {
 
   readonly #ctx: ClientContext;
   readonly #process: ApplicationProcess;
+  readonly #workload: WatchedWorkload | undefined;
   readonly #entries: LedgerEntry[] = [];
   readonly #subscription: Disposable;
   #writeCount = 0;
 
-  constructor(ctx: ClientContext, process: ApplicationProcess) {
+  constructor(ctx: ClientContext, process: ApplicationProcess, workload?: WatchedWorkload) {
     this.#ctx = ctx;
     this.#process = process;
+    this.#workload = workload;
     this.#subscription = ctx.ledger.subscribe((entry) => {
       if (HISTORY_KINDS.has(entry.kind)) this.#entries.push(entry);
     });
@@ -53,21 +59,38 @@ export class ApplicationClient implements Disposable {
 
     const number = this.#writeCount++;
     const sentAtMs = run.clock.nowMs();
-    const { error = null } = await this.#process.call({ kind: "write", number }, APPLICATION_WRITES.timeoutMs);
+    const { error, outcome } = await this.#attemptWrite(number);
 
-    const outcome = error === null ? "acknowledged" : "unknown";
     this.lastWrite = { kind: "application-write", atMs: run.clock.nowMs(), sentAtMs, number, outcome, error };
     ledger.record(this.lastWrite);
     if (error === null) this.acknowledgedCount++;
     return this.lastWrite;
   }
 
+  async #attemptWrite(number: number): Promise<Pick<Write, "error" | "outcome">> {
+    const pauseReason = this.#workload?.pauseReason();
+    if (pauseReason !== undefined) return { outcome: "paused", error: pauseReason };
+
+    const { error = null } = await this.#process.call({ kind: "write", number }, APPLICATION_WRITES.timeoutMs);
+    return { outcome: error === null ? "acknowledged" : "unknown", error };
+  }
+
   async read(pass?: ApplicationPass): Promise<Read> {
+    return this.#read({ kind: "read" }, pass);
+  }
+
+  /** Later reads count the ids that occur more often than in this one. */
+  async readBaseline(): Promise<Read> {
+    const { acknowledged } = applicationHistoryOf(this.#entries, this.#ctx.spec);
+    return this.#read({ kind: "read", baselineWrites: acknowledged.map(({ number }) => number) });
+  }
+
+  async #read(request: ReadRequest, pass?: ApplicationPass): Promise<Read> {
     const { ledger, run } = this.#ctx;
     await this.#process.start();
 
     const sentAtMs = run.clock.nowMs();
-    const { error = null, found = null } = await this.#process.call({ kind: "read" }, READ_TIMEOUT_MS);
+    const { error = null, found = null } = await this.#process.call(request, READ_TIMEOUT_MS);
 
     const times = { atMs: run.clock.nowMs(), sentAtMs };
     this.lastRead = { kind: "application-read", ...times, ...(pass && { pass }), found, error };
@@ -96,6 +119,12 @@ export class ApplicationClient implements Disposable {
   /** What a read lacks, by the judge's own rule. Undefined if it has failed. */
   lossIn(read: Read): ApplicationLoss | undefined {
     return lossIn(read, applicationHistoryOf(this.#entries, this.#ctx.spec));
+  }
+
+  /** Whether and since when the application is back, by the judge's own rule. Looks only at the calls since `fromMs`. */
+  returnSince(fromMs: number): ApplicationReturn {
+    const recentEntries = this.#entries.filter(({ atMs }) => atMs >= fromMs);
+    return applicationReturnOf(recentEntries, applicationHistoryOf(this.#entries, this.#ctx.spec));
   }
 
   /** Records how many of the rows that must survive a read has shown. */

@@ -5,7 +5,13 @@ import type { EntryOf } from "../../../ledger/index.ts";
  * The drill numbers its writes from 0. Only the process knows their ids, and the user's own ids never leave it.
  * The first `read` that succeeds finds out which ids the application already has, so it must come before any `write`.
  */
-export type ApplicationRequest = { readonly kind: "read" } | { readonly kind: "write"; readonly number: number };
+export type ApplicationRequest = ReadRequest | { readonly kind: "write"; readonly number: number };
+
+export interface ReadRequest {
+  readonly kind: "read";
+  /** Set for the read that later ones are compared with to find duplicates: the writes that were acknowledged before it. */
+  readonly baselineWrites?: readonly number[];
+}
 
 export interface ApplicationReply {
   /** Set if the function has thrown. */

@@ -1,17 +1,23 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { machineOf } from "../../../sandbox/cluster/index.ts";
-import { DrillError } from "../../../core/index.ts";
+import { DrillError, tryOr } from "../../../core/index.ts";
 import { programText } from "../../../sandbox/machine/index.ts";
-import type { WatchContext } from "../context.ts";
+import { repeatInBackground, type WatchContext } from "../context.ts";
 
 const USE_CLUSTER_DNS = new URL("use-cluster-dns.sh", import.meta.url);
+const HOSTS_PERIOD_MS = 1000;
+
+interface ClusterNetwork extends AsyncDisposable {
+  /** The command prefix that runs a program of the host there. */
+  readonly prefix: readonly string[];
+}
 
 /**
- * The command prefix that runs a program of the host in the workstation's network. It then reaches the Services by name,
- * and nothing outside the drill. It keeps the host's files, among which are the user's packages.
+ * Lets a program of the host use the workstation's network. It then reaches the machines and the Services by name, and
+ * nothing outside the drill. It keeps the host's files, among which are the user's packages.
  */
-export async function clusterNetworkPrefix({ cluster, run }: WatchContext): Promise<readonly string[]> {
+export async function openClusterNetwork({ cluster, run }: WatchContext): Promise<ClusterNetwork> {
   const { workstation } = cluster;
   const enterNetwork = workstation.networkPrefix?.();
   if (enterNetwork === undefined) throw new DrillError("harness", "application", "the workstation has no network");
@@ -21,5 +27,16 @@ export async function clusterNetworkPrefix({ cluster, run }: WatchContext): Prom
   await writeFile(join(folder, "resolv.conf"), await machineOf(workstation, run).read("/etc/resolv.conf"));
   await writeFile(join(folder, "nsswitch.conf"), "hosts: files dns\n");
 
-  return [...enterNetwork, "unshare", "--mount", "bash", "-c", programText(USE_CLUSTER_DNS), "bash", folder];
+  let copiedHosts = workstation.disk.readText("/etc/hosts");
+  await writeFile(join(folder, "hosts"), copiedHosts);
+
+  // A fault or the runbook may give a name another address.
+  const hostUpdates = repeatInBackground(run, HOSTS_PERIOD_MS, async () => {
+    const hosts = tryOr(() => workstation.disk.readText("/etc/hosts"), copiedHosts);
+    if (hosts !== copiedHosts) await writeFile(join(folder, "hosts"), hosts);
+    copiedHosts = hosts;
+  });
+
+  const prefix = [...enterNetwork, "unshare", "--mount", "bash", "-c", programText(USE_CLUSTER_DNS), "bash", folder];
+  return { ...hostUpdates, prefix };
 }

@@ -1,5 +1,5 @@
 /** Calls an application's functions in a process of their own (runner/application/application-worker.ts). */
-import { extname, join } from "node:path";
+import { extname } from "node:path";
 import { createInterface } from "node:readline";
 import { finished } from "node:stream/promises";
 import { fileURLToPath } from "node:url";
@@ -96,7 +96,7 @@ export class ApplicationProcess implements AsyncDisposable {
 
   async #load(): Promise<Child> {
     const { case: caseName, file, prefix, run } = this.#options;
-    const worker = [process.execPath, fileURLToPath(WORKER), file, caseName ?? "", join(run.workDir, "earlier-ids")];
+    const worker = [process.execPath, fileURLToPath(WORKER), file, caseName ?? "", run.workDir];
     const options = { hasOwnSession: true, hasNormalPriority: true };
     const program = await spawnProgram([...prefix, ...MOVE_STDOUT, ...worker], options);
 

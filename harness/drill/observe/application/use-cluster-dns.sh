@@ -6,6 +6,7 @@ folder=$1
 shift
 
 mount --bind "$folder/resolv.conf" /etc/resolv.conf
+mount --bind "$folder/hosts" /etc/hosts
 
 # The host's resolver daemons would answer from the host's network.
 [ ! -e /etc/nsswitch.conf ] || mount --bind "$folder/nsswitch.conf" /etc/nsswitch.conf

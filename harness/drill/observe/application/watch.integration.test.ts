@@ -1,13 +1,15 @@
 /** Runs the application's real process. The application keeps its ids in a file. */
-import { mkdtempDisposableSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { test as base, describe, expect } from "vitest";
+import { test as base, describe, expect, vi } from "vitest";
 import { memoryLedger } from "../../../../fixtures/in-memory/ledger.ts";
 import { HEADER } from "../../../../fixtures/ledgers/header.ts";
 import { runSecrets, seededRandom, systemClock } from "../../../core/index.ts";
+import type { ApiCall } from "../kubernetes/application.ts";
 import { ApplicationProcess } from "./process.ts";
 import { watchProcess } from "./watch.ts";
+import { watchWorkload } from "./workload.ts";
 
 const READ = { kind: "read" } as const;
 const TIMEOUT_MS = 30_000;
@@ -60,6 +62,17 @@ describe("the process", () => {
     expect(await process.call(READ, TIMEOUT_MS)).toEqual({ found: { writes: [[0, 0]], earlierCount: 2 } });
   });
 
+  test("counts duplicates, even after the client's process has restarted", async ({ folder }) => {
+    const { data, process } = setUp(folder, "process.exit(1)");
+    await using _cleanup = process;
+    await process.call({ ...READ, baselineWrites: [] }, TIMEOUT_MS);
+    await process.call({ kind: "write", number: 0 }, TIMEOUT_MS);
+
+    appendFileSync(data, "2\n");
+
+    expect(await process.call(READ, TIMEOUT_MS)).toMatchObject({ found: { duplicateCount: 1 } });
+  });
+
   test("hides a secret in an error, and names the error's cause", async ({ folder }) => {
     runSecrets.add(["a-password-of-orders"]);
     const write = 'throw new Error("a-password-of-orders", { cause: new Error(service("db.orders", 1).host) });';
@@ -88,22 +101,45 @@ describe("the process", () => {
 
 describe("the observer", () => {
   const spec = { ...HEADER.spec, holdForMs: 100 };
-  const settings = { kubernetesWithinMs: TIMEOUT_MS };
-  const pods = { describe: async () => [], replaceAll: async () => null };
 
   test("breaks the drill if readAll lacks acknowledged writes before the fault", async ({ folder }) => {
     const { process, run } = setUp(folder, "");
-    const observer = await watchProcess({ ledger: memoryLedger(), run, settings, spec }, process, pods);
-    await using _cleanup = observer as AsyncDisposable;
+    await using observer = await watchProcess({ ledger: memoryLedger(), run, spec, timeoutMs: TIMEOUT_MS }, process);
 
     await expect(observer.beforeFault?.()).rejects.toThrow(/readAll did not return \d\d+ acknowledged writes/);
+  });
+
+  test("pauses the writes while the workload is scaled to 0, even if the API goes down", async ({ folder }) => {
+    const ledger = memoryLedger();
+    const { process, run } = setUp(folder, APPEND);
+    const running = { status: 200, body: { spec: { replicas: 1 } } };
+    const call = vi.fn<ApiCall>().mockResolvedValue(running);
+    await using workload = await watchWorkload(call, run, "orders/deployment/api");
+    await using _observer = await watchProcess({ ledger, run, spec, timeoutMs: TIMEOUT_MS }, process, { workload });
+    const lastOutcomes = () =>
+      ledger
+        .all("application-write")
+        .slice(-3)
+        .map(({ outcome }) => outcome);
+
+    call.mockResolvedValueOnce({ status: 200, body: { spec: {} } }).mockResolvedValue({ status: null, body: "" });
+    await expect.poll(lastOutcomes, { timeout: TIMEOUT_MS }).toEqual(["paused", "paused", "paused"]);
+
+    call.mockResolvedValue(running);
+    await expect.poll(lastOutcomes, { timeout: TIMEOUT_MS }).toContain("acknowledged");
+  });
+
+  test("refuses a workload that does not exist", async ({ folder }) => {
+    const { run } = setUp(folder, APPEND);
+    const watching = watchWorkload(async () => ({ status: 404, body: {} }), run, "orders/deployment/apo");
+
+    await expect(watching).rejects.toThrow("orders/deployment/apo does not exist before the fault");
   });
 
   test("waits until the data is back", async ({ folder }) => {
     const ledger = memoryLedger();
     const { data, process, run } = setUp(folder, APPEND);
-    const observer = await watchProcess({ ledger, run, settings, spec }, process, pods);
-    await using _cleanup = observer as AsyncDisposable;
+    await using observer = await watchProcess({ ledger, run, spec, timeoutMs: TIMEOUT_MS }, process);
     await observer.beforeFault?.();
 
     const allIds = Array.from({ length: 2000 }, (_, number) => `${1e9 + number}\n`).join("");

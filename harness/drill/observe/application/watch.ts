@@ -1,15 +1,17 @@
 /** Writes to the user's application throughout the drill, and waits until it is back with its data. */
 import { addAbortListener } from "node:events";
 import { DrillError, formatMs, plural, waitUntil } from "../../../core/index.ts";
-import type { EntryOf, ReadBackPass } from "../../../ledger/index.ts";
-import type { ApplicationPass } from "../../../analysis/measure/index.ts";
+import type { EntryOf } from "../../../ledger/index.ts";
+import { heldForMs, OUTAGE_WINDOW_MS, type ApplicationPass } from "../../../analysis/measure/index.ts";
+import { hasFeature, type Platform } from "../../../sandbox/cluster/index.ts";
 import type { ObserverContext } from "../context.ts";
 import { firstToAnswer } from "../kubernetes/application.ts";
 import type { Observer, ServiceState } from "../observer.ts";
 import { ApplicationClient, READ_TIMEOUT_MS, type ClientContext } from "./client.ts";
-import { clusterNetworkPrefix } from "./network.ts";
+import { openClusterNetwork } from "./network.ts";
 import { ApplicationPods } from "./pods.ts";
 import { ApplicationProcess } from "./process.ts";
+import { watchWorkload, type WatchedWorkload } from "./workload.ts";
 
 /** So that no backup is empty. */
 const WRITES_BEFORE_BACKUP = 20;
@@ -17,32 +19,67 @@ const WRITES_BEFORE_BACKUP = 20;
 const READ_WITHIN_MS = 10_000;
 const PAUSE_MS = 500;
 
-type Pods = Pick<ApplicationPods, "describe" | "replaceAll">;
-type Context = ClientContext & { readonly settings: { readonly kubernetesWithinMs: number } };
+type Read = EntryOf<"application-read">;
+
+interface Context extends ClientContext {
+  /** See `applicationTimeoutMs`. */
+  readonly timeoutMs: number;
+}
+
+/** What an application has only on Kubernetes. */
+interface KubernetesParts {
+  readonly pods?: Pick<ApplicationPods, "describe" | "replaceAll">;
+  readonly workload?: WatchedWorkload;
+}
+
+/** How long the application may take to work: at the start, after the runbook, and after each restart. */
+export function applicationTimeoutMs(platform: Platform, settings: ObserverContext["settings"]): number {
+  return hasFeature(platform, "kubeadm") ? settings.kubernetesWithinMs : settings.applicationWithinMs;
+}
 
 /** @throws DrillError `environment` if the application does not work, since the checks would prove nothing then. */
 export async function watchApplication(ctx: ObserverContext): Promise<Observer> {
-  const { application, case: caseName, file = "" } = ctx.drill;
-  const { callApi, nodes } = ctx.cluster;
-  if (application === undefined || callApi === undefined) return {};
+  const { application, case: caseName, file = "", platform } = ctx.drill;
+  if (application === undefined) return {};
+
+  await using cleanup = new AsyncDisposableStack();
+  const { prefix } = cleanup.use(await openClusterNetwork(ctx));
+  const parts = await openKubernetesParts(ctx);
+  cleanup.use(parts.workload);
+
+  const process = new ApplicationProcess({ run: ctx.run, file, case: caseName, prefix });
+  const timeoutMs = applicationTimeoutMs(platform, ctx.settings);
+  const observer = cleanup.use(await watchProcess({ ...ctx, timeoutMs }, process, parts));
+
+  const resources = cleanup.move();
+  return { ...observer, [Symbol.asyncDispose]: async () => resources.disposeAsync() };
+}
+
+async function openKubernetesParts({ cluster, drill, run, settings }: ObserverContext): Promise<KubernetesParts> {
+  const { callApi, nodes } = cluster;
+  if (callApi === undefined || !hasFeature(drill.platform, "kubeadm")) return {};
 
   const call = firstToAnswer(nodes, async ({ name }, request) => callApi(name, request));
-  const pods = new ApplicationPods(call, ctx.run, ctx.settings.kubernetesWithinMs);
+  const pods = new ApplicationPods(call, run, settings.kubernetesWithinMs);
 
-  const prefix = await clusterNetworkPrefix(ctx);
-  return watchProcess(ctx, new ApplicationProcess({ run: ctx.run, file, case: caseName, prefix }), pods);
+  const workload = drill.application?.workload;
+  return workload === undefined ? { pods } : { pods, workload: await watchWorkload(call, run, workload) };
 }
 
 /** The observer disposes of the process. */
-export async function watchProcess(ctx: Context, process: ApplicationProcess, pods: Pods): Promise<Observer> {
-  const { ledger, run, settings, spec } = ctx;
+export async function watchProcess(
+  ctx: Context,
+  process: ApplicationProcess,
+  { pods, workload }: KubernetesParts = {},
+): Promise<AsyncDisposable & Observer> {
+  const { ledger, run, spec, timeoutMs } = ctx;
   await using cleanup = new AsyncDisposableStack();
-  const client = cleanup.use(new ApplicationClient(ctx, cleanup.use(process)));
+  const client = cleanup.use(new ApplicationClient(ctx, cleanup.use(process), workload));
   // An interrupted run need not wait for open calls.
   cleanup.use(addAbortListener(run.signal, () => void process[Symbol.asyncDispose]().catch(() => {})));
   const traffic = cleanup.use(new AsyncDisposableStack());
 
-  const { error } = await readUntilAnswered(ctx, client, settings.kubernetesWithinMs);
+  const { error } = await readUntilAnswered(ctx, timeoutMs, async () => client.read());
   if (error !== null) throw notWorkingError(`readAll fails (${error})`);
 
   traffic.use(client.keepWriting());
@@ -50,7 +87,7 @@ export async function watchProcess(ctx: Context, process: ApplicationProcess, po
 
   let rtoEndMs = 0;
   // A restore may go on after the runbook has ended, so missing data gets until the RTO.
-  const waitMs = (): number => Math.max(settings.kubernetesWithinMs, rtoEndMs - run.clock.nowMs());
+  const waitMs = (): number => Math.max(timeoutMs, rtoEndMs - run.clock.nowMs());
 
   // A new pod may load its data for as long as the application took to come back after the reboot.
   let loadWithinMs = READ_WITHIN_MS;
@@ -63,6 +100,8 @@ export async function watchProcess(ctx: Context, process: ApplicationProcess, po
   };
 
   const recordPods = async (when: "before" | "after"): Promise<void> => {
+    if (pods === undefined) return;
+
     const described = await pods.describe();
     ledger.record({ kind: "application-pods", atMs: run.clock.nowMs(), when, pods: described });
   };
@@ -79,7 +118,7 @@ export async function watchProcess(ctx: Context, process: ApplicationProcess, po
     },
     service: {
       get withinMs() {
-        return waitMs() + READ_TIMEOUT_MS;
+        return waitMs() + (spec.applicationHoldMs ?? 0) + READ_TIMEOUT_MS;
       },
       awaitWorking: async (pass, isCutShort) =>
         pass === "after-restart" ? awaitAfterReboot() : awaitBack(ctx, client, waitMs(), isCutShort),
@@ -88,10 +127,12 @@ export async function watchProcess(ctx: Context, process: ApplicationProcess, po
       rtoEndMs = 0;
       await traffic.disposeAsync();
     },
-    afterReadBack: async () => void (await readUntilAnswered(ctx, client, READ_WITHIN_MS, "after-convergence")),
+    afterReadBack: async () => {
+      await readUntilAnswered(ctx, READ_WITHIN_MS, async () => client.read("after-convergence"));
+    },
     // A reboot keeps each pod, and with it the data in an emptyDir.
     afterRestart: async () => {
-      if ("waitMs" in spec.control) return;
+      if (pods === undefined || "waitMs" in spec.control) return;
 
       await recordPods("after");
       const problem = await pods.replaceAll();
@@ -103,39 +144,33 @@ export async function watchProcess(ctx: Context, process: ApplicationProcess, po
 }
 
 function notWorkingError(problem: string): DrillError {
-  const message = `the application does not work before the fault: ${problem}. Fix it in drill.ts, or in its manifests`;
+  const message = `the application does not work before the fault: ${problem}. Check its functions in drill.ts, and how it is deployed`;
   return new DrillError("environment", "application", message);
 }
 
 /** Returns the last attempt. */
-async function readUntilAnswered(
-  { run }: Context,
-  client: ApplicationClient,
-  withinMs: number,
-  pass?: ReadBackPass,
-): Promise<EntryOf<"application-read">> {
+async function readUntilAnswered({ run }: Context, withinMs: number, attempt: () => Promise<Read>): Promise<Read> {
   const deadlineMs = run.clock.nowMs() + withinMs;
 
   for (;;) {
-    const read = await client.read(pass);
+    const read = await attempt();
     if (read.error === null || read.atMs >= deadlineMs) return read;
 
     await run.clock.sleep(PAUSE_MS, run.signal);
   }
 }
 
-async function awaitFirstWrites({ run, settings }: Context, client: ApplicationClient): Promise<void> {
-  const withinMs = settings.kubernetesWithinMs;
-  if (await waitUntil(run, withinMs, () => client.acknowledgedCount >= WRITES_BEFORE_BACKUP)) return;
+async function awaitFirstWrites({ run, timeoutMs }: Context, client: ApplicationClient): Promise<void> {
+  if (await waitUntil(run, timeoutMs, () => client.acknowledgedCount >= WRITES_BEFORE_BACKUP)) return;
 
   const progress = `${client.acknowledgedCount} of ${WRITES_BEFORE_BACKUP} writes were acknowledged`;
   const lastError = client.lastWrite?.error;
-  throw notWorkingError(`only ${progress} within ${formatMs(withinMs)}${lastError ? ` (${lastError})` : ""}`);
+  throw notWorkingError(`only ${progress} within ${formatMs(timeoutMs)}${lastError ? ` (${lastError})` : ""}`);
 }
 
 /** Otherwise the runbook would be blamed for what `write` never stores, or `readAll` never shows. */
 async function assertAllWritesShow(ctx: Context, client: ApplicationClient): Promise<void> {
-  const read = await readUntilAnswered(ctx, client, ctx.settings.kubernetesWithinMs);
+  const read = await readUntilAnswered(ctx, ctx.timeoutMs, async () => client.readBaseline());
   const loss = client.lossIn(read);
   if (loss === undefined) throw notWorkingError(`readAll fails (${read.error})`);
 
@@ -146,7 +181,10 @@ async function assertAllWritesShow(ctx: Context, client: ApplicationClient): Pro
   }
 }
 
-/** Waits until the application has taken writes and had its data for the whole hold. */
+/**
+ * Waits until the application has taken writes and had its data for the whole hold.
+ * @param withinMs the time in which the hold must begin.
+ */
 async function awaitBack(
   { ledger, run, spec }: Context,
   client: ApplicationClient,
@@ -154,31 +192,35 @@ async function awaitBack(
   isCutShort = () => false,
 ): Promise<ServiceState> {
   const startMs = run.clock.nowMs();
-  let downAtMs = startMs;
+  const deadlineMs = startMs + withinMs;
+  const holdMs = spec.applicationHoldMs ?? spec.holdForMs;
   let isBack = false;
   let hadData: boolean | undefined;
 
-  const hasHeld = (): boolean => {
-    const { lastRead, lastWrite } = client;
-    const loss = lastRead && client.lossIn(lastRead);
+  const recordProgress = (): void => {
+    const { lastRead } = client;
+    const loss = lastRead !== undefined && lastRead.sentAtMs >= startMs ? client.lossIn(lastRead) : undefined;
+    if (loss === undefined || loss.isAllowed === hadData) return;
 
-    const isAfterRunbook = lastRead !== undefined && lastRead.sentAtMs >= startMs;
-    if (isAfterRunbook && loss !== undefined && loss.isAllowed !== hadData) {
-      hadData = loss.isAllowed;
-      client.recordCount(loss);
-    }
+    hadData = loss.isAllowed;
+    client.recordCount(loss);
+  };
 
-    isBack = loss?.isAllowed === true && lastWrite?.outcome === "acknowledged";
-    if (!isBack) downAtMs = run.clock.nowMs();
+  const isDecided = (): boolean => {
+    recordProgress();
 
-    return Math.min(lastRead?.sentAtMs ?? 0, lastWrite?.sentAtMs ?? 0) - downAtMs >= spec.holdForMs;
+    // Older calls cannot affect the hold, and a long wait has thousands of them.
+    const back = client.returnSince((client.lastRead?.sentAtMs ?? 0) - holdMs - 2 * OUTAGE_WINDOW_MS);
+    isBack = back.highMs !== null && back.lowMs < deadlineMs;
+
+    return isBack ? heldForMs(back, startMs) >= holdMs : run.clock.nowMs() >= deadlineMs;
   };
 
   ledger.record({ kind: "application-wait", atMs: run.clock.nowMs(), event: "begins" });
-  await waitUntil(run, withinMs, () => hasHeld() || isCutShort(), PAUSE_MS);
+  await waitUntil(run, withinMs + holdMs + READ_TIMEOUT_MS, () => isDecided() || isCutShort(), PAUSE_MS);
   ledger.record({ kind: "application-wait", atMs: run.clock.nowMs(), event: "ends" });
 
-  return { holds: isBack, problems: isBack ? [] : ["the application has not recovered its data"] };
+  return { holds: isBack, problems: isBack ? [] : ["the application has not recovered"] };
 }
 
 /**
@@ -187,17 +229,17 @@ async function awaitBack(
  * @param loadWithinMs how long it may answer without that data.
  */
 async function awaitAsBefore(
-  { run, settings }: Context,
+  { run, timeoutMs }: Context,
   client: ApplicationClient,
   pass: ApplicationPass,
   loadWithinMs = Infinity,
 ): Promise<ServiceState> {
-  const countLoss = (read: EntryOf<"application-read"> | undefined): number => {
+  const countLoss = (read: Read | undefined): number => {
     const loss = read && client.lossIn(read);
     return loss === undefined ? Infinity : loss.required.length + loss.later.length + loss.earlierCount;
   };
   const lossBefore = countLoss(client.lastRead);
-  let errors: readonly string[] = [];
+  let problem: string | undefined;
   let downAtMs = run.clock.nowMs();
 
   // An application may answer before it has loaded its data.
@@ -205,14 +247,20 @@ async function awaitAsBefore(
     const write = await client.write();
     const read = await client.read(pass);
 
-    errors = [...new Set([write.error, read.error])].filter((error) => error !== null);
-    if (errors.length > 0) {
+    problem = describeFailedCall(write, read);
+    if (problem !== undefined) {
       downAtMs = read.atMs;
       return false;
     }
     return countLoss(read) <= lossBefore || read.sentAtMs - downAtMs >= loadWithinMs;
   };
 
-  await waitUntil(run, settings.kubernetesWithinMs, isDone, PAUSE_MS);
-  return { holds: errors.length === 0, problems: errors.map((error) => `the application does not answer: ${error}`) };
+  await waitUntil(run, timeoutMs, isDone, PAUSE_MS);
+  return problem === undefined ? { holds: true, problems: [] } : { holds: false, problems: [problem] };
+}
+
+function describeFailedCall(write: EntryOf<"application-write">, read: Read): string | undefined {
+  if (read.error !== null) return `the application cannot be read: ${read.error}`;
+
+  return write.error === null ? undefined : `the application can be read, but accepts no writes: ${write.error}`;
 }

@@ -66,6 +66,7 @@ export const SECRET_PATTERNS = [Buffer.from(PASSWORD_START).toString("base64"), 
 const API_GROUPS: Readonly<Record<string, string>> = {
   deployments: "apis/apps",
   daemonsets: "apis/apps",
+  statefulsets: "apis/apps",
   clusterroles: "apis/rbac.authorization.k8s.io",
   clusterrolebindings: "apis/rbac.authorization.k8s.io",
   tokenreviews: "apis/authentication.k8s.io",

@@ -1,5 +1,5 @@
 /** Records why pods are not ready when the wait for the application ends. Its client sees only a refused connection. */
-import { isPodReady, machineOf, type ContainerStatus, type Pod } from "../../../sandbox/cluster/index.ts";
+import { hasFeature, isPodReady, machineOf, type ContainerStatus, type Pod } from "../../../sandbox/cluster/index.ts";
 import { redact, shellQuote } from "../../../core/index.ts";
 import type { EntryOf } from "../../../ledger/index.ts";
 import type { Machine } from "../../../sandbox/machine/index.ts";
@@ -15,7 +15,7 @@ type Shell = Pick<Machine, "run">;
 type UnreadyPod = EntryOf<"unready-pods">["pods"][number];
 
 export function watchUnreadyPods({ cluster, drill, ledger, run }: ObserverContext): Observer {
-  if (drill.application === undefined) return {};
+  if (drill.application === undefined || !hasFeature(drill.platform, "kubeadm")) return {};
 
   return {
     afterReadBack: async ({ isSteady }) => {
