@@ -30,7 +30,7 @@ export function trackedFilesOf(site: Site | undefined, runbookFile: string, allo
   const folder = tryOr(() => realpathSync(dirname(runbookFile)), site?.folder);
   if (folder === undefined) throw badInput(`${runbookFile} does not exist.`);
 
-  const isBuiltIn = site === undefined && isInside(BUILT_IN_RUNBOOKS, folder);
+  const isBuiltIn = isInside(BUILT_IN_RUNBOOKS, folder) && isInside(BUILT_IN_RUNBOOKS, site?.folder ?? folder);
   const workTree = isBuiltIn ? undefined : workTreeOf(folder);
   const root = workTree ?? folder;
 

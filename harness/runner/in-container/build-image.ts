@@ -10,6 +10,7 @@ import {
   buildOnlineImage,
   dockerCommand,
   ensureImagePulled,
+  ensurePackageLayer,
   imageId,
   IMAGES_DIR,
   localHost,
@@ -38,10 +39,20 @@ interface Build {
 }
 
 /**
- * Returns the name of an image that the engine has: the user's own, the one of this release, or one that is built here.
+ * Returns the name of an image that the engine has, with these Debian packages added.
  * @throws DrillError `environment`.
  */
-export async function provideImage(engine: DockerEngine, options: FetchOptions): Promise<string> {
+export async function provideImage(
+  engine: DockerEngine,
+  options: FetchOptions,
+  packages: readonly string[] = [],
+): Promise<string> {
+  const base = await provideBase(engine, options);
+  return ensurePackageLayer(engine, base, packages, options);
+}
+
+/** The user's own image, the one of this release, or one that is built here. */
+async function provideBase(engine: DockerEngine, options: FetchOptions): Promise<string> {
   const ownImage = process.env["DRILLBOOK_IMAGE_NAME"];
   if (ownImage) {
     if (await tryPull(engine, ownImage, options)) return ownImage;

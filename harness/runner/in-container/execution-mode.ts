@@ -8,6 +8,8 @@ export interface Needs {
   readonly needsContainers?: boolean;
   readonly capabilities?: readonly string[];
   readonly programs?: readonly string[];
+  /** Debian packages, which only Drillbook's image can provide. */
+  readonly packages?: readonly string[];
 }
 
 /** `unmetPrerequisite` says why it cannot run directly. `reason` and `remedy` are about Docker. */

@@ -76,6 +76,7 @@ async function inputsOf(
       needsContainers: substrate === "docker",
       capabilities: unique(drills.flatMap(({ needs = [] }) => needs)),
       programs: unique(drills.flatMap(({ programs = [] }) => programs)),
+      packages: unique(drills.flatMap(({ packages = [] }) => packages)),
     },
   };
 }

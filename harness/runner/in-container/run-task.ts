@@ -38,7 +38,8 @@ export async function runTask<Name extends TaskName>(
 
   const { forced, graceful } = caller.interrupts;
   try {
-    const name = await provideImage(engine, { progress: events.info, signal: graceful }).catch((error: unknown) => {
+    const fetchOptions = { progress: events.info, signal: graceful };
+    const name = await provideImage(engine, fetchOptions, job.needs.packages).catch((error: unknown) => {
       if (!graceful.aborted) throw error;
     });
     // An interrupted task starts nothing, and knows how to say so.

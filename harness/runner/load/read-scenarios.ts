@@ -15,6 +15,8 @@ export interface DrillSummary extends CatalogueEntry {
   /** What the drill needs from the host. */
   readonly needs?: readonly string[];
   readonly programs?: readonly string[];
+  /** The Debian packages that it needs in Drillbook's image. */
+  readonly packages?: readonly string[];
   /** The absolute paths of the files that it names. */
   readonly files?: readonly string[];
   /** The members among which `--member` can choose. */

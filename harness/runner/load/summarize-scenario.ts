@@ -1,4 +1,5 @@
 import { drillName, selectableMembersOf } from "../../drill/phases/index.ts";
+import { runnerPackagesOf } from "../../sandbox/cluster/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 import { filesOfDrill, programsOfDrill } from "./drill-inputs.ts";
 import { loadScenario, runbookFileOf } from "./load-scenario.ts";
@@ -18,6 +19,7 @@ export async function summarizeScenario(scenario: CatalogueEntry): Promise<reado
     runbook: drill.runbook === null ? undefined : runbookFileOf(scenario, drill),
     needs: needsOf(drill),
     programs: programsOfDrill(drill),
+    packages: runnerPackagesOf(drill.platform),
     files: filesOfDrill(scenario, drill),
     selectableMembers: selectableMembersOf(drill),
     expected: drill.expected.kind,

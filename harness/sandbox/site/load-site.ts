@@ -66,6 +66,7 @@ export function loadSite(path: string, base: string = process.cwd()): Site {
     users,
     certificates,
     variables,
+    packages: yaml.packages,
     stubs,
     trackedFiles: trackedFiles?.map((listed, index) => ({ path: listed, place: locationOf(["trackedFiles", index]) })),
     repositoryPath: yaml.repositoryPath,

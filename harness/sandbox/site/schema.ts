@@ -14,6 +14,10 @@ const hostName = z
 const alias = z.string().regex(/^[a-z\d][a-z\d.-]{0,252}$/i, "expected a host name such as kv-1.example.com.");
 const userName = z.string().regex(/^[a-z_][\w.-]{0,31}$/, "expected a user name such as ops.");
 const variableName = z.string().regex(/^[A-Za-z_]\w*$/, "expected a name such as ETCDCTL_CACERT.");
+// apt removes a package whose name is followed by a hyphen.
+const packageName = z
+  .string()
+  .regex(/^[a-z\d][a-z\d+.-]*[a-z\d+]$/, "expected the name of a Debian package, without a version, such as git.");
 const wholeVersion = z.string().regex(WHOLE_VERSION, "expected a full version such as 3.5.21.");
 const machinePath = z
   .string()
@@ -105,6 +109,9 @@ export const SITE_SCHEMA = z
     variables: z
       .record(variableName, z.string())
       .describe("Environment variables to set in every shell, such as `ETCDCTL_CACERT`."),
+    packages: z
+      .array(packageName)
+      .describe("Debian packages for all machines, or on kind for the workstation. They are never installed on your host."),
     stubs: z
       .array(text)
       .describe("Programs, systemd units and URLs to replace with stubs, which always succeed and do nothing."),

@@ -15,6 +15,8 @@ export interface Site {
   readonly certificates: readonly SiteCertificate[];
   /** Environment variables to set in every shell. */
   readonly variables: Readonly<Record<string, string>>;
+  /** The names of the Debian packages for all machines, or on kind for the workstation. Default: none. */
+  readonly packages?: readonly string[] | undefined;
   /** The programs, systemd units and URLs to replace with stubs. */
   readonly stubs: readonly SiteStub[];
   /**
