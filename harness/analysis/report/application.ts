@@ -30,7 +30,7 @@ export function describeApplicationRecovery(result: DrillResult): ApplicationRec
   const noRecovery = outcome === "failed" ? `${name} did not recover` : `recovery of ${name} not confirmed`;
 
   if (backMs === undefined || recoveredRows === null) {
-    return { outcome, value: noRecovery, note: "never observed running with all of its data" };
+    return { outcome, value: noRecovery, note: "not working with all of its data when the wait ended" };
   }
 
   const rows = formatRows(recoveredRows);
