@@ -15,8 +15,11 @@ async function representativeDrills() {
     }),
   );
 
+  // A drill with packages needs the image, so it must not stand for those that run here.
+  const candidates = scenarios.flat().filter(({ drill }) => drill.platform.site?.packages === undefined);
+
   // The last drill of a fault wins.
-  const byFault = new Map(scenarios.flat().map((candidate) => [faultKeyOf(candidate.drill), candidate]));
+  const byFault = new Map(candidates.map((candidate) => [faultKeyOf(candidate.drill), candidate]));
 
   return [...byFault.values()].map(({ entry, drill }) => ({
     ...entry,

@@ -31,6 +31,7 @@ const ASSETS = [
   "harness/cli/*.js",
   "harness/**/*.{py,sh,pl,css}",
   "scenarios/**/*.{js,md,sh,yaml,yml}",
+  "scenarios/*/*/site/**",
   "docs/**/*.{md,json,png,svg,yml}",
   "harness/{platforms,cli/init/templates,sandbox/programs/images,sandbox/programs/pins}/**",
   "scenarios/*/commands/*",

@@ -349,8 +349,12 @@ export const environment = z.strictObject({
   absentCapabilities: z.array(z.strictObject({ capability: text, reason: text })),
   /** External programs, with their reported version and source: `release`, `path`, `file`.... */
   programs: z.array(z.strictObject({ name: safe, version: safe, source: text, sha256: safe })),
+  /** The Debian packages that the site lists, if any. */
+  packages: z.array(z.strictObject({ name: safe, version: safe })).exactOptional(),
 });
 export type EnvironmentRecord = Infer<typeof environment>;
+/** A Debian package that the machines had. */
+export type PackageRecord = NonNullable<EnvironmentRecord["packages"]>[number];
 export type ProgramRecord = EnvironmentRecord["programs"][number];
 
 const codeForm = z.enum(["script", "playbook", "function"]);

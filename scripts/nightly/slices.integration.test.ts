@@ -6,7 +6,12 @@ import { isInShard } from "../../harness/ledger/index.ts";
 import { CI_DRILLS, imageNamesOf, slicesFor, slicesOf, type Job } from "./slices.ts";
 
 const drills = await readScenarios(listScenariosIn());
-const cases = drills.map(({ id, needs = [], system = "" }) => ({ drillId: id, needs, system }));
+const cases = drills.map(({ id, needs = [], packages = [], system = "" }) => ({
+  drillId: id,
+  needs,
+  packages,
+  system,
+}));
 const slices = slicesOf(cases, (project) => [`one.${project}.test.ts`]);
 
 /** The cases that `drillbook run` picks for a job. */
@@ -39,9 +44,19 @@ test("puts each case into exactly one slice", () => {
 test("puts every case that needs no Docker into a numbered slice", () => {
   const rows = new Set(slices.filter(({ name }) => /^([1-9]|10)$/.test(name)).flatMap((slice) => slice.rows));
   const others = cases
-    .filter(({ drillId }) => !rows.has(drillId))
+    .filter(({ drillId, packages }) => !rows.has(drillId) && packages.length === 0)
     .map(({ drillId }) => /^etcd-bad-network|^\w+/.exec(drillId)?.[0]);
   expect([...new Set(others)]).toEqual(["deckhouse", "druid", "etcd-bad-network", "hypershift", "kubeadm", "rke"]);
+});
+
+test("gives a case with packages a slice of its own, in the image", () => {
+  const withPackages = { drillId: "with-packages", system: "etcd", needs: [], packages: ["git"] };
+
+  const itsSlices = slicesOf([...cases, withPackages], () => []).filter(({ rows }) => rows.includes("with-packages"));
+
+  expect(itsSlices).toMatchObject([
+    { needs: "docker", jobs: [{ args: ["with-packages", "--image", "--shard", "1/1"] }] },
+  ]);
 });
 
 test("runs the cases that a slice's rows name", async () => {

@@ -7,6 +7,8 @@ export interface ListedCase {
   readonly drillId: string;
   readonly system: string;
   readonly needs: readonly string[];
+  /** The Debian packages that it needs in Drillbook's image. An older release candidate does not list them. */
+  readonly packages?: readonly string[];
 }
 
 /** One call of `drillbook run`, or of Vitest. */
@@ -45,7 +47,8 @@ const TEST_PROJECTS = { slow: "nothing", package: "nothing", docker: "docker", k
 /** Lists all slices, the cheapest first. `testFiles` finds the files of a Vitest project. */
 export function slicesOf(cases: readonly ListedCase[], testFiles: (project: string) => readonly string[]): Slice[] {
   const needsDocker = ({ needs }: ListedCase): boolean => needs.some((need) => need in DOCKER_ONLY);
-  const plainCases = cases.filter((drill) => !needsDocker(drill));
+  const needsImage = ({ packages = [] }: ListedCase): boolean => packages.length > 0;
+  const plainCases = cases.filter((drill) => !needsDocker(drill) && !needsImage(drill));
 
   const numbered = Array.from({ length: NUMBERED_SLICES }, (_, index) =>
     shardSlice(plainCases, index + 1, NUMBERED_SLICES),
@@ -54,11 +57,12 @@ export function slicesOf(cases: readonly ListedCase[], testFiles: (project: stri
   const onlyInDocker = cases
     .filter(needsDocker)
     .map(({ drillId, needs }) => caseSlice(drillId, needs.includes("containers") ? "kind" : "docker"));
+  const inImage = cases.filter(needsImage).map(({ drillId }) => imageSlice(drillId));
   const tests = Object.entries(TEST_PROJECTS).flatMap(([project, needs]) =>
     testFiles(project).map((file) => testSlice(file, needs)),
   );
 
-  return [...numbered, ...alsoInDocker, ...onlyInDocker, ...tests];
+  return [...numbered, ...alsoInDocker, ...inImage, ...onlyInDocker, ...tests];
 }
 
 /** The slices that run exactly these rows. Cases from parts of numbered slices get one slice of their own. */
@@ -127,6 +131,10 @@ function caseSlice(id: string, needs: "docker" | "kind", rowSuffix = ""): Slice 
   // With `--shard`, even one run gives a suite.json.
   const args = [id, "--substrate", "docker", "--shard", "1/1"];
   return { name: id + rowSuffix, rows: [id + rowSuffix], needs, jobs: [{ kind: "drills", args, rowSuffix }] };
+}
+
+function imageSlice(id: string): Slice {
+  return { name: id, rows: [id], needs: "docker", jobs: [{ kind: "drills", args: [id, "--image", "--shard", "1/1"] }] };
 }
 
 function testSlice(file: string, needs: Slice["needs"]): Slice {

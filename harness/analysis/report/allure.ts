@@ -154,9 +154,9 @@ function allureStep(entry: StepEntry, result: DrillResult): StepResult {
 }
 
 function environmentInfo(environment: EnvironmentRecord): Record<string, string> {
-  const { drillbook, node, os, kernel, arch, cpus, memoryBytes, isolation, programs } = environment;
+  const { drillbook, node, os, kernel, arch, cpus, memoryBytes, isolation, packages = [], programs } = environment;
   const memory = `${Math.round(memoryBytes / 2 ** 30)} GiB`;
-  const versions = Object.fromEntries(programs.map(({ name, version }) => [name, version]));
+  const versions = Object.fromEntries([...packages, ...programs].map(({ name, version }) => [name, version]));
   return { drillbook, node, os, kernel, arch, cpus: String(cpus), memory, isolation, ...versions };
 }
 

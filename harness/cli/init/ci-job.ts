@@ -77,6 +77,7 @@ export async function renderCiJob(system: CiSystem, { cwd, drillsDir, shards }: 
     files: [{ path: script, content: render("nightly.sh") }, ...jobFiles],
     advice: [
       ...(system === "kubernetes" ? warnAboutDocker(drills, relative(cwd, script)) : []),
+      ...(system === "kubernetes" ? warnAboutPackages(drills) : []),
       "Commit these with package.json, package-lock.json and drillbook-*.tgz, but not reports/ or drill-history/.",
       nextStep,
     ].map(printable),
@@ -92,6 +93,13 @@ function warnAboutDocker(drills: readonly DrillSummary[], script: string): reado
     `A skipped drill fails the Job. To accept that, add --allow-skips to \`drillbook run\` in ${script}.`,
     "",
   ];
+}
+
+function warnAboutPackages(drills: readonly DrillSummary[]): readonly string[] {
+  const names = new Set(drills.flatMap(({ packages = [] }) => packages));
+  if (names.size === 0) return [];
+
+  return [`Warning: this Job cannot install your site's packages. Add ${listOf([...names])} to its image.`, ""];
 }
 
 export function readTemplate(file: string): string {

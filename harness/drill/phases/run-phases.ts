@@ -13,6 +13,7 @@ import {
   checkPlaybooks,
   installAnsiblePackages,
   openRunbook,
+  initWorkTree,
   prepareWorkstation,
   runSetup,
   type Runbook,
@@ -156,6 +157,7 @@ async function provision(
   await startObservers(ctx, "booted");
 
   await prepareWorkstation(cluster.workstation, drill.trackedFiles, drill.platform.site, run);
+  if (drill.trackedFiles) await initWorkTree(cluster.workstation, drill.trackedFiles, run);
   if (options.ansiblePackages) await installAnsiblePackages(cluster.workstation, options.ansiblePackages, run);
   return ctx;
 }

@@ -71,7 +71,7 @@ test("gives Markdown the site's names, users, stubs, setup and tracked files", a
     "drills/own/runbook.md": RUNBOOK,
     "drills/own/runbook.plan.yaml":
       "runbook: runbook.md\nvariables: [NODE_NAME]\nsteps: [{ block: check-copy, on: workstation }]",
-    "tools/check-copy.sh": "#!/bin/sh\ntest ! -e .git && test ! -e .env\n",
+    "tools/check-copy.sh": "#!/bin/sh\ngit diff --quiet HEAD && test ! -e .git/hooks && test ! -e .env\n",
     "tools/start": "#!/bin/sh\nsystemctl start etcd\n",
     Makefile: "restore:\n\tansible-playbook --inventory kv.example.test, --user ops start.yml\n",
     "start.yml": `- { hosts: all, gather_facts: false, tasks: [{ package: name=nothing-of-this-name }] }\n${START}`,

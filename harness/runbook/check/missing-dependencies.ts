@@ -10,6 +10,7 @@ import type { ProgramCall } from "../commands/list-calls.ts";
 import { describeMissingDependency } from "../dependencies/describe-missing-dependency.ts";
 import { dependenciesAt } from "../dependencies/list-dependencies.ts";
 import { hostOfUrl, unitFilesOf, UNKNOWN_PORT, type LocatedDependency } from "../dependencies/dependency.ts";
+import { mayComeFromPackage } from "../dependencies/packages.ts";
 import { describeMisplacedProgram, hasProgram } from "./programs.ts";
 import type { CommandRule } from "./rule-names.ts";
 import { severityOf, type RuleContext, type Hits } from "./rule.ts";
@@ -43,6 +44,11 @@ export function* checkDependencies(call: ProgramCall, context: RuleContext): Hit
     // Many runbooks make files and units of their own, and those deserve no word.
     if (dependency.mayBeProvided && (dependency.kind === "file" || dependency.kind === "unit")) continue;
 
+    if (mayComeFromPackage(dependency, inventory)) {
+      yield* warnUnlessNamedAsPackage(dependency, inventory);
+      continue;
+    }
+
     const subject = dependency.name;
     const severity = severityOf(dependency.isCertain && presence === "absent" && !inventory.hasSetup);
     if (dependency.kind === "program" && hasProgram(subject, undefined, inventory)) {
@@ -58,6 +64,14 @@ export function* checkDependencies(call: ProgramCall, context: RuleContext): Hit
       };
     }
   }
+}
+
+/** The package git presumably has the program git. The booted machines are asked in any case. */
+function* warnUnlessNamedAsPackage({ kind, name }: LocatedDependency, { packages }: Inventory): Hits {
+  if (packages.includes(posix.basename(name, ".service"))) return;
+
+  const message = `The ${kind} "${name}" may come from the site's packages. That is known only once the machines have booted.`;
+  yield { rule: RULES[kind], severity: "warning", subject: name, message };
 }
 
 function presenceOf(dependency: LocatedDependency, inventory: Inventory): Presence {

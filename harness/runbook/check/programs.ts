@@ -7,6 +7,7 @@ import type { ProgramCall } from "../commands/list-calls.ts";
 import { fitsUsage, sharesSubcommand } from "../commands/usage.ts";
 import { dependenciesAt } from "../dependencies/list-dependencies.ts";
 import type { LocatedDependency } from "../dependencies/dependency.ts";
+import { mayComeFromPackage } from "../dependencies/packages.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 import { severityOf, type RuleContext, type Hits } from "./rule.ts";
 
@@ -35,6 +36,11 @@ export function hasProgram(program: string, machine: string | undefined, { insta
   if (folder === "") return isOfSystem || installed.values().some((path) => posix.basename(path) === name);
   if (SYSTEM_FOLDERS.has(folder) && isOfSystem) return true;
   return installed.values().some((path) => program === path || program.startsWith(`${path}/`));
+}
+
+/** Whether the machine has no such program, and cannot get it from the site's packages either. */
+export function lacksProgram(name: string, machine: string, inventory: Inventory): boolean {
+  return !hasProgram(name, machine, inventory) && !mayComeFromPackage({ kind: "program", name, machine }, inventory);
 }
 
 /** Undefined unless the site says that none of the hosts on which the call may run has the program at this path. */

@@ -5,7 +5,7 @@ import { execaSync } from "execa";
 import { parse, type SyntaxNode } from "unbash";
 import type { Diagnostic } from "../../core/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../../sandbox/store/index.ts";
-import { hasProgram } from "../check/programs.ts";
+import { lacksProgram } from "../check/programs.ts";
 import { severityOf } from "../check/rule.ts";
 import { wordsOf, type Words } from "../commands/calls.ts";
 import { functionsIn, reachedIn, type Reached } from "../commands/flow.ts";
@@ -39,7 +39,7 @@ export interface Script {
  */
 export function* checkScript(code: Code, script: Script | undefined, env: RunEnv): Iterable<Diagnostic> {
   const { program: subject } = interpreterOf(code);
-  if (env.inventory && !hasProgram(posix.basename(subject), code.on ?? WORKSTATION_ROLE, env.inventory)) {
+  if (env.inventory && lacksProgram(posix.basename(subject), code.on ?? WORKSTATION_ROLE, env.inventory)) {
     const message = `The drill's machines have no ${subject}.`;
     yield { ...locationOf(0, code), rule: "missing-program", severity: "question", subject, message };
   }

@@ -1,6 +1,6 @@
 /** Prepares the workstation from the user's repository, and runs the site's `setup`. */
 import { join, posix, relative } from "node:path";
-import { DrillError, messageOf, redact, shellQuote, type RunContext } from "../../core/index.ts";
+import { commandFromFile, DrillError, messageOf, redact, shellQuote, type RunContext } from "../../core/index.ts";
 import { runOn, type MachineDriver } from "../../sandbox/machine/index.ts";
 import type { Site } from "../../sandbox/site/index.ts";
 import { variablesOf } from "../execute/execute.ts";
@@ -38,6 +38,16 @@ export async function prepareWorkstation(
     const command = `cd ${destination}; [ ${path} -ef ${key} ] || install -D -m 600 ${key} ${path}`;
     await runOn(workstation, command, { signal, timeoutMs: COMMAND_TIMEOUT_MS });
   }
+}
+
+/** Makes the workstation's copy a new git work tree, without the user's history, remotes or hooks. */
+export async function initWorkTree(
+  workstation: MachineDriver,
+  { destination }: TrackedFiles,
+  { signal }: RunContext,
+): Promise<void> {
+  const command = commandFromFile(new URL("init-work-tree.sh", import.meta.url), { args: [destination] });
+  await runOn(workstation, command, { signal, timeoutMs: SETUP_TIMEOUT_MS });
 }
 
 /**

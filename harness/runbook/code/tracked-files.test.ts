@@ -55,6 +55,13 @@ test("lists only the folder of a built-in runbook", () => {
   expect(trackedFilesOf(undefined, join(folder, "runbook.md")).root).toBe(folder);
 });
 
+test("lists only the folder of a built-in runbook that has a built-in site", () => {
+  const folder = join(import.meta.dirname, "../../../scenarios/kubeadm/postgres");
+  const site = { ...loadSite("site", writeFiles({ "site/site.yaml": SITE })), folder: join(folder, "site") };
+
+  expect(trackedFilesOf(site, join(folder, "runbook.md")).root).toBe(folder);
+});
+
 test("lists nothing with allowOutside unless the site names it", async () => {
   expect(listed(await writeRepository({ ...FILES, "site/site.yaml": SITE }), true).paths).toEqual([]);
 });

@@ -3,11 +3,12 @@ import type { Inventory } from "../../sandbox/cluster/index.ts";
 import type { Diagnostic } from "../../core/index.ts";
 import type { DependencyKind } from "../../ledger/index.ts";
 import type { Dependency, LocatedDependency } from "./dependency.ts";
+import { adviceToListPackage, canBePackaged } from "./packages.ts";
 
 type Answers = Readonly<Record<DependencyKind, string>>;
 
 const IN_SITE: Answers = {
-  program: 'install it in "setup", or list it under "stubs"',
+  program: 'add the program to a host, or list it under "stubs"',
   host: 'add it under "hosts", or to a host\'s "aliases"',
   user: 'add it under "users"',
   unit: 'add its file to a host, or list it under "stubs"',
@@ -38,7 +39,7 @@ const IN_PLAN: Answers = {
 
 export function describeMissingDependency(
   dependency: Dependency & Pick<LocatedDependency, "form">,
-  inventory: Pick<Inventory, "origin">,
+  inventory: Pick<Inventory, "origin" | "packagesOn">,
 ): Required<Pick<Diagnostic, "fix" | "message">> {
   const fix = `If it exists in production, ${incompleteReading(dependency, inventory)}. Otherwise, ${staleReading(dependency)}.`;
   return { message: messageOf(dependency), fix };
@@ -60,14 +61,20 @@ function messageOf({ kind, name }: Dependency): string {
   }
 }
 
-function incompleteReading({ kind, name }: Dependency, { origin }: Pick<Inventory, "origin">): string {
+function incompleteReading({ kind, name }: Dependency, inventory: Pick<Inventory, "origin" | "packagesOn">): string {
+  const { origin } = inventory;
   if (origin === "platform") return `update the platform: ${IN_PLATFORM[kind]}`;
 
-  // A script with a path is a file. Only the workstation has those that git tracks.
-  const answer = kind === "program" && name.includes("/") ? IN_SITE.file : IN_SITE[kind];
+  const answer = kind === "program" ? answerForProgram(name, inventory) : IN_SITE[kind];
   return origin === "site"
     ? `update your site: ${answer}`
     : `describe your hosts in a site (see "drillbook capture") and ${answer}`;
+}
+
+function answerForProgram(name: string, inventory: Pick<Inventory, "packagesOn">): string {
+  // A script with a path is a file. Only the workstation has those that git tracks.
+  const answer = name.includes("/") ? IN_SITE.file : IN_SITE.program;
+  return canBePackaged(name) ? `${adviceToListPackage(inventory)}, ${answer}` : answer;
 }
 
 function staleReading({ form, kind }: Dependency & Pick<LocatedDependency, "form">): string {

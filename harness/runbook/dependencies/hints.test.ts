@@ -7,7 +7,7 @@ function hintAfter(outputTail: string): string | undefined {
   return hintFor(
     { status: "ran", exitCode: 1, outputTail },
     {
-      inventory: { origin: "site" },
+      inventory: { origin: "site", packagesOn: "all" },
       code: { form: "script" } as Code,
       describeIfMissing: ({ name }) => (name === "jq" ? "There is no jq." : undefined),
     },
@@ -17,6 +17,7 @@ function hintAfter(outputTail: string): string | undefined {
 test.for([
   ["r.sh: line 3: jq: command not found", "no jq"],
   ["E: Unable to locate package etcd-client", '"stubs"'],
+  ["E: Unable to locate package git", '"packages"'],
   ["./child.sh: line 22: KVM_HOST: Set it to your host", '"env"'],
   ["r.sh: line 3: S3_BUCKET: unbound variable", '"env"'],
   ["r.sh: 3: HOST: parameter not set or null", '"env"'],

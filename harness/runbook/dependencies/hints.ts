@@ -60,7 +60,7 @@ const MISSING_LIBRARIES = [
 ];
 
 interface HintContext {
-  readonly inventory: Pick<Inventory, "origin">;
+  readonly inventory: Pick<Inventory, "origin" | "packagesOn">;
   /** The script, playbook or function that the step belongs to. */
   readonly code: Code | undefined;
   /** Returns undefined unless the machines confirm that they never had it. */

@@ -1,6 +1,8 @@
-/** Recognizes the errors that package managers print because the drill's machines have no package repository. */
+/** What a site's `packages` can provide, and the errors of package managers, which have no repository in a drill. */
 import type { Inventory } from "../../sandbox/cluster/index.ts";
 import { listOf } from "../../core/index.ts";
+import { WORKSTATION_ROLE } from "../runbook.ts";
+import type { Dependency, LocatedDependency } from "./dependency.ts";
 
 export interface PackageManager {
   readonly name: string;
@@ -46,11 +48,35 @@ export function failedPackageManagerIn(output: string): PackageManager | undefin
   return PACKAGE_MANAGERS.find(({ complaints }) => complaints.some((complaint) => complaint.test(output)));
 }
 
-export function fixForPackages({ programs }: PackageManager, { origin }: Pick<Inventory, "origin">): string {
+export function fixForPackages(
+  { programs }: PackageManager,
+  inventory: Pick<Inventory, "origin" | "packagesOn">,
+): string {
+  const { origin } = inventory;
   if (origin === "platform") {
     return `In the platform's "setup", replace ${listOf(programs)} by scripts that do nothing.`;
   }
 
   const where = origin === "site" ? "In the site" : 'Create a site with "drillbook capture". In its site.yaml';
-  return `${where}, list ${listOf(programs)} under "stubs". If later steps need a package's files, add those to the hosts.`;
+  return `${where}, list ${listOf(programs)} under "stubs". If later steps need what it installs, ${adviceToListPackage(inventory)}, or add the files to the hosts.`;
+}
+
+/** The part of a fix that points to the site's `packages`. */
+export function adviceToListPackage({ packagesOn }: Pick<Inventory, "packagesOn">): string {
+  const limit = packagesOn === "workstation" ? " (for the workstation only)" : "";
+  return `list the Debian package under "packages"${limit}`;
+}
+
+/** Whether a package can have a program of this name or path. A machine gets only a package's files below /usr. */
+export function canBePackaged(program: string): boolean {
+  return !program.includes("/") || /^\/(?:usr(?!\/local\/)|s?bin|lib)\//.test(program);
+}
+
+/** Whether one of the site's packages may provide this program or unit. Only the booted machines can tell. */
+export function mayComeFromPackage(
+  { kind, machine = WORKSTATION_ROLE, name }: Dependency & Pick<LocatedDependency, "machine">,
+  { packages, packagesOn }: Pick<Inventory, "packages" | "packagesOn">,
+): boolean {
+  const hasPackages = packages.length > 0 && (packagesOn === "all" || machine === WORKSTATION_ROLE);
+  return hasPackages && (kind === "unit" || (kind === "program" && canBePackaged(name)));
 }

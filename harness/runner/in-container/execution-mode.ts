@@ -1,6 +1,6 @@
 /** Decides whether a task runs directly or in Drillbook's container image, without a prompt or a container. */
 import { capabilitiesNotInNamespaces, DOCKER_ONLY, HostError, SUBSTRATES } from "../../sandbox/machine/index.ts";
-import { missingPrograms, type NoDockerEngine } from "../../sandbox/programs/index.ts";
+import { missingPrograms, surveyLocalPackages, type NoDockerEngine } from "../../sandbox/programs/index.ts";
 import { findImageEngine, type ImageEngine } from "./engine.ts";
 
 /** What is needed besides machines of namespaces. */
@@ -31,6 +31,7 @@ export async function chooseExecutionMode(needs: Needs = {}): Promise<ExecutionM
 async function findUnmetPrerequisite({
   capabilities = [],
   needsContainers,
+  packages = [],
   programs = [],
 }: Needs): Promise<string | undefined> {
   try {
@@ -44,6 +45,9 @@ async function findUnmetPrerequisite({
   for (const { capability, reason } of capabilitiesNotInNamespaces()) {
     if (capabilities.includes(capability) && !(capability in DOCKER_ONLY)) return reason;
   }
+
+  const { missing: missingPackages } = await surveyLocalPackages(packages);
+  if (missingPackages.length > 0) return `the site lists Debian packages (${missingPackages.join(", ")})`;
 
   const missing = await missingPrograms(programs);
   return missing.length === 0 ? undefined : `this host can neither download nor build ${missing.join(", ")}`;

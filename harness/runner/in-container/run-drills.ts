@@ -54,14 +54,14 @@ async function inputsOf(
   if (mode === "never") return { image: false, needs: {} };
 
   // Loading the drills takes half a second, so find out first whether their needs matter.
-  if (mode !== "always") {
-    const { kind } = await chooseExecutionMode(HIGHEST_NEEDS);
-    if (kind === "direct") return { image: false, needs: {} };
-    // Without Docker, only an ordinary user needs other advice than the runner's, which is to become root.
-    if (kind === "neither" && process.getuid?.() === 0) return { image, needs: {} };
-  }
+  const executionMode = mode === "always" ? undefined : await chooseExecutionMode(HIGHEST_NEEDS);
+  // Without Docker, only an ordinary user needs other advice than the runner's, which is to become root.
+  if (executionMode?.kind === "neither" && process.getuid?.() === 0) return { image, needs: {} };
 
   const drills = await loadDrills();
+  const packages = substrate === "docker" ? [] : unique(drills.flatMap((drill) => drill.packages ?? []));
+  if (executionMode?.kind === "direct" && packages.length === 0) return { image: false, needs: {} };
+
   const paths = [data, load, ...drills.flatMap(({ file, files = [] }) => [file, ...files])];
   if (runbook !== undefined) {
     const { filesOfRunbook } = await import("../load/drill-inputs.ts");
@@ -76,7 +76,7 @@ async function inputsOf(
       needsContainers: substrate === "docker",
       capabilities: unique(drills.flatMap(({ needs = [] }) => needs)),
       programs: unique(drills.flatMap(({ programs = [] }) => programs)),
-      packages: unique(drills.flatMap(({ packages = [] }) => packages)),
+      packages,
     },
   };
 }

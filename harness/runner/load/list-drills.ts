@@ -23,6 +23,8 @@ export interface ListedDrill {
   readonly file: string;
   readonly runbook: string | null;
   readonly needs: readonly string[];
+  /** The Debian packages that it needs in Drillbook's image. */
+  readonly packages: readonly string[];
   readonly loadError: string | null;
   readonly usualDurationMs: number | null;
   readonly runs: number;
@@ -88,6 +90,7 @@ function toListedDrill(drill: DrillSummary, runs: readonly RunRecord[], cwd: str
     file: relative(cwd, drill.file),
     runbook: drill.runbook === undefined ? null : relative(cwd, drill.runbook),
     needs: drill.needs ?? [],
+    packages: drill.packages ?? [],
     loadError: drill.loadError ?? null,
     usualDurationMs: asWrittenMedianMs === null ? null : asWrittenMedianMs + (correctedMedianMs ?? 0),
     runs: asWrittenRuns.length,

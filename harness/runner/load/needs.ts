@@ -17,6 +17,11 @@ export function needsDocker(needs: readonly string[]): boolean {
   return needs.some((need) => need in DOCKER_ONLY);
 }
 
+/** The packages that a drill needs in Drillbook's image. Machines in Docker get them from an image of their own. */
+export function runnerPackagesOf(drill: NeedyDrill): readonly string[] {
+  return needsDocker(needsOf(drill)) ? [] : (drill.platform.site?.packages ?? []);
+}
+
 /**
  * Skips the drill if it needs a capability that is missing here (`unsupportedHere`).
  * @throws NeedsContainersError if Docker has the capability, i.e. it is not in `unsupportedInDocker`.

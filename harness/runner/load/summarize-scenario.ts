@@ -1,10 +1,9 @@
 import { drillName, selectableMembersOf } from "../../drill/phases/index.ts";
-import { runnerPackagesOf } from "../../sandbox/cluster/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 import { filesOfDrill, programsOfDrill } from "./drill-inputs.ts";
 import { loadScenario, runbookFileOf } from "./load-scenario.ts";
 import type { DrillSummary } from "./read-scenarios.ts";
-import { needsOf } from "./needs.ts";
+import { needsOf, runnerPackagesOf } from "./needs.ts";
 
 /** Imports a drill.ts in this thread, and describes its drills. `readScenarios` also survives one that hangs. */
 export async function summarizeScenario(scenario: CatalogueEntry): Promise<readonly DrillSummary[]> {
@@ -19,7 +18,7 @@ export async function summarizeScenario(scenario: CatalogueEntry): Promise<reado
     runbook: drill.runbook === null ? undefined : runbookFileOf(scenario, drill),
     needs: needsOf(drill),
     programs: programsOfDrill(drill),
-    packages: runnerPackagesOf(drill.platform),
+    packages: runnerPackagesOf(drill),
     files: filesOfDrill(scenario, drill),
     selectableMembers: selectableMembersOf(drill),
     expected: drill.expected.kind,

@@ -18,9 +18,9 @@ import type { DrillInputs } from "../affected/inputs.ts";
 import type { Refs } from "../git/changes.ts";
 import { checkOut } from "../git/checkout.ts";
 import { repositoryRootOf } from "../git/repository.ts";
-import { MultipleCasesError, SCENARIOS_DIR } from "../load/catalogue.ts";
+import { MultipleCasesError, scenarioOf, SCENARIOS_DIR } from "../load/catalogue.ts";
 import { membersToTry } from "../load/members-to-try.ts";
-import type { DrillSummary } from "../load/read-scenarios.ts";
+import { readScenarios, type DrillSummary } from "../load/read-scenarios.ts";
 import type { RunOptions } from "../request.ts";
 import { makeRunFolder, newRunId } from "../results/run-folder.ts";
 import type { JudgedRun } from "../results/stored-run.ts";
@@ -84,6 +84,9 @@ export async function compareRunbooks(request: CompareRequest, caller: Caller): 
     try {
       return describeSide(await series.run(`${label}: ${side}`, { ...versions[side], ...choice }));
     } catch (error) {
+      const isSkipped = error instanceof DrillError && error.code === "skipped";
+      if (isSkipped) await refuseRemovedPackages(drill, versions[side], options[side]);
+
       const isRefused = error instanceof MultipleCasesError || (error instanceof DrillError && error.code === "usage");
       throw isRefused ? badInput(`${drill.id} cannot run as it is in ${options[side] ?? "the working tree"}.`) : error;
     }
@@ -101,6 +104,24 @@ export async function compareRunbooks(request: CompareRequest, caller: Caller): 
   const comparison = compare(runs.pairs, { acceptWeakened, members, extraRuns: runs.extraRuns });
   const runbook = relative(cwd, resolve(cwd, options.runbook ?? drill.runbook));
   return { ...comparison, runbook, isInterrupted: series.isInterrupted, runs: listRuns(runs, out) };
+}
+
+/** Both versions share an image. If it had a package that the working tree has removed, the removal would go untested. */
+async function refuseRemovedPackages(
+  current: DrillSummary,
+  { drill }: Version,
+  ref: string | undefined,
+): Promise<void> {
+  if (ref === undefined) return;
+
+  const cases = await readScenarios([{ id: scenarioOf(drill.id), file: drill.file }]);
+  const packages = cases.find(({ id }) => id === drill.id)?.packages ?? [];
+  const removed = packages.filter((name) => !current.packages?.includes(name));
+  if (removed.length === 0) return;
+
+  throw badInput(
+    `The site in ${ref} lists packages (${removed.join(", ")}) that the working tree does not. Both versions must run in one image.`,
+  );
 }
 
 type RunSide = (side: Side, label: string, choice: RunChoice) => Promise<RunPair[Side]>;

@@ -17,13 +17,13 @@ export async function prepareStartPayload(
   session: Session,
   copies: DisposableStack,
 ): Promise<StartPayload> {
-  const { flags = [], images = [], nestedDocker } = ready;
+  const { flags = [], images = [], nestedDocker, packages } = ready;
   const signal = session.interrupts.graceful;
   const fetchOptions = { progress: session.events.info, status: session.events.status, signal };
 
   // Images come first. Without them the drill is skipped, and minutes of building programs would be wasted.
   const hostSupport = await session.hostSupport(request.substrate);
-  const hostSetup = await hostSupport.prepare({ images, nestedDocker, ...fetchOptions });
+  const hostSetup = await hostSupport.prepare({ images, nestedDocker, packages, ...fetchOptions });
 
   const versions = { ...ready.versions, ...request.with };
   const options = { ...fetchOptions, versions, own: ready.ownPrograms, buildNext: request.upgrade === true };

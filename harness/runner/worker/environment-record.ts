@@ -8,7 +8,7 @@ import type { StartPayload } from "./messages.ts";
 
 /** Describes the host, the programs and the node image for the ledger header. */
 export function environmentRecord(
-  { image, programs }: Pick<StartPayload, "image" | "programs">,
+  { image, packages = [], programs }: Pick<StartPayload, "image" | "packages" | "programs">,
   isolationInfo: Pick<EnvironmentRecord, "isolation" | "absentCapabilities">,
 ): EnvironmentRecord {
   return {
@@ -23,6 +23,7 @@ export function environmentRecord(
     ...isolationInfo,
     // The records have no paths, so that the host's paths stay out of the ledger.
     programs: [...programRecords(programs), ...(image === null ? [] : [image])],
+    ...(packages.length > 0 && { packages }),
   };
 }
 

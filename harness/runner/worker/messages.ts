@@ -42,6 +42,8 @@ export type MessageFromWorker =
       readonly nestedDocker: boolean;
       /** The container images that the platform needs. */
       readonly images?: readonly string[];
+      /** The site's Debian packages. */
+      readonly packages?: readonly string[] | undefined;
       readonly ownPrograms?: Readonly<Record<string, OwnProgram>> | undefined;
       readonly ansible?: AnsibleRequirements | undefined;
       readonly flags?: readonly string[] | undefined;

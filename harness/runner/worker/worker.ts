@@ -119,6 +119,7 @@ function readyMessageOf({ drill, load, runbook, runbookKind }: PreparedRun): Mes
     load,
     versions: pinnedVersions(platform),
     ownPrograms: ownProgramsOf(platform),
+    packages: platform.site?.packages,
     ansible: platform.site?.ansible,
     flags: platform.etcdFlags,
     data: startDataRequestOf(platform),

@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { tryOr } from "../../core/index.ts";
 import { DOCKER_ONLY, mayHostMachines, SYSTEM_PROGRAMS, type SubstrateKind } from "../machine/index.ts";
 import { findService, type SiteHost } from "../site/index.ts";
-import { programsOfImage } from "../programs/index.ts";
+import { isInRunnerImage, programsOfImage } from "../programs/index.ts";
 import { hasFeature, nodeNamesOf, workerNamesOf } from "./features.ts";
 import type { Platform } from "./platform.ts";
 import { onDemandPrograms, requiredCapabilities, requiredPrograms } from "./requirements.ts";
@@ -31,6 +31,10 @@ export interface Inventory {
   readonly plainLoopbackPorts: readonly string[];
   /** The images that are loaded into the nodes of kind. Undefined for other machines. */
   readonly podImages: readonly string[] | undefined;
+  /** The names of the site's Debian packages. Their contents are unknown until the machines have booted. */
+  readonly packages: readonly string[];
+  /** Which machines get the site's packages. */
+  readonly packagesOn: "all" | "workstation";
   /** Whether the site has a `setup`, which may add anything. */
   readonly hasSetup: boolean;
   /**
@@ -45,8 +49,10 @@ export function inventoryOf(platform: Platform, substrate: SubstrateKind = "proc
   const names = requiredPrograms(platform).filter((name) => name !== "kind" && !name.endsWith("@next"));
   const paths = [...names, ...onDemandPrograms(platform)].map((name) => `/usr/local/bin/${name.replace("@", "-")}`);
 
+  const packages = platform.site?.packages ?? [];
   const image = hasFeature(platform, "containers") ? "vm" : "node";
-  const workstation = substrate === "process" && !needsDocker(platform) ? programsOfHost() : programsOfImage(image);
+  const workstation =
+    substrate === "process" && !needsDocker(platform) ? programsOfHost(packages) : programsOfImage(image);
   const node = hasFeature(platform, "pods") ? programsOfImage("kind-node") : workstation;
 
   const { site } = platform;
@@ -65,6 +71,8 @@ export function inventoryOf(platform: Platform, substrate: SubstrateKind = "proc
     textsAt: (path) => site?.hosts.flatMap(({ files }) => files[path]?.content.toString() ?? []) ?? [],
     plainLoopbackPorts: plainLoopbackPortsOf(platform),
     podImages: platform.kind?.podImages,
+    packages,
+    packagesOn: hasFeature(platform, "pods") ? "workstation" : "all",
     hasSetup: site?.setup !== undefined,
     origin,
   };
@@ -117,8 +125,9 @@ function needsDocker(platform: Platform): boolean {
 const CLIENTS_OF_THE_HOST = new Set(["kubectl", "kubeadm", "helm", "velero", "crictl", "ctr", "docker", "snap"]);
 
 /** Machines of namespaces share the host's /usr, but not its /usr/local. */
-function programsOfHost(): ReadonlySet<string> {
-  if (!mayHostMachines()) return programsOfImage("runner");
+function programsOfHost(packages: readonly string[]): ReadonlySet<string> {
+  const needsImage = !mayHostMachines() || (packages.length > 0 && !isInRunnerImage());
+  if (needsImage) return programsOfImage("runner");
 
   const names = ["/usr/bin", "/usr/sbin"].flatMap((folder) => tryOr(() => readdirSync(folder), []));
   return new Set([...names, ...SYSTEM_PROGRAMS]).difference(CLIENTS_OF_THE_HOST);

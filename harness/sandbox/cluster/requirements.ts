@@ -110,11 +110,6 @@ export function requiredCapabilities(platform: Platform): readonly Capability[] 
   return capabilities;
 }
 
-/** The site's packages, if the machines get them from Drillbook's image. On kind, the workstation's image has them. */
-export function runnerPackagesOf(platform: Platform): readonly string[] {
-  return hasFeature(platform, "pods") ? [] : (platform.site?.packages ?? []);
-}
-
 /** The container images to pull if they are missing. */
 export function requiredImages(platform: Platform): readonly string[] {
   if (!hasFeature(platform, "pods")) return [];

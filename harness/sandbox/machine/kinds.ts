@@ -1,6 +1,6 @@
 /** Detects and opens the two machine backends (substrates): host processes and Docker. */
 import { DrillError } from "../../core/index.ts";
-import type { EnvironmentRecord, ProgramRecord } from "../../ledger/index.ts";
+import type { EnvironmentRecord, PackageRecord, ProgramRecord } from "../../ledger/index.ts";
 import { capabilitiesNotInDocker, capabilitiesNotInNamespaces } from "./capabilities.ts";
 import type { EngineAddress } from "./containers/engine.ts";
 import { HostError } from "./host-error.ts";
@@ -28,6 +28,8 @@ export interface HostSetup {
   readonly image: ProgramRecord | null;
   /** The official images for which the run uses a contributor's imitation. */
   readonly imitatedImages?: readonly string[];
+  /** The site's packages, with the versions that the machines get. */
+  readonly packages?: readonly PackageRecord[];
 }
 
 /** One way to run machines. The CLI calls `find`; the child process that runs the drill calls the other two. */
@@ -47,6 +49,8 @@ interface PrepareOptions {
   readonly nestedDocker: boolean;
   /** Extra images to pull or build. Default: none. */
   readonly images?: readonly string[];
+  /** The Debian packages that the machines must have. Default: none. */
+  readonly packages?: readonly string[] | undefined;
   readonly progress: (line: string) => void;
   readonly signal: AbortSignal;
 }
@@ -54,7 +58,7 @@ interface PrepareOptions {
 /** The two ways to run a drill's machines: in Linux namespaces (`process`) or in Docker. */
 export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
   process: {
-    find: async () => ({ isolation: await detectIsolation(), engine: null, prepare: async () => ({ image: null }) }),
+    find: async () => ({ isolation: await detectIsolation(), engine: null, prepare: prepareNamespaces }),
     describeHost: () => ({ isolation: "namespaces", absentCapabilities: capabilitiesNotInNamespaces() }),
     open: openProcessSubstrate,
   },
@@ -72,13 +76,27 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
   },
 };
 
+async function prepareNamespaces({ packages = [] }: PrepareOptions): Promise<HostSetup> {
+  const { requireLocalPackages } = await import("../programs/index.ts");
+  return { image: null, packages: await requireLocalPackages(packages) };
+}
+
 const NEEDS_ROOT_MESSAGE = "the docker substrate needs root on the engine's Linux host, to reach files and processes";
 
 async function findDocker(): Promise<HostSupport> {
   if (process.platform !== "linux" || process.getuid?.() !== 0) throw new HostError(NEEDS_ROOT_MESSAGE);
 
-  const { BASE_IMAGE, ensureImage, ensureImageBuilt, findEngine, isImitation, officialImageOf } =
-    await import("../programs/index.ts");
+  const {
+    BASE_IMAGE,
+    ensureImage,
+    ensureImageBuilt,
+    ensurePackageLayer,
+    findEngine,
+    imageId,
+    isImitation,
+    officialImageOf,
+    requirePackagesOfImage,
+  } = await import("../programs/index.ts");
   const engine = await findEngine();
   if (!("version" in engine)) {
     throw new HostError(`no Docker engine answers (${engine.reason})`, engine.remedy);
@@ -91,7 +109,7 @@ async function findDocker(): Promise<HostSupport> {
     // The process that runs the drill keeps the host's network, because it must reach the containers.
     isolation: { kind: "mounts" },
     engine: { client: engine.client, host: engine.host },
-    prepare: async ({ images = [], nestedDocker, ...options }) => {
+    prepare: async ({ images = [], nestedDocker, packages = [], ...options }) => {
       const imitatedImages = new Set<string>();
       for (const name of images) {
         const localName = await ensureImage(engine, name, options);
@@ -99,12 +117,16 @@ async function findDocker(): Promise<HostSupport> {
       }
 
       // The Dockerfiles of both images are in harness/sandbox/programs/images/.
-      const { id, reference } = await ensureImageBuilt(engine, nestedDocker ? "vm" : "node", options);
-      if (isImitation(reference)) imitatedImages.add(BASE_IMAGE);
+      const base = await ensureImageBuilt(engine, nestedDocker ? "vm" : "node", options);
+      if (isImitation(base.reference)) imitatedImages.add(BASE_IMAGE);
+
+      const reference = await ensurePackageLayer(engine, base.reference, packages, options);
+      const installed = await requirePackagesOfImage(engine, reference, packages, options);
+      const id = (await imageId(engine, reference, options.signal)) ?? "";
 
       const [repository = "", version = ""] = reference.split(":");
       const image = { name: repository, version, source: "docker", sha256: id.replace("sha256:", "") };
-      return { image, imitatedImages: [...imitatedImages] };
+      return { image, imitatedImages: [...imitatedImages], packages: installed };
     },
   };
 }

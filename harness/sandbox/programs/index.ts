@@ -35,4 +35,10 @@ export {
 } from "./resolve.ts";
 export { PROXY_VARIABLES } from "./proxy.ts";
 export { ANSIBLE_PROGRAM, resolveProgramsWithPackages, type AnsibleRequirements } from "./ansible-packages.ts";
-export { ensurePackageLayer } from "./site-packages.ts";
+export {
+  ensurePackageLayer,
+  isInRunnerImage,
+  requireLocalPackages,
+  requirePackagesOfImage,
+  surveyLocalPackages,
+} from "./site-packages.ts";

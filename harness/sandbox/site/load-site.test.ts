@@ -64,6 +64,21 @@ test.for([
   expect(() => loadSite("site", projectWith(siteYaml))).toThrow(message);
 });
 
+test.for(["--purge", "systemd-", "git=1:2.47", "git curl", "./own.deb", "lib*", "$(id)", "Git"])(
+  "refuses the package name %j",
+  (name) => {
+    const project = projectWith(`${ONE_HOST}packages:\n  - "${name}"\n`);
+
+    expect(() => loadSite("site", project)).toThrow("site.yaml:4: packages.0: expected the name of a Debian package");
+  },
+);
+
+test("accepts package names with digits, dots and plus signs", () => {
+  const project = projectWith(`${ONE_HOST}packages: [7zip, g++, python3.13-venv]\n`);
+
+  expect(loadSite("site", project).packages).toEqual(["7zip", "g++", "python3.13-venv"]);
+});
+
 test("follows a link to a file of the project", () => {
   const project = projectWith(ONE_HOST);
   symlinkSync("../../../../deploy/kv.service", join(project, "site/hosts/kv-1/etc/kv.service"));

@@ -111,7 +111,9 @@ export const SITE_SCHEMA = z
       .describe("Environment variables to set in every shell, such as `ETCDCTL_CACERT`."),
     packages: z
       .array(packageName)
-      .describe("Debian packages for all machines, or on kind for the workstation. They are never installed on your host."),
+      .describe(
+        "Debian packages for all machines, or on kind for the workstation. They are never installed on your host.",
+      ),
     stubs: z
       .array(text)
       .describe("Programs, systemd units and URLs to replace with stubs, which always succeed and do nothing."),

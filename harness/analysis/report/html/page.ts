@@ -163,6 +163,7 @@ function environmentSection({ environment: env, measurements, runId, seed, subst
       ["Drillbook", `${env.drillbook}, Node ${env.node}`],
       ["time spent on", formatTimeSpent(measurements.timeSpentMs)],
       ...env.programs.map(({ name, source, version }) => [name, `${version} (${source})`] as const),
+      ...(env.packages ?? []).map(({ name, version }) => [name, `${version} (Debian package)`] as const),
       ...env.absentCapabilities.map(({ capability, reason }) => [`no ${capability}`, reason] as const),
     ]),
   ]);
