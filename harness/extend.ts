@@ -5,6 +5,7 @@ export {
   commandFromFile,
   definePlatform,
   findService,
+  inspectManifest,
   kubeconfig,
   loadSite,
   makeAuthority,

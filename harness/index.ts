@@ -15,6 +15,7 @@ export { druid } from "./platforms/druid/druid.ts";
 export { etcd } from "./platforms/etcd/etcd.ts";
 export { hypershift } from "./platforms/hypershift/hypershift.ts";
 export { kind, type KindOptions } from "./platforms/kind/kind.ts";
+export type { HelmChart } from "./platform-api.ts";
 export { dqlite } from "./platforms/microk8s/dqlite.ts";
 export { microk8s } from "./platforms/microk8s/microk8s.ts";
 export { rke, type RkeOptions } from "./platforms/rke/rke.ts";

@@ -2,8 +2,16 @@
 import { z } from "zod";
 import { parseInput, type OptionSchemas } from "./core/index.ts";
 
-export { definePlatform } from "./sandbox/cluster/index.ts";
-export type { Access, JoinToken, Member, Platform, SecondCluster, SetupContext } from "./sandbox/cluster/index.ts";
+export { definePlatform, inspectManifest } from "./sandbox/cluster/index.ts";
+export type {
+  Access,
+  HelmChart,
+  JoinToken,
+  Member,
+  Platform,
+  SecondCluster,
+  SetupContext,
+} from "./sandbox/cluster/index.ts";
 export { commandFromFile, DrillError } from "./core/index.ts";
 export type { Machine } from "./sandbox/machine/index.ts";
 export { findService, loadSite } from "./sandbox/site/index.ts";

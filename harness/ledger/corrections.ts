@@ -40,7 +40,9 @@ function asOneRecovery(entries: readonly LedgerEntry[]): readonly LedgerEntry[] 
   const lastWaitAtMs = lastWait?.atMs ?? 0;
 
   return entries.filter((entry) => {
-    if (entry.kind === "kubernetes-check" || entry.kind === "failure-proven") return entry.atMs >= lastWaitAtMs;
+    if (entry.kind === "kubernetes-check" || entry.kind === "stranded-pods" || entry.kind === "failure-proven") {
+      return entry.atMs >= lastWaitAtMs;
+    }
     if (entry.kind !== "runbook" || !laterEvents.includes(entry)) return true;
     return entry === lastEvent && entry.event === "ended";
   });

@@ -439,6 +439,8 @@ export const ENTRY_SCHEMAS = {
       reason: z.enum(["kubeconfig-refused"]).exactOptional(),
       problems: z.array(text),
     },
+    /** The pods that were still assigned to an unreachable node when the checks of Kubernetes ended. */
+    "stranded-pods": { pods: z.array(z.strictObject({ name: text, node: text, isEvictionDue: z.boolean() })) },
     /** The clients' record proves that this check fails, while the drill still waits for the recovery. */
     "failure-proven": {
       check: z.enum(["revision-monotonic"]),

@@ -55,6 +55,9 @@ export const KUBERNETES_CHECK_IDS = [
 ] as const;
 export type KubernetesCheckId = (typeof KUBERNETES_CHECK_IDS)[number];
 
+/** The checks that can fail while a pod, such as CoreDNS or a webhook, is stranded on a lost node. */
+export const CHECKS_NEEDING_PODS: ReadonlySet<KubernetesCheckId> = new Set(["new-pods-run", "services-routed"]);
+
 export const stateHash = z.strictObject({
   revision: decimal,
   compactRevision: marked(text.regex(/^-?\d+$/, "must be a decimal number in a string"), "safe"),

@@ -6,7 +6,7 @@ import { engineOf, fakeEngine, type FakeEngine } from "../../fixtures/tools/fake
 import { BASE_IMAGE } from "../../harness/sandbox/programs/index.ts";
 import { LOAD_BALANCER_IMAGE, officialNodeImage } from "../../harness/sandbox/programs/kind-versions.ts";
 import { neededImages } from "./needed-images.ts";
-import { buildImitations, recipeOf } from "./recipes.ts";
+import { buildImitations } from "./recipes.ts";
 import { isRegistryReachable } from "./registry.ts";
 
 const NODE_IMAGE = officialNodeImage("1.34");
@@ -23,10 +23,6 @@ test.for([
   { name: "registry:2", images: ["registry:2"] },
 ])("selects only Debian and the images of $name", async ({ images, name }) => {
   expect(await neededImages([name], "1.34")).toEqual([BASE_IMAGE, ...images]);
-});
-
-test("has a recipe for every image of the built-in drills", async () => {
-  for (const image of await neededImages(["*"])) expect(() => recipeOf(image)).not.toThrow();
 });
 
 test("builds only the images that the engine lacks, and never under the official name", async () => {

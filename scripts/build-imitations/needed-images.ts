@@ -1,11 +1,12 @@
 /** Turns the arguments of `npm run build-imitations` into official images. */
 import picomatch from "picomatch";
-import { requiredImages, withVersions } from "../../harness/sandbox/cluster/index.ts";
+import { pinnedVersions, requiredImages, withVersions } from "../../harness/sandbox/cluster/index.ts";
 import { badInput, unique, unknownName } from "../../harness/core/index.ts";
 import { drillName } from "../../harness/drill/phases/index.ts";
 import { imagesOfSet, isImageSet } from "../../harness/runner/install.ts";
 import { listScenariosIn } from "../../harness/runner/load/catalogue.ts";
 import { loadScenario } from "../../harness/runner/load/load-scenario.ts";
+import { findChartImages } from "../../harness/runner/supervisor/chart-images.ts";
 import { BASE_IMAGE, officialImageOf } from "../../harness/sandbox/programs/index.ts";
 
 /**
@@ -31,5 +32,13 @@ async function imagesOf(name: string, kubernetes: string | undefined): Promise<r
   if (namedDrills.length === 0) throw badInput(unknownName("drill", name, drills.map(drillName)));
 
   const versions = kubernetes === undefined ? {} : { kubernetes };
-  return namedDrills.flatMap(({ platform }) => requiredImages(withVersions(platform, versions)));
+  const images: string[] = [];
+  for (const drill of namedDrills) {
+    const platform = withVersions(drill.platform, versions);
+    const options = { progress: console.error, versions: pinnedVersions(platform) };
+    const chartImages = await findChartImages(platform.kind?.charts ?? [], options);
+
+    images.push(...requiredImages(platform), ...chartImages);
+  }
+  return images;
 }

@@ -16,7 +16,14 @@ import {
 import { excerpt, loadCode, type Code } from "../../runbook/index.ts";
 import { withinLimits } from "../../runner/load/within-limits.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
-import { chooseMachines, platformOfSite, takesSite, type MachineFlags, type MachineChoice } from "./choose-machines.ts";
+import {
+  chooseMachines,
+  listsHosts,
+  platformOfSite,
+  takesSite,
+  type MachineFlags,
+  type MachineChoice,
+} from "./choose-machines.ts";
 import { PLATFORMS, type DrillChoice, type PlatformChoice } from "./drill-module.ts";
 import { chooseObjectives, type Objectives } from "./choose-objectives.ts";
 import { Interview } from "./interview.ts";
@@ -150,7 +157,7 @@ async function chooseDisaster(
 
   const disaster = disasters.find(({ name }) => name === chosen);
   // Only a site's members have the names that a runbook may use.
-  return disaster && machines.site ? chooseTarget(disaster, cluster.members, context.interview) : disaster;
+  return disaster && listsHosts(machines) ? chooseTarget(disaster, cluster.members, context.interview) : disaster;
 }
 
 /** Asks which member a disaster of one member hits. Without a terminal, `read` asks if the runbook depends on it. */
@@ -273,7 +280,7 @@ async function chooseMembers(
   { flags, interview }: Context,
 ): Promise<number | undefined> {
   const given = flags.controlPlanes;
-  if (machines.site !== undefined) {
+  if (listsHosts(machines)) {
     if (given !== undefined) {
       throw badInput("Remove --control-planes, because your site already defines the control plane nodes.");
     }

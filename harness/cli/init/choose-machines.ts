@@ -65,6 +65,11 @@ export async function chooseMachines(platform: string, context: Context): Promis
   return { ...(site && { site }), ...(version !== undefined && { version }) };
 }
 
+/** Whether a site decides how many machines there are. */
+export function listsHosts({ site }: MachineChoice = {}): boolean {
+  return site !== undefined && site.hosts.length > 0;
+}
+
 export function takesSite(platform: string): boolean {
   return platform in PROGRAM_BY_PLATFORM;
 }

@@ -43,7 +43,7 @@ test.each(PLATFORMS)("writes a short drill without questions for each disaster o
   const names = offered.map(({ name }) => name);
   expect(names).toEqual([...new Set(names)]);
 
-  const lengthsWithApplication: Record<string, number> = { "cluster-lost": 22, "volume-lost": 23 };
+  const lengthsWithApplication: Record<string, number> = { "cluster-lost": 23, "volume-lost": 24 };
   for (const name of names) {
     const text = render(platform.value, name);
     expect(text.trimEnd().split("\n")).toHaveLength(lengthsWithApplication[name] ?? 10);
@@ -82,4 +82,8 @@ test.each([
 
   expect(text).toContain(`r.sh", { on: "${on}" }`);
   expect(text.includes("for host in n2 n3 workstation;")).toBe(on === "workstation");
+});
+
+test("offers a chart where it offers manifests", () => {
+  expect(render("kind", "volume-lost")).toMatch(/add manifests: .*\n.* add charts: \[\{ path: "CHART", release: "app"/);
 });

@@ -14,7 +14,7 @@ import {
   type ProposedApplication,
 } from "../../runbook/draft/index.ts";
 import type { Code } from "../../runbook/index.ts";
-import type { MachineChoice } from "./choose-machines.ts";
+import { listsHosts, type MachineChoice } from "./choose-machines.ts";
 import type { Objectives } from "./choose-objectives.ts";
 import type { Choice } from "./prompts.ts";
 import type { OutlinedRunbook } from "../read/outline.ts";
@@ -43,7 +43,7 @@ export const PLATFORMS: readonly PlatformChoice[] = [
   {
     value: "kind",
     description: "kubeadm, with etcd in static pods",
-    create: (machines) => kind({ ...machines, ...(machines?.site === undefined && { controlPlanes: 3 }) }),
+    create: (machines) => kind({ ...machines, ...(!listsHosts(machines) && { controlPlanes: 3 }) }),
     smallQuota: { etcdFlags: { "quota-backend-bytes": QUOTA_BYTES } },
   },
   { value: "microk8s", description: "simulated MicroK8s", create: () => microk8s() },
@@ -113,7 +113,10 @@ function applicationFields(
   ]).get(name);
   const targetKind = name === "volume-lost" ? "volume claim, as NAMESPACE/CLAIM" : "namespace";
 
-  const todos = usesVelero ? [MANIFESTS_TODO, VELERO_TODO] : [MANIFESTS_TODO];
+  const chart = renderValue({ path: "CHART", release: namespace, namespace, values: ["VALUES.yaml"] });
+  const todos = [MANIFESTS_TODO, `// For a Helm chart, add charts: [${chart}].`];
+  if (usesVelero) todos.push(VELERO_TODO);
+
   const faultField = `fault: ${fault.name ?? fault.id}(${renderValue(target ?? options)})`;
   return [
     [...todos, `cluster: withBucket(${cluster})`].join("\n  "),
@@ -216,7 +219,7 @@ function clusterOptions(
   // A lost volume or cluster needs no worker, and the drill starts sooner without one.
   const workers = disaster.needsApplication === true && members === 1 ? 0 : 1;
   const size = platform.value === "kind" ? { controlPlanes: members, workers } : { members };
-  const layout = folder === undefined ? size : { site: pathFromDrill(folder) };
+  const layout = { site: folder && pathFromDrill(folder), ...(!listsHosts(machines) && size) };
 
   const quota = disaster.needsSmallQuota === true ? platform.smallQuota : undefined;
   if (platform.value === "kind") return { ...layout, version, ...quota };

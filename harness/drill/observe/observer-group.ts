@@ -20,8 +20,8 @@ export class ObserverGroup implements Required<Omit<Observer, "service">> {
 
     return {
       withinMs: Math.max(...services.map(({ withinMs }) => withinMs)),
-      awaitWorking: async (pass, isCutShort) => {
-        const states = await Promise.all(services.map(async (service) => service.awaitWorking(pass, isCutShort)));
+      awaitWorking: async (...args) => {
+        const states = await Promise.all(services.map(async (service) => service.awaitWorking(...args)));
         return worstOf(states);
       },
     };

@@ -51,17 +51,21 @@ export async function awaitRecovery(
   });
   const isGraceOver = (): boolean => lacksRows || ctx.run.clock.nowMs() >= graceEndMs;
 
-  let isObserved = false;
+  const { clock } = ctx.run;
+  let observedAtMs = Infinity;
+  const isObserved = (): boolean => observedAtMs < Infinity;
+
   const [{ steady }, { holds }] = await Promise.all([
     awaitSteady(ctx, {
       withinMs: Math.max(withinMs, service.withinMs + 2 * holdForMs),
       holdForMs,
       extendUntilMs,
-      isReady: () => isObserved,
-      isCutShort: () => isObserved && isGraceOver(),
+      isReady: isObserved,
+      isProlonged: () => clock.nowMs() < observedAtMs + 2 * holdForMs,
+      isCutShort: () => isObserved() && isGraceOver(),
       isTimed,
     }),
-    service.awaitWorking("after-convergence", isGraceOver).finally(() => (isObserved = true)),
+    service.awaitWorking("after-convergence", isGraceOver, rtoEndMs).finally(() => (observedAtMs = clock.nowMs())),
   ]);
   return { isSteady: steady, mayRestart: steady && holds === true, lacksRows };
 }

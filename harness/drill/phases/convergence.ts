@@ -8,6 +8,7 @@ import { awaitEntry, type PhaseContext } from "./stage.ts";
 
 /** How often a wait goes on because its hold had a gap. After that, the recovery time is inconclusive. */
 const MAX_HOLD_RESTARTS = 3;
+const PROLONG_STEP_MS = 1000;
 
 /** Whether the cluster became steady (healthy and stable) in time, and why not. */
 export interface SteadyWaitResult {
@@ -23,6 +24,8 @@ export interface SteadyWaitOptions {
   readonly voters?: number;
   /** The wait also lasts until this returns true. */
   readonly isReady?: () => boolean;
+  /** The wait does not time out while this returns true. */
+  readonly isProlonged?: () => boolean;
   /** The wait ends early, steady or not, once this returns true. */
   readonly isCutShort?: () => boolean;
   /** Set if the wait ends the recovery time. Its hold then begins again after a gap in the probes. */
@@ -55,7 +58,7 @@ export async function awaitSteady(ctx: PhaseContext, options: SteadyWaitOptions)
   };
 
   let hasHeld = false;
-  await awaitWhileProgressing(ctx, options, (entry) => {
+  const endsWait = (entry: LedgerEntry): boolean => {
     tracker.observe(entry);
 
     // Re-evaluate only after a probe result. Other entries cannot change the answer, and evaluating is expensive.
@@ -63,7 +66,10 @@ export async function awaitSteady(ctx: PhaseContext, options: SteadyWaitOptions)
 
     hasHeld = isSteady() && !needsLongerHold();
     return hasHeld || options.isCutShort?.() === true;
-  });
+  };
+
+  let hasEnded = await awaitWhileProgressing(ctx, options, endsWait);
+  while (!hasEnded && options.isProlonged?.() === true) hasEnded = await awaitEntry(ctx, PROLONG_STEP_MS, endsWait);
 
   const steady = hasHeld || isSteady();
   return { steady, problems: steady ? [] : tracker.status().problems };

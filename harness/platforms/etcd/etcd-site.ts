@@ -17,6 +17,10 @@ export interface EtcdSite {
 
 /** @throws DrillError `usage` for a site without etcd, or with something that a drill cannot run. */
 export function readEtcdSite(given: Site, flagsOf: (host: string) => readonly string[]): EtcdSite {
+  if (given.hosts.length === 0) {
+    throw new DrillError("usage", "input", `${given.file}:1: hosts: is required for etcd(). List your etcd hosts.`);
+  }
+
   const hosts = given.hosts.map((host): SiteHost => {
     const member = readMember(host);
     return member === undefined ? host : withFlags(member, flagsOf(host.name));

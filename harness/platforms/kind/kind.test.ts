@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { writeFiles } from "../../../fixtures/sites/write-files.ts";
 import { pinnedVersions, workerNamesOf, type Platform } from "../../sandbox/cluster/index.ts";
-import { kind } from "../../index.ts";
+import { etcd, kind } from "../../index.ts";
 import { loadSite } from "../../extend.ts";
 
 const HOSTS = `hosts:
@@ -110,4 +110,27 @@ test.for([
 
 test("refuses more control planes than the site has", () => {
   expect(() => kind({ site: siteWith("kind: ClusterConfiguration"), controlPlanes: 3 })).toThrow("has only 1");
+});
+
+test("uses the default nodes for a site without hosts, which etcd() refuses", () => {
+  const site = loadSite(".", writeFiles({ "site.yaml": "variables: { TEAM: a }" }));
+
+  const platform = kind({ site, workers: 2 });
+
+  expect([platform.members, workerNamesOf(platform)]).toEqual([["master-0"], ["worker-0", "worker-1"]]);
+  expect(platform.site).toMatchObject({ folder: site.folder, variables: { TEAM: "a" } });
+  expect(() => etcd({ site })).toThrow("hosts: is required for etcd()");
+});
+
+test.for([
+  { mistake: "no Chart.yaml", changes: [{ path: "." }], message: "expected a directory with a Chart.yaml" },
+  { mistake: "a missing values file", changes: [{ values: ["missing.yaml"] }], message: "there is no such file" },
+  { mistake: "a flag for a name", changes: [{ release: "--wait" }], message: "expected a name" },
+  { mistake: "a repeated release", changes: [{}, {}], message: "the same release" },
+  { mistake: "a stub for helm", changes: [{}], siteYaml: "stubs: [helm]", message: "needs the real helm" },
+])("refuses a chart with $mistake", ({ changes, message, siteYaml = "" }) => {
+  const path = writeFiles({ "Chart.yaml": "", "site.yaml": siteYaml });
+  const charts = changes.map((change) => ({ path, release: "web", ...change }));
+
+  expect(() => kind({ charts, site: loadSite(".", path) })).toThrow(message);
 });

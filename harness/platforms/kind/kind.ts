@@ -1,10 +1,14 @@
 /** kubeadm's control plane on kind: etcd and an API server as static pods on each node. */
 import { readFileSync } from "node:fs";
+import { basename } from "node:path";
 import { z } from "zod";
 import {
   definePlatform,
+  DrillError,
+  inspectManifest,
   loadSite,
   parseOptions,
+  type HelmChart,
   type Machine,
   type Platform,
   type SetupContext,
@@ -12,9 +16,9 @@ import {
 } from "../../platform-api.ts";
 import { fileIn, folderOfCaller } from "../shared.ts";
 import { controlPlaneOf } from "./control-plane.ts";
+import { chartsSchema, MANIFEST_SCHEMA } from "./deployment-schemas.ts";
 import { itemsOf, LASTING_KINDS, LISTING_FORMAT } from "./inventory.ts";
-import { imagesOf, MANIFEST_SCHEMA } from "./manifest-images.ts";
-import { defaultSite, nodesOf } from "./nodes.ts";
+import { nodesOf, withDefaultHosts } from "./nodes.ts";
 import { issueAccess, KUBEADM_PKI, KUBEADM_PKI_FILES } from "./pki.ts";
 
 /** The options of `kind()`. */
@@ -35,11 +39,13 @@ export interface KindOptions {
   readonly version?: string;
   /** Encrypts Secrets in etcd, with the key in /etc/kubernetes/enc/enc.yaml on each control plane. Default: false. */
   readonly encryptSecrets?: boolean;
-  /** Files for `kubectl apply` before the drill, relative to the calling file. The namespace `shop` is reserved. */
+  /** Files for `kubectl apply` before the drill, relative to the calling file. */
   readonly manifests?: readonly string[];
+  /** Helm charts to install before the drill, in this order and after `manifests`. Default: none. */
+  readonly charts?: readonly HelmChart[];
   /**
-   * Images that the host pulls and loads into every node, in addition to those in `manifests`. Use tags, not digests.
-   * Default: none.
+   * Images that the host pulls and loads into every node, in addition to those in `manifests` and `charts`. Use
+   * tags, not digests. Default: none.
    */
   readonly images?: readonly string[];
   /** The volume type of the default StorageClass. Velero's file system backup skips `hostPath`. Default: `hostPath`. */
@@ -76,16 +82,24 @@ const SEVERAL_CONTROL_PLANES: Platform["settings"] = {
 /**
  * A Kubernetes cluster that the unmodified kind and kubeadm set up. It needs Docker and root. The workload writes
  * objects through each node's API server. All nodes have sudo, SSH, `kubeadm`, `kubectl`, `crictl`, `ctr`, `etcdctl` and
- * `etcdutl`. A small application runs in the namespace `shop` (docs/tutorials/kubeadm.md).
+ * `etcdutl`. A small application runs in the namespace `shop`, or in `drillbook-shop` if you use `shop` yourself
+ * (docs/tutorials/kubeadm.md).
  * @throws DrillError `usage` for an unknown option.
  * @example
  * kind({ controlPlanes: 3 });
  */
 export function kind(options: KindOptions = {}): Platform {
   const { site: wholeSite, ...parsed } = parseKindOptions(options, fileIn(folderOfCaller()));
-  const { encryptSecrets = false, etcdFlags = {}, images = [], manifests = [], volumeType } = parsed;
-  const { controlPlaneHosts, members, notApplied, site, workers } = nodesOf(wholeSite ?? defaultSite(parsed), parsed);
+  const { charts = [], encryptSecrets = false, etcdFlags = {}, images = [], manifests = [], volumeType } = parsed;
+  const { controlPlaneHosts, members, notApplied, site, workers } = nodesOf(
+    withDefaultHosts(wholeSite, parsed),
+    parsed,
+  );
   const controlPlane = controlPlaneOf(site.kubeadm, { encryptSecrets, etcdFlags, hosts: controlPlaneHosts });
+
+  if (charts.length > 0) refuseHelmStub(site);
+  const manifestTexts = manifests.map((file) => readFileSync(file, "utf8"));
+  const manifestImages = manifestTexts.flatMap((text) => inspectManifest(text).images);
 
   const { etcd, etcdctl = etcd } = site.versions;
   // The flags are checked against an etcd of the tools' version, and the site's need not be the members'.
@@ -109,7 +123,8 @@ export function kind(options: KindOptions = {}): Platform {
       config: { kubeadmConfigPatches: [JSON.stringify(controlPlane.patch)] },
       version: parsed.version ?? minorVersionOf(site),
       workers,
-      podImages: [...new Set([...images, ...manifests.flatMap(imagesOf)])],
+      podImages: [...new Set([...images, ...manifestImages])],
+      charts,
       volumeType,
       files: controlPlane.files,
     },
@@ -127,11 +142,18 @@ export function kind(options: KindOptions = {}): Platform {
     install: async (node) => installHost(node, site),
     setup: async (context) => {
       await context.workstation.export(site.variables);
-      for (const file of manifests) await context.kubectl(["apply", "--filename=-"], readFileSync(file, "utf8"));
+      for (const text of manifestTexts) await context.kubectl(["apply", "--filename=-"], text);
       return issueAccess(context.node(members[0] ?? ""));
     },
     inventory,
   });
+}
+
+function refuseHelmStub({ stubs }: Site): void {
+  const stub = stubs.find(({ name }) => basename(name) === "helm");
+  if (stub === undefined) return;
+
+  throw new DrillError("usage", "input", `${stub.place}: kind({ charts }) needs the real helm. Remove its stub.`);
 }
 
 /** kind has an image for each minor version, and not for each patch release. */
@@ -162,6 +184,7 @@ function parseKindOptions(input: KindOptions, file: z.ZodType<string>): Omit<Kin
       .optional(),
     encryptSecrets: z.boolean().optional(),
     manifests: z.array(file.pipe(MANIFEST_SCHEMA)).optional(),
+    charts: chartsSchema(file).optional(),
     images: z.array(z.string().regex(/^\w[\w./:-]*$/, "expected a name and a tag, such as redis:7.4.")).optional(),
     volumeType: z.enum(["hostPath", "local"]).optional(),
     controlPlanes: z.literal([1, 3]).optional(),

@@ -27,14 +27,17 @@ interface Counts {
   readonly workers?: number | undefined;
 }
 
-/** The site of a drill that has none. */
-export function defaultSite({ controlPlanes = 1, workers = 1 }: Counts): Site {
+/** Supplies the hosts if the drill has no site, or if its site lists none. */
+export function withDefaultHosts(site: Site | undefined, { controlPlanes = 1, workers = 1 }: Counts): Site {
+  if (site !== undefined && site.hosts.length > 0) return site;
+
   const place = "kind()";
   const host = { address: undefined, aliases: [], isSpare: false, files: {}, place, folder: place };
   const hosts: SiteHost[] = [
     ...numberedNames("master-", controlPlanes, 0).map((name) => ({ ...host, name })),
     ...numberedNames("worker-", workers, 0).map((name) => ({ ...host, name, role: "worker" as const })),
   ];
+  if (site !== undefined) return { ...site, hosts };
 
   const settings = { versions: {}, users: {}, certificates: [], variables: {}, stubs: [], setup: undefined };
   return { folder: undefined, file: place, hosts, ...settings };

@@ -59,13 +59,19 @@ test("counts only the listed files, the site and its setup if the site has track
   });
 });
 
-test("counts the imports, runbook, plan, backup and manifests of a drill without a site", async () => {
-  const fields = `cluster: api.kind({ manifests: ["../../app/namespace.yaml"] }), objectives: { rpo: "1h" },
+test("counts the imports, runbook, plan, backup, manifests and charts of a drill without a site", async () => {
+  const chart = '{ path: "../../app/chart", release: "web", values: ["../../app/values.yaml"] }';
+  const fields = `cluster: api.kind({ manifests: ["../../app/namespace.yaml"], charts: [${chart}] }),
+    objectives: { rpo: "1h" },
     runbook: "../../plans/restart.plan.yaml", backup: api.script("../../backup/bin/save.sh", { cwd: ".." })`;
   const inputs = {
     "shared/direct.ts": 'import "./linked.ts";',
     "shared/indirect.ts": 'import "node:path";',
     "app/namespace.yaml": "{ apiVersion: v1, kind: Namespace, metadata: { name: orders } }",
+    "app/chart/Chart.yaml": "",
+    "app/chart/templates/pod.yaml": "",
+    "app/linked.tpl": "",
+    "app/values.yaml": "",
     "plans/restart.plan.yaml": "runbook: ../docs/restart.md\nbefore: [{ run: ./kept.sh }, { run: ./deleted.sh }]",
     "plans/kept.sh": "true",
     "plans/deleted.sh": "true",
@@ -74,7 +80,10 @@ test("counts the imports, runbook, plan, backup and manifests of a drill without
     "backup/settings.env": "",
   };
   const files = { ...inputs, [DRILL_FILE]: `import "../../shared/direct.ts";\n${drillSource(fields)}` };
-  const root = createRepository(files, "ln -s indirect.ts shared/linked.ts");
+  const root = createRepository(
+    files,
+    "ln -s indirect.ts shared/linked.ts; ln -s ../../linked.tpl app/chart/templates",
+  );
 
   const paths = Object.keys(inputs);
   const unrelated = "README.md docs/other.md shared/other.ts app/other.yaml";

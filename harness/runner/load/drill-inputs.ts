@@ -1,6 +1,7 @@
 /** The files and programs that a drill takes from this computer, as far as it declares them. */
+import { readdirSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { ownProgramsOf, requiredPrograms } from "../../sandbox/cluster/index.ts";
+import { ownProgramsOf, requiredPrograms, type HelmChart } from "../../sandbox/cluster/index.ts";
 import { tryOr } from "../../core/index.ts";
 import type { Drill } from "../../drill/phases/index.ts";
 import { SYSTEM_PROGRAMS } from "../../sandbox/machine/index.ts";
@@ -12,10 +13,19 @@ import { runbookFileOf } from "./load-scenario.ts";
 export function filesOfDrill(entry: CatalogueEntry, drill: Drill): readonly string[] {
   const { backup, load, platform } = drill;
   const programFiles = Object.values(ownProgramsOf(platform)).flatMap((own) => ("file" in own ? String(own.file) : []));
-  const names = [backup?.file, load?.k6, platform.data?.snapshot, ...programFiles];
+  const chartFiles = platform.kind?.charts?.flatMap(filesOfChart) ?? [];
+  const names = [backup?.file, load?.k6, platform.data?.snapshot, ...programFiles, ...chartFiles];
   const files = names.filter((name) => name !== undefined).map((name) => resolve(dirname(entry.file), name));
 
   return drill.runbook === null ? files : [...files, ...filesOfRunbook(runbookFileOf(entry, drill))];
+}
+
+/** Helm follows symlinks, which may lead out of the chart's directory. */
+function filesOfChart({ path, values = [] }: HelmChart): readonly string[] {
+  const entries = tryOr(() => readdirSync(path, { recursive: true, withFileTypes: true }), []);
+  const symlinks = entries.filter((entry) => entry.isSymbolicLink());
+
+  return [path, ...values, ...symlinks.map(({ name, parentPath }) => resolve(parentPath, name))];
 }
 
 /** A plan may name a runbook in another folder. */

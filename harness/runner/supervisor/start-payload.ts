@@ -1,5 +1,5 @@
 /** Finds or builds what a worker has asked for. In its namespaces, the worker has no network. */
-import { messageOf } from "../../core/index.ts";
+import { messageOf, unique } from "../../core/index.ts";
 import {
   resolvePrograms,
   resolveProgramsWithPackages,
@@ -17,15 +17,18 @@ export async function prepareStartPayload(
   session: Session,
   copies: DisposableStack,
 ): Promise<StartPayload> {
-  const { flags = [], images = [], nestedDocker } = ready;
+  const { flags = [], nestedDocker } = ready;
   const signal = session.interrupts.graceful;
   const fetchOptions = { progress: session.events.info, status: session.events.status, signal };
+
+  const versions = { ...ready.versions, ...request.with };
+  const chartImages = await checkCharts(ready, { ...fetchOptions, versions });
+  const images = unique([...(ready.images ?? []), ...chartImages]);
 
   // Images come first. Without them the drill is skipped, and minutes of building programs would be wasted.
   const hostSupport = await session.hostSupport(request.substrate);
   const hostSetup = await hostSupport.prepare({ images, nestedDocker, ...fetchOptions });
 
-  const versions = { ...ready.versions, ...request.with };
   const options = { ...fetchOptions, versions, own: ready.ownPrograms, buildNext: request.upgrade === true };
   const { ansiblePackages, programs } = await resolveProgramsWithPackages(ready.programs, options, ready.ansible);
   const etcd = programs.find(({ name }) => name === "etcd");
@@ -41,7 +44,7 @@ export async function prepareStartPayload(
   const load = await checkLoad(ready, programs, signal);
   const hasShells = request.debug || request.keep || request.practice;
   const busybox = hasShells ? await findBusybox(fetchOptions) : undefined;
-  return { programs, ansiblePackages, load, data, busybox, ...hostSetup };
+  return { programs, ansiblePackages, chartImages, load, data, busybox, ...hostSetup };
 }
 
 /** A shell is of use without it, so its lack stops no drill. */
@@ -55,6 +58,13 @@ async function findBusybox(options: ResolveOptions): Promise<string | undefined>
     options.progress(`The shells may lack vi and less: ${messageOf(error)}`);
     return undefined;
   }
+}
+
+async function checkCharts({ charts = [] }: MessageOf<"ready">, options: ResolveOptions): Promise<readonly string[]> {
+  if (charts.length === 0) return [];
+
+  const { findChartImages } = await import("./chart-images.ts");
+  return findChartImages(charts, options);
 }
 
 async function checkData(

@@ -1,5 +1,5 @@
 /** IPC messages between the supervisor and its child process that runs the drill (worker). */
-import type { StartDataRequest } from "../../sandbox/cluster/index.ts";
+import type { HelmChart, StartDataRequest } from "../../sandbox/cluster/index.ts";
 import type { DrillErrorCode } from "../../core/index.ts";
 import type { Pause } from "../../drill/debug/pause.ts";
 import type { InterventionChoice, RunbookKind } from "../../ledger/index.ts";
@@ -17,6 +17,8 @@ export interface StartPayload extends HostSetup {
   readonly ansiblePackages?: readonly string[] | undefined;
   /** The k6 script to run during the drill, or null if there is none. */
   readonly load: LoadScript | null;
+  /** The images that the platform's Helm charts use. */
+  readonly chartImages?: readonly string[] | undefined;
   readonly data?: CheckedData | undefined;
   /** The path of the editor and pager for the user's shells. It is not among the `programs`, which a runbook gets. */
   readonly busybox?: string | undefined;
@@ -42,6 +44,7 @@ export type MessageFromWorker =
       readonly nestedDocker: boolean;
       /** The container images that the platform needs. */
       readonly images?: readonly string[];
+      readonly charts?: readonly HelmChart[] | undefined;
       readonly ownPrograms?: Readonly<Record<string, OwnProgram>> | undefined;
       readonly ansible?: AnsibleRequirements | undefined;
       readonly flags?: readonly string[] | undefined;

@@ -46,7 +46,8 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
   const { image, load, programs } = payload;
   const { runbook, runbookKind } = prepared;
 
-  const drill = withImitatedImages(withUnpackedBackup(prepared.drill, payload), payload);
+  const drillWithImages = withImitatedImages(withChartImages(prepared.drill, payload), payload);
+  const drill = withUnpackedBackup(drillWithImages, payload);
   const settings = requestedSettings(drill, request);
   const control = controlSpec(drill, request.control, request.pastRecovery);
   const specOptions = { settings, control, runbookKind, load, runbook, isPractice: request.practice };
@@ -123,6 +124,14 @@ function withUnpackedBackup(drill: Drill, payload: StartPayload): Drill {
   const { backup, ...data } = payload.data ?? {};
   if (backup === undefined) return drill;
   return { ...drill, platform: { ...drill.platform, data } };
+}
+
+function withChartImages(drill: Drill, { chartImages = [] }: StartPayload): Drill {
+  if (chartImages.length === 0) return drill;
+
+  const { platform } = drill;
+  const podImages = [...new Set([...(platform.kind?.podImages ?? []), ...chartImages])];
+  return { ...drill, platform: { ...platform, kind: { ...platform.kind, podImages } } };
 }
 
 function withImitatedImages(drill: Drill, { imitatedImages = [] }: StartPayload): Drill {

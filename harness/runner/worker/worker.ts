@@ -124,6 +124,7 @@ function readyMessageOf({ drill, load, runbook, runbookKind }: PreparedRun): Mes
     data: startDataRequestOf(platform),
     nestedDocker: requiredCapabilities(platform).includes("own-engines"),
     images: requiredImages(platform),
+    charts: platform.kind?.charts,
     runbookKind,
   };
 }

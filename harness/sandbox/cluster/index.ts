@@ -1,9 +1,11 @@
 /** Platforms and clusters. A platform declares a system, and a cluster is a running instance of it. */
 export { certificatesOf, readCertificates, withCertificate, type CertificateFile } from "./certificates.ts";
+export { helmArgumentsOf } from "./charts.ts";
 export type { Cluster } from "./cluster.ts";
 export { definePlatform } from "./define-platform.ts";
 export * from "./features.ts";
 export { machineOf, requireAbsolute } from "./machine-of.ts";
+export { inspectManifest } from "./manifest-images.ts";
 export type { ClusterStartOptions } from "./nodes.ts";
 export { commandLineOn, createShell, startCommand, type ShellCall } from "./shell.ts";
 export type * from "./platform.ts";

@@ -6,7 +6,7 @@ import { findService, type SiteHost } from "../site/index.ts";
 import { programsOfImage } from "../programs/index.ts";
 import { hasFeature, nodeNamesOf, workerNamesOf } from "./features.ts";
 import type { Platform } from "./platform.ts";
-import { onDemandPrograms, requiredCapabilities, requiredPrograms } from "./requirements.ts";
+import { hasCharts, onDemandPrograms, requiredCapabilities, requiredPrograms } from "./requirements.ts";
 
 export interface Inventory {
   /** The programs of the operating system, by name. */
@@ -29,7 +29,7 @@ export interface Inventory {
   readonly textsAt: (path: string) => readonly string[];
   /** The ports on which the site's members serve their own machine without TLS, whatever they serve to others. */
   readonly plainLoopbackPorts: readonly string[];
-  /** The images that are loaded into the nodes of kind. Undefined for other machines. */
+  /** The images that are loaded into the nodes of kind. Undefined for other machines, or if only Helm can tell. */
   readonly podImages: readonly string[] | undefined;
   /** Whether the site has a `setup`, which may add anything. */
   readonly hasSetup: boolean;
@@ -64,7 +64,7 @@ export function inventoryOf(platform: Platform, substrate: SubstrateKind = "proc
     stubs: site?.stubs.map(({ name }) => name) ?? [],
     textsAt: (path) => site?.hosts.flatMap(({ files }) => files[path]?.content.toString() ?? []) ?? [],
     plainLoopbackPorts: plainLoopbackPortsOf(platform),
-    podImages: platform.kind?.podImages,
+    podImages: hasCharts(platform) ? undefined : platform.kind?.podImages,
     hasSetup: site?.setup !== undefined,
     origin,
   };

@@ -144,6 +144,9 @@ export const PLATFORM_SCHEMA: z.ZodType = z
         config: z.looseObject({}),
         images: z.array(text),
         podImages: z.array(text.regex(/^[^@]+$/, "a loaded image loses its digest. Name it by its tag.")),
+        charts: z.array(
+          z.strictObject({ path, release: text, namespace: text.optional(), values: z.array(path).optional() }),
+        ),
         volumeType: z.enum(["hostPath", "local"]),
         version: text,
         workers: z.union([z.int().min(0).max(9), z.array(name).max(9)]),

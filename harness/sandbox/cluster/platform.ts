@@ -102,6 +102,18 @@ export interface StartData {
   readonly gigabytes?: number | undefined;
 }
 
+/** A Helm chart that Drillbook installs before the drill. In `kind()`, its paths are relative to the calling file. */
+export interface HelmChart {
+  /** The chart's directory, with its dependencies under `charts/`, or a `.tgz` file from `helm pull`. */
+  readonly path: string;
+  /** The name of the release, as in `helm install RELEASE`. */
+  readonly release: string;
+  /** The release's namespace, which is created if it is missing. Default: `default`. */
+  readonly namespace?: string | undefined;
+  /** Files for `--values`. A later file overrides an earlier one. Default: none. */
+  readonly values?: readonly string[] | undefined;
+}
+
 /** Settings for a kind (Kubernetes in Docker) cluster. */
 export interface KindSettings {
   /** Fields of kind's configuration file. Default: none. */
@@ -112,6 +124,8 @@ export interface KindSettings {
   readonly images?: readonly string[] | undefined;
   /** Images for pods, by tag. The host pulls them and loads them into every node, replacements too. Default: none. */
   readonly podImages?: readonly string[] | undefined;
+  /** Helm charts to install after `setup`, with absolute paths. Their images are added to `podImages`. Default: none. */
+  readonly charts?: readonly HelmChart[] | undefined;
   /** The volume type of the default StorageClass, as in `kind()`. Default: `hostPath`. */
   readonly volumeType?: "hostPath" | "local" | undefined;
   /** The version of Kubernetes, as in `kind()`. `--with kubernetes=` replaces it. Default: 1.37. */

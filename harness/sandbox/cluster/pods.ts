@@ -15,7 +15,15 @@ export interface Pod {
       readonly controller?: boolean;
     }[];
   };
-  readonly spec: { readonly volumes?: readonly { readonly persistentVolumeClaim?: { readonly claimName: string } }[] };
+  readonly spec: {
+    readonly nodeName?: string;
+    readonly tolerations?: readonly {
+      readonly key?: string;
+      readonly effect?: string;
+      readonly tolerationSeconds?: number;
+    }[];
+    readonly volumes?: readonly { readonly persistentVolumeClaim?: { readonly claimName: string } }[];
+  };
   readonly status: {
     readonly phase: string;
     readonly conditions?: readonly { readonly type: string; readonly status: string; readonly message?: string }[];

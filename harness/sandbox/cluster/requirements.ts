@@ -23,8 +23,14 @@ export function requiredPrograms(platform: Platform): readonly string[] {
 
   if (hasFeature(platform, "pods")) names.push("kind", "kubectl");
   if ("staticPod" in member.runsAs && !names.includes("crictl")) names.push("crictl");
+  if (hasCharts(platform) && !names.includes("helm")) names.push("helm");
   if (member.upgrade !== undefined) names.push(`${storeOf(platform).program}@next`);
   return names;
+}
+
+/** Whether Drillbook installs a Helm chart on this platform. */
+export function hasCharts({ kind }: Platform): boolean {
+  return (kind?.charts ?? []).length > 0;
 }
 
 /** Programs that every machine has if the drill names them. They are too large to fetch for every drill. */

@@ -2,6 +2,7 @@
 import { DrillError, formatMs, waitUntil } from "../../core/index.ts";
 import { recorderOfSecondCluster, type Recorder } from "../../ledger/index.ts";
 import { initialMembersOf, kubernetesVersionIn, recordNode, storeOf, STORES } from "../store/index.ts";
+import { installChart } from "./charts.ts";
 import type { Cluster } from "./cluster.ts";
 import { connect } from "./connect.ts";
 import { clusterSettingsOf } from "./features.ts";
@@ -128,6 +129,7 @@ async function setUp(context: SetupContext, created: Nodes, { platform, run }: N
   await using attribution = new AsyncDisposableStack();
   for (const { machine } of created.nodes) attribution.use(machine.attributeShellsTo?.("harness"));
   const access = await platform.setup(context);
+  for (const chart of platform.kind?.charts ?? []) await installChart(chart, context.workstation);
 
   const findStopped = (): readonly string[] =>
     initialMembersOf(created).flatMap((node) => {

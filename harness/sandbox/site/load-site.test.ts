@@ -59,7 +59,7 @@ test.for([
   [`${ONE_HOST}setup: missing.sh\n`, "site.yaml:3: setup: "],
   [`${ONE_HOST}  - kv-2\n`, "site.yaml:3: "],
   ["hosts:\n  kv1:\n", "site.yaml:1: hosts: lacks kv-1."],
-  ["", "site.yaml:1: hosts: is required."],
+  ["", "site.yaml:1: hosts: lacks kv-1."],
 ] as const)("names the line of the mistake in %j", ([siteYaml, message]) => {
   expect(() => loadSite("site", projectWith(siteYaml))).toThrow(message);
 });

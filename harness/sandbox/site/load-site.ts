@@ -38,7 +38,7 @@ export function loadSite(path: string, base: string = process.cwd()): Site {
   };
 
   refuse(schemaProblems(value ?? {}));
-  const yaml = SITE_SCHEMA.parse(value);
+  const yaml = SITE_SCHEMA.parse(value ?? {});
   refuse([...hostProblems(yaml), ...folderProblems(yaml, folder), ...fileProblems(yaml, folder)]);
 
   const hosts = Object.entries(yaml.hosts).map(([name, host]): SiteHost => ({

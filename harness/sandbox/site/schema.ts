@@ -60,6 +60,13 @@ const HOST = z.strictObject({
   role: z.enum(["control-plane", "worker"]).describe("On kind: its role. Default: `control-plane`."),
 });
 
+const HOSTS = z
+  .record(hostName, orEmpty(HOST.partial()))
+  .default({})
+  .describe(
+    "The machines, by host name. Put each host's files under `hosts/NAME/`, such as `hosts/kv-1/etc/default/etcd`. Optional on kind.",
+  );
+
 const USER = z.strictObject({
   sudo: YAML_BOOLEAN.describe("The user may run anything with sudo."),
   kubeconfig: YAML_BOOLEAN.describe("On kind: the user has an administrator's `~/.kube/config`."),
@@ -92,12 +99,7 @@ const ANSIBLE = z.strictObject({
 export const SITE_SCHEMA = z
   .strictObject({
     versions: VERSIONS.partial().describe("The versions that the hosts run."),
-    hosts: z
-      .record(hostName, orEmpty(HOST.partial()))
-      .refine((hosts) => Object.keys(hosts).length > 0, "expected at least one host.")
-      .describe(
-        "The machines, by host name. Put each host's files under `hosts/NAME/`, such as `hosts/kv-1/etc/default/etcd`.",
-      ),
+    hosts: HOSTS,
     users: z.record(userName, orEmpty(USER.partial())).describe("The users who log in, by name."),
     certificates: z
       .array(CERTIFICATE)
@@ -117,14 +119,16 @@ export const SITE_SCHEMA = z
     setup: text.describe("A script or playbook that runs once the cluster is up, relative to this file."),
   })
   .partial()
-  .required({ hosts: true });
+  .extend({ hosts: HOSTS });
 
 /** The content of a `site.yaml`. */
 export type SiteYaml = z.infer<typeof SITE_SCHEMA>;
 
 /** The JSON Schema that is published in docs/. */
 export function siteJsonSchema(): object {
-  return z.toJSONSchema(SITE_SCHEMA);
+  // zod describes the parsed value, in which `hosts` always has its default.
+  const { required: _required, ...schema } = z.toJSONSchema(SITE_SCHEMA);
+  return schema;
 }
 
 /** Whether a host may have this name. */

@@ -7,7 +7,7 @@ export interface Site {
   /** The name of `site.yaml` in messages. */
   readonly file: string;
   readonly versions: SiteVersions;
-  /** In the order of `site.yaml`. */
+  /** In the order of `site.yaml`. A site for `kind()` may have none. */
   readonly hosts: readonly SiteHost[];
   /** The users who log in, by name. */
   readonly users: Readonly<Record<string, SiteUser>>;

@@ -1,7 +1,7 @@
 import type { Application, ApplicationContext } from "drillbook";
 import type { Redis } from "ioredis";
 
-/** The set `carts` in the Redis of carts.yaml. */
+/** The set `carts` in the chart's Redis. */
 export const CARTS: Application = {
   name: "carts",
   write: async (id, context) => withClient(context, async (client) => client.sadd("carts", id)),

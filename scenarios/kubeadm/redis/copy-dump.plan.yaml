@@ -1,9 +1,9 @@
 runbook: copy-dump.md
 before:
-  - { block: redis-cli save, on: workstation, backup: true }
+  - { block: create job, on: workstation, backup: true }
 steps:
   - { block: replicas=0, on: workstation }
-  - { block: carts cp, on: workstation }
+  - { block: cp /backups, on: workstation }
   - { block: replicas=1, on: workstation }
 reviewed:
   Restore the shopping carts: eafcbb e19acc

@@ -6,7 +6,10 @@ import { CARTS } from "./application.ts";
 export default defineCases(
   {
     ...FROM_BACKUP,
-    cluster: kind({ workers: 0, manifests: ["carts.yaml"] }),
+    cluster: kind({
+      workers: 0,
+      charts: [{ path: "chart", release: "carts", namespace: "carts", values: ["drill-values.yaml"] }],
+    }),
     application: CARTS,
     fault: loseVolume("carts/data"),
   },

@@ -105,3 +105,19 @@ test.for([
   expect(findingOf(ledger, "services-routed").outcome).toBe("failed");
   expect(judge(ledger).expected?.asExpected).toBe(asExpected);
 });
+
+test.for([true, false])("still fails, and names the pods on a lost node, if isEvictionDue is %s", (isEvictionDue) => {
+  const check = "services-routed";
+  const attempt = { kind: "kubernetes-check", check, holds: false, problems: ["no name resolves"] } as const;
+  const ledger = withEntries(withCheck(healthyLedger(), { id: check, withinMs: 1000 }), [
+    { ...attempt, atMs: 19_000, sentAtMs: 19_000 },
+    { ...attempt, atMs: 21_000, sentAtMs: 21_000 },
+    { kind: "stranded-pods", atMs: 21_000, pods: [{ name: "kube-system/coredns", node: "n3", isEvictionDue }] },
+  ]);
+
+  const { outcome, summary } = findingOf(ledger, check);
+
+  expect(outcome).toBe("failed");
+  expect(summary).toContain("The unreachable node n3 still has kube-system/coredns.");
+  expect(summary.includes("Kubernetes evicts")).toBe(isEvictionDue);
+});

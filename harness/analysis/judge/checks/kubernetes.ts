@@ -1,6 +1,6 @@
 /** Checks that Kubernetes works above its API. Each passes once it has held, and fails if it has not held in time. */
 import { formatMs, listOf } from "../../../core/index.ts";
-import type { EntryOf, KubernetesCheckId } from "../../../ledger/index.ts";
+import { CHECKS_NEEDING_PODS, type EntryOf, type KubernetesCheckId } from "../../../ledger/index.ts";
 import { applicationProbesOf, oldRevisionPassedAtMs } from "../../measure/index.ts";
 import {
   failed,
@@ -73,6 +73,9 @@ const LAST_TRIES_MS = 15_000;
 const HELD_TOO_LATE =
   "The check succeeded only after new writes had raised the restored datastore's revision above its old value. With an older backup, that can take hours. Restore with a revision bump.";
 
+const EVICTION_IS_DUE =
+  "Kubernetes evicts such pods only after a delay, by default five minutes. If a node is gone for good, delete its Node in the runbook.";
+
 /** The Node of a former member loses no data, and its machine may come back. So it is only named. */
 function heldResult(summary: string, staleNodes: readonly string[] = []): CheckResult {
   if (staleNodes.length === 0) return passed(summary);
@@ -101,12 +104,26 @@ function judgeShop(evidence: Evidence, withinMs: number): CheckResult | undefine
   const requests = applicationProbesOf(ledger);
   const waitedMs = (requests.at(-1)?.sentAtMs ?? 0) - (all("kubernetes-check")[0]?.sentAtMs ?? Infinity);
 
-  return judgeStaysDown(evidence, {
+  const result = judgeStaysDown(evidence, {
     name: "Drillbook's sample app",
     failure: "answered no request",
     requests,
     isFullWait: waitedMs >= withinMs,
   });
+  return result && withStrandedPods(result, evidence);
+}
+
+/** Names the pods on lost nodes. They excuse nothing, since a real recovery would wait for them too. */
+function withStrandedPods(result: CheckResult, { all }: Evidence): CheckResult {
+  const pods = all("stranded-pods").at(-1)?.pods ?? [];
+  const sentences = [result.summary];
+
+  for (const [node, podsOfNode] of Map.groupBy(pods, (pod) => pod.node)) {
+    sentences.push(`The unreachable node ${node} still has ${listOf(podsOfNode.map(({ name }) => name))}.`);
+  }
+  if (pods.some(({ isEvictionDue }) => isEvictionDue)) sentences.push(EVICTION_IS_DUE);
+
+  return { ...result, summary: sentences.join(" ") };
 }
 
 function parametersOf(withinMs: number | undefined): { readonly withinMs: number } | null {
@@ -151,10 +168,11 @@ function kubernetesCheck(
       if (holds === null) return inconclusive(`Drillbook could not run this check: ${problems[0]}.`, problems);
 
       const opening = isApiBack ? "The API is back, but" : "The cluster did not recover:";
-      return failed(`${opening} ${problems[0]}.`, problems, {
+      const failure = failed(`${opening} ${problems[0]}.`, problems, {
         fromMs: Math.max(first.sentAtMs, atMs - LAST_TRIES_MS),
         untilMs: atMs,
       });
+      return CHECKS_NEEDING_PODS.has(id) ? withStrandedPods(failure, evidence) : failure;
     },
   };
 }

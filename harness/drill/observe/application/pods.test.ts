@@ -13,9 +13,9 @@ const RUN = {
   evidenceDir: "",
 };
 
-function podOf(name: string, { kind = "StatefulSet", namespace = "orders" } = {}): Pod {
+function podOf(name: string, { kind = "StatefulSet", labels = {}, namespace = "orders" } = {}): Pod {
   return {
-    metadata: { name, namespace, uid: name, ownerReferences: [{ kind, uid: kind, controller: true }] },
+    metadata: { name, namespace, labels, uid: name, ownerReferences: [{ kind, uid: kind, controller: true }] },
     spec: {},
     status: { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
   };
@@ -43,6 +43,16 @@ async function replaceAll(initialPods: readonly Pod[], { isRecreated = true } = 
 test.for([
   { title: "replaces an application's only pod", pods: [podOf("db-0")], deleted: ["db-0"] },
   { title: "replaces every replica", pods: [podOf("db-0"), podOf("db-1")], deleted: ["db-0", "db-1"] },
+  {
+    title: "replaces the user's pod in the namespace shop",
+    pods: [podOf("db-0", { namespace: "shop" })],
+    deleted: ["db-0"],
+  },
+  {
+    title: "keeps the sample application's pod",
+    pods: [podOf("shop", { labels: { "drillbook/sample": "true" } })],
+    deleted: [],
+  },
   { title: "keeps the pod of a Job", pods: [podOf("backup", { kind: "Job" })], deleted: [] },
   { title: "keeps the pods of Kubernetes", pods: [podOf("coredns", { namespace: "kube-system" })], deleted: [] },
 ])("$title", async ({ deleted, pods }) => {

@@ -3,7 +3,7 @@ import { claimsOf, controllerOf, isPodActive, isPodReady, type Pod } from "../..
 import { messageOf, waitUntil, type RunContext } from "../../../core/index.ts";
 import type { EntryOf } from "../../../ledger/index.ts";
 import { SYSTEM_NAMESPACES } from "../../../sandbox/machine/index.ts";
-import { FRESH, list, pathOf, SCALED, send, SHOP, type ApiCall, type KubeObject } from "../kubernetes/application.ts";
+import { isSample, list, pathOf, send, type ApiCall, type KubeObject } from "../kubernetes/application.ts";
 
 const PAUSE_MS = 250;
 
@@ -116,9 +116,8 @@ export class ApplicationPods {
   }
 }
 
-function belongsToApplication({ metadata: { labels = {}, namespace } }: Pod): boolean {
-  const isProbe = [FRESH, SCALED].some(({ name }) => labels["app"] === name);
-  return !isProbe && namespace !== SHOP.namespace && !SYSTEM_NAMESPACES.has(namespace);
+function belongsToApplication({ metadata }: Pod): boolean {
+  return !isSample(metadata) && !SYSTEM_NAMESPACES.has(metadata.namespace);
 }
 
 function selects({ metadata, spec: { selector } }: Service, pod: Pod): boolean {

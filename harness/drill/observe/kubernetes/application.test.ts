@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { contentOf, type KubeObject } from "./application.ts";
+import { chooseSample, contentOf, type KubeObject } from "./application.ts";
 
 function digestWith(podMetadata: object): string {
   const metadata = { name: "shop", namespace: "shop", uid: "1", resourceVersion: "1" };
@@ -36,4 +36,13 @@ test.for([
   const original = service(OLD_SPEC, manifest);
 
   expect(contentOf(service(spec), original) === contentOf(original, original)).toBe(isSame);
+});
+
+test.for([
+  { state: "is free", status: 404, namespace: "shop" },
+  { state: "is the user's", status: 200, namespace: "drillbook-shop" },
+])("puts the sample application into $namespace if shop $state", async ({ namespace, status }) => {
+  const sample = await chooseSample(async () => ({ status, body: {} }));
+
+  expect(sample).toMatchObject({ shop: { namespace }, retired: { namespace }, later: { namespace } });
 });

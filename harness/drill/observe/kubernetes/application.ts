@@ -46,12 +46,21 @@ export interface App {
   readonly name: string;
 }
 
-/** It exists before the backup, and is never changed. A client outside the cluster asks it. */
+/** The parts of the sample application, which share a namespace. */
+export interface Sample {
+  /** It exists before the backup, and is never changed. A client outside the cluster asks it. */
+  readonly shop: App;
+  /** It is deleted between the backup and the fault, so a restore brings it back. */
+  readonly retired: App;
+  /** It is created between the backup and the fault, so a restore forgets it. */
+  readonly later: App;
+}
+
+/** Every object and pod that `create` makes has this label. */
+const SAMPLE_LABEL = "drillbook/sample";
+
+/** The shop in its usual namespace. On kubeadm, `chooseSample` decides where it runs. */
 export const SHOP: App = { namespace: "shop", name: "shop" };
-/** It is deleted between the backup and the fault, so a restore brings it back. */
-export const RETIRED: App = { namespace: "shop", name: "retired" };
-/** It is created between the backup and the fault, so a restore forgets it. */
-export const LATER: App = { namespace: "shop", name: "later" };
 /** It is created after the recovery, on each node. */
 export const FRESH: App = { namespace: "default", name: "drillbook-new" };
 /** It has no pod until after the recovery. */
@@ -117,6 +126,22 @@ export function firstToAnswer<Node>(
   };
 }
 
+/**
+ * Keeps the sample application out of the user's own namespace `shop`. There, their names could collide, and a fault
+ * that deletes the namespace would hit an application that the runbook knows nothing about.
+ */
+export async function chooseSample(call: ApiCall): Promise<Sample> {
+  const existing = await send(call, { path: pathOf("namespaces", { name: SHOP.namespace }) });
+  const namespace = existing === null ? SHOP.namespace : "drillbook-shop";
+
+  return { shop: { ...SHOP, namespace }, retired: { namespace, name: "retired" }, later: { namespace, name: "later" } };
+}
+
+/** Whether an object or a pod belongs to one of Drillbook's own applications. */
+export function isSample({ labels = {} }: Pick<KubeObject["metadata"], "labels">): boolean {
+  return SAMPLE_LABEL in labels;
+}
+
 export async function createNamespace(call: ApiCall, name: string): Promise<void> {
   const created = await send(call, { method: "POST", path: pathOf("namespaces"), body: { metadata: { name } } }, 409);
   if (created === null) {
@@ -138,7 +163,7 @@ export interface PodSettings {
 /** Creates the objects that are missing. The application answers /healthz with its name. Null `replicas`: on each node. */
 export async function create(call: ApiCall, app: App, replicas: number | null, settings: PodSettings): Promise<void> {
   const { name, namespace } = app;
-  const labels = { app: name };
+  const labels = { app: name, [SAMPLE_LABEL]: "true" };
 
   const container = {
     name,
@@ -163,7 +188,7 @@ export async function create(call: ApiCall, app: App, replicas: number | null, s
   };
 
   const workload = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } };
-  const type = app === SHOP ? "NodePort" : "ClusterIP";
+  const type = name === SHOP.name ? "NodePort" : "ClusterIP";
   const objects = {
     configmaps: { data: { healthz: name } },
     secrets: { stringData: { PASSWORD: PASSWORD_START + randomBytes(16).toString("hex") } },
@@ -172,7 +197,7 @@ export async function create(call: ApiCall, app: App, replicas: number | null, s
   };
 
   for (const [resource, fields] of Object.entries(objects)) {
-    const body = { metadata: { name }, ...fields };
+    const body = { metadata: { name, labels }, ...fields };
     await send(call, { method: "POST", path: pathOf(resource, { namespace }), body }, 409);
   }
 }
@@ -229,7 +254,7 @@ export async function readContents(call: ApiCall): Promise<ReadonlyMap<string, K
     for (const object of await list(call, pathOf(resource))) {
       const { annotations = {}, name, namespace } = object.metadata;
       const isApplied = LAST_APPLIED in annotations;
-      const isShop = namespace === SHOP.namespace && name === SHOP.name;
+      const isShop = isSample(object.metadata) && name === SHOP.name;
       if (isShop || (isApplied && !/^(?:kube-|local-path-)/.test(namespace))) {
         contents.set(pathOf(resource, object.metadata), object);
       }

@@ -5,7 +5,7 @@ import type { WaitingPod } from "../../../ledger/index.ts";
 import { SYSTEM_NAMESPACES } from "../../../sandbox/machine/index.ts";
 import type { ObserverContext } from "../context.ts";
 import type { Observer } from "../observer.ts";
-import { firstToAnswer, list, pathOf, type ApiCall, type KubeObject } from "./application.ts";
+import { firstToAnswer, isSample, list, pathOf, type ApiCall, type KubeObject } from "./application.ts";
 
 /** The kubelet's event (pkg/kubelet/images/image_manager.go). Unlike a pod's status, it outlasts `kubectl run --rm`. */
 const FAILED_PULL = /^Failed to pull image "([^"]+)"/;
@@ -80,7 +80,7 @@ function ownerOf(
     return job?.metadata.annotations?.[SCHEDULED_ANNOTATION] === undefined ? "other" : "schedule";
   }
 
-  if (!initialPods.map(workloadOf).includes(workloadOf(pod))) return "other";
+  if (isSample(pod.metadata) || !initialPods.map(workloadOf).includes(workloadOf(pod))) return "other";
   if (controller?.kind === "Node") return "control-plane";
   return SYSTEM_NAMESPACES.has(pod.metadata.namespace) ? "system" : "application";
 }

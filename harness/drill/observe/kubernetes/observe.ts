@@ -9,16 +9,14 @@ import {
   ApiError,
   contentOf,
   FRESH,
-  LATER,
   list,
   pathOf,
-  RETIRED,
   SCALED,
   send,
-  SHOP,
   type App,
   type ApiCall,
   type KubeObject,
+  type Sample,
 } from "./application.ts";
 
 /** The cluster during one round of observations. */
@@ -35,6 +33,7 @@ export interface Scene {
   pods(): Promise<readonly KubeObject[]>;
   /** The pods that have a running container on the node, by uid, as NAMESPACE/NAME. Static pods are left out. */
   runningOn(node: ClusterNode): Promise<ReadonlyMap<string, string>>;
+  readonly sample: Sample;
   /** The applications that must have a Service. The others may have been forgotten. */
   readonly required: readonly App[];
   /** Whether a Service may answer by its address alone. Default: false. */
@@ -117,7 +116,7 @@ async function explainFailedScaling(call: ApiCall, pods: readonly KubeObject[]):
   return clauses.join(", and ");
 }
 
-async function observeServices({ addresses, call, ignoresDns, nodes, required }: Scene): Promise<Observation> {
+async function observeServices({ addresses, call, ignoresDns, nodes, required, sample }: Scene): Promise<Observation> {
   const listed = new Set<string>();
   for (const { metadata, spec } of await list(call, pathOf("services"))) {
     const path = pathOf("services", metadata);
@@ -125,7 +124,7 @@ async function observeServices({ addresses, call, ignoresDns, nodes, required }:
     addresses.set(path, spec?.clusterIP ?? "");
   }
 
-  const apps = [...new Set([...required, RETIRED, LATER])];
+  const apps = [...new Set([...required, sample.retired, sample.later])];
   const addressOf = (app: App): string => addresses.get(pathOf("services", app)) ?? NO_ADDRESS;
   const command = commandFromFile(ASK_SERVICES, {
     variables: {
@@ -189,11 +188,11 @@ async function observeLeases({ call, firstRenewals, nodes }: Scene): Promise<Obs
 }
 
 /** Since 1.31 a consistent list may come from the cache too (KEP-2340). Only a read of one object always goes to etcd. */
-async function observeCaches({ callOn, members }: Scene): Promise<Observation> {
+async function observeCaches({ callOn, members, sample }: Scene): Promise<Observation> {
   const problems = await flatMapAsync(members, async (node) => {
     const cached = await list(callOn(node), `${pathOf("configmaps")}?resourceVersion=0`);
 
-    return flatMapAsync([SHOP, RETIRED, LATER, FRESH], async (app) => {
+    return flatMapAsync([sample.shop, sample.retired, sample.later, FRESH], async (app) => {
       const path = pathOf("configmaps", app);
       const stored = await send(callOn(node), { path });
       const copy = cached.find(({ metadata }) => pathOf("configmaps", metadata) === path);

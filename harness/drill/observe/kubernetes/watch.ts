@@ -1,38 +1,42 @@
 /** Runs an application on a kubeadm cluster, changes it after the backup, and checks the nodes after the recovery. */
 import { hasFeature } from "../../../sandbox/cluster/index.ts";
 import { DrillError, formatMs, memoize, messageOf, waitUntil } from "../../../core/index.ts";
-import { KUBERNETES_CHECK_IDS, type EntryOf, type KubernetesCheckId } from "../../../ledger/index.ts";
+import {
+  CHECKS_NEEDING_PODS,
+  KUBERNETES_CHECK_IDS,
+  type EntryOf,
+  type KubernetesCheckId,
+} from "../../../ledger/index.ts";
 import type { ClusterNode } from "../../../sandbox/store/index.ts";
 import { currentMembers, withWorkers, type ObserverContext } from "../context.ts";
 import type { Observer, ServiceState } from "../observer.ts";
 import { ageBackup, revisionsAfterRestore } from "./age-backup.ts";
 import {
+  chooseSample,
   create,
   createNamespace,
   firstToAnswer,
   FRESH,
-  LATER,
   list,
   pathOf,
   readContents,
   remove,
-  RETIRED,
   SCALED,
   send,
-  SHOP,
   type App,
   type ApiCall,
   type PodSettings,
 } from "./application.ts";
 import { listRunningPods, OBSERVERS, type Scene } from "./observe.ts";
 import { isShopServed, startShopClient, type ShopClient } from "./shop-client.ts";
+import { StrandedPods } from "./stranded-pods.ts";
 
 const PAUSE_MS = 500;
 /** Longer than a request's timeout and the time until the next one. */
 const SHOP_DOWN_AFTER_MS = 3000;
 
 /** What stays the same from one round of observations to the next. */
-interface Setup extends Pick<Scene, "addresses" | "callOn" | "contents" | "firstRenewals" | "ignoresDns"> {
+interface Setup extends Pick<Scene, "addresses" | "callOn" | "contents" | "firstRenewals" | "ignoresDns" | "sample"> {
   readonly ctx: ObserverContext;
   readonly first: ClusterNode;
   readonly podSettings: PodSettings;
@@ -63,8 +67,10 @@ export async function watchKubernetes(
     },
     service: {
       withinMs: ctx.settings.kubernetesWithinMs,
-      awaitWorking: async (pass, isCutShort) =>
-        pass === "after-restart" ? observeAfterReboot(setup, SHOP) : observeUntilAllHold(setup, shopClient, isCutShort),
+      awaitWorking: async (pass, isCutShort, rtoEndMs) =>
+        pass === "after-restart"
+          ? observeAfterReboot(setup, setup.sample.shop)
+          : observeUntilAllHold(setup, shopClient, isCutShort, rtoEndMs),
     },
     // The read-back need not wait for the last requests. The second call does, and throws their error.
     afterRecovery: () => void shopClient.stop().catch(() => {}),
@@ -78,8 +84,10 @@ function watchNewCluster(setup: Setup): Observer {
   return {
     service: {
       withinMs: setup.ctx.settings.kubernetesWithinMs,
-      awaitWorking: async (pass, isCutShort) =>
-        pass === "after-restart" ? observeAfterReboot(setup, FRESH) : observeUntilAllHold(setup, undefined, isCutShort),
+      awaitWorking: async (pass, isCutShort, rtoEndMs) =>
+        pass === "after-restart"
+          ? observeAfterReboot(setup, FRESH)
+          : observeUntilAllHold(setup, undefined, isCutShort, rtoEndMs),
     },
   };
 }
@@ -99,12 +107,13 @@ export async function createApplication(ctx: ObserverContext): Promise<Setup | u
   const image = await first.run("containerd config dump | grep -om1 '[-a-z0-9./]*/pause:[0-9.]*'");
   const podSettings = { image: image.trim(), runsOnControlPlane: workers.length === 0 };
 
-  const setup = { ctx, first, podSettings, callOn, addresses: new Map(), firstRenewals: new Map() };
+  const sample = await chooseSample(call);
+  const setup = { ctx, first, podSettings, sample, callOn, addresses: new Map(), firstRenewals: new Map() };
   if (ctx.spec.replacesCluster) return { ...setup, contents: new Map() };
 
-  await createNamespace(call, SHOP.namespace);
-  await create(call, SHOP, 1, podSettings);
-  await create(call, RETIRED, 1, podSettings);
+  await createNamespace(call, sample.shop.namespace);
+  await create(call, sample.shop, 1, podSettings);
+  await create(call, sample.retired, 1, podSettings);
   await create(call, SCALED, 0, podSettings);
 
   return { ...setup, contents: await readContents(call) };
@@ -112,12 +121,12 @@ export async function createApplication(ctx: ObserverContext): Promise<Setup | u
 
 /** Ages the backup, then creates one application and deletes another. */
 async function outliveBackup(setup: Setup): Promise<void> {
-  const { callOn, ctx, first, podSettings } = setup;
+  const { callOn, ctx, first, podSettings, sample } = setup;
 
   await ageBackup(ctx, first, revisionsAfterRestore(ctx));
-  await create(callOn(first), LATER, 1, podSettings);
-  await remove(callOn(first), RETIRED);
-  await awaitServing(setup, [SHOP, LATER], ["services-routed", "pods-match-api"]);
+  await create(callOn(first), sample.later, 1, podSettings);
+  await remove(callOn(first), sample.retired);
+  await awaitServing(setup, [sample.shop, sample.later], ["services-routed", "pods-match-api"]);
 }
 
 /** Waits until each node runs its pods and reaches the app again. */
@@ -129,20 +138,20 @@ async function observeAfterReboot(setup: Setup, app: App): Promise<ServiceState>
 
 /** Waits until the application serves, and starts its client. */
 async function openShop(setup: Setup): Promise<ShopClient> {
-  const { callOn, ctx, first } = setup;
-  const urls = await findShop(ctx, callOn(first));
+  const { callOn, ctx, first, sample } = setup;
+  const urls = await findShop(setup, callOn(first));
 
   // This wait comes first, because it costs the starting nodes less CPU than the checks do.
   const isServed = await waitUntil(ctx.run, ctx.settings.kubernetesWithinMs, async () => isShopServed(urls), PAUSE_MS);
   if (!isServed) throw notWorkingError(ctx, ["the sample application (shop) does not answer at its node port"]);
 
-  await awaitServing(setup, [SHOP, RETIRED], ["services-routed", "credentials-accepted"]);
+  await awaitServing(setup, [sample.shop, sample.retired], ["services-routed", "credentials-accepted"]);
   return startShopClient(ctx, urls);
 }
 
 /** The shop's URL on each node. @throws if its Service has no node port. */
-async function findShop({ cluster }: ObserverContext, call: ApiCall): Promise<readonly string[]> {
-  const service = await send(call, { path: pathOf("services", SHOP) });
+async function findShop({ ctx: { cluster }, sample }: Setup, call: ApiCall): Promise<readonly string[]> {
+  const service = await send(call, { path: pathOf("services", sample.shop) });
   const port = service?.spec?.ports?.[0]?.nodePort;
   if (port === undefined) throw new Error("the sample application (shop) has no node port");
 
@@ -221,10 +230,12 @@ async function observeUntilAllHold(
   setup: Setup,
   shop: ShopClient | undefined,
   isCutShort = () => false,
+  rtoEndMs = 0,
 ): Promise<ServiceState> {
   const { ledger, run, settings } = setup.ctx;
   const pending = new Set(KUBERNETES_CHECK_IDS);
   const isShopDown = (): boolean => shop !== undefined && run.clock.nowMs() - shop.servedAtMs > SHOP_DOWN_AFTER_MS;
+  const stranded = new StrandedPods(settings.kubernetesWithinMs, rtoEndMs);
   let deadlineMs: number | undefined;
   let arePodsRequested = false;
   // With `--debug`, the checks may run several times.
@@ -233,9 +244,10 @@ async function observeUntilAllHold(
   while (pending.size > 0 || isShopDown()) {
     const sentAtMs = run.clock.nowMs();
     deadlineMs ??= sentAtMs + settings.kubernetesWithinMs;
-    const isLastTry = sentAtMs > deadlineMs || isCutShort();
+    const awaitsEviction = pending.isSubsetOf(CHECKS_NEEDING_PODS) && sentAtMs <= stranded.waitUntilMs;
+    const isLastTry = (sentAtMs > deadlineMs && !awaitsEviction) || isCutShort();
 
-    const scene = await sceneOf(setup, shop === undefined ? [FRESH] : [SHOP, FRESH]);
+    const scene = await sceneOf(setup, shop === undefined ? [FRESH] : [setup.sample.shop, FRESH]);
     const refusal: string | undefined = arePodsRequested ? undefined : await requestPods(scene.call, setup.podSettings);
     arePodsRequested = refusal === undefined;
 
@@ -248,12 +260,15 @@ async function observeUntilAllHold(
       ledger.record({ kind: "kubernetes-check", atMs: run.clock.nowMs(), sentAtMs, check, ...attempt, problems });
       if (attempt.holds === true) pending.delete(check);
     };
-    await Promise.all([...pending].map(poll));
-    if (shop !== undefined && isShopDown()) shop.urls = await findShop(setup.ctx, scene.call).catch(() => shop.urls);
+    const polls = [...pending].map(poll);
+    await Promise.all([...polls, stranded.poll(scene.call, sentAtMs)]);
+    if (shop !== undefined && isShopDown()) shop.urls = await findShop(setup, scene.call).catch(() => shop.urls);
 
     await run.clock.sleep(PAUSE_MS, run.signal);
     if (isLastTry) break;
   }
+
+  if (stranded.pods.length > 0) ledger.record({ kind: "stranded-pods", atMs: run.clock.nowMs(), pods: stranded.pods });
 
   const problems = isShopDown() ? [...pending, "the sample application (shop) does not answer"] : [...pending];
   return { holds: problems.length === 0, problems };

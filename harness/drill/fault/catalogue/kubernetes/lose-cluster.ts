@@ -11,8 +11,8 @@ interface OldCluster extends ChosenTargets {
 
 /**
  * Deletes all nodes with their volumes, and creates an empty cluster with the same images. Only the workstation, with a
- * new kubeconfig, and the bucket remain. Neither `setup` nor `manifests` is applied again. The recovery time counts from
- * when the new cluster is ready. The drill needs an `application`; see docs/reference/application.md.
+ * new kubeconfig, and the bucket remain. `setup`, `manifests` and `charts` are not applied again. The recovery time
+ * counts from when the new cluster is ready. The drill needs an `application`; see docs/reference/application.md.
  * @example
  * loseCluster();
  */

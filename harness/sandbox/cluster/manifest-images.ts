@@ -1,30 +1,26 @@
 /** Finds the images that the host must load into the nodes for a manifest's pods. */
-import { readFileSync } from "node:fs";
 import { parseAllDocuments } from "yaml";
 import { z } from "zod";
 
 const CONTAINER_LISTS = new Set(["containers", "initContainers"]);
-const CONTAINER_SCHEMA = z.object({ image: z.string(), imagePullPolicy: z.string().optional() });
+const CONTAINER_SCHEMA = z.object({ image: z.string(), imagePullPolicy: z.string().nullish() });
 type Container = z.infer<typeof CONTAINER_SCHEMA>;
 
-/** The schema of a manifest's path. It rejects a file whose pods would not start from loaded images. */
-export const MANIFEST_SCHEMA: z.ZodString = z.string().superRefine((file, context) => {
-  for (const problem of problemsOf(file)) {
-    context.addIssue(problem);
-  }
-});
-
-/** Lists the images of all pods and pod templates in a file of YAML or JSON. */
-export function imagesOf(file: string): readonly string[] {
-  return containersOf(file).map(({ image }) => image);
-}
-
-function problemsOf(file: string): readonly string[] {
+/**
+ * Lists the images of all pods and pod templates in a text of YAML or JSON, for `kind.podImages`. `problems` says why
+ * the text is invalid, or why its pods would not start from loaded images.
+ */
+export function inspectManifest(manifest: string): {
+  readonly images: readonly string[];
+  readonly problems: readonly string[];
+} {
   try {
-    return containersOf(file).flatMap((container) => whyPulled(container) ?? []);
+    const containers = containersOf(manifest);
+    const problems = containers.flatMap((container) => whyPulled(container) ?? []);
+    return { images: containers.map(({ image }) => image), problems };
   } catch (error) {
-    // The parser's further lines quote the file, which may hold a Secret.
-    return String(error).split("\n", 1);
+    // The parser's further lines quote the text, which may hold a Secret.
+    return { images: [], problems: String(error).split("\n", 1) };
   }
 }
 
@@ -35,12 +31,12 @@ function whyPulled({ image, imagePullPolicy }: Container): string | undefined {
   }
 
   const tag = /:([^/]+)$/.exec(image)?.[1] ?? "latest";
-  const isAlwaysPulled = imagePullPolicy === undefined ? tag === "latest" : imagePullPolicy === "Always";
+  const isAlwaysPulled = imagePullPolicy ? imagePullPolicy === "Always" : tag === "latest";
   return isAlwaysPulled ? `the node would pull ${image} itself. Set imagePullPolicy: IfNotPresent.` : undefined;
 }
 
-function containersOf(file: string): readonly Container[] {
-  return parseAllDocuments(readFileSync(file, "utf8"), { merge: true, uniqueKeys: false }).flatMap((document) => {
+function containersOf(manifest: string): readonly Container[] {
+  return parseAllDocuments(manifest, { merge: true, uniqueKeys: false }).flatMap((document) => {
     const [error] = document.errors;
     if (error !== undefined) {
       throw error;

@@ -1,17 +1,13 @@
 apiVersion: v1
-kind: Namespace
-metadata: { name: carts }
----
-apiVersion: v1
 kind: PersistentVolumeClaim
-metadata: { name: data, namespace: carts }
+metadata: { name: data }
 spec:
   accessModes: [ReadWriteOnce]
   resources: { requests: { storage: 1Gi } }
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata: { name: redis, namespace: carts }
+metadata: { name: redis }
 spec:
   strategy: { type: Recreate }
   selector: { matchLabels: { app: redis } }
@@ -20,7 +16,7 @@ spec:
     spec:
       containers:
         - name: redis
-          image: redis:8
+          image: "{{ .Values.image }}"
           # Only the drill's machines reach this Redis.
           command: [redis-server, --dir, /data, --appendonly, "yes", --protected-mode, "no"]
           readinessProbe: { tcpSocket: { port: 6379 }, periodSeconds: 1 }
@@ -30,7 +26,7 @@ spec:
 ---
 apiVersion: v1
 kind: Service
-metadata: { name: redis, namespace: carts }
+metadata: { name: redis }
 spec:
   selector: { app: redis }
   ports: [{ port: 6379 }]

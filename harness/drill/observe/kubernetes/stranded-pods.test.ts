@@ -1,0 +1,63 @@
+import { expect, test } from "vitest";
+import type { ApiCall } from "./application.ts";
+import { StrandedPods } from "./stranded-pods.ts";
+
+const key = "node.kubernetes.io/unreachable";
+const FIVE_MINUTES: object = { key, effect: "NoExecute", tolerationSeconds: 300 };
+const WITHIN_MS = 150_000;
+
+/** An API with one pod, and the lost node master-1. */
+function apiWith({
+  effect = "NoExecute",
+  kind = "ReplicaSet",
+  nodeName = "master-1",
+  toleration = FIVE_MINUTES,
+} = {}): ApiCall {
+  const nodes = [
+    { metadata: { name: "master-0" } },
+    { metadata: { name: "master-1" }, spec: { taints: [{ key, effect }] } },
+  ];
+  const pod = {
+    metadata: { namespace: "kube-system", name: "coredns", uid: "1", ownerReferences: [{ kind }] },
+    spec: { nodeName, tolerations: [{ key: "CriticalAddonsOnly" }, toleration] },
+    status: { phase: "Running" },
+  };
+
+  return async ({ path }) => ({ status: 200, body: { items: path.endsWith("/nodes") ? nodes : [pod] } });
+}
+
+test("names a pod on a lost node, and waits until the RTO while its eviction is due", async () => {
+  const stranded = new StrandedPods(WITHIN_MS, 300_000);
+
+  await stranded.poll(apiWith(), 240_000);
+
+  expect(stranded.pods).toEqual([{ name: "kube-system/coredns", node: "master-1", isEvictionDue: true }]);
+  expect(stranded.waitUntilMs).toBe(300_000);
+});
+
+test.for([
+  { condition: "runs on a healthy node", api: { nodeName: "master-0" }, namedCount: 0 },
+  { condition: "belongs to a DaemonSet", api: { kind: "DaemonSet" }, namedCount: 0 },
+  { condition: "tolerates every taint", api: { toleration: { operator: "Exists" } }, namedCount: 1 },
+  { condition: "is on a node without a NoExecute taint", api: { effect: "NoSchedule" }, namedCount: 1 },
+])("does not wait for a pod that $condition", async ({ api, namedCount }) => {
+  const stranded = new StrandedPods(WITHIN_MS, 300_000);
+
+  await stranded.poll(apiWith(api), 0);
+
+  expect(stranded.pods).toHaveLength(namedCount);
+  expect(stranded.waitUntilMs).toBe(-Infinity);
+});
+
+test.for([
+  { condition: "has happened", api: { nodeName: "master-0" } },
+  { condition: "is overdue", api: {} },
+])("waits only one more timeout once the eviction $condition", async ({ api }) => {
+  const stranded = new StrandedPods(WITHIN_MS, 3_600_000);
+
+  await stranded.poll(apiWith(), 0);
+  await stranded.poll(apiWith(), 300_000);
+  await stranded.poll(apiWith(api), 400_000);
+
+  expect(stranded.waitUntilMs).toBe(300_000 + WITHIN_MS);
+});

@@ -1,0 +1,85 @@
+/**
+ * Follows the pods that are still assigned to a lost node. By default, Kubernetes evicts them after five minutes
+ * (https://kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration/#taint-based-evictions).
+ */
+import { isPodActive, type Pod } from "../../../sandbox/cluster/index.ts";
+import type { EntryOf } from "../../../ledger/index.ts";
+import { list, pathOf, type ApiCall, type KubeObject } from "./application.ts";
+
+const UNREACHABLE = "node.kubernetes.io/unreachable";
+/** Their pods never move to another node. */
+const OWNERS_BOUND_TO_NODE: ReadonlySet<string> = new Set(["DaemonSet", "Node"]);
+
+/** Decides how much longer one wait for Kubernetes lasts because of such pods. */
+export class StrandedPods {
+  /** As of the last poll. Empty if the API did not answer it. */
+  pods: EntryOf<"stranded-pods">["pods"] = [];
+
+  readonly #withinMs: number;
+  readonly #rtoEndMs: number;
+  /** The latest time at which each pod should be evicted, by its uid. */
+  readonly #evictionsAtMs = new Map<string, number>();
+  #lastDueAtMs = -Infinity;
+
+  /** @param withinMs how long the replacement of an evicted pod may take to work. */
+  constructor(withinMs: number, rtoEndMs: number) {
+    this.#withinMs = withinMs;
+    this.#rtoEndMs = rtoEndMs;
+  }
+
+  /** Until this time, an eviction may still complete the recovery within the RTO. */
+  get waitUntilMs(): number {
+    return Math.min(this.#lastDueAtMs + this.#withinMs, this.#rtoEndMs);
+  }
+
+  async poll(call: ApiCall, nowMs: number): Promise<void> {
+    const stranded = await listStranded(call).catch(() => []);
+
+    this.pods = stranded.map(({ node, pod }) => ({
+      name: `${pod.metadata.namespace}/${pod.metadata.name}`,
+      node: node.metadata.name,
+      isEvictionDue: this.#isDue(pod, node, nowMs),
+    }));
+    if (this.pods.some(({ isEvictionDue }) => isEvictionDue)) this.#lastDueAtMs = nowMs;
+  }
+
+  /** An eviction that is overdue no longer counts, since the controller manager may be down. */
+  #isDue(pod: Pod, node: KubeObject, nowMs: number): boolean {
+    const delayMs = evictionDelayMs(pod, node);
+    if (delayMs === undefined) return false;
+
+    const evictionAtMs = this.#evictionsAtMs.get(pod.metadata.uid) ?? nowMs + delayMs;
+    this.#evictionsAtMs.set(pod.metadata.uid, evictionAtMs);
+    return nowMs <= evictionAtMs;
+  }
+}
+
+async function listStranded(call: ApiCall): Promise<readonly { pod: Pod; node: KubeObject }[]> {
+  const nodes = await list(call, pathOf("nodes"));
+  const lostNodes = nodes.filter(({ spec }) => spec?.taints?.some(({ key }) => key === UNREACHABLE) === true);
+  if (lostNodes.length === 0) return [];
+
+  const pods = await list<Pod>(call, pathOf("pods"));
+  return pods.filter(canMove).flatMap((pod) => {
+    const node = lostNodes.find(({ metadata }) => metadata.name === pod.spec.nodeName);
+    return node === undefined ? [] : { pod, node };
+  });
+}
+
+function canMove(pod: Pod): boolean {
+  const { ownerReferences = [] } = pod.metadata;
+  return isPodActive(pod) && !ownerReferences.some(({ kind }) => OWNERS_BOUND_TO_NODE.has(kind));
+}
+
+/** Undefined if the pod stays for ever. For example, Kubernetes sets no NoExecute taint if all nodes are lost. */
+function evictionDelayMs({ spec: { tolerations = [] } }: Pod, node: KubeObject): number | undefined {
+  const taints = node.spec?.taints ?? [];
+  if (!taints.some(({ effect, key }) => key === UNREACHABLE && effect === "NoExecute")) return undefined;
+
+  // A toleration without a key or an effect matches any. Kubernetes uses the first match.
+  const toleration = tolerations.find(
+    ({ effect = "NoExecute", key = UNREACHABLE }) => key === UNREACHABLE && effect === "NoExecute",
+  );
+  if (toleration === undefined) return 0;
+  return toleration.tolerationSeconds === undefined ? undefined : toleration.tolerationSeconds * 1000;
+}

@@ -1,0 +1,4 @@
+image: redis:8
+backup:
+  schedule: "0 3 * * *"
+  suspend: false
