@@ -1,5 +1,5 @@
 runbook: quorum-loss.md
-variables: [ SURVIVOR_CLIENT_URL, PEER_URL ]
+variables: [SURVIVOR_CLIENT_URL, PEER_URL]
 steps:
   - { block: systemctl stop etcd, on: "replacement-1, replacement-2" }
   - { block: systemctl restart etcd, on: survivor }
