@@ -4,7 +4,7 @@ import type { DrillResult } from "../judge/index.ts";
 
 interface Leadership {
   readonly clusterId: string;
-  readonly term: bigint;
+  readonly term: number;
 }
 
 /** Patroni takes every member for a stale one after such a restore (https://github.com/patroni/patroni/pull/3318). */
@@ -22,7 +22,8 @@ export function describeTermRollback(ledger: Ledger, { timeline }: DrillResult):
     .filter(({ sentAtMs }) => sentAtMs >= runbookEndedAtMs)
     .flatMap(leadershipsIn)
     .at(0);
-  if (before === undefined || after?.clusterId !== before.clusterId || after.term >= before.term) return [];
+  const hasGoneBack = before !== undefined && after?.clusterId === before.clusterId && after.term < before.term;
+  if (!hasGoneBack) return [];
 
   return [
     `The cluster kept its ID, but its Raft term went back from ${before.term} to ${after.term}. ` +
@@ -34,6 +35,6 @@ export function describeTermRollback(ledger: Ledger, { timeline }: DrillResult):
 function leadershipsIn({ statuses }: EntryOf<"cluster-probe">): readonly Leadership[] {
   return statuses.flatMap(({ clusterId, leaderId, memberId, term }) => {
     const isLeader = leaderId !== null && leaderId === memberId;
-    return isLeader && clusterId !== null && term !== null ? { clusterId, term: BigInt(term) } : [];
+    return isLeader && clusterId !== null && term !== null ? { clusterId, term: Number(term) } : [];
   });
 }
