@@ -28,7 +28,7 @@ export function describeTermRollback(ledger: Ledger, { timeline }: DrillResult):
   return [
     `The cluster kept its ID, but its Raft term went back from ${before.term} to ${after.term}. ` +
       "Clients that remember the term, such as Patroni 4.0.6 and later, then reject every member as stale. " +
-      "If you have such clients, restore with a new `--initial-cluster-token`, or restart them.",
+      "Unless your runbook restarts such clients, give the cluster a new `--initial-cluster-token`.",
   ];
 }
 
