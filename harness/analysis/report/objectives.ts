@@ -126,7 +126,9 @@ function describeLoss({ note, outcome }: Omit<Row, "value">, { measured }: Objec
   const value = losses.join(", and ");
 
   const hasLoss = (countsStore && Boolean(lost?.low)) || Boolean(application?.lost?.writes);
-  const span = hasLoss && measured !== null ? `${formatProbed(measured, "up")} of data; ` : "";
+  // The time span is the longer one of the application's and the store's.
+  const bound = countsStore && application?.lost?.writes ? "up to " : "";
+  const span = hasLoss && measured !== null ? `${bound}${formatProbed(measured, "up")} of data; ` : "";
 
   const row = { outcome, value, note: span + note };
   return outcome === "passed" ? withOtherData(row, hasLoss, result) : row;

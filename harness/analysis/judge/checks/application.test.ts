@@ -259,6 +259,14 @@ test("says that writes landed during a failed step, only if some did", () => {
   expect(verdictOf(stopped(staysDown))).not.toContain("during the step that failed");
 });
 
+test("gives the lost time as an upper bound if both the application and the store lost writes", () => {
+  const result = judge(sound);
+  const writes = { ...result.measurements.writes, lost: { low: 3, high: 3 } };
+  const { objectives } = runReport(sound, { ...result, measurements: { ...result.measurements, writes } });
+
+  expect(objectives.find(({ label }) => label === "data loss")?.note).toMatch(/^up to 7.9 s of data/);
+});
+
 test("says which data a pass covers, and which pods were not replaced", () => {
   const verdict = verdictOf(withPod({}));
 
