@@ -277,6 +277,8 @@ const spec = z.strictObject({
   application: authored.exactOptional(),
   /** How long the application must work without an outage after the runbook. Unset if it has no hold of its own. */
   applicationHoldMs: durationMs.exactOptional(),
+  /** The Deployment or StatefulSet without whose replicas the application's writes pause. */
+  applicationWorkload: authored.exactOptional(),
   /** Set if the fault deletes the cluster, and makes an empty one. */
   replacesCluster: z.literal(true).exactOptional(),
   /** The prefixes of the keys that other clients own. */

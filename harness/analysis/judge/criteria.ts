@@ -9,6 +9,7 @@ const ALLOWANCES = {
   "side-effect": (name) => `The side effect "${name}" is now allowed.`,
   "deleted-keys": (prefix) => `Keys with the prefix "${prefix}" may now be deleted.`,
   "client-keys": (prefix) => `Keys with the prefix "${prefix}" may now change, and their leases may end.`,
+  "paused-writes": (workload) => `The application's writes now pause while ${workload} has no replicas.`,
   "revision-rollback": () => "A revision rollback is now allowed.",
   "raised-quota": () => "A raised quota is now allowed.",
   "self-healing": () => "The drill now passes if the cluster recovers without a runbook.",
@@ -97,10 +98,11 @@ export function criteriaOf(declaration: Declaration): Criteria {
 }
 
 function* allowancesOfDrill(spec: DrillSpec): Generator<Allowance> {
-  const { checks, clientPrefixes = [], expected, mayDelete = [], maySelfHeal } = spec;
+  const { applicationWorkload, checks, clientPrefixes = [], expected, mayDelete = [], maySelfHeal } = spec;
 
   for (const subject of mayDelete) yield { kind: "deleted-keys", subject };
   for (const subject of clientPrefixes) yield { kind: "client-keys", subject };
+  if (applicationWorkload !== undefined) yield { kind: "paused-writes", subject: applicationWorkload };
   if (maySelfHeal) yield { kind: "self-healing" };
 
   for (const check of checks) {

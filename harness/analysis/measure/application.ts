@@ -146,6 +146,16 @@ export function heldForMs({ lowMs, workedUntilMs }: ApplicationReturn, startMs: 
   return Math.max(0, workedUntilMs - Math.max(lowMs, startMs));
 }
 
+/** How many calls have failed since `startMs` without being part of an outage. */
+export function countIsolatedFailures(waitEntries: readonly LedgerEntry[], startMs: number): number {
+  const writes = waitEntries.filter((entry) => entry.kind === "application-write");
+  const reads = waitEntries.filter((entry) => entry.kind === "application-read");
+  const inOutages = new Set([...findCallsInOutages(writes), ...findCallsInOutages(reads)]);
+
+  const failures = [...writes, ...reads].filter(({ error, sentAtMs }) => error !== null && sentAtMs >= startMs);
+  return failures.filter((call) => !inOutages.has(call)).length;
+}
+
 /** The failed calls of one function, except for single ones, which a healthy application has too. */
 function findCallsInOutages(calls: readonly (Read | Write)[]): readonly (Read | Write)[] {
   const failures = calls.filter(({ error }) => error !== null).toSorted((a, b) => a.sentAtMs - b.sentAtMs);

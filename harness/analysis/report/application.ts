@@ -75,10 +75,10 @@ export function applicationHintsOf(ledger: Ledger, { outcome }: DrillResult): re
   );
   if (landed.length === 0) return [];
 
-  const fact = `Drillbook made ${plural(landed.length, "write")} to ${ledger.header.spec.application} during the step that failed.`;
+  const { application, applicationWorkload } = ledger.header.spec;
+  const fact = `Drillbook made ${plural(landed.length, "write")} to ${application} during the step that failed.`;
   const hasPods = entriesOf(ledger, "application-pods").length > 0;
-  const wasPaused = writes.some((write) => write.outcome === "paused");
-  if (!hasPods || wasPaused) return [fact];
+  if (!hasPods || applicationWorkload !== undefined) return [fact];
 
   return [`${fact} If your runbook scales its writers to 0 first, name their workload in \`application.workload\`.`];
 }

@@ -2,13 +2,16 @@
 import { formatLimit, listOf } from "../../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import { entriesOf, type Ledger, type StepEntry } from "../../ledger/index.ts";
+import { describeLowTerm } from "./term-rollback.ts";
 
-export function limitsOfPass(ledger: Ledger, { control, environment, outcome, runbook }: DrillResult): string[] {
+export function limitsOfPass(ledger: Ledger, result: DrillResult): string[] {
+  const { control, environment, outcome, runbook } = result;
   if (outcome !== "passed" || control !== "none" || runbook === null) return [];
 
   const limits = [
     ...applicationNotes(ledger),
     ...applicationHoldNote(ledger),
+    ...describeLowTerm(ledger, result),
     ...fixedNamesNote(ledger),
     ...newTimersNote(ledger),
     ...changedFilesNote(ledger),

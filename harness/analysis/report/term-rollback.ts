@@ -7,18 +7,17 @@ interface Leadership {
   readonly term: number;
 }
 
+/** A restored cluster can reach this term by itself, if its members restart or a vote is split. */
+const HIGHEST_TERM_OF_NEW_CLUSTER = 5;
+
 /** Patroni takes every member for a stale one after such a restore (https://github.com/patroni/patroni/pull/3318). */
 export function describeTermRollback(ledger: Ledger, { timeline }: DrillResult): readonly string[] {
   const { injectedAtMs, runbookEndedAtMs } = timeline;
   if (injectedAtMs === null || runbookEndedAtMs === null) return [];
 
   // Later elections, such as those of Drillbook's reboots, raise the term again.
-  const probes = entriesOf(ledger, "cluster-probe");
-  const before = probes
-    .filter(({ atMs }) => atMs <= injectedAtMs)
-    .flatMap(leadershipsIn)
-    .at(-1);
-  const after = probes
+  const before = leadershipAt(ledger, injectedAtMs);
+  const after = entriesOf(ledger, "cluster-probe")
     .filter(({ sentAtMs }) => sentAtMs >= runbookEndedAtMs)
     .flatMap(leadershipsIn)
     .at(0);
@@ -30,6 +29,28 @@ export function describeTermRollback(ledger: Ledger, { timeline }: DrillResult):
       "Clients that remember the term, such as Patroni 4.0.6 and later, then reject every member as stale. " +
       "Unless your runbook restarts such clients, give the cluster a new `--initial-cluster-token`.",
   ];
+}
+
+/** Drillbook raises the term by moving the leader, which a cluster of one member cannot do. */
+export function describeLowTerm(ledger: Ledger, { timeline }: DrillResult): readonly string[] {
+  const { application, applicationHoldMs } = ledger.header.spec;
+  const isOnMachines = applicationHoldMs !== undefined && entriesOf(ledger, "application-pods").length === 0;
+  if (!isOnMachines || timeline.injectedAtMs === null) return [];
+
+  const before = leadershipAt(ledger, timeline.injectedAtMs);
+  if (before === undefined || before.term > HIGHEST_TERM_OF_NEW_CLUSTER) return [];
+
+  return [
+    `etcd's Raft term was only ${before.term} before the fault, so this pass may not show how ${application} reacts if a restore sets it back. ` +
+      "To raise the term, restart etcd ten times in your site's `setup`.",
+  ];
+}
+
+function leadershipAt(ledger: Ledger, timeMs: number): Leadership | undefined {
+  return entriesOf(ledger, "cluster-probe")
+    .filter(({ atMs }) => atMs <= timeMs)
+    .flatMap(leadershipsIn)
+    .at(-1);
 }
 
 function leadershipsIn({ statuses }: EntryOf<"cluster-probe">): readonly Leadership[] {

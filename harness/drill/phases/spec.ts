@@ -78,13 +78,20 @@ export function buildSpec(drill: Drill, { settings, control, runbookKind, load }
   };
 }
 
-function applicationSpecOf({ application, platform }: Drill): Pick<DrillSpec, "application" | "applicationHoldMs"> {
+function applicationSpecOf({
+  application,
+  platform,
+}: Drill): Pick<DrillSpec, "application" | "applicationHoldMs" | "applicationWorkload"> {
   if (application === undefined) return {};
 
   // Pods are not clients of etcd, so they have no lease there that could expire later.
   const defaultHold = hasFeature(platform, "kubeadm") ? undefined : DEFAULT_APPLICATION_HOLD;
-  const { holdFor = defaultHold, name } = application;
-  return { application: name, ...(holdFor && { applicationHoldMs: millisecondsOf(holdFor) }) };
+  const { holdFor = defaultHold, name, workload } = application;
+  return {
+    application: name,
+    ...(holdFor && { applicationHoldMs: millisecondsOf(holdFor) }),
+    ...(workload && { applicationWorkload: workload }),
+  };
 }
 
 /** The fields from which `compare` learns whether a change has weakened the drill. */

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { criteriaOf, findWeakenings } from "../criteria.ts";
 import {
   AT,
   entriesOf,
@@ -406,4 +407,36 @@ test("opens with the missing rows if a short wait has left other checks without 
   const ledger = without(ledgerWithApplication({ restoredAtMs: Infinity, rtoMs: 60_000 }), "workload-stopped");
 
   expect(verdictOf(ledger)).toMatch(/^INCONCLUSIVE .*: the application orders is running, but all 16 writes/);
+});
+
+test("shows a single failed call that it tolerated after the runbook", () => {
+  expect(verdictOf(holding(LATE_WRITES.slice(1)))).toContain("1 isolated call");
+  expect(verdictOf(holding([]))).not.toContain("isolated call");
+});
+
+test("does not suggest a workload that the drill has already named", () => {
+  const named = withSpec(withPod({}), { applicationWorkload: "orders/deployment/api" });
+  const stopped = patchEntries(named, "step", { part: "recovery" }, { exitCode: 1 });
+
+  expect(verdictOf(stopped)).toContain("during the step that failed");
+  expect(verdictOf(stopped)).not.toContain("application.workload");
+});
+
+test("counts a newly named workload as a weakening", () => {
+  const named = withSpec(sound, { applicationWorkload: "orders/deployment/api" });
+
+  expect(findWeakenings(criteriaOf(sound.header), criteriaOf(named.header))).toEqual([
+    expect.stringContaining("orders/deployment/api"),
+  ]);
+});
+
+test("says that a reset of the Raft term was not tested, only if the term was still low", () => {
+  const withTerm = (term: string): Ledger =>
+    mapEntries(holding([]), "cluster-probe", (probe) => ({
+      ...probe,
+      statuses: probe.statuses.map((status) => ({ ...status, term })),
+    }));
+
+  expect(verdictOf(withTerm("2"))).toContain("Raft term was only 2");
+  expect(verdictOf(withTerm("12"))).not.toContain("Raft term");
 });

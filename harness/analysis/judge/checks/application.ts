@@ -4,6 +4,7 @@ import type { EntryOf } from "../../../ledger/index.ts";
 import {
   applicationReturnOf,
   applicationWritesOf,
+  countIsolatedFailures,
   countRequiredWrites,
   heldForMs,
   isBeforeReboot,
@@ -123,7 +124,9 @@ function judgeAnswers(evidence: Evidence, withinMs: number): CheckResult {
     return inconclusive(`${name} was not observed responding after the runbook.`, [], ["never-steady-again"]);
   }
 
-  return { ...judgeHold(evidence, shared.isFullWait), ...noteUnreadyPods(evidence) };
+  const result = judgeHold(evidence, shared.isFullWait);
+  const tolerated = [...noteIsolatedFailures(evidence), ...noteUnreadyPods(evidence)];
+  return tolerated.length === 0 ? result : { ...result, allowed: tolerated.join(" ") };
 }
 
 /** A client of etcd may work on for half a minute after a restore, until a lease or a retry times out. */
@@ -166,13 +169,22 @@ function judgeDuplicates(evidence: Evidence): CheckResult {
     : proven(`${name} has duplicate rows: it returns ${plural(count, "id")} more often than before the fault.`);
 }
 
+function noteIsolatedFailures(evidence: Evidence): readonly string[] {
+  const { recovery, spec } = evidence;
+  const count = countIsolatedFailures(recovery.entriesDuringWait, waitStartOf(evidence));
+  if (count === 0) return [];
+
+  const calls = plural(count, "isolated call");
+  return [`After the runbook, ${calls} to ${spec.application} failed, which does not count as an outage.`];
+}
+
 /** The database may be back while another part of the application lacks its Secret. */
-function noteUnreadyPods({ all }: Evidence): Pick<CheckResult, "allowed"> {
+function noteUnreadyPods({ all }: Evidence): readonly string[] {
   const pods = all("unready-pods").flatMap((entry) => entry.pods);
-  if (pods.length === 0) return {};
+  if (pods.length === 0) return [];
 
   const labels = pods.map(({ name, state }) => `${name} (${state})`);
-  return { allowed: `These pods were not ready after the recovery, but no check requires them: ${listOf(labels)}.` };
+  return [`These pods were not ready after the recovery, but no check requires them: ${listOf(labels)}.`];
 }
 
 /** A Service without pods refuses some connections and drops others, so the last error alone may say little. */
