@@ -5,6 +5,8 @@ import type { Shard } from "../ledger/index.ts";
 import type { SubstrateKind } from "../sandbox/machine/index.ts";
 import { SEED_COUNT } from "../runner/request.ts";
 
+export const DEFAULT_OUT = "reports";
+
 /** The highest `--rate`. At more writes per second, the harness itself is the bottleneck. */
 const MAX_WRITES_PER_SECOND = 5000;
 
@@ -27,7 +29,7 @@ export function addRunOptions(command: Command): Command {
       "reproduce an earlier run's writes, fault targets and fault timing (default: a random seed, which is printed)",
       integerParser("a seed", 0, SEED_COUNT - 1),
     )
-    .option("--out <dir>", "directory to write logs and reports to", "reports")
+    .option("--out <dir>", "directory to write logs and reports to", DEFAULT_OUT)
     .option(
       "--data <file>",
       "start the cluster from this etcd backup; to protect your data, reports then omit key names and command output",

@@ -16,7 +16,7 @@ export { resolvePlan } from "./plan/resolve.ts";
 export type { PlannedCommand } from "./plan/planned-command.ts";
 export { withScriptInlined } from "./plan/step-script.ts";
 export { ETCDCTL_VARIABLES, earlyStartLinesOf, isInVariant, runbookFromPlan, takesBackup } from "./plan/steps.ts";
-export { describeMachines, expandMachineNames, type RunEnv } from "./plan/values.ts";
+export { describeMachines, expandMachineNames, machineNames, type RunEnv } from "./plan/values.ts";
 export * from "./code/api.ts";
 export { DEFAULT_REPOSITORY_PATH, formOf, isRole, loadCode, type Code, type TrackedFiles } from "./code/code.ts";
 export { inventoryFileOf } from "./code/inventory.ts";
@@ -55,6 +55,7 @@ export type { NamedMachine, StartedStep, Target } from "./execute/execute-option
 export { callsIn } from "./commands/list-calls.ts";
 export { readRunbookCommands } from "./commands/read.ts";
 export { stepsOf, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
+export { hostsOf, namesHost } from "./markdown/hosts.ts";
 export { blocksOf } from "./markdown/markdown.ts";
 export { excerpt, isUnder, stripMarkup, type Block } from "./markdown/blocks.ts";
 export { anchorOf, sectionsOf, type Section } from "./markdown/sections.ts";

@@ -1,5 +1,5 @@
 /** A report's table of measurements. */
-import { formatLimit, formatProbed } from "../../core/index.ts";
+import { formatLimit, formatProbed, listOf } from "../../core/index.ts";
 import {
   totalOmittedMs,
   type Downtime,
@@ -10,6 +10,7 @@ import {
   type RecoveryPart,
 } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../../ledger/index.ts";
+import { backupsOf } from "../measure/index.ts";
 import { describeApplicationRecovery } from "./application.ts";
 import {
   count,
@@ -69,6 +70,24 @@ export function factsOf(result: DrillResult): readonly Fact[] {
   if (runbook !== null) facts.push({ label: "slowest steps", value: describeSlowestSteps(result) });
   facts.push({ label: "checks", value: describeChecks(findings) });
   return facts;
+}
+
+const MAX_LISTED_BACKUPS = 3;
+
+/** A runbook that finds the backup here may not find it where the real job leaves it. */
+export function backupFacts(ledger: Ledger): readonly Fact[] {
+  const { files, usable } = backupsOf(ledger);
+  const backups = usable.length > 0 ? usable : files.filter(({ kind }) => kind === "unknown");
+  if (backups.length === 0) return [];
+
+  const places = [...Map.groupBy(backups, ({ path }) => path)].map(
+    ([path, copies]) => `${path} on ${listOf(copies.map(({ node }) => node).toSorted())}`,
+  );
+  const listed = places.slice(0, MAX_LISTED_BACKUPS);
+  if (places.length > listed.length) listed.push(`and ${places.length - listed.length} more`);
+
+  const reservation = usable.length > 0 ? "" : " (written by the backup steps; Drillbook cannot read the contents)";
+  return [{ label: "backup", value: listed.join("; ") + reservation, isInVerdict: true }];
 }
 
 /** The type of a volume decides whether a backup tool such as Velero saves its files. */

@@ -5,7 +5,7 @@ import { CHECKS, sortBySeverity, type DrillResult, type Finding } from "../judge
 import { adviceOf, describeCause } from "./causes.ts";
 import { quoteLastWriteError } from "./application.ts";
 import { caveatsOf } from "./caveats.ts";
-import { factsOf, volumeFacts, type Fact } from "./facts.ts";
+import { backupFacts, factsOf, volumeFacts, type Fact } from "./facts.ts";
 import { explainFailure } from "./failure.ts";
 import { frameOf } from "./frame.ts";
 import { openingOf } from "./headline.ts";
@@ -91,7 +91,7 @@ export function runReport(recorded: Ledger, result: DrillResult): RunReport {
       result.outcome === "passed" || result.troubles?.some(({ quote }) => quote !== null)
         ? []
         : lastMemberErrors(ledger, result),
-    facts: [...factsOf(result), ...volumeFacts(ledger)],
+    facts: [...factsOf(result), ...backupFacts(ledger), ...volumeFacts(ledger)],
     problems,
     consequences,
     undecided: undecidedChecks.filter((finding) => !problems.includes(finding)),

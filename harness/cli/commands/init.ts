@@ -1,14 +1,15 @@
 import { Option, type Command } from "commander";
 import type { CommandContext } from "../command.ts";
 import type { InitFlags } from "../init/init.ts";
-import { integerParser } from "../options.ts";
+import { DEFAULT_OUT, integerParser } from "../options.ts";
+import { exitCodeOfRun, run } from "./run.ts";
 
-export function addInitCommand(program: Command, { exitWith, terminal }: CommandContext): void {
+export function addInitCommand(program: Command, { exitWith, overrides, terminal }: CommandContext): void {
   program
     .command("init")
     .summary("create a drill for your runbook, or an example drill")
     .description(
-      "Creates drillbook.config.json and a drill, without overwriting existing files. It asks for your platform, machines, disaster, backup, RTO and RPO. In a non-interactive shell, pass at least --fault and --backup. If a required flag is missing, init lists the choices and exits with code 3 without writing anything.",
+      "Creates drillbook.config.json and a drill, without overwriting existing files. It asks for your platform, machines, disaster, backup, RTO and RPO, and for whatever the runbook leaves open. It then shows the plan, and offers to run the drill. Run it again to continue, or to change the plan. In a non-interactive shell, pass at least --fault and --backup. If a required flag is missing, init lists the choices and exits with code 3 without writing anything.",
     )
     .argument(
       "[runbook]",
@@ -30,8 +31,13 @@ export function addInitCommand(program: Command, { exitWith, terminal }: Command
     )
     .option(
       "--backup <what>",
-      "how to take the backup: none, snapshot (Drillbook takes one), the line number of the runbook's backup command, or the path of your backup script",
+      "how to take the backup: none, snapshot (Drillbook takes one), the line number of the runbook's backup command, the path of your backup script, NAME.service, or NAMESPACE/cronjob/NAME",
     )
+    .option(
+      "--backup-hosts <hosts>",
+      "the hosts on which your backup job leaves its snapshot, or on which its unit runs, separated by commas",
+    )
+    .option("--backup-path <path>", "with --backup snapshot: the path at which your backup job leaves its file")
     .option("--control-planes <count>", "number of control plane nodes on kind: 1 or 3")
     .option("--rto <duration>", "how long the recovery may take (default: 2m on etcd, otherwise 5m)")
     .option(
@@ -51,6 +57,9 @@ export function addInitCommand(program: Command, { exitWith, terminal }: Command
     )
     .action(async (runbook: string | undefined, flags: InitFlags) => {
       const { init } = await import("../init/init.ts");
-      exitWith(await init(runbook, flags, terminal));
+      const runDrill = async (name: string): Promise<number> =>
+        exitCodeOfRun(await run([name], { out: DEFAULT_OUT, ...overrides }, terminal));
+
+      exitWith(await init(runbook, flags, terminal, runDrill));
     });
 }

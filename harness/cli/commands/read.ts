@@ -23,7 +23,11 @@ export function addReadCommand(program: Command, { exitWith, terminal }: Command
       "check machines, paths, programs and services against this drill (default: the drill that uses the runbook)",
     )
     .option("--write", "create a draft NAME.plan.yaml, or add missing entries to it", false)
-    .option("--accept", "confirm that you have reviewed the plan against the runbook's current text", false)
+    .option(
+      "--accept",
+      "update the plan for the runbook's current text, and confirm it; in a terminal, ask the open questions first",
+      false,
+    )
     .option("--base <ref>", "print the commands and paragraphs that changed since this git revision")
     .addOption(
       new Option("--format <format>", "output format; github prints annotations for GitHub Actions")
@@ -40,6 +44,12 @@ export function addReadCommand(program: Command, { exitWith, terminal }: Command
     .action(async (firstFile: string, secondFile: string | undefined, flags: Omit<ReadArguments, "file">) => {
       const files = secondFile === undefined ? { file: firstFile } : { old: firstFile, file: secondFile };
       const { read } = await import("../read/read.ts");
-      exitWith(await read({ ...flags, ...files }, terminal));
+      const { promptsFor, untilCancelled } = await import("../init/prompts.ts");
+
+      // Some CI runners give their jobs a terminal.
+      const mayAsk = flags.accept === true && flags.format === "text" && !terminal.environment["CI"];
+      const command = { ...flags, ...files, prompts: mayAsk ? promptsFor(terminal) : undefined };
+
+      exitWith(await untilCancelled(() => read(command, terminal), terminal));
     });
 }

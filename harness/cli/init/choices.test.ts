@@ -9,7 +9,7 @@ import { chooseDrill, type ChoiceFlags } from "./choices.ts";
 import { renderDrillModule } from "./drill-module.ts";
 
 const RESTORE_ETCD = "etcdutl snapshot restore /b/etcd.db --data-dir /var/lib/etcd\nsystemctl restart kubelet";
-const ANSWERS = { platform: "kind", fault: "all-corrupt", backup: "snapshot", controlPlanes: "1" };
+const ANSWERS = { platform: "kind", fault: "all-corrupt", backup: "none", controlPlanes: "1" };
 
 /** Drafts the drill for a script that restores etcd, and then runs `command`. */
 async function draftDrill(command: string, flags: ChoiceFlags = {}) {
@@ -25,7 +25,7 @@ async function draftDrill(command: string, flags: ChoiceFlags = {}) {
   const choice = await chooseDrill(runbook, { ...ANSWERS, ...flags }, new Project(cwd, []), terminal);
   const output = String(stream.read());
   assert(choice !== undefined, output);
-  return { drill: renderDrillModule(runbook, choice, String), output };
+  return { drill: renderDrillModule(runbook.file, choice, String), output };
 }
 
 test.each([

@@ -1,6 +1,4 @@
 /** The choices that define a new drill: the platform, the disaster, and what happens before it. */
-import { existsSync } from "node:fs";
-import { resolve } from "node:path";
 import { badInput, docsPath, formatDiagnostic } from "../../core/index.ts";
 import { disastersOf, type OfferedDisaster } from "../../drill/fault/index.ts";
 import {
@@ -8,12 +6,10 @@ import {
   proposeControlPlanes,
   proposeHasApplication,
   proposePlatform,
-  savingCommandsOf,
   whyNotDrillable,
   withProposedCwd,
   type ProposedApplication,
 } from "../../runbook/draft/index.ts";
-import { excerpt, loadCode, type Code } from "../../runbook/index.ts";
 import { withinLimits } from "../../runner/load/within-limits.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
 import {
@@ -26,15 +22,17 @@ import {
 } from "./choose-machines.ts";
 import { PLATFORMS, type DrillChoice, type PlatformChoice } from "./drill-module.ts";
 import { chooseObjectives, type Objectives } from "./choose-objectives.ts";
+import { chooseBackup, type BackupFlags } from "./choose-backup.ts";
+import { chooseCalls } from "./choose-calls.ts";
+import type { Prompts } from "./prompts.ts";
 import { Interview } from "./interview.ts";
 import type { Project } from "../read/project.ts";
 import type { OutlinedRunbook } from "../read/outline.ts";
 
-export interface ChoiceFlags extends MachineFlags, Partial<Objectives> {
+export interface ChoiceFlags extends BackupFlags, MachineFlags, Partial<Objectives> {
   readonly platform?: string;
   readonly fault?: string;
   readonly application?: string;
-  readonly backup?: string;
   readonly controlPlanes?: string;
 }
 
@@ -49,7 +47,6 @@ const ANY_MEMBER = {
   value: "(any)",
   description: "each run picks one; choose this if the runbook works for any member",
 };
-const OWN_BACKUP = { value: "FILE", description: "Drillbook runs your backup script or playbook" };
 
 const GROUP_BY_SCOPE: Readonly<Record<OfferedDisaster["scope"], string>> = {
   "one-member": "A failure of one member",
@@ -64,16 +61,21 @@ export async function chooseDrill(
   flags: ChoiceFlags,
   project: Project,
   terminal: Terminal,
+  prompts?: Prompts,
 ): Promise<DrillChoice | undefined> {
-  const interview = new Interview(runbook, terminal);
+  const interview = new Interview(runbook, terminal, prompts);
   const context = { flags, interview, project, runbook };
 
   const platform = await choosePlatform(context);
-  const machines = platform === undefined ? {} : await chooseMachines(platform.value, { flags, interview, terminal });
+  const machines =
+    platform === undefined
+      ? {}
+      : await chooseMachines(platform.value, { flags, interview, terminal, create: platform.create });
   const disaster = platform && (await chooseDisaster(platform, machines, context));
   const application = platform && (await chooseApplication(platform, disaster, context));
-  const backup = await chooseBackup({ platform, disaster, application }, context);
   const members = platform && (await chooseMembers(platform, machines, disaster, context));
+  const hasApplication = application !== undefined;
+  const backup = await chooseBackup({ ...context, platform, machines, members, disaster, hasApplication });
 
   if (platform === undefined || disaster === undefined || backup === undefined || members === undefined) {
     interview.say(
@@ -87,8 +89,15 @@ export async function chooseDrill(
   const defaults = { rto: platform.value === "etcd" ? "2m" : "5m", rpo: losesWrites ? "1h" : "0s" };
   const objectives = await chooseObjectives(flags, defaults, interview);
 
+  const { code, file } = runbook;
+  const recovery = code && withinLimits(file, () => withProposedCwd(code, terminal.cwd));
+  const choice = await chooseCalls(
+    { platform, machines, disaster, application, backup, recovery, members, objectives },
+    interview,
+  );
+
   interview.say("");
-  return { platform, machines, disaster, application, backup, members, objectives };
+  return choice;
 }
 
 async function choosePlatform(context: Context): Promise<PlatformChoice | undefined> {
@@ -208,69 +217,6 @@ async function chooseApplication(
     propose: proposeHasApplication,
   });
   return answer === "yes" ? withinLimits(runbook.file, () => proposeApplication(runbook.outline)) : undefined;
-}
-
-/** An answer is undefined while its question is open. */
-interface EarlierAnswers {
-  readonly platform: PlatformChoice | undefined;
-  readonly disaster: OfferedDisaster | undefined;
-  readonly application: ProposedApplication | undefined;
-}
-
-async function chooseBackup(
-  { application, disaster, platform }: EarlierAnswers,
-  { flags, interview, project, runbook }: Context,
-): Promise<DrillChoice["backup"] | undefined> {
-  const given = flags.backup;
-  if (given !== undefined && !/^(?:none|snapshot|\d+)$/.test(given) && existsSync(resolve(project.cwd, given))) {
-    interview.say(`Backup: ${given} (${OWN_BACKUP.description}).`);
-    return loadBackup(given, project);
-  }
-
-  // The flag may name any command: a backup need not be one that we recognize.
-  const commands = runbook.outline.blocks.flatMap((block) => block.commands);
-  const named = commands.filter(({ line }) => String(line) === given);
-
-  // Any program may save an application's data, so every block is a candidate.
-  const candidates =
-    application === undefined
-      ? withinLimits(runbook.file, () => savingCommandsOf(runbook.outline))
-      : runbook.outline.blocks.flatMap((block) => block.commands.slice(0, 1));
-  const choices = [...named, ...candidates].map(({ line, text }) => ({
-    value: String(line),
-    description: `the block with line ${line} takes the backup: ${excerpt(text)}`,
-  }));
-
-  // Drillbook's snapshot lies on the members' machines. Its loss would not be the runbook's fault.
-  const hasEtcd = platform === undefined || platform.create().store === "etcd";
-  if (hasEtcd && disaster?.destroysBackups !== true) {
-    choices.push({ value: "snapshot", description: "Drillbook saves a snapshot, as your nightly job would" });
-  }
-  choices.push(OWN_BACKUP, {
-    value: "none",
-    description: "the runbook doesn't need a backup from before the disaster",
-  });
-
-  const answer = await interview.settle({
-    label: "Backup",
-    text: "Which backup is taken before the disaster?",
-    flag: "--backup",
-    given,
-    choices,
-  });
-
-  if (answer === undefined || answer === "none" || answer === "snapshot") return answer;
-  if (answer !== OWN_BACKUP.value) return Number(answer);
-
-  const file = await interview.prompts?.ask("What is the path of your backup script or playbook?", "", []);
-  return loadBackup(file ?? answer, project);
-}
-
-function loadBackup(file: string, project: Project): Code {
-  return withinLimits(file, () => {
-    const code = loadCode(project.locate(file), file);
-    return withProposedCwd(code, project.locate("."));
-  });
 }
 
 async function chooseMembers(

@@ -4,6 +4,8 @@ import { resolve } from "node:path";
 import { badInput, docsPath, PROGRAM } from "../../core/index.ts";
 import { findService, loadSite, type Site } from "../../sandbox/site/index.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
+import { refuseOldVersions, type Platform } from "../../sandbox/cluster/index.ts";
+import { problemOf } from "./prompts.ts";
 import { capture } from "./capture.ts";
 import type { Interview } from "./interview.ts";
 
@@ -47,6 +49,8 @@ interface Context {
   readonly flags: MachineFlags;
   readonly interview: Interview;
   readonly terminal: Terminal;
+  /** @throws DrillError `usage` if the platform cannot have such machines. */
+  readonly create: (machines: MachineChoice) => Platform;
 }
 
 /** @throws DrillError `usage` for a site that cannot be captured or loaded. */
@@ -89,7 +93,7 @@ function hasSiteIn(folder: string, cwd: string): boolean {
 }
 
 /** @returns undefined for the default machines. */
-async function chooseSiteFolder({ flags, interview, terminal }: Context): Promise<string | undefined> {
+async function chooseSiteFolder({ create, flags, interview, terminal }: Context): Promise<string | undefined> {
   const { prompts } = interview;
   const hasSite = hasSiteIn(USUAL_FOLDER, terminal.cwd);
   const found = hasSite ? { value: USUAL_FOLDER, description: "the site of this project" } : undefined;
@@ -109,15 +113,18 @@ async function chooseSiteFolder({ flags, interview, terminal }: Context): Promis
   const choices = [found ?? CAPTURE, FOLDER, DEFAULTS];
   const answer = await prompts.choose("How should the drill's machines be configured?", choices, found?.value);
   if (answer === DEFAULTS.value) return undefined;
-  if (answer === FOLDER.value) return prompts.ask("Which directory contains the site?", "", []);
+  if (answer === FOLDER.value) {
+    const findProblem = (folder: string) => problemOf(() => create({ site: loadSite(folder, terminal.cwd) }));
+    return prompts.askUntilValid("Which directory contains the site?", "", findProblem);
+  }
 
   if (answer === CAPTURE.value) {
-    const hosts = await prompts.ask(
+    const hosts = await prompts.askUntilValid(
       "Which hosts? Separate them with spaces, for example: admin@etcd-1 admin@etcd-2",
       "",
-      [],
+      (reply) => (reply === "" ? "Name at least one host." : undefined),
     );
-    await capture(hosts.trim().split(/[\s,]+/), USUAL_FOLDER, terminal);
+    await capture(hosts.split(/[\s,]+/), USUAL_FOLDER, terminal);
   }
   return USUAL_FOLDER;
 }
@@ -126,12 +133,20 @@ async function chooseSiteFolder({ flags, interview, terminal }: Context): Promis
 async function chooseVersion(
   { example, key, name }: VersionedProgram,
   site: Site | undefined,
-  { flags, interview }: Context,
+  { create, flags, interview }: Context,
 ): Promise<string | undefined> {
   const ofSite = site?.versions[key];
   const question = `Which version of ${name} do you run, such as ${example}? Leave it empty for Drillbook's default.`;
-  const reply = flags.clusterVersion ?? (ofSite === undefined ? await interview.prompts?.ask(question, "", []) : "");
-  const version = reply?.trim().replace(/^v/, "") || undefined;
+  const versionIn = (reply = ""): string | undefined => reply.trim().replace(/^v/, "") || undefined;
+  const findProblem = (reply: string): string | undefined => {
+    const typed = versionIn(reply);
+    return typed && problemOf(() => refuseOldVersions(create({ ...(site && { site }), version: typed })));
+  };
+
+  const isKnown = (flags.clusterVersion ?? ofSite) !== undefined;
+  const version = versionIn(
+    isKnown ? flags.clusterVersion : await interview.prompts?.askUntilValid(question, "", findProblem),
+  );
 
   if (version !== undefined) {
     interview.say(`Version: ${name} ${version}.`);

@@ -1,5 +1,6 @@
 /** Asks how long a recovery may take, and how much it may lose. */
-import { badInput, parseDurationMs } from "../../core/index.ts";
+import { badInput, millisecondsOf, parseDurationMs } from "../../core/index.ts";
+import { DURATION_SCHEMA } from "../../runbook/index.ts";
 import type { Interview } from "./interview.ts";
 
 export interface Objectives {
@@ -20,7 +21,16 @@ export async function chooseObjectives(
 ): Promise<Objectives> {
   const rto = await chooseObjective("rto", flags.rto, defaults.rto, interview);
   const rpo = await chooseObjective("rpo", flags.rpo, defaults.rpo, interview);
-  return { rto, rpo };
+  return { rto: normalize(rto), rpo: normalize(rpo) };
+}
+
+/** Writes "15 minutes" or "1d" in a unit that a drill accepts. */
+function normalize(duration: string): string {
+  if (DURATION_SCHEMA.safeParse(duration).success) return duration;
+
+  const milliseconds = Math.ceil(parseDurationMs(duration) ?? 0);
+  const unit = (["h", "m", "s"] as const).find((name) => milliseconds % millisecondsOf(`1${name}`) === 0) ?? "ms";
+  return `${milliseconds / millisecondsOf(`1${unit}`)}${unit}`;
 }
 
 async function chooseObjective(
@@ -39,12 +49,21 @@ async function chooseObjective(
     interview.say(`${name.toUpperCase()}: ${fallback}, Drillbook's default. Set yours with --${name}, or in drill.ts.`);
     return fallback;
   }
-  return interview.prompts.askUntilValid(QUESTIONS[name], fallback, (reply) => problemWith(name, reply));
+  return interview.prompts.askUntilValid(QUESTIONS[name], fallback, (reply) => {
+    const cannotBeMet = name === "rpo" && parseDurationMs(reply) === 0 && parseDurationMs(fallback) !== 0;
+    return cannotBeMet
+      ? "This recovery loses the most recent writes, so it cannot meet an RPO of 0s."
+      : problemWith(name, reply);
+  });
 }
 
 function problemWith(name: keyof Objectives, duration: string): string | undefined {
   const milliseconds = parseDurationMs(duration);
   if (typeof milliseconds !== "number") return "Expected a duration such as 90s, 15m or 1h.";
 
-  return name === "rto" && milliseconds === 0 ? "The RTO must be longer than 0s." : undefined;
+  if (name === "rpo") return undefined;
+
+  // The RTO is also the timeout of each step.
+  const isInRange = milliseconds > 0 && milliseconds <= millisecondsOf("24h");
+  return isInRange ? undefined : "The RTO must be longer than 0s, and at most 24h.";
 }

@@ -6,6 +6,7 @@ import { loadDrillCode, runEnvOf } from "../../drill/phases/index.ts";
 import { disastersOf } from "../../drill/fault/index.ts";
 import { loadOutline, type OutlinedRunbook } from "../read/outline.ts";
 import { loadDrill } from "../../runner/load/load-scenario.ts";
+import { chooseCalls } from "./choose-calls.ts";
 import { PLATFORMS, renderDrillModule, type DrillChoice } from "./drill-module.ts";
 
 const folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-module-"));
@@ -19,12 +20,12 @@ function writeScript(file: string, text: string): OutlinedRunbook {
 const BACKUP = writeScript("b.sh", "true").code;
 const DISASTERS = new Map(PLATFORMS.map((platform) => [platform, disastersOf(platform.create())]));
 
-function render(
+async function render(
   platformName: string,
   fault: string,
   script = "true",
   backup: DrillChoice["backup"] | undefined = BACKUP,
-): string {
+): Promise<string> {
   const platform = PLATFORMS.find(({ value }) => value === platformName);
   const disaster = platform && DISASTERS.get(platform)?.find(({ name }) => name === fault);
   assert(platform !== undefined && disaster !== undefined && backup !== undefined);
@@ -33,7 +34,9 @@ function render(
   const application = disaster.needsApplication
     ? { namespace: undefined, usesVelero: false, repairsCluster: false }
     : undefined;
-  return renderDrillModule(writeScript("r.sh", script), { ...choice, application }, String);
+  const recovery = writeScript("r.sh", script).code;
+  const withCalls = await chooseCalls({ ...choice, application, recovery }, { prompts: undefined, say: () => {} });
+  return renderDrillModule("r.sh", withCalls, String);
 }
 
 test.each(PLATFORMS)("writes a short drill without questions for each disaster of $value", async (platform) => {
@@ -45,7 +48,7 @@ test.each(PLATFORMS)("writes a short drill without questions for each disaster o
 
   const lengthsWithApplication: Record<string, number> = { "cluster-lost": 23, "volume-lost": 24 };
   for (const name of names) {
-    const text = render(platform.value, name);
+    const text = await render(platform.value, name);
     expect(text.trimEnd().split("\n")).toHaveLength(lengthsWithApplication[name] ?? 10);
 
     const file = join(folder.path, `${platform.value}-${name}.ts`);
@@ -63,8 +66,8 @@ test.each([
   ["microk8s", "majority-machines-lost", "survivor", "n1"],
   ["microk8s", "all-data-lost", "n1", "n1"],
   ["etcd", "quorum-loss", "survivor", "survivor"],
-])("runs a script for %s and %s on %s, and its backup on %s", (platform, fault, on, backupOn) => {
-  const text = render(platform, fault);
+])("runs a script for %s and %s on %s, and its backup on %s", async (platform, fault, on, backupOn) => {
+  const text = await render(platform, fault);
 
   expect(text).toContain(`r.sh", { on: "${on}" }`);
   expect(text).toContain(`b.sh", { on: "${backupOn}" }`);
@@ -77,13 +80,26 @@ test.each([
   ["sudo systemctl stop etcd\nssh n2 sync", "n1"],
   ["mv /var/lib/etcd /root\nkubectl get nodes", "n1"],
   ["DATA=/var/lib/etcd\nmv $DATA /root\nkubectl get nodes", "n1"],
-])("runs the script %j on %s", (script, on) => {
-  const text = render("etcd", "all-data-lost", script, "snapshot");
+])("runs the script %j on %s", async (script, on) => {
+  const text = await render("etcd", "all-data-lost", script);
 
   expect(text).toContain(`r.sh", { on: "${on}" }`);
-  expect(text.includes("for host in n2 n3 workstation;")).toBe(on === "workstation");
 });
 
-test("offers a chart where it offers manifests", () => {
-  expect(render("kind", "volume-lost")).toMatch(/add manifests: .*\n.* add charts: \[\{ path: "CHART", release: "app"/);
+test("offers a chart where it offers manifests", async () => {
+  expect(await render("kind", "volume-lost")).toMatch(
+    /add manifests: .*\n.* add charts: \[\{ path: "CHART", release: "app"/,
+  );
+});
+
+test.for([
+  { on: "n2", savedOn: "n2", copiedTo: [], isRemoved: false },
+  { on: "each member", savedOn: "n1", copiedTo: ["n2", "n3"], isRemoved: false },
+  { on: "workstation", savedOn: "n1", copiedTo: ["workstation"], isRemoved: true },
+])("leaves the snapshot only on $on", async ({ copiedTo, isRemoved, on, savedOn }) => {
+  const text = await render("etcd", "all-data-lost", "etcdutl snapshot restore /tmp/a.db", { snapshot: "/b/a.db", on });
+
+  expect(text).toContain(`machine("${savedOn}").$\`mkdir -p /b && etcdctl snapshot save /b/a.db`);
+  expect(text.match(/\w+(?=:\/b\/a\.db)/g) ?? []).toEqual(copiedTo);
+  expect(text.includes("rm /b/a.db")).toBe(isRemoved);
 });

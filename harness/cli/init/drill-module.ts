@@ -2,28 +2,16 @@
 import { readFileSync } from "node:fs";
 import { docsPath } from "../../core/index.ts";
 import { hasFeature } from "../../sandbox/cluster/index.ts";
-import { defineDrill, runEnvOf } from "../../drill/phases/index.ts";
 import type { OfferedDisaster } from "../../drill/fault/index.ts";
 import { druid, etcd, hypershift, kind, microk8s, rke, type Platform } from "../../index.ts";
-import {
-  renderCode,
-  renderSnapshot,
-  snapshotPathFor,
-  worksRemotely,
-  type BackupChoice,
-  type ProposedApplication,
-} from "../../runbook/draft/index.ts";
+import { renderBackupJob, type BackupChoice, type ProposedApplication } from "../../runbook/draft/index.ts";
 import type { Code } from "../../runbook/index.ts";
 import { listsHosts, type MachineChoice } from "./choose-machines.ts";
 import type { Objectives } from "./choose-objectives.ts";
 import type { Choice } from "./prompts.ts";
-import type { OutlinedRunbook } from "../read/outline.ts";
 
 /** Small enough to be filled in a drill. */
 const QUOTA_BYTES = String(16 * 1024 * 1024);
-
-/** The roles of a member that the fault does not hit. */
-const SPARED_ROLES = ["survivor", "healthy"];
 
 /** A platform, by the name of its function. */
 export interface PlatformChoice extends Choice {
@@ -59,23 +47,25 @@ export interface DrillChoice {
   /** Set if the drill needs an `application`. */
   readonly application?: ProposedApplication | undefined;
   readonly backup: BackupChoice | Code;
+  /** Undefined if the runbook is Markdown. */
+  readonly recovery: Code | undefined;
   readonly members: number;
   readonly objectives: Objectives;
 }
 
-/** @param pathFromDrill makes a path of the command line relative to drill.ts. */
+/**
+ * @param runbook the path of the runbook, or of its plan.
+ * @param pathFromDrill makes a path of the command line relative to drill.ts.
+ */
 export function renderDrillModule(
-  runbook: OutlinedRunbook,
+  runbook: string,
   choice: DrillChoice,
   pathFromDrill: (path: string) => string,
 ): string {
-  const { application, backup, disaster, objectives, platform } = choice;
-  const { code } = runbook;
+  const { application, backup, disaster, objectives, platform, recovery } = choice;
 
   const faultName = disaster.fault.name ?? disaster.fault.id;
-  const helpers = [code, backup].flatMap((part) =>
-    typeof part === "object" && part.form !== "function" ? part.form : [],
-  );
+  const helpers = [recovery, backup].flatMap((part) => (isCode(part) && part.form !== "function" ? part.form : []));
   const imports = new Set(["defineDrill", platform.value, faultName, ...helpers]);
   if (application !== undefined) imports.add("withBucket");
 
@@ -127,77 +117,46 @@ function applicationFields(
   ];
 }
 
-/** The fields `backup` and `runbook`. A Markdown runbook has a snapshot, or its own backup, in its plan. */
+/** The fields `backup` and `runbook`. A Markdown runbook has its backup in its plan, unless that is code. */
 function* procedureFields(
-  runbook: OutlinedRunbook,
+  runbook: string,
   choice: DrillChoice,
   pathFromDrill: (path: string) => string,
 ): Iterable<string> {
-  const { code, file } = runbook;
-  const { backup } = choice;
-  const machines = machinesOf(choice);
-  const locations = locationsOfScripts(runbook, choice);
-  const call = (part: Code, on: string, snapshot?: string): string =>
-    renderCode({ ...part, file: pathFromDrill(part.file) }, on, snapshot);
+  const { backup, recovery } = choice;
 
-  if (typeof backup === "object") yield `backup: ${call(backup, locations.backup)}`;
-
-  if (code === undefined) {
-    yield `runbook: ${JSON.stringify(pathFromDrill(file))}`;
-  } else if (backup === "snapshot") {
-    yield `backup: ${renderSnapshot(code, machines, locations.recovery)}`;
-    yield `runbook: ${call(code, locations.recovery, snapshotPathFor(code))}`;
-  } else {
-    yield `runbook: ${call(code, locations.recovery)}`;
+  if (isCode(backup)) {
+    yield `backup: ${renderCall(backup, pathFromDrill)}`;
+  } else if (typeof backup === "object" && recovery !== undefined) {
+    yield `backup: ${renderBackupJob(backup, membersOf(choice))}`;
   }
+
+  yield `runbook: ${recovery === undefined ? JSON.stringify(pathFromDrill(runbook)) : renderCall(recovery, pathFromDrill)}`;
+}
+
+function renderCall(code: Code, pathFromDrill: (path: string) => string): string {
+  const { answers, args, cwd, env, form, groups, hosts, on, vars } = code;
+  const file = JSON.stringify(pathFromDrill(code.file));
+  if (form === "function") return file;
+
+  const given = Object.entries({ on, cwd, args, env, groups, vars, hosts, answers });
+  const options = given.filter(([, value = {}]) => Object.keys(value).length > 0);
+  return options.length === 0 ? `${form}(${file})` : `${form}(${file}, ${renderValue(Object.fromEntries(options))})`;
+}
+
+export function isCode(part: DrillChoice["backup"] | undefined): part is Code {
+  return typeof part === "object" && "form" in part;
+}
+
+export function membersOf({ machines, members, platform }: DrillChoice): readonly string[] {
+  return platform.create(machines).members.slice(0, members);
 }
 
 /** The machines that have the data, or else the workstation. */
-function machinesOf(choice: DrillChoice): readonly string[] {
+export function machinesOf(choice: DrillChoice): readonly string[] {
   const platform = choice.platform.create(choice.machines);
   const isOnlyApplication = choice.disaster.needsApplication === true || choice.application?.repairsCluster === false;
-  const isOnMembers = hasFeature(platform, "machines") && !isOnlyApplication;
-  return isOnMembers ? platform.members.slice(0, choice.members) : ["workstation"];
-}
-
-/** A machine or a role for each script. */
-interface ScriptLocations {
-  readonly backup: string;
-  readonly recovery: string;
-}
-
-/** Says where the draft runs each script, since that is a guess. */
-export function describeScriptLocations(runbook: OutlinedRunbook, choice: DrillChoice): readonly string[] {
-  const locations = locationsOfScripts(runbook, choice);
-  const describe = (part: BackupChoice | Code | undefined, on: string): readonly string[] =>
-    isScript(part) ? [`${part.file} runs on: ${on}. If you start it elsewhere, change "on" in drill.ts.`] : [];
-
-  return [...describe(choice.backup, locations.backup), ...describe(runbook.code, locations.recovery)];
-}
-
-function isScript(part: BackupChoice | Code | undefined): part is Code {
-  return typeof part === "object" && part.form === "script";
-}
-
-function locationsOfScripts(runbook: OutlinedRunbook, choice: DrillChoice): ScriptLocations {
-  const spared = sparedMachines(choice, machinesOf(choice));
-  const locationOf = (part: BackupChoice | Code | undefined, machine: string): string =>
-    isScript(part) && worksRemotely(part) ? "workstation" : machine;
-
-  return { backup: locationOf(choice.backup, spared.backup), recovery: locationOf(runbook.code, spared.recovery) };
-}
-
-/** A member that the fault spares, if a role names one at that time. Otherwise the first machine. */
-function sparedMachines(
-  { disaster: { fault, name, title }, machines, platform }: DrillChoice,
-  [first = "", ...others]: readonly string[],
-): ScriptLocations {
-  if (others.length === 0) return { backup: first, recovery: first };
-
-  const drill = defineDrill({ title, cluster: platform.create(machines), fault });
-  const { roles } = runEnvOf({ ...drill, id: name });
-  const choose = (known: readonly string[]): string => SPARED_ROLES.find((role) => known.includes(role)) ?? first;
-  return { backup: choose(roles.preparation), recovery: choose(roles.recovery) };
+  return hasFeature(platform, "machines") && !isOnlyApplication ? membersOf(choice) : ["workstation"];
 }
 
 /** Fields that are undefined are left out, and so is an object without any. */
@@ -206,7 +165,9 @@ function renderValue(value: unknown): string {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return JSON.stringify(value);
 
   const given = Object.entries(value).filter(([, field]) => field !== undefined);
-  const fields = given.map(([key, field]) => `${/^\w+$/.test(key) ? key : JSON.stringify(key)}: ${renderValue(field)}`);
+  const fields = given.map(
+    ([key, field]) => `${/^[a-z_]\w*$/i.test(key) ? key : JSON.stringify(key)}: ${renderValue(field)}`,
+  );
   return fields.length === 0 ? "" : `{ ${fields.join(", ")} }`;
 }
 

@@ -16,6 +16,7 @@ function write(name: string, text: string): void {
   writeFileSync(at(name), text);
 }
 
+const SNAPSHOT = ["--backup=snapshot", "--backup-hosts=n1", "--backup-path=/b/a.db"];
 const SAVE = "etcdctl snapshot save /b/a.db";
 const RESTORE = "etcdutl snapshot restore /b/a.db";
 
@@ -88,6 +89,10 @@ test.each([
   ["--fault=disk-full", 'unknown value "disk-full"'],
   ["--fault=all-machines-lost --backup=snapshot", 'unknown value "snapshot"'],
   ["--fault=quorum-loss --backup=none --rto=soon", "--rto: Expected a duration"],
+  ["--fault=volume-lost --backup=snapshot", 'unknown value "snapshot"'],
+  ["--fault=all-corrupt --backup=snapshot --backup-hosts=mastr-0", "Did you mean master-0?"],
+  ["--fault=all-corrupt --backup=snapshot --backup-path=/b/$(id)", "--backup-path: Expected"],
+  ["--fault=all-corrupt --backup=none --backup-path=/b/a.db", "only works with --backup snapshot"],
   ["--backup=99", 'unknown value "99"'],
   ["--fault=quorum-loss --control-planes=1", "needs 3"],
 ])("refuses %s on kind", async (flags, message) => {
@@ -100,15 +105,7 @@ test.each([
 test("writes the given objectives, and does not raise an RPO that the backup cannot meet", async () => {
   write("r.md", `On n1:${sh(RESTORE)}`);
 
-  await drillbook(
-    "init",
-    "r.md",
-    "--platform=etcd",
-    "--fault=all-data-lost",
-    "--backup=snapshot",
-    "--rto=15m",
-    "--rpo=0s",
-  );
+  await drillbook("init", "r.md", "--platform=etcd", "--fault=all-data-lost", ...SNAPSHOT, "--rto=15m", "--rpo=0s");
 
   expect(contentOf("drills/r/drill.ts")).toContain('objectives: { rto: "15m", rpo: "0s" }');
   expect(terminal().out()).toContain("RPO is 0s");
@@ -145,7 +142,7 @@ describe("a page with several procedures", () => {
   test("gives a second section its own drill and plan", async () => {
     write("ops.md", `# Operations\n${quorum}${quota}`);
 
-    await drillbook("init", "ops.md#quorum-is-lost", "--fault=quorum-loss", "--backup=snapshot");
+    await drillbook("init", "ops.md#quorum-is-lost", "--fault=quorum-loss", ...SNAPSHOT);
     await drillbook("init", "ops.md#NOSPACE alarm", "--platform=etcd", "--fault=quota-full", "--backup=none");
     await drillbook("init", "ops.md#quorum-is-lost");
 
@@ -321,29 +318,77 @@ test("drafts steps for Velero's commands in fences without a language", async ()
   expect(contentOf("r.plan.yaml")).not.toContain("sample output");
 });
 
-test("saves the snapshot where the variable of a role's restore points", async () => {
-  write("r.yml", "- hosts: all\n  roles: [kv]");
-  write("roles/kv/tasks/main.yml", "- command: etcdutl snapshot restore {{ source }} --name {{ inventory_hostname }}");
-  write("group_vars/all", "source: /srv/kv.db");
+describe("the backup", () => {
+  const flags = ["--platform=etcd", "--fault=all-data-lost"];
 
-  await drillbook("init", "r.yml", "--platform=etcd", "--fault=all-data-lost", "--backup=snapshot");
+  test.each([[[]], [["--backup-hosts=n1"]], [["--backup-path=/b/a.db"]]])(
+    "needs its hosts and its path, not only %j",
+    async (given) => {
+      write("r.md", `On each node:${sh(RESTORE)}`);
 
-  expect(contentOf("drills/r/drill.ts")).toContain("snapshot save /srv/kv.db");
+      expect(await drillbook("init", "r.md", ...flags, "--backup=snapshot", ...given)).toBe(3);
+      expect(existsSync(at("drills"))).toBe(false);
+    },
+  );
+
+  test("stays on its host if the runbook forgets to copy it", async () => {
+    write("r.md", `On etcd-1:${sh("sync")}On each node:${sh(RESTORE)}`);
+
+    await drillbook("init", "r.md", ...flags, "--backup=snapshot", "--backup-hosts=etcd-1", "--backup-path=/b/a.db");
+
+    expect(parse(contentOf("r.plan.yaml")).before).toEqual([{ snapshot: "/b/a.db", on: "etcd-1" }]);
+    expect(await drillbook("read", "r.md", "--accept")).toBe(3);
+    expect(terminal().out()).toContain("no step copies it");
+  });
+
+  test("can be the team's CronJob", async () => {
+    write("r.md", sh("kubectl -n wiki apply -f restore-job.yaml"));
+
+    await drillbook("init", "r.md", "--platform=kind", "--fault=volume-lost", "--backup=wiki/cronjob/dump");
+
+    expect(parse(contentOf("r.plan.yaml")).before).toEqual([
+      {
+        run: expect.stringContaining("-n wiki create job drill-backup --from=cronjob/dump"),
+        on: "workstation",
+        backup: true,
+      },
+    ]);
+  });
+
+  test("can be the team's systemd unit, which the site must have", async () => {
+    cpSync(join(import.meta.dirname, "../../../fixtures/sites/debian"), at("site"), { recursive: true });
+    write("r.md", `On deb1:${sh("sync")}`);
+
+    await drillbook("init", "r.md", ...flags, "--backup=kv-backup.service", "--backup-hosts=deb2");
+
+    expect(parse(contentOf("r.plan.yaml")).before).toEqual([
+      { run: "systemctl start --wait kv-backup.service", on: "deb2", backup: true },
+    ]);
+    expect(await drillbook("read", "r.md", "--accept")).toBe(3);
+  });
 });
 
-test("copies the snapshot to each member that may run the script", async () => {
-  write("r.sh", RESTORE);
+test("writes objectives that load, in whatever unit they are given", async () => {
+  write("r.sh", "systemctl start etcd");
 
-  await drillbook("init", "r.sh", "--platform=etcd", "--fault=quorum-loss", "--backup=snapshot");
+  expect(await drillbook("init", "r.sh", "--fault=all-killed", "--backup=none", "--rto=15 minutes", "--rpo=1d")).toBe(
+    0,
+  );
+  expect(contentOf("drills/r/drill.ts")).toContain('rto: "15m", rpo: "24h"');
+});
 
-  expect(contentOf("drills/r/drill.ts")).toContain("for host in n2 n3; do");
-  expect(terminal().out()).toContain("r.sh runs on: survivor");
+test("does not ask for the machine in a cluster of one", async () => {
+  write("r.md", sh("systemctl restart kubelet") + sh("kubectl get nodes"));
+
+  await drillbook("init", "r.md", "--platform=kind", "--fault=all-corrupt", "--backup=none", "--control-planes=1");
+
+  expect(await drillbook("read", "r.md", "--accept")).toBe(0);
 });
 
 test("takes no host, address or path of the machines from the runbook", async () => {
   write("r.sh", `. /etc/default/etcd\n${RESTORE} --data-dir /srv/etcd --initial-cluster db1=https://10.0.0.1:2380`);
 
-  await drillbook("init", "r.sh", "--platform=etcd", "--fault=all-data-lost", "--backup=snapshot");
+  await drillbook("init", "r.sh", "--platform=etcd", "--fault=all-data-lost", ...SNAPSHOT);
 
   expect(contentOf("drills/r/drill.ts")).toContain("cluster: etcd({ members: 3 }),");
   expect(terminal().out()).toContain("10.0.0.1");

@@ -1,18 +1,19 @@
 /** `init`: creates a config file, a drill and its runbook. Never overwrites a file. */
 import { existsSync } from "node:fs";
 import { basename, dirname, join, parse, relative, resolve } from "node:path";
-import { CONFIG_FILE, badInput, exitCodeOf, PROGRAM, printable, schemaComment } from "../../core/index.ts";
-import { outlineOfSection, withProposedCwd } from "../../runbook/draft/index.ts";
+import { CONFIG_FILE, badInput, PROGRAM, printable, schemaComment } from "../../core/index.ts";
+import { outlineOfSection } from "../../runbook/draft/index.ts";
 import { defaultPlanPath, isRole, type Section } from "../../runbook/index.ts";
 import { listScenariosIn, readProjectConfig } from "../../runner/load/catalogue.ts";
-import { withinLimits } from "../../runner/load/within-limits.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
 import { chooseDrill, type ChoiceFlags } from "./choices.ts";
 import { chooseHeading, findSection, hasOtherPlan, splitLink } from "./choose-section.ts";
 import { readTemplate, renderCiJob, type CiSystem } from "./ci-job.ts";
 import { Interview } from "./interview.ts";
-import { describeScriptLocations, renderDrillModule, type DrillChoice } from "./drill-module.ts";
-import { CancelledError, promptsFor } from "./prompts.ts";
+import { isCode, machinesOf, renderDrillModule, type DrillChoice } from "./drill-module.ts";
+import { promptsFor, untilCancelled, type Prompts } from "./prompts.ts";
+import { withSavedAnswers } from "./saved-answers.ts";
+import { todosIn } from "../read/todos.ts";
 import { Project } from "../read/project.ts";
 import { EXIT_OPEN_QUESTIONS } from "../read/command.ts";
 import { loadOutline, type OutlinedRunbook } from "../read/outline.ts";
@@ -24,70 +25,102 @@ export interface InitFlags extends ChoiceFlags {
   readonly shards?: number;
 }
 
+/** Runs a drill. @returns the exit code. */
+type RunDrill = (name: string) => Promise<number>;
+
 /** Creates a drill for `runbook`, or else an example. `ci` adds a CI job, and omits the example if drills exist. */
-export async function init(runbook: string | undefined, flags: InitFlags, terminal: Terminal): Promise<number> {
+export async function init(
+  runbook: string | undefined,
+  flags: InitFlags,
+  terminal: Terminal,
+  runDrill: RunDrill,
+): Promise<number> {
   if (flags.shards !== undefined && flags.ci === undefined) throw badInput("--shards needs --ci.");
 
-  try {
-    return await createFiles(runbook, flags, terminal);
-  } catch (error) {
-    if (!(error instanceof CancelledError)) throw error;
-
-    terminal.stdout.write(`\nTo continue: ${PROGRAM} init ${printable(runbook ?? "")}\n`);
-    return exitCodeOf("interrupted");
-  }
+  if (runbook === undefined) return initExample(flags, terminal);
+  return untilCancelled(() => initDrill(runbook, flags, terminal, runDrill), terminal);
 }
 
-async function createFiles(
-  link: string | undefined,
-  { ci, shards, ...flags }: InitFlags,
-  terminal: Terminal,
-): Promise<number> {
-  const { cwd } = terminal;
-  const { file, heading } = link === undefined ? {} : splitLink(link, cwd);
-  if (file === undefined && Object.keys(flags).length > 0) {
+async function initExample({ ci, shards, ...flags }: InitFlags, terminal: Terminal): Promise<number> {
+  if (Object.keys(flags).length > 0) {
     throw badInput("These options need a runbook. Without one, init accepts only --ci and --shards.");
   }
 
+  const project = new Project(terminal.cwd, []);
+  const context = { project, terminal, scenarioDir: folderOfDrill("quorum-loss", project), prompts: undefined };
+  addProjectFiles(context);
+
+  if (ci === undefined || listScenariosIn(dirname(context.scenarioDir)).length === 0) addExample(context);
+  if (ci !== undefined) await addCiJob(ci, shards, context);
+  return 0;
+}
+
+async function initDrill(
+  link: string,
+  { ci, shards, ...flags }: InitFlags,
+  terminal: Terminal,
+  runDrill: RunDrill,
+): Promise<number> {
+  const { cwd } = terminal;
+  const { file, heading } = splitLink(link, cwd);
   const project = new Project(cwd, [file, flags.backup]);
-  const page = file === undefined ? undefined : loadOutline(file, readRunbookText(file, project), cwd);
-  const runbook = page && (await selectProcedure(page, heading, { project, terminal }));
-  if (page !== undefined && runbook === undefined) return EXIT_OPEN_QUESTIONS;
+  const page = loadOutline(file, readRunbookText(file, project), cwd);
 
-  const config = readProjectConfig(cwd) ?? { scenarios: "drills", builtIn: true };
-  const drillsDir = resolve(cwd, config.scenarios);
-  const scenarioDir = join(drillsDir, runbook === undefined ? "quorum-loss" : drillNameOf(runbook));
-  const context = { project, terminal, scenarioDir };
+  const prompts = promptsFor(terminal);
+  const savingPrompts = prompts && (await withSavedAnswers(prompts, link, terminal));
+  const runbook = await selectProcedure(page, heading, { project, terminal, prompts: savingPrompts });
+  if (runbook === undefined) return EXIT_OPEN_QUESTIONS;
 
-  // Refuse a folder outside the project before anything is written.
-  project.locate(scenarioDir);
+  const name = drillNameOf(runbook);
+  const context = { project, terminal, scenarioDir: folderOfDrill(name, project), prompts };
+  const hasDrill = existsSync(join(context.scenarioDir, "drill.ts"));
+  if (hasDrill && Object.keys(flags).length > 0) await refuseToChooseAgain(context);
 
-  const needsChoice = runbook !== undefined && !existsSync(join(scenarioDir, "drill.ts"));
-  if (!needsChoice && Object.keys(flags).length > 0) {
-    throw badInput(
-      `${project.nameOf(scenarioDir)} has a drill already. To choose again, delete it and the runbook's plan.`,
-    );
-  }
+  const choice = hasDrill ? undefined : await chooseDrill(runbook, flags, project, terminal, savingPrompts);
+  if (!hasDrill && choice === undefined) return EXIT_OPEN_QUESTIONS;
 
-  const choice = needsChoice ? await chooseDrill(runbook, flags, project, terminal) : undefined;
-  if (needsChoice && choice === undefined) return EXIT_OPEN_QUESTIONS;
+  addProjectFiles(context);
+  addDrill(runbook, choice, context);
+  savingPrompts?.forget();
+
+  const isReady = await completeDrill(runbook, choice, context);
+  if (ci !== undefined) await addCiJob(ci, shards, context);
+
+  const runsNow = isReady && (await prompts?.confirm("Run the drill now?"));
+  return runsNow ? runDrill(name) : 0;
+}
+
+const DEFAULT_CONFIG = { scenarios: "drills", builtIn: true };
+
+/** @throws DrillError `usage` if it is outside the project. */
+function folderOfDrill(name: string, project: Project): string {
+  const { scenarios } = readProjectConfig(project.cwd) ?? DEFAULT_CONFIG;
+  const folder = resolve(project.cwd, scenarios, name);
+
+  project.locate(folder);
+  return folder;
+}
+
+function addProjectFiles(context: Context): void {
+  const { cwd } = context.project;
+  const config = readProjectConfig(cwd) ?? DEFAULT_CONFIG;
 
   addFile(join(cwd, CONFIG_FILE), `${JSON.stringify(config, null, 2)}\n`, context);
   addFile(join(cwd, ".gitignore"), "node_modules/\nreports/\ndrill-history/\nshards/\n", context);
+}
 
-  if (runbook !== undefined) {
-    await addDrill(runbook, choice, context);
-  } else if (ci === undefined || listScenariosIn(drillsDir).length === 0) {
-    addExample(context);
-  }
-
-  if (ci !== undefined) await addCiJob(ci, shards, context);
-  return 0;
+/** In a terminal, the user may only be repeating a command that was interrupted, and can go on. */
+async function refuseToChooseAgain({ project, prompts, scenarioDir }: Context): Promise<void> {
+  const refusal = `${project.nameOf(scenarioDir)} has a drill already. To choose again, delete it and the runbook's plan.`;
+  const continues = await prompts?.confirm(`${printable(refusal)} Continue with that drill, and ignore the options?`);
+  if (continues !== true) throw badInput(refusal);
 }
 
 interface Context {
   readonly project: Project;
   readonly terminal: Terminal;
+  /** Undefined if nobody sits at the terminal. */
+  readonly prompts: Prompts | undefined;
   /** The folder of the new drill. */
   readonly scenarioDir: string;
 }
@@ -103,12 +136,12 @@ interface Procedure extends OutlinedRunbook {
 async function selectProcedure(
   page: OutlinedRunbook,
   givenHeading: string | undefined,
-  { project, terminal }: Pick<Context, "project" | "terminal">,
+  { project, prompts, terminal }: Omit<Context, "scenarioDir">,
 ): Promise<Procedure | undefined> {
   const isSettled = page.code !== undefined || existsSync(resolve(terminal.cwd, defaultPlanPath(page.file)));
   if (givenHeading === undefined && isSettled) return page;
 
-  const interview = new Interview(page, terminal);
+  const interview = new Interview(page, terminal, prompts);
   const heading = givenHeading ?? (await chooseHeading(page, interview));
   if (heading === undefined) {
     interview.say("", "Nothing was written. Pass one of the sections above, or run init in an interactive terminal.");
@@ -141,37 +174,31 @@ function addFile(path: string, content: string, { project, terminal }: Context):
 }
 
 /** @param choice undefined if the drill exists. */
-async function addDrill(runbook: Procedure, choice: DrillChoice | undefined, context: Context): Promise<void> {
+function addDrill({ file, ownPlan }: Procedure, choice: DrillChoice | undefined, context: Context): void {
   const { scenarioDir, terminal } = context;
-  const { code, ownPlan, section } = runbook;
-  const file = ownPlan ?? runbook.file;
 
   const pathFromDrill = (path: string): string => relative(scenarioDir, resolve(terminal.cwd, path));
-  const withCwd = code && { code: withinLimits(file, () => withProposedCwd(code, terminal.cwd)) };
-  const drillModule =
-    choice && withinLimits(file, () => renderDrillModule({ ...runbook, ...withCwd, file }, choice, pathFromDrill));
+  const drillModule = choice && renderDrillModule(ownPlan ?? file, choice, pathFromDrill);
   addFile(join(scenarioDir, "drill.ts"), drillModule ?? "", context);
+
   if (ownPlan !== undefined) {
-    addFile(resolve(terminal.cwd, ownPlan), `runbook: ${JSON.stringify(basename(runbook.file))}\n`, context);
+    addFile(resolve(terminal.cwd, ownPlan), `runbook: ${JSON.stringify(basename(file))}\n`, context);
   }
-
-  const locationLines = choice === undefined ? [] : withinLimits(file, () => describeScriptLocations(runbook, choice));
-  for (const line of locationLines) terminal.stdout.write(`${printable(line)}\n`);
   terminal.stdout.write("\n");
+}
 
-  const command = { file, format: "text", write: false } as const;
-  if (code !== undefined) {
-    await read(command, terminal);
-    return;
-  }
+/** Drafts the plan of a Markdown runbook, and asks what it leaves open. @returns whether the drill can run. */
+async function completeDrill(runbook: Procedure, choice: DrillChoice | undefined, context: Context): Promise<boolean> {
+  const { prompts, scenarioDir, terminal } = context;
+  const { code, file, ownPlan, section } = runbook;
 
-  const prompts = promptsFor(terminal);
-  const backup = typeof choice?.backup === "object" ? undefined : choice?.backup;
-  const exitCode = await read({ ...command, write: true, choices: { backup, section }, ask: prompts?.ask }, terminal);
-  if (exitCode === 0 || prompts === undefined) return;
+  const backup = isCode(choice?.backup) ? undefined : choice?.backup;
+  const machines = choice === undefined ? [] : machinesOf(choice);
+  const choices = { backup, section, onlyMachine: machines.length === 1 ? machines[0] : undefined };
 
-  const isRight = await prompts.confirm("Does the plan cover every step of your runbook?");
-  if (isRight) await read({ ...command, accept: true }, terminal);
+  const command = { file: ownPlan ?? file, format: "text", write: code === undefined, choices, prompts } as const;
+  const exitCode = await read(command, terminal);
+  return exitCode === 0 && todosIn(join(scenarioDir, "drill.ts"), terminal.cwd).length === 0;
 }
 
 function addExample(context: Context): void {

@@ -3,7 +3,7 @@ import { badInput, printableLines, unknownName } from "../../core/index.ts";
 import type { Outline, Proposal } from "../../runbook/draft/index.ts";
 import { withinLimits } from "../../runner/load/within-limits.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
-import { formatChoices, promptsFor, type Choice, type Prompts } from "./prompts.ts";
+import { formatChoices, type Choice, type Prompts } from "./prompts.ts";
 import type { OutlinedRunbook } from "../read/outline.ts";
 
 const MAX_QUOTE_LENGTH = 100;
@@ -24,13 +24,19 @@ interface Question {
   readonly otherwise?: string;
 }
 
+/** A question whose answer is typed. */
+interface TextQuestion extends Pick<Question, "flag" | "given" | "label" | "text"> {
+  /** Returns the message for an answer that is refused. */
+  readonly findProblem: (answer: string) => string | undefined;
+}
+
 export class Interview {
   readonly prompts: Prompts | undefined;
   readonly #runbook: OutlinedRunbook;
   readonly #terminal: Terminal;
 
-  constructor(runbook: OutlinedRunbook, terminal: Terminal) {
-    this.prompts = promptsFor(terminal);
+  constructor(runbook: OutlinedRunbook, terminal: Terminal, prompts: Prompts | undefined) {
+    this.prompts = prompts;
     this.#runbook = runbook;
     this.#terminal = terminal;
   }
@@ -57,6 +63,20 @@ export class Interview {
       this.say(`${label}: ${proposal.value} (${proposal.description}). Use ${flag} to change this.`, ...evidence);
     }
     return proposal?.value;
+  }
+
+  /** @returns undefined if it stays open. @throws DrillError `usage` if the flag's value is refused. */
+  async settleText({ findProblem, flag, given, label, text }: TextQuestion): Promise<string | undefined> {
+    if (given !== undefined) {
+      const problem = findProblem(given);
+      if (problem !== undefined) throw badInput(`${flag}: ${problem}`);
+
+      this.say(`${label}: ${given}.`);
+      return given;
+    }
+
+    if (this.prompts === undefined) this.say(`${label}: unresolved. ${text} Answer with ${flag}.`);
+    return this.prompts?.askUntilValid(text, "", findProblem);
   }
 
   say(...lines: readonly string[]): void {

@@ -41,13 +41,21 @@ test("takes Enter for a proposal, and asks again where there is none", async () 
   await terminal.waitFor("What is your RTO");
   terminal.type(`15${ENTER}`);
   await terminal.waitFor("Expected a duration");
-  terminal.type(`m${ENTER}`);
+  terminal.type(` minutes${ENTER}`);
   await terminal.waitFor("What is your RPO");
   terminal.type(ENTER);
+  await terminal.waitFor("Where do you start restart.sh?");
+  terminal.type(ENTER);
+  await terminal.waitFor("Which arguments");
+  terminal.type(`--force "$(ls -t /b | head -1)${ENTER}`);
+  await terminal.waitFor("balanced quotes");
+  terminal.type(`"${ENTER}`);
+  await terminal.waitFor("Run the drill now?");
+  terminal.type("n");
 
   expect(await terminal.exitCode).toBe(0);
   expect(readFileSync(join(cwd, "drills/restart/drill.ts"), "utf8")).toMatch(
-    /All members are killed[^]*rto: "15m", rpo: "0s"/,
+    /All members are killed[^]*args: \["--force","\$\(ls -t \/b \| head -1\)"\][^]*rto: "15m", rpo: "0s"/,
   );
 });
 
@@ -72,6 +80,10 @@ test("captures the hosts that the user names, and takes their version", async ()
   await terminal.waitFor("Which hosts?");
   terminal.type(`db${ENTER}`);
   await terminal.waitFor("etcd 3.6.14, from your site");
+  await terminal.waitFor("Which arguments");
+  terminal.type(ENTER);
+  await terminal.waitFor("Run the drill now?");
+  terminal.type("n");
 
   expect(await terminal.exitCode).toBe(0);
   expect(readFileSync(join(cwd, "drills/restart/drill.ts"), "utf8")).toContain('etcd({ site: "../../site" })');
@@ -92,13 +104,35 @@ test("keeps the plan's answers after Ctrl-C at a later question", async () => {
   expect(readFileSync(join(cwd, "r.plan.yaml"), "utf8")).toContain("etcd-a: n2");
 });
 
-test("writes nothing after Ctrl-C at a question", async () => {
+test("writes nothing to the project after Ctrl-C at an early question, and continues there", async () => {
+  const options = { cwd: createProject(), env: { XDG_CACHE_HOME: createProject() } };
+  await using first = openTerminal(INIT, options);
+
+  await first.choose("etcd");
+  await first.choose("defaults");
+  await first.waitFor("Which version");
+  first.type(`3.5${ENTER}`);
+  await first.waitFor("expected a full version");
+  first.type(CTRL_C);
+
+  expect(await first.exitCode).toBe(130);
+  expect(readdirSync(options.cwd)).toEqual(["restart.sh"]);
+
+  await using second = openTerminal(INIT, options);
+  await second.choose("continue");
+  await second.waitFor("◆  Which version");
+});
+
+test("asks about a renamed section in read --accept, and updates the plan", async () => {
   const cwd = createProject();
-  await using terminal = openTerminal(INIT, { cwd, env: {} });
+  writeFileSync(join(cwd, "r.md"), "# R\n## Start\n```sh\nsync\n```\n## Going back\n```sh\nrm -rf /tmp/a\n```\n");
+  writeFileSync(join(cwd, "r.plan.yaml"), "runbook: r.md\nsteps: [{ block: sync, on: n1 }]\nskip: { Rollback: never }");
 
-  await terminal.waitFor("└");
-  terminal.type(CTRL_C);
+  const command = [...DRILLBOOK, "read", "r.md", "--accept", "--drill=etcd-replace-member"];
+  await using terminal = openTerminal(command, { cwd, env: { CI: "" } });
+  await terminal.choose("not a step");
+  await terminal.choose("yes");
 
-  expect(await terminal.exitCode).toBe(130);
-  expect(readdirSync(cwd)).toEqual(["restart.sh"]);
+  expect(await terminal.exitCode).toBe(0);
+  expect(readFileSync(join(cwd, "r.plan.yaml"), "utf8")).toContain("Going back: not part of the recovery");
 });

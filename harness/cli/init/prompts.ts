@@ -1,8 +1,8 @@
 /** Asks the user. Text from a runbook is made printable first. */
 import type { Writable } from "node:stream";
 import { confirm, isCancel, select, text } from "@clack/prompts";
-import { printable, printableLines } from "../../core/index.ts";
-import type { Ask } from "../../runbook/draft/index.ts";
+import { DrillError, exitCodeOf, printable, printableLines } from "../../core/index.ts";
+import type { PlanPrompts } from "../../runbook/draft/index.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
 
 export interface Choice {
@@ -13,23 +13,38 @@ export interface Choice {
 }
 
 /** Each throws CancelledError at Ctrl-C or Escape. */
-export interface Prompts {
+export interface Prompts extends PlanPrompts {
   readonly choose: (question: string, choices: readonly Choice[], proposal?: string) => Promise<string>;
   readonly confirm: (question: string) => Promise<boolean>;
-  readonly ask: Ask;
-  /** Enter alone takes the fallback. `findProblem` returns the message for a reply that is refused. */
-  readonly askUntilValid: (
-    question: string,
-    fallback: string,
-    findProblem: (reply: string) => string | undefined,
-  ) => Promise<string>;
 }
 
-export class CancelledError extends Error {}
+class CancelledError extends Error {}
+
+/** Runs a command that prompts. @returns its exit code, or that of an interruption if the user cancels a prompt. */
+export async function untilCancelled(command: () => Promise<number>, { stdout }: Terminal): Promise<number> {
+  try {
+    return await command();
+  } catch (error) {
+    if (!(error instanceof CancelledError)) throw error;
+
+    stdout.write("\nYour answers so far are saved. To continue, run the same command again.\n");
+    return exitCodeOf("interrupted");
+  }
+}
+
+/** Turns a check that throws a usage error into the message for a prompt. */
+export function problemOf(check: () => unknown): string | undefined {
+  try {
+    check();
+    return undefined;
+  } catch (error) {
+    if (error instanceof DrillError && error.code === "usage") return error.message;
+    throw error;
+  }
+}
 
 const NO_CHOICE = { value: "", label: "(choose one)" };
 const BACK = { value: "(back)", description: "" };
-const OTHER_REPLY = { value: "...", description: "type another answer, or decide later" };
 
 /** Undefined if nobody sits at the terminal. */
 export function promptsFor({ stdout }: Terminal): Prompts | undefined {
@@ -57,24 +72,20 @@ export function promptsFor({ stdout }: Terminal): Prompts | undefined {
     return reply === BACK.value ? choose(question, choices) : reply;
   };
 
-  const ask: Ask = async (question, suggestion, usualReplies) => {
-    if (usualReplies.length > 0) {
-      const values = new Set([suggestion, ...usualReplies].filter((value) => value !== ""));
-      const choices = [...values].map((value) => ({ value, description: "" }));
-      const reply = await choose(question, [...choices, OTHER_REPLY], suggestion || undefined);
-      if (reply !== OTHER_REPLY.value) return reply;
-    }
-    return replyOf(await text({ message: printableLines(question), initialValue: printable(suggestion), output }));
-  };
+  const askUntilValid: Prompts["askUntilValid"] = async (question, fallback, findProblem) => {
+    const withFallback = (reply = ""): string => reply.trim() || fallback;
+    const validate = (reply?: string): string | undefined => {
+      const problem = findProblem(withFallback(reply));
+      return problem && printableLines(problem);
+    };
 
-  const askUntilValid: Prompts["askUntilValid"] = async (message, fallback, findProblem) => {
-    const validate = (reply = ""): string | undefined => findProblem(reply || fallback);
-    return replyOf(await text({ message, placeholder: fallback, defaultValue: fallback, validate, output }));
+    const message = printableLines(question);
+    const reply = await text({ message, placeholder: printable(fallback), defaultValue: fallback, validate, output });
+    return withFallback(replyOf(reply));
   };
 
   return {
     choose,
-    ask,
     askUntilValid,
     confirm: async (message) => replyOf(await confirm({ message, initialValue: false, output })),
   };

@@ -45,6 +45,13 @@ export async function textsAt(base: string, files: readonly string[], cwd: strin
   return Promise.all(paths.map(async (path) => git("show", `${base}:./${path}`).catch(() => null)));
 }
 
+/** The last commit that has changed the file. Undefined if git does not know it. */
+export async function lastCommitOf(file: string, cwd: string): Promise<string | undefined> {
+  const args = ["rev-list", "--max-count=1", "HEAD", "--", file];
+  const commit = await exec("git", [...SAFE_GIT_OPTIONS, "-C", cwd, ...args]).catch(() => "");
+  return commit.trim() || undefined;
+}
+
 /** The paths below a folder that a git revision has, and the folder no longer has. */
 export async function deletedSince(base: string, folder: string): Promise<string[]> {
   const args = ["diff", "-z", "--name-only", "--no-renames", "--diff-filter=D", "--relative", "--end-of-options", base];

@@ -23,17 +23,22 @@ const PLAYBOOK = `- hosts: db
         - command: etcdutl snapshot restore /var/backups/etcd.db
 `;
 
-const COPYING_SCRIPT = 'scp "$1" n2:/var/backups/s.db\nssh n2 etcdutl snapshot restore /var/backups/s.db\n';
-
 test.each([
-  ["r.sh", COPYING_SCRIPT, 'args: ["/var/backups/nightly.db"]', "r.sh (script)"],
   ["r.sh", SCRIPT, 'script("../../r.sh", { on: "n1", args: ["/var/backups/etcd.db"] })', "r.sh:3: note"],
-  ["r.yml", PLAYBOOK, 'playbook("../../r.yml", { groups: { "db": "each member" }', "r.yml:5: note"],
+  ["r.yml", PLAYBOOK, 'playbook("../../r.yml", { groups: { db: "each member" }', "r.yml:5: note"],
   ["r.ts", "export default () => {};", 'runbook: "../../r.ts"', "r.ts (function)"],
 ])("init drafts a drill for %s that leaves nothing open", async (file, text, call, printed) => {
   writeFileSync(at(file), text);
   expect([
-    await drillbook("init", file, "--platform=etcd", "--fault=all-data-lost", "--backup=snapshot"),
+    await drillbook(
+      "init",
+      file,
+      "--platform=etcd",
+      "--fault=all-data-lost",
+      "--backup=snapshot",
+      "--backup-hosts=each member",
+      "--backup-path=/var/backups/etcd.db",
+    ),
     await drillbook("read", file),
   ]).toEqual([0, 0]);
   expect(readFileSync(at("drills/r/drill.ts"), "utf8")).toContain(call);
@@ -166,7 +171,7 @@ export default defineDrill({ title: "t", cluster: etcd(), fault: loseMajority({ 
 
 test("lists the TODOs of a drafted application", async () => {
   writeFileSync(at("r.sh"), "kubectl exec deploy/db -- psql -f /dump.sql\n");
-  await drillbook("init", "r.sh", "--platform=kind", "--fault=volume-lost", "--backup=snapshot");
+  await drillbook("init", "r.sh", "--platform=kind", "--fault=volume-lost", "--backup=none");
 
   expect(terminal().out()).toMatch(/drills\/r\/drill\.ts:\d+: TODO: return every id/);
   expect(terminal().out()).not.toContain("To run the drill:");

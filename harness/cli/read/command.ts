@@ -1,5 +1,5 @@
 /** The arguments, output formats and exit codes of `read`. */
-import type { Ask, DraftChoices } from "../../runbook/draft/index.ts";
+import type { DraftChoices, PlanPrompts } from "../../runbook/draft/index.ts";
 import type { CatalogueEntry } from "../../runner/load/catalogue.ts";
 import type { Project } from "./project.ts";
 import { toAnnotation, toJson, toSarif } from "./formats.ts";
@@ -20,8 +20,8 @@ export interface ReadArguments {
   readonly accept?: boolean;
   /** With `write`: what the user has chosen for a new plan. */
   readonly choices?: DraftChoices;
-  /** With `write`: asks the user, whose reply starts as the suggestion. */
-  readonly ask?: Ask | undefined;
+  /** If set, the user is asked what is open, and then to confirm the plan. */
+  readonly prompts?: PlanPrompts | undefined;
 }
 
 export const EXIT_MISTAKES = 1;

@@ -1,5 +1,5 @@
 /** `read` for a runbook that has a plan, or needs one. */
-import { basename, dirname, resolve } from "node:path";
+import { resolve } from "node:path";
 import {
   warningList,
   EXIT_USAGE,
@@ -7,100 +7,33 @@ import {
   listDiagnostics,
   plural,
   PROGRAM,
-  schemaComment,
   withSeverity,
   type Diagnostic,
 } from "../../core/index.ts";
-import { drillPlan, loadDrillCode, runEnvOf, withSiteFiles, type Drill } from "../../drill/phases/index.ts";
-import { acceptPlan, draftPlan, Questioner, type Ask, type DraftChoices } from "../../runbook/draft/index.ts";
+import { loadDrillCode, runEnvOf, withSiteFiles, type Drill } from "../../drill/phases/index.ts";
 import {
   download,
   NotCachedError,
   parsePlan,
   readSource,
-  resolvePlan,
   type Plan,
-  type Question,
   type RunbookSource,
   type RunEnv,
 } from "../../runbook/index.ts";
 import { drillUsesRunbook, loadDrill } from "../../runner/load/load-scenario.ts";
 import { withinLimits } from "../../runner/load/within-limits.ts";
 import type { Project } from "./project.ts";
-import { diffItems, textsAt } from "./changes.ts";
+import { diffItems, lastCommitOf, textsAt } from "./changes.ts";
 import { EXIT_MISTAKES, EXIT_OPEN_QUESTIONS, failsOn, print, type ReadArguments, type ReadContext } from "./command.ts";
 import { formatMistake } from "./formats.ts";
 import { findMistakesInMarkdown, pinnedStoreVersion } from "./mistakes.ts";
 import { backupRunsOf, contentOf, departuresOf, planListing } from "./listing.ts";
 import { conclusionOf, uncheckedList } from "./conclusion.ts";
+import { needsAnswers, PlanEditor } from "./plan-editor.ts";
+import { reviewInTerminal } from "./review.ts";
 import { todosOfDrill } from "./todos.ts";
 
 const UNCONFIRMED = { rule: "unconfirmed", severity: "question" } as const;
-
-/** A runbook, whose plan is drafted, answered and confirmed. */
-class PlanEditor {
-  readonly #drill: Drill | null;
-  readonly #env: RunEnv | null;
-  readonly #project: Project;
-  source: RunbookSource;
-
-  constructor(source: RunbookSource, drill: Drill | null, env: RunEnv | null, project: Project) {
-    this.source = source;
-    this.#drill = drill;
-    this.#env = env;
-    this.#project = project;
-  }
-
-  planOf(source: RunbookSource = this.source): Plan {
-    return withinLimits(source.file, () =>
-      this.#drill && this.#env ? drillPlan(this.#drill, source, this.#env) : resolvePlan(source, null),
-    );
-  }
-
-  /** Returns the plan's text with what it lacks. */
-  draft(choices?: DraftChoices): string {
-    const { file, planFile } = this.source;
-    const planText = withinLimits(file, () =>
-      draftPlan(this.source, basename(file), this.#env, (source) => this.planOf(source), choices),
-    );
-
-    if (this.source.plan.steps !== undefined) return planText;
-
-    const comment = `#${schemaComment("plan", dirname(resolve(this.#project.cwd, planFile)))}\n`;
-    return planText.includes(comment) ? planText : comment + planText;
-  }
-
-  /** Goes on with this plan, without writing it. */
-  preview(planText: string): void {
-    this.source = { ...this.source, ...parsePlan(this.source.planFile, planText) };
-  }
-
-  save(planText: string): void {
-    this.preview(planText);
-    this.#project.write(this.source.planFile, planText);
-  }
-
-  async askUntilDone(ask: Ask, earlier: RunbookSource, choices?: DraftChoices): Promise<void> {
-    const questioner = new Questioner(ask, this.#env, earlier.plan);
-    let askedBefore: number;
-
-    // An answer can raise a new question.
-    do {
-      askedBefore = questioner.askedCount;
-      for await (const planText of questioner.answer(this.source, this.planOf())) this.save(planText);
-      this.save(this.draft(choices));
-    } while (questioner.askedCount > askedBefore);
-  }
-
-  /** Confirms the text, unless a question needs an answer first. @returns the questions that this has settled. */
-  accept(): readonly Question[] {
-    const plan = this.planOf();
-    if (this.source.planText === null || needsAnswers(plan)) return [];
-
-    this.save(acceptPlan(this.source.planText, plan));
-    return plan.questions;
-  }
-}
 
 /** How far a plan is from running. */
 type Status = "no-plan" | "mistaken" | "unanswered" | "backup-unanswered" | "unconfirmed" | "ready";
@@ -115,8 +48,64 @@ export async function readMarkdown(context: ReadContext): Promise<number> {
 
   const editor = new PlanEditor(loaded, drill, env, project);
   if (command.write) editor.save(editor.draft(command.choices));
-  if (command.ask !== undefined) await editor.askUntilDone(command.ask, loaded, command.choices);
-  const confirmed = command.accept === true ? editor.accept() : [];
+
+  const reading = { editor, drill, env, backup };
+  const { choices, prompts } = command;
+  if (prompts === undefined || env === null || !needsReview(editor, command)) {
+    const confirmed = command.accept === true ? await acceptUnasked(editor, project) : [];
+    return printPlan({ ...reading, confirmed }, "all", context);
+  }
+
+  const showPlan = async (): Promise<void> => void (await printPlan(reading, "plan", context));
+  const isConfirmed = await reviewInTerminal(editor, { prompts, env, choices, showPlan });
+  return printPlan(reading, isConfirmed ? "conclusion" : "all", context);
+}
+
+/** `--accept` is confirmation enough for a new plan that the user has completed by hand. */
+function needsReview(editor: PlanEditor, { accept }: ReadArguments): boolean {
+  const { source } = editor;
+  if (source.planText === null) return false;
+  if (accept !== true) return true;
+
+  const plan = editor.planOf();
+  return needsAnswers(plan) || (source.plan.reviewed !== undefined && plan.unreviewed.length > 0);
+}
+
+/** @returns the lines that say what was confirmed. */
+async function acceptUnasked(editor: PlanEditor, project: Project): Promise<readonly string[]> {
+  const { source } = editor;
+
+  if (source.planText !== null && needsAnswers(editor.planOf())) {
+    const base = await lastCommitOf(source.planFile, project.cwd);
+    editor.followTextChanges(base === undefined ? null : await loadOldSource({ base }, source, project));
+  }
+
+  const { questions = [], unreviewed = [] } = editor.accept() ?? {};
+  const changed = source.plan.reviewed === undefined ? [] : unreviewed;
+  const texts = changed.map(({ line, text }) => ({ ...UNCONFIRMED, file: source.file, line, message: text }));
+  const renamed = Object.entries(editor.source.plan.skip ?? {}).filter(
+    ([name, reason]) => source.plan.skip?.[name] !== reason,
+  );
+
+  return [
+    ...[...questions, ...texts].map(formatConfirmed),
+    ...renamed.map(([name]) => `The section "${name}" stays skipped, because only its heading has changed.`),
+  ];
+}
+
+interface Reading {
+  readonly editor: PlanEditor;
+  readonly drill: Drill | null;
+  readonly env: RunEnv | null;
+  /** The findings about a backup that is code. */
+  readonly backup: readonly Diagnostic[];
+  readonly confirmed?: readonly string[];
+}
+
+/** @returns the exit code. */
+async function printPlan(reading: Reading, part: "all" | "conclusion" | "plan", context: ReadContext): Promise<number> {
+  const { backup, confirmed = [], drill, editor, env } = reading;
+  const { command, project } = context;
 
   const hasPlan = editor.source.planText !== null;
   if (!hasPlan) editor.preview(editor.draft());
@@ -144,17 +133,19 @@ export async function readMarkdown(context: ReadContext): Promise<number> {
 
   const commandLines = await commandLinesFor(context);
   const listing = [...backupRunsOf(drill), file, ...withinLimits(file, () => planListing(plan, source, drill, env))];
-  const paragraphs = [
+  const body = [
     changes?.length === 0 ? ["No command and no paragraph has changed."] : (changes ?? listing),
     [...departuresOf(plan, source), ...skippedSectionHint(command, source)],
     mistakes.map(formatMistake),
-    confirmed.map(formatConfirmed),
+    confirmed,
     unconfirmedList(plan, source),
     warningList(warnings),
     uncheckedList(findings),
     questions.length === 0 ? [] : [`${plural(questions.length, "question")}:`, ...listDiagnostics(questions)],
-    status === "ready" ? conclusionOf(findings, commandLines.run) : [nextStep(status, source, commandLines)],
   ];
+  const end = status === "ready" ? conclusionOf(findings, commandLines.run) : [nextStep(status, source, commandLines)];
+  const paragraphs = { all: [...body, end], conclusion: [end], plan: body }[part];
+
   const diagnostics = [...mistakes, ...warnings, ...questions, ...unconfirmedDiagnostics(plan, source, commandLines)];
   const json = {
     runbook: file,
@@ -180,10 +171,6 @@ function loadBackupCode(
   return withinLimits(command.file, () =>
     loadDrillCode(drill, runbook, runEnvOf(withSiteFiles(drill, runbook, paths.formatPath)), paths),
   );
-}
-
-function needsAnswers({ questions }: Plan): boolean {
-  return questions.some(({ topic }) => topic !== "review");
 }
 
 function statusOf(plan: Plan, backup: readonly Diagnostic[]): Status {
@@ -223,7 +210,7 @@ function nextStep(status: Exclude<Status, "ready">, { planFile }: RunbookSource,
       return `This is a guess, because the runbook has no plan yet. A plan says where each code block runs. To save this draft as ${planFile}: ${read} --write`;
     case "mistaken":
     case "unanswered":
-      return `Edit ${planFile} to answer these questions. You can add missing entries with --write. Then run: ${read} --accept`;
+      return `To answer these questions, run this in a terminal: ${read} --accept\nYou can also edit ${planFile} first. --write adds missing entries to it.`;
     case "backup-unanswered":
       return `Edit "backup" in drill.ts to answer these questions. Then run: ${read}`;
     case "unconfirmed":
@@ -231,7 +218,7 @@ function nextStep(status: Exclude<Status, "ready">, { planFile }: RunbookSource,
   }
 }
 
-function formatConfirmed(question: Question): string {
+function formatConfirmed(question: Diagnostic): string {
   return `Confirmed: ${formatDiagnostic({ ...question, fix: undefined })}`;
 }
 
@@ -272,7 +259,7 @@ function unconfirmedDiagnostics(
 
 /** Loads the version to compare with. If it has no plan of its own, the current plan applies. */
 async function loadOldSource(
-  { base, old }: ReadArguments,
+  { base, old }: Pick<ReadArguments, "base" | "old">,
   source: RunbookSource,
   project: Project,
 ): Promise<RunbookSource | null> {

@@ -8,10 +8,12 @@ const TODO_COMMENT = /^\s*\/\/\s*(TODO\b.*)/;
 
 /** These are warnings, not questions: a team's own TODO must not stop its drill. */
 export function todosOfDrill({ entry, terminal }: ReadContext): readonly Diagnostic[] {
-  if (entry === null) return [];
+  return entry === null ? [] : todosIn(entry.file, terminal.cwd);
+}
 
-  const file = relative(terminal.cwd, entry.file);
-  const lines = readFileSync(entry.file, "utf8").split("\n");
+export function todosIn(drillFile: string, cwd: string): readonly Diagnostic[] {
+  const file = relative(cwd, drillFile);
+  const lines = readFileSync(drillFile, "utf8").split("\n");
   return lines.flatMap((text, index): Diagnostic[] => {
     const [, message] = TODO_COMMENT.exec(text) ?? [];
     return message === undefined ? [] : [{ rule: "todo", severity: "warning", file, line: index + 1, message }];

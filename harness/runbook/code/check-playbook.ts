@@ -301,19 +301,6 @@ function definitionsOf({ code, files, items }: Playbook): ReadonlyMap<string, re
   return values;
 }
 
-/** The commands of all tasks. A variable is filled in if it has only one value, and that is a path. */
-export function commandsWithPaths(code: Code): readonly string[] {
-  const files = partsOf(code);
-  const items = allItemsOf(code, files);
-  const values = definitionsOf({ code, files, items });
-
-  const fillIn = (tag: string, name: string): string => {
-    const [value = "", ...others] = unique(textsIn(values.get(name)));
-    return others.length === 0 && isLiteralPath(value) ? value : tag;
-  };
-  return items.flatMap(({ args }) => args["cmd"]?.replaceAll(/\{\{ *(\w+) *\}\}/g, fillIn) ?? []);
-}
-
 function variablesSetBy(item: LocatedItem): readonly unknown[] {
   const { args, fields, kind, module } = item;
   const { index_var: indexName, loop_var: loopName } = fieldsOf(fields["loop_control"]);

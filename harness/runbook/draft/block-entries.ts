@@ -87,7 +87,6 @@ function commandEntries(
       fields.on = machine;
       currentMachine = machine;
     }
-    if (isConditional(command.comment)) fields.skip = "an alternative to the command before it";
     if (isExampleForAll && command.text.startsWith("scp ")) fields.run = UNANSWERED;
     if (isStatusQuery(command) && blockEntry.expect === undefined) fields.mayFail = UNANSWERED;
     if (retried.includes(command) && blockEntry.retry === undefined) {

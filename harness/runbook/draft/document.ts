@@ -56,3 +56,24 @@ export function insert(
   sequence.flow = list === "variables";
   sequence.items.splice(Number(index) + 1, 0, ...nodes);
 }
+
+/** Removes the list too, if this was its last key. */
+export function removeKey(document: Document, list: "machines" | "skip" | "values", key: string): void {
+  const map = document.get(list);
+  if (!isMap(map)) return;
+
+  map.delete(key);
+  if (map.items.length === 0) document.delete(list);
+}
+
+/** Removes the `command` entries below a block's entry. */
+export function removeCommandEntries(document: Document, [list = "steps", index]: PlanPath): void {
+  const next = [list, Number(index) + 1];
+  while (document.hasIn([...next, "command"])) document.deleteIn(next);
+}
+
+/** A block's entry takes those of its commands with it. */
+export function removeEntry(document: Document, path: PlanPath): void {
+  if (document.hasIn([...path, "block"])) removeCommandEntries(document, path);
+  document.deleteIn(path);
+}

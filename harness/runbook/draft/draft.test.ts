@@ -138,13 +138,13 @@ test("keeps a command's new entry below its block if the next block is new too",
   expect(steps).toMatchObject([{ block: "alias" }, { run: "?" }, { block: "echo a" }]);
 });
 
-test("skips sample output, a rollback and all tabs but the last", () => {
+test("skips sample output, and asks about a rollback and all tabs but the last", () => {
   const tab = (name: string): string => `{{< tab header="${name}" lang="bash" >}}\nrm ${name}\n{{< /tab >}}\n`;
   const { skip, steps } = draft(
     `# R\n${tab("old")}${tab("new")}\nIt prints:\n\`\`\`\nnode/a cordoned\n\`\`\`\n## Rollback${sh("rm b")}`,
   );
 
-  expect(skip).toEqual({ "R > old": "?", Rollback: "not part of the recovery" });
+  expect(skip).toEqual({ "R > old": "?", Rollback: "?" });
   expect(steps).toMatchObject([{ block: "rm new" }, { skip: "sample output" }]);
 });
 
@@ -184,12 +184,12 @@ test.each([
   expect(draft(sh(login) + sh(command)).steps?.[1]?.on).toBe(on);
 });
 
-test("chooses the restore that also starts etcd, and skips routine checks", () => {
+test("chooses the restore that also starts etcd, and asks about routine checks", () => {
   const restore = "etcdutl snapshot restore a.db";
   const text = `# R\n## 1. Routine checks${sh("ls")}## 2. Simple${sh(restore)}## 3. Whole${sh(`${restore}\nsystemctl start etcd`)}`;
   expect(draft(text)).toMatchObject({
-    skip: { "1. Routine checks": "not part of the recovery", "2. Simple": "?" },
-    before: [{ snapshot: "a.db" }],
+    skip: { "1. Routine checks": "?", "2. Simple": "?" },
+    before: [{ snapshot: "?", on: "?" }],
   });
 });
 
@@ -229,6 +229,25 @@ test("runs all subsections of the backup before the fault", () => {
 
   expect(before?.map((entry) => entry.backup)).toEqual([undefined, true, undefined]);
   expect(skip).toBeUndefined();
+});
+
+test("asks about a section that mentions a backup, even if the backup is chosen", () => {
+  const text = `# R\n## Back up the damaged data${sh("systemctl stop etcd")}## Restore${sh("sync")}`;
+
+  expect(draft(text, { backup: { snapshot: "/b/a.db", on: "n1" } }).skip).toEqual({ "Back up the damaged data": "?" });
+});
+
+test("runs a command after a comment that begins with Or", () => {
+  expect(draft(`On n1:${sh("cp a b\n# Or: scp nas:a b\ntar xf b")}`).steps).toEqual([{ block: "cp a b", on: "n1" }]);
+});
+
+test.for([
+  { restored: "/b/<DATE>.db", values: { "/b/<DATE>.db": "/b/a.db" } },
+  { restored: "/old/<DATE>.db", values: { "<DATE>": "?" } },
+])("fills in $restored only if the backup is in that directory", ({ restored, values }) => {
+  const text = `On n1:${sh(`etcdutl snapshot restore ${restored}`)}`;
+
+  expect(draft(text, { backup: { snapshot: "/b/a.db", on: "n1" } }).values).toEqual(values);
 });
 
 test("leaves a section about backups open if nobody has chosen the backup", () => {

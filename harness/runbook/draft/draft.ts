@@ -1,15 +1,15 @@
 /** Writes guesses and questions into a plan. Keeps its answers and comments. */
+import { posix } from "node:path";
 import { Document, visit } from "yaml";
-import { hostsOf } from "../markdown/hosts.ts";
+import { hostsOf, namesHost } from "../markdown/hosts.ts";
 import { locationReaderFor } from "../plan/check-locations.ts";
 import { savedFilesOf } from "../plan/check-snapshots.ts";
-import { globOf, isLiteralPath, usesSnapshot } from "../commands/snapshots.ts";
+import { globOf, isLiteralPath } from "../commands/snapshots.ts";
 import { parsePlan, UNANSWERED, type Entry, type RunbookSource } from "../plan/plan-file.ts";
 import { buildPlan, unskippedBlocks, SAME_SHELL, type Plan } from "../plan/plan.ts";
 import type { Question } from "../plan/question.ts";
 import type { Block } from "../markdown/blocks.ts";
 import type { Section } from "../markdown/sections.ts";
-import { PLACEHOLDER } from "../commands/split.ts";
 import { ETCDCTL_VARIABLES } from "../plan/steps.ts";
 import { machineNames, OWN_VARIABLE, type RunEnv } from "../plan/values.ts";
 import { formatPlan, insert, parsePlanDocument, setNew } from "./document.ts";
@@ -17,7 +17,7 @@ import { guessEntries, UNNAMED } from "./entries.ts";
 import { askAboutDiagnosticCommands } from "./diagnostic-commands.ts";
 import { suggestMachine } from "./machines.ts";
 import { quoteOf } from "../plan/quotes.ts";
-import type { NumberedText } from "./numbered-text.ts";
+import { askAboutNewSections, hasLostSkippedText } from "./text-changes.ts";
 import { chooseSections, type BackupChoice, type Sections } from "./sections.ts";
 import { blocksOf } from "../markdown/markdown.ts";
 import { restoredFileOf } from "./backups.ts";
@@ -50,15 +50,14 @@ const REMOVAL = /\b(?:remove-node|member remove|delete nodes?)\b[^]*/;
 /** An answer can raise a new question, such as one about a value's host. */
 const MAX_ROUNDS = 5;
 
-/** Where Drillbook saves its snapshot if the runbook has a placeholder for the file. */
-const SNAPSHOT_FILE = "/var/backups/etcd.db";
-
 /** What the user has chosen for a new plan. */
 export interface DraftChoices {
-  /** What it does before the fault. Without it, a section about backups is left open. */
+  /** What it does before the fault. Without it, the plan asks where the backup is. */
   readonly backup?: BackupChoice | undefined;
   /** Default: the whole page. */
   readonly section?: Section | undefined;
+  /** Set if the drill leaves only one machine for the blocks that name none, as in a cluster of one. */
+  readonly onlyMachine?: string | undefined;
 }
 
 /**
@@ -82,7 +81,10 @@ export function draftPlan(
   if (isNew) {
     const drafted = currentSource();
     askAboutDiagnosticCommands(document, buildPlan(drafted).plannedCommands, drafted);
+  } else {
+    askAboutNewSections(document, source);
   }
+  const asksAboutNewBlocks = !isNew && hasLostSkippedText(source);
 
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const current = currentSource();
@@ -92,6 +94,8 @@ export function draftPlan(
       source: current,
       env,
       blocks,
+      asksAboutNewBlocks,
+      onlyMachine: choices.onlyMachine,
       guesses: guessEntries(blocks, locationReaderFor(current, env)),
     };
 
@@ -99,16 +103,16 @@ export function draftPlan(
     const plan = planOf(currentSource());
     const questions = plan.questions.filter((question) => !wouldOverrule(question, choices));
 
-    // The snapshot comes first, because its file answers a placeholder in the restore.
+    // Only the user knows where the backup is. A path from the restore would test the runbook against itself.
     if (questions.some(({ topic }) => topic === "backup") && !document.has("before")) {
-      addSnapshot(draft);
+      insert(document, ["before"], [{ snapshot: UNANSWERED, on: UNANSWERED }]);
       continue;
     }
 
     // A name needs its value in a branch, too.
     const names = plan.warnings.filter(({ isMissingDependency, topic }) => isMissingDependency && topic !== "command");
     for (const question of inAnswerOrder([...questions, ...names])) {
-      if (!answerWithBackup(question, plan, draft)) answer(question, draft);
+      if (!answerWithBackup(question, plan, draft)) answer(question, plan, draft);
     }
 
     if (formatPlan(document) === current.planText) break;
@@ -162,7 +166,9 @@ function newPlan(source: RunbookSource, runbook: string, env: RunEnv | null, cho
     skip: Object.keys(skip).length > 0 ? skip : undefined,
   });
 
-  if (backup === "snapshot") addSnapshot({ document, guesses });
+  if (typeof backup === "object") {
+    insert(document, ["before"], ["run" in backup ? { ...backup, backup: true } : backup]);
+  }
 
   // Each entry of a list takes one line.
   visit(document, {
@@ -172,7 +178,7 @@ function newPlan(source: RunbookSource, runbook: string, env: RunEnv | null, cho
   });
 
   document.commentBefore = [
-    ` This draft plan tells Drillbook how to run your runbook. Check each line, replace each "${UNANSWERED}", then confirm it with \`drillbook read --accept\`.`,
+    ` This draft plan tells Drillbook how to run your runbook. To answer each "${UNANSWERED}" and confirm the plan, run \`drillbook read --accept\` in a terminal.`,
     ...(env === null
       ? []
       : [` Machines that you can use in "on" and "machines": ${machineNames(env, "recovery").join(", ")}.`]),
@@ -182,7 +188,9 @@ function newPlan(source: RunbookSource, runbook: string, env: RunEnv | null, cho
   return parsePlanDocument(formatPlan(document));
 }
 
-interface Draft {
+interface Draft extends Pick<DraftChoices, "onlyMachine"> {
+  /** Whether a block without an entry may be one that the plan used to skip. */
+  readonly asksAboutNewBlocks: boolean;
   readonly document: Document;
   readonly source: RunbookSource;
   readonly env: RunEnv | null;
@@ -204,9 +212,11 @@ function addMachines(draft: Draft): void {
   const guessed = new Set([...draft.guesses.values()].flat().map(({ on }) => on));
 
   for (const { on } of [...before, ...steps]) {
-    if (on === undefined || !guessed.has(on) || on in machines) continue;
+    if (on === undefined || on in machines) continue;
 
-    const unknown = on.split(/,\s*/).filter((words) => !known.has(words));
+    // The user may name the backup's hosts as the runbook does.
+    const isOfRunbook = (words: string): boolean => guessed.has(on) || namesHost(words, source);
+    const unknown = on.split(/,\s*/).filter((words) => !known.has(words) && isOfRunbook(words));
     for (const words of unknown) addMachine(words, draft);
   }
 }
@@ -223,12 +233,12 @@ function addMachine(words: string, draft: Draft): void {
   }
 
   const isNamed = !words.startsWith(UNNAMED);
-  const suggestion = isNamed ? suggestMachine(words, source, env) : undefined;
+  const suggestion = isNamed ? suggestMachine(words, source, env) : draft.onlyMachine;
   setNew(document, ["machines", words], suggestion ?? UNANSWERED);
 }
 
 /** Writes a guess or a `?` where the question's answer belongs. */
-function answer(question: Question, draft: Draft): void {
+function answer(question: Question, plan: Plan, draft: Draft): void {
   const { document } = draft;
   const { rule, subject = "", topic } = question;
   if (question.isMissingDependency && isSiteMeantToAnswer(draft.env)) return;
@@ -247,7 +257,7 @@ function answer(question: Question, draft: Draft): void {
   } else if (topic === "value" || topic === "variable") {
     setNew(document, ["values", subject], suggestValue(subject, blockOf(question, draft), draft) ?? UNANSWERED);
   } else if (topic === "block") {
-    addBlockEntries(question, draft);
+    addBlockEntries(question, plan, draft);
   } else if (topic === "command") {
     addCommandEntry(question, draft);
   }
@@ -296,9 +306,18 @@ function namesRemovedNode(name: string, blocks: readonly Block[]): boolean {
   return commands.some(({ text }) => REMOVAL.exec(text)?.[0].includes(name) === true);
 }
 
-function addBlockEntries(question: Question, draft: Draft): void {
+function addBlockEntries(question: Question, { plannedCommands }: Plan, draft: Draft): void {
   const block = blockOf(question, draft);
-  if (block !== undefined) insert(draft.document, question.after ?? [], draft.guesses.get(block) ?? []);
+  if (block === undefined) return;
+
+  // A section that has no entry yet also needs its steps in prose. Its first block brings all of them.
+  const section = draft.blocks.filter((other) => other.headings.join() === block.headings.join());
+  const isNewSection = !section.some(({ line }) => plannedCommands.some((planned) => planned.block === line));
+  if (isNewSection && block !== section.find(({ kind }) => kind === "code")) return;
+
+  const guesses = (isNewSection ? section : [block]).flatMap((part) => draft.guesses.get(part) ?? []);
+  const asQuestion = (entry: Entry): Entry => (entry.on === undefined ? entry : { ...entry, on: UNANSWERED });
+  insert(draft.document, question.after ?? [], draft.asksAboutNewBlocks ? guesses.map(asQuestion) : guesses);
 }
 
 /** Adds `{ command, run: "?" }` below the block's entry, unless the command has an entry there. */
@@ -334,37 +353,16 @@ function answerWithBackup(
   const isAboutRestored = restored.includes(subject) && source.text.includes(restored);
   if (!isAboutRestored || saved.includes(subject) || !/^\/[\w./*-]+$/.test(glob)) return false;
 
-  // Two different plain paths may be the runbook's mistake.
+  // Two different plain paths or directories may be the runbook's mistake.
   if (isLiteralPath(saved) && isLiteralPath(restored)) return false;
+
+  const folder = posix.dirname(restored);
+  if (posix.isAbsolute(folder) && isLiteralPath(folder) && !posix.matchesGlob(folder, posix.dirname(glob))) {
+    return false;
+  }
 
   setNew(document, ["values", restored], isLiteralPath(saved) ? saved : `$(ls -t ${glob} | head -1)`);
   return true;
-}
-
-/** Adds the snapshot that the runbook restores, on the machines that restore it. */
-function addSnapshot({ document, guesses }: Pick<Draft, "document" | "guesses">): void {
-  if (document.has("before")) return;
-
-  const steps = [...guesses].map(([{ commands, kind, line }, entries]) => ({
-    entries,
-    commands: kind === "code" ? [...commands] : entries.map(({ run = "" }): NumberedText => ({ line, text: run })),
-  }));
-  const snapshot = snapshotFor(restoredFileOf({ commands: steps.flatMap(({ commands }) => commands) }) ?? "");
-
-  const restores = steps.flatMap(({ commands, entries }) =>
-    commands.some(({ text }) => usesSnapshot("restore", text)) ? entries : [],
-  );
-  const machines = new Set(restores.flatMap((entry) => entry.on ?? []));
-  const on =
-    machines.has(SAME_SHELL) || machines.has(UNANSWERED) || machines.size === 0 ? UNANSWERED : [...machines].join(", ");
-
-  insert(document, ["before"], [{ snapshot, on }]);
-}
-
-/** For a placeholder, `answerWithBackup` puts in the file, so nobody is asked for both. */
-function snapshotFor(restored: string): string {
-  if (isLiteralPath(restored)) return restored;
-  return restored.search(PLACEHOLDER) >= 0 ? SNAPSHOT_FILE : UNANSWERED;
 }
 
 /** etcdctl refuses a flag whose variable is set, so the shells of a runbook with `--endpoints` cannot have that one. */

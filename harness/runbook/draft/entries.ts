@@ -3,14 +3,14 @@ import { leadingCall } from "../commands/calls.ts";
 import { shellsAfter } from "../commands/shells.ts";
 import type { Command } from "../commands/split.ts";
 import { normalizeLocation, type LocationReader, type HostMention } from "../markdown/locations.ts";
-import { hasQuote, headingOf, stripMarkup, type Block } from "../markdown/blocks.ts";
+import { headingOf, type Block } from "../markdown/blocks.ts";
 import { UNANSWERED, type Entry } from "../plan/plan-file.ts";
 import { SAME_SHELL } from "../plan/plan.ts";
 import { blockEntries } from "./block-entries.ts";
 import { checksAfterStart } from "./checks.ts";
 import { proposeLocation } from "./machines.ts";
 import { findProseStep } from "./prose.ts";
-import { shortQuote } from "../plan/quotes.ts";
+import { paragraphQuoteOf } from "../plan/quotes.ts";
 
 const API_CLIENTS = new Set(["oc", "d8", "helm", "velero"]);
 
@@ -84,9 +84,7 @@ function paragraphEntry(paragraph: Block, on: string, blocks: readonly Block[]):
   const step = findProseStep(paragraph, restOfSection);
   if (step === undefined) return undefined;
 
-  const isUnique = (words: string): boolean =>
-    blocks.filter(({ kind, text }) => kind === "text" && hasQuote(text, words)).length === 1;
-  const quote = [shortQuote(step.quote), step.quote, stripMarkup(paragraph.text)].find(isUnique);
+  const quote = paragraphQuoteOf(paragraph, step.quote, blocks);
   return quote === undefined ? undefined : { text: quote, on, run: step.command ?? UNANSWERED };
 }
 

@@ -2,12 +2,13 @@
 export { outlineOf, outlineOfSection, type Outline, type Proposal } from "./evidence.ts";
 export { savingCommandsOf } from "./backups.ts";
 export { proceduresOf } from "./procedures.ts";
-export { sectionsOutside, type BackupChoice } from "./sections.ts";
+export { sectionsOutside, type BackupChoice, type BackupJob } from "./sections.ts";
 export { proposeControlPlanes, proposePlatform, whyNotDrillable } from "./propose-platform.ts";
-export { acceptPlan, Questioner, type Ask } from "./answers.ts";
+export { acceptPlan, followTextChanges } from "./text-changes.ts";
+export { Questioner, type PlanPrompts } from "./interview/questioner.ts";
 export { draftPlan, type DraftChoices } from "./draft.ts";
 export { findEtcdCalls, findEtcdCallsInProse, type EtcdCall } from "./etcd-calls.ts";
 export { lint } from "./lint.ts";
-export { renderCode, renderSnapshot, snapshotPathFor } from "./code.ts";
+export { renderBackupJob, takesArgument, withProposedGroups } from "./code.ts";
 export { proposeApplication, proposeHasApplication, type ProposedApplication } from "./propose-application.ts";
 export { withProposedCwd, worksRemotely } from "./propose-place.ts";

@@ -26,11 +26,14 @@ interface Located extends Block {
   readonly path: Path;
 }
 
-/** Nothing; a snapshot that Drillbook saves; or the line of a Markdown runbook that takes the backup. */
-export type BackupChoice = "none" | "snapshot" | number;
+/** What stands for the team's backup job: a snapshot that Drillbook saves, or a command that starts the job. */
+export type BackupJob = { readonly on: string } & ({ readonly snapshot: string } | { readonly run: string });
+
+/** Nothing; the team's backup job; or the line of a Markdown runbook that takes the backup. */
+export type BackupChoice = "none" | BackupJob | number;
 
 export interface Sections {
-  /** The sections to skip, with the reasons. */
+  /** The sections to skip, with the reasons. One that has shell commands gets a `?`, unless the user has left it out. */
   readonly skip: Record<string, string>;
   /** The first lines of the blocks that run before the fault. */
   readonly backupLines: ReadonlySet<number>;
@@ -58,6 +61,9 @@ export function chooseSections(
   const outside = section === undefined ? [] : sectionsOutside(section, blocks, backupLines);
   const skip = Object.fromEntries(outside.map((name) => [name, "outside the drilled section"]));
 
+  const reasonOrQuestion = (heading: string, reason: string): string =>
+    codeBlocks.some(({ commands, path }) => path.includes(heading) && commands.length > 0) ? UNANSWERED : reason;
+
   // Skipping a heading above the backup or the section would skip these.
   const keptHeadings = new Set([backup?.path, section?.headings].flat());
   for (const { kind, line, path } of located) {
@@ -68,25 +74,19 @@ export function chooseSections(
     const forOtherCluster = skippable.find((heading) => otherTopology?.test(heading));
 
     if (aside !== undefined) {
-      skip[aside] = "not part of the recovery";
+      skip[aside] = reasonOrQuestion(aside, "not part of the recovery");
     } else if (forOtherCluster !== undefined) {
-      skip[forOtherCluster] = "for another kind of cluster";
+      skip[forOtherCluster] = reasonOrQuestion(forOtherCluster, "for another kind of cluster");
     } else if (isAlternativeRestore(path, restores)) {
       skip[path.at(-1) ?? ""] = UNANSWERED;
     } else if (kind === "code" && isAboutBackup(path) && !backupLines.has(line) && choice !== "none") {
-      skip[skippable[0] ?? ""] = reasonToSkipBackup(choice, env);
+      skip[skippable[0] ?? ""] = UNANSWERED;
     }
   }
 
   const executedBlocks = codeBlocks.filter(({ path }) => !path.some((heading) => heading in skip));
   for (const tab of allButLastTabs(executedBlocks)) skip[tab] = UNANSWERED;
   return { skip, backupLines, savingLine: backup?.line };
-}
-
-/** If nobody has chosen the backup, a section about backups may be the one that takes it. */
-function reasonToSkipBackup(choice: BackupChoice | undefined, env: RunEnv | null): string {
-  const isChosen = choice !== undefined || env?.hasBackup === true;
-  return isChosen ? "not the backup that the drill restores" : UNANSWERED;
 }
 
 /** The names under which a plan skips all but this section, the text above it, and the blocks at `keptLines`. */
@@ -100,7 +100,12 @@ export function sectionsOutside(
     (other) =>
       !isInSection(section, other) && ![section.line, ...keptLines].some((line) => isInSection(other, { line })),
   );
-  const outermost = others.filter((inner) => !others.some((outer) => outer !== inner && isInSection(outer, inner)));
+  return namesOfOutermost(others, sections);
+}
+
+/** The names under which a plan skips the chosen ones of a page's sections. */
+export function namesOfOutermost(chosen: readonly Section[], sections: readonly Section[]): readonly string[] {
+  const outermost = chosen.filter((inner) => !chosen.some((outer) => outer !== inner && isInSection(outer, inner)));
 
   return outermost.map(({ headings }) => {
     const isUnique = sections.filter((other) => other.headings.at(-1) === headings.at(-1)).length === 1;

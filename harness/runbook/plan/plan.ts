@@ -244,10 +244,8 @@ function pairWithCommands(
   for (const [quote = "", entries] of Map.groupBy(located.commands, ({ entry }) => entry.command)) {
     const hits = commandsWithQuote(block, quote);
     if (hits.length !== entries.length || hits.some((hit) => overrides.has(hit))) {
-      const line = entries[0]?.path ?? located.path;
-      questions.push(
-        ask("ambiguous-command", locationIn(source, line), { quote, count: hits.length, blockLine: block.line }),
-      );
+      const location = { ...locationIn(source, entries[0]?.path ?? located.path), runbookLine: block.line };
+      questions.push(ask("ambiguous-command", location, { quote, count: hits.length, blockLine: block.line }));
       continue;
     }
 

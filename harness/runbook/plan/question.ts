@@ -134,8 +134,8 @@ const WORDINGS = {
   ),
   "other-snapshot": about<Subject & Known>(
     "answer",
-    ({ subject, known }) => `No step provides ${subject}. The runbook saves ${known.join(", ")}.`,
-    'Save it under "before", or map the path under "values". To try it anyway, add { command: snapshot restore, expect: success } below its block.',
+    ({ subject, known }) => `No step provides ${subject}. The backup is ${known.join(", ")}.`,
+    'Add the step that copies it. If the path is only an example, map it under "values". To try it anyway, add { command: snapshot restore, expect: success } below its block.',
   ),
   "snapshot-elsewhere": about<Subject>(
     "answer",
@@ -149,8 +149,8 @@ const WORDINGS = {
   ),
 
   // A `?` in the plan.
-  "unanswered-backup-machines": about("answer", () => "On which machines should Drillbook save the snapshot?"),
-  "unanswered-backup-file": about("answer", () => "At which path should Drillbook save the snapshot?"),
+  "unanswered-backup-machines": about("answer", () => "On which hosts does your backup job leave its snapshot?"),
+  "unanswered-backup-file": about("answer", () => "At which path does your backup job leave its snapshot?"),
   "unanswered-machine": about<Name & Lines>("answer", ({ name, lines }) => {
     const use = `${lines.length === 1 ? "line" : "lines"} ${lines.join(", ")}`;
     return `Which machine is meant by "${name}"${lines.length === 0 ? "" : ` (${use})`}?`;
@@ -158,8 +158,8 @@ const WORDINGS = {
   "unanswered-value": about<Name>("answer", ({ name }) => `Which value should the drill use for ${name}?`),
   "unanswered-skip": about<Name>(
     "answer",
-    ({ name }) => `Why is the section "${name}" skipped?`,
-    'Give a reason, or remove it from "skip" to run it.',
+    ({ name }) => `Is the section "${name}" part of this recovery?`,
+    'If it is, remove it from "skip". Otherwise, replace the "?" with your reason.',
   ),
   "unanswered-on": about<Quote & Lines>(
     "answer",
@@ -266,7 +266,7 @@ export interface Question
 export interface QuestionLocation extends Pick<Diagnostic, "file" | "line"> {
   /** Set if it is in the plan. */
   readonly path?: PlanPath;
-  /** For a question about where a command runs, the line of that command. */
+  /** For a question about where a command runs, the line of that command. For one about its quote, that of its block. */
   readonly runbookLine?: number | undefined;
   /** The entry after which the answer belongs. */
   readonly after?: PlanPath | undefined;

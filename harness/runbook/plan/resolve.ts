@@ -126,11 +126,7 @@ function unansweredIn(
 }
 
 /** Names the first line of each block that runs there. */
-export function askForMachine(
-  name: string,
-  location: QuestionLocation,
-  plannedCommands: readonly PlannedCommand[],
-): Question {
+function askForMachine(name: string, location: QuestionLocation, plannedCommands: readonly PlannedCommand[]): Question {
   const ownCommands = plannedCommands.filter(({ block, entry }) => entry.on === name && block > 0);
   return ask("unanswered-machine", location, { name, lines: unique(ownCommands.map(({ line }) => line)) });
 }

@@ -182,7 +182,10 @@ function snapshotCommands(
   const copies = machines
     .filter((machine) => machine !== member)
     .map((machine) => on(machine, `scp {{${variablePrefix(member)}_NAME}}:${path} ${path}`));
-  return [on(member, planned.command), ...copies];
+
+  // A copy on the member would let a runbook pass that forgets to fetch the backup from the workstation.
+  const removal = machines.includes(member) ? [] : [{ ...planned, on: member, command: `rm ${path}` }];
+  return [on(member, planned.command), ...copies, ...removal];
 }
 
 function stepOf(planned: PlannedCommand, source: RunbookSource, timeoutMs: number): RunbookStep {

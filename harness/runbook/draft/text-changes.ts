@@ -1,0 +1,112 @@
+/** Adapts a plan to a runbook whose text has changed. */
+import { isDeepStrictEqual } from "node:util";
+import type { Document } from "yaml";
+import { isUnder, sectionOf, type Block } from "../markdown/blocks.ts";
+import { blocksOf } from "../markdown/markdown.ts";
+import { isInSection, sectionsOf } from "../markdown/sections.ts";
+import { parsePlan, UNANSWERED, type Entry, type RunbookSource } from "../plan/plan-file.ts";
+import { buildPlan, unskippedBlocks, type Plan } from "../plan/plan.ts";
+import type { Question } from "../plan/question.ts";
+import { formatPlan, parsePlanDocument, removeEntry, removeKey } from "./document.ts";
+import { namesOfOutermost } from "./sections.ts";
+
+/** Returns the plan's text with the digests of the prose as it stands. */
+export function acceptPlan(planText: string, { digests }: Plan): string {
+  const document = parsePlanDocument(planText);
+  document.set("reviewed", document.createNode(digests));
+  return formatPlan(document);
+}
+
+/** Whether a section or block that the plan skips has gone. Any new block may then be that one in a new place. */
+export function hasLostSkippedText(source: RunbookSource): boolean {
+  const isAboutSkipped = (question: Question): boolean =>
+    question.rule === "unknown-section" ||
+    (question.rule === "unknown-block" && entryOf(question, source).skip !== undefined);
+  return buildPlan(source).questions.some(isAboutSkipped);
+}
+
+/** If a skipped heading has gone, replaces it with a question about each new section. */
+export function askAboutNewSections(document: Document, source: RunbookSource): void {
+  const gone = buildPlan(source).questions.filter(({ rule }) => rule === "unknown-section");
+  if (gone.length === 0) return;
+
+  for (const name of newSectionsOf(source)) document.setIn(["skip", name], UNANSWERED);
+  for (const { subject = "" } of gone) removeKey(document, "skip", subject);
+}
+
+function newSectionsOf(source: RunbookSource): readonly string[] {
+  const { reviewed } = source.plan;
+  const { digests, plannedCommands } = buildPlan(source);
+
+  // A section's first digest is that of its heading.
+  const bodyOf = (sectionDigests = ""): string => sectionDigests.split(" ").slice(1).join();
+  const renamedBodies = new Set(
+    Object.entries(reviewed ?? {}).flatMap(([name, known]) => (name in digests ? [] : bodyOf(known))),
+  );
+
+  const isKnown = (block: Block): boolean => {
+    const hasEntry = plannedCommands.some((planned) => planned.block === block.line);
+    if (reviewed === undefined) return hasEntry;
+
+    const name = sectionOf(block);
+    return name in reviewed || (hasEntry && renamedBodies.has(bodyOf(digests[name])));
+  };
+
+  const codeBlocks = unskippedBlocks(source).filter(({ kind }) => kind === "code");
+  const sections = sectionsOf(blocksOf(source.text, source.file));
+  const added = sections.filter((section) => {
+    const own = codeBlocks.filter((block) => isInSection(section, block));
+    return own.length > 0 && !own.some(isKnown);
+  });
+  return namesOfOutermost(added, sections);
+}
+
+/**
+ * Returns the plan's text with the changes that need no decision. A skipped section stays skipped if only its heading has
+ * changed, and the entries for deleted text go, unless they have a command of their own.
+ * @param committed the runbook and its plan as they were when the plan was last committed.
+ */
+export function followTextChanges(source: RunbookSource, committed: RunbookSource | null): string {
+  const document = parsePlanDocument(source.planText ?? "");
+  const currentSource = (): RunbookSource => ({ ...source, ...parsePlan(source.planFile, formatPlan(document)) });
+
+  askAboutNewSections(document, source);
+  if (committed !== null) keepRenamedSectionsSkipped(document, currentSource(), committed);
+
+  // In a plan that was never confirmed, such an entry is more likely to have a typo.
+  if (source.plan.reviewed !== undefined) removeEntriesOfDeletedText(document, currentSource());
+  return formatPlan(document);
+}
+
+function keepRenamedSectionsSkipped(document: Document, source: RunbookSource, committed: RunbookSource): void {
+  const { skip = {} } = source.plan;
+  const gone = Object.entries(committed.plan.skip ?? {}).filter(([name]) => !(name in skip));
+
+  for (const name of Object.keys(skip).filter((section) => skip[section] === UNANSWERED)) {
+    const content = contentOf(name, source);
+    const [, reason] = gone.find(([oldName]) => isDeepStrictEqual(contentOf(oldName, committed), content)) ?? [];
+    if (reason !== undefined) document.setIn(["skip", name], document.createNode(reason));
+  }
+}
+
+function contentOf(section: string, { file, text }: RunbookSource): readonly string[] {
+  const blocks = blocksOf(text, file).filter((block) => block.kind !== "markup" && isUnder(section, block));
+  return blocks.map((block) => block.text);
+}
+
+function removeEntriesOfDeletedText(document: Document, source: RunbookSource): void {
+  const stale = buildPlan(source).questions.filter(
+    ({ rule }) => rule === "unknown-block" || rule === "unknown-paragraph",
+  );
+
+  // From the end, so that the paths of the other entries stay valid.
+  for (const question of stale.toReversed()) {
+    const { repeat, run } = entryOf(question, source);
+    if (run === undefined && repeat === undefined) removeEntry(document, question.path ?? []);
+  }
+}
+
+function entryOf({ path = [] }: Question, { plan }: RunbookSource): Entry {
+  const [list, index] = path;
+  return (list === "before" ? plan.before : plan.steps)?.[Number(index)] ?? {};
+}
