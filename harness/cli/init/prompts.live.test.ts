@@ -97,7 +97,7 @@ test("keeps the plan's answers after Ctrl-C at a later question", async () => {
   await using terminal = openTerminal([...DRILLBOOK, "init", "r.md", ...machineFlags, ...drillFlags], { cwd, env: {} });
 
   await terminal.choose("n2");
-  await terminal.waitFor("<file>");
+  await terminal.waitFor("What is <file>");
   terminal.type(CTRL_C);
 
   expect(await terminal.exitCode).toBe(130);
@@ -126,9 +126,18 @@ test("writes nothing to the project after Ctrl-C at an early question, and conti
 test("asks about a renamed section in read --accept, and updates the plan", async () => {
   const cwd = createProject();
   writeFileSync(join(cwd, "r.md"), "# R\n## Start\n```sh\nsync\n```\n## Going back\n```sh\nrm -rf /tmp/a\n```\n");
-  writeFileSync(join(cwd, "r.plan.yaml"), "runbook: r.md\nsteps: [{ block: sync, on: n1 }]\nskip: { Rollback: never }");
+  writeFileSync(
+    join(cwd, "r.plan.yaml"),
+    "runbook: r.md\nsteps: [{ block: sync, on: n1 }]\nbefore: [{ snapshot: /b/a.db, on: n1 }]\nskip: { Rollback: never }",
+  );
 
-  const command = [...DRILLBOOK, "read", "r.md", "--accept", "--drill=etcd-replace-member"];
+  const command = [
+    ...DRILLBOOK,
+    "read",
+    "r.md",
+    "--accept",
+    "--drill=etcd-quorum-loss-snapshot-restore.raised-revisions",
+  ];
   await using terminal = openTerminal(command, { cwd, env: { CI: "" } });
   await terminal.choose("not a step");
   await terminal.choose("yes");

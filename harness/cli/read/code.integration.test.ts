@@ -114,7 +114,7 @@ test.each([
 test("init finds the group of a play that has only roles, and asks for a prompt's reply", async () => {
   writeFileSync(at("r.yml"), "- hosts: lost\n  vars_prompt: [{ name: pin, prompt: PIN }]\n  roles: [rejoin]\n");
   await drillbook("init", "r.yml", "--platform=etcd", "--fault=quorum-loss", "--backup=none");
-  expect(readFileSync(at("drills/r/drill.ts"), "utf8")).toContain('"lost": "each member"');
+  expect(readFileSync(at("drills/r/drill.ts"), "utf8")).toContain('lost: "each member"');
   expect(await drillbook("read", "r.yml")).toBe(3);
   expect(terminal().out()).toContain('r.yml:1: The playbook prompts for "PIN".');
 });

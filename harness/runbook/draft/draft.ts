@@ -163,12 +163,9 @@ function newPlan(source: RunbookSource, runbook: string, env: RunEnv | null, cho
   const document = new Document({
     runbook,
     ...divideEntries(guesses, sections),
+    ...(typeof backup === "object" && { before: ["run" in backup ? { ...backup, backup: true } : backup] }),
     skip: Object.keys(skip).length > 0 ? skip : undefined,
   });
-
-  if (typeof backup === "object") {
-    insert(document, ["before"], ["run" in backup ? { ...backup, backup: true } : backup]);
-  }
 
   // Each entry of a list takes one line.
   visit(document, {

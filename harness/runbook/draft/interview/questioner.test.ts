@@ -31,20 +31,23 @@ function scriptedPrompts(replies: string[], refusals: string[]): PlanPrompts {
 }
 
 /** Drafts the plan, and answers its questions. The replies that are left then go to the menu of changes. */
-async function interview(text: string, replies: string[], earlierPlan: object | null = null, env = ENV) {
-  const planOf = (source: RunbookSource) => resolvePlan(source, env);
+async function interview(text: string, replies: string[], earlierPlan: object | null = null) {
+  const planOf = (source: RunbookSource) => resolvePlan(source, ENV);
   const refusals: string[] = [];
-  const questioner = new Questioner(scriptedPrompts(replies, refusals), env, planOf);
+  const questioner = new Questioner(scriptedPrompts(replies, refusals), ENV, planOf);
 
-  let source = sourceOf(text, earlierPlan);
+  const earlier = sourceOf(text, earlierPlan);
+  const withPlan = (planText: string) => ({ ...earlier, ...parsePlan("r.plan.yaml", planText) });
+
+  let source = earlier;
   while (true) {
-    source = { ...source, ...parsePlan("r.plan.yaml", draftPlan(source, "r.md", env, planOf)) };
+    source = withPlan(draftPlan(source, "r.md", ENV, planOf));
 
     let planText = await questioner.askNext(source);
     if (replies.length > 0) planText ??= await questioner.askForChange(source);
     if (planText === undefined) break;
 
-    source = { ...source, ...parsePlan("r.plan.yaml", planText) };
+    source = withPlan(planText);
   }
 
   const { plannedCommands, questions } = planOf(source);
@@ -133,7 +136,7 @@ test("does not ask again what the plan has answered, or what the user has postpo
 });
 
 test("refuses a reply at its prompt if the plan could not run with it", async () => {
-  const replies = ["several", "n1, n7", "n1, n2", TYPE_COMMAND, "nano a", "echo 'a", "touch a"];
+  const replies = ["several", "n1, n7", "n1, n2", TYPE_COMMAND, "nano a", "if true", "touch a"];
   const { refusals, steps } = await interview(sh("vi a"), replies);
 
   expect(refusals.join("\n")).toMatch(/n7.*\n.*interactive.*\n.*cannot be parsed/);

@@ -42,9 +42,6 @@ export function sectionMenu(name: string, context: MenuContext): Menu {
 
 /** @param problems why the command cannot run as it is. */
 export function commandMenu(planned: PlannedCommand, problems: readonly string[], context: MenuContext): Menu {
-  const block = blocksIn(context).find(({ line }) => line === planned.block);
-  const question = [...problems, `What should the drill do at line ${planned.line}?`].join("\n");
-
   // A step that was skipped may have no machine yet.
   const running = { skip: undefined, ...(planned.entry.on === undefined && { on: UNANSWERED }) };
   const asWritten = { ...running, run: undefined };
@@ -61,11 +58,17 @@ export function commandMenu(planned: PlannedCommand, problems: readonly string[]
     { label: NOT_A_STEP, edit: skipCommands([planned], context) },
   ];
 
-  if (planned.line !== block?.line) return { question: withLines(question, [planned], context), options };
-  return {
-    question: `${question}\n  ${block.kind === "text" ? stripMarkup(block.text) : excerpt(block.text)}`,
-    options,
-  };
+  return { question: [...problems, askWhatToDo(planned, context)].join("\n"), options };
+}
+
+function askWhatToDo(planned: PlannedCommand, context: MenuContext): string {
+  const { line } = planned;
+  const block = blocksIn(context).find((candidate) => candidate.line === line);
+  if (block === undefined) return withLines(`What should the drill do at line ${line}?`, [planned], context);
+
+  return block.kind === "text"
+    ? `Does the paragraph at line ${line} need a command of its own, besides the code blocks?\n  ${stripMarkup(block.text)}`
+    : `What should the drill do with the block at line ${line}?\n  ${excerpt(block.text)}`;
 }
 
 /** Asks where a command runs, with those that follow it in the same shell. */
