@@ -37,6 +37,7 @@ function commandOf({ block, command, entry, how, quote }: PlannedCommand): strin
   for (const field of ["parallel", "expect", "if", "timeout", "retry"] as const) {
     if (entry[field] !== undefined) marks.push(`${field}: ${entry[field]}`);
   }
+  if (entry.saveOutput !== undefined) marks.push(`saves its output as {{${entry.saveOutput}}}`);
   if (entry.mayFail === true) marks.push("may fail");
   if (entry.readOnly === true) marks.push("read-only");
 

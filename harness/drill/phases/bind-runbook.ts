@@ -1,6 +1,7 @@
 /** Validates a user's runbook against a drill's machines, and applies the objectives from its plan. */
 import {
   hasFeature,
+  hasLoadBalancer,
   nodeNamesOf,
   inventoryOf,
   replacedAddressesOf,
@@ -49,6 +50,7 @@ export function runEnvOf(
     workers,
     members,
     addresses,
+    hasLoadBalancer: hasLoadBalancer(platform),
     replacedAddresses: replacedAddressesOf(platform),
     allowOutside,
     member: platform.member,

@@ -4,6 +4,8 @@
  */
 import { unknownName, type Diagnostic } from "../../core/index.ts";
 import type { RunbookPart } from "../../ledger/index.ts";
+import { LOAD_BALANCER_VARIABLE } from "../../sandbox/cluster/index.ts";
+import { NO_LOAD_BALANCER } from "../plan/question.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../../sandbox/store/index.ts";
 import { checkSnippet } from "../check/check.ts";
 import type { CommandRule } from "../check/rule-names.ts";
@@ -72,6 +74,13 @@ function* checkOptions(code: Code, part: RunbookPart, env: RunEnv): Iterable<Dia
 
   const prefixes = knownNames.map(variablePrefix);
   for (const [subject] of JSON.stringify([args, code.env, vars]).matchAll(/(?<=\$)\w+/g)) {
+    if (subject === LOAD_BALANCER_VARIABLE) {
+      if (env.hasLoadBalancer !== true) {
+        yield { ...question, rule: "no-load-balancer", subject, message: NO_LOAD_BALANCER };
+      }
+      continue;
+    }
+
     const prefix = OWN_VARIABLE.test(subject) ? undefined : ROLE_VARIABLE.exec(subject)?.[1];
     if (!prefix || prefixes.includes(prefix)) continue;
 

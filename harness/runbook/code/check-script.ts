@@ -4,7 +4,6 @@ import { posix, resolve } from "node:path";
 import { execaSync } from "execa";
 import { parse, type SyntaxNode } from "unbash";
 import type { Diagnostic } from "../../core/index.ts";
-import { ROLE_VARIABLE, variablePrefix } from "../../sandbox/store/index.ts";
 import { lacksProgram } from "../check/programs.ts";
 import { severityOf } from "../check/rule.ts";
 import { wordsOf, type Words } from "../commands/calls.ts";
@@ -15,7 +14,7 @@ import { ELLIPSIS } from "../commands/word.ts";
 import { valuesOf } from "../dependencies/of-call.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 import { ETCDCTL_VARIABLES } from "../plan/steps.ts";
-import { isSetByShell, OWN_VARIABLE, type RunEnv } from "../plan/values.ts";
+import { isSetByShell, isSetByDrill, type RunEnv } from "../plan/values.ts";
 import type { Code } from "./code.ts";
 import { partsOf } from "./folder.ts";
 import { interpreterOf } from "./outline.ts";
@@ -240,7 +239,7 @@ function* checkVariables(script: Script, env: RunEnv): Iterable<Diagnostic> {
   ]);
 
   for (const { isCertain, name, offset } of usesIn(script)) {
-    if (!/^[a-z_]/i.test(name) || known.has(name) || isSetByShell(name) || describesMachine(name, env)) continue;
+    if (!/^[a-z_]/i.test(name) || known.has(name) || isSetByShell(name) || isSetByDrill(name, env)) continue;
 
     const exception = unseenSources.length === 0 ? "" : ", unless a sourced file does when the script runs";
     const message = `Nothing sets $${name}${exception}.`;
@@ -267,9 +266,4 @@ function variablesSetBy(node: SyntaxNode): Words {
     default:
       return SETTERS.has(wordsIn(node)[0] ?? "") ? wordsIn(node) : [];
   }
-}
-
-function describesMachine(variable: string, { nodes, roles }: RunEnv): boolean {
-  const prefixes = [...nodes, ...roles.preparation, ...roles.recovery].map(variablePrefix);
-  return OWN_VARIABLE.test(variable) || prefixes.includes(ROLE_VARIABLE.exec(variable)?.[1] ?? "");
 }

@@ -299,3 +299,14 @@ test("finds a call of etcdctl, and ignores a container named etcdctl", () => {
     { words: ["--name", "a", "snapshot", "restore", "b"] },
   ]);
 });
+
+test("leaves the API's host and a printed token open in a drill with a load balancer", () => {
+  const env = { ...ENV, hasLoadBalancer: true, roles: { preparation: [], recovery: ["failed", "healthy"] } };
+  const text = `On the failed node:${sh("kubeadm join k8s.example.org:6443 --token <token>")}`;
+  const planText = draftPlan(sourceOf(text, null), "r.md", env, (source) => resolvePlan(source, env));
+
+  expect(parsePlan("r.plan.yaml", planText).plan).toMatchObject({
+    machines: { "k8s.example.org": "?" },
+    values: { "<token>": "?" },
+  });
+});

@@ -233,7 +233,9 @@ function answer(question: Question, draft: Draft): void {
   const { rule, subject = "", topic } = question;
   if (question.isMissingDependency && isSiteMeantToAnswer(draft.env)) return;
 
-  if (topic === "machine") {
+  if (rule === "unknown-api-host") {
+    setNew(document, ["machines", subject], UNANSWERED);
+  } else if (topic === "machine") {
     addMachine(subject, draft);
   } else if (rule === "no-loss-allowed") {
     setNew(document, ["promises", "rpo"], "1h");

@@ -17,7 +17,7 @@ beforeEach(async () => {
 afterEach(async () => rm(folder, { recursive: true, force: true }));
 
 /** Executes a runbook of steps on the workstation and gives their entries. */
-async function execute(runbook: string): Promise<readonly StepEntry[]> {
+async function execute(runbook: string, values?: object): Promise<readonly StepEntry[]> {
   const entries: LedgerEntry[] = [];
   const recorder = { record: (entry: LedgerEntry): void => void entries.push(entry), flush: (): void => undefined };
   const run: RunContext = {
@@ -35,7 +35,7 @@ async function execute(runbook: string): Promise<readonly StepEntry[]> {
   const cluster = { nodes: [], workstation, roleEnvironment: () => ({ SURVIVOR_NAME: "n2" }) };
 
   await executeRunbook({
-    runbook: runbookOf(runbook),
+    runbook: runbookOf(runbook, values),
     part: "recovery",
     variant: null,
     bindings: [],
@@ -117,4 +117,54 @@ test.each([
   const [entry] = await execute(step(`name=a readOnly=true retry=${retry}`, command));
 
   expect({ exitCode: entry?.exitCode, retries: entry?.retries }).toEqual({ exitCode, retries });
+});
+
+/** Saves what the first commands print, and gives it to the others as `<value>`. */
+async function executeWithOutput(prints: string, ...uses: readonly string[]): Promise<readonly StepEntry[]> {
+  return execute(step("name=a saveOutput=VALUE", prints) + step("name=b", ...uses), { "<value>": "$VALUE" });
+}
+
+test("passes a saved output through quotes, here-documents and nested shells", async () => {
+  const entries = await executeWithOutput(
+    "kept=1; echo Your key:; echo a.b/c+d=; echo warning >&2",
+    "test $kept/<value> = 1/a.b/c+d=",
+    `sh -c 'test "<value>" = a.b/c+d='`,
+    "grep -Fx a.b/c+d= <<'END'\n<value>\nEND",
+    "su",
+    "test '<value>' = a.b/c+d=",
+  );
+
+  expect(entries.map(({ exitCode }) => exitCode)).toEqual([0, 0, 0, 0, 0, 0]);
+  expect(entries[0]?.outputTail).toBe("warning\n[secret left out: saved output]\n");
+});
+
+test.each(["true", "set -x", "su", "set -x\nsu"])("redacts a saved output after %j", async (opening) => {
+  const half = randomUUID();
+  const prints = `${opening}\nv=${half}; echo $v$v >&2; seq 9000 >&2; echo $v$v`;
+  const entries = await executeWithOutput(prints, "echo got <value>");
+  const files = await Promise.all(
+    entries.map(async ({ outputFile }) => readFile(join(folder, outputFile ?? ""), "utf8")),
+  );
+
+  expect(entries.at(-1)?.outputTail).toContain("got [secret left out");
+  expect(JSON.stringify([entries, files])).not.toContain(half + half);
+});
+
+test.each([
+  ["echo warning >&2", 1, "printed nothing on stdout"],
+  ["echo '$(id)'", 1, "not one word"],
+  [`echo "a';id;'"`, 1, "not one word"],
+  ["seq 2", 1, "printed 2 values"],
+  ["echo no quorum; (exit 7); echo never", 7, "no quorum"],
+  ["false && echo never", 1, ""],
+])("fails a step that saves the output of %j", async (prints, exitCode, message) => {
+  expect(await executeWithOutput(prints, "echo <value>")).toMatchObject([
+    { exitCode, outputTail: expect.stringContaining(message) },
+    { status: "skipped" },
+  ]);
+});
+
+test("fails a step whose value was not saved", async () => {
+  const [entry] = await executeWithOutput("echo <value>", "true");
+  expect(entry).toMatchObject({ exitCode: 127, outputTail: "drillbook: no earlier step has saved $VALUE.\n" });
 });

@@ -24,6 +24,7 @@ import {
   type Runbook,
   type RunbookStep,
 } from "../runbook.ts";
+import { runWithSavedOutputs } from "./saved-outputs.ts";
 import { restoreShellState, saveShellState } from "./shell-state.ts";
 import { openStepOutput } from "./step-output.ts";
 
@@ -315,7 +316,8 @@ async function runStep(
     const onJobs = (pids: readonly number[]): void => jobs.update(pids, startMs);
     const signal = AbortSignal.any([run.signal, cancellation]);
     const limits = { timeoutMs: step.timeoutMs, signal, output: output.write, onJobs };
-    const attempts = withRetries(step, run, async () => session.run(expandVariables(step.text), limits));
+    const expanded = { ...step, text: expandVariables(step.text) };
+    const attempts = withRetries(step, run, async () => runWithSavedOutputs(expanded, session, limits, run));
 
     ({ result, retries } = await attempts.catch((error: unknown) => {
       if (!cancellation.aborted) throw error;
@@ -377,8 +379,10 @@ function commonFields(step: RunbookStep, atMs: number) {
     mayFailEdit: _edit,
     namesCluster: _names,
     retryMs: _retry,
+    savedOutput: _saved,
     text: _text,
     timeoutMs: _timeout,
+    usedOutputs: _used,
     variablesLine: _line,
     ...fields
   } = step;

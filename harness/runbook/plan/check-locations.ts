@@ -8,7 +8,7 @@ import { UNANSWERED, type RunbookSource } from "./plan-file.ts";
 import { unskippedBlocks, machineMapOf } from "./plan.ts";
 import { ask, locationIn, type Question } from "./question.ts";
 import type { PlannedCommand } from "./planned-command.ts";
-import { describeMachines, expandMachineNames, isHost, machineNames, type RunEnv } from "./values.ts";
+import { describeMachines, expandMachineNames, isHost, LOAD_BALANCER, machineNames, type RunEnv } from "./values.ts";
 
 /** With these, a command on the workstation may act on the machine that the text names. */
 const REMOTE_CLIENTS = [
@@ -79,7 +79,7 @@ export function checkLocations(
 /** Without a drill, `each member` stands for the hosts that the plan lists, or else for three. */
 function assumedEnvOf(source: RunbookSource): RunEnv {
   const listed = [...machineMapOf(source.plan)].filter(
-    ([key, machine]) => isHost(key, source) && machine !== WORKSTATION_ROLE,
+    ([key, machine]) => isHost(key, source) && machine !== WORKSTATION_ROLE && machine !== LOAD_BALANCER,
   );
   const machines = new Set(listed.map(([, machine]) => machine));
   const members = machines.size >= 3 ? [...machines] : ["n1", "n2", "n3"];

@@ -1,4 +1,5 @@
 /** Checks that the plan gives a command what it needs: values, variables, and an entry that fits it. */
+import { LOAD_BALANCER_VARIABLE } from "../../sandbox/cluster/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../../sandbox/store/index.ts";
 import type { Snippet } from "../commands/snippet.ts";
 import { isPlainLoopback } from "../check/hosts.ts";
@@ -12,7 +13,7 @@ import { ask, type QuestionLocation, type Question } from "./question.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { sourcedFilesOf } from "./sourced-files.ts";
 import { ETCDCTL_VARIABLES } from "./steps.ts";
-import { findUnsetVariables, isListed, isSetByShell, OWN_VARIABLE, type RunEnv } from "./values.ts";
+import { findUnsetVariables, isListed, isSetByShell, OWN_VARIABLE, savedOutputNames, type RunEnv } from "./values.ts";
 
 const DEFAULT_ENDPOINT = "127.0.0.1:2379";
 
@@ -49,6 +50,8 @@ function* checkPlaceholders(inContext: CommandInContext, env: RunEnv | null): It
 
   for (const [placeholder] of withoutComment(planned).matchAll(PLACEHOLDER)) {
     const variable = placeholder.slice(2, -2);
+    if (savedOutputNames(source).includes(variable)) continue;
+
     const isMachineVariable = ROLE_VARIABLE.test(variable) && !written.includes(placeholder);
 
     if (isMachineVariable) {
@@ -66,6 +69,11 @@ function* checkMachineVariable(
 ): Iterable<Question> {
   const name = ROLE_VARIABLE.exec(variable)?.[1];
   if (env === null || name === undefined || OWN_VARIABLE.test(variable)) return;
+
+  if (variable === LOAD_BALANCER_VARIABLE) {
+    if (env.hasLoadBalancer !== true) yield ask("no-load-balancer", location);
+    return;
+  }
 
   const known = [...env.roles[planned.part], ...env.nodes].map(variablePrefix);
   if (!known.includes(name)) yield ask("unknown-machine-in-variable", location, { subject: variable, name, known });

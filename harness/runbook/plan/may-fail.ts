@@ -43,8 +43,9 @@ export function unansweredMayFailsIn(plan: PlanFile): readonly PlanPath[] {
 
 /** The command's own entry with `mayFail`, as one line of YAML. Undefined if the plan has decided how it must end. */
 export function mayFailEditFor(planned: PlannedCommand, source: RunbookSource): StepEntry["mayFailEdit"] {
-  const { expect, mayFail, namesCluster } = planned.entry;
-  if (planned.part !== "recovery" || expect !== undefined || mayFail !== undefined || namesCluster) return undefined;
+  const { expect, mayFail, namesCluster, saveOutput } = planned.entry;
+  const isOutputNeeded = namesCluster === true || saveOutput !== undefined;
+  if (planned.part !== "recovery" || expect !== undefined || mayFail !== undefined || isOutputNeeded) return undefined;
 
   const { entry, isNew, path } = ownEntryOf(planned, source);
   const text = stringify({ ...entry, mayFail: true }, { collectionStyle: "flow", lineWidth: 0 });

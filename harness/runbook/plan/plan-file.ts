@@ -92,6 +92,11 @@ const ENTRY = z
     name: text.describe(
       "The name that reports show for these steps. Defaults to the text of the list item or heading.",
     ),
+    saveOutput: text
+      .regex(/^[A-Z][A-Z\d_]*$/, "expected a name in capitals, such as JOIN_TOKEN.")
+      .describe(
+        "Saves the word that the command prints as its last line on stdout, so that `values` can pass it to later steps as `$NAME`. For a block, this applies to its last command. The value is redacted as a secret.",
+      ),
     namesCluster: YAML_BOOLEAN.describe(
       "In a drill with two clusters, the last line of this entry's output selects the cluster that later steps run on.",
     ),
@@ -148,7 +153,7 @@ const PLAN = z
     machines: z
       .record(text, text)
       .describe(
-        "Maps the runbook's names for machines to the drill's machines, for example `etcd-1: survivor`. You can map an IP address to one of those names.",
+        "Maps the runbook's names for machines to the drill's machines, for example `etcd-1: survivor`. You can map an IP address to one of those names. On kind, `load balancer` stands for the load balancer in front of the control planes.",
       ),
     values: z
       .record(text, z.string())

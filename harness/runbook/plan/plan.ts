@@ -212,8 +212,8 @@ function planCommands(block: Block, located: LocatedEntry, context: Context): vo
   const quotedOutput = block.output.filter((line) => overrides.has(line));
   const commands = [...block.commands, ...quotedOutput].sort((a, b) => a.line - b.line);
 
-  // These two fields are about the block's last command.
-  const { expect: _expect, namesCluster: _namesCluster, ...sharedFields } = located.entry;
+  // These fields are about the block's last command.
+  const { expect: _expect, namesCluster: _namesCluster, saveOutput: _saveOutput, ...sharedFields } = located.entry;
   let { on } = located.entry;
 
   for (const command of commands) {

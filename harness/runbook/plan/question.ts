@@ -43,6 +43,12 @@ type Lines = { readonly lines: readonly number[] };
 
 export const GIVE_VALUE = 'Add a replacement under "values" in the plan.';
 export const REPLACE_COMMAND = 'In the plan, use "run" to replace the command, or "skip" to skip it.';
+export const SAVE_OUTPUT =
+  'If an earlier command prints it, add "saveOutput: NAME" to that command\'s entry, and use $NAME as the value.';
+export const MAP_TO_LOAD_BALANCER =
+  'For the address in front of the control planes, answer "load balancer" under "machines".';
+export const USE_LOAD_BALANCER = "For the address in front of the control planes, use $LOAD_BALANCER_ADDRESS.";
+export const NO_LOAD_BALANCER = "The drill has no load balancer. Only kind() with several control planes has one.";
 
 const WORDINGS = {
   // Entries that do not fit the runbook.
@@ -118,6 +124,43 @@ const WORDINGS = {
   "unknown-machine-in-variable": about<Subject & Name & Known>(
     "mistake",
     ({ subject, name, known }) => `$${subject}: ${unknownName("machine", name, known)}`,
+  ),
+  "no-load-balancer": about("mistake", () => NO_LOAD_BALANCER, "Use one of the drill's machines instead."),
+
+  // Saved outputs.
+  "output-not-saved": about<Name>(
+    "mistake",
+    ({ name }) => `This command uses $${name} before any step has saved it.`,
+    ({ name }) => `Move "saveOutput: ${name}" to a command that ends before this one starts.`,
+  ),
+  "output-as-command": about<Name>(
+    "mistake",
+    ({ name }) => `$${name} would run as a command, but a saved output is only passed as data.`,
+    'Write the command under "run", and save only its argument, such as the token.',
+  ),
+  "output-of-several-machines": about<Name>(
+    "mistake",
+    ({ name }) => `Several machines would each save their own $${name}.`,
+    'Set "on" to one machine.',
+  ),
+  "output-name-taken": about<Name>(
+    "mistake",
+    ({ name }) => `The drill's shells already have a variable $${name}.`,
+    'Choose another name for "saveOutput".',
+  ),
+  "output-of-shell": about<Name>(
+    "mistake",
+    ({ name }) => `$${name} cannot be saved from a command that opens or leaves a shell.`,
+    'Move "saveOutput" to a "command" entry for the command that prints the value.',
+  ),
+  "output-with-exit-code": about<Name>(
+    "mistake",
+    ({ name }) => `$${name} cannot be saved from either of two commands that are connected by $?.`,
+    'Combine them into one command with "run".',
+  ),
+  "output-with-other-field": about(
+    "mistake",
+    () => 'A command with "saveOutput" cannot have "mayFail: true", "expect: failure", "namesCluster" or "snapshot".',
   ),
 
   // The backup.
@@ -206,6 +249,11 @@ const WORDINGS = {
 
   // Commands to which the plan does not give what they need.
   placeholder: about<Subject>("value", ({ subject }) => `What is ${subject}?`, GIVE_VALUE),
+  "unknown-api-host": about<Subject>(
+    "machine",
+    ({ subject }) => `Which machine serves the Kubernetes API at ${subject}?`,
+    MAP_TO_LOAD_BALANCER,
+  ),
   "member-id": about<Subject>(
     "value",
     ({ subject }) => `The drill's members have their own ids. Which member's id is ${subject}?`,

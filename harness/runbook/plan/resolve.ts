@@ -2,14 +2,24 @@
 import { unique, withSeverity } from "../../core/index.ts";
 import type { Snippet } from "../commands/snippet.ts";
 import { checkCommand, snippetOf } from "./check-commands.ts";
+import { checkApiHosts, mayMeanLoadBalancer } from "./check-load-balancer.ts";
 import { checkLocations } from "./check-locations.ts";
 import { checkMemberIds, checkReplacedMember } from "./check-members.ts";
 import { checkPlannedCommand } from "./check-planned-command.ts";
+import { checkSavedOutputs } from "./check-saved-outputs.ts";
 import { checkRestore } from "./check-snapshots.ts";
 import { unansweredMayFailsIn } from "./may-fail.ts";
 import { UNANSWERED, type Entry, type PlanPath, type RunbookSource } from "./plan-file.ts";
 import { buildPlan, type Plan } from "./plan.ts";
-import { ask, locationIn, type QuestionLocation, type Question } from "./question.ts";
+import {
+  ask,
+  locationIn,
+  MAP_TO_LOAD_BALANCER,
+  SAVE_OUTPUT,
+  USE_LOAD_BALANCER,
+  type QuestionLocation,
+  type Question,
+} from "./question.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 import { conditionOf, isInVariant } from "./steps.ts";
@@ -61,13 +71,15 @@ export function resolvePlan(given: RunbookSource, env: RunEnv | null): Plan {
       ...checkPlannedCommand(inContext, env),
       ...checkCommand(inContext, snippets.slice(0, index), env),
       ...checkRestore(inContext, env),
+      ...checkSavedOutputs(inContext, env),
+      ...checkApiHosts(inContext, env),
       ...checkMemberIds(inContext),
       ...checkReplacedMember(inContext, env),
     );
   }
 
   const open = withOneQuestionPerValue(withoutDuplicates(found), source);
-  const questions = withSeverity(open, "question");
+  const questions = withSeverity(open, "question").map((question) => withSuggestedAnswer(question, chosen, env));
   if (questions.length === 0 && !running.some(({ part }) => part === "recovery")) {
     questions.push(ask("no-steps", locationIn(source, 1)));
   }
@@ -75,6 +87,28 @@ export function resolvePlan(given: RunbookSource, env: RunEnv | null): Plan {
   // A warning needs no answer.
   const warnings = withSeverity(open, "warning").map((warning) => ({ ...warning, fix: undefined }));
   return { ...plan, plannedCommands, questions, warnings, snippets: chosenSnippets };
+}
+
+/** Words in the name of a value that usually exists only once a command has printed it. */
+const PRINTED_VALUE = /token|hash|cert\w*.key|printed|output/i;
+
+/** Mentions the load balancer or `saveOutput` in a question that it may answer. */
+function withSuggestedAnswer(
+  question: Question,
+  plannedCommands: readonly PlannedCommand[],
+  env: RunEnv | null,
+): Question {
+  const { fix, rule, subject = "" } = question;
+  const isAboutValue = ["unanswered-value", "placeholder", "unset-variable"].includes(rule);
+  if (!isAboutValue && rule !== "unanswered-machine") return question;
+
+  const suggest = (answer: string): Question => ({ ...question, fix: fix === undefined ? answer : `${fix} ${answer}` });
+  if (mayMeanLoadBalancer(subject, plannedCommands, env)) {
+    return suggest(isAboutValue ? USE_LOAD_BALANCER : MAP_TO_LOAD_BALANCER);
+  }
+
+  const hasEarlierCommand = plannedCommands.findIndex(({ command }) => command.includes(subject)) > 0;
+  return isAboutValue && hasEarlierCommand && PRINTED_VALUE.test(subject) ? suggest(SAVE_OUTPUT) : question;
 }
 
 /** A `?` under `values` is a question already. For a member id, it takes the wording that says why it is there. */

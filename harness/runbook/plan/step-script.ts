@@ -9,6 +9,7 @@ import type { PlannedCommand } from "./planned-command.ts";
 import { UNSET_VARIABLE_MARKER } from "../runbook.ts";
 
 const SHELL_FUNCTIONS_FILE = new URL("type-in-shell.sh", import.meta.url);
+const PRINT_OUTPUT_FILE = new URL("print-saved-output.sh", import.meta.url);
 const EXIT_MARKER = "drillbook-exit-code";
 const PRINT_EXIT_CODE = `echo ${EXIT_MARKER} $?`;
 
@@ -18,20 +19,29 @@ const STEP_SHELL_FUNCTION = `__drillbook_step() { [ -z "\${BASH-}" ] || trap 're
 /** The text of a step. */
 export function scriptOf(planned: PlannedCommand, source: RunbookSource): string {
   const guards = (planned.listed ?? []).map(guardFor);
-  const command = [...guards, withScriptInlined(planned, source)].join("\n");
+  const inlined = withScriptInlined(planned, source);
+  const redirected = planned.entry.saveOutput === undefined ? inlined : withStdoutInFile(inlined);
+  const command = [...guards, redirected].join("\n");
 
   const depthBefore = planned.shells.length;
   const depthAfter = shellsAfter(planned).length;
   if (depthAfter > depthBefore) return openNestedShell(command, depthBefore);
   if (depthAfter < depthBefore) return typeInNestedShell("exit 0");
-  if (depthAfter > 0) {
-    return typeInNestedShell(
-      `${STEP_SHELL_FUNCTION}; __drillbook_step ${shellQuote(command)} </dev/null; ${PRINT_EXIT_CODE}`,
-    );
-  }
+  if (depthAfter > 0) return runInNestedShell(command);
 
   // Outside a nested shell, `exit` means logging out of the machine. Make it a no-op, so that the session survives.
   return isLogout(command) ? ":" : command;
+}
+
+/** Unlike `$( )`, a redirection keeps the variables that the command sets, and its working directory. */
+function withStdoutInFile(command: string): string {
+  return `__drillbook_output=$(mktemp -t .drillbook-XXXXXXXX)\n{ ${command}\n} >|"$__drillbook_output"`;
+}
+
+/** The script that fetches the stdout of a command with `saveOutput`, from the shell in which it ran. */
+export function printOutputScriptOf({ shells }: PlannedCommand): string {
+  const script = readFileSync(PRINT_OUTPUT_FILE, "utf8");
+  return shells.length > 0 ? runInNestedShell(script) : script;
 }
 
 /** A command that fails unless the variable is set. */
@@ -54,6 +64,12 @@ export function planScriptOf(
   const path = /^\.\/\S+/.exec(command)?.[0] ?? "";
   const text = scripts[path];
   return how === "replaced" && text !== undefined ? { path: posix.normalize(path), text } : undefined;
+}
+
+function runInNestedShell(command: string): string {
+  return typeInNestedShell(
+    `${STEP_SHELL_FUNCTION}; __drillbook_step ${shellQuote(command)} </dev/null; ${PRINT_EXIT_CODE}`,
+  );
 }
 
 function typeInNestedShell(text: string): string {

@@ -9,8 +9,8 @@ import type { Entry, RunbookSource } from "./plan-file.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { runsInVariant, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "../runbook.ts";
-import { scriptOf } from "./step-script.ts";
-import { expandMachineNames, isListed, withSiteVariables, type RunEnv } from "./values.ts";
+import { printOutputScriptOf, scriptOf } from "./step-script.ts";
+import { expandMachineNames, isListed, savedOutputsIn, withSiteVariables, type RunEnv } from "./values.ts";
 import { waiversOfCommand, waiversOfSkippedSections, waiversOfSubstitutions } from "./waivers.ts";
 
 /** What a drill's machines set for etcdctl, and a real shell lacks. */
@@ -139,7 +139,7 @@ function groupsOf(plannedCommands: readonly PlannedCommand[]): readonly Group[] 
 
     if (previous === undefined || !runTogether(previous, planned)) {
       groups.push([planned]);
-    } else if (/^[^;\n]*\$\?/.test(planned.command)) {
+    } else if (readsExitCode(planned)) {
       group.pop();
       group.push({ ...planned, line: previous.line, command: `{ ${previous.command}\n} && :\n${planned.command}` });
     } else {
@@ -147,6 +147,11 @@ function groupsOf(plannedCommands: readonly PlannedCommand[]): readonly Group[] 
     }
   }
   return groups;
+}
+
+/** Whether the command begins by reading the exit code of the one before. */
+export function readsExitCode({ command }: PlannedCommand): boolean {
+  return /^[^;\n]*\$\?/.test(command);
 }
 
 function runTogether(a: PlannedCommand, b: PlannedCommand): boolean {
@@ -209,6 +214,12 @@ function stepOf(planned: PlannedCommand, source: RunbookSource, timeoutMs: numbe
   if (takesBackup(planned)) step.backup = true;
   if (how === "replaced") step.replaced = true;
   if (planLine !== undefined) step.planLine = planLine;
+
+  const usedOutputs = savedOutputsIn(command, source);
+  if (usedOutputs.length > 0) step.usedOutputs = usedOutputs;
+  if (entry.saveOutput !== undefined) {
+    step.savedOutput = { name: entry.saveOutput, printScript: printOutputScriptOf(planned) };
+  }
 
   const mayFailEdit = mayFailEditFor(planned, source);
   return mayFailEdit === undefined ? step : { ...step, mayFailEdit };

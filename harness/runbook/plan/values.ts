@@ -1,5 +1,5 @@
 /** Puts a plan's values into its commands. */
-import type { Member, Inventory } from "../../sandbox/cluster/index.ts";
+import { LOAD_BALANCER_VARIABLE, type Member, type Inventory } from "../../sandbox/cluster/index.ts";
 import { listOf, unique } from "../../core/index.ts";
 import type { Choices, Variant, RunbookPart } from "../../ledger/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../../sandbox/store/index.ts";
@@ -13,6 +13,9 @@ import { machineMapOf, wholeWord } from "./plan.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 
+/** Under `machines`: the load balancer in front of kind's control planes. It has an address, but runs no steps. */
+export const LOAD_BALANCER = "load balancer";
+
 /** A drill's inventory: its machines, their names, and the files and programs on them. */
 export interface RunEnv {
   readonly nodes: readonly string[];
@@ -20,6 +23,8 @@ export interface RunEnv {
   /** Those of `nodes` that are Kubernetes' workers. */
   readonly workers?: readonly string[] | undefined;
   readonly roles: Readonly<Record<RunbookPart, readonly string[]>>;
+  /** Whether the Kubernetes API is behind a load balancer. Default: false. */
+  readonly hasLoadBalancer?: boolean | undefined;
   /** The members' data folder. Defaults to `/var/lib/etcd`. */
   readonly dataDir?: string | undefined;
   /** How the members listen, and where each has its data. Default: with TLS on etcd's usual ports. */
@@ -83,6 +88,29 @@ export function machineNames({ nodes, roles, workers = [] }: RunEnv, part: Runbo
 /** The variables that describe the machine at hand. */
 export const OWN_VARIABLE: RegExp = /^(?:(?:CLIENT|PEER)_URL|NODE_(?:NAME|ADDRESS)|OLD_ADDRESS)$/;
 
+/** Whether the variable describes one of the drill's machines, or its load balancer. */
+export function isSetByDrill(name: string, env: RunEnv | null): boolean {
+  return OWN_VARIABLE.test(name) || isOfNamedMachine(name, env);
+}
+
+function isOfNamedMachine(name: string, env: RunEnv | null): boolean {
+  if (env === null) return false;
+  if (name === LOAD_BALANCER_VARIABLE) return env.hasLoadBalancer === true;
+
+  const prefixes = [...env.nodes, ...env.roles.preparation, ...env.roles.recovery].map(variablePrefix);
+  return prefixes.includes(ROLE_VARIABLE.exec(name)?.[1] ?? "");
+}
+
+/** The names that the plan's entries give as `saveOutput`. */
+export function savedOutputNames({ plan: { before = [], steps = [] } }: RunbookSource): readonly string[] {
+  return unique([...before, ...steps].flatMap(({ saveOutput }) => saveOutput ?? []));
+}
+
+/** The names of the saved outputs that a command uses, once its values are put in. */
+export function savedOutputsIn(command: string, source: RunbookSource): readonly string[] {
+  return savedOutputNames(source).filter((name) => command.includes(`{{${name}}}`));
+}
+
 const SHELL_VARIABLES = new Set(
   `HOME PATH USER LOGNAME SHELL TERM HOSTNAME OSTYPE PWD OLDPWD RANDOM SECONDS EPOCHSECONDS EPOCHREALTIME UID EUID PPID
   IFS REPLY PIPESTATUS LINENO FUNCNAME OPTARG OPTIND MAPFILE _`.split(/\s+/),
@@ -132,17 +160,16 @@ export function withSiteVariables(source: RunbookSource, env: RunEnv | null): Ru
   return { ...source, plan: { ...source.plan, variables } };
 }
 
-/** Puts the values into each command. A machine's variable becomes `{{NAME}}`, which holds in single quotes and over ssh. */
+/**
+ * Puts the values into each command. A machine's variable or a saved output becomes `{{NAME}}`, which holds in single
+ * quotes and over ssh.
+ */
 export function withValues(
   plannedCommands: readonly PlannedCommand[],
   source: RunbookSource,
   env: RunEnv | null,
 ): readonly PlannedCommand[] {
   const { values = {} } = source.plan;
-  const prefixes = new Set(
-    [...(env?.roles.preparation ?? []), ...(env?.roles.recovery ?? []), ...(env?.nodes ?? [])].map(variablePrefix),
-  );
-  const isOfMachine = (name: string): boolean => prefixes.has(ROLE_VARIABLE.exec(name)?.[1] ?? "");
 
   const filled: PlannedCommand[] = [];
   for (const written of plannedCommands) {
@@ -157,11 +184,11 @@ export function withValues(
     const maySetVariables = /(?:^|[\s;(])(?:source|eval|\.) /.test(planned.command);
     const listed = maySetVariables
       ? []
-      : unset.filter((name) => isListed(name, source) && !(name in values) && !isOfMachine(name));
+      : unset.filter((name) => isListed(name, source) && !(name in values) && !isOfNamedMachine(name, env));
 
     const assignments = unset
       .filter((name) => Object.hasOwn(values, name))
-      .map((name) => `${name}="${toRolePlaceholders(values[name] ?? "", source)}"; `);
+      .map((name) => `${name}="${toRunPlaceholders(values[name] ?? "", source)}"; `);
     const script = asScript(planned);
     filled.push({ ...script, listed, command: assignments.join("") + script.command });
   }
@@ -206,10 +233,11 @@ function isShellVariable(name: string, runbook: string): boolean {
   return /^\w+$/.test(name) && new RegExp(String.raw`\$\{?${name}\b|export ${name}=`).test(runbook);
 }
 
-function toRolePlaceholders(value: string, { text }: RunbookSource): string {
+function toRunPlaceholders(value: string, source: RunbookSource): string {
   return value.replaceAll(/\$(?:\{(\w+)\}|(\w+))/g, (match, braced?: string, unbraced?: string) => {
     const name = braced ?? unbraced ?? "";
-    return ROLE_VARIABLE.test(name) && !OWN_VARIABLE.test(name) && !text.includes(`${name}=`) ? `{{${name}}}` : match;
+    const isOfMachine = ROLE_VARIABLE.test(name) && !OWN_VARIABLE.test(name) && !source.text.includes(`${name}=`);
+    return isOfMachine || savedOutputNames(source).includes(name) ? `{{${name}}}` : match;
   });
 }
 
@@ -222,9 +250,13 @@ interface Substitution {
 
 /** Substitutes all values in one pass, longest key first, so that substituted text is never replaced again. */
 function fillValues({ command, how }: PlannedCommand, source: RunbookSource, env: RunEnv | null): string {
-  const text = how === "replaced" ? toRolePlaceholders(command, source) : command;
+  const text = how === "replaced" ? toRunPlaceholders(command, source) : command;
   const substitutions = [...valueSubstitutions(source), ...hostSubstitutions(source, env)];
   if (substitutions.length === 0) return text;
+
+  // With `TOKEN: $TOKEN`, the key must not match inside `{{TOKEN}}`.
+  const savedOutputs = savedOutputsIn(text, source).map((name) => `{{${name}}}`);
+  substitutions.push(...savedOutputs.map((key) => ({ key, pattern: wholeWord(key), replacement: key })));
 
   substitutions.sort((a, b) => b.key.length - a.key.length);
   const anyKey = new RegExp(substitutions.map(({ pattern }) => `(${pattern})`).join("|"), "g");
@@ -238,7 +270,7 @@ function valueSubstitutions(source: RunbookSource): readonly Substitution[] {
   const answered = Object.entries(source.plan.values ?? {}).filter(([, value]) => value !== UNANSWERED);
 
   return answered.map(([key, value]) => {
-    const replacement = toRolePlaceholders(value, source);
+    const replacement = toRunPlaceholders(value, source);
     if (!isShellVariable(key, source.text)) return { key, pattern: wholeWord(key), replacement };
 
     // An example such as `A=<your value>` is not valid shell, so the parser cannot find its end.
@@ -247,12 +279,16 @@ function valueSubstitutions(source: RunbookSource): readonly Substitution[] {
   });
 }
 
-/** A host in a URL and an IP address become the machine's address. Any other host becomes its name. */
+/** A host in a URL, an IP address and the load balancer become an address. Any other host becomes its machine's name. */
 function hostSubstitutions(source: RunbookSource, env: RunEnv | null): readonly Substitution[] {
   const { values = {} } = source.plan;
   const machines = Object.fromEntries(machineMapOf(source.plan));
 
   return Object.entries({ ...env?.replacedAddresses, ...machines }).flatMap(([key, target]) => {
+    if (target === LOAD_BALANCER && !(key in values)) {
+      return { key, pattern: `(?<!\\w\\.)${wholeWord(key)}(?!\\.\\w)`, replacement: `{{${LOAD_BALANCER_VARIABLE}}}` };
+    }
+
     const isSingleMachine = !/[ ,?]/.test(target);
     const isKnownHost = isHost(key, source) || env?.nodes.includes(key) === true;
     if (!isKnownHost || !isSingleMachine || key in values) return [];

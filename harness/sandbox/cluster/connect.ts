@@ -10,7 +10,7 @@ import {
   type Endpoints,
 } from "../store/index.ts";
 import type { Cluster } from "./cluster.ts";
-import { isRebooted } from "./features.ts";
+import { isRebooted, LOAD_BALANCER_VARIABLE } from "./features.ts";
 import {
   apiUrlOf,
   nodesOfGroup,
@@ -40,7 +40,7 @@ interface StartedPlatform extends NodeRequest {
 export async function connect(group: NodeGroup, started: StartedPlatform): Promise<Cluster> {
   const { member, name, store } = group;
   const { access, created, groups, platform, run } = started;
-  const { workers = [], workstation } = created;
+  const { loadBalancerAddress, workers = [], workstation } = created;
   const nodes = nodesOfGroup(created, group);
 
   const connection = await store.connect({
@@ -55,7 +55,10 @@ export async function connect(group: NodeGroup, started: StartedPlatform): Promi
   const comparableContents = hasApiServer ? undefined : connection.contents;
 
   const endpoints = nodes.map((node) => node.clientUrl).join(",");
-  const clusterVariables = groups.length > 1 ? { CLUSTER: name, CLUSTER_ENDPOINTS: endpoints } : {};
+  const clusterVariables = {
+    ...(groups.length > 1 && { CLUSTER: name, CLUSTER_ENDPOINTS: endpoints }),
+    ...(loadBalancerAddress !== undefined && { [LOAD_BALANCER_VARIABLE]: loadBalancerAddress }),
+  };
   const restart = created.restart ?? (async (node: ClusterNode) => restartServices(node, member, run));
 
   return {

@@ -46,6 +46,14 @@ export function hasFeature(platform: Platform, feature: PlatformFeature): boolea
   return featuresOf(platform).includes(feature);
 }
 
+/** The variable that holds the load balancer's IP address in a runbook's shells. */
+export const LOAD_BALANCER_VARIABLE = "LOAD_BALANCER_ADDRESS";
+
+/** kind puts a load balancer in front of several control planes. */
+export function hasLoadBalancer({ member, members }: Platform): boolean {
+  return "staticPod" in member.runsAs && members.length > 1;
+}
+
 /** etcd and a node of MicroK8s each need about 200 MB. */
 const DEFAULT_DISK_BYTES = 256 * 1024 * 1024;
 

@@ -42,6 +42,8 @@ export interface Nodes extends Partial<Pick<SetupContext, "kubectl" | "namespace
   /** The machines that `setup` configures. */
   readonly machines: readonly Machine[];
   readonly workstation: MachineDriver;
+  /** The IP address in front of the API servers, if there is one. */
+  readonly loadBalancerAddress?: string | undefined;
   /** Makes a port of each target reachable, and returns the URLs. Absent if the nodes' own addresses are reachable. */
   expose?(targets: readonly PodTarget[], port: number): Promise<readonly string[]>;
   /** Restarts a member. Absent if Drillbook stops and starts the member itself. */

@@ -55,6 +55,7 @@ export async function asStaticPods(request: NodeRequest): Promise<Nodes> {
     workers: nodes.slice(members.length),
     machines: nodes,
     workstation,
+    loadBalancerAddress: cluster.loadBalancerAddress,
     kubectl: cluster.kubectl,
     startContainer: containerStarter(cluster, run),
     restart: async ({ machine }) => machine.reboot?.([ETCD_CONTAINER]),

@@ -13,7 +13,7 @@ import {
   refuseOldVersion,
   type OwnProgram,
 } from "../programs/index.ts";
-import { hasFeature } from "./features.ts";
+import { hasFeature, hasLoadBalancer } from "./features.ts";
 import type { Platform } from "./platform.ts";
 
 /** The programs to install (see tools/). `NAME@next` is the next minor version, for `run --upgrade`. */
@@ -120,8 +120,8 @@ export function requiredCapabilities(platform: Platform): readonly Capability[] 
 export function requiredImages(platform: Platform): readonly string[] {
   if (!hasFeature(platform, "pods")) return [];
 
-  const { kind, member, members } = platform;
+  const { kind } = platform;
   const images = [kindNodeImage(kind?.version)];
-  if ("staticPod" in member.runsAs && members.length > 1) images.push(LOAD_BALANCER_IMAGE);
+  if (hasLoadBalancer(platform)) images.push(LOAD_BALANCER_IMAGE);
   return [...images, ...(kind?.images ?? []), ...(kind?.podImages ?? [])];
 }

@@ -74,6 +74,8 @@ export interface KindCluster extends KindNode {
   kubectl(args: readonly string[], input?: string): Promise<string>;
   /** The URL of the API: the load balancer's, or the only control plane's. */
   readonly server: string;
+  /** Undefined with a single control plane. */
+  readonly loadBalancerAddress: string | undefined;
   /** Creates the cluster anew, with the same names, addresses and images. Delete all nodes first. `nodes` then has the new ones. */
   createAgain(): Promise<void>;
 }
@@ -140,6 +142,7 @@ export async function createKindCluster(options: KindClusterOptions): Promise<Ki
     kubeconfig,
     kubectl: async (args, input = "") => runTool(setup, "kubectl", args, { input, timeout: KUBECTL_TIMEOUT_MS }),
     server: `https://${apiHost.address}:6443`,
+    loadBalancerAddress: apiHost === loadBalancer ? loadBalancer.address : undefined,
     createAgain,
   };
 }
@@ -179,7 +182,7 @@ async function createNodes(setup: Setup, plannedNodes: readonly PlannedNode[]): 
   const wait = setup.awaitsNodes === false ? "0s" : "3m";
   const args = ["create", "cluster", "--name", setup.clusterName, "--image", image, "--wait", wait, "--config", "-"];
   const nodes = plannedNodes.map(({ role }) => ({ role }));
-  const config = { kind: "Cluster", apiVersion: "kind.x-k8s.io/v1alpha4", nodes, ...setup.config };
+  const config = { kind: "Cluster", apiVersion: "kind.x-k8s.io/v1alpha4", nodes, ...configOf(setup) };
 
   await runTool(setup, "kind", args, { input: JSON.stringify(config), timeout: nodes.length * CREATE_TIMEOUT_MS });
 
@@ -189,6 +192,16 @@ async function createNodes(setup: Setup, plannedNodes: readonly PlannedNode[]): 
 
   const annotate = ["annotate", "storageclass", "standard", `defaultVolumeType=${volumeType}`];
   await runTool(setup, "kubectl", annotate, { input: "", timeout: KUBECTL_TIMEOUT_MS });
+}
+
+/** Adds the load balancer's address to the API servers' certificates. kind lists only its container's name there. */
+function configOf({ config = {}, controlPlanes = [], network }: Setup): object {
+  if (controlPlanes.length < 2) return config;
+
+  const operation = { op: "add", path: "/apiServer/certSANs/-", value: network.address(LOAD_BALANCER_ADDRESS) };
+  const patch = { kind: "ClusterConfiguration", patch: JSON.stringify([operation]) };
+  const { kubeadmConfigPatchesJSON6902: patches = [] } = config as { kubeadmConfigPatchesJSON6902?: object[] };
+  return { ...config, kubeadmConfigPatchesJSON6902: [...patches, patch] };
 }
 
 async function runTool(
