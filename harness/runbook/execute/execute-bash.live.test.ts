@@ -32,7 +32,9 @@ async function execute(runbook: string, values?: object): Promise<readonly StepE
 
   await using substrate = await openProcessSubstrate({ run, recorder });
   const workstation = await substrate.createWorkstation({ name: "workstation", programs: {} });
-  const cluster = { nodes: [], workstation, roleEnvironment: () => ({ SURVIVOR_NAME: "n2" }) };
+  // The workstation is still booting, and systemd-tmpfiles may empty /tmp in the middle of a step.
+  const variables = { SURVIVOR_NAME: "n2", TMPDIR: "/var/tmp" };
+  const cluster = { nodes: [], workstation, roleEnvironment: () => variables };
 
   await executeRunbook({
     runbook: runbookOf(runbook, values),
@@ -154,6 +156,7 @@ test.each([
   ["echo warning >&2", 1, "printed nothing on stdout"],
   ["echo '$(id)'", 1, "not one word"],
   [`echo "a';id;'"`, 1, "not one word"],
+  ["echo a; rm $TMPDIR/.drillbook-*", 1, "could not be read"],
   ["seq 2", 1, "printed 2 values"],
   ["echo no quorum; (exit 7); echo never", 7, "no quorum"],
   ["false && echo never", 1, ""],

@@ -5,6 +5,8 @@ import type { RunbookStep } from "../runbook.ts";
 import { MAX_OUTPUT_BYTES } from "./step-output.ts";
 
 type Limits = Parameters<ShellSession["run"]>[1];
+/** The lines of a step's stdout that are not blank, trimmed. Undefined if they could not be read. */
+type Lines = readonly string[] | undefined;
 
 /**
  * A word that means the same to every shell, inside and outside of quotes and here-documents. Quoting cannot make other
@@ -50,7 +52,7 @@ export async function runWithSavedOutputs(
   const { lines, result } = await runCapturing(script, printScript, session, limits);
   if (result.status !== "ran" || result.exitCode !== 0) {
     // Some programs explain their failure on stdout.
-    for (const line of lines) print(PLAIN_WORD.test(line) ? HIDDEN_OUTPUT : line);
+    for (const line of lines ?? []) print(PLAIN_WORD.test(line) ? HIDDEN_OUTPUT : line);
     return result;
   }
 
@@ -60,7 +62,7 @@ export async function runWithSavedOutputs(
     return FAILED;
   }
 
-  values.set(name, lines.at(-1) ?? "");
+  values.set(name, lines?.at(-1) ?? "");
   print(HIDDEN_OUTPUT);
   return result;
 }
@@ -71,28 +73,30 @@ async function runCapturing(
   printScript: string,
   session: ShellSession,
   limits: Limits,
-): Promise<{ readonly lines: readonly string[]; readonly result: BlockResult }> {
+): Promise<{ readonly lines: Lines; readonly result: BlockResult }> {
   const stderr: Buffer[] = [];
 
   try {
     const result = await session.run(script, { ...limits, output: collectInto(stderr) });
-    if (result.status !== "ran") return { lines: [], result };
+    if (result.status !== "ran") return { lines: undefined, result };
 
     const lines = await readLines(printScript, session, limits);
     const isSuccess = result.exitCode === 0;
-    runSecrets.add(lines.slice(-1).filter((line) => isSuccess || PLAIN_WORD.test(line)));
+    const lastLine = lines?.at(-1);
+    if (lastLine !== undefined && (isSuccess || PLAIN_WORD.test(lastLine))) runSecrets.add([lastLine]);
     return { lines, result };
   } finally {
     limits.output(Buffer.concat(stderr));
   }
 }
 
-/** The lines of the step's stdout that are not blank, trimmed. */
-async function readLines(printScript: string, session: ShellSession, limits: Limits): Promise<readonly string[]> {
+async function readLines(printScript: string, session: ShellSession, limits: Limits): Promise<Lines> {
   const chunks: Buffer[] = [];
   await session.run(printScript, { ...limits, output: collectInto(chunks) });
 
-  const encoded = ENCODED_OUTPUT.exec(Buffer.concat(chunks).toString())?.[1] ?? "";
+  const encoded = ENCODED_OUTPUT.exec(Buffer.concat(chunks).toString())?.[1];
+  if (encoded === undefined) return undefined;
+
   const lines = Buffer.from(encoded, "hex").toString().split("\n");
   return lines.map((line) => line.trim()).filter((line) => line !== "");
 }
@@ -107,7 +111,9 @@ function collectInto(chunks: Buffer[]): (chunk: Uint8Array) => void {
 }
 
 /** The value is the last line. Sentences may come before it, as with `kubeadm init phase upload-certs`. */
-function describeProblem(lines: readonly string[]): string | undefined {
+function describeProblem(lines: Lines): string | undefined {
+  if (lines === undefined) return "the temporary file with its stdout could not be read.";
+
   const value = lines.at(-1);
   if (value === undefined) return "the command printed nothing on stdout.";
 
