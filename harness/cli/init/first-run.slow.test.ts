@@ -50,7 +50,7 @@ test("takes a runbook from init to its verdict, with one command and no edited f
   expect(await terminal.exitCode).toBe(1);
   const verdict = terminal.text().slice(terminal.text().indexOf("FAILED"));
   expect(verdict).toContain("--bump-revision");
-  expect(verdict).toMatch(/\/tmp\/restore\.db.*read/);
+  expect(verdict).toContain("every user can now read the data in /tmp/restore.db");
   expect(verdict).toMatch(/Backup +\/var\/backups\/etcd\/latest\.db on n1\r?\n/);
   expect(verdict).not.toContain("stopped at");
 });

@@ -1,12 +1,14 @@
 /** Asks what the runbook's names for machines and its placeholders stand for. */
+import { LOAD_BALANCER_VARIABLE } from "../../../sandbox/cluster/index.ts";
+import { excerpt } from "../../markdown/blocks.ts";
 import { variablePrefix } from "../../../sandbox/store/index.ts";
 import { UNANSWERED } from "../../plan/plan-file.ts";
 import { wholeWord } from "../../plan/plan.ts";
 import type { PlannedCommand } from "../../plan/planned-command.ts";
-import { isHost, machineNames } from "../../plan/values.ts";
+import { isHost, LOAD_BALANCER, machineNames } from "../../plan/values.ts";
 import { removeKey } from "../document.ts";
 import { UNNAMED } from "../entries.ts";
-import { runningCommandsOf, setFields, skipCommands } from "./edits.ts";
+import { editCommands, runningCommandsOf, setFields, skipCommands } from "./edits.ts";
 import { NOT_A_STEP, type Edit, type Menu, type MenuContext, type Option } from "./menu.ts";
 import { entryWithLocation, withFollowingCommands, withLines } from "./step-menus.ts";
 
@@ -27,6 +29,9 @@ export function machineMenu(name: string, context: MenuContext): Menu {
   const isOneHost = isHost(name, source);
   const machines = machineNames(env, "recovery").filter((machine) => !isOneHost || !machine.startsWith("each "));
   const options: Option[] = machines.map((label) => ({ label, edit: mapTo(label) }));
+  if (env.hasLoadBalancer && leading.length === 0) {
+    options.unshift({ label: LOAD_BALANCER, edit: mapTo(LOAD_BALANCER) });
+  }
   if (!isOneHost) {
     options.push({ label: "several machines", prompt: "Which ones? Separate them with commas.", editFor: mapTo });
     if (leading.length > 1) options.push({ label: "it differs, so ask for each block", edit: askForEachBlock });
@@ -39,6 +44,10 @@ export function machineMenu(name: string, context: MenuContext): Menu {
 
 export function valueMenu(name: string, context: MenuContext): Menu {
   const commands = usesOf(name, context);
+  const loadBalancer = {
+    label: "the load balancer's address",
+    edit: setValue(name, `$${LOAD_BALANCER_VARIABLE}`, context),
+  };
   const variableMenu = (): Menu => ({
     question: `Which one is ${name}? Those without a machine's name describe the machine that runs the command.`,
     options: variablesOf(context).map((label) => ({ label, edit: setValue(name, label, context) })),
@@ -53,8 +62,34 @@ export function valueMenu(name: string, context: MenuContext): Menu {
         editFor: (value) => setValue(name, value, context),
       },
       { label: "a machine's name, address, URL or member ID", submenu: variableMenu },
+      { label: "what an earlier command prints", submenu: () => outputMenu(name, context) },
+      ...(context.env.hasLoadBalancer ? [loadBalancer] : []),
       { label: NOT_A_STEP, edit: skipCommands(commands, context) },
     ],
+  };
+}
+
+function outputMenu(name: string, context: MenuContext): Menu {
+  const running = runningCommandsOf(context);
+  const [firstUse] = usesOf(name, context);
+  const earlier = running.slice(0, firstUse && running.indexOf(firstUse)).filter(({ block }) => block > 0);
+  const newVariable = ["SAVED", ...(name.toUpperCase().match(/[A-Z\d]+/g) ?? []), "OUTPUT"].join("_");
+
+  const options = earlier.toReversed().map((planned): Option => {
+    const { saveOutput = newVariable } = planned.entry;
+    const edit: Edit = (document) => {
+      editCommands(
+        [planned],
+        { saveOutput, ...(planned.entry.mayFail !== undefined && { mayFail: "false" }) },
+        context,
+      )(document);
+      setValue(name, `$${saveOutput}`, context)(document);
+    };
+    return { label: `line ${planned.line}: ${excerpt(planned.command)}`, edit };
+  });
+  return {
+    question: `Which command prints ${name}? It must be the only word on the last line of its output.`,
+    options,
   };
 }
 

@@ -3,7 +3,12 @@ import { sourceOf } from "../../../../fixtures/in-memory/runbook.ts";
 import { parsePlan, resolvePlan, type RunbookSource, type RunEnv } from "../../index.ts";
 import { draftPlan, Questioner, type PlanPrompts } from "../index.ts";
 
-const ENV: RunEnv = { nodes: ["n1", "n2"], members: ["n1", "n2"], roles: { preparation: [], recovery: [] } };
+const ENV: RunEnv = {
+  nodes: ["n1", "n2"],
+  members: ["n1", "n2"],
+  roles: { preparation: [], recovery: [] },
+  hasLoadBalancer: true,
+};
 const sh = (text: string): string => `\n\n\`\`\`sh\n${text}\n\`\`\`\n\n`;
 
 const TYPE_VALUE = "a value that I type";
@@ -104,6 +109,16 @@ test.for([
     text: `On n1:${sh("etcdutl snapshot restore /b/a.db")}`,
     replies: ["type", "/c/a.db", "type", "n2", "run it as written"],
     steps: ["n2: etcdctl snapshot save /c/a.db", "n1: etcdutl snapshot restore /b/a.db"],
+  },
+  {
+    title: "takes a value from an earlier command, and a host for the load balancer",
+    text: `On n1:${sh("kubeadm token create\nsync")}On n2:${sh("kubeadm join api.example.com:6443 --token <token>")}`,
+    replies: ["load balancer", "what an earlier", "line 4"],
+    steps: [
+      "n1: kubeadm token create",
+      "n1: sync",
+      "n2: kubeadm join {{LOAD_BALANCER_ADDRESS}}:6443 --token {{SAVED_TOKEN_OUTPUT}}",
+    ],
   },
   {
     title: "changes a guess on request",

@@ -117,12 +117,16 @@ function tryEdit(edit: Edit, context: MenuContext, key?: string): Trial {
   }
 }
 
-/** A quote that has become ambiguous, as in a section that now runs, gets a question of its own. */
 function findNewMistake(before: Plan, after: Plan): Question | undefined {
-  const isMistake = ({ rule, topic }: Question): boolean =>
-    rule === "syntax" || (topic === "mistake" && rule !== "ambiguous-paragraph");
-  const isKnown = ({ rule, subject }: Question): boolean =>
-    before.questions.some((earlier) => earlier.rule === rule && earlier.subject === subject);
+  const known = mistakesIn(before);
+  return mistakesIn(after).find(
+    ({ rule, subject }) => !known.some((old) => old.rule === rule && old.subject === subject),
+  );
+}
 
-  return after.questions.find((question) => isMistake(question) && !isKnown(question));
+function mistakesIn({ questions, warnings }: Plan): readonly Question[] {
+  // A quote that has become ambiguous, as in a section that now runs, gets a question of its own.
+  const mistakes = questions.filter(({ rule, topic }) => topic === "mistake" && rule !== "ambiguous-paragraph");
+  const malformedCommands = warnings.filter(({ path, rule }) => rule === "syntax" && path !== undefined);
+  return [...mistakes, ...malformedCommands];
 }

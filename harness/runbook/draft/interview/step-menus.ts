@@ -35,7 +35,10 @@ export function sectionMenu(name: string, context: MenuContext): Menu {
     question: withLines(`Is the section "${name}" part of this recovery?`, commands, context),
     options: [
       { label: "yes, run it", edit: (document) => removeKey(document, "skip", name) },
-      { label: NOT_A_STEP, edit: (document) => document.setIn(["skip", name], "not part of the recovery") },
+      {
+        label: NOT_A_STEP,
+        edit: (document) => document.setIn(["skip", name], document.createNode("not part of the recovery")),
+      },
     ],
   };
 }
