@@ -38,6 +38,14 @@ export { hintFor } from "./dependencies/hints.ts";
 export { describeMissingDependency } from "./dependencies/describe-missing-dependency.ts";
 export { listDependencies } from "./dependencies/list-dependencies.ts";
 export { hostOfUrl, unitFilesOf, type Dependency, type LocatedDependency } from "./dependencies/dependency.ts";
+export {
+  listProductionNeeds,
+  type ClientCertificate,
+  type ProductionDependency,
+  type ProductionNeeds,
+} from "./dependencies/production-needs.ts";
+export { writtenSnippetsOfCode, writtenSnippetsOfMarkdown } from "./dependencies/written-snippets.ts";
+export { presenceOf } from "./check/missing-dependencies.ts";
 export { checkCode } from "./code/check-code.ts";
 export type { BoundCode } from "./code/runner.ts";
 export { expand, newTempFolder } from "./code/terminal.ts";

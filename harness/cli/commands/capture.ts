@@ -4,6 +4,7 @@ import type { CommandContext } from "../command.ts";
 
 interface CaptureFlags {
   readonly site: string;
+  readonly runbook?: string;
   readonly print?: boolean;
 }
 
@@ -16,16 +17,19 @@ export function addCaptureCommand(program: Command, { exitWith, terminal }: Comm
     )
     .argument("[hosts...]", "each machine of the cluster, as HOST or USER@HOST")
     .option("--site <folder>", "directory to write the site to", "site")
+    .option("--runbook <file>", "also look for the programs, units, users and paths that this runbook needs")
     .option("--print", "print the script without running it")
-    .action(async (hosts: readonly string[], { print = false, site }: CaptureFlags) => {
+    .action(async (hosts: readonly string[], { print = false, runbook, site }: CaptureFlags) => {
       if (print) {
         const { captureScript } = await import("../../sandbox/site/index.ts");
-        terminal.stdout.write(captureScript());
+        const { readNeeds } = await import("../init/runbook-needs/read-needs.ts");
+        const needs = runbook === undefined ? undefined : readNeeds(runbook, terminal.cwd);
+        terminal.stdout.write(captureScript(needs?.dependencies));
         return;
       }
 
       if (hosts.length === 0) throw badInput("Name the hosts to capture, as you would for ssh.");
       const { capture } = await import("../init/capture.ts");
-      exitWith(await capture(hosts, site, terminal));
+      exitWith(await capture(hosts, site, terminal, runbook));
     });
 }

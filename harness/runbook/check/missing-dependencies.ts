@@ -74,7 +74,8 @@ function* warnUnlessNamedAsPackage({ kind, name }: LocatedDependency, { packages
   yield { rule: RULES[kind], severity: "warning", subject: name, message };
 }
 
-function presenceOf(dependency: LocatedDependency, inventory: Inventory): Presence {
+/** Whether the drill's machines have the dependency, as far as that is known before they boot. */
+export function presenceOf(dependency: LocatedDependency, inventory: Inventory): Presence {
   const { kind, machine, name } = dependency;
   const absentUnless = (isPresent: boolean): Presence => (isPresent ? "present" : "absent");
 

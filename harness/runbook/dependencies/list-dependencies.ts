@@ -27,12 +27,17 @@ export function listDependencies(
   });
 }
 
-export function dependenciesAt(call: ProgramCall, context: DependencyContext): readonly LocatedDependency[] {
+/** @param candidates what the call may need. */
+export function dependenciesAt(
+  call: ProgramCall,
+  context: DependencyContext,
+  candidates: readonly CallDependency[] = dependenciesOfCall(call),
+): readonly LocatedDependency[] {
   const { file, form, isInContainer, part } = context.snippet;
   if (isInContainer === true || isInteractive(call) || runsOtherCode(call, context)) return [];
 
   const location = { file, line: call.line, part, form, machine: machineOf(call, context) };
-  const open = dependenciesOfCall(call).filter((dependency) => !isMet(dependency, call, context));
+  const open = candidates.filter((dependency) => !isMet(dependency, call, context));
 
   return open.map((dependency) => {
     const mayBeProvided = hasProvider(dependency, call, context);

@@ -61,7 +61,7 @@ function programsOf({ node, words: [program = ""] }: ProgramCall): Words {
 const COPIERS = new Set(["scp", "rsync"]);
 
 /** The destinations of ssh, scp and rsync, each as `host` or `user@host`. */
-function loginsOf(call: ProgramCall): Words {
+export function loginsOf(call: ProgramCall): Words {
   const args = call.words.slice(1);
   if (programOf(call) === "ssh") return [readSsh(args).destination];
   if (!COPIERS.has(programOf(call))) return [];
@@ -190,7 +190,7 @@ function certificateVariablesOf(call: ProgramCall): Words {
 }
 
 /** The operands that must exist. Those of `rm -f` or `mkdir` need not. */
-function fileOperandsOf(call: ProgramCall): Words {
+export function fileOperandsOf(call: ProgramCall): Words {
   const args = call.words.slice(1);
   const operands = operandsOf(args);
 
@@ -221,7 +221,7 @@ function fileOperandsOf(call: ProgramCall): Words {
 }
 
 /** A pattern needs at least its folder. */
-function withoutGlob(path: string): string {
+export function withoutGlob(path: string): string {
   return path.replace(/\/[^/]*[*?[].*/, "");
 }
 

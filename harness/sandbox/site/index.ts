@@ -1,8 +1,10 @@
 /** A site says what a team's machines look like. See docs/reference/site.md. */
+export { addToSite, type SiteAdditions } from "./capture/add-to-site.ts";
 export { captureScript } from "./capture/ask-host.ts";
 export { captureSite, type Capture } from "./capture/capture-site.ts";
+export { hostsWith, keyOfLookup, type SurveyedHost } from "./capture/lookup.ts";
 export { loadSite } from "./load-site.ts";
 export { isOnDefaultPath } from "./schema.ts";
 export { findService, type SiteService } from "./service.ts";
 export type * from "./site.ts";
-export { baseNameOf } from "./stubs.ts";
+export { baseNameOf, parseStub, stubProblem } from "./stubs.ts";

@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { badInput, issuesOf, printable, unique, WHOLE_VERSION } from "../../../core/index.ts";
 import { STATED_PROGRAMS } from "../schema.ts";
+import { LOOKUP_RESULTS, type LookupResult } from "./lookup.ts";
 import { redactFile } from "./redact-file.ts";
 
 /** A login script may print other lines before and after these. */
@@ -36,6 +37,7 @@ const ANSWER = z.object({
   wrapper: VISIBLE_TEXT.max(200).optional(),
   mounts: z.array(CAPTURED_PATH).max(MAX_FILES),
   programs: z.partialRecord(z.enum(STATED_PROGRAMS), z.array(CAPTURED_PATH).max(MAX_FILES)),
+  found: z.record(z.string(), z.enum(LOOKUP_RESULTS)),
   files: z
     .array(z.object({ path: CAPTURED_PATH, content }))
     .max(MAX_FILES)
@@ -57,6 +59,8 @@ export interface Answer {
   readonly mounts: readonly string[];
   /** The paths of etcd and its tools, by name. A program without a path is absent. */
   readonly programs: Readonly<Record<string, readonly string[]>>;
+  /** The result of each lookup, by its key. */
+  readonly found: Readonly<Record<string, LookupResult>>;
   /** Their secrets are redacted. */
   readonly files: readonly { readonly path: string; readonly content: string }[];
 }
@@ -117,6 +121,7 @@ function fieldsOf(lines: readonly string[]): { readonly files: Answer["files"] }
     wrapper: valuesOf("wrapper")[0],
     mounts: valuesOf("mount"),
     programs: Object.fromEntries(programs),
+    found: Object.fromEntries(valuesOf("found").map((line) => line.split(" "))),
     files,
   };
 }

@@ -1,7 +1,8 @@
 /** Runs the script on a host, through the user's own ssh with its configuration and its checks of host keys. */
 import { readFileSync } from "node:fs";
 import { execa } from "execa";
-import { badInput, formatMs, printable, printableLines, redact } from "../../../core/index.ts";
+import { badInput, formatMs, printable, printableLines, redact, shellQuote, unique } from "../../../core/index.ts";
+import { canLookUp, keyOfLookup, type Lookup } from "./lookup.ts";
 
 /** The script needs a few seconds. The rest is for a password or a question about a host key. */
 const DEFAULT_TIMEOUT_MS = 60_000;
@@ -14,9 +15,13 @@ const DESTINATION = /^(?:\w[\w.@-]*@)?\w[\w.-]*$/;
 /** The login shell need not be one of Bourne's, so `sh` decides. */
 const BASH_AS_ROOT = `sh -c '[ "$(id -u)" = 0 ] && exec bash -s; exec sudo -n bash -s'`;
 
-/** The script that `capture` runs on each host. */
-export function captureScript(): string {
-  return readFileSync(new URL("describe-host.sh", import.meta.url), "utf8");
+/** The script that `capture` runs on each host. It omits a lookup whose name is not a plain word or path. */
+export function captureScript(lookups: readonly Lookup[] = []): string {
+  const script = readFileSync(new URL("describe-host.sh", import.meta.url), "utf8");
+  const keys = unique(lookups.filter(canLookUp).map(keyOfLookup));
+  const call = ["main", ...keys.map((key) => shellQuote(key))].join(" \\\n  ");
+
+  return script.replace(/^main "\$@"/m, () => call);
 }
 
 /** @throws DrillError `usage` unless it is `HOST` or `USER@HOST`. */
@@ -27,6 +32,8 @@ export function checkDestination(destination: string): void {
 }
 
 export interface AskOptions {
+  /** What to look for on each host, besides its configuration. */
+  readonly lookups?: readonly Lookup[] | undefined;
   /** The variables for ssh. */
   readonly environment: NodeJS.ProcessEnv;
   /** How long each host may take, including the login. Default: one minute. */
@@ -42,7 +49,7 @@ export async function askHost(destination: string, options: AskOptions): Promise
 
   const timeout = AbortSignal.timeout(timeoutMs);
   const ssh = execa("ssh", ["-T", destination, BASH_AS_ROOT], {
-    input: captureScript(),
+    input: captureScript(options.lookups),
     env: environment,
     maxBuffer: MAX_ANSWER_BYTES,
     cancelSignal: timeout,

@@ -299,6 +299,30 @@ test("redacts a secret in a flag of a control plane, and reports its line", asyn
   expect(withheld).toEqual(["--client-secret"]);
 });
 
+test.for([
+  { range: "172.20.0.0/16", expected: [expect.stringContaining("--service-cluster-ip-range=172.20.0.0/16")] },
+  { range: "10.96.0.0/12", expected: [] },
+])("reports the Service range $range as dropped unless it is the default", async ({ expected, range }) => {
+  const answer = controlPlaneAnswer("cp-1", []).replace("--secure-port=6443", `--service-cluster-ip-range=${range}`);
+
+  const { notes } = await createProject().capture({ "cp-1": answer });
+
+  expect(notes).toEqual(expected);
+});
+
+test("lists each command of a unit that runs something other than etcd", async () => {
+  const others = [
+    "ExecStartPre=-/usr/bin/mc alias set a b",
+    "ExecStart=/bin/sh -c etcd",
+    "ExecStop=/bin/etcd ; /bin/x",
+  ];
+  const dropIn = ["[Service]", "ExecStart=", ...others].join("\n");
+
+  const { otherCommands } = await createProject().capture({ "kv-1": memberAnswer(1, { [DROP_IN]: dropIn }) });
+
+  expect(otherCommands).toEqual(others.map((text, index) => ({ path: `hosts/kv-1${DROP_IN}`, line: index + 3, text })));
+});
+
 test("refuses a control character that a manifest spells as an escape", async () => {
   const answer = controlPlaneAnswer("cp-1", ["FLAG"]).replace("FLAG", String.raw`"--v=\u202E"`);
 

@@ -7,6 +7,8 @@ import { isMountPoint, isOnDefaultPath, SITE_SCHEMA, type SiteYaml } from "../sc
 import { SiteFolder } from "../site-folder.ts";
 import { parseAnswer, type Answer } from "./answer.ts";
 import { askHost, checkDestination, type AskOptions } from "./ask-host.ts";
+import { otherCommandsIn, type UnitCommand } from "./other-commands.ts";
+import { canLookUp, keyOfLookup, type SurveyedHost } from "./lookup.ts";
 import { refuseUnexpectedFiles } from "./expected-files.ts";
 import { hostOf, identifyHosts, type CapturedHost, type IdentityReply } from "./identity.ts";
 import { controlPlaneOf, EMPTY_KUBEADM_CONFIGURATION, updateKubeadmConfiguration } from "./kubeadm.ts";
@@ -16,7 +18,7 @@ import { setValue } from "./set-value.ts";
 import { SiteUpdate, type SiteFileChange } from "./site-update.ts";
 import { fillWithheld, withheldNamesIn } from "./withheld.ts";
 
-const SITE_FILE = "site.yaml";
+export const SITE_FILE = "site.yaml";
 const KUBEADM_FILE = "kubeadm.yaml";
 
 interface CaptureOptions extends AskOptions {
@@ -41,6 +43,10 @@ export interface Capture {
   readonly withheld: readonly string[];
   /** The lines of the site in which a value was replaced or left empty. */
   readonly redactions: readonly Redaction[];
+  /** The commands of the captured units that run something other than etcd. Redaction may miss a secret in them. */
+  readonly otherCommands: readonly UnitCommand[];
+  /** Every host of the site, with its answers to the lookups. */
+  readonly hosts: readonly SurveyedHost[];
   /** What could not be captured, and where the hosts differ in something that a site has once. */
   readonly notes: readonly string[];
 }
@@ -81,7 +87,40 @@ export async function captureSite(destinations: readonly string[], options: Capt
 
   const withheld = unique(hosts.flatMap(withheldNamesOf)).toSorted();
   const redactions = redactionsIn(update, captured, withheld);
-  return { platform, changes: update.apply(), withheld, redactions, notes };
+  const otherCommands = hostFilesOf(captured).flatMap((path) => otherCommandsIn(path, update.readUpdated(path) ?? ""));
+  return {
+    platform,
+    changes: update.apply(),
+    withheld,
+    redactions,
+    otherCommands,
+    hosts: surveyOf(hosts, listed),
+    notes,
+  };
+}
+
+function surveyOf(hosts: readonly CapturedHost[], listed: SiteYaml["hosts"]): readonly SurveyedHost[] {
+  const names = unique([...Object.keys(listed), ...hosts.map(({ name }) => name)]);
+
+  return names.map((name) => {
+    const host = hosts.find((captured) => captured.name === name);
+    const { address, aliases = [], role, spare } = listed[name] ?? {};
+    const spellings = host === undefined ? [address] : [host.address, hostOf(host.destination), ...host.aliases];
+    const isWorker = (host?.answer.role ?? role) === "worker";
+
+    return {
+      name,
+      spellings: [name, ...aliases, ...spellings].filter((word) => word !== undefined),
+      isWorker,
+      isMember: !isWorker && spare !== true,
+      // A hostile host may answer for a name that was too unsafe to send.
+      resultOf: (lookup) => (canLookUp(lookup) ? host?.answer.found[keyOfLookup(lookup)] : undefined) ?? "unknown",
+    };
+  });
+}
+
+function hostFilesOf(captured: CaptureRecord): readonly string[] {
+  return Object.entries(captured).flatMap(([name, { files }]) => files.map((path) => `hosts/${name}${path}`));
 }
 
 function* notesOnPrograms(hosts: readonly CapturedHost[]): Generator<string> {
@@ -109,11 +148,7 @@ function withheldNamesOf({ answer }: CapturedHost): readonly string[] {
 }
 
 function redactionsIn(update: SiteUpdate, captured: CaptureRecord, withheld: readonly string[]): readonly Redaction[] {
-  const hostFiles = Object.entries(captured).flatMap(([name, { files }]) =>
-    files.map((path) => `hosts/${name}${path}`),
-  );
-
-  return [...hostFiles, KUBEADM_FILE].flatMap((path) => {
+  return [...hostFilesOf(captured), KUBEADM_FILE].flatMap((path) => {
     const lines = redactedLinesIn(update.readUpdated(path) ?? "", withheld);
     return lines.map((line) => ({ path, line }));
   });
@@ -189,6 +224,11 @@ function* updateKubeadm(update: SiteUpdate, site: Document, hosts: readonly Capt
   const used = site.get("kubeadm") ?? KUBEADM_FILE;
   setValue(site, ["kubeadm"], used);
   if (used !== KUBEADM_FILE) yield `The site uses another file for kubeadm. Compare it with ${KUBEADM_FILE}.`;
+
+  const dropped = unique([first, ...others].flatMap((controlPlane) => controlPlane.dropped));
+  if (dropped.length > 0) {
+    yield ["These kubeadm settings were dropped. Drills use kind's own instead:", ...dropped].join("\n  ");
+  }
 
   for (const { dataDir, extras, name } of others) {
     if (dataDir === first.dataDir && isDeepStrictEqual(extras, first.extras)) continue;

@@ -393,6 +393,57 @@ kubelet_of_root() {
   done | sed -n 1p
 }
 
+look_up_file() {
+  if [[ -d $1 ]]; then echo directory; elif [[ -e $1 ]]; then echo present; else echo absent; fi
+}
+
+look_up_program() {
+  local directories
+  directories=$(printf ':%s' "${PROGRAM_DIRECTORIES[@]}")
+  if PATH=$PATH$directories type -P -- "$1" >/dev/null; then echo present; else echo absent; fi
+}
+
+look_up_unit() {
+  local state
+  state=$(property "$1" LoadState):$(property "$1" SubState):$(property "$1" TriggeredBy)
+
+  case $state in
+    :*) echo unknown ;;
+    not-found:*) echo absent ;;
+    *.timer*) echo present ;;
+    *:running:*) echo daemon ;;
+    *) echo present ;;
+  esac
+}
+
+look_up_user() {
+  local allows_everything='^ *\((ALL|root)( : [^)]*)?\) ([A-Z_]+: )*ALL$'
+
+  if ! getent passwd -- "$1" >/dev/null; then
+    echo absent
+  elif sudo -n -l -U "$1" 2>/dev/null | grep -E "$allows_everything" >/dev/null; then
+    echo sudoer
+  else
+    echo present
+  fi
+}
+
+# Usage: send_lookups KIND:NAME...
+# The names come from a runbook. They are only looked up: never run, opened or expanded.
+send_lookups() {
+  local lookup name
+  for lookup in "$@"; do
+    name=${lookup#*:}
+    case $lookup in
+      file:/*) echo "found $lookup $(look_up_file "$name")" ;;
+      program:*) echo "found $lookup $(look_up_program "$name")" ;;
+      unit:*) echo "found $lookup $(look_up_unit "$name")" ;;
+      user:*) echo "found $lookup $(look_up_user "$name")" ;;
+    esac
+  done
+}
+
+# Usage: main [KIND:NAME...]
 main() {
   local pid unit kubelet wrapper name='' units=() pids=()
   ((EUID == 0)) || fail "Only root may read etcd's settings."
@@ -431,7 +482,8 @@ main() {
   fi
   echo "name ${name:-$(uname -n)}"
   ip -o -4 address show scope global | sed -E 's/.* inet ([0-9.]+).*/address \1/'
+  send_lookups "$@"
   echo "end"
 }
 
-main </dev/null
+main "$@" </dev/null

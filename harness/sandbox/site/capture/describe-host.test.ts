@@ -77,3 +77,12 @@ test.for(['{ "name": "a", "note": "CANARY" }', "tls: { cert-file: /c, note: CANA
     expect(error).toMatchObject({ exitCode: 1, stdout: expect.not.stringContaining("CANARY") });
   },
 );
+
+test.for(["/a$(id)", "/a`id`", "/a'b", "/a\nid", "/a b", "/etc/*", "/a/../b", "--help", ""])(
+  "sends no lookup for the name %j",
+  (name) => {
+    const lookups = ["file", "program", "unit", "user"].map((kind) => ({ kind, name }));
+
+    expect(captureScript(lookups)).toBe(captureScript());
+  },
+);

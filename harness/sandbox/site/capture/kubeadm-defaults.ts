@@ -109,6 +109,15 @@ export const COMPONENTS: readonly Component[] = [
   },
 ];
 
+/** The derived flags that come from a setting which a site cannot have, each with the values of kubeadm and kind. */
+export const USUAL_VALUES: Readonly<Record<string, RegExp>> = {
+  "cluster-cidr": /^10\.244\.0\.0\/16$/,
+  "cluster-name": /^kubernetes$/,
+  "listen-client-urls": /^https:\/\/127\.0\.0\.1:2379,https:\/\/[^,]+:2379$/,
+  "listen-peer-urls": /^https:\/\/[^,]+:2380$/,
+  "service-cluster-ip-range": /^10\.96\.0\.0\/1[26]$/,
+};
+
 /** The names of the volumes. Most hold the host's CA certificates. */
 export const DEFAULT_VOLUMES: ReadonlySet<string> = new Set([
   "ca-certs",

@@ -6,7 +6,7 @@ import type { Document } from "yaml";
 import { z } from "zod";
 import { parseInput, parseYaml } from "../../../core/index.ts";
 import { VISIBLE_TEXT, type Answer } from "./answer.ts";
-import { COMPONENTS, DEFAULT_VOLUMES } from "./kubeadm-defaults.ts";
+import { COMPONENTS, DEFAULT_VOLUMES, USUAL_VALUES } from "./kubeadm-defaults.ts";
 import { setValue } from "./set-value.ts";
 import { fillWithheld } from "./withheld.ts";
 
@@ -19,6 +19,7 @@ const CONTAINER = z.object({
   image: text,
   command: words,
   args: words,
+  env: z.unknown().optional(),
   volumeMounts: z.array(z.object({ name: text, mountPath: text, readOnly: text.optional() })).default([]),
 });
 const VOLUME = z.object({
@@ -42,6 +43,8 @@ interface ControlPlane {
   /** Where its API server is reached. */
   readonly address: string | undefined;
   readonly dataDir: string | undefined;
+  /** Describes each custom setting that the site does not get. */
+  readonly dropped: readonly string[];
   /** What each component has besides kubeadm's defaults. */
   readonly extras: readonly {
     readonly path: readonly string[];
@@ -76,8 +79,18 @@ export function controlPlaneOf({ files, name }: Answer): ControlPlane {
     version: /:v(\d+\.\d+\.\d+)/.exec(podOf("kube-apiserver").containers[0].image)?.[1],
     address: flagOf("kube-apiserver", "advertise-address"),
     dataDir: hostPathOf(podOf("etcd"), flagOf("etcd", "data-dir")),
+    dropped: COMPONENTS.flatMap(({ derivedFlags, pod }) => [...droppedSettingsOf(pod, podOf(pod), derivedFlags)]),
     extras,
   };
+}
+
+function* droppedSettingsOf(pod: string, spec: Pod, derivedFlags: readonly string[]): Generator<string> {
+  for (const { name, value } of argumentsOf(spec)) {
+    if (derivedFlags.includes(name) && USUAL_VALUES[name]?.test(value) === false) yield `${pod}: --${name}=${value}`;
+  }
+
+  if (spec.containers[0].env !== undefined) yield `${pod}: its environment variables`;
+  if (pod === "etcd" && extraVolumesOf(spec).length > 0) yield `${pod}: its additional volumes`;
 }
 
 /** Sets what the manifests show, and keeps all other fields. */

@@ -1,0 +1,117 @@
+/** Adds the users and certificates that a runbook needs to the site. Only what a real host has confirmed is added. */
+import { join } from "node:path";
+import { listOf, unique } from "../../../core/index.ts";
+import {
+  presenceOf,
+  type ClientCertificate,
+  type ProductionDependency,
+  type ProductionNeeds,
+} from "../../../runbook/index.ts";
+import { hasFeature, inventoryOf, type Inventory, type Platform } from "../../../sandbox/cluster/index.ts";
+import {
+  addToSite,
+  hostsWith,
+  type Capture,
+  type SiteAdditions,
+  type SurveyedHost,
+} from "../../../sandbox/site/index.ts";
+import { nameHosts, paragraphOf } from "./paragraphs.ts";
+import { proposeEntries } from "./propose-entries.ts";
+
+interface CapturedSite {
+  readonly hosts: readonly SurveyedHost[];
+  readonly platform: Platform;
+  /** The site's folder, relative to `cwd`. */
+  readonly folder: string;
+  readonly cwd: string;
+}
+
+interface Completion {
+  readonly changes: Capture["changes"];
+  /** What was added, and what the user has to add. */
+  readonly paragraphs: readonly string[];
+}
+
+type Certificates = SiteAdditions["certificates"];
+
+/** Writes the entries that the hosts' answers determine, and proposes the others. */
+export function completeSite(needs: ProductionNeeds, site: CapturedSite): Completion {
+  const { cwd, folder, hosts, platform } = site;
+  const inventory = inventoryOf(platform);
+
+  const users = newUsersOf(needs.dependencies, hosts, inventory);
+  // kind does not apply a site's certificates.
+  const certificates = hasFeature(platform, "pods") ? [] : newCertificatesOf(needs.certificates, site, inventory);
+  const changes = addToSite({ users, certificates }, folder, cwd);
+
+  const added = [
+    ...users.map((user) => describeUser(user, hosts)),
+    ...certificates.map(
+      (entry) => `${listOf(pathsOf(entry))}, which each drill generates on ${listOf(entry.on ?? [])}`,
+    ),
+  ];
+  const generatedPaths = new Set(certificates.flatMap(pathsOf));
+  const remaining = needs.dependencies.filter(({ kind, name }) => kind !== "user" && !generatedPaths.has(name));
+  const proposals = proposeEntries({ ...needs, dependencies: remaining }, { ...site, inventory });
+
+  const paragraphs = [
+    ...paragraphOf(`Added to ${join(folder, "site.yaml")} for the runbook:`, added),
+    ...paragraphOf("The runbook also needs these, which are not in the site:", proposals),
+  ];
+  return { changes, paragraphs };
+}
+
+function newUsersOf(
+  dependencies: readonly ProductionDependency[],
+  hosts: readonly SurveyedHost[],
+  inventory: Inventory,
+): SiteAdditions["users"] {
+  const unlisted = dependencies.filter(({ kind, name }) => kind === "user" && !inventory.users.has(name));
+  // The machines keep the operating system's accounts, but they have `etcd` only if the site does.
+  const needed = unlisted.filter((user) => user.name === "etcd" || presenceOf(user, inventory) === "absent");
+
+  return unique(needed.map(({ name }) => name)).flatMap((name) => {
+    const user = { kind: "user", name };
+    const owners = hostsWith(user, hosts);
+    return owners.length === 0 ? [] : { name, sudo: owners.every((host) => host.resultOf(user) === "sudoer") };
+  });
+}
+
+function describeUser({ name, sudo }: SiteAdditions["users"][number], hosts: readonly SurveyedHost[]): string {
+  const description = `the user ${name}, ${sudo ? "with" : "without"} sudo`;
+  const lacking = hosts.filter((host) => host.resultOf({ kind: "user", name }) === "absent");
+  if (lacking.length === 0) return description;
+
+  return `${description}. Every test machine gets this user, although it was not found on ${nameHosts(lacking)}.`;
+}
+
+function newCertificatesOf(
+  used: readonly ClientCertificate[],
+  { hosts, platform }: CapturedSite,
+  { installed }: Inventory,
+): Certificates {
+  const listed = platform.site?.certificates ?? [];
+  const added: Certificates = [];
+
+  const isInSite = (path: string, host: SurveyedHost): boolean => {
+    const entries = [...listed, ...added].filter((entry) => pathsOf(entry).includes(path));
+    return entries.length === 0 ? installed.has(path) : entries.some(({ on }) => on?.includes(host.name) ?? true);
+  };
+  const isNew = (path: string, host: SurveyedHost): boolean =>
+    host.resultOf({ kind: "file", name: path }) === "present" && !isInSite(path, host);
+  const add = (entry: Certificates[number]): void => {
+    const owners = hosts.filter((host) => pathsOf(entry).every((path) => isNew(path, host)));
+    if (owners.length > 0) added.push({ ...entry, on: owners.map(({ name }) => name) });
+  };
+
+  for (const { ca, cert, key } of used) {
+    if (ca !== undefined) add({ ca });
+    // A site cannot generate one file that holds both.
+    if (cert !== undefined && key !== undefined && cert !== key) add({ cert, key, usage: "client" });
+  }
+  return added;
+}
+
+function pathsOf({ ca, cert, key }: Partial<ClientCertificate>): readonly string[] {
+  return [ca, cert, key].filter((path) => path !== undefined);
+}
