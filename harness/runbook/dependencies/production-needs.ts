@@ -62,7 +62,9 @@ function reachedCallsOf({ calls }: Snippet): readonly ProgramCall[] {
 }
 
 function operandFilesOf(call: ProgramCall): readonly CallDependency[] {
-  const paths = [...fileOperandsOf(call), ...snapshotsOf(call)].map(withoutGlob);
+  // In `grep -A 2 /registry`, the number would be taken for the pattern, and the pattern for a file.
+  const words = programOf(call) === "grep" ? call.words.filter((word) => !/^\d+$/.test(word)) : call.words;
+  const paths = [...fileOperandsOf({ ...call, words }), ...snapshotsOf(call)].map(withoutGlob);
   const absolutePaths = paths.filter((path) => posix.isAbsolute(path));
 
   return absolutePaths.map((path) => ({ kind: "file", name: posix.resolve(path), isOftenOptional: true }));

@@ -81,6 +81,7 @@ test.for([
   ["the play is for another group", playbook("proxies"), "absent"],
   ["a host for its role has it", runOn("survivor"), "absent present absent"],
   ["its host did not answer", runOn("kv1"), "unknown absent absent"],
+  ["it is a pattern", runOn("kv1", "grep -A 2 /srv/a keys.txt"), "absent"],
   ["the step may fail", runOn("kv1", "cat /srv/a || true"), "absent"],
   ["an earlier step names it", runOn("kv1", "touch /srv/a\ncat /srv/a"), "absent"],
   [
