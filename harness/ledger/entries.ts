@@ -508,6 +508,8 @@ export const ENTRY_SCHEMAS = {
         .exactOptional(),
       /** Advice on a dependency that the output names as missing. It never changes the outcome. */
       hint: marked(text, "dispensable").nullable().exactOptional(),
+      /** Advice on the paths and users of a failed command that its machine has never had, one on each line. */
+      missing: marked(text, "dispensable").nullable().exactOptional(),
       /** From this time on, the step's member waited for a quorum, and the block began on the next machine. */
       waitingSinceMs: atMs.exactOptional(),
       /** Steps with the same number run at the same time on their machines. */

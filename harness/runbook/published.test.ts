@@ -36,24 +36,16 @@ test.for([
 test.for([
   ["etcd-recovery-2025-10.md", [106, 112, 118, 129, 135, 141].map((line) => `${line} missing-backslash`), []],
   ["rke2.md", ["291 missing-backslash", "329 unclosed-fence"], []],
-  ["hypershift.md", ["63 missing-namespace"], ["102 fence-as-text", "197 does-not-wait", "5 similar-name"]],
-  [
-    "druid.md",
-    ["91 blank-in-selector", "38 missing-namespace", "89 missing-namespace"],
-    ["167 placeholder", "70 deletes-before-backup"],
-  ],
-  [MICROK8S, [], ["110 similar-name"]],
-  [RANCHER, [], ["97 similar-name", "47 placeholder", "104 placeholder"]],
-  [
-    HYPERSHIFT,
-    ["38 missing-namespace"],
-    ["64 fence-as-text", "114 does-not-wait", "3 similar-name", "37 similar-name"],
-  ],
+  ["hypershift.md", ["63 missing-namespace"], ["102 fence-as-text", "197 does-not-wait"]],
+  ["druid.md", ["91 blank-in-selector", "38 missing-namespace", "89 missing-namespace"], ["167 placeholder"]],
+  [MICROK8S, [], []],
+  [RANCHER, [], ["47 placeholder", "104 placeholder"]],
+  [HYPERSHIFT, ["38 missing-namespace"], ["64 fence-as-text", "114 does-not-wait"]],
   [DECKHOUSE, ["136 typographic-dash", "162 typographic-dash"], ["99 joined-lines", "158 joined-lines"]],
   [
     DRUID,
     ["31 typographic-dash", "80 blank-in-selector", "39 missing-namespace", "78 missing-namespace"],
-    ["102 placeholder", "119 placeholder", "63 deletes-before-backup", "89 similar-name"],
+    ["102 placeholder", "119 placeholder"],
   ],
 ] as const)("finds the known mistakes of %s, and no other error", ([file, errors, notes], context) => {
   const found = lint(source(context, file).text, file);

@@ -18,6 +18,8 @@ export interface Runbook extends Omit<RunbookRecord, "redactions">, StepListener
   readonly code?: readonly BoundCode[];
   /** What its text expects on the machines. */
   readonly dependencies?: readonly LocatedDependency[];
+  /** The absolute paths that its commands spell out, whether they read or create them. */
+  readonly literalPaths?: readonly string[];
   /** Set by `openRunbook`. */
   readonly runners?: Partial<Record<RunbookPart, OpenCode>>;
   /**

@@ -6,4 +6,4 @@ export { lastWordsOf } from "./facts/steps.ts";
 export { statesOf } from "./failure-states/index.ts";
 export { STATE_IDS, type StateId } from "./failure-states/state.ts";
 export type { FailedRun } from "./diagnosis.ts";
-export type { WrittenCommand } from "./mistakes/mistake.ts";
+export type { DrillFacts, WrittenCommand } from "./mistakes/mistake.ts";

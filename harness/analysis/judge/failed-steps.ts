@@ -11,12 +11,15 @@ export function stopResultOf(evidence: Evidence, explanation: Explanation): Pick
   const step = stopOf(evidence);
   if (step === undefined) return {};
 
-  const location = locationOf(step, evidence);
-  const [hint] = stepsAtStop(evidence.all("step"), step).flatMap((candidate) => candidate.hint ?? []);
-  if (hint !== undefined) return { stop: { ...location, hint } };
+  const steps = stepsAtStop(evidence.all("step"), step);
+  const [missing] = steps.flatMap((candidate) => candidate.missing ?? []);
+  const stop = { ...locationOf(step, evidence), ...(missing !== undefined && { missing: missing.split("\n") }) };
+
+  const [hint] = steps.flatMap((candidate) => candidate.hint ?? []);
+  if (hint !== undefined) return { stop: { ...stop, hint } };
 
   const mayFail = offerMayFail(evidence, step, explanation);
-  return { stop: mayFail === undefined ? location : { ...location, mayFail } };
+  return { stop: mayFail === undefined ? stop : { ...stop, mayFail } };
 }
 
 /** Any other failed command has left its work undone, and `mayFail` would hide that. */

@@ -266,6 +266,8 @@ const stop = z.strictObject({
   node,
   /** Names a dependency that the step has missed, and how to supply it. It never changes the outcome. */
   hint: text.exactOptional(),
+  /** The other paths and users of the command that its machine has never had, each with how to add it. */
+  missing: z.array(text).exactOptional(),
   /** Says why the user might continue after this command, and how the plan allows that. */
   mayFail: text.exactOptional(),
 });

@@ -10,14 +10,15 @@ type Promises = NonNullable<Finding["allowedBy"]>;
 /** Returns the lines of the help: how to fix the failure, and how to allow it if a plan can. May be empty. */
 export function helpOf(ledger: Ledger, result: DrillResult): readonly string[] {
   const { stop } = result;
+  const missing = stop?.missing ?? [];
   const helpAtStop = stop?.hint ?? stop?.mayFail;
-  if (helpAtStop !== undefined) return [helpAtStop];
+  if (helpAtStop !== undefined) return [helpAtStop, ...missing];
 
   const lines = [describeFix(result), describeAllowance(ledger, result)].filter((line) => line !== undefined);
-  if (lines.length > 0) return lines;
+  if (lines.length > 0) return [...lines, ...missing];
 
   // After a stop, the next thing to look at is the failed command.
-  return stop === undefined ? describeHowToRecover(result.troubles?.slice(0, 1)) : [];
+  return stop === undefined ? describeHowToRecover(result.troubles?.slice(0, 1)) : missing;
 }
 
 function describeFix({ causes = [] }: DrillResult): string | undefined {

@@ -95,17 +95,6 @@ export default defineDrill({ title: "t", cluster: etcd(), fault: loseMajority({ 
   expect(terminal().out()).toContain(question ?? "To run the drill:");
 });
 
-test.each([
-  ["{ command: crictl ps, register: pods, until: not pods.stdout }", false],
-  ["{ wait_for: { port: 2379, state: stopped } }", false],
-  ["{ command: crictl ps }", true],
-])("read asks for a wait for etcd after the task %s: %s", async (task, isNoted) => {
-  const tasks = ["shell: mv /etc/kubernetes/manifests/* /root", task, "command: etcdutl snapshot restore /a.db"];
-  writeFileSync(at("r.yml"), `- hosts: all\n  tasks:\n${tasks.map((text) => `    - ${text}\n`).join("")}`);
-  await drillbook("read", "r.yml");
-  expect(terminal().out().includes("[no-wait-for-etcd]")).toBe(isNoted);
-});
-
 test("init finds the group of a play that has only roles, and asks for a prompt's reply", async () => {
   writeFileSync(at("r.yml"), "- hosts: lost\n  vars_prompt: [{ name: pin, prompt: PIN }]\n  roles: [rejoin]\n");
   await drillbook("init", "r.yml", "--platform=etcd", "--fault=quorum-loss", "--backup=none");

@@ -17,7 +17,7 @@ import type { Project } from "./project.ts";
 import { deletedSince, diffItems, textsAt, type Numbered } from "./changes.ts";
 import { EXIT_MISTAKES, EXIT_OPEN_QUESTIONS, failsOn, print, type ReadContext } from "./command.ts";
 import { formatMistake } from "./formats.ts";
-import { findMistakesInCode, pinnedStoreVersion } from "./mistakes.ts";
+import { findMistakesInCode } from "./mistakes.ts";
 import { backupRunsOf, formatNumbered } from "./listing.ts";
 import { conclusionOf, uncheckedList, type Findings } from "./conclusion.ts";
 import { todosOfDrill } from "./todos.ts";
@@ -41,7 +41,7 @@ export async function readCode(context: ReadContext): Promise<number> {
   const warnings = withSeverity(diagnostics, "warning");
 
   const block = withinLimits(file, () => blockOf(code));
-  const found = await findMistakesInCode(code, project, pinnedStoreVersion(drill?.platform));
+  const found = await findMistakesInCode(code, project, drill);
   const { checkedWith, mistakes } = found;
   const findings = { ...found, warnings, drill, commandCount: block.commands.length };
 

@@ -30,7 +30,7 @@ import type { Project } from "./project.ts";
 import { diffItems, textsAt } from "./changes.ts";
 import { EXIT_MISTAKES, EXIT_OPEN_QUESTIONS, failsOn, print, type ReadArguments, type ReadContext } from "./command.ts";
 import { formatMistake } from "./formats.ts";
-import { findMistakesInMarkdown, pinnedStoreVersion } from "./mistakes.ts";
+import { findMistakesInMarkdown } from "./mistakes.ts";
 import { backupRunsOf, contentOf, departuresOf, planListing } from "./listing.ts";
 import { conclusionOf, uncheckedList } from "./conclusion.ts";
 import { todosOfDrill } from "./todos.ts";
@@ -132,8 +132,7 @@ export async function readMarkdown(context: ReadContext): Promise<number> {
   const changes =
     old && withinLimits(file, () => diffItems(contentOf(old, editor.planOf(old)), contentOf(source, plan)));
 
-  const version = pinnedStoreVersion(drill?.platform);
-  const found = await findMistakesInMarkdown(source, plan.plannedCommands, version);
+  const found = await findMistakesInMarkdown(source, plan.plannedCommands, drill);
   const { checkedWith, mistakes } = found;
   const findings = {
     ...found,

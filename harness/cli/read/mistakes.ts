@@ -1,9 +1,16 @@
 /** Finds a runbook's errors and notes, alike for Markdown and for code. They never keep a drill from starting. */
 import { pinnedVersions, type Platform } from "../../sandbox/cluster/index.ts";
 import type { Diagnostic } from "../../core/index.ts";
-import { fetchHelpTexts } from "../../drill/phases/index.ts";
+import { fetchHelpTexts, type Drill } from "../../drill/phases/index.ts";
+import type { DrillFacts } from "../../analysis/explain/index.ts";
 import { checkCommands } from "../../analysis/measure/index.ts";
-import { findEtcdCalls, findEtcdCallsInProse, lint, type EtcdCall } from "../../runbook/draft/index.ts";
+import {
+  dependsOnVersion,
+  findEtcdCalls,
+  findEtcdCallsInProse,
+  lint,
+  type EtcdCall,
+} from "../../runbook/draft/index.ts";
 import {
   callsIn,
   findMissingImports,
@@ -30,7 +37,7 @@ export interface Mistakes {
 export async function findMistakesInMarkdown(
   { file, text }: Pick<RunbookSource, "file" | "text">,
   plannedCommands: readonly PlannedCommand[],
-  version: string | undefined,
+  drill: Drill | null,
 ): Promise<Mistakes> {
   const ownCommands = plannedCommands.filter(({ isOwnText }) => isOwnText);
   const plannedByLine = new Map(ownCommands.map(({ command, line }) => [line, command]));
@@ -43,33 +50,58 @@ export async function findMistakesInMarkdown(
     );
     return [...findEtcdCalls({ file, calls }), ...findEtcdCallsInProse(text, file)];
   });
-  const mistakes = withinLimits(file, () => lint(text, file, blocks, plannedCommands));
-  return withUnknownCommands(mistakes, etcdCalls, version);
+  const mistakes = withinLimits(file, () => lint(text, file, blocks, plannedCommands, factsOf(drill)));
+  return withUnknownCommands(mistakes, etcdCalls, drill);
 }
 
 /** Also checks the files that a playbook includes, if they may be printed. */
-export async function findMistakesInCode(code: Code, project: Project, version: string | undefined): Promise<Mistakes> {
+export async function findMistakesInCode(code: Code, project: Project, drill: Drill | null): Promise<Mistakes> {
   const { file, text } = code;
   const etcdCalls = withinLimits(file, () => snippetsOf(code, "recovery").flatMap(findEtcdCalls));
-  const mistakes = withinLimits(file, () => [...lint(text, file, [blockOf(code)]), ...findMissingImports(code)]);
+  const mistakes = withinLimits(file, () => [
+    ...lint(text, file, [blockOf(code)], [], factsOf(drill)),
+    ...findMissingImports(code),
+  ]);
 
   const mayPrint = (location: { readonly file: string }): boolean =>
     location.file === file || project.isPublic(location.file);
-  return withUnknownCommands(mistakes.filter(mayPrint), etcdCalls.filter(mayPrint), version);
+  return withUnknownCommands(mistakes.filter(mayPrint), etcdCalls.filter(mayPrint), drill);
+}
+
+/** By the fault's id. Other faults may destroy data too, but leave its files in place. */
+const DELETED_BY_FAULT: Readonly<Record<string, DrillFacts["deletesAll"]>> = {
+  "data-loss": "data",
+  "disk-loss": "data",
+  "machine-loss": "machines",
+};
+
+function factsOf(drill: Drill | null): DrillFacts | undefined {
+  if (drill === null) return undefined;
+
+  const { fault, platform } = drill;
+  return {
+    memberCount: platform.members.length,
+    hasApiServers: platform.workloadKind === "objects",
+    deletesAll: fault.destroysAllData === true ? DELETED_BY_FAULT[fault.id] : undefined,
+  };
 }
 
 /** Adds the subcommands and flags that this version of etcd does not know. */
 async function withUnknownCommands(
   mistakes: readonly Diagnostic[],
   calls: readonly EtcdCall[],
-  version: string | undefined,
+  drill: Drill | null,
 ): Promise<Mistakes> {
   const { cliSyntax, program } = STORES.etcd;
+  const version = pinnedStoreVersion(drill?.platform);
   const installed = calls.length === 0 ? [] : await installedPrograms(program, version);
   const paths = Object.fromEntries(installed.map(({ name, path }) => [name, path]));
 
+  // Only a drill says which version of etcd the runbook is for.
+  const checkable = drill === null ? calls.filter((call) => !dependsOnVersion(call)) : calls;
+
   // A function's calls are listed again if it runs both in a branch and outside.
-  const distinctCalls = new Map(calls.map((call) => [JSON.stringify(call), call]));
+  const distinctCalls = new Map(checkable.map((call) => [JSON.stringify(call), call]));
   const commands = [...distinctCalls.values()].map((call) => ({ ...call, step: "", text: "", parseError: null }));
   const helpEntries = await fetchHelpTexts({ commands, steps: 0 }, cliSyntax, paths, {
     nowMs: () => 0,

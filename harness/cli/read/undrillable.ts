@@ -16,8 +16,8 @@ export async function readUndrillable(text: string, context: ReadContext): Promi
 
   const { checkedWith, mistakes } =
     code === undefined
-      ? await findMistakesInMarkdown({ file, text }, [], undefined)
-      : await findMistakesInCode(code, context.project, undefined);
+      ? await findMistakesInMarkdown({ file, text }, [], null)
+      : await findMistakesInCode(code, context.project, null);
 
   const paragraphs = [[formatDiagnostic(refusal)], mistakes.map(formatMistake)];
   await print({ diagnostics: [...mistakes, refusal], paragraphs, json: { runbook: file, checkedWith } }, context);

@@ -128,9 +128,14 @@ export function fitFault(fault: Fault, platform: Platform): Fault {
 
   const fitting = [...FAULT_TYPES]
     .filter(([, { requires }]) => lacks(requires).length === 0)
-    .map(([name]) => name)
+    .map(([typeName]) => typeName)
     .sort();
 
-  const problem = `${fault.name ?? fault.id} needs ${missing.join(" and ")}, which this ${platform.name} platform lacks`;
+  const name = fault.name ?? fault.id;
+  const problem = `${name} needs ${missing.join(" and ")}, which this ${platform.name} platform lacks`;
+  if (fault.restrictingOption !== undefined && fitting.includes(name)) {
+    throw badInput(`defineDrill: fault: the option "${fault.restrictingOption}" of ${problem}. Remove that option.`);
+  }
+
   throw badInput(`defineDrill: fault: ${problem}. The platform supports these faults: ${fitting.join(", ")}.`);
 }

@@ -13,6 +13,8 @@ export interface Fault {
   readonly name?: string;
   /** What the platform must provide. A drill on another platform is refused when it is loaded. Default: nothing. */
   readonly requires?: readonly PlatformFeature[];
+  /** The option without which the fault would require less. @internal */
+  readonly restrictingOption?: string;
   /** Returns the fault as it works on this platform. Default: it works the same everywhere. */
   on?(platform: FaultPlatform): Fault;
   /** One sentence: what is broken, for the report. */

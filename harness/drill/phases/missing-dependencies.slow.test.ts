@@ -17,6 +17,7 @@ import {
   executeRunbook,
   installAnsiblePackages,
   listDependencies,
+  listLiteralPaths,
   loadCode,
   openRunbook,
   resolvePlan,
@@ -64,7 +65,11 @@ async function startMachines(context: TestContext): Promise<Cluster> {
 function markdownOf(commands: string): Runbook {
   const source = sourceOf(`\`\`\`sh\nsync\n${commands}\n\`\`\`\n`, "steps: [{ block: sync, on: n1 }]");
   const plan = resolvePlan(source, ENV);
-  return { ...runbookFromPlan(source, plan, ENV, 30_000), dependencies: listDependencies(plan.snippets, ENV, {}) };
+  return {
+    ...runbookFromPlan(source, plan, ENV, 30_000),
+    dependencies: listDependencies(plan.snippets, ENV, {}),
+    literalPaths: listLiteralPaths(plan.snippets),
+  };
 }
 
 function codeOf(file: string, text: string, on?: string): Runbook {
@@ -74,7 +79,8 @@ function codeOf(file: string, text: string, on?: string): Runbook {
   const loaded = { ...loadCode(path, file), ...(on !== undefined && { on, machines: [on] }) };
   const code = { ...loaded, part: "recovery", case: null, timeoutMs: 60_000, hostsByGroup: { all: ["n1"] } } as const;
   const dependencies = listDependencies(snippetsOf(code, "recovery"), ENV, {});
-  return { file, text, sha256: "", steps: [], unset: [], code: [code], dependencies };
+  const literalPaths = listLiteralPaths(snippetsOf(code, "recovery"));
+  return { file, text, sha256: "", steps: [], unset: [], code: [code], dependencies, literalPaths };
 }
 
 /** In each form, the commands begin at line 3. */
@@ -133,10 +139,20 @@ async function drill(context: TestContext, unopened: Runbook, { fault = "true", 
     ending = error.message;
   }
 
-  const hints = entries
-    .map((entry) => dependencies.withHint(entry))
-    .flatMap((entry) => (entry.kind === "step" && entry.hint ? `${entry.line}: ${entry.hint}` : []));
-  return { ending, entries, hints, dependencies: entries.filter((entry) => entry.kind === "missing-dependency") };
+  const withHints = entries.map((entry) => dependencies.withHint(entry));
+  const missing = withHints.flatMap((entry) =>
+    entry.kind === "step" && entry.missing ? entry.missing.split("\n") : [],
+  );
+  const hints = withHints.flatMap((entry) =>
+    entry.kind === "step" && entry.hint ? `${entry.line}: ${entry.hint}` : [],
+  );
+  return {
+    ending,
+    entries,
+    hints,
+    missing,
+    dependencies: entries.filter((entry) => entry.kind === "missing-dependency"),
+  };
 }
 
 function failureWithHint(line: number, pattern = ""): object {
@@ -235,6 +251,27 @@ describe.for(Object.entries(FORMS))("in %s", ([, runbookOf]) => {
 
     expect({ ending, hints }).toEqual({ ending: "failed", hints: [] });
   });
+});
+
+test.for(["Markdown", "bash"] as const)(
+  "lists the paths that the machine never had at a stop in %s",
+  async (form, context) => {
+    const around = { setup: "touch /root/lost", fault: "rm /root/lost" };
+    const commands = "touch /root/made\ncat /root/made /root/lost /srv/unit /srv/client.key 2>/dev/null";
+
+    const { missing } = await drill(context, FORMS[form](commands), around);
+
+    expect(missing).toEqual([
+      expect.stringContaining("hosts/n1/srv/unit"),
+      expect.stringMatching(/client.key.*"certificates"/),
+    ]);
+  },
+);
+
+test("lists an SSH user at a stop without output", async (context) => {
+  const { missing } = await drill(context, markdownOf("if true; then ssh ops@workstation true 2>/dev/null; fi"));
+
+  expect(missing).toEqual([expect.stringMatching(/"ops".*"users"/)]);
 });
 
 test("fails Markdown at a file that the fault has removed", async (context) => {

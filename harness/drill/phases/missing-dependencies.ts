@@ -4,16 +4,21 @@
  */
 import { posix } from "node:path";
 import { inventoryOf, type Inventory } from "../../sandbox/cluster/index.ts";
-import { DrillError, listOf, redact } from "../../core/index.ts";
-import type { LedgerEntry } from "../../ledger/index.ts";
+import { DrillError, listOf, redact, tryOr } from "../../core/index.ts";
+import { hasSucceeded, type LedgerEntry, type StepEntry } from "../../ledger/index.ts";
 import type { MachineDriver } from "../../sandbox/machine/index.ts";
 import { machinesOf, type ObserverContext } from "../observe/context.ts";
 import {
   DEFAULT_REPOSITORY_PATH,
+  complaintsOf,
+  dependenciesAtStop,
+  describeHowToAdd,
   describeMissingDependency,
   hintFor,
+  WORKSTATION_ROLE,
   type Dependency,
   type LocatedDependency,
+  type NamedDependency,
   type Runbook,
 } from "../../runbook/index.ts";
 import { isPath, surveyMachines, type Survey } from "./survey.ts";
@@ -47,12 +52,13 @@ export class DependencyWatch {
    * @throws DrillError `environment` if anything is certainly missing. The ledger then has it all.
    */
   async checkMachines(): Promise<void> {
-    const { dependencies = [] } = this.#runbook;
+    const { dependencies = [], literalPaths = [] } = this.#runbook;
     const { ledger, run } = this.#ctx;
     const repositoryPath = this.#ctx.drill.platform.site?.repositoryPath ?? DEFAULT_REPOSITORY_PATH;
     const limits = { signal: run.signal, timeoutMs: SURVEY_TIMEOUT_MS };
 
-    const surveys = await surveyMachines(this.#machines, dependencies, repositoryPath, limits);
+    const files = literalPaths.map((name): Dependency => ({ kind: "file", name }));
+    const surveys = await surveyMachines(this.#machines, [...dependencies, ...files], repositoryPath, limits);
     // Without the answer of every machine, nothing is certainly missing.
     if (surveys.size === 0 || surveys.size < this.#machines.size) return;
 
@@ -77,7 +83,7 @@ export class DependencyWatch {
     );
   }
 
-  /** Adds a hint to a step whose output names a missing dependency. Returns any other entry as it is. */
+  /** Adds the missing dependencies that a step's output or failed command names. Returns any other entry as it is. */
   withHint(entry: LedgerEntry): LedgerEntry {
     if (entry.kind !== "step" || entry.hint !== undefined) return entry;
 
@@ -85,11 +91,56 @@ export class DependencyWatch {
     const form = code === undefined ? "markdown" : "code";
     const describeIfMissing = (dependency: Dependency): string | undefined =>
       this.#wasMissing(dependency, entry.node) && !this.#isInChangeLog(dependency)
-        ? this.#describe({ ...dependency, form, machine: undefined })
+        ? this.#describe({ ...this.#usesOf(dependency)[0], ...dependency, form, machine: undefined })
         : undefined;
 
     const hint = hintFor(entry, { code, describeIfMissing, inventory: this.#inventory });
-    return hint === undefined ? entry : { ...entry, hint };
+    const [hinted] = complaintsOf(entry).filter((dependency) => describeIfMissing(dependency) !== undefined);
+    const missing = this.#listMissing(entry, hinted);
+    return { ...entry, ...(hint !== undefined && { hint }), ...(missing !== "" && { missing }) };
+  }
+
+  /** Returns a line for each path and user of a failed command that its machine has never had, except the hint's. */
+  #listMissing(step: StepEntry, hinted: Dependency | undefined): string {
+    const { command, node, outputTail } = step;
+    if (hasSucceeded(step) || command === undefined || node === null) return "";
+
+    const named = dependenciesAtStop(command, outputTail).filter(({ name }) => name !== hinted?.name);
+    const missing = named.filter((dependency) => this.#isMissingOn(this.#machineOf(dependency, node), dependency));
+
+    const lines = firstOfEach(missing).map((dependency) => {
+      const { kind, name } = dependency;
+      const machine = this.#machineOf(dependency, node);
+      const fact =
+        kind === "user" ? `The drill's machines have no user "${name}".` : `There is no ${name} on ${machine}.`;
+
+      const host = machine === WORKSTATION_ROLE ? undefined : machine;
+      return `${fact} If it exists there in production, ${describeHowToAdd(dependency, this.#inventory, host)}.`;
+    });
+    return redact(lines.join("\n"));
+  }
+
+  #machineOf({ host }: NamedDependency, node: string): string {
+    return host === undefined ? node : (this.#inventory.hosts.get(host) ?? host);
+  }
+
+  #isMissingOn(machine: string, dependency: Dependency): boolean {
+    if (dependency.kind === "user") {
+      const mayBeAdded = this.#usesOf(dependency).some(({ mayBeProvided }) => mayBeProvided);
+      return !mayBeAdded && this.#wasMissing(dependency, null);
+    }
+
+    const { name } = dependency;
+    const wasAsked = this.#runbook.literalPaths?.includes(name) === true;
+    if (!wasAsked || this.#before.get(machine)?.has(dependency) !== false) return false;
+
+    const existsNow = tryOr(() => this.#machines.get(machine)?.disk.exists(name), undefined);
+    return existsNow === false && !this.#isInChangeLog(dependency);
+  }
+
+  #usesOf({ kind, name }: Dependency): readonly LocatedDependency[] {
+    const { dependencies = [] } = this.#runbook;
+    return dependencies.filter((other) => other.kind === kind && other.name === name);
   }
 
   /** A program must be on the command's own machine. Anything else may be on any, since the fault decides the roles. */
@@ -100,8 +151,7 @@ export class DependencyWatch {
   }
 
   #wasMissing(dependency: Dependency, node: string | null): boolean {
-    const isSame = ({ kind, name }: Dependency): boolean => kind === dependency.kind && name === dependency.name;
-    const wasAsked = !isPath(dependency) || this.#runbook.dependencies?.some(isSame) === true;
+    const wasAsked = !isPath(dependency) || this.#usesOf(dependency).length > 0;
     const answers = [...this.#before.values()].map((survey) => survey.has(dependency));
     if (!wasAsked || answers.length === 0) return false;
 
@@ -132,7 +182,7 @@ export class DependencyWatch {
 }
 
 /** One answer holds for every line that has the dependency. */
-function firstOfEach(dependencies: readonly LocatedDependency[]): readonly LocatedDependency[] {
+function firstOfEach<Item extends Dependency>(dependencies: readonly Item[]): readonly Item[] {
   const groups = Map.groupBy(dependencies, ({ kind, name }) => `${kind} ${name}`);
   return [...groups.values()].flatMap((repeats) => repeats.slice(0, 1));
 }

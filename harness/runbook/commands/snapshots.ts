@@ -5,7 +5,7 @@ import { withoutMessages } from "./messages.ts";
 import { PLACEHOLDER, syntaxNodes } from "./split.ts";
 
 const FLAGS_WITHOUT_VALUE = new Set(["--skip-hash-check", "--mark-compacted", "--debug", "--insecure-skip-tls-verify"]);
-const EXPANSION = /\$\(.*\)|`.*`|\$\{.*?\}|\$\w+|\{\{.*/g;
+const EXPANSION = /\$\(.*\)|`.*`|\$\{.*?\}|\$\w+|\$@|\{\{.*/g;
 const UNPACKERS = ["tar", "gunzip", "gzip", "zcat", "unzip", "zstd", "xz", "age", "gpg", "unarchive"];
 const DOWNLOADERS = ["aws", "mc", "rclone", "s3cmd", "gsutil", "az", "restic", "borg", "mount"];
 
@@ -43,16 +43,32 @@ function textAfter(verb: Verb, command: string): string | undefined {
 
 /** The file that the command saves or restores, without quotes, and with the variables that earlier commands assign. */
 export function snapshotFileOf(verb: Verb, command: string, earlier: readonly string[]): string | undefined {
+  const [file] = operandsOf(verb, command);
+  if (file === undefined) return undefined;
+
+  const assignments = [...earlier, command].flatMap(assignmentsIn);
+  return assignments.reduceRight(substitute, file).replaceAll(/["']/g, "");
+}
+
+/** Whether a restore may get options that its text does not show, as in `snapshot restore a.db $flags`. */
+export function hasUnknownRestoreArguments(command: string): boolean {
+  if (!usesSnapshot("restore", command)) return false;
+
+  const operands = operandsOf("restore", command);
+  const expansions = operands.filter((word) => globOf(word.replaceAll('"', "")) === "*");
+
+  // A single operand is the file, unless it is a list such as "$@".
+  return expansions.some((word) => operands.length > 1 || word.includes("@"));
+}
+
+/** The arguments that are neither an option nor its value, as written. */
+function operandsOf(verb: Verb, command: string): readonly string[] {
   const call = `${verb} ${textAfter(verb, command) ?? ""}`;
   const { args = [] } = syntaxNodes(call).find((node) => node.type === "Command") ?? {};
   const words = args.map(({ end, pos }) => call.slice(pos, end));
 
   const takesValue = (word = ""): boolean => /^-[^=]*$/.test(word) && !FLAGS_WITHOUT_VALUE.has(word);
-  const file = words.find((word, index) => !word.startsWith("-") && !takesValue(words[index - 1]));
-  if (file === undefined) return undefined;
-
-  const assignments = [...earlier, command].flatMap(assignmentsIn);
-  return assignments.reduceRight(substitute, file).replaceAll(/["']/g, "");
+  return words.filter((word, index) => !word.startsWith("-") && !takesValue(words[index - 1]));
 }
 
 function assignmentsIn(command: string): readonly string[] {

@@ -5,6 +5,8 @@ export interface Dependency {
   readonly kind: DependencyKind;
   /** A unit has its suffix, as in `etcd.service`. A URL has only its scheme, host and port. */
   readonly name: string;
+  /** Set if the command authenticates with this file. It may hold a private key, so a site must generate its own. */
+  readonly credential?: "kubeconfig" | "ssh" | "tls";
 }
 
 /** A need of one line of a runbook. */

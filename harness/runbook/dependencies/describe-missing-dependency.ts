@@ -12,8 +12,14 @@ const IN_SITE: Answers = {
   host: 'add it under "hosts", or to a host\'s "aliases"',
   user: 'add it under "users"',
   unit: 'add its file to a host, or list it under "stubs"',
-  file: 'add it to a host, or create it in "setup"',
+  file: 'add it to a host unless it holds a secret, or create it in "setup"',
   url: 'list it under "stubs"',
+};
+
+const FOR_CREDENTIAL: Readonly<Record<NonNullable<Dependency["credential"]>, string>> = {
+  tls: 'generate a test one with "certificates" (on kind, in "setup")',
+  ssh: 'list its path in a user\'s "keys" under "users", which gives the workstation a test key',
+  kubeconfig: 'create a test one in "setup"',
 };
 
 const IN_PLATFORM: Answers = {
@@ -41,7 +47,7 @@ export function describeMissingDependency(
   dependency: Dependency & Pick<LocatedDependency, "form">,
   inventory: Pick<Inventory, "origin" | "packagesOn">,
 ): Required<Pick<Diagnostic, "fix" | "message">> {
-  const fix = `If it exists in production, ${incompleteReading(dependency, inventory)}. Otherwise, ${staleReading(dependency)}.`;
+  const fix = `If it exists in production, ${describeHowToAdd(dependency, inventory)}. Otherwise, ${staleReading(dependency)}.`;
   return { message: messageOf(dependency), fix };
 }
 
@@ -61,14 +67,36 @@ function messageOf({ kind, name }: Dependency): string {
   }
 }
 
-function incompleteReading({ kind, name }: Dependency, inventory: Pick<Inventory, "origin" | "packagesOn">): string {
+/** Names the entry that would add a dependency. @param host the site's host that is missing it, if known. */
+export function describeHowToAdd(
+  dependency: Dependency,
+  inventory: Pick<Inventory, "origin" | "packagesOn">,
+  host?: string,
+): string {
+  const { kind, name } = dependency;
   const { origin } = inventory;
   if (origin === "platform") return `update the platform: ${IN_PLATFORM[kind]}`;
 
-  const answer = kind === "program" ? answerForProgram(name, inventory) : IN_SITE[kind];
+  const answer = kind === "program" ? answerForProgram(name, inventory) : answerInSite(dependency, host);
   return origin === "site"
     ? `update your site: ${answer}`
     : `describe your hosts in a site (see "drillbook capture") and ${answer}`;
+}
+
+function answerInSite({ credential, kind, name }: Dependency, host: string | undefined): string {
+  if (kind !== "file") return IN_SITE[kind];
+
+  const credentialKind = credential ?? credentialByName(name);
+  if (credentialKind !== undefined) return FOR_CREDENTIAL[credentialKind];
+
+  if (host === undefined) return IN_SITE.file;
+  return `add it as hosts/${host}${name} unless it holds a secret, or create it in "setup"`;
+}
+
+/** A command such as `cp` does not show what a file is for. */
+function credentialByName(path: string): Dependency["credential"] {
+  if (/\/id_\w+$|\/\.ssh\/.*(?:key|pem)$/.test(path)) return "ssh";
+  return /\.(?:crt|key|pem)$/.test(path) ? "tls" : undefined;
 }
 
 function answerForProgram(name: string, inventory: Pick<Inventory, "packagesOn">): string {

@@ -39,6 +39,7 @@ export function dependenciesAt(call: ProgramCall, context: DependencyContext): r
     return {
       kind: dependency.kind,
       name: dependency.name,
+      ...(dependency.credential && { credential: dependency.credential }),
       ...location,
       mayBeProvided,
       isCertain: !mayBeProvided && isRequired(dependency, call, context),

@@ -23,7 +23,7 @@ export function dependenciesOfCall(call: ProgramCall): readonly CallDependency[]
     ...named("program", programsOf(call)),
     ...named("host", [...logins.flatMap(hostOfLogin), ...loopHostsOf(call)]),
     ...named("user", [...logins.flatMap(userOfLogin), ...localUsersOf(call)].filter(isUserName)),
-    ...files(inputsOf(call)),
+    ...files(inputsOf(call)).map((file) => ({ ...file, ...credentialOf(file.name, call) })),
     ...optional.map((dependency) => ({ ...dependency, isOftenOptional: true }) as const),
   ];
 }
@@ -182,6 +182,23 @@ function settingsFilesOf(call: ProgramCall): Words {
   return [...valuesOf(options ?? [], ownArgs), ...certificateVariablesOf(call)];
 }
 
+function credentialOf(path: string, call: ProgramCall): Pick<Dependency, "credential"> {
+  const isAmong = (paths: Words): boolean => paths.map(withSingleSlashes).includes(path);
+
+  if (isAmong(valuesOf(["--kubeconfig"], call.words))) return { credential: "kubeconfig" };
+
+  const tlsFiles = [...valuesOf(CERTIFICATE_OPTIONS, call.words), ...certificateVariablesOf(call)];
+  return isAmong(tlsFiles) ? { credential: "tls" } : {};
+}
+
+/** The private keys with which ssh or scp logs in. */
+export function sshKeysOf(call: ProgramCall): Words {
+  if (!["ssh", "scp"].includes(programOf(call))) return [];
+
+  const { options } = splitOptions(call.words.slice(1), ["-l", "-o", "-i", "-p", "-P"]);
+  return valuesOf(["-i"], options);
+}
+
 function certificateVariablesOf(call: ProgramCall): Words {
   if (!["export", "etcdctl", undefined].includes(call.words[0])) return [];
 
@@ -190,7 +207,7 @@ function certificateVariablesOf(call: ProgramCall): Words {
 }
 
 /** The operands that must exist. Those of `rm -f` or `mkdir` need not. */
-function fileOperandsOf(call: ProgramCall): Words {
+export function fileOperandsOf(call: ProgramCall): Words {
   const args = call.words.slice(1);
   const operands = operandsOf(args);
 

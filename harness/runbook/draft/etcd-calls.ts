@@ -2,7 +2,7 @@
 import { posix } from "node:path";
 import type { Diagnostic } from "../../core/index.ts";
 import type { Snippet } from "../commands/snippet.ts";
-import type { Words } from "../commands/calls.ts";
+import { hasSubcommand, type Words } from "../commands/calls.ts";
 import { lookedUpBy } from "../commands/flow.ts";
 import { callsIn, programOf, type ProgramCall } from "../commands/list-calls.ts";
 import { matchesIn } from "./numbered-text.ts";
@@ -33,6 +33,11 @@ export function findEtcdCalls({ calls, file }: Pick<Snippet, "calls" | "file">):
       words: args,
     }));
   });
+}
+
+/** Whether the call is right up to etcd 3.5, and wrong from 3.6 on. */
+export function dependsOnVersion({ program, words }: EtcdCall): boolean {
+  return program === "etcdctl" && hasSubcommand(words, "snapshot restore", "snapshot status");
 }
 
 function clientsInContainer({ words }: ProgramCall): readonly Words[] {

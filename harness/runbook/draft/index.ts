@@ -6,7 +6,7 @@ export { sectionsOutside, type BackupChoice } from "./sections.ts";
 export { proposeControlPlanes, proposePlatform, whyNotDrillable } from "./propose-platform.ts";
 export { acceptPlan, Questioner, type Ask } from "./answers.ts";
 export { draftPlan, type DraftChoices } from "./draft.ts";
-export { findEtcdCalls, findEtcdCallsInProse, type EtcdCall } from "./etcd-calls.ts";
+export { dependsOnVersion, findEtcdCalls, findEtcdCallsInProse, type EtcdCall } from "./etcd-calls.ts";
 export { lint } from "./lint.ts";
 export { renderCode, renderSnapshot, snapshotPathFor } from "./code.ts";
 export { proposeApplication, proposeHasApplication, type ProposedApplication } from "./propose-application.ts";

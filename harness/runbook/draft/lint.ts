@@ -1,8 +1,7 @@
 /** Finds mistakes in a runbook without running it. Each rule is based on a mistake in a published runbook. */
-import { distance } from "fastest-levenshtein";
+import type { DrillFacts } from "../../analysis/explain/index.ts";
 import type { Diagnostic } from "../../core/index.ts";
 import { argumentsOf, hasSubcommand } from "../commands/calls.ts";
-import { usesSnapshot } from "../commands/snapshots.ts";
 import { PLACEHOLDER, type Command } from "../commands/split.ts";
 import { blocksOf } from "../markdown/markdown.ts";
 import type { Block } from "../markdown/blocks.ts";
@@ -29,9 +28,6 @@ const NAMESPACED_RESOURCES = wordList(`
 
 /** If more commands than this lack a namespace, the runbook seems to rely on the default. */
 const MAX_SHARE_WITHOUT_NAMESPACE = 0.3;
-
-/** Matches `/a/b/c`, `a-b-c` and `master1`. */
-const NAME_LIKE_TOKEN = /(?:\/[\w-]+){3}(?![\w/-])|\b[a-z]+(?:-\w+){2,}|\b[a-z]{5,}\d[a-z]*\b/g;
 
 const ERROR_RULES: Readonly<Record<string, LintRule>> = {
   "missing-backslash": ({ commands }) =>
@@ -81,21 +77,21 @@ const NOTE_LEVEL_RULES: Readonly<Record<string, LintRule>> = {
       (text) =>
         `${text} looks like an example value. If you paste it unchanged, the shell accepts it without an error.`,
     ),
-  "deletes-before-backup": findDeletionBeforeBackup,
   placeholder: findPlaceholderMistakes,
-  "similar-name": findSimilarNames,
   "static-pods-not-restarted": findRenewalWithoutRestart,
 };
 
 /**
  * Applies all lint rules to a runbook's text. Returns at most one finding per rule and line.
  * @param plannedCommands what its plan runs, if it has one.
+ * @param drill what is known about its drill, if it has one.
  */
 export function lint(
   source: string,
   file: string,
   blocks: readonly Block[] = blocksOf(source, file),
   plannedCommands: readonly PlannedCommand[] = [],
+  drill?: DrillFacts,
 ): readonly Diagnostic[] {
   const lines = source.split("\n").map((text, index) => ({ line: index + 1, text }));
   const input = {
@@ -110,7 +106,7 @@ export function lint(
     const messageByLine = new Map(applyRule(input).map(({ line, message }) => [line, message]));
     return [...messageByLine].map(([line, message]): Diagnostic => ({ file, line, rule, severity, message }));
   });
-  return [...findings, ...noteMistakes(blocks, file, plannedCommands)];
+  return [...findings, ...noteMistakes(blocks, file, plannedCommands, drill)];
 }
 
 function findMissingNamespaces({ commands }: LintInput): readonly RuleHit[] {
@@ -161,16 +157,6 @@ function findMissingWaits({ commands, lines }: LintInput): readonly RuleHit[] {
   });
 }
 
-function findDeletionBeforeBackup({ commands }: LintInput): readonly RuleHit[] {
-  const deletesData = (text: string): boolean => /\brm -\w*r|\bdelete\b.*\bpvc\b/.test(text);
-  const keepsData = (text: string): boolean =>
-    usesSnapshot("save", text) || usesSnapshot("restore", text) || /\b(?:cp|mv|tar) /.test(text);
-
-  const first = commands.find(({ text }) => deletesData(text) || keepsData(text));
-  if (first === undefined) return [];
-  return findHits([first], /\brm -\w*r|\bdelete\b/g, () => "This deletes data, and no command before it saves any.");
-}
-
 /** https://kubernetes.io/docs/tasks/administer-cluster/kubeadm/kubeadm-certs/#manual-certificate-renewal */
 function findRenewalWithoutRestart({ commands }: LintInput): readonly RuleHit[] {
   const calls = (programs: readonly string[], { text }: Command, ...subcommands: readonly string[]): boolean =>
@@ -203,29 +189,6 @@ function findPlaceholderMistakes({ commands }: LintInput): readonly RuleHit[] {
     ...findHits(commands, /<[\w-]+-\d>/g, (word) => typoMessage(word, word.replace(/-\d>/, ">"))),
     ...findHits(commands, /<\/[\w/-]+>|(?<=\w-)<[A-Z-]+>/g, redirectMessage),
   ];
-}
-
-/** Finds names that stand only once, and look like a typo of another. */
-function findSimilarNames({ lines }: LintInput): readonly RuleHit[] {
-  const uses = Map.groupBy(matchesIn(lines, NAME_LIKE_TOKEN), ({ text }) => text);
-  const isRepeated = (name: string): boolean => uses.get(name)?.length !== 1;
-
-  return findHits(lines, NAME_LIKE_TOKEN, (name) => {
-    if (isRepeated(name)) return undefined;
-
-    const intended = uses.keys().find((other) => other !== name && isTypoOf(name, other, isRepeated(other)));
-    return intended === undefined ? undefined : `${name} may be a typo. Elsewhere, the runbook uses ${intended}.`;
-  });
-}
-
-function isTypoOf(name: string, other: string, isOtherRepeated: boolean): boolean {
-  const sortLetters = (text: string): string => text.split("").sort().join("");
-  if (sortLetters(other) === sortLetters(name)) return true;
-
-  // Names such as `node-a` and `node-b` differ on purpose.
-  const stemOf = (text: string): string => text.replaceAll(/\d|-[A-Za-z]\b|-|s$/g, "");
-  const isLongerPath = name.startsWith("/") && name.length > other.length;
-  return (isOtherRepeated || isLongerPath) && stemOf(other) !== stemOf(name) && distance(other, name) === 1;
 }
 
 /** @param describe returns the message for a match, or undefined if that is no mistake. */

@@ -1,8 +1,8 @@
 /** Checks each command against the known mistakes, and returns a note for each match. */
 import { unique, type Diagnostic } from "../../core/index.ts";
-import { MISTAKES, type WrittenCommand } from "../../analysis/explain/index.ts";
+import { MISTAKES, type DrillFacts, type WrittenCommand } from "../../analysis/explain/index.ts";
 import { callsIn, commandLinesOf } from "../commands/list-calls.ts";
-import { usesSnapshot } from "../commands/snapshots.ts";
+import { hasUnknownRestoreArguments, usesSnapshot } from "../commands/snapshots.ts";
 import type { Command } from "../commands/split.ts";
 import type { Block } from "../markdown/blocks.ts";
 import type { PlannedCommand } from "../plan/planned-command.ts";
@@ -14,6 +14,7 @@ export function noteMistakes(
   blocks: readonly Block[],
   file: string,
   plannedCommands: readonly PlannedCommand[],
+  drill: DrillFacts | undefined,
 ): readonly Diagnostic[] {
   const commands = blocks.flatMap((codeBlock) =>
     codeBlock.commands.flatMap(unfold).map((command) => ({
@@ -27,6 +28,8 @@ export function noteMistakes(
   );
 
   return commands.flatMap(({ comment, line, codeBlock, ...own }, index) => {
+    if (hasUnknownRestoreArguments(own.text)) return [];
+
     const later = commands.slice(index + 1);
     const earlier = commands.slice(0, index);
     const textAbove = blocks[blocks.indexOf(codeBlock) - 1]?.text ?? "";
@@ -38,6 +41,7 @@ export function noteMistakes(
 
     const command: WrittenCommand = {
       ...own,
+      drill,
       earlier,
       later,
       before: textOf(earlier),

@@ -79,3 +79,17 @@ test("names the planned machines as the runbook does, also for a block with seve
 
   expect(question?.message).toContain("on etcd-a, etcd-b and charlie (each member)");
 });
+
+test.for([
+  { host: "n3", on: "failed", faultTargets: ["n3"], rules: [] },
+  { host: "n1", on: "healthy", faultTargets: ["n3"], rules: [] },
+  { host: "n3", on: "healthy", faultTargets: ["n3"], rules: ["other-machine"] },
+  { host: "n1", on: "failed", faultTargets: ["n3"], rules: ["other-machine"] },
+  { host: "n3", on: "failed", faultTargets: [], rules: ["other-machine"] },
+])("asks $rules about $host as $on if the fault names $faultTargets", ({ faultTargets, host, on, rules }) => {
+  const env = { ...ENV, faultTargets, roles: { preparation: [], recovery: ["failed", "healthy"] } };
+  const text = `# Rebuild\n\nFlush the box (\`${host}\`):\n\n\`\`\`sh\nsync\n\`\`\`\n`;
+  const source = accepted(sourceOf(text, { steps: [{ block: "sync", on }] }));
+
+  expect(resolvePlan(source, env).questions.map(({ rule }) => rule)).toEqual(rules);
+});

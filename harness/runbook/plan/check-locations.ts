@@ -234,5 +234,15 @@ function lookUp(words: string, { env, source }: Context): string | undefined {
 }
 
 function expand(targets: readonly string[], env: RunEnv): Machines {
-  return new Set(targets.flatMap((target) => expandMachineNames(target, env)));
+  const names = targets.flatMap((target) => expandMachineNames(target, env));
+  return new Set(names.map((name) => predictMember(name, env) ?? name));
+}
+
+/** If the fault names one member, that one is `failed`, and the first of the others by name is `healthy`. */
+function predictMember(role: string, { faultTargets = [], members }: RunEnv): string | undefined {
+  const [target] = faultTargets;
+  if (target === undefined || faultTargets.length > 1 || !members.includes(target)) return undefined;
+
+  if (role === "failed") return target;
+  return role === "healthy" ? members.toSorted().find((member) => member !== target) : undefined;
 }

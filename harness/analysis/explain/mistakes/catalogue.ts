@@ -28,7 +28,6 @@ import { staleSource } from "./dqlite/stale-source.ts";
 import { apiServerRunning } from "./kubernetes/api-server-running.ts";
 import { componentChanged } from "./kubernetes/component-changed.ts";
 import { kubeletsNotRestarted } from "./kubernetes/kubelets-not-restarted.ts";
-import { noWaitForEtcd } from "./kubernetes/no-wait-for-etcd.ts";
 import { secretOnWorker } from "./kubernetes/secret-on-worker.ts";
 import { forcedWrongMember } from "./membership/forced-wrong-member.ts";
 import { joinsAsNew } from "./membership/joins-as-new.ts";
@@ -120,7 +119,6 @@ export const MISTAKES: readonly Mistake[] = [
   skipHashCheck,
   apiServerRunning,
   kubeletsNotRestarted,
-  noWaitForEtcd,
 
   // What is left behind
   forceNewClusterKept,

@@ -6,6 +6,8 @@ export function restoreFolderIn({ restoresSnapshot, text }: WrittenCommand): str
   return restoresSnapshot ? /--data-dir[= ]"?(\/[\w./-]*\w)/.exec(text)?.[1] : undefined;
 }
 
-export function restoresKubernetes({ after, before, restoresSnapshot, text }: WrittenCommand): boolean {
+export function restoresKubernetes({ after, before, drill, restoresSnapshot, text }: WrittenCommand): boolean {
+  if (drill?.hasApiServers === false) return false;
+
   return restoresSnapshot && /\bkube(?:let|ctl|adm)\b|\/etc\/kubernetes/.test([before, text, after].join("\n"));
 }

@@ -23,9 +23,20 @@ export interface Mistake {
   find?(run: FailedRun): Diagnosis | undefined;
 }
 
+/** What a drill's platform and fault determine. A note is left out if these rule it out. */
+export interface DrillFacts {
+  readonly memberCount: number;
+  /** Whether the store holds the state of a Kubernetes cluster. */
+  readonly hasApiServers: boolean;
+  /** What the fault deletes on every member. A machine's data is deleted with it. */
+  readonly deletesAll: "data" | "machines" | undefined;
+}
+
 /** A command of a runbook, with the text around it. */
 export interface WrittenCommand {
   readonly text: string;
+  /** Undefined if the runbook is read without a drill. */
+  readonly drill: DrillFacts | undefined;
   /** The outermost first. */
   readonly headings: readonly string[];
   /** Where the plan runs it. Undefined if no plan does. */

@@ -14,7 +14,7 @@ export const apiServerRunning: Mistake = {
   followsFrom: [noRevisionBump],
 
   note(command) {
-    if (!restoresKubernetes(command)) return undefined;
+    if (!restoresKubernetes(command) || command.drill?.deletesAll === "machines") return undefined;
 
     const untilStart = command.before + command.after.split(/\bstart /)[0];
     const movesAllManifests = /manifests\/\*|\b(?:mv|cd) \S*manifests\/?(?![\w/.-])/.test(untilStart);

@@ -12,8 +12,8 @@ export const noMemberFlags: Mistake = {
   source: RECOVERY,
 
   note({ before, restoresSnapshot, text }) {
-    const mayHaveFlags = /--initial-cluster[= ]|\$\{?\w*(?:FLAGS|ARGS|OPTS)/.test(text);
-    if (!restoresSnapshot || mayHaveFlags || before.includes("ETCD_INITIAL_CLUSTER=")) return undefined;
+    const hasFlags = /--initial-cluster[= ]/.test(text);
+    if (!restoresSnapshot || hasFlags || before.includes("ETCD_INITIAL_CLUSTER=")) return undefined;
 
     return {
       severity: "note",

@@ -17,8 +17,8 @@ export const oneMemberRestored: Mistake = {
   followsFromStates: ["stale-process"],
 
   note(command) {
-    const { after, headings, restoresSnapshot, text } = command;
-    if (!restoresSnapshot) return undefined;
+    const { after, drill, headings, restoresSnapshot, text } = command;
+    if (!restoresSnapshot || drill?.memberCount === 1) return undefined;
 
     const listsSeveral = /--initial-cluster[= ]\S+,/.test(text);
     const othersJoin = /member add|kubeadm join/.test(after);

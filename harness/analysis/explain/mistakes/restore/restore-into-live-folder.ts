@@ -14,7 +14,7 @@ export const restoreIntoLiveFolder: Mistake = {
 
   note(command) {
     const folder = restoreFolderIn(command);
-    if (folder !== "/var/lib/etcd") return undefined;
+    if (folder !== "/var/lib/etcd" || command.drill?.deletesAll !== undefined) return undefined;
 
     // One call of ssh may both empty the folder and restore.
     const [ownStart] = command.text.split("snapshot restore");

@@ -236,7 +236,7 @@ export const loseMachines = faultType(
       symptoms["lost-members-are-still-listed"] = onEveryNode(probeListedButLost);
     }
 
-    return defineFault({
+    const fault = defineFault({
       id: "machine-loss",
       effect: effectOf(targets, `processes killed, their machines deleted and replaced by empty ones at ${place}`),
       requires: newAddresses ? ["etcd", "power"] : ["machines"],
@@ -264,6 +264,8 @@ export const loseMachines = faultType(
       },
       symptoms,
     });
+
+    return newAddresses ? { ...fault, restrictingOption: "newAddresses" } : fault;
   },
 );
 

@@ -1,0 +1,28 @@
+import { expect, test } from "vitest";
+import { crashLoop, defineDrill, etcd, kind, loseData, loseMachines } from "../../index.ts";
+import { findMistakesInMarkdown } from "./mistakes.ts";
+
+const RUNBOOK = {
+  file: "r.md",
+  text: "```sh\netcdctl snapshot restore a.db --data-dir /var/lib/etcd\nkubectl get nodes\n```\n",
+};
+const ALL = { targets: "all" } as const;
+
+test.for([
+  { rule: "restore-into-live-folder", cluster: etcd(), fault: loseData(ALL), isNoted: false },
+  { rule: "restore-into-live-folder", cluster: etcd(), fault: loseData({ targets: "one" }), isNoted: true },
+  { rule: "restore-into-live-folder", cluster: kind(), fault: crashLoop(ALL), isNoted: true },
+  { rule: "api-server-running", cluster: kind(), fault: loseData(ALL), isNoted: true },
+  { rule: "api-server-running", cluster: kind(), fault: loseMachines(ALL), isNoted: false },
+  { rule: "api-server-running", cluster: etcd(), fault: loseData(ALL), isNoted: false },
+])("notes $rule after $fault.id on $cluster.name: $isNoted", async ({ cluster, fault, isNoted, rule }) => {
+  const { mistakes } = await findMistakesInMarkdown(RUNBOOK, [], defineDrill({ title: "t", cluster, fault }));
+
+  expect(mistakes.some((mistake) => mistake.rule === rule)).toBe(isNoted);
+});
+
+test("accepts a restore with etcdctl if no drill gives the version of etcd", async () => {
+  const { mistakes } = await findMistakesInMarkdown(RUNBOOK, [], null);
+
+  expect(mistakes.map(({ rule }) => rule)).not.toContain("unknown-command");
+});
