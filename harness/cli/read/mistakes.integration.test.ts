@@ -16,7 +16,9 @@ test.for([
   { rule: "api-server-running", cluster: kind(), fault: loseMachines(ALL), isNoted: false },
   { rule: "api-server-running", cluster: etcd(), fault: loseData(ALL), isNoted: false },
 ])("notes $rule after $fault.id on $cluster.name: $isNoted", async ({ cluster, fault, isNoted, rule }) => {
-  const { mistakes } = await findMistakesInMarkdown(RUNBOOK, [], defineDrill({ title: "t", cluster, fault }));
+  const drill = { ...defineDrill({ title: "t", cluster, fault }), id: "d" };
+
+  const { mistakes } = await findMistakesInMarkdown(RUNBOOK, [], drill);
 
   expect(mistakes.some((mistake) => mistake.rule === rule)).toBe(isNoted);
 });

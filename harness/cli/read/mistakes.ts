@@ -2,13 +2,13 @@
 import { pinnedVersions, type Platform } from "../../sandbox/cluster/index.ts";
 import type { Diagnostic } from "../../core/index.ts";
 import { fetchHelpTexts, type Drill } from "../../drill/phases/index.ts";
-import type { DrillFacts } from "../../analysis/explain/index.ts";
 import { checkCommands } from "../../analysis/measure/index.ts";
 import {
   dependsOnVersion,
   findEtcdCalls,
   findEtcdCallsInProse,
   lint,
+  type DrillFacts,
   type EtcdCall,
 } from "../../runbook/draft/index.ts";
 import {

@@ -140,7 +140,16 @@ export type Symptom<T = ChosenTargets> = (targets: T, context: ProbeContext) => 
 /** The input of `defineFault`. `T` is what `choose` returns. */
 export interface FaultDefinition<T extends ChosenTargets = ChosenTargets> extends Omit<
   Fault,
-  "choosesAnyMember" | "handle" | "hasDamageProbe" | "name" | "nodes" | "on" | "repeat" | "replacesCluster" | "symptoms"
+  | "choosesAnyMember"
+  | "restrictingOption"
+  | "handle"
+  | "hasDamageProbe"
+  | "name"
+  | "nodes"
+  | "on"
+  | "repeat"
+  | "replacesCluster"
+  | "symptoms"
 > {
   /** The members to hit. Give either this or `choose`. */
   readonly targets?: Targets;

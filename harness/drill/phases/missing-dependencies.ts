@@ -95,7 +95,7 @@ export class DependencyWatch {
         : undefined;
 
     const hint = hintFor(entry, { code, describeIfMissing, inventory: this.#inventory });
-    const [hinted] = complaintsOf(entry).filter((dependency) => describeIfMissing(dependency) !== undefined);
+    const hinted = complaintsOf(entry).find((dependency) => describeIfMissing(dependency) !== undefined);
     const missing = this.#listMissing(entry, hinted);
     return { ...entry, ...(hint !== undefined && { hint }), ...(missing !== "" && { missing }) };
   }

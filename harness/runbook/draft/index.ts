@@ -11,3 +11,4 @@ export { lint } from "./lint.ts";
 export { renderCode, renderSnapshot, snapshotPathFor } from "./code.ts";
 export { proposeApplication, proposeHasApplication, type ProposedApplication } from "./propose-application.ts";
 export { withProposedCwd, worksRemotely } from "./propose-place.ts";
+export type { DrillFacts } from "../../analysis/explain/index.ts";
