@@ -34,8 +34,9 @@ export { allItemsOf, groupsNamedBy } from "./code/playbook-tasks.ts";
 export { findMissingImports } from "./code/check-playbook.ts";
 export { hiddenSnippetsOf, snippetsOf } from "./code/snippets.ts";
 export type { Snippet } from "./commands/snippet.ts";
-export { hintFor } from "./dependencies/hints.ts";
-export { describeMissingDependency } from "./dependencies/describe-missing-dependency.ts";
+export { complaintsOf, hintFor } from "./dependencies/hints.ts";
+export { dependenciesAtStop, listLiteralPaths, type NamedDependency } from "./dependencies/of-stop.ts";
+export { describeHowToAdd, describeMissingDependency } from "./dependencies/describe-missing-dependency.ts";
 export { listDependencies } from "./dependencies/list-dependencies.ts";
 export { hostOfUrl, unitFilesOf, type Dependency, type LocatedDependency } from "./dependencies/dependency.ts";
 export {

@@ -26,7 +26,7 @@ import type { Project } from "./project.ts";
 import { diffItems, lastCommitOf, textsAt } from "./changes.ts";
 import { EXIT_MISTAKES, EXIT_OPEN_QUESTIONS, failsOn, print, type ReadArguments, type ReadContext } from "./command.ts";
 import { formatMistake } from "./formats.ts";
-import { findMistakesInMarkdown, pinnedStoreVersion } from "./mistakes.ts";
+import { findMistakesInMarkdown } from "./mistakes.ts";
 import { backupRunsOf, contentOf, departuresOf, planListing } from "./listing.ts";
 import { conclusionOf, uncheckedList } from "./conclusion.ts";
 import { needsAnswers, PlanEditor } from "./plan-editor.ts";
@@ -121,8 +121,7 @@ async function printPlan(reading: Reading, part: "all" | "conclusion" | "plan", 
   const changes =
     old && withinLimits(file, () => diffItems(contentOf(old, editor.planOf(old)), contentOf(source, plan)));
 
-  const version = pinnedStoreVersion(drill?.platform);
-  const found = await findMistakesInMarkdown(source, plan.plannedCommands, version);
+  const found = await findMistakesInMarkdown(source, plan.plannedCommands, drill);
   const { checkedWith, mistakes } = found;
   const findings = {
     ...found,

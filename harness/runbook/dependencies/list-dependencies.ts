@@ -44,6 +44,7 @@ export function dependenciesAt(
     return {
       kind: dependency.kind,
       name: dependency.name,
+      ...(dependency.credential && { credential: dependency.credential }),
       ...location,
       mayBeProvided,
       isCertain: !mayBeProvided && isRequired(dependency, call, context),

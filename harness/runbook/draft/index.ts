@@ -7,8 +7,9 @@ export { proposeControlPlanes, proposePlatform, whyNotDrillable } from "./propos
 export { acceptPlan, followTextChanges } from "./text-changes.ts";
 export { Questioner, type PlanPrompts } from "./interview/questioner.ts";
 export { draftPlan, type DraftChoices } from "./draft.ts";
-export { findEtcdCalls, findEtcdCallsInProse, type EtcdCall } from "./etcd-calls.ts";
+export { dependsOnVersion, findEtcdCalls, findEtcdCallsInProse, type EtcdCall } from "./etcd-calls.ts";
 export { lint } from "./lint.ts";
 export { renderBackupJob, takesArgument, withProposedGroups } from "./code.ts";
 export { proposeApplication, proposeHasApplication, type ProposedApplication } from "./propose-application.ts";
 export { withProposedCwd, worksRemotely } from "./propose-place.ts";
+export type { DrillFacts } from "../../analysis/explain/index.ts";
