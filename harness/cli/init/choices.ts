@@ -70,7 +70,13 @@ export async function chooseDrill(
   const machines =
     platform === undefined
       ? {}
-      : await chooseMachines(platform.value, { flags, interview, terminal, create: platform.create });
+      : await chooseMachines(platform.value, {
+          flags,
+          interview,
+          terminal,
+          runbook: runbook.file,
+          create: platform.create,
+        });
   const disaster = platform && (await chooseDisaster(platform, machines, context));
   const application = platform && (await chooseApplication(platform, disaster, context));
   const members = platform && (await chooseMembers(platform, machines, disaster, context));

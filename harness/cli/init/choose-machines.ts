@@ -49,6 +49,8 @@ interface Context {
   readonly flags: MachineFlags;
   readonly interview: Interview;
   readonly terminal: Terminal;
+  /** Its path. `capture` asks the hosts for what it needs. */
+  readonly runbook: string;
   /** @throws DrillError `usage` if the platform cannot have such machines. */
   readonly create: (machines: MachineChoice) => Platform;
 }
@@ -93,7 +95,7 @@ function hasSiteIn(folder: string, cwd: string): boolean {
 }
 
 /** @returns undefined for the default machines. */
-async function chooseSiteFolder({ create, flags, interview, terminal }: Context): Promise<string | undefined> {
+async function chooseSiteFolder({ create, flags, interview, runbook, terminal }: Context): Promise<string | undefined> {
   const { prompts } = interview;
   const hasSite = hasSiteIn(USUAL_FOLDER, terminal.cwd);
   const found = hasSite ? { value: USUAL_FOLDER, description: "the site of this project" } : undefined;
@@ -124,7 +126,7 @@ async function chooseSiteFolder({ create, flags, interview, terminal }: Context)
       "",
       (reply) => (reply === "" ? "Name at least one host." : undefined),
     );
-    await capture(hosts.split(/[\s,]+/), USUAL_FOLDER, terminal);
+    await capture(hosts.split(/[\s,]+/), USUAL_FOLDER, terminal, runbook);
   }
   return USUAL_FOLDER;
 }
