@@ -127,7 +127,7 @@ function mustMatch(pattern: RegExp, expected: string): (answer: string) => strin
 }
 
 async function chooseSnapshot(context: Context): Promise<BackupJob | undefined> {
-  const on = await chooseHosts("On which hosts does your backup job leave its file?", context);
+  const on = await chooseHosts("On which hosts does your backup job leave its file? They all get the same snapshot.", context);
   const snapshot = await context.interview.settleText({
     label: "Backup path",
     text: "At which path does your backup job leave its file? If the name has a date, give one example.",
@@ -149,7 +149,13 @@ async function chooseUnit(context: Context): Promise<BackupJob | undefined> {
   });
   const on = await chooseHosts("On which hosts does that unit run?", context);
 
-  return on === undefined ? undefined : { run: `systemctl start --wait ${unit}`, on };
+  // `start` waits only for a oneshot unit, and `start --wait` needs D-Bus, which the machines lack.
+  const commands = [
+    `systemctl start ${unit}`,
+    `while systemctl show -p SubState ${unit} | grep -q =running; do sleep 1; done`,
+    `systemctl show -p Result ${unit} | grep =success`,
+  ];
+  return on === undefined ? undefined : { run: commands.join(" && "), on };
 }
 
 async function chooseCronJob({ flags, interview }: Context): Promise<BackupJob> {

@@ -362,7 +362,7 @@ describe("the backup", () => {
     await drillbook("init", "r.md", ...flags, "--backup=kv-backup.service", "--backup-hosts=deb2");
 
     expect(parse(contentOf("r.plan.yaml")).before).toEqual([
-      { run: "systemctl start --wait kv-backup.service", on: "deb2", backup: true },
+      { run: expect.stringMatching(/^systemctl start kv-backup.service /), on: "deb2", backup: true },
     ]);
     expect(await drillbook("read", "r.md", "--accept")).toBe(3);
   });
