@@ -103,7 +103,7 @@ function choicesOf({ disaster, flags, hasApplication, machines, platform, runboo
     : withinLimits(runbook.file, () => savingCommandsOf(runbook.outline));
   const choices = [...named, ...candidates].map(({ line, text }) => ({
     value: String(line),
-    description: `the block with line ${line} takes the backup: ${excerpt(text)}`,
+    description: `use the block with line ${line} as the backup: ${excerpt(text)}`,
   }));
 
   // A snapshot has no volume's data. If the fault destroyed Drillbook's snapshot, the runbook would get the blame.
@@ -127,7 +127,10 @@ function mustMatch(pattern: RegExp, expected: string): (answer: string) => strin
 }
 
 async function chooseSnapshot(context: Context): Promise<BackupJob | undefined> {
-  const on = await chooseHosts("On which hosts does your backup job leave its file? They all get the same snapshot.", context);
+  const on = await chooseHosts(
+    "On which hosts does your backup job leave its file? They all get the same snapshot.",
+    context,
+  );
   const snapshot = await context.interview.settleText({
     label: "Backup path",
     text: "At which path does your backup job leave its file? If the name has a date, give one example.",

@@ -154,7 +154,7 @@ async function chooseVersion(
     interview.say(`Version: ${name} ${version}.`);
   } else if (ofSite === undefined) {
     interview.say(
-      `Version: Drillbook's default ${name} version. Commands differ between versions, so set yours with --cluster-version.`,
+      `Version: Drillbook's default ${name} version. Commands differ between versions, so set yours with --cluster-version, or later as "version" in drill.ts.`,
     );
   } else {
     interview.say(`Version: ${name} ${ofSite}, from your site.`);

@@ -57,8 +57,8 @@ export async function readMarkdown(context: ReadContext): Promise<number> {
   }
 
   const showPlan = async (): Promise<void> => void (await printPlan(reading, "plan", context));
-  const isConfirmed = await reviewInTerminal(editor, { prompts, env, choices, showPlan });
-  return printPlan(reading, isConfirmed ? "conclusion" : "all", context);
+  await reviewInTerminal(editor, { prompts, env, choices, showPlan });
+  return printPlan(reading, "conclusion", context);
 }
 
 /** `--accept` is confirmation enough for a new plan that the user has completed by hand. */

@@ -14,11 +14,11 @@ interface ReviewOptions {
   readonly showPlan: () => Promise<void>;
 }
 
-/** Saves the plan after each answer, so that Ctrl-C loses none. @returns whether the user has confirmed it. */
+/** Saves the plan after each answer, so that Ctrl-C loses none. */
 export async function reviewInTerminal(
   editor: PlanEditor,
   { choices, env, prompts, showPlan }: ReviewOptions,
-): Promise<boolean> {
+): Promise<void> {
   const questioner = new Questioner(prompts, env, (source) => editor.planOf(source));
 
   while (true) {
@@ -30,12 +30,18 @@ export async function reviewInTerminal(
       editor.save(answered);
       continue;
     }
-    if (needsAnswers(editor.planOf())) return false;
 
+    const isComplete = !needsAnswers(editor.planOf());
     await showPlan();
-    const reply = await prompts.choose("Does this plan do what your runbook says?", [CONFIRM, CHANGE, LATER]);
-    if (reply === CONFIRM.value) return editor.accept() !== undefined;
-    if (reply === LATER.value) return false;
+
+    const reply = isComplete
+      ? await prompts.choose("Does this plan do what your runbook says?", [CONFIRM, CHANGE, LATER])
+      : await prompts.choose("The drill can't run while these questions are open.", [
+          { ...CHANGE, value: "change" },
+          LATER,
+        ]);
+    if (reply === CONFIRM.value) editor.accept();
+    if (reply === CONFIRM.value || reply === LATER.value) return;
 
     const changed = await questioner.askForChange(editor.source);
     if (changed !== undefined) editor.save(changed);

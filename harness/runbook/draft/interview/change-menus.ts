@@ -12,6 +12,8 @@ import type { Edit, Menu, MenuContext, Option } from "./menu.ts";
 import { machineMenu, valueMenu } from "./name-menus.ts";
 import { blocksIn, commandMenu, leadingCommandOf, locationMenu, sectionMenu } from "./step-menus.ts";
 
+const MAX_LABEL_LENGTH = 60;
+
 export function changeMenu(context: MenuContext): Menu {
   const { machines = {}, skip = {}, values = {} } = context.source.plan;
   const steps = context.plan.plannedCommands.filter(({ block, repeatedAt }) => block > 0 && repeatedAt === undefined);
@@ -19,7 +21,7 @@ export function changeMenu(context: MenuContext): Menu {
 
   const optionsBySubject: Record<string, readonly Option[]> = {
     "a step": steps.map((planned) => ({
-      label: `line ${planned.line}: ${excerpt(planned.quote ?? planned.command)}`,
+      label: labelOfStep(planned, context),
       submenu: () => stepMenu(planned, context),
     })),
     "a machine": ownMachines.map(([name, machine]) => ({
@@ -90,6 +92,14 @@ function newQuotesFor(
     label: labelOf(paragraph),
     edit: (document) => setFields(document, path, { text: quoteFor(paragraph, context) }),
   }));
+}
+
+function labelOfStep({ how, line }: PlannedCommand, context: MenuContext): string {
+  const parts = blocksIn(context).flatMap((block) => [block, ...block.commands]);
+  const [firstLine = ""] = parts.find((part) => part.line === line)?.text.split("\n") ?? [];
+
+  const label = `line ${line}: ${firstLine.slice(0, MAX_LABEL_LENGTH)}`;
+  return how === "as written" ? label : `${label} (${how})`;
 }
 
 function labelOf({ line, text }: Pick<Block, "line" | "text">): string {

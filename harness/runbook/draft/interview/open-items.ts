@@ -9,6 +9,7 @@ import { runningCommandsOf } from "./edits.ts";
 import type { Edit, Menu, MenuContext } from "./menu.ts";
 import { machineMenu, memberIdMenu, valueMenu } from "./name-menus.ts";
 import {
+  blocksIn,
   commandMenu,
   entryWithLocation,
   leadingCommandOf,
@@ -108,8 +109,12 @@ function commandSubjectOf(question: Question, context: MenuContext): Subject | u
     return { kind: "location", name: first.line, menu: (problems) => locationMenu(first, problems, context) };
   }
 
-  const kind = planned.line === planned.block ? "prose" : "command";
-  return { kind, name: planned.line, menu: (problems) => commandMenu(planned, problems, context) };
+  // A command that replaces a whole block has the line of the block's fence, but it is still the same item.
+  const [firstCommand] = blocksIn(context).find(({ line }) => line === planned.block)?.commands ?? [];
+  const name = Math.max(planned.line, firstCommand?.line ?? 0);
+
+  const kind = firstCommand === undefined ? "prose" : "command";
+  return { kind, name, menu: (problems) => commandMenu(planned, problems, context) };
 }
 
 function commandOf({ after, line, path, rule }: Question, context: MenuContext): PlannedCommand | undefined {

@@ -171,3 +171,14 @@ test("asks where a step has gone if its paragraph or command was reworded", asyn
 
   expect(steps).toEqual(["n1: sleep 5", "n1: sync"]);
 });
+
+test("refuses a typed command that leaves its question open, and lets the user change the machine instead", async () => {
+  const earlierPlan = { before: [{ snapshot: "/b/a.db", on: "n1" }], steps: [{ block: "restore", on: "each member" }] };
+  const restore = "etcdutl snapshot restore /b/a.db";
+  const replies = [TYPE_COMMAND, restore, "", "(decide later)", "a step", "line 4", "run it on other", "n1"];
+
+  const { open, refusals } = await interview(sh(restore), replies, earlierPlan);
+
+  expect(refusals).toEqual([expect.stringContaining("Only one machine saves")]);
+  expect(open).toEqual([]);
+});

@@ -59,6 +59,9 @@ export class Questioner {
 
   /** Lets the user change any answer or guess. @returns the plan's text, or undefined if nothing has changed. */
   async askForChange(source: RunbookSource): Promise<string | undefined> {
+    // The change may let the user answer what was postponed.
+    this.#postponedKeys.clear();
+
     const context = this.#contextOf(source);
     return this.#show(changeMenu(context), BACK, (edit) => tryEdit(edit, context));
   }

@@ -45,10 +45,16 @@ function peerUrlsKnownTo({ start, status }: MemberFacts): readonly string[] {
 /** The flags that restore this member into one cluster with all others that were restored. */
 export function memberFlagsOf(run: FailedRun, member: MemberFacts): string {
   const peerUrlOf = (peer: MemberFacts): string => pasteableUrl(run, advertisedPeerUrl(peer));
-  const peers = membersOf(run)
-    .filter((peer) => !hasStartedEmpty(peer))
-    .map((peer) => `${nameOf(peer)}=${peerUrlOf(peer)}`);
+  const clusterFlagOf = (peers: readonly MemberFacts[]): string =>
+    `--initial-cluster ${peers.map((peer) => `${nameOf(peer)}=${peerUrlOf(peer)}`).join()}`;
 
-  const identity = `--name ${nameOf(member)} --initial-advertise-peer-urls ${peerUrlOf(member)}`;
-  return `On ${member.node}: ${identity} --initial-cluster ${peers.join()}`;
+  const members = membersOf(run);
+  const restored = members.filter((peer) => !hasStartedEmpty(peer));
+  const identity = `On ${member.node}: --name ${nameOf(member)} --initial-advertise-peer-urls ${peerUrlOf(member)}`;
+
+  // After a stop, the ledger does not show whether the other members were going to be restored too.
+  const mayRestoreMore = run.failedStep !== undefined && restored.length < members.length;
+  if (!mayRestoreMore) return `${identity} ${clusterFlagOf(restored)}`;
+
+  return `${identity} ${clusterFlagOf(members)}. Leave out any member that joins later with "member add"`;
 }
