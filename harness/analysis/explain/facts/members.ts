@@ -61,6 +61,13 @@ export const membersOf = memoize((run: FailedRun): readonly MemberFacts[] =>
     .filter(({ node, start }) => run.nodes.includes(node) || start !== undefined),
 );
 
+/** The nodes that had a member before the fault. */
+export function originalMembers(run: FailedRun): readonly MemberFacts[] {
+  return nodeInfosOf(run.ledger)
+    .map(({ node, peerUrl }) => memberOf(run, node, peerUrl))
+    .filter(({ before }) => before !== undefined);
+}
+
 export function startedMembers(run: FailedRun): readonly StartedMember[] {
   return membersOf(run).filter((member): member is StartedMember => member.start !== undefined);
 }

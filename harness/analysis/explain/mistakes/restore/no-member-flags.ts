@@ -1,7 +1,7 @@
 import { DEFAULT_PEER_URL, stepsOf, wasAlwaysAlone } from "../../../changes/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
 import { advertisedPeerUrl, hasStartedEmpty } from "../../facts/cluster.ts";
-import { membersOf, type MemberFacts } from "../../facts/members.ts";
+import { membersOf, originalMembers, type MemberFacts } from "../../facts/members.ts";
 import { nodesOf } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 import { nameOf, pasteableUrl } from "../pasteable.ts";
@@ -48,12 +48,15 @@ export function memberFlagsOf(run: FailedRun, member: MemberFacts): string {
   const clusterFlagOf = (peers: readonly MemberFacts[]): string =>
     `--initial-cluster ${peers.map((peer) => `${nameOf(peer)}=${peerUrlOf(peer)}`).join()}`;
 
-  const members = membersOf(run);
-  const restored = members.filter((peer) => !hasStartedEmpty(peer));
+  const members = originalMembers(run);
+  const restored = membersOf(run).filter((peer) => !hasStartedEmpty(peer));
   const identity = `On ${member.node}: --name ${nameOf(member)} --initial-advertise-peer-urls ${peerUrlOf(member)}`;
 
   // After a stop, the ledger does not show whether the other members were going to be restored too.
-  const mayRestoreMore = run.failedStep !== undefined && restored.length < members.length;
+  const mayRestoreMore =
+    run.failedStep !== undefined &&
+    restored.length < members.length &&
+    members.some(({ node }) => node === member.node);
   if (!mayRestoreMore) return `${identity} ${clusterFlagOf(restored)}`;
 
   return `${identity} ${clusterFlagOf(members)}. Leave out any member that joins later with "member add"`;
