@@ -11,6 +11,7 @@ import { benchKind, ONE_CONTROL_PLANE, THREE_CONTROL_PLANES } from "./bench/kind
 import { benchOverhead } from "./bench/overhead.ts";
 import { benchAppend, benchK6 } from "./bench/puts.ts";
 import { benchRecovery } from "./bench/recovering.ts";
+import { benchSize } from "./bench/size.ts";
 import { benchTracing } from "./bench/tracing.ts";
 import { publishFigures } from "./bench/publish.ts";
 import { parseScriptOptions } from "./script-options.ts";
@@ -21,6 +22,7 @@ const BENCHMARKS: Readonly<Record<string, (folder: string, rounds: number) => Pr
   k6: benchK6,
   overhead: async (folder, rounds) => benchOverhead(options.baseline, folder, rounds),
   recovery: benchRecovery,
+  size: async (folder, rounds) => benchSize(options.baseline, folder, rounds),
   tracing: benchTracing,
   inspect: benchInspect,
   kind: async (folder, rounds) => benchKind(ONE_CONTROL_PLANE, folder, rounds),

@@ -34,6 +34,14 @@ export function addRunOptions(command: Command): Command {
       "--data <file>",
       "start the cluster from this etcd backup; to protect your data, reports then omit key names and command output",
     )
+    .addOption(
+      new Option(
+        "--size <gigabytes>",
+        "start the cluster with a generated database of this size, e.g. 0.5, and check that all of it comes back",
+      )
+        .argParser(parseSize)
+        .conflicts("data"),
+    )
     .option(
       "--show-data",
       "include key names, command output and logs in the reports, even though they may contain data from your backup",
@@ -84,6 +92,15 @@ function parseShard(text: string): Shard {
     throw new InvalidArgumentError("Expected a shard number and the total number of shards, e.g. 1/3.");
   }
   return { index: Number(index), of: Number(total) };
+}
+
+export function parseSize(text: string): number {
+  const gigabytes = Number(text);
+  const isInRange = gigabytes >= 0.001 && gigabytes <= 100;
+  if (!isInRange) {
+    throw new InvalidArgumentError("Expected a size in GB from 0.001 to 100, without a unit, such as 0.5.");
+  }
+  return gigabytes;
 }
 
 export function integerParser(label: string, min: number, max: number): (text: string) => number {

@@ -3,6 +3,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { badInput, didYouMean, DrillError, messageOf, PROGRAM } from "../core/index.ts";
 import { cleanRun, leftovers, removeAbandonedCopies, type Leftover } from "../sandbox/machine/index.ts";
+import { clearGeneratedSnapshots } from "../sandbox/store/index.ts";
 import { listOldRunFolders } from "./results/past-runs.ts";
 import { runIdTimestampAgo } from "./results/run-folder.ts";
 
@@ -11,6 +12,8 @@ export interface Cleanup {
   readonly cleanedRuns: { readonly runId: string; readonly removed: readonly string[] }[];
   /** The paths of the removed copies of backups. */
   readonly removedCopies: string[];
+  /** The paths of the removed snapshots of generated data. */
+  readonly removedData: string[];
   /** A line for each run that is only cleaned if it is named. */
   readonly sparedRuns: readonly string[];
   readonly failures: string[];
@@ -29,6 +32,7 @@ export async function cleanLeftovers(runIds: readonly string[]): Promise<Cleanup
   const cleanup: Cleanup = {
     cleanedRuns: [],
     removedCopies: [],
+    removedData: [],
     sparedRuns: sparedRuns.map(describeLeftover),
     failures: [],
   };
@@ -45,6 +49,12 @@ export async function cleanLeftovers(runIds: readonly string[]): Promise<Cleanup
     cleanup.removedCopies.push(...(await removeAbandonedCopies()));
   } catch (error) {
     cleanup.failures.push(`a copy of a backup: ${messageOf(error)}`);
+  }
+
+  try {
+    if (runIds.length === 0) cleanup.removedData.push(...clearGeneratedSnapshots());
+  } catch (error) {
+    cleanup.failures.push(`generated data: ${messageOf(error)}`);
   }
 
   return cleanup;

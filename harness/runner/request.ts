@@ -32,6 +32,8 @@ export interface RunOptions {
   readonly load?: string | undefined;
   /** The path of a backup that the cluster starts from. */
   readonly data?: string | undefined;
+  /** The gigabytes of generated data that replace the drill's start data. */
+  readonly size?: number;
   /** Keeps output and key names in the reports, although the cluster starts from a backup. */
   readonly showData?: boolean;
   /** The workload's writes per second. Default: the drill's own. */
@@ -78,8 +80,6 @@ export interface RunRequest extends RunOptions {
   readonly runbookKind: WantedRunbook;
   /** For a retry: the ids of the runs that it repeats, oldest first. */
   readonly earlierAttempts?: readonly string[];
-  /** Generated data that replaces the drill's start data. */
-  readonly gigabytes?: number;
   /** The drill's longest recovery in earlier runs, if any. A run that omits the runbook waits at least this long. */
   readonly pastRecovery: ObservedRecovery | null;
 }

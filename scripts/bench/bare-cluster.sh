@@ -9,6 +9,9 @@ watchers=()
 
 now() { date +%s%N; }
 hostname() { echo "${PWD##*/}"; }
+# A runbook's steps call these. All members are folders of one user.
+scp() { cp "$1" "$folder/${2/://}"; }
+chown() { :; }
 url() { echo "https://$SUBNET_PREFIX.${1#n}:$2"; }
 all_endpoints=$(url n1 2379),$(url n2 2379),$(url n3 2379)
 
@@ -58,6 +61,10 @@ assert_members_run() (
 trap clean_up EXIT
 for node in n1 n2 n3; do
   enter "$node"
+  if [ -n "$SNAPSHOT" ]; then
+    etcdutl snapshot restore "$SNAPSHOT" --skip-hash-check --data-dir=var/lib/etcd --name="$node" \
+      --initial-advertise-peer-urls="$PEER_URL" --initial-cluster="n1=$(url n1 2380),n2=$(url n2 2380),n3=$(url n3 2380)"
+  fi
   systemctl start --no-block etcd
 done
 for node in n1 n2 n3; do
@@ -74,6 +81,12 @@ for node in n1 n2 n3; do
   keep_watching &
   watchers+=("$!")
 done
+
+if [ -n "$SNAPSHOT" ]; then
+  enter n1
+  mkdir backup
+  etcdctl snapshot save backup/snapshot.db
+fi
 
 # The leader survives.
 enter_role workstation

@@ -1,5 +1,5 @@
 /**
- * The etcd-quorum-loss drill without Drillbook: one plain bash script that starts three members, kills two, and
+ * A quorum loss drill without Drillbook: one plain bash script that starts three members, kills two, and
  * runs the runbook's blocks one after the other. Drillbook only creates the certificates and settings beforehand.
  */
 import { symlink } from "node:fs/promises";
@@ -16,12 +16,18 @@ import {
   withRelativePaths,
 } from "./member-folder.ts";
 
-const RUNBOOK_PATH = "scenarios/etcd/quorum-loss/runbook.md";
 /** About as many writes as a drill makes before its fault: 200 per second for 6 s, plus the probes. */
 const WRITES_BEFORE_FAULT = 1500;
 
-/** Breaks and recovers etcd with plain bash in `folder`. Returns each step's duration by line and the `total`, in ms. */
-export async function timeRecoveryInBash(folder: string): Promise<Record<string, number>> {
+/**
+ * Breaks and recovers etcd with plain bash in `folder`. Returns each step's duration by line and the `total`, in ms.
+ * @param snapshot the members' start data. With it, the script also saves backup/snapshot.db before the fault.
+ */
+export async function timeRecoveryInBash(
+  folder: string,
+  runbook: string,
+  snapshot = "",
+): Promise<Record<string, number>> {
   await createMemberFolders(folder, 3);
   for (const { name, path } of await resolvePrograms(["etcd", "etcdctl", "etcdutl"], { progress: console.log })) {
     await symlink(path, join(folder, name));
@@ -30,10 +36,10 @@ export async function timeRecoveryInBash(folder: string): Promise<Record<string,
   await symlink(join(import.meta.dirname, "systemctl.sh"), join(folder, "systemctl"));
 
   const script = join(import.meta.dirname, "bare-cluster.sh");
-  const { steps } = runbookAt(RUNBOOK_PATH);
+  const steps = runbookAt(runbook).steps.filter(({ part }) => part === "recovery");
   const stepArgs = steps.flatMap(({ line, role, text }) => [String(line), role, withRelativePaths(text)]);
   const bash = execa("bash", ["--noprofile", "--norc", script, folder, ...stepArgs], {
-    env: environmentOf(folder),
+    env: { ...environmentOf(folder), SNAPSHOT: snapshot },
     extendEnv: false,
   });
 

@@ -10,6 +10,8 @@ import { startupOf, startupRows, type Startup } from "./starting.ts";
 /** A step that takes this much longer than its fastest round is assumed to have waited for an election. */
 const MIN_ELECTION_DELAY_MS = 2500;
 
+const RUNBOOK = "scenarios/etcd/quorum-loss/runbook.md";
+
 type StepTimes = Record<string, number>;
 
 /**
@@ -22,7 +24,7 @@ export async function benchRecovery(outDir: string, rounds: number): Promise<rea
   const startups: Startup[] = [];
 
   for (let round = 1; round <= rounds; round++) {
-    bashRounds.push(withTimeBetweenSteps(await timeRecoveryInBash(join(outDir, `bare-${round}`))));
+    bashRounds.push(withTimeBetweenSteps(await timeRecoveryInBash(join(outDir, `bare-${round}`), RUNBOOK)));
 
     const { msByStep, startup } = await timeDrill(outDir, round);
     drillRounds.push(withTimeBetweenSteps(msByStep));

@@ -42,6 +42,9 @@ export const CI_DRILLS: Readonly<Record<string, string>> = {
 /** Cases that need no Docker, but also run there, to test that substrate. */
 const ALSO_IN_DOCKER = ["etcd-quorum-loss", "dqlite-leader-lost.killed"];
 
+/** This case also runs with a database of 1 GB, and with nothing beside it. */
+const ALSO_AT_SIZE = "etcd-quorum-loss-snapshot-restore.raised-revisions";
+
 const TEST_PROJECTS = { slow: "nothing", package: "nothing", docker: "docker", kubernetes: "kind" } as const;
 
 /** Lists all slices, the cheapest first. `testFiles` finds the files of a Vitest project. */
@@ -62,7 +65,7 @@ export function slicesOf(cases: readonly ListedCase[], testFiles: (project: stri
     testFiles(project).map((file) => testSlice(file, needs)),
   );
 
-  return [...numbered, ...alsoInDocker, ...inImage, ...onlyInDocker, ...tests];
+  return [...numbered, sizeSlice(ALSO_AT_SIZE), ...alsoInDocker, ...inImage, ...onlyInDocker, ...tests];
 }
 
 /** The slices that run exactly these rows. Cases from parts of numbered slices get one slice of their own. */
@@ -131,6 +134,17 @@ function caseSlice(id: string, needs: "docker" | "kind", rowSuffix = ""): Slice 
   // With `--shard`, even one run gives a suite.json.
   const args = [id, "--substrate", "docker", "--shard", "1/1"];
   return { name: id + rowSuffix, rows: [id + rowSuffix], needs, jobs: [{ kind: "drills", args, rowSuffix }] };
+}
+
+function sizeSlice(id: string): Slice {
+  const rowSuffix = "@1GB";
+  const args = [id, "--size", "1", "--shard", "1/1"];
+  return {
+    name: id + rowSuffix,
+    rows: [id + rowSuffix],
+    needs: "nothing",
+    jobs: [{ kind: "drills", args, rowSuffix }],
+  };
 }
 
 function imageSlice(id: string): Slice {

@@ -83,7 +83,15 @@ describe("lostTimeMs", () => {
     ["extends to the last lost write after the injection", [at(900, "a"), at(1500, "b")], 600],
     ["returns at least 1 for any loss", [at(1500, "a")], 1],
   ])("%s", (_title, missing, timeMs) => {
-    expect(lostTimeMs(missing, 1000)).toBe(timeMs);
+    expect(lostTimeMs(missing, 1000, [])).toBe(timeMs);
+  });
+
+  test.for([
+    { fromMs: 500, atMs: 900, timeMs: 200 },
+    { fromMs: 100, atMs: 500, timeMs: 500 },
+    { fromMs: 100, atMs: 300, timeMs: 600 },
+  ])("leaves out what Drillbook's reading from $fromMs to $atMs has added", ({ atMs, fromMs, timeMs }) => {
+    expect(lostTimeMs([at(400, "a")], 1000, [{ kind: "inspection", fromMs, atMs }])).toBe(timeMs);
   });
 });
 

@@ -1,4 +1,5 @@
-import type { ReadBackPass } from "../../ledger/index.ts";
+import type { EntryOf, ReadBackPass } from "../../ledger/index.ts";
+import { inspectionMsSince } from "../measure/index.ts";
 import type { WriteEntry } from "./key-histories.ts";
 import type { LossRange, WriteTotals } from "./result.ts";
 
@@ -54,7 +55,11 @@ export function lossRanges({ lost, unknown, sidesOf, isPointKnown }: MissingWrit
  * Computes the time span that is compared with the RPO: from the oldest lost write that was not overwritten until the
  * fault, or until the last lost write if that is later. Any loss gives a result above 0.
  */
-export function lostTimeMs(lost: readonly LostWrite[], injectedAtMs: number | null): number {
+export function lostTimeMs(
+  lost: readonly LostWrite[],
+  injectedAtMs: number | null,
+  inspections: readonly EntryOf<"inspection">[],
+): number {
   if (lost.length === 0) return 0;
 
   const lastLossMsByKey = new Map(lost.map(({ write }) => [write.key, write.atMs]));
@@ -65,5 +70,5 @@ export function lostTimeMs(lost: readonly LostWrite[], injectedAtMs: number | nu
     untilMs = Math.max(untilMs, atMs);
   }
 
-  return Math.max(1, untilMs - oldestAtMs);
+  return Math.max(1, untilMs - oldestAtMs - inspectionMsSince(oldestAtMs, inspections));
 }

@@ -85,7 +85,7 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
     ...analysis,
     totals: {
       ...totalsOf(histories, analysis, lostWrites, recoveryPoint, isComplete),
-      lostTimeMs: isComplete ? lostTimeMs(lostWrites, timeline.injectedAtMs) : null,
+      lostTimeMs: isComplete ? lostTimeMs(lostWrites, timeline.injectedAtMs, entriesOf(ledger, "inspection")) : null,
     },
     histories,
     lost: lostWrites,

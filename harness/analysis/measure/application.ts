@@ -1,6 +1,6 @@
 /** Finds out what the user's application has lost, and when it was back. This is Jepsen's set test, across a recovery. */
 import type { DrillSpec, EntryOf, LedgerEntry, ProbeSchedule } from "../../ledger/index.ts";
-import { declaredBackupSteps } from "./backups.ts";
+import { declaredBackupSteps, inspectionMsSince } from "./backups.ts";
 
 export const APPLICATION_WRITES: ProbeSchedule = { periodMs: 200, timeoutMs: 2000 };
 
@@ -25,6 +25,7 @@ export interface ApplicationHistory {
   readonly faultAtMs: number;
   /** When the user last had the fault repeated, with `--debug`. */
   readonly repeatedAtMs: number | undefined;
+  readonly inspections: readonly EntryOf<"inspection">[];
   readonly rpoMs: number;
 }
 
@@ -58,6 +59,7 @@ export function applicationHistoryOf(
     earlierCount: firstRead?.found?.earlierCount ?? 0,
     backupAtMs,
     faultAtMs: injection?.atMs ?? Infinity,
+    inspections: entries.filter((entry) => entry.kind === "inspection"),
     repeatedAtMs: repetition?.atMs,
     // A repeated fault also destroys the writes of the earlier attempts, and of the pauses between them.
     rpoMs: repetition === undefined ? (objectives.rpoMs ?? Infinity) : Infinity,
@@ -91,12 +93,13 @@ export function lossIn(read: Read, history: ApplicationHistory): ApplicationLoss
 }
 
 /** From the oldest of these lost writes to the fault or, if the restore has also discarded later ones, to the newest. */
-export function lostSpanMs(lost: readonly Write[], { faultAtMs }: ApplicationHistory): number {
+export function lostSpanMs(lost: readonly Write[], { faultAtMs, inspections }: ApplicationHistory): number {
   const oldest = lost[0];
   const newest = lost.at(-1);
   if (oldest === undefined || newest === undefined) return 0;
 
-  return Math.round(Math.max(newest.atMs, faultAtMs) - oldest.sentAtMs);
+  const spanMs = Math.max(newest.atMs, faultAtMs) - oldest.sentAtMs;
+  return Math.round(spanMs - inspectionMsSince(oldest.sentAtMs, inspections));
 }
 
 /** When the application was back. */

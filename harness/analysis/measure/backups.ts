@@ -1,7 +1,7 @@
 /** What the backup steps have left, and which of them took the backup. Neither goes by a step's name or command. */
 import { fileChanges, fileGaps, isWrite, lastKnownStatus, type FileChange } from "../changes/index.ts";
 import { memoize } from "../../core/index.ts";
-import { entriesOf, type BackupFile, type Ledger, type StepEntry } from "../../ledger/index.ts";
+import { entriesOf, type BackupFile, type EntryOf, type Ledger, type StepEntry } from "../../ledger/index.ts";
 import { nodeInfosOf, startingNodes } from "./cluster.ts";
 
 export type UsableBackup = Extract<BackupFile, { kind: "usable" }>;
@@ -135,3 +135,8 @@ export const backupStartOf = memoize((ledger: Ledger): number | null => {
   const startsMs = backupSteps(ledger).flatMap(({ startMs }) => startMs ?? []);
   return startsMs.length === 0 ? null : Math.min(...startsMs);
 });
+
+/** How long Drillbook's own reading has delayed the fault after `sinceMs`. That time does not count against the RPO. */
+export function inspectionMsSince(sinceMs: number, inspections: readonly EntryOf<"inspection">[]): number {
+  return inspections.reduce((sum, { atMs, fromMs }) => sum + Math.max(0, atMs - Math.max(fromMs, sinceMs)), 0);
+}

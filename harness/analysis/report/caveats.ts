@@ -1,7 +1,8 @@
 /** What a run has tolerated, changed or left untested, as labelled rows. */
 import { formatProbed } from "../../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
-import type { Ledger } from "../../ledger/index.ts";
+import { entriesOf, type Ledger } from "../../ledger/index.ts";
+import { inspectionMsSince } from "../measure/index.ts";
 import { applicationHintsOf } from "./application.ts";
 import { summarizeDrift } from "./changes.ts";
 import { describeToleratedFailures, describeWaitingStarts } from "./departures.ts";
@@ -52,6 +53,7 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
     ...inPass("not tested", describeLimitsOfSites(ledger)),
     ...inPass("drift", summarizeDrift(result)),
     ...inPass("timing", [...describeAutomaticRestarts(ledger), ...timingRemarksOf(ledger, result)]),
+    ...always("timing", describeInspections(ledger, result)),
     ...always("note", [
       ...remarksOf(ledger, result),
       ...describeTermRollback(ledger, result),
@@ -73,6 +75,15 @@ function describeNewCluster({ measurements: { newClusterMs } }: DrillResult): re
   return [
     `Creating the new cluster took ${formatProbed(newClusterMs)}, which is not included in the recovery time.`,
     "The old etcd, objects, credentials and machines were not checked.",
+  ];
+}
+
+function describeInspections(ledger: Ledger, { measurements }: DrillResult): readonly string[] {
+  const durationMs = inspectionMsSince(0, entriesOf(ledger, "inspection"));
+  if (durationMs === 0 || measurements.backupAgeMs === undefined) return [];
+
+  return [
+    `Drillbook delayed the fault by ${formatProbed(durationMs)} to read the data and its backup. That time does not count against the RPO.`,
   ];
 }
 

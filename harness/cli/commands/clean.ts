@@ -14,6 +14,7 @@ export function addCleanCommand(program: Command, { exitWith, terminal }: Comman
     .summary("remove what crashed runs left behind")
     .description(
       "Kills the processes and removes the working directories of crashed runs. Their reports and logs are kept. " +
+        "Unless you name a run, it also empties the cache of the data that --size generates. " +
         "A run that used --keep, or whose state file is damaged, is only removed if you name it. " +
         "If a run cannot be removed, the command cleans up the others and exits with code 3.\n\n" +
         "With --reports-older-than it removes the reports of old, finished runs instead. It keeps each drill's latest run and latest passing run.",
@@ -43,7 +44,13 @@ async function cleanRuns(runIds: readonly string[], terminal: Terminal): Promise
   return cleanup.failures.length === 0 ? 0 : exitCodeOf("broken");
 }
 
-function describeCleanup({ cleanedRuns, failures, removedCopies, sparedRuns }: Cleanup): readonly string[] {
+function describeCleanup({
+  cleanedRuns,
+  failures,
+  removedCopies,
+  removedData,
+  sparedRuns,
+}: Cleanup): readonly string[] {
   const lines = cleanedRuns.flatMap(({ removed, runId }) => [
     `${runId}:`,
     ...removed.map((description) => `  removed ${truncate(description, MAX_DESCRIPTION_CHARS)}`),
@@ -51,7 +58,7 @@ function describeCleanup({ cleanedRuns, failures, removedCopies, sparedRuns }: C
   lines.push(...removedCopies.map((path) => `removed a copy of a backup: ${path}`));
 
   if (lines.length === 0 && failures.length === 0) lines.push("No crashed run left anything behind.");
-  return [...lines, ...sparedRuns];
+  return [...lines, ...removedData.map((path) => `removed generated data: ${path}`), ...sparedRuns];
 }
 
 async function cleanReports(outDir: string, olderThanMs: number, { stdout }: Terminal): Promise<void> {

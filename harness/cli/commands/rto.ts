@@ -6,7 +6,15 @@ import { TerminalReporter, type Terminal } from "../../runner/terminal/index.ts"
 import type { CommandContext } from "../command.ts";
 import { confirmAt } from "../confirm.ts";
 import { watchInterrupts } from "../interrupts.ts";
-import { addRunOptions, integerParser, MAX_REPEATS, parseDuration, resumeOption, shardOption } from "../options.ts";
+import {
+  addRunOptions,
+  integerParser,
+  MAX_REPEATS,
+  parseDuration,
+  parseSize,
+  resumeOption,
+  shardOption,
+} from "../options.ts";
 
 export function addRtoCommand(program: Command, { exitWith, overrides, terminal }: CommandContext): void {
   addRunOptions(program.command("rto"))
@@ -34,7 +42,7 @@ export function addRtoCommand(program: Command, { exitWith, overrides, terminal 
         "measure how recovery time grows with database size, e.g. 0.1,1,4. Drillbook generates the data, and runs the drill 3 times per size unless you set --runs",
       )
         .argParser(parseSizes)
-        .conflicts(["data", "percentile", "resume", "shard"]),
+        .conflicts(["data", "percentile", "resume", "shard", "size"]),
     )
     .option("--runbook <file>", "follow your own runbook instead of the drill's")
     .addOption(shardOption())
@@ -77,9 +85,7 @@ async function runForSizes(
 }
 
 function parseSizes(text: string): readonly number[] {
-  const sizes = text.split(",").map(Number);
-  if (sizes.some((size) => !(size >= 0.001 && size <= 100)) || new Set(sizes).size < sizes.length) {
-    throw new InvalidArgumentError("Expected a list of distinct sizes in GB, each from 0.001 to 100, such as 0.1,1,4.");
-  }
+  const sizes = text.split(",").map(parseSize);
+  if (new Set(sizes).size < sizes.length) throw new InvalidArgumentError("Expected distinct sizes, such as 0.1,1,4.");
   return sizes;
 }

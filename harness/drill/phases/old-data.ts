@@ -76,9 +76,8 @@ export async function tryRejoinWithOldData(
     }
   });
   const revivedMembers = (await Promise.all(startAttempts)).filter((member) => member !== null);
-  const revivedNodes = revivedMembers.map(({ node }) => node);
 
-  await observeOldMembers(ctx, revivedNodes);
+  await observeOldMembers(ctx, revivedMembers);
   for (const member of revivedMembers) await stopRevivedMember(ctx, member);
 }
 
@@ -127,15 +126,17 @@ async function startLostMember(ctx: PhaseContext, node: ClusterNode): Promise<Re
 }
 
 /** Records how members restarted on pre-fault data behave, until each has exited or accepted a write, or time is up. */
-async function observeOldMembers(ctx: PhaseContext, nodes: readonly ClusterNode[]): Promise<void> {
+async function observeOldMembers(ctx: PhaseContext, members: readonly RevivedMember[]): Promise<void> {
+  const nodes = members.map(({ node }) => node);
   const { drill, ledger, run } = ctx;
   const { data } = drill.platform;
   const { electionTimeoutMs } = ctx.spec;
   const startWithinMs = startDataBytes(data) * START_MS_PER_BYTE;
-  const deadlineMs = run.clock.nowMs() + startWithinMs + 2 * electionTimeoutMs + OBSERVE_MARGIN_MS;
+  const observeForMs = 2 * electionTimeoutMs + OBSERVE_MARGIN_MS;
+  let startedByMs = run.clock.nowMs() + startWithinMs;
 
   let keepWatching = nodes.length > 0;
-  while (keepWatching && run.clock.nowMs() < deadlineMs) {
+  while (keepWatching && run.clock.nowMs() < startedByMs + observeForMs) {
     await run.clock.sleep(POLL_EVERY_MS, run.signal);
     const runningNodes = nodes.filter(({ machine, process }) => machine.isRunning(process));
 
@@ -148,7 +149,25 @@ async function observeOldMembers(ctx: PhaseContext, nodes: readonly ClusterNode[
 
     const servingNodes = new Set(attempts.filter(({ write }) => write === "acknowledged").map(({ node }) => node));
     keepWatching = runningNodes.some(({ name }) => !servingNodes.has(name));
+
+    if (run.clock.nowMs() < startedByMs && (await haveAllMetPeers(ctx, members))) startedByMs = run.clock.nowMs();
   }
+}
+
+/** A member that has met its peers has finished reading its data. */
+async function haveAllMetPeers(ctx: PhaseContext, members: readonly RevivedMember[]): Promise<boolean> {
+  const rejections = await Promise.all(members.map(async (member) => rejectionsLoggedBy(ctx, member)));
+  return rejections.every((lines) => lines.length > 0);
+}
+
+async function rejectionsLoggedBy(
+  { cluster }: PhaseContext,
+  { logStartOffset, node }: RevivedMember,
+): Promise<readonly string[]> {
+  if (logStartOffset === null) return [];
+
+  const log = await readProcessLog(node.machine, node.process, logStartOffset).then(String, () => "");
+  return log.split("\n").filter((line) => cluster.isRejectionLogLine?.(line));
 }
 
 /** Tries one write and one local read with a client that is connected only to the given member. */
@@ -161,17 +180,14 @@ async function tryWriteAndLocalRead({ cluster, run }: PhaseContext, { name }: Cl
 }
 
 /** Kills a member that runs on pre-fault data. Records any rejection that it logged, and puts moved files back. */
-async function stopRevivedMember(ctx: PhaseContext, { logStartOffset, node, replaced }: RevivedMember): Promise<void> {
+async function stopRevivedMember(ctx: PhaseContext, member: RevivedMember): Promise<void> {
+  const { logStartOffset, node, replaced } = member;
   if (logStartOffset === null) return;
 
   const { machine, process } = node;
   const isRunning = machine.isRunning(process);
-  const log = await readProcessLog(machine, process, logStartOffset).then(String, () => "");
-  const refusals = log
-    .split("\n")
-    .filter((line) => ctx.cluster.isRejectionLogLine?.(line))
-    .slice(0, MAX_REJECTION_LOG_LINES)
-    .map((line) => redact(line).slice(0, MAX_LINE_LENGTH));
+  const rejections = await rejectionsLoggedBy(ctx, member);
+  const refusals = rejections.slice(0, MAX_REJECTION_LOG_LINES).map((line) => redact(line).slice(0, MAX_LINE_LENGTH));
   record(ctx, node, { event: "ended", detail: isRunning ? "it still runs" : "it has exited", isRunning, refusals });
 
   await machine.signal(process, "SIGKILL", "harness");

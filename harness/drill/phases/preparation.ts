@@ -2,6 +2,7 @@
 import { electionTimeoutMsOf } from "../../sandbox/cluster/index.ts";
 import { DrillError, formatMs } from "../../core/index.ts";
 import { withWorkers } from "../observe/context.ts";
+import { recordInspection } from "../observe/data/inspection.ts";
 import { executeRunbook, stepsOf, type Runbook } from "../../runbook/index.ts";
 import type { RoleBinding } from "../../sandbox/store/index.ts";
 import type { BackupSearch } from "./backups.ts";
@@ -43,11 +44,13 @@ export async function prepare(ctx: RunningDrill, backups: BackupSearch): Promise
   if (!isPrepared) return null;
 
   await observers.afterBackup();
-  const [steadyResult] = await Promise.all([warmUp(ctx), backups.search()]);
+  const warmedUp = warmUp(ctx).then((result) => ({ ...result, endedAtMs: run.clock.nowMs() }));
+  const [steadyResult] = await Promise.all([warmedUp, backups.search()]);
 
   // A step may have left the backup to a service or a background job.
   await backups.search();
   backups.record();
+  recordInspection(ctx, steadyResult.endedAtMs);
   if (steadyResult.steady) return bindings;
 
   throw new DrillError(

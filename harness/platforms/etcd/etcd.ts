@@ -76,7 +76,7 @@ export function etcd(input: EtcdOptions = {}): Platform {
     setup: async (context) => {
       await removeUnusedAccount(context.workstation, site, first);
 
-      const quotaFlags = quotaFlagsFor(context.dataBytes, first);
+      const quotaFlags = ownSite === undefined ? quotaFlagsFor(context.dataBytes, first) : [];
       const inRun = readEtcdSite(siteInRun(context), (node) => [...quotaFlags, ...flagsOf(node)]);
       return setUpEtcd(context, { ...inRun, options, clusters });
     },

@@ -80,11 +80,13 @@ async function foundCluster(members: readonly PlacedMember[]): Promise<void> {
 }
 
 async function restoreSnapshot(members: readonly PlacedMember[], snapshot: string): Promise<void> {
-  for (const member of members) {
+  const restoreOn = async (member: PlacedMember): Promise<void> => {
     const restore = ["etcdutl", "snapshot", "restore", START_SNAPSHOT, "--skip-hash-check"];
 
     await member.node.copy(snapshot, START_SNAPSHOT);
     await member.node.run(commandLineOf([...restore, ...membershipFlags(member, members)]), { timeout: "20m" });
     await member.node.run(`rm ${START_SNAPSHOT}`);
-  }
+  };
+
+  await Promise.all(members.map(restoreOn));
 }

@@ -46,8 +46,8 @@ export interface EtcdOptions {
    */
   readonly diskBytes?: number;
   /**
-   * Initial data: a backup (with etcd's auth off), gigabytes of generated values, or both. Above 1.7 GB, the quota is
-   * twice the size, unless `flags` sets it. Default: none.
+   * Initial data: either a backup (with etcd's auth off), or the size of a database to generate. Above 1.7 GB, the quota
+   * is twice the size, unless you set it in `flags` or use a `site`. Default: none.
    */
   readonly data?: { readonly snapshot?: string; readonly gigabytes?: number };
   /** Extra etcd versions to install on every node, under names such as `etcd-3.6.14`. Default: none. */

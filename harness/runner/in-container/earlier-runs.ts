@@ -31,6 +31,7 @@ export async function cleanEverywhere(runIds: readonly string[], note: Note): Pr
   return {
     cleanedRuns: cleanups.flatMap(({ cleanedRuns }) => cleanedRuns),
     removedCopies: cleanups.flatMap(({ removedCopies }) => removedCopies),
+    removedData: cleanups.flatMap(({ removedData }) => removedData),
     sparedRuns: cleanups.flatMap(({ sparedRuns }) => sparedRuns),
     failures: cleanups.flatMap(({ failures }) => failures),
   };

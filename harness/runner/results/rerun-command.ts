@@ -5,11 +5,11 @@ import type { RunRequest } from "../request.ts";
 
 /**
  * The command that repeats a run, with each option that can change its verdict. Undefined if `drillbook run` cannot
- * repeat it: with generated data, or with a runbook outside the project, such as a temporary checkout of `compare`.
+ * repeat it: with a runbook outside the project, such as a temporary checkout of `compare`.
  */
 export function rerunCommandOf(request: RunRequest, cwd: string): string | undefined {
-  const { control, data, drill, gigabytes, load, member, rate, runbook, seed, substrate } = request;
-  if (gigabytes !== undefined || (runbook !== undefined && !isInside(cwd, runbook))) return undefined;
+  const { control, data, drill, load, member, rate, runbook, seed, size, substrate } = request;
+  if (runbook !== undefined && !isInside(cwd, runbook)) return undefined;
 
   const isInCheckout = request.cwd !== undefined && request.cwd !== cwd;
   if (isInCheckout) return undefined;
@@ -23,6 +23,7 @@ export function rerunCommandOf(request: RunRequest, cwd: string): string | undef
   for (const [program, version] of Object.entries(request.with ?? {})) args.push("--with", `${program}=${version}`);
 
   if (member !== undefined) args.push("--member", member);
+  if (size !== undefined) args.push("--size", String(size));
   if (rate !== undefined) args.push("--rate", String(rate));
   if (substrate !== "process") args.push("--substrate", substrate);
   if (control !== "none") args.push("--controls", control);

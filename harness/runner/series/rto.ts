@@ -117,7 +117,7 @@ export async function measureSizes(name: string, options: RtoOptions, caller: Ca
     const runs: SizeSample["runs"][number][] = [];
     for (let index = 0; index < runsPerSize; index++) {
       const heading = `${gigabytes} GB, run ${index + 1} of ${runsPerSize}`;
-      const { ledger, result } = await series.run(heading, { drill, gigabytes, seed: seed + index });
+      const { ledger, result } = await series.run(heading, { drill, size: gigabytes, seed: seed + index });
       runs.push({ result, steps: entriesOf(ledger, "step"), concessions: concessionsOf(ledger, result) });
     }
 

@@ -1,9 +1,10 @@
-/** Checks the data that a drill starts with, before anything is started. */
+/** Checks or generates the data that a drill starts with, before anything is started. */
 import { basename } from "node:path";
 import type { StartData, StartDataRequest } from "../../sandbox/cluster/index.ts";
 import { badInput, formatBytes } from "../../core/index.ts";
 import type { LedgerHeader } from "../../ledger/index.ts";
 import { requireRoomForData } from "../disks.ts";
+import { generatedSnapshot } from "../../sandbox/store/index.ts";
 import { findingsOf } from "../../sandbox/data-files/findings.ts";
 import { openBackup, type Backup } from "../../sandbox/data-files/open-backup.ts";
 
@@ -16,30 +17,54 @@ export interface CheckedData extends StartData, Pick<LedgerHeader, "backup"> {}
  */
 const COPIES_PER_MACHINE = 5;
 
+export interface StartDataOptions {
+  /** Undefined if the platform has no etcd among its programs. */
+  readonly etcd: { readonly path: string; readonly version: string } | undefined;
+  readonly progress: (message: string) => void;
+  readonly signal: AbortSignal;
+  /** Gets the unpacked backup. */
+  readonly cleanup: DisposableStack;
+}
+
 /**
- * @param cleanup gets the unpacked backup.
  * @throws DrillError `usage` for a backup that no drill can use, or data that the members cannot hold; `environment`
  * if the disk is too small.
  */
-export async function checkStartData(
-  { gigabytes = 0, limit, machines, snapshot }: StartDataRequest,
-  etcdVersion: string | undefined,
-  cleanup: DisposableStack,
+export async function prepareStartData(request: StartDataRequest, options: StartDataOptions): Promise<CheckedData> {
+  const { gigabytes = 0, snapshot, takesSnapshot } = request;
+  if (snapshot !== undefined) return openStartBackup(snapshot, request, options);
+
+  requireRoom(gigabytes * 1e9, request);
+  if (!takesSnapshot || gigabytes === 0) return { gigabytes };
+
+  const { etcd } = options;
+  if (etcd === undefined) throw badInput("To generate data, the platform needs etcd among its programs.");
+  return { gigabytes, snapshot: await generatedSnapshot(gigabytes, { ...options, etcd }) };
+}
+
+async function openStartBackup(
+  snapshot: string,
+  request: StartDataRequest,
+  { cleanup, etcd }: StartDataOptions,
 ): Promise<CheckedData> {
-  const file = basename(snapshot ?? "");
-  const backup = snapshot === undefined ? null : cleanup.use(await openBackup(snapshot, snapshot));
-  const problems = backup === null ? [] : problemsOf(backup, etcdVersion);
+  if (!request.takesSnapshot) throw badInput("Only a drill on etcd() can start from a backup. Use --size instead.");
+  if (request.gigabytes !== undefined) throw badInput("data: set either snapshot or gigabytes, but not both.");
+
+  const file = basename(snapshot);
+  const backup = cleanup.use(await openBackup(snapshot, snapshot));
+  const problems = problemsOf(backup, etcd?.version);
   if (problems.length > 0) throw badInput(`${file}: ${problems.join(" ")} Nothing was started.`);
 
-  const bytes = gigabytes * 1e9 + (backup?.sizeBytes ?? 0);
+  const { ageMs, path, sizeBytes, timeSource } = backup;
+  requireRoom(sizeBytes, request);
+  return { snapshot: path, backup: { file, ageMs, timeSource } };
+}
+
+function requireRoom(bytes: number, { limit, machines }: StartDataRequest): void {
   if (limit !== undefined && bytes > limit.bytes) {
     throw badInput(`${formatBytes(bytes)} of data do not fit. Raise ${limit.setting}. Nothing was started.`);
   }
   requireRoomForData(bytes, COPIES_PER_MACHINE * machines);
-  if (backup === null) return { gigabytes };
-
-  const { ageMs, path, timeSource } = backup;
-  return { gigabytes, snapshot: path, backup: { file, ageMs, timeSource } };
 }
 
 function problemsOf(backup: Backup, etcdVersion: string | undefined): readonly string[] {

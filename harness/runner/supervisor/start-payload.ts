@@ -9,6 +9,7 @@ import {
 import type { MessageOf, StartPayload } from "../worker/messages.ts";
 import type { RunRequest } from "../request.ts";
 import type { Session } from "../session.ts";
+import type { StartDataOptions } from "./start-data.ts";
 
 /** @param copies gets the unpacked backup, if the drill starts from one. */
 export async function prepareStartPayload(
@@ -32,7 +33,7 @@ export async function prepareStartPayload(
   const options = { ...fetchOptions, versions, own: ready.ownPrograms, buildNext: request.upgrade === true };
   const { ansiblePackages, programs } = await resolveProgramsWithPackages(ready.programs, options, ready.ansible);
   const etcd = programs.find(({ name }) => name === "etcd");
-  const data = await checkData(ready, etcd?.version, copies);
+  const data = await prepareData(ready, { ...fetchOptions, etcd, cleanup: copies });
 
   if (flags.length > 0) {
     const { refuseUnknownFlags } = await import("../../drill/phases/index.ts");
@@ -67,15 +68,11 @@ async function checkCharts({ charts = [] }: MessageOf<"ready">, options: Resolve
   return findChartImages(charts, options);
 }
 
-async function checkData(
-  { data }: MessageOf<"ready">,
-  etcdVersion: string | undefined,
-  copies: DisposableStack,
-): Promise<StartPayload["data"]> {
+async function prepareData({ data }: MessageOf<"ready">, options: StartDataOptions): Promise<StartPayload["data"]> {
   if (data?.snapshot === undefined && data?.gigabytes === undefined) return undefined;
 
-  const { checkStartData } = await import("./start-data.ts");
-  return checkStartData(data, etcdVersion, copies);
+  const { prepareStartData } = await import("./start-data.ts");
+  return prepareStartData(data, options);
 }
 
 async function checkLoad(

@@ -178,13 +178,13 @@ function withRequestedMember(drill: Drill, { member }: RunRequest): Drill {
   return { ...drill, chosenMember: member };
 }
 
-function withRequestedData(drill: Drill, { data: snapshot, gigabytes }: RunRequest): Drill {
+function withRequestedData(drill: Drill, { data: snapshot, size: gigabytes }: RunRequest): Drill {
   if (snapshot === undefined && gigabytes === undefined) return drill;
   if (drill.platform.data !== undefined) {
     return { ...drill, platform: definePlatform({ ...drill.platform, data: { snapshot, gigabytes } }) };
   }
   throw badInput(
-    `The platform ${drill.platform.name} cannot start with existing data. --data and --sizes only work with drills on etcd().`,
+    `The platform ${drill.platform.name} cannot start with existing data. --data works on etcd(), and --size on etcd() and kind().`,
   );
 }
 

@@ -47,7 +47,7 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
   const { runbook, runbookKind } = prepared;
 
   const drillWithImages = withImitatedImages(withChartImages(prepared.drill, payload), payload);
-  const drill = withUnpackedBackup(drillWithImages, payload);
+  const drill = withPreparedData(drillWithImages, payload);
   const settings = requestedSettings(drill, request);
   const control = controlSpec(drill, request.control, request.pastRecovery);
   const specOptions = { settings, control, runbookKind, load, runbook, isPractice: request.practice };
@@ -119,10 +119,10 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
   await closeLedger();
 }
 
-/** The size of an archive's snapshot is known only once the supervisor has unpacked it. */
-function withUnpackedBackup(drill: Drill, payload: StartPayload): Drill {
-  const { backup, ...data } = payload.data ?? {};
-  if (backup === undefined) return drill;
+/** The snapshot exists only once the supervisor has unpacked or generated it. */
+function withPreparedData(drill: Drill, payload: StartPayload): Drill {
+  const { backup: _backup, ...data } = payload.data ?? {};
+  if (data.snapshot === undefined) return drill;
   return { ...drill, platform: { ...drill.platform, data } };
 }
 

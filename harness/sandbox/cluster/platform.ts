@@ -62,7 +62,7 @@ export interface Platform {
    */
   readonly files?: readonly string[] | undefined;
   /**
-   * The cluster's initial data, which `--data` and `--sizes` override. To support those flags, set this field (`{}` is
+   * The cluster's initial data, which `--data` and `--size` override. To support those flags, set this field (`{}` is
    * enough) and restore `context.snapshot` in `setup`. Default: initial data is not supported.
    */
   readonly data?: StartData | undefined;
@@ -98,7 +98,7 @@ export interface JoinToken {
 export interface StartData {
   /** The absolute path of a backup of etcd. */
   readonly snapshot?: string | undefined;
-  /** How much random data Drillbook writes after the start. */
+  /** The size of the database that Drillbook generates. Unless the members are static pods, `setup` gets it as `snapshot`. */
   readonly gigabytes?: number | undefined;
 }
 

@@ -21,7 +21,7 @@ import { asStatefulSet } from "./on-stateful-set.ts";
 import { asStaticPods } from "./on-static-pods.ts";
 import type { Access, Platform, SetupContext } from "./platform.ts";
 import { withSite } from "./site/with-site.ts";
-import { startDataBytes, writeRandomData } from "./start-data.ts";
+import { startDataBytes } from "./start-data.ts";
 
 const START_TIMEOUT_MS = 30_000;
 
@@ -46,7 +46,6 @@ export async function startCluster(platform: Platform, options: ClusterStartOpti
   const started = { ...request, created, access };
   const cluster = cleanup.use(await connect(firstGroup, started));
   const secondCluster = secondGroup === undefined ? null : cleanup.use(await connect(secondGroup, started));
-  await writeRandomData(cluster, platform.data?.gigabytes ?? 0, run);
 
   const { inventory } = platform;
   const resources = cleanup.move();

@@ -1,18 +1,19 @@
 /** The data that a cluster starts with, and the limits that depend on its size. */
-import { randomBytes } from "node:crypto";
 import { statSync } from "node:fs";
-import { DrillError, type RunContext } from "../../core/index.ts";
-import type { ClusterSettings } from "../store/index.ts";
-import type { Cluster } from "./cluster.ts";
+import { formatBytes } from "../../core/index.ts";
+import { findService } from "../site/index.ts";
+import { storeOf, type ClusterSettings } from "../store/index.ts";
 import type { Platform, StartData } from "./platform.ts";
 
-/** The size of each generated value: half of etcd's default request size limit. */
-const VALUE_BYTES = 750_000;
-const WRITE_TIMEOUT_MS = 30_000;
+const DEFAULT_QUOTA_BYTES = 2 ** 31;
+/** A generated database is a little larger than its nominal size, and the workload needs room, too. */
+const QUOTA_MARGIN = 1.1;
 
 /** Start data, with the room that the platform has for it. */
 export interface StartDataRequest extends StartData {
   readonly machines: number;
+  /** False on kubeadm, where the data is generated through the API server. */
+  readonly takesSnapshot: boolean;
   readonly limit?: DataLimit | undefined;
 }
 
@@ -23,9 +24,11 @@ interface DataLimit {
 }
 
 /** The size of the start data. A missing backup counts as empty. */
-export function startDataBytes({ gigabytes = 0, snapshot }: StartData = {}): number {
+export function startDataBytes({ gigabytes, snapshot }: StartData = {}): number {
+  if (gigabytes !== undefined) return gigabytes * 1e9;
+
   const file = snapshot === undefined ? undefined : statSync(snapshot, { throwIfNoEntry: false });
-  return gigabytes * 1e9 + (file?.size ?? 0);
+  return file?.size ?? 0;
 }
 
 /** Undefined if the platform takes no start data. */
@@ -33,15 +36,25 @@ export function startDataRequestOf(platform: Platform): StartDataRequest | undef
   const { data, members, spares = [] } = platform;
   if (data === undefined) return undefined;
 
-  return { ...data, machines: members.length + spares.length, limit: lowestLimitOf(platform) };
+  const takesSnapshot = !("staticPod" in platform.member.runsAs);
+  return { ...data, takesSnapshot, machines: members.length + spares.length, limit: lowestLimitOf(platform) };
 }
 
-function lowestLimitOf({ etcdFlags = [], member }: Platform): DataLimit | undefined {
+function lowestLimitOf(platform: Platform): DataLimit | undefined {
+  const { etcdFlags = [], member, site } = platform;
   const limits: DataLimit[] = [];
 
   const quota = /--quota-backend-bytes=(\d+)/.exec(etcdFlags.join(" "))?.[1];
   if (quota !== undefined) {
-    limits.push({ bytes: Number(quota) / 1.05, setting: "--quota-backend-bytes in flags" });
+    limits.push({ bytes: Number(quota) / QUOTA_MARGIN, setting: "--quota-backend-bytes in flags" });
+  } else if (site?.folder !== undefined) {
+    for (const { settings } of site.hosts.flatMap((host) => findService(host, storeOf(platform).program) ?? [])) {
+      const bytes = Number(settings["quota-backend-bytes"]) || DEFAULT_QUOTA_BYTES;
+      const setting = `your site's quota of ${formatBytes(bytes)}, for example with --quota-backend-bytes in flags`;
+
+      // A negative quota turns it off.
+      if (bytes > 0) limits.push({ bytes: bytes / QUOTA_MARGIN, setting });
+    }
   }
 
   // A small disk also holds the WAL, and a second copy during a restore.
@@ -64,32 +77,4 @@ export function timeoutsForData({ data }: Platform): Partial<ClusterSettings> {
 
   const timeoutMs = Math.round(60_000 * (1 + bytes / 1e9));
   return { steadyWithinMs: timeoutMs, convergeWithinMs: timeoutMs, restartWithinMs: timeoutMs };
-}
-
-export async function writeRandomData(
-  cluster: Cluster,
-  gigabytes: number,
-  { clock, signal }: RunContext,
-): Promise<void> {
-  if (gigabytes === 0) return;
-
-  const openClient = cluster.openMemberClient ?? cluster.openClient;
-  await using client = openClient(cluster.nodes[0]?.name ?? "", { timeoutMs: WRITE_TIMEOUT_MS });
-  let keyCount = 0;
-  let lastAcknowledgedMs = clock.nowMs();
-
-  while (keyCount * VALUE_BYTES < gigabytes * 1e9) {
-    const value = randomBytes(VALUE_BYTES * 0.75).toString("base64");
-    const { outcome, reason } = await client.put(`drillbook/start/${keyCount}`, value);
-    signal.throwIfAborted();
-
-    if (outcome === "acknowledged") {
-      keyCount++;
-      lastAcknowledgedMs = clock.nowMs();
-    } else if (clock.nowMs() - lastAcknowledgedMs < WRITE_TIMEOUT_MS) {
-      await clock.sleep(100, signal);
-    } else {
-      throw new DrillError("environment", "provision", `the start data cannot be written: ${reason}`);
-    }
-  }
 }

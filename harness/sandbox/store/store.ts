@@ -191,9 +191,16 @@ export interface Contents {
   write(node: string): Promise<void>;
   /** Lists what this member holds, a page at a time. */
   list(node: string): AsyncGenerator<Item>;
+  /** Compares this many generated keys, which `list` leaves out, with their values. Yields once for each page. */
+  readonly checkGenerated?: (node: string, count: number) => AsyncGenerator<readonly DamagedKey[]>;
   readonly authentication?: (node: string) => Promise<Authentication>;
   /** Watches for changes to the keys that `list` returns. Ignores the deletion of keys that have a lease. */
   readonly watch?: (node: string, options: ContentsWatchOptions) => ReturnType<Watches["open"]>;
+}
+
+export interface DamagedKey {
+  readonly name: string;
+  readonly change: "changed" | "gone";
 }
 
 export interface Authentication {

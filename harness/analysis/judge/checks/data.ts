@@ -206,7 +206,8 @@ export const DATA_CHECKS = {
       const forbiddenLossCount = audit.lost.filter((lostWrite) => !lostWrite.afterRecoveryPoint).length;
       const objectiveText =
         rpoMs === null ? "the drill allows all data to be lost" : `the RPO is ${formatLimit(rpoMs)}`;
-      const loss = `${lostCount} acknowledged writes are lost (${formatProbed(lostTimeMs(audit.lost, timeline.injectedAtMs), "up")} of data)`;
+      const spanMs = lostTimeMs(audit.lost, timeline.injectedAtMs, evidence.all("inspection"));
+      const loss = `${lostCount} acknowledged writes are lost (${formatProbed(spanMs, "up")} of data)`;
       if (forbiddenLossCount > 0) {
         const summary = `${loss}, of which ${forbiddenLossCount} should have survived; ${objectiveText}.`;
         return proven(summary);
@@ -272,8 +273,8 @@ function isLostAtRestart({ audit: { lost, readBacks } }: Evidence): boolean {
   );
 }
 
-export function isBeyondRpo(lost: readonly LostWrite[], { spec, timeline }: Evidence): boolean {
-  return lostTimeMs(lost, timeline.injectedAtMs) > (spec.objectives.rpoMs ?? Infinity);
+export function isBeyondRpo(lost: readonly LostWrite[], { all, spec, timeline }: Evidence): boolean {
+  return lostTimeMs(lost, timeline.injectedAtMs, all("inspection")) > (spec.objectives.rpoMs ?? Infinity);
 }
 
 function badReads({ invalidReads }: WriteAudit, ...kinds: InvalidRead["kind"][]): Omit<Anomaly, "kind">[] {

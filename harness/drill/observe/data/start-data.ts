@@ -1,8 +1,9 @@
 /** Compares what the cluster held before the fault with each member after the recovery. Keeps only digests in memory. */
 import { DrillError, messageOf } from "../../../core/index.ts";
 import type { BackupFile, EntryOf, ReadBackPass } from "../../../ledger/index.ts";
-import type { Contents, Item } from "../../../sandbox/store/index.ts";
+import { generatedKeyCountFor, type Contents, type Item } from "../../../sandbox/store/index.ts";
 import { currentMembers, type ObserverContext } from "../context.ts";
+import { recordInspection } from "./inspection.ts";
 import type { Observer } from "../observer.ts";
 
 type Difference = EntryOf<"start-data-compared">["differences"][number];
@@ -28,6 +29,7 @@ export async function watchStartData(ctx: ObserverContext): Promise<Observer> {
   if (contents === undefined || spec.recoveryPoint.kind === "nothing") return {};
 
   const first = drill.platform.members[0] ?? "";
+  const generatedCount = generatedKeyCountOf(ctx, contents);
   const refuse = (error: unknown): never => {
     run.signal.throwIfAborted();
     throw new DrillError("environment", "start data", messageOf(error));
@@ -45,7 +47,7 @@ export async function watchStartData(ctx: ObserverContext): Promise<Observer> {
   };
 
   const record = (items: Items): Items => {
-    ledger.record({ kind: "start-data", atMs: run.clock.nowMs(), itemCount: items.size });
+    ledger.record({ kind: "start-data", atMs: run.clock.nowMs(), itemCount: items.size + generatedCount });
     return items;
   };
 
@@ -55,7 +57,10 @@ export async function watchStartData(ctx: ObserverContext): Promise<Observer> {
 
   let prepared: Items | undefined;
   const afterBackup = async (): Promise<void> => {
+    const fromMs = run.clock.nowMs();
     prepared = await read().catch(refuse);
+    recordInspection(ctx, fromMs);
+
     for (const id of prepared.keys()) knownIds.add(id);
   };
 
@@ -78,15 +83,29 @@ export async function watchStartData(ctx: ObserverContext): Promise<Observer> {
     expected = record(prepared);
   };
 
-  const compare = async (pass: ReadBackPass): Promise<void> => {
-    for (const { name: node } of await currentMembers(ctx)) {
-      const result = await differencesOf(ctx, contents.list(node), expected, knownIds).then(
-        (differences) => ({ differences, reason: null }),
-        (error: unknown) => ({ differences: [], reason: messageOf(error) }),
-      );
+  const differencesOn = async (node: string): Promise<Difference[]> => {
+    const differences = new Differences();
+    differences.add(await changedItemsOf(ctx, contents.list(node), expected, knownIds));
+
+    // `list` has waited for the member to catch up.
+    for await (const keys of contents.checkGenerated?.(node, generatedCount) ?? []) {
       run.signal.throwIfAborted();
-      ledger.record({ kind: "start-data-compared", atMs: run.clock.nowMs(), pass, node, ...result });
+      differences.add(keys.map((key) => withAllowance({ ...key, kind: "key" }, drill.mayDelete)));
     }
+    return differences.list();
+  };
+
+  const compareMember = async (node: string, pass: ReadBackPass): Promise<void> => {
+    const result = await differencesOn(node).then(
+      (differences) => ({ differences, reason: null }),
+      (error: unknown) => ({ differences: [], reason: messageOf(error) }),
+    );
+    run.signal.throwIfAborted();
+    ledger.record({ kind: "start-data-compared", atMs: run.clock.nowMs(), pass, node, ...result });
+  };
+
+  const compare = async (pass: ReadBackPass): Promise<void> => {
+    for (const { name } of await currentMembers(ctx)) await compareMember(name, pass);
   };
 
   return {
@@ -100,11 +119,16 @@ export async function watchStartData(ctx: ObserverContext): Promise<Observer> {
   };
 }
 
+/** Zero behind an API server, where another observer checks the generated objects. */
+function generatedKeyCountOf({ drill }: ObserverContext, contents: Contents): number {
+  return contents.checkGenerated === undefined ? 0 : generatedKeyCountFor(drill.platform.data?.gigabytes ?? 0);
+}
+
 function idOf({ kind, name }: Item): string {
   return `${kind} ${name}`;
 }
 
-function isKeyBelow({ kind, name }: Item, prefixes: readonly string[] = []): boolean {
+function isKeyBelow({ kind, name }: Pick<Item, "kind" | "name">, prefixes: readonly string[] = []): boolean {
   // A key's name has one character for each byte.
   return kind === "key" && prefixes.some((prefix) => name.startsWith(Buffer.from(prefix).toString("latin1")));
 }
@@ -139,12 +163,12 @@ function withoutClientLeases(items: Items, clientPrefixes: readonly string[]): I
   return new Map(items.entries().filter(([, item]) => !mayEnd(item)));
 }
 
-async function differencesOf(
+async function changedItemsOf(
   { drill, run, spec }: ObserverContext,
   items: ReturnType<Contents["list"]>,
   expected: Items,
   knownIds: ReadonlySet<string>,
-): Promise<Difference[]> {
+): Promise<readonly ChangedItem[]> {
   const changes = new Map<string, Difference["change"]>(expected.keys().map((id) => [id, "gone"]));
   const added: ChangedItem[] = [];
 
@@ -162,20 +186,28 @@ async function differencesOf(
     const item = expected.get(id);
     if (item === undefined || item.expiresAtMs <= run.clock.nowMs()) continue;
 
-    const { kind, name } = item;
-    const isAllowed = change === "gone" && isKeyBelow(item, drill.mayDelete);
-    changed.push({ kind, name, change: isAllowed ? "allowed" : change });
+    changed.push(withAllowance({ kind: item.kind, name: item.name, change }, drill.mayDelete));
   }
-  return countByKindAndChange([...changed, ...added]);
+  return [...changed, ...added];
 }
 
-function countByKindAndChange(items: readonly ChangedItem[]): Difference[] {
-  const differences = new Map<string, Difference>();
+function withAllowance(item: ChangedItem, mayDelete: readonly string[] | undefined): ChangedItem {
+  return item.change === "gone" && isKeyBelow(item, mayDelete) ? { ...item, change: "allowed" } : item;
+}
 
-  for (const { change, kind, name } of items) {
-    const group = `${kind} ${change}`;
-    const { count, names } = differences.get(group) ?? { count: 0, names: [] };
-    differences.set(group, { kind, change, count: count + 1, names: [...names, name].slice(0, MAX_NAMES) });
+/** Counts items by their kind and change, and keeps only the first few names. */
+class Differences {
+  readonly #byGroup = new Map<string, Difference>();
+
+  add(items: readonly ChangedItem[]): void {
+    for (const { change, kind, name } of items) {
+      const group = `${kind} ${change}`;
+      const { count, names } = this.#byGroup.get(group) ?? { count: 0, names: [] };
+      this.#byGroup.set(group, { kind, change, count: count + 1, names: [...names, name].slice(0, MAX_NAMES) });
+    }
   }
-  return [...differences.values()];
+
+  list(): Difference[] {
+    return [...this.#byGroup.values()];
+  }
 }

@@ -4,12 +4,12 @@ import type { TlsTarget } from "../http2/connections.ts";
 import type { Authentication, Contents, ContentsWatchOptions, Item } from "../store.ts";
 import { hashValue } from "../members.ts";
 import type { Channel, Message, Rpc } from "./channel.ts";
-import { failureOf } from "./client.ts";
-import { parseReply, RANGE_RESPONSE, RPC } from "./rpc.ts";
+import { call } from "./call.ts";
+import { checkGeneratedKeys, GENERATED_PREFIX } from "./generated-keys.ts";
+import { RANGE_RESPONSE, RPC } from "./rpc.ts";
 import { prefixRange } from "./status.ts";
 import { watchRanges } from "./watch.ts";
 
-const TIMEOUT_MS = 10_000;
 /** Keys below `drillbook/` change during a drill, except for these. */
 const START_PREFIX = "drillbook/start/";
 const START_KEY_COUNT = 10;
@@ -47,6 +47,10 @@ export function etcdContents(channelTo: (node: string) => Channel): Contents {
 
       for (const range of keyRanges()) yield* listRange(channel, range, ttlByLease);
     },
+    checkGenerated: async function* (node, count) {
+      using channel = channelTo(node);
+      yield* checkGeneratedKeys(channel, count);
+    },
   };
 }
 
@@ -78,19 +82,6 @@ function ignoreExisting(error: Error): void {
   if (!error.message.includes("already exists")) throw error;
 }
 
-async function call<T>(
-  channel: Channel,
-  rpc: Rpc,
-  request: Message,
-  schema: z.ZodType<T>,
-  timeoutMs = TIMEOUT_MS,
-): Promise<T> {
-  const reply = await channel.call(rpc, request, timeoutMs);
-  const body = parseReply(schema, reply);
-  if (body !== undefined) return body;
-  throw new Error(`${rpc.path}: ${reply.kind === "error" ? reply.message : failureOf(reply).reason}`);
-}
-
 /** These calls go through Raft, so the member has caught up once they return. */
 async function* listAuth(channel: Channel): AsyncGenerator<Item> {
   const { enabled } = await call(channel, RPC.authStatus, {}, AUTH_RESPONSE);
@@ -109,20 +100,28 @@ async function* listAuth(channel: Channel): AsyncGenerator<Item> {
   }
 }
 
-/** All keys but those that Drillbook writes during a drill. */
+/** All keys but the generated ones, and those that Drillbook writes during a drill. */
 function keyRanges(): readonly Message[] {
-  const all = prefixRange("");
-  const own = prefixRange("drillbook/");
-  const beforeOwn = { ...all, range_end: own["key"] };
-  const afterOwn = { ...all, key: own["range_end"] };
+  return [...rangesAround("drillbook/", ""), ...rangesAround(GENERATED_PREFIX, START_PREFIX)];
+}
 
-  return [beforeOwn, prefixRange(START_PREFIX), afterOwn];
+/** The keys that have the outer prefix, but not the inner one. */
+function rangesAround(innerPrefix: string, outerPrefix: string): readonly Message[] {
+  const inner = prefixRange(innerPrefix);
+  const outer = prefixRange(outerPrefix);
+
+  return [
+    { ...outer, range_end: inner["key"] },
+    { ...outer, key: inner["range_end"] },
+  ];
 }
 
 export function watchContents(target: TlsTarget, options: ContentsWatchOptions): ReturnType<typeof watchRanges> {
-  const ranges = options.onlyStartData ? [prefixRange(START_PREFIX)] : keyRanges();
+  const ranges = options.onlyStartData ? rangesAround(GENERATED_PREFIX, START_PREFIX) : keyRanges();
   const requests = ranges.map((range) => ({ ...range, prev_kv: true }));
-  return watchRanges(target, requests, options);
+
+  // With `prev_kv`, one deletion of the generated keys would send all of their values.
+  return watchRanges(target, [...requests, prefixRange(GENERATED_PREFIX)], options);
 }
 
 export async function readAuthentication(channel: Channel, timeoutMs: number): Promise<Authentication> {

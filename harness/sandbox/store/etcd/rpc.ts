@@ -15,6 +15,7 @@ const PROTO_DEFINITIONS = `
   message RangeResponse { ResponseHeader header = 1; repeated KeyValue kvs = 2; bool more = 3; }
   message PutRequest { bytes key = 1; bytes value = 2; int64 lease = 3; }
   message DeleteRangeRequest { bytes key = 1; bytes range_end = 2; }
+  message CompactionRequest { int64 revision = 1; bool physical = 2; }
 
   enum CompareResult { EQUAL = 0; GREATER = 1; LESS = 2; NOT_EQUAL = 3; }
   enum CompareTarget { VERSION = 0; CREATE = 1; MOD = 2; VALUE = 3; }
@@ -92,6 +93,7 @@ export const RPC = {
   range: defineRpc("KV/Range", "RangeRequest", "RangeResponse"),
   deleteRange: defineRpc("KV/DeleteRange", "DeleteRangeRequest", "HeaderOnly"),
   txn: defineRpc("KV/Txn", "TxnRequest", "TxnResponse"),
+  compact: defineRpc("KV/Compact", "CompactionRequest", "HeaderOnly"),
   status: defineRpc("Maintenance/Status", "Empty", "StatusResponse"),
   hashKv: defineRpc("Maintenance/HashKV", "HashKVRequest", "HashKVResponse"),
   moveLeader: defineRpc("Maintenance/MoveLeader", "MoveLeaderRequest", "Empty"),

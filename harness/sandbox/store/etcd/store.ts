@@ -14,6 +14,8 @@ import { openWatch } from "./watch.ts";
 const MOVE_LEADER_TIMEOUT_MS = 5000;
 const VERSION_TIMEOUT_MS = 5000;
 const AUTH_STATUS_TIMEOUT_MS = 1000;
+/** Lets a whole page of keys arrive at once. */
+const BULK_WINDOW_BYTES = 2 ** 22;
 
 export const etcdStore: BackingStore = {
   program: "etcd",
@@ -46,8 +48,8 @@ async function connect({ mayHash, nodes, reach }: ConnectOptions): Promise<Store
   const credentials = clientTlsContext({ ca: authority, cert: certificate, key: privateKey });
 
   const openChannels: Channel[] = [];
-  const openChannelTo = (node: string): Channel => {
-    const channel = openChannel({ clientUrl: members.urlOf(node), credentials });
+  const openChannelTo = (node: string, windowBytes?: number): Channel => {
+    const channel = openChannel({ clientUrl: members.urlOf(node), credentials, windowBytes });
     openChannels.push(channel);
     return channel;
   };
@@ -77,7 +79,7 @@ async function connect({ mayHash, nodes, reach }: ConnectOptions): Promise<Store
       return yield* scanKeys(channel, scanOptions, mayHash);
     },
     contents: {
-      ...etcdContents(openChannelTo),
+      ...etcdContents((node) => openChannelTo(node, BULK_WINDOW_BYTES)),
       authentication: async (node) => readAuthentication(statusChannelTo(node), AUTH_STATUS_TIMEOUT_MS),
       watch: (node, watch) => watchContents({ clientUrl: members.urlOf(node), credentials }, watch),
     },

@@ -119,6 +119,8 @@ export interface TlsTarget {
   readonly clientUrl: string;
   /** Connections share one TLS context, because creating it costs more than a request. Unused for an `http:` URL. */
   readonly credentials: SecureContext;
+  /** How much the server may send before it waits for the client. Default: HTTP/2's 64 kB. */
+  readonly windowBytes?: number | undefined;
 }
 
 export interface Http2Link extends Disposable {
@@ -128,7 +130,7 @@ export interface Http2Link extends Disposable {
 }
 
 /** Opens one HTTP/2 connection. Calls `onClose` when the connection closes or fails. */
-export function openLink({ clientUrl, credentials }: TlsTarget, onClose?: () => void): Http2Link {
+export function openLink({ clientUrl, credentials, windowBytes }: TlsTarget, onClose?: () => void): Http2Link {
   const { hostname, port, protocol } = new URL(currentUrl(clientUrl));
   let stage: CallStage = "connecting";
   let session: ClientHttp2Session | undefined;
@@ -154,6 +156,8 @@ export function openLink({ clientUrl, credentials }: TlsTarget, onClose?: () => 
   const startSession = (socket: Socket): void => {
     stage = "sent";
     session = connectHttp2(clientUrl, { createConnection: () => socket });
+    if (windowBytes !== undefined) widenWindow(session, windowBytes);
+
     // Lift the listener limit, since each pending call adds one. Ignore session errors: each stream reports its own.
     session.setMaxListeners(0).on("error", () => undefined);
     for (const send of queuedCalls.values()) send(session);
@@ -229,4 +233,11 @@ export function openLink({ clientUrl, credentials }: TlsTarget, onClose?: () => 
       tcpSocket.destroy();
     },
   };
+}
+
+function widenWindow(session: ClientHttp2Session, bytes: number): void {
+  session.settings({ initialWindowSize: bytes });
+  session.once("connect", () => {
+    if (!session.destroyed) session.setLocalWindowSize(bytes);
+  });
 }
