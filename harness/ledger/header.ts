@@ -299,6 +299,10 @@ const spec = z.strictObject({
   notApplied: z.array(authored).exactOptional(),
   /** The versions of the servers that the user's site names, by program. */
   siteVersions: z.record(safe, authored).exactOptional(),
+  /** The size of the database file that the user's site records. */
+  siteDatabaseBytes: z.int().positive().exactOptional(),
+  /** How much generated data the run asked for, or 0. Unset if the platform cannot generate any, and in older ledgers. */
+  generatedBytes: z.int().nonnegative().exactOptional(),
   /** The expected outcome. Always a pass for the extra runs of `--controls` and for a user-supplied runbook. */
   expected,
   /** The features that the datastore lacks, e.g. watches in dqlite. Checks that need one are skipped. */

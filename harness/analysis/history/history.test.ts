@@ -78,6 +78,24 @@ describe("history", () => {
     expect(trendsOf(versions.map((programs, day) => night(day, { programs })))).toHaveLength(count);
   });
 
+  const large = runRecord({ ...PASSED, criteria: { ...PASSED.criteria, generatedBytes: 1e9 } });
+  const largeNight = (day: number, change: Partial<RunRecord>): RunRecord =>
+    night(day, { generatedBytes: large.generatedBytes, ...change });
+
+  test("flags no slowdown if the slow nights had more generated data", () => {
+    const taking = (high: number): Partial<RunRecord> => ({ recoveryTimeMs: { low: 0, high, censored: false } });
+    const text = shown(times(35, (day) => (day < 28 ? night(day, taking(1000)) : largeNight(day, taking(2000)))));
+
+    expect(text).not.toContain("slower");
+    expect(text).toContain(", 1 GB)");
+  });
+
+  test("keeps a failure with generated data when a run without it passes", async () => {
+    const metrics = await renderMetrics(trendsOf([largeNight(0, { outcome: "failed" }), night(1, {})]));
+
+    expect(metrics).toMatch(/^drillbook_failing\{.*generated_bytes="1000000000".*\} 1$/m);
+  });
+
   test("shows a failed version when another passes in the same night", () => {
     const trends = trendsOf([night(0, { programs: "3.5", outcome: "failed" }), night(0, { programs: "3.6" })]);
     expect(trends.map(({ last }) => last.outcome)).toEqual(["failed", "passed"]);

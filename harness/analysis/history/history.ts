@@ -43,7 +43,7 @@ export function findRecoveryTimeShifts(mediansMs: readonly number[]): readonly R
   return changes;
 }
 
-/** The history of one drill with one runbook on one kind of machines, and with one version at a time. */
+/** The history of one drill with one runbook, kind of machines and generated size, and with one version at a time. */
 export interface Trend {
   /** The drill's runs, oldest first. */
   readonly runs: readonly RunRecord[];
@@ -62,7 +62,8 @@ export interface Trend {
 export function trendsOf(records: readonly RunRecord[]): readonly Trend[] {
   const runsByConfiguration = Map.groupBy(
     records.toSorted((a, b) => a.startedAt.localeCompare(b.startedAt)),
-    (run) => [run.drillId, run.member, run.substrate, run.runbook?.file, run.expectsFailure].join("\n"),
+    (run) =>
+      [run.drillId, run.member, run.substrate, run.runbook?.file, run.expectsFailure, run.generatedBytes].join("\n"),
   );
   const severityRank = ({ failingSince, last }: Trend): number =>
     OUTCOMES_WORST_FIRST.findIndex((outcome) => outcome === (failingSince ?? last).outcome);

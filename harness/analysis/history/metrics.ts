@@ -3,7 +3,7 @@ import { OUTCOMES_WORST_FIRST } from "../../core/index.ts";
 import { recoveryMsOf, type RunRecord } from "../judge/index.ts";
 import { DAY_MS, type Trend } from "./history.ts";
 
-const LABEL_NAMES = ["drill", "version", "substrate", "runbook", "expected", "member"] as const;
+const LABEL_NAMES = ["drill", "version", "substrate", "runbook", "expected", "member", "generated_bytes"] as const;
 const SUPERSEDED_AFTER_MS = 7 * DAY_MS;
 
 /** Renders Prometheus metrics. Drops configurations over a week older than the drill's last run, so alerts clear. */
@@ -51,6 +51,7 @@ function labelsOf(run: RunRecord): Partial<Record<(typeof LABEL_NAMES)[number], 
     runbook: run.runbook?.file ?? "",
     expected: run.expectsFailure ? "failed" : "passed",
     ...(run.member && { member: run.member }),
+    ...(run.generatedBytes !== undefined && { generated_bytes: String(run.generatedBytes) }),
   };
 }
 

@@ -1,13 +1,14 @@
 /** Renders the history of runs as text, for the terminal and for history.html. */
-import { formatProbed, formatProbedRange } from "../../core/index.ts";
+import { formatBytes, formatProbed, formatProbedRange } from "../../core/index.ts";
 import { attemptNumberOf, recoveryMsOf, type RunRecord } from "../judge/index.ts";
 import { count, describeData } from "../report/index.ts";
 import { ALARM, DAY_MS, dayOf, type Trend } from "./history.ts";
 
 export const CHANGE_DETECTION_NOTE: string = `To detect a change in recovery time, Drillbook compares the last ${ALARM.recentNights} nights with the ${ALARM.recentNights} to ${ALARM.baselineNights} nights before them. Expect at most 1 false alarm per drill in ${count(1 / ALARM.falseAlarmRate)} nights.`;
 
-export function nameOf({ drillId, member, programs, runbook, substrate }: RunRecord): string {
-  return `${drillId} (${[programs, substrate, runbook?.file, member].filter(Boolean).join(", ")})`;
+export function nameOf({ drillId, generatedBytes, member, programs, runbook, substrate }: RunRecord): string {
+  const size = generatedBytes === undefined ? undefined : formatBytes(generatedBytes);
+  return `${drillId} (${[programs, substrate, runbook?.file, member, size].filter(Boolean).join(", ")})`;
 }
 
 export function verdictOf({ expectsFailure, outcome }: RunRecord): string {

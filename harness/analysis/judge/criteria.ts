@@ -1,7 +1,7 @@
 /** What a drill demands and allows, and whether a change has made it easier to pass. */
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
-import { formatLimit, unique } from "../../core/index.ts";
+import { formatBytes, formatLimit, unique } from "../../core/index.ts";
 import type { CheckSpec, DrillSpec, Infer, LedgerHeader, RecoveryPointSpec } from "../../ledger/index.ts";
 
 /** Each kind of allowance, with the sentence that reports a new one. */
@@ -68,6 +68,8 @@ export const CRITERIA = z.strictObject({
   /** Omitted unless the application has a hold period of its own. */
   applicationHoldMs: z.number().exactOptional(),
   writesPerSecond: z.number(),
+  /** Omitted unless the drill starts with generated data. */
+  generatedBytes: z.int().exactOptional(),
   voters: z.int(),
   recoveryPoint: z.enum(RECOVERY_POINTS_STRICTEST_FIRST),
   /** A new one weakens the drill. */
@@ -84,12 +86,14 @@ type Declaration = Pick<LedgerHeader, "fault" | "runbook" | "spec" | "system">;
 
 export function criteriaOf(declaration: Declaration): Criteria {
   const { applicationHoldMs, checks, holdForMs, objectives, recoveryPoint, steadyState, workload } = declaration.spec;
+  const { generatedBytes = 0 } = declaration.spec;
 
   return {
     ...objectives,
     holdForMs,
     ...(applicationHoldMs !== undefined && { applicationHoldMs }),
     writesPerSecond: workload.writesPerSecond,
+    ...(generatedBytes > 0 && { generatedBytes }),
     voters: steadyState.voters,
     recoveryPoint: recoveryPoint.kind,
     allowances: [...allowancesOfDrill(declaration.spec), ...allowancesOfRunbook(declaration)],
@@ -204,6 +208,12 @@ function* relaxedLimits(base: Criteria, head: Criteria): Generator<string> {
   }
   if (head.voters < base.voters) {
     yield `The number of members to recover was reduced from ${base.voters} to ${head.voters}.`;
+  }
+
+  const { generatedBytes: baseBytes = 0 } = base;
+  const { generatedBytes: headBytes = 0 } = head;
+  if (headBytes < baseBytes) {
+    yield `The generated data was reduced from ${formatBytes(baseBytes)} to ${formatBytes(headBytes)}.`;
   }
 
   const rankOf = ({ recoveryPoint }: Criteria): number => RECOVERY_POINTS_STRICTEST_FIRST.indexOf(recoveryPoint);

@@ -66,6 +66,8 @@ export const RUN_RECORD = z.object({
   dataBytes: count.optional(),
   backupAgeMs: ms.optional(),
   startBackup: z.object({ file: text, ageMs: ms, timeSource: text }).optional(),
+  /** How much generated data the run asked for, if any. Unlike `dataBytes`, it is the same in every such run. */
+  generatedBytes: count.optional(),
   /** Two parts of the recovery time: from the fault to Drillbook's alert, and the runbook. */
   alertWaitMs: ms.nullish(),
   runbookMs: ms.nullish(),
@@ -98,6 +100,7 @@ export function runRecord(
 ): RunRecord {
   const { control, expected, drillId, measurements, proves, runId, seed } = result;
   const { application } = measurements;
+  const { generatedBytes } = result.criteria;
   const reasons = [...findUnprovenFixes(result, before), ...findWrongVersion(result, version)];
 
   const outcomes = [expected?.countsAs ?? result.outcome, ...reasons.map(({ outcome }) => outcome)];
@@ -133,6 +136,7 @@ export function runRecord(
     ...(measurements.dataBytes !== undefined && { dataBytes: measurements.dataBytes }),
     ...(measurements.backupAgeMs !== undefined && { backupAgeMs: measurements.backupAgeMs }),
     ...(result.startBackup && { startBackup: result.startBackup }),
+    ...(generatedBytes !== undefined && { generatedBytes }),
     ...alertAndRunbookMs(result),
     durationMs: Math.round(Object.values(measurements.timeSpentMs).reduce((sum, part) => sum + part)),
   };

@@ -12,7 +12,13 @@ import { otherClientHintsOf } from "./other-clients.ts";
 import { limitsOfPass } from "./limits.ts";
 import { plainText } from "./plain-text.ts";
 import { describeExpectedFailure, remarksOf, timingRemarksOf } from "./remarks.ts";
-import { describeEnvironment, describeLimitsOfSites, describeAutomaticRestarts, describeSiteGaps } from "./site.ts";
+import {
+  describeEnvironment,
+  describeLimitsOfSites,
+  describeAutomaticRestarts,
+  describeSiteGaps,
+  describeSmallerDatabase,
+} from "./site.ts";
 import { describeSkippedPlays, describeStepCoverage } from "./steps.ts";
 import { describeTermRollback } from "./term-rollback.ts";
 
@@ -48,6 +54,7 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
     ...inPass("environment", [describeEnvironment(ledger, result)]),
     ...always("simulated", standIns.length === 0 ? [] : [standIns.join("; ")]),
     ...always("not tested", describeSiteGaps(ledger)),
+    ...always("not tested", describeSmallerDatabase(ledger.header.spec, [result])),
     ...inPass("not tested", [...describeNewCluster(result), ...limitsOfPass(ledger, result)]),
     ...inPass("not tested", describeLimitsOfSites(ledger)),
     ...inPass("drift", summarizeDrift(result)),

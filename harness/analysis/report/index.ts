@@ -10,3 +10,4 @@ export * as html from "./html/parts.ts";
 export { joinMarkdownBlocks, mdEscape, table as markdownTable } from "./markdown.ts";
 export { capitalize, count, describeData, formatRecoveryTime, seconds, textTable } from "./format.ts";
 export { concessionsOf, summarizeConcessions } from "./concessions.ts";
+export { describeSmallerDatabase } from "./site.ts";

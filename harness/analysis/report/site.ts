@@ -1,7 +1,12 @@
 /** Where the drill's machines differed from the user's site. */
-import { formatProbed, listOf, matchesVersion } from "../../core/index.ts";
+import { formatBytes, formatProbed, listOf, matchesVersion } from "../../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
-import { entriesOf, type Ledger } from "../../ledger/index.ts";
+import { entriesOf, type DrillSpec, type Ledger } from "../../ledger/index.ts";
+
+/** etcd's file is up to this much larger than the size that etcd reports (`DefaultAllocSize` in bbolt). */
+const PREALLOCATED_BYTES = 16 * 2 ** 20;
+/** The most that `--size` accepts. */
+const MAX_GIGABYTES = 100;
 
 export function describeSiteGaps(ledger: Ledger): readonly string[] {
   const stubs = entriesOf(ledger, "stub-ran").map(({ name }) => name);
@@ -11,6 +16,21 @@ export function describeSiteGaps(ledger: Ledger): readonly string[] {
   if (stubs.length > 0) sentences.push(`A stub that does nothing replaced ${listOf(stubs)}.`);
   if (notApplied.length > 0) sentences.push(`These parts of your site were not applied: ${notApplied.join("; ")}.`);
   return sentences;
+}
+
+/** Says if the smallest database of these runs was smaller than that of the user's site, and how to correct that. */
+export function describeSmallerDatabase(spec: DrillSpec, results: readonly DrillResult[]): readonly string[] {
+  const { generatedBytes, siteDatabaseBytes } = spec;
+  const sizes = results.flatMap(({ measurements }) => measurements.dataBytes ?? []);
+  if (siteDatabaseBytes === undefined || sizes.length === 0) return [];
+
+  const testedBytes = Math.min(...sizes);
+  if (testedBytes + PREALLOCATED_BYTES >= siteDatabaseBytes) return [];
+
+  const sentence = `Your site records a database of ${formatBytes(siteDatabaseBytes)}, but the drill used only ${formatBytes(testedBytes)}.`;
+  const gigabytes = Math.ceil(siteDatabaseBytes / 1e6) / 1000;
+  const canGenerate = generatedBytes !== undefined && gigabytes <= MAX_GIGABYTES;
+  return [canGenerate ? `${sentence} To test your size, pass --size ${gigabytes}.` : sentence];
 }
 
 /** What production hosts may have, and a site does not say. */

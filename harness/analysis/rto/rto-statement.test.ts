@@ -41,6 +41,16 @@ test("names the dates, the hosts, the data and what was not tested", () => {
   expect(summary[1]).toMatch(/\d kB of test data .* default machines.* The backup schedule was not tested\.$/);
 });
 
+test("names the flag for the site's size if any run had less data", () => {
+  const header = { ...LEDGER.header, spec: { ...LEDGER.header.spec, siteDatabaseBytes: 2 ** 30, generatedBytes: 0 } };
+  const runs = [2e9, 2e9, 1e8].map((dataBytes, seed) => ({
+    ...run(seed, { measurements: { ...PASSED.measurements, dataBytes } }),
+    header,
+  }));
+
+  expect(rtoStatement(runs, CLAIM).summary[1]).toContain("only 100 MB. To test your size, pass --size 1.074.");
+});
+
 test("names the writes that etcd lost, although the application lost none", () => {
   const application = { name: "orders", acknowledged: 9, recoveredRows: 9, lost: { writes: 0, earlierIds: 0 } };
   const measurements = { ...PASSED.measurements, application: application as ApplicationResult };

@@ -11,7 +11,7 @@ import {
   type RunRecord,
 } from "../judge/index.ts";
 import type { LedgerHeader } from "../../ledger/index.ts";
-import { count, describeData, summarizeConcessions } from "../report/index.ts";
+import { count, describeData, describeSmallerDatabase, summarizeConcessions } from "../report/index.ts";
 import { formatDuration, formatMeasured } from "./durations.ts";
 import {
   assumedMs,
@@ -75,7 +75,12 @@ export function rtoStatement(unsortedRuns: readonly RtoRun[], claim: RtoClaim): 
     ? [["The runbook failed before the fault was injected, so the RTO could not be tested."]]
     : [
         [...describeTally(decision, claim), ...describeSlowest(recoveries, validResults.length)],
-        [describeSetup(example, results), ...describeLosses(example.result, validResults), ...describeBackup(results)],
+        [
+          describeSetup(example, results),
+          ...describeSmallerDatabase(example.header.spec, validResults),
+          ...describeLosses(example.result, validResults),
+          ...describeBackup(results),
+        ],
         describeConfidence(decision, claim),
       ];
 

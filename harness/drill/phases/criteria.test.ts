@@ -39,6 +39,10 @@ function weakenings(base: Version, head: Version): string {
   return findWeakenings(criteriaOfVersion(base), criteriaOfVersion(head)).join("\n");
 }
 
+function generating(gigabytes: number): Version {
+  return { drill: { cluster: etcd({ data: { gigabytes } }) } };
+}
+
 const APPLICATION = { name: "orders", write: async () => {}, readAll: async () => [] };
 const EXPECTED = {
   kind: "failed",
@@ -60,6 +64,8 @@ test.for<[string, Version, Version]>([
   ["only in another variant: sync", {}, { entry: 'if: "disk:slow"' }],
   ["alert", {}, { drill: { detection: { kind: "none", reason: "quicker" } } }],
   ['"/service/" may now change', {}, { drill: { clientPrefixes: ["/service/"] } }],
+  ["data was reduced from 1 GB to 100 MB", generating(1), generating(0.1)],
+  ["data was reduced from 1 GB to 0 bytes", generating(1), {}],
   ["write rate", {}, { drill: { settings: { writesPerSecond: 5 } } }],
   ['side effect "*"', {}, { plan: 'promises: { settings: ["*"] }' }],
   ['side effect "pre-vote"', {}, { drill: { mayChange: ["pre-vote"] } }],

@@ -23,7 +23,11 @@ export function withSiteFiles(drill: Drill, runbookFile: string, formatPath: (pa
 }
 
 /** What a ledger's header needs to say where the machines differ from the user's site. */
-export function siteSpecOf({ allowOutside, backup, platform }: Drill): Pick<DrillSpec, "notApplied" | "siteVersions"> {
+export function siteSpecOf({
+  allowOutside,
+  backup,
+  platform,
+}: Drill): Pick<DrillSpec, "notApplied" | "siteDatabaseBytes" | "siteVersions"> {
   const { site } = platform;
   if (site?.folder === undefined) return {};
 
@@ -42,6 +46,7 @@ export function siteSpecOf({ allowOutside, backup, platform }: Drill): Pick<Dril
 
   return {
     notApplied,
+    ...(site.databaseBytes !== undefined && { siteDatabaseBytes: site.databaseBytes }),
     siteVersions: { ...(etcd && { etcd }), ...(kubernetes && { kubernetes }) },
   };
 }

@@ -96,7 +96,7 @@ function applicationSpecOf({
 
 /** The fields from which `compare` learns whether a change has weakened the drill. */
 function optionalCriteriaOf(drill: Drill): Partial<DrillSpec> {
-  const { clientPrefixes, controls, earlierBackup, fault, mayDelete, verify = [] } = drill;
+  const { clientPrefixes, controls, earlierBackup, fault, mayDelete, platform, verify = [] } = drill;
   const digests = verify.map(({ name, on, run, within }) => [name, hash("sha256", [on, within, String(run)].join())]);
 
   return {
@@ -106,6 +106,7 @@ function optionalCriteriaOf(drill: Drill): Partial<DrillSpec> {
     ...(earlierBackup && { hasEarlierBackup: true }),
     ...(verify.length > 0 && { verifyDigests: Object.fromEntries(digests) }),
     ...(fault.choosesAnyMember && { choosesAnyMember: true }),
+    ...(platform.data && { generatedBytes: Math.round((platform.data.gigabytes ?? 0) * 1e9) }),
   };
 }
 

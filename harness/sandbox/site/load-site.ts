@@ -63,6 +63,7 @@ export function loadSite(path: string, base: string = process.cwd()): Site {
     file,
     versions,
     hosts,
+    databaseBytes: yaml.databaseBytes,
     users,
     certificates,
     variables,

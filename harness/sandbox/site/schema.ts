@@ -23,6 +23,14 @@ const machinePath = z
   .string()
   .regex(/^(?:\/(?!\.\.?(?:\/|$))[\w.@+-]+)+$/, "expected an absolute path without `..`, such as /etc/kv/ca.pem.");
 
+const BYTES_EXPECTED = "expected a number of bytes, such as 536870912.";
+
+/** A size, which `site.yaml` and a host's answer both give as text. */
+export const BYTE_COUNT: z.ZodType<number> = z.coerce
+  .number(BYTES_EXPECTED)
+  .int(BYTES_EXPECTED)
+  .positive(BYTES_EXPECTED);
+
 /** YAML reads `kv-1:` without a value as an empty text. */
 function orEmpty<T>(schema: z.ZodType<T>): z.ZodType<T> {
   return z.preprocess((value) => (value === "" ? {} : value), schema);
@@ -104,6 +112,7 @@ export const SITE_SCHEMA = z
   .strictObject({
     versions: VERSIONS.partial().describe("The versions that the hosts run."),
     hosts: HOSTS,
+    databaseBytes: BYTE_COUNT.describe("The size of etcd's database file. The verdict says if a drill used less."),
     users: z.record(userName, orEmpty(USER.partial())).describe("The users who log in, by name."),
     certificates: z
       .array(CERTIFICATE)

@@ -9,6 +9,8 @@ export interface Site {
   readonly versions: SiteVersions;
   /** In the order of `site.yaml`. A site for `kind()` may have none. */
   readonly hosts: readonly SiteHost[];
+  /** The size of etcd's database file on your hosts. It does not change how much data a drill uses. */
+  readonly databaseBytes?: number | undefined;
   /** The users who log in, by name. */
   readonly users: Readonly<Record<string, SiteUser>>;
   /** Certificates to generate, in addition to those in the members' configuration. */

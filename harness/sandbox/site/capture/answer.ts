@@ -1,7 +1,7 @@
 /** Parses what a host answers to describe-host.sh. The host may be hostile, so nothing in it is trusted. */
 import { z } from "zod";
 import { badInput, issuesOf, printable, unique, WHOLE_VERSION } from "../../../core/index.ts";
-import { STATED_PROGRAMS } from "../schema.ts";
+import { BYTE_COUNT, STATED_PROGRAMS } from "../schema.ts";
 import { LOOKUP_RESULTS, type LookupResult } from "./lookup.ts";
 import { redactFile } from "./redact-file.ts";
 
@@ -35,6 +35,7 @@ const ANSWER = z.object({
   versions: z.object({ etcd: version.optional(), etcdctl: version.optional() }),
   hasEtcdctl: z.boolean(),
   wrapper: VISIBLE_TEXT.max(200).optional(),
+  databaseBytes: BYTE_COUNT.optional(),
   mounts: z.array(CAPTURED_PATH).max(MAX_FILES),
   programs: z.partialRecord(z.enum(STATED_PROGRAMS), z.array(CAPTURED_PATH).max(MAX_FILES)),
   found: z.record(z.string(), z.enum(LOOKUP_RESULTS)),
@@ -55,6 +56,8 @@ export interface Answer {
   readonly hasEtcdctl: boolean;
   /** The script through which the unit starts etcd, if there is one. */
   readonly wrapper?: string | undefined;
+  /** The size of etcd's database file. Undefined if no running etcd has one open. */
+  readonly databaseBytes?: number | undefined;
   /** The mount points at or above etcd's data, without `/`. */
   readonly mounts: readonly string[];
   /** The paths of etcd and its tools, by name. A program without a path is absent. */
@@ -119,6 +122,7 @@ function fieldsOf(lines: readonly string[]): { readonly files: Answer["files"] }
     versions: { etcd: valuesOf("version etcd")[0], etcdctl: etcdctl || undefined },
     hasEtcdctl: etcdctl !== undefined,
     wrapper: valuesOf("wrapper")[0],
+    databaseBytes: valuesOf("database")[0],
     mounts: valuesOf("mount"),
     programs: Object.fromEntries(programs),
     found: Object.fromEntries(valuesOf("found").map((line) => line.split(" "))),

@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { readFiles } from "../../../../fixtures/sites/read-files.ts";
 import { writeFiles } from "../../../../fixtures/sites/write-files.ts";
+import { loadSite } from "../load-site.ts";
 import { captureSite, type Capture } from "./capture-site.ts";
 
 type Files = Readonly<Record<string, string>>;
@@ -30,6 +31,10 @@ function memberAnswer(number: number, files: Files = {}, version = "3.5.21"): st
 /** The answer of a host whose unit names this path as an environment file. */
 function answerNaming(path: string, nameInUnit = path): string {
   return memberAnswer(2, { [DROP_IN]: `[Service]\nEnvironmentFile=-${nameInUnit}`, [path]: "A=1" });
+}
+
+function withDatabase(answer: string, bytes: number | string): string {
+  return answer.replace(/end$/, `database ${bytes}\nend`);
 }
 
 function createProject(siteFiles: Files = {}): {
@@ -154,6 +159,7 @@ test.for([
   ["the name constructor", memberAnswer(2).replace("name kv-2", "name constructor"), "reserved name"],
   ["the name workstation", memberAnswer(2).replace("name kv-2", "name workstation"), "reserved name"],
   ["a path for a version", memberAnswer(2, {}, "3.5.1/../x"), "expected a version"],
+  ["YAML for a size", withDatabase(memberAnswer(2), "1 setup: x"), "expected a number of bytes"],
   ["too many lines", memberAnswer(2, { [DROP_IN]: "A=1\n".repeat(100_000) }), "more than 5000 lines"],
   ["a file in a file", memberAnswer(2, { [`${SETTINGS}/x`]: "x" }), "inside another"],
   ["a terminal escape", memberAnswer(2, { "/etc/x": "\u001B[2K" }), "control character"],
@@ -372,4 +378,27 @@ test("writes what differs from kubeadm's defaults, and keeps the other fields", 
     scheduler: { extraArgs: [{ name: "bind-address", value: "0.0.0.0" }] },
   });
   expect(notes).toEqual([expect.stringContaining("cp-2 differ from those of cp-1")]);
+});
+
+test.for([
+  { role: "etcd", first: memberAnswer(1), second: memberAnswer(2) },
+  { role: "kubeadm", first: controlPlaneAnswer("cp-1", []), second: controlPlaneAnswer("cp-2", []) },
+])("records the largest database of $role hosts, rounded down to a power of two", async ({ first, second }) => {
+  const { capture, site } = createProject();
+
+  await capture({ a: withDatabase(first, 1e8), b: withDatabase(second, 2 ** 33 - 1) });
+
+  expect(readFiles(site)["site.yaml"]).toContain("databaseBytes: 4294967296\n");
+  expect(loadSite(".", site).databaseBytes).toBe(2 ** 32);
+});
+
+test.for([
+  { bytes: 3e8, notes: [expect.stringContaining("databaseBytes: 268435456")] },
+  { bytes: 9e8, notes: [] },
+  { bytes: 2 ** 30, notes: [expect.stringContaining("databaseBytes: 1073741824")] },
+])("changes no file if a database of 600 MB now has $bytes bytes", async ({ bytes, notes }) => {
+  const { capture } = createProject();
+  await capture({ "kv-1": withDatabase(memberAnswer(1), 6e8) });
+
+  expect(await capture({ "kv-1": withDatabase(memberAnswer(1), bytes) })).toMatchObject({ changes: [], notes });
 });

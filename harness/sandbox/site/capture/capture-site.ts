@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import { isDeepStrictEqual } from "node:util";
 import type { Document } from "yaml";
-import { badInput, listOf, parseInput, schemaComment, unique } from "../../../core/index.ts";
+import { badInput, formatBytes, listOf, parseInput, schemaComment, unique } from "../../../core/index.ts";
 import { isMountPoint, isOnDefaultPath, SITE_SCHEMA, type SiteYaml } from "../schema.ts";
 import { SiteFolder } from "../site-folder.ts";
 import { parseAnswer, type Answer } from "./answer.ts";
@@ -76,7 +76,12 @@ export async function captureSite(destinations: readonly string[], options: Capt
 
   const platform = platformOf(replies);
   const hosts = identifyHosts(replies, listed, record);
-  const notes = [...notesOnPrograms(hosts), ...updateVersions(site, hosts), ...updateKubeadm(update, site, hosts)];
+  const notes = [
+    ...notesOnPrograms(hosts),
+    ...updateVersions(site, hosts),
+    ...updateKubeadm(update, site, hosts),
+    ...recordDatabaseSize(site, hosts),
+  ];
 
   for (const host of hosts) updateHost(site, host, listed, record);
   if (update.read(SITE_FILE) === undefined) site.commentBefore = schemaComment("site", folder.path);
@@ -206,6 +211,34 @@ function* updateVersions(site: Document, hosts: readonly CapturedHost[]): Genera
       yield `The hosts have ${program} ${listOf(versions)}. Drills will use the oldest version, ${oldest}.`;
     }
   }
+}
+
+/**
+ * Records the largest member's size, unless the site has one. A database grows and shrinks by itself, and rewriting its
+ * size would fail a `git diff` that checks for drift, so a new size is only a note.
+ */
+function* recordDatabaseSize(site: Document, hosts: readonly CapturedHost[]): Generator<string> {
+  const sizes = hosts.flatMap(({ answer }) => answer.databaseBytes ?? []);
+  if (sizes.length === 0) return;
+
+  const largestBytes = Math.max(...sizes);
+  const roundedBytes = roundDownToPowerOfTwo(largestBytes);
+  if (!site.has("databaseBytes")) {
+    setValue(site, ["databaseBytes"], String(roundedBytes));
+    return;
+  }
+
+  const recordedBytes = Number(site.get("databaseBytes"));
+  if (roundDownToPowerOfTwo(recordedBytes) === roundedBytes) return;
+
+  yield (
+    `etcd's database file now has ${formatBytes(largestBytes)}, but the site records ${formatBytes(recordedBytes)}. ` +
+    `To update it, set \`databaseBytes: ${roundedBytes}\` in ${SITE_FILE}.`
+  );
+}
+
+function roundDownToPowerOfTwo(value: number): number {
+  return 2 ** Math.floor(Math.log2(value));
 }
 
 function* updateKubeadm(update: SiteUpdate, site: Document, hosts: readonly CapturedHost[]): Generator<string> {

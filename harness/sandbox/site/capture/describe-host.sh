@@ -348,6 +348,27 @@ send_mounts() {
     done | sort -u
 }
 
+# Usage: send_database_size PID
+# It asks for the size of the file that etcd has open, so it neither opens the database nor follows a path to it.
+send_database_size() {
+  local descriptor
+
+  # A busy etcd has thousands of sockets, and closes some of them during the search.
+  for descriptor in "/proc/$1"/fd/*; do
+    if [[ -f $descriptor && $(readlink "$descriptor") == */member/snap/db ]]; then
+      stat -Lc 'database %s' "$descriptor" 2>/dev/null || true
+    fi
+  done
+}
+
+# Usage: is_etcd_of_manifest PID <MANIFEST
+# Another pod on a control plane may run an etcd of its own.
+is_etcd_of_manifest() {
+  local urls
+  urls=$(flag_of "$1" advertise-client-urls 2>/dev/null)
+  tr -s "\"' \r" '\n' | grep -Fx -- "--advertise-client-urls=$urls" >/dev/null
+}
+
 # Usage: describe_etcd UNIT PID...
 describe_etcd() {
   local unit=$1 pid version wrapper
@@ -366,6 +387,7 @@ describe_etcd() {
 
   send_programs "$unit" "$pid"
   send_mounts "$pid"
+  send_database_size "$pid"
 
   allow_settings "$pid" "$unit"
   send_unit_files "$unit"
@@ -373,7 +395,7 @@ describe_etcd() {
 }
 
 describe_control_plane() {
-  local pod etcdctl
+  local pod etcdctl pid
 
   if etcdctl=$(type -P etcdctl); then
     echo "version etcdctl $(read_as_root "$etcdctl" 512M | version_of etcdctl version)"
@@ -383,14 +405,19 @@ describe_control_plane() {
   for pod in etcd kube-apiserver kube-controller-manager kube-scheduler; do
     send select_yaml read_as_root "$MANIFESTS/$pod.yaml"
   done
+
+  for pid in $(pids_of_root etcd); do
+    if read_as_root "$MANIFESTS/etcd.yaml" | is_etcd_of_manifest "$pid"; then send_database_size "$pid"; fi
+  done
 }
 
-# Any user can name a process kubelet, and so choose the host's name and address.
-kubelet_of_root() {
+# Usage: pids_of_root NAME
+# Any user can name a process kubelet or etcd, and so choose what the host reports.
+pids_of_root() {
   local pid
-  for pid in $(pids_of kubelet); do
+  for pid in $(pids_of "$1"); do
     if [[ $(id_of "$pid" Uid) == 0 ]]; then echo "$pid"; fi
-  done | sed -n 1p
+  done
 }
 
 look_up_file() {
@@ -456,7 +483,7 @@ main() {
     pids+=("$pid")
     [[ " ${units[*]-} " == *" $unit "* ]] || units+=("$unit")
   done
-  kubelet=$(kubelet_of_root)
+  kubelet=$(pids_of_root kubelet | sed -n 1p)
 
   echo "drillbook capture"
   if [[ -f $MANIFESTS/etcd.yaml ]]; then

@@ -1,6 +1,7 @@
 /** What the script selects from a file. round-trip.slow.test.ts runs all of it on machines. */
 import { execa } from "execa";
 import { expect, test } from "vitest";
+import { writeFiles } from "../../../../fixtures/sites/write-files.ts";
 import { captureScript } from "./ask-host.ts";
 import { fillWithheld } from "./withheld.ts";
 
@@ -86,3 +87,28 @@ test.for(["/a$(id)", "/a`id`", "/a'b", "/a\nid", "/a b", "/etc/*", "/a/../b", "-
     expect(captureScript(lookups)).toBe(captureScript());
   },
 );
+
+test.for([
+  { path: "new/member/snap/db", expected: "database 5" },
+  { path: "new/member/wal/0.wal", expected: "" },
+])("reports '$expected' for a process that has $path open", async ({ expected, path }, context) => {
+  if (process.platform !== "linux") context.skip("Run this test on Linux, which has /proc.");
+
+  const cwd = writeFiles({ [path]: "12345", "old/member/snap/db": "1234567" });
+  const script = captureScript().replace(/^main .*/m, () => `exec 5<${path}; send_database_size $$`);
+
+  expect((await execa("bash", { cwd, input: script })).stdout).toBe(expected);
+});
+
+test.for([
+  { flag: "--advertise-client-urls=https://192.0.2.1:23790", exitCode: 0 },
+  { flag: "--advertise-client-urls=https://192.0.2.1:2379", exitCode: 1 },
+  { flag: "--name=other", exitCode: 1 },
+])("tells whether an etcd with $flag is that of kubeadm's manifest", async ({ exitCode, flag }, context) => {
+  if (process.platform !== "linux") context.skip("Run this test on Linux, which has /proc.");
+
+  const cwd = writeFiles({ "etcd.yaml": '    - etcd\n    - "--advertise-client-urls=https://192.0.2.1:23790"\n' });
+  const script = captureScript().replace(/^main .*/m, () => "is_etcd_of_manifest $$ <etcd.yaml");
+
+  expect(await execa("bash", ["-s", "--", flag], { cwd, input: script, reject: false })).toMatchObject({ exitCode });
+});

@@ -69,6 +69,7 @@ test.for(LAYOUTS)(
 
     const first = await startAndCapture(context, production, siteYaml);
     expect(first.sent).not.toMatch(/CANARY|PRIVATE KEY/);
+    expect(first.files["site.yaml"]).toMatch(/^databaseBytes: \d+$/m);
     expect(Object.values(first.files)).toContain("ETCD_ROOT_PASSWORD=\nSIGNING=\n");
 
     const drills = below("drills", readFiles(join(FIXTURES, "drills")));
