@@ -212,6 +212,9 @@ const REMOVE_ATTEMPTS = 5;
 /** `fs.rm` walks by name, and would follow a folder that is swapped for a link meanwhile. */
 async function removeEntry(entry: string | Buffer, attempt = 1): Promise<void> {
   try {
+    // The last reference frees a file's blocks. If that were our pin, a large database would block the event loop.
+    if (!lstatSync(entry).isDirectory()) return await fs.unlink(entry);
+
     using found = pin(entry);
     if (!found.stats.isDirectory()) return await fs.unlink(entry);
 
