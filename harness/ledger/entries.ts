@@ -411,14 +411,19 @@ export const ENTRY_SCHEMAS = {
     /** How many keys, leases, users and roles from before the workload must survive. */
     "start-data": { itemCount: id },
 
+    /** On kubeadm: how many generated ConfigMaps and Secrets must survive in addition to the start data. */
+    "generated-objects": { itemCount: id },
+
     /** How one member differs from the start data. Items whose lease may have run out are left out. */
     "start-data-compared": {
       pass: readBackPass,
       node: safe,
+      /** Set if this entry covers the generated objects, and nothing else. */
+      isOfObjects: z.literal(true).exactOptional(),
       /** The items by kind and change. `allowed`: the plan allows their deletion. Only users count as `added`. `names` has the first few. */
       differences: z.array(
         z.strictObject({
-          kind: z.enum(["key", "lease", "user", "role", "setting"]),
+          kind: z.enum(["key", "lease", "user", "role", "setting", "object"]),
           change: z.enum(["gone", "changed", "allowed", "added"]),
           count: id,
           names: z.array(itemName),

@@ -1,5 +1,6 @@
 /** Everything that watches a drill. To add an observer, write it in observe/, and list it here. */
 import { watchApplication } from "../observe/application/watch.ts";
+import { watchGeneratedObjects } from "../observe/data/generated-objects.ts";
 import { watchStartData } from "../observe/data/start-data.ts";
 import { watchFiles } from "../observe/files/watch.ts";
 import { watchBackupJobs } from "../observe/kubernetes/backup-jobs.ts";
@@ -44,6 +45,7 @@ const OBSERVERS: readonly ListedObserver[] = [
   { when: "steady", start: watchUserChecks },
   { when: "steady", start: watchRoleGrants, needsOldCluster: true },
   { when: "steady", start: watchStartData, needsOldCluster: true },
+  { when: "steady", start: watchGeneratedObjects, needsOldCluster: true },
   { when: "steady", start: watchInventory, needsOldCluster: true },
   { when: "steady", start: watchJoinTokens, needsOldCluster: true },
   { when: "steady", start: watchObjects, needsOldCluster: true },

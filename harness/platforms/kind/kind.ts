@@ -50,6 +50,11 @@ export interface KindOptions {
   readonly images?: readonly string[];
   /** The volume type of the default StorageClass. Velero's file system backup skips `hostPath`. Default: `hostPath`. */
   readonly volumeType?: "hostPath" | "local";
+  /**
+   * The approximate size of etcd's database. Drillbook generates that much in ConfigMaps and Secrets, in the namespace
+   * `drillbook-data`, and all of them must survive. Default: none.
+   */
+  readonly data?: { readonly gigabytes: number };
   /** Extra flags of etcd by name, e.g. `{ "quota-backend-bytes": "33554432" }`. Default: none. */
   readonly etcdFlags?: Readonly<Record<string, string>>;
 }
@@ -112,6 +117,7 @@ export function kind(options: KindOptions = {}): Platform {
     workloadKind: "objects",
     members,
     site,
+    data: parsed.data ?? {},
     notApplied: [...notApplied, ...controlPlane.notApplied],
     member: {
       runsAs: { staticPod: "etcd" },
@@ -187,6 +193,7 @@ function parseKindOptions(input: KindOptions, file: z.ZodType<string>): Omit<Kin
     charts: chartsSchema(file).optional(),
     images: z.array(z.string().regex(/^\w[\w./:-]*$/, "expected a name and a tag, such as redis:7.4.")).optional(),
     volumeType: z.enum(["hostPath", "local"]).optional(),
+    data: z.strictObject({ gigabytes: z.number().positive() }).optional(),
     controlPlanes: z.literal([1, 3]).optional(),
     etcdFlags: z
       .record(z.string().regex(/^[a-z][\w-]*$/), z.string(), "expected a flag's name without dashes.")
@@ -207,6 +214,8 @@ async function inventory(context: SetupContext, name: string): Promise<readonly 
     "get",
     LASTING_KINDS,
     "--all-namespaces",
+    // The objects of `data` have a check of their own.
+    "--selector=!drillbook/generated",
     `--output=${LISTING_FORMAT}`,
     `--server=https://${address}:6443`,
   ]);

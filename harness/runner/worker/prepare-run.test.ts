@@ -3,7 +3,8 @@ import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { writeFiles } from "../../../fixtures/sites/write-files.ts";
-import { pinnedVersions, requiredImages } from "../../sandbox/cluster/index.ts";
+import { kind } from "../../index.ts";
+import { clusterSettingsOf, pinnedVersions, requiredImages } from "../../sandbox/cluster/index.ts";
 import type { WorkerRequest } from "../request.ts";
 import { prepareRun } from "./prepare-run.ts";
 
@@ -54,6 +55,22 @@ test("refuses a backup and a runbook at once, with all that the machines may lac
   const prepared = prepareRun({ ...REQUEST, drill: { id: "own", file: join(project, "drill.ts") } });
 
   await expect(prepared).rejects.toThrow(/kv-8[^]*kv-9[^]*Warnings[^]*\/etc\/kv\/env/);
+});
+
+test("refuses a data size if the fault replaces the cluster", async () => {
+  const project = writeFiles({
+    "drill.ts": `import { defineDrill, kind, loseCluster } from "drillbook";
+      const application = { name: "orders", write: async () => {}, readAll: async () => [] };
+      export default defineDrill({ title: "t", cluster: kind(), fault: loseCluster(), application });`,
+  });
+
+  const prepared = prepareRun({ ...REQUEST, gigabytes: 0.1, drill: { id: "own", file: join(project, "drill.ts") } });
+
+  await expect(prepared).rejects.toThrow("loseCluster replaces the cluster");
+});
+
+test("shortens no timeout of kind for a small data size", () => {
+  expect(clusterSettingsOf(kind({ data: { gigabytes: 0.01 } }))).toEqual(clusterSettingsOf(kind()));
 });
 
 async function platformOnKind(versions: Readonly<Record<string, string>>) {

@@ -65,6 +65,8 @@ interface LoadedRunbook extends Pick<PreparedRun, "drill" | "original"> {
  */
 export async function prepareRun(request: RunRequest): Promise<PreparedRun> {
   const loadedDrill = withRequestedData(await loadDrill(request.drill), request);
+  refuseDataForNewCluster(loadedDrill);
+
   const platform = withVersions(loadedDrill.platform, request.with);
   const declaredDrill = { ...withRequestedMember(loadedDrill, request), platform, file: request.drill.file };
   const isCustomRecovery = request.runbook !== undefined || request.practice === true;
@@ -89,6 +91,15 @@ export async function prepareRun(request: RunRequest): Promise<PreparedRun> {
     reload: () => reloadRunbook(withFilesOfSite(drill, request), loaded.drill, request),
     listFiles: () => withFilesOfSite(drill, request).trackedFiles,
   };
+}
+
+/** Only the application must return to a new cluster, so the recovery time would not depend on the generated data. */
+function refuseDataForNewCluster({ fault, platform }: Drill): void {
+  if (!fault.replacesCluster || !platform.data?.gigabytes) return;
+
+  throw badInput(
+    `${fault.name} replaces the cluster, and your runbook need not restore generated data. Run this drill without a data size.`,
+  );
 }
 
 function withFilesOfSite(drill: Drill, request: RunRequest): Drill {

@@ -102,5 +102,11 @@ export function electionTimeoutMsOf(platform: Platform): number {
 
 /** The rates and timeouts for which this platform needs other values than a drill's defaults. */
 export function clusterSettingsOf(platform: Platform): Partial<ClusterSettings> {
-  return { ...storeOf(platform).defaults.settings, ...timeoutsForData(platform), ...platform.settings };
+  const settings = { ...storeOf(platform).defaults.settings };
+
+  // Kubernetes' defaults may be longer than its data requires.
+  for (const [name, timeoutMs] of Object.entries(timeoutsForData(platform)) as [keyof ClusterSettings, number][]) {
+    settings[name] = Math.max(settings[name] ?? 0, timeoutMs);
+  }
+  return { ...settings, ...platform.settings };
 }

@@ -4,6 +4,7 @@ export { helmArgumentsOf } from "./charts.ts";
 export type { Cluster } from "./cluster.ts";
 export { definePlatform } from "./define-platform.ts";
 export * from "./features.ts";
+export * from "./generated-objects.ts";
 export { machineOf, requireAbsolute } from "./machine-of.ts";
 export { inspectManifest } from "./manifest-images.ts";
 export type { ClusterStartOptions } from "./nodes.ts";

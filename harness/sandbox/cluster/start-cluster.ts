@@ -6,6 +6,7 @@ import { installChart } from "./charts.ts";
 import type { Cluster } from "./cluster.ts";
 import { connect } from "./connect.ts";
 import { clusterSettingsOf } from "./features.ts";
+import { generatedObjectCountOf, generateObjects } from "./generated-objects.ts";
 import { machineOf } from "./machine-of.ts";
 import { trackMemberStarts } from "./member-starts.ts";
 import {
@@ -21,7 +22,7 @@ import { asStatefulSet } from "./on-stateful-set.ts";
 import { asStaticPods } from "./on-static-pods.ts";
 import type { Access, Platform, SetupContext } from "./platform.ts";
 import { withSite } from "./site/with-site.ts";
-import { startDataBytes, writeRandomData } from "./start-data.ts";
+import { startDataBytes } from "./start-data.ts";
 
 const START_TIMEOUT_MS = 30_000;
 
@@ -46,7 +47,7 @@ export async function startCluster(platform: Platform, options: ClusterStartOpti
   const started = { ...request, created, access };
   const cluster = cleanup.use(await connect(firstGroup, started));
   const secondCluster = secondGroup === undefined ? null : cleanup.use(await connect(secondGroup, started));
-  await writeRandomData(cluster, platform.data?.gigabytes ?? 0, run);
+  await addGeneratedObjects(cluster, request);
 
   const { inventory } = platform;
   const resources = cleanup.move();
@@ -64,6 +65,15 @@ export async function startCluster(platform: Platform, options: ClusterStartOpti
     leftRunning: () => created.leftRunning?.() ?? [],
     [Symbol.asyncDispose]: async () => resources.disposeAsync(),
   };
+}
+
+async function addGeneratedObjects({ callApi }: Pick<Cluster, "callApi">, request: NodeRequest): Promise<void> {
+  const { platform, run } = request;
+  const count = generatedObjectCountOf(platform);
+  if (callApi === undefined || count === 0) return;
+
+  const call = callApi.bind(undefined, platform.members[0] ?? "");
+  await generateObjects(call, count, run);
 }
 
 /** Asks the member's API server or, if it has none, that of the cluster in which it runs. */

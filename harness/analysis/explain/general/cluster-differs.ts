@@ -59,6 +59,8 @@ function contentsChanged(run: FailedRun): Diagnosis | undefined {
   const summary = run.summaryOf("acknowledged-writes-kept");
   const losses = entriesOf(run.ledger, "start-data-compared")
     .flatMap(({ differences }) => differences)
+    // No watch records when a generated object changes.
+    .filter(({ kind }) => kind !== "object")
     .filter(({ change }) => change === "gone" || change === "changed");
   if (summary === undefined) return undefined;
 

@@ -18,8 +18,8 @@ export function judgeStartData(evidence: Evidence): CheckResult {
 }
 
 function judgeComparisons({ all, nodes, timeline }: Evidence): CheckResult {
-  const itemCount = all("start-data").at(-1)?.itemCount;
-  if (itemCount === undefined) return passed("");
+  const dataSets = [all("start-data").at(-1), all("generated-objects").at(-1)].filter((entry) => entry !== undefined);
+  if (dataSets.length === 0) return passed("");
 
   const comparisons = all("start-data-compared");
   const losses = comparisons.flatMap(({ differences, node, pass }) => {
@@ -36,7 +36,11 @@ function judgeComparisons({ all, nodes, timeline }: Evidence): CheckResult {
   }
   if (timeline.steadyAgainSinceMs === null) return notRecoveredResult();
 
-  const unread = nodes.filter((node) => !comparisons.some((entry) => entry.node === node));
+  const unread = nodes.filter((node) => {
+    const ofNode = comparisons.filter((entry) => entry.node === node);
+    const comparedKinds = new Set(ofNode.map(({ isOfObjects }) => (isOfObjects ? "generated-objects" : "start-data")));
+    return dataSets.some(({ kind }) => !comparedKinds.has(kind));
+  });
   const reasons = [
     ...unread,
     ...comparisons.flatMap(({ node, reason }) => (reason === null ? [] : `${node}: ${reason}`)),
@@ -45,6 +49,7 @@ function judgeComparisons({ all, nodes, timeline }: Evidence): CheckResult {
     return inconclusive("The data from before the drill was not read from every member.", reasons);
   }
 
+  const itemCount = dataSets.reduce((sum, dataSet) => sum + dataSet.itemCount, 0);
   const deleted = comparisons.at(-1)?.differences.find(({ change }) => change === "allowed")?.count;
   const result = passed(` The ${itemCount - (deleted ?? 0)} items from before the drill are also present.`);
   if (deleted === undefined) return result;

@@ -1,6 +1,7 @@
 /** The applications of a drill on Kubernetes, and the calls that manage them. */
 import { randomBytes } from "node:crypto";
 import { DrillError } from "../../../core/index.ts";
+import { GENERATED_LABEL } from "../../../sandbox/cluster/index.ts";
 import { hashValue, type ApiReply, type ApiRequest } from "../../../sandbox/store/index.ts";
 
 /** The parts of Kubernetes' objects that the checks read. */
@@ -89,6 +90,9 @@ export function pathOf(resource: string, { name, namespace }: Partial<App> = {})
 
   return name ? `${collection}/${name}` : collection;
 }
+
+/** A listing's query that leaves out the generated objects, which may take hundreds of megabytes. */
+export const WITHOUT_GENERATED: string = `labelSelector=!${GENERATED_LABEL}`;
 
 /** An unexpected reply of the API, or none. */
 export class ApiError extends Error {
@@ -252,7 +256,7 @@ export async function readContents(call: ApiCall): Promise<ReadonlyMap<string, K
   const contents = new Map<string, KubeObject>();
 
   for (const resource of RESOURCES) {
-    for (const object of await list(call, pathOf(resource))) {
+    for (const object of await list(call, `${pathOf(resource)}?${WITHOUT_GENERATED}`)) {
       const { annotations = {}, name, namespace } = object.metadata;
       const isApplied = LAST_APPLIED in annotations;
       const isShop = isSample(object.metadata) && name === SHOP.name;

@@ -13,6 +13,7 @@ import {
   pathOf,
   SCALED,
   send,
+  WITHOUT_GENERATED,
   type App,
   type ApiCall,
   type KubeObject,
@@ -190,7 +191,7 @@ async function observeLeases({ call, firstRenewals, nodes }: Scene): Promise<Obs
 /** Since 1.31 a consistent list may come from the cache too (KEP-2340). Only a read of one object always goes to etcd. */
 async function observeCaches({ callOn, members, sample }: Scene): Promise<Observation> {
   const problems = await flatMapAsync(members, async (node) => {
-    const cached = await list(callOn(node), `${pathOf("configmaps")}?resourceVersion=0`);
+    const cached = await list(callOn(node), `${pathOf("configmaps")}?resourceVersion=0&${WITHOUT_GENERATED}`);
 
     return flatMapAsync([sample.shop, sample.retired, sample.later, FRESH], async (app) => {
       const path = pathOf("configmaps", app);
