@@ -136,6 +136,35 @@ describe("the observer", () => {
     await expect(watching).rejects.toThrow("orders/deployment/apo does not exist before the fault");
   });
 
+  test("does not repeat the wait for new pods if the data was still missing after the reboot", async ({ folder }) => {
+    const { data, process, run } = setUp(folder, APPEND);
+    const loseData = (): void => writeFileSync(data, "");
+    const replaceAll = async (): Promise<null> => {
+      loseData();
+      return null;
+    };
+    const ctx = { ledger: memoryLedger(), run, spec, timeoutMs: TIMEOUT_MS };
+    await using observer = await watchProcess(ctx, process, { pods: { describe: async () => [], replaceAll } });
+    await observer.beforeFault?.();
+    await observer.afterRecovery?.();
+
+    // From here on, only the pauses between reads move the clock.
+    let nowMs = run.clock.nowMs();
+    const { sleep } = run.clock;
+    vi.spyOn(run.clock, "nowMs").mockImplementation(() => nowMs);
+    vi.spyOn(run.clock, "sleep").mockImplementation(async (ms, signal) => {
+      if (ms < 1000) nowMs += ms;
+      else await sleep(ms, signal);
+    });
+
+    loseData();
+    await observer.service?.awaitWorking("after-restart");
+    const rolloutAtMs = nowMs;
+    await observer.afterRestart?.();
+
+    expect(nowMs - rolloutAtMs).toBeLessThan(TIMEOUT_MS / 2);
+  });
+
   test("waits until the data is back", async ({ folder }) => {
     const ledger = memoryLedger();
     const { data, process, run } = setUp(folder, APPEND);

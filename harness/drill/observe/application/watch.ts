@@ -93,9 +93,10 @@ export async function watchProcess(
   let loadWithinMs = READ_WITHIN_MS;
   const awaitAfterReboot = async (): Promise<ServiceState> => {
     const startMs = run.clock.nowMs();
-    const state = await awaitAsBefore(ctx, client, "after-restart");
+    const { hasData, ...state } = await awaitAsBefore(ctx, client, "after-restart");
 
-    loadWithinMs += run.clock.nowMs() - startMs;
+    // A wait that has run out says nothing about the time to load.
+    if (hasData) loadWithinMs += run.clock.nowMs() - startMs;
     return state;
   };
 
@@ -233,13 +234,14 @@ async function awaitAsBefore(
   client: ApplicationClient,
   pass: ApplicationPass,
   loadWithinMs = Infinity,
-): Promise<ServiceState> {
+): Promise<ServiceState & { readonly hasData: boolean }> {
   const countLoss = (read: Read | undefined): number => {
     const loss = read && client.lossIn(read);
     return loss === undefined ? Infinity : loss.required.length + loss.later.length + loss.earlierCount;
   };
   const lossBefore = countLoss(client.lastRead);
   let problem: string | undefined;
+  let hasData = false;
   let downAtMs = run.clock.nowMs();
 
   // An application may answer before it has loaded its data.
@@ -252,11 +254,13 @@ async function awaitAsBefore(
       downAtMs = read.atMs;
       return false;
     }
-    return countLoss(read) <= lossBefore || read.sentAtMs - downAtMs >= loadWithinMs;
+
+    hasData = countLoss(read) <= lossBefore;
+    return hasData || read.sentAtMs - downAtMs >= loadWithinMs;
   };
 
   await waitUntil(run, timeoutMs, isDone, PAUSE_MS);
-  return problem === undefined ? { holds: true, problems: [] } : { holds: false, problems: [problem] };
+  return { holds: problem === undefined, problems: problem === undefined ? [] : [problem], hasData };
 }
 
 function describeFailedCall(write: EntryOf<"application-write">, read: Read): string | undefined {
