@@ -5,6 +5,7 @@
 import { mkdtempDisposable } from "node:fs/promises";
 import { cpus, tmpdir } from "node:os";
 import { join } from "node:path";
+import { benchApplicationStart } from "./bench/application-start.ts";
 import { benchInspect } from "./bench/inspecting.ts";
 import { benchJudging } from "./bench/judging.ts";
 import { benchKind, ONE_CONTROL_PLANE, THREE_CONTROL_PLANES } from "./bench/kind.ts";
@@ -24,6 +25,7 @@ const BENCHMARKS: Readonly<Record<string, (folder: string, rounds: number) => Pr
   tracing: benchTracing,
   inspect: benchInspect,
   kind: async (folder, rounds) => benchKind(ONE_CONTROL_PLANE, folder, rounds),
+  "kind-application": async (folder, rounds) => benchApplicationStart(options.baseline, folder, rounds),
   "kind-three": async (folder, rounds) => benchKind(THREE_CONTROL_PLANES, folder, rounds),
 };
 

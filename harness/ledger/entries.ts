@@ -397,6 +397,9 @@ export const ENTRY_SCHEMAS = {
       steps: id,
     },
 
+    /** A part of the cluster's start has ended. `images` lies within `machines`, and each chart has its own entry. */
+    "start-part": { part: z.enum(["machines", "images", "setup", "charts", "data"]), startedAtMs: atMs },
+
     /** What a running server reports before the fault. `name` is as `--with` takes it: `etcd` or `kubernetes`. */
     "server-version": { node: safe, name: safe, version: safe },
 

@@ -4,6 +4,7 @@ import { createKindCluster, type KindCluster, type MachineDriver } from "../mach
 import { kubeconfig, parseKubeconfig } from "../store/index.ts";
 import { hasFeature, workerNamesOf } from "./features.ts";
 import type { NodeRequest } from "./nodes.ts";
+import { timeStartPart } from "./start-parts.ts";
 
 /** As `kubeadm init` advises. */
 export const INSTALL_KUBECONFIG = "install -D -m 600 /etc/kubernetes/admin.conf ~/.kube/config";
@@ -12,17 +13,19 @@ const RESTART_TIMEOUT_MS = 330_000;
 
 /** Creates a kind cluster, and a workstation on which root is its administrator. */
 export async function startKind(
-  { platform, programs, run, substrate }: NodeRequest,
+  request: NodeRequest,
   controlPlanes: readonly string[],
 ): Promise<{ readonly cluster: KindCluster; readonly workstation: MachineDriver }> {
+  const { platform, programs, run, substrate } = request;
   const { kind: _kind, ...workstationPrograms } = programs;
   const workstation = await substrate.createWorkstation({ name: "workstation", programs: workstationPrograms });
 
   const { engine, network } = substrate;
   const nodes = { controlPlanes, workers: workerNamesOf(platform) };
   const options = { ...platform.kind, ...nodes, engine, network, programs, run, hosts: [workstation] };
+  const timeImport = async (task: () => Promise<void>): Promise<void> => timeStartPart(request, "images", task);
   // On kubeadm, the drill sets up while the nodes get ready, and then waits for its application.
-  const cluster = await createKindCluster({ ...options, awaitsNodes: !hasFeature(platform, "kubeadm") });
+  const cluster = await createKindCluster({ ...options, timeImport, awaitsNodes: !hasFeature(platform, "kubeadm") });
 
   await writeKubeconfig(cluster, workstation);
   return { cluster, workstation };

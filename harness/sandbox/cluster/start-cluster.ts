@@ -23,6 +23,7 @@ import { asStaticPods } from "./on-static-pods.ts";
 import type { Access, Platform, SetupContext } from "./platform.ts";
 import { withSite } from "./site/with-site.ts";
 import { startDataBytes } from "./start-data.ts";
+import { timeStartPart } from "./start-parts.ts";
 
 const START_TIMEOUT_MS = 30_000;
 
@@ -36,7 +37,7 @@ export async function startCluster(platform: Platform, options: ClusterStartOpti
   await using cleanup = new AsyncDisposableStack();
   const { report, starts } = trackMemberStarts();
   const request = { ...options, platform: withSite(platform), groups, cleanup, onStart: report };
-  const created = await createNodes(request);
+  const created = await timeStartPart(request, "machines", async () => createNodes(request));
   for (const group of groups) {
     for (const node of nodesOfGroup(created, group)) recordNode(node, { run, recorder: group.recorder });
   }
@@ -73,7 +74,7 @@ async function addGeneratedObjects({ callApi }: Pick<Cluster, "callApi">, reques
   if (callApi === undefined || count === 0) return;
 
   const call = callApi.bind(undefined, platform.members[0] ?? "");
-  await generateObjects(call, count, run);
+  await timeStartPart(request, "data", async () => generateObjects(call, count, run));
 }
 
 /** Asks the member's API server or, if it has none, that of the cluster in which it runs. */
@@ -135,11 +136,15 @@ function setupContextOf(
 }
 
 /** Runs the platform's `setup`, and waits until the members run. What it starts is recorded as the harness's doing. */
-async function setUp(context: SetupContext, created: Nodes, { platform, run }: NodeRequest): Promise<Access> {
+async function setUp(context: SetupContext, created: Nodes, request: NodeRequest): Promise<Access> {
+  const { platform, run } = request;
   await using attribution = new AsyncDisposableStack();
   for (const { machine } of created.nodes) attribution.use(machine.attributeShellsTo?.("harness"));
-  const access = await platform.setup(context);
-  for (const chart of platform.kind?.charts ?? []) await installChart(chart, context.workstation);
+
+  const access = await timeStartPart(request, "setup", async () => platform.setup(context));
+  for (const chart of platform.kind?.charts ?? []) {
+    await timeStartPart(request, "charts", async () => installChart(chart, context.workstation));
+  }
 
   const findStopped = (): readonly string[] =>
     initialMembersOf(created).flatMap((node) => {

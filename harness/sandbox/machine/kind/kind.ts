@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { exec, DrillError, RUN_LABEL_VARIABLE, type RunContext } from "../../../core/index.ts";
+import { exec, DrillError, RUN_LABEL_VARIABLE, waitUntil, type RunContext } from "../../../core/index.ts";
 import {
   engineEnvironment,
   RUN_LABEL,
@@ -19,6 +19,7 @@ import { loadImages, localImageName } from "./load-images.ts";
 /** The timeout for creating one control plane node, which takes one to two minutes on two cores. */
 const CREATE_TIMEOUT_MS = 300_000;
 const KUBECTL_TIMEOUT_MS = 180_000;
+const CONTAINER_POLL_MS = 500;
 
 export interface KindClusterOptions {
   readonly run: RunContext;
@@ -37,6 +38,8 @@ export interface KindClusterOptions {
   readonly network?: DockerNetwork | undefined;
   /** Images of the engine to load into every node. Default: none. */
   readonly podImages?: readonly string[] | undefined;
+  /** Wraps the import of `podImages` into the first cluster. Default: the import is not timed. */
+  readonly timeImport?: ((task: () => Promise<void>) => Promise<void>) | undefined;
   /** The volume type of the default StorageClass. Default: `hostPath`. */
   readonly volumeType?: string | undefined;
   /** Whether to wait until the control planes are Ready. Default: true. */
@@ -129,7 +132,7 @@ export async function createKindCluster(options: KindClusterOptions): Promise<Ki
     // kind would merge the new cluster into the old file.
     await rm(kubeconfig);
 
-    await createNodes(setup, plannedNodes);
+    await createNodes({ ...setup, timeImport: undefined }, plannedNodes);
     for (const node of nodes) Object.assign(node, await inspectContainer(engine, node.container));
   };
 
@@ -184,14 +187,50 @@ async function createNodes(setup: Setup, plannedNodes: readonly PlannedNode[]): 
   const nodes = plannedNodes.map(({ role }) => ({ role }));
   const config = { kind: "Cluster", apiVersion: "kind.x-k8s.io/v1alpha4", nodes, ...configOf(setup) };
 
-  await runTool(setup, "kind", args, { input: JSON.stringify(config), timeout: nodes.length * CREATE_TIMEOUT_MS });
+  const creation = runTool(setup, "kind", args, {
+    input: JSON.stringify(config),
+    timeout: nodes.length * CREATE_TIMEOUT_MS,
+  });
+  // kind restarts containerd after it has patched its configuration, which would break an import.
+  if ("containerdConfigPatches" in config || "containerdConfigPatchesJSON6902" in config) await creation;
 
-  const { engine, podImages = [], run, volumeType } = setup;
-  for (const { container } of plannedNodes) await loadImages(engine, container, podImages, run.signal);
+  const failure = new AbortController();
+  const imported = importPodImages(setup, plannedNodes, AbortSignal.any([setup.run.signal, failure.signal]));
+  await Promise.allSettled([creation.catch(() => failure.abort()), imported]);
+
+  // If kind has failed, its error also explains that of the import.
+  await creation;
+  await imported;
+
+  const { volumeType } = setup;
   if (volumeType === undefined) return;
 
   const annotate = ["annotate", "storageclass", "standard", `defaultVolumeType=${volumeType}`];
   await runTool(setup, "kubectl", annotate, { input: "", timeout: KUBECTL_TIMEOUT_MS });
+}
+
+/** Begins as soon as containerd runs on the nodes, because kubeadm then spends much of its time waiting. */
+async function importPodImages(setup: Setup, nodes: readonly PlannedNode[], signal: AbortSignal): Promise<void> {
+  const { engine, podImages = [], run, timeImport = async (task) => task() } = setup;
+  if (podImages.length === 0) return;
+
+  for (const { container, name } of nodes) {
+    let pid = 0;
+    const isRunning = async (): Promise<boolean> => {
+      const state = await inspectContainer(engine, container).catch(() => undefined);
+      pid = state?.pid ?? 0;
+      return pid > 0;
+    };
+
+    if (!(await waitUntil({ ...run, signal }, CREATE_TIMEOUT_MS, isRunning, CONTAINER_POLL_MS))) {
+      throw new DrillError("environment", "provision", `kind did not start the container of ${name}`);
+    }
+    await awaitBoot({ name, pid });
+  }
+
+  await timeImport(async () => {
+    for (const { container } of nodes) await loadImages(engine, container, podImages, signal);
+  });
 }
 
 /** Adds the load balancer's address to the API servers' certificates. kind lists only its container's name there. */
