@@ -397,6 +397,9 @@ export const ENTRY_SCHEMAS = {
       steps: id,
     },
 
+    /** A part of the cluster's start has ended. `images` lies within `machines`, and each chart has its own entry. */
+    "start-part": { part: z.enum(["machines", "images", "setup", "charts", "data"]), startedAtMs: atMs },
+
     /** What a running server reports before the fault. `name` is as `--with` takes it: `etcd` or `kubernetes`. */
     "server-version": { node: safe, name: safe, version: safe },
 
@@ -411,14 +414,19 @@ export const ENTRY_SCHEMAS = {
     /** How many keys, leases, users and roles from before the workload must survive. */
     "start-data": { itemCount: id },
 
+    /** On kubeadm: how many generated ConfigMaps and Secrets must survive in addition to the start data. */
+    "generated-objects": { itemCount: id },
+
     /** How one member differs from the start data. Items whose lease may have run out are left out. */
     "start-data-compared": {
       pass: readBackPass,
       node: safe,
+      /** Set if this entry covers the generated objects, and nothing else. */
+      isOfObjects: z.literal(true).exactOptional(),
       /** The items by kind and change. `allowed`: the plan allows their deletion. Only users count as `added`. `names` has the first few. */
       differences: z.array(
         z.strictObject({
-          kind: z.enum(["key", "lease", "user", "role", "setting"]),
+          kind: z.enum(["key", "lease", "user", "role", "setting", "object"]),
           change: z.enum(["gone", "changed", "allowed", "added"]),
           count: id,
           names: z.array(itemName),

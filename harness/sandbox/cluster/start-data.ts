@@ -47,6 +47,8 @@ function lowestLimitOf(platform: Platform): DataLimit | undefined {
   const quota = /--quota-backend-bytes=(\d+)/.exec(etcdFlags.join(" "))?.[1];
   if (quota !== undefined) {
     limits.push({ bytes: Number(quota) / QUOTA_MARGIN, setting: "--quota-backend-bytes in flags" });
+  } else if ("staticPod" in member.runsAs) {
+    limits.push({ bytes: DEFAULT_QUOTA_BYTES / QUOTA_MARGIN, setting: "quota-backend-bytes in etcdFlags" });
   } else if (site?.folder !== undefined) {
     for (const { settings } of site.hosts.flatMap((host) => findService(host, storeOf(platform).program) ?? [])) {
       const bytes = Number(settings["quota-backend-bytes"]) || DEFAULT_QUOTA_BYTES;
