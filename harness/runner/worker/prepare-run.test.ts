@@ -64,7 +64,7 @@ test("refuses a data size if the fault replaces the cluster", async () => {
       export default defineDrill({ title: "t", cluster: kind(), fault: loseCluster(), application });`,
   });
 
-  const prepared = prepareRun({ ...REQUEST, gigabytes: 0.1, drill: { id: "own", file: join(project, "drill.ts") } });
+  const prepared = prepareRun({ ...REQUEST, size: 0.1, drill: { id: "own", file: join(project, "drill.ts") } });
 
   await expect(prepared).rejects.toThrow("loseCluster replaces the cluster");
 });

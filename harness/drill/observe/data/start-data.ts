@@ -128,7 +128,7 @@ function idOf({ kind, name }: Item): string {
   return `${kind} ${name}`;
 }
 
-function isKeyBelow({ kind, name }: Pick<Item, "kind" | "name">, prefixes: readonly string[] = []): boolean {
+function isKeyBelow({ kind, name }: Pick<ChangedItem, "kind" | "name">, prefixes: readonly string[] = []): boolean {
   // A key's name has one character for each byte.
   return kind === "key" && prefixes.some((prefix) => name.startsWith(Buffer.from(prefix).toString("latin1")));
 }
