@@ -335,5 +335,12 @@ test("runs a second cluster with its own id and ledger entries, from the same wo
   const entryKinds = entries.map((entry) =>
     entry.kind === "second-cluster" ? `${entry.cluster}: ${entry.entry.kind}` : entry.kind,
   );
-  expect(entryKinds.toSorted()).toEqual(["events: node", "events: process", "node", "process"]);
+  expect(entryKinds.toSorted()).toEqual([
+    "events: node",
+    "events: process",
+    "node",
+    "process",
+    "start-part",
+    "start-part",
+  ]);
 });
