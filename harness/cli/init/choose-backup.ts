@@ -32,7 +32,10 @@ interface Context {
   readonly hasApplication: boolean;
 }
 
-const SNAPSHOT = { value: "snapshot", description: "Drillbook saves an etcd snapshot where your backup job leaves it" };
+const SNAPSHOT = {
+  value: "snapshot",
+  description: "Drillbook saves one etcd snapshot, and puts that same file wherever your backup job leaves one",
+};
 const UNIT = {
   value: "NAME.service",
   description: "Drillbook starts your backup's systemd unit, which must be in your site",

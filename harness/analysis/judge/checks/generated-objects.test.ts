@@ -17,6 +17,7 @@ test.for([
   record({ ...COMPARED, differences: [] });
   if (differences !== undefined) record({ ...COMPARED, isOfObjects: true, differences });
 
+  // The check reads only these fields.
   const evidence = { all, nodes: ["n1"], spec: {}, timeline: { steadyAgainSinceMs: 1 } } as unknown as Evidence;
 
   expect(judgeStartData(evidence).outcome).toBe(outcome);
