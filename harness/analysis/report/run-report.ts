@@ -4,6 +4,7 @@ import { separateOtherServices, type Ledger } from "../../ledger/index.ts";
 import { CHECKS, sortBySeverity, type DrillResult, type Finding } from "../judge/index.ts";
 import { adviceOf, describeCause } from "./causes.ts";
 import { quoteLastWriteError } from "./application.ts";
+import type { FailureBlock } from "./blocks.ts";
 import { caveatsOf } from "./caveats.ts";
 import { backupFacts, factsOf, volumeFacts, type Fact } from "./facts.ts";
 import { explainFailure } from "./failure.ts";
@@ -21,15 +22,13 @@ export interface RunReport {
   readonly verdict: string;
   /** The result in one sentence. */
   readonly headline: string;
-  /** The lines of the code frame, which marks the causes and the stop. */
-  readonly frame: readonly string[];
-  /** What the headline and the frame leave out, such as the members' states or why a failure is excused. */
+  /** One block for each cause, the decisive one first. */
+  readonly blocks: readonly FailureBlock[];
+  /** What belongs to no block, such as why a failure is excused. */
   readonly explanation: readonly string[];
   /** The headline and the explanation, for a format that has one field for both. */
   readonly summary: string;
-  /** The lines of the verdict's one piece of advice. */
-  readonly help: readonly string[];
-  /** Only for the reports: every cause with its fix, the other changes to the members, and how to recover. */
+  /** Only for the reports: what no block shows, such as the other changes to the members, and how to recover. */
   readonly advice: readonly string[];
   readonly objectives: readonly Objective[];
   /** What the run tolerated, simulated or did not test. */
@@ -74,14 +73,18 @@ export function runReport(recorded: Ledger, result: DrillResult): RunReport {
   const explanation = [...rest, ...explainFailure(result, problems, [headline, ...rest, ...frame].join("\n"))];
   explanation.push(...quoteLastWriteError(ledger, result, [headline, ...explanation].join("\n")));
 
+  const help = helpOf(ledger, result);
+  const causeLocations = (result.causes ?? []).flatMap(({ places }) => places);
+  const locations = failedStep === null ? causeLocations : [...causeLocations, failedStep.location];
+  const block = { title: undefined, locations, frame, explanation: [], help };
+
   return {
     result,
     verdict: verdictOf(result),
     headline,
-    frame,
+    blocks: frame.length + help.length === 0 ? [] : [block],
     explanation,
     summary: [headline, ...explanation].join(" "),
-    help: helpOf(ledger, result),
     advice: adviceOf(result),
     objectives: objectivesOf(result),
     caveats: caveatsOf(ledger, result, notes),
@@ -107,9 +110,10 @@ export function briefOf({ headline, result, stop }: RunReport): string {
 }
 
 /** The lines that follow the summary in JUnit and Allure. */
-export function detailsOf({ advice, caveats, failedStep, frame, help, logs, stop }: RunReport): readonly string[] {
+export function detailsOf({ advice, blocks, caveats, failedStep, logs, stop }: RunReport): readonly string[] {
   const caveatLines = caveats.map(({ label, value }) => `${label}: ${value}`);
-  const lines = [...frame, ...help, ...advice, stop ?? "", failedStep?.output ?? "", ...logs, ...caveatLines];
+  const blockLines = blocks.flatMap(({ frame, help }) => [...frame, ...help]);
+  const lines = [...blockLines, ...advice, stop ?? "", failedStep?.output ?? "", ...logs, ...caveatLines];
   return lines.filter((line) => line !== "");
 }
 

@@ -3,6 +3,7 @@
  * text is escaped, so it cannot create links, HTML elements or table cells.
  */
 import type { Finding } from "../judge/index.ts";
+import type { FailureBlock } from "./blocks.ts";
 import { diffLines, diffOfSteps, lastingChanges } from "./changes.ts";
 import { keepFirstItems } from "./escape.ts";
 import { formatSecondsOr } from "./format.ts";
@@ -40,9 +41,8 @@ export function renderSummary(report: RunReport): string {
   return joinMarkdownBlocks([
     `## ${report.verdict.toUpperCase()}: ${mdEscape(result.title)}`,
     `**${mdEscape(report.headline)}**`,
-    codeBlock(report.frame),
     ...report.explanation.map(mdEscape),
-    ...report.help.map((text) => `> ${mdEscape(text)}`),
+    ...report.blocks.flatMap(renderBlock),
     ...problems.map(describeProblem),
     collapsed("Causes and changes", report.advice.map(mdEscape).join("\n\n")),
     collapsed("Output of the failed step", codeBlock(failedStep?.output.split("\n"))),
@@ -55,6 +55,15 @@ export function renderSummary(report: RunReport): string {
     collapsed("Drift", codeBlock(diffLines(lastingChanges(result)).map(({ text }) => text))),
     `Fault: ${mdEscape(result.fault.effect)} (${result.fault.proof}). Run ${mdEscape(result.runId)}, seed ${result.seed}, ${mdEscape(result.system)} on ${mdEscape(result.substrate)}.`,
   ]);
+}
+
+function renderBlock({ explanation, frame, help, title }: FailureBlock): readonly string[] {
+  return [
+    title === undefined ? "" : `### ${mdEscape(title)}`,
+    codeBlock(frame),
+    ...explanation.map(mdEscape),
+    ...help.map((text) => `> ${mdEscape(text)}`),
+  ];
 }
 
 function describeProblem({ checkId, outcome, summary }: Finding): string {

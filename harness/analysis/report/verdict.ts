@@ -1,6 +1,7 @@
 /** The short verdict at the end of a run, for a terminal. docs/reference/reports.md describes its parts. */
 import { styleText } from "node:util";
 import { printable, type Outcome } from "../../core/index.ts";
+import type { FailureBlock } from "./blocks.ts";
 import { escapeLine, keepFirstChars } from "./escape.ts";
 import type { Fact } from "./facts.ts";
 import { capitalize, toClause } from "./format.ts";
@@ -28,7 +29,7 @@ const TEXT_STYLE_BY_OUTCOME: Readonly<Record<Outcome, Parameters<typeof styleTex
 
 /** Renders the verdict with a trailing newline. */
 export function renderVerdict(report: RunReport, options: RenderVerdictOptions): string {
-  const { explanation, frame, headline, help, result, verdict } = report;
+  const { blocks, explanation, headline, result, verdict } = report;
 
   const label = verdict.toUpperCase();
   const style = TEXT_STYLE_BY_OUTCOME[result.outcome];
@@ -36,16 +37,21 @@ export function renderVerdict(report: RunReport, options: RenderVerdictOptions):
   const heading = `${outcome}  ${toSafeLine(`${result.drillId}: ${toClause(headline)}`)}`;
 
   // If nothing else explains why members are down, their last errors may.
-  const isUnexplained = frame.length === 0 && result.troubles === undefined && result.outcome !== "interrupted";
+  const hasFrame = blocks.some(({ frame }) => frame.length > 0);
+  const isUnexplained = !hasFrame && result.troubles === undefined && result.outcome !== "interrupted";
   const logs = isUnexplained ? report.logs : [];
 
   const tables = [figureRows(report), nextStepRows(report, options)].map(alignRows);
-  return `${heading}\n\n${renderParagraphs([frame, explanation, logs, helpLines(help), ...tables])}\n`;
+  return `${heading}\n\n${renderParagraphs([explanation, ...blocks.flatMap(paragraphsOf), logs, ...tables])}\n`;
 }
 
 /** Explains the failure of a drill that is paused. Leaves out the outcome and the figures, which are not final. */
-export function renderCause({ explanation, frame, headline, help }: RunReport): string {
-  return `${toSafeLine(headline)}\n\n${renderParagraphs([frame, explanation, helpLines(help)])}`.trimEnd();
+export function renderCause({ blocks, explanation, headline }: RunReport): string {
+  return `${toSafeLine(headline)}\n\n${renderParagraphs([explanation, ...blocks.flatMap(paragraphsOf)])}`.trimEnd();
+}
+
+function paragraphsOf({ explanation, frame, help, title }: FailureBlock): readonly (readonly string[])[] {
+  return [title === undefined ? [] : [title], frame, explanation, helpLines(help)];
 }
 
 function helpLines(help: readonly string[]): readonly string[] {

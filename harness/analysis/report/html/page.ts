@@ -79,11 +79,15 @@ function renderObjective({ label, note: limit, outcome, value }: Objective): Ele
   return h(`li.${outcome}`, [h("span", label), h("strong", `${SIGN_BY_OUTCOME[outcome]} ${value}`), h("span", limit)]);
 }
 
-function failureSection({ advice, failedStep, frame, help, logs, problems, stop }: RunReport): Element | null {
+function failureSection({ advice, blocks, failedStep, logs, problems, stop }: RunReport): Element | null {
   const excerpt = (caption: string, text: string): Element => h("div", [note(caption), preformatted(text)]);
   const parts = [
-    frame.length === 0 ? null : h("pre.output.frame", h("code", frame.join("\n"))),
-    list("cautions", help.map(renderHelp)),
+    ...blocks.flatMap(({ explanation, frame, help, title }) => [
+      title === undefined ? null : h("p", h("strong", title)),
+      frame.length === 0 ? null : h("pre.output.frame", h("code", frame.join("\n"))),
+      explanation.length === 0 ? null : h("p", explanation.join(" ")),
+      list("cautions", help.map(renderHelp)),
+    ]),
     advice.length === 0 ? null : folded("All causes, fixes and changes", [list("advice", advice)]),
     failedStep === null
       ? null
