@@ -30,6 +30,7 @@ const ASSETS = [
   "action.yml",
   "harness/cli/*.js",
   "harness/**/*.{py,sh,pl,css}",
+  "harness/analysis/report/html/script.js",
   "scenarios/**/*.{js,md,sh,yaml,yml}",
   "scenarios/*/*/site/**",
   "docs/**/*.{md,json,png,svg,yml}",

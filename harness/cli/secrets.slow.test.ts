@@ -55,4 +55,7 @@ test("keeps a run's secrets out of the terminal, the logs, the reports and the h
   const files = globSync(["drill-history/**", "reports/**"], { cwd });
   for (const name of ["drill-history/", "upload.log", "worker.log"]) expect(files.join()).toContain(name);
   expect(files.filter((file) => textOf(join(cwd, file)).includes("canary-"))).toEqual([]);
+
+  const [report = ""] = globSync(join(cwd, "reports/*/report.html"));
+  expect(textOf(report)).toContain("upload</span> <span>info</span> <span>[secret left out");
 });

@@ -5,6 +5,7 @@
 import { z } from "zod";
 import { APPLICATION_ENTRIES } from "./application-entries.ts";
 import { BACKUP_ENTRIES } from "./backup-entries.ts";
+import { LOG_ENTRIES } from "./log-entries.ts";
 import { MACHINE_ENTRIES } from "./machine-entries.ts";
 import { FILE_ENTRIES } from "./file-entries.ts";
 import { MEMBER_ENTRIES } from "./member-entries.ts";
@@ -298,6 +299,7 @@ export const ENTRY_SCHEMAS = {
   ...PER_CLUSTER_ENTRIES,
   ...APPLICATION_ENTRIES,
   ...BACKUP_ENTRIES,
+  ...LOG_ENTRIES,
   ...MACHINE_ENTRIES,
   ...INTERVENTION_ENTRIES,
   ...FILE_ENTRIES,

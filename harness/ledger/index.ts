@@ -10,6 +10,7 @@ export type { DataPart, FileState } from "./file-entries.ts";
 export { CHECKS_NEEDING_PODS, KUBERNETES_CHECK_IDS } from "./parts.ts";
 export type { KubernetesCheckId, Infer, ListedMember, MemberStatus, StateHash, StoredLog } from "./parts.ts";
 export { compressLedger, ledgerDigest, resolveLedgerFile } from "./lines.ts";
+export { LOG_LEVELS, type LogLevel } from "./log-entries.ts";
 export type { DataDirectory, TlsFile } from "./member-entries.ts";
 export { effectiveSettings } from "./settings.ts";
 export * from "./header.ts";

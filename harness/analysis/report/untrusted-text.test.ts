@@ -35,7 +35,9 @@ const LEDGER: Ledger = ((): Ledger => {
   const entries = healthy.entries.map((entry) => (entry.kind === "residue" ? { ...entry, ...residue } : entry));
   const atMs = entries.at(-1)?.atMs ?? 0;
   const fatal: LedgerEntry = { kind: "log-line", atMs, notBeforeMs: atMs, node: "n2", process: "etcd", line: "panic" };
-  return { ...healthy, entries: [fatal, ...entries, runError] };
+  const lines = [{ fromMs: 0, toMs: atMs, level: "error", text: "logged" } as const];
+  const excerpt: LedgerEntry = { kind: "log-excerpt", atMs, node: "n2", service: "etcd", isComplete: true, lines };
+  return { ...healthy, entries: [fatal, excerpt, ...entries, runError] };
 })();
 
 /** The runbook is Markdown and shown as such: it has a test of its own. */
@@ -142,6 +144,7 @@ test("finds the ledger's fields that accept untrusted text", () => {
     "cluster-probe.statuses[].members[].name",
     "step.outputTail",
     "log-line.line",
+    "log-excerpt.lines[].text",
     "witness.detail",
     "read-back.items[].key",
     "residue.processes[]",
@@ -198,7 +201,8 @@ test.each(HOSTILE_STRINGS)("runs and fetches nothing when the runbook is %j", as
   const html = await renderHtml({ ...LEDGER, header: { ...LEDGER.header, runbook } }, result);
   const all = tags(fromHtml(html));
   const running = new Set(["script", "img", "iframe", "object", "embed", "link", "base", "form", "evil"]);
-  expect(all.filter(({ tagName }) => running.has(tagName))).toEqual([]);
+  // These are the page's own: the log's filters, and their script.
+  expect(all.map(({ tagName }) => tagName).filter((name) => running.has(name))).toEqual(["form", "script"]);
 
   const properties = all.flatMap((element) => Object.entries(element.properties));
   expect(properties.filter(([name]) => /^(on|src)/i.test(name))).toEqual([]);

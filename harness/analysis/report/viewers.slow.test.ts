@@ -3,12 +3,15 @@ import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises"
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import axe from "axe-core";
 import { execa } from "execa";
-import { chromium, type Browser, type Page } from "playwright-core";
+import { chromium, type Browser, type BrowserContextOptions, type Page } from "playwright-core";
 import { afterAll, expect, test, type TestContext } from "vitest";
 import { recordingFile } from "../../../fixtures/verdicts/recordings.ts";
 import { programOrSkip } from "../../../fixtures/reports/program-or-skip.ts";
 import { longLedger } from "../../../fixtures/ledgers/long.ts";
+import { HOSTILE_STRINGS } from "../../../fixtures/reports/hostile.ts";
+import { mapEntries } from "../../../fixtures/ledgers/build.ts";
 import { sixtyNights } from "../../../fixtures/reports/nights.ts";
 import { renderHistoryPage, trendsOf } from "../history/index.ts";
 import { judge, judgeSuite, runRecord, type DrillResult } from "../judge/index.ts";
@@ -23,6 +26,10 @@ const RECORDED = [
   ["etcd-transient-quorum-loss.majority-partitioned.inconclusive", "inconclusive"],
   ["hypershift-member-corrupt.broken", "broken"],
 ] as const;
+
+/** etcd cannot read the directory that the restore has created. */
+const STOP_WITH_LOGS = "no-chown.with-logs";
+const DECISIVE_LINE = "permission denied";
 
 const root = await mkdtemp(join(tmpdir(), "drillbook-viewers-"));
 let browser: Browser | undefined;
@@ -53,15 +60,15 @@ async function suite(): Promise<string> {
 }
 
 /** `noise` collects console messages, page errors and every request but that for the report. */
-async function open(context: TestContext, folder: string): Promise<{ page: Page; noise: readonly string[] }> {
+async function open(context: TestContext, folder: string, options: BrowserContextOptions = {}): Promise<{ page: Page; noise: readonly string[] }> {
   browser ??= await chromium.launch({ executablePath: await programOrSkip(context, "chromium", "chromium") });
-  const page = await browser.newPage({ viewport: { width: 1280, height: 720 } });
+  const page = await browser.newPage({ viewport: { width: 1280, height: 720 }, ...options });
   context.onTestFinished(async () => page.close());
   const { href } = pathToFileURL(join(root, folder, "report.html"));
   const noise: string[] = [];
   page.on("console", (message) => noise.push(message.text()));
   page.on("pageerror", (error) => noise.push(error.message));
-  page.on("request", (request) => request.url() === href || noise.push(request.url()));
+  page.on("request", (request) => request.url().split("#")[0] === href || noise.push(request.url()));
   await page.goto(href);
   return { page, noise };
 }
@@ -110,6 +117,101 @@ test.for([
     const box = await page.locator("#failure").getByText(text).last().boundingBox();
     expect(box === null ? Infinity : box.y + box.height).toBeLessThan(720);
   }
+});
+
+test.for([true, false])("leads from a failure to etcd's decisive log line (scripts: %s)", async (javaScriptEnabled, context) => {
+  const { page, noise } = await open(context, (await recorded(STOP_WITH_LOGS)).runId, { javaScriptEnabled });
+
+  const panel = page.locator(".panel:visible");
+  expect(await panel.innerText()).toMatch(/exit 1[^]*systemctl start etcd[^]*no answer/);
+  expect(await panel.locator(".log").innerText()).toContain(DECISIVE_LINE);
+
+  await page.locator("#failure").getByRole("link", { name: "log of n1" }).click();
+  const line = page.locator("#logs li:target");
+  expect(await line.innerText()).toContain(DECISIVE_LINE);
+  expect((await line.boundingBox())?.y).toSatisfy((y: number) => y >= 0 && y < 720);
+
+  expect(await page.getByRole("search").isVisible()).toBe(javaScriptEnabled);
+  expect(noise).toEqual([]);
+});
+
+test("filters the log by machine, level and text, until a link needs a hidden line", async (context) => {
+  const { page } = await open(context, (await recorded(STOP_WITH_LOGS)).runId);
+  const shown = async (column: number): Promise<readonly string[]> => {
+    const cells = await page.locator(`#logs li:visible > :nth-child(${column})`).allTextContents();
+    return [...new Set(cells.map((cell) => cell.split(" ")[0] ?? ""))].toSorted();
+  };
+  expect(await shown(2)).toEqual(["n1", "n2", "n3"]);
+
+  await page.getByLabel("Machine").selectOption("n2");
+  expect(await shown(2)).toEqual(["n2"]);
+
+  await page.getByLabel("Level").selectOption("warnings and errors");
+  expect(await shown(3)).toContain("warning");
+  expect(await shown(3)).not.toContain("info");
+
+  await page.getByLabel("Level").selectOption("all");
+  await page.getByLabel("Text").fill("READY to serve");
+  expect(await shown(4)).toEqual(["ready"]);
+
+  await page.getByRole("link", { name: "log of n1" }).click();
+  expect(await page.locator("#logs li:target").isVisible()).toBe(true);
+});
+
+test.for(["#failure", "#timeline", "#runbook", "nav"])("selects a step in %s with the keyboard, and opens its URL", async (part, context) => {
+  const { runId } = await recorded(STOP_WITH_LOGS);
+  const { page } = await open(context, runId);
+  const failingStep = await page.locator(".panel:visible").getAttribute("id");
+  await page.locator("#runbook-title").click();
+
+  const link = page.locator(`${part} a[href^="#step-"]:not([tabindex], [href="#${failingStep}"])`).first();
+  const fragment = await link.getAttribute("href");
+  await link.press("Enter");
+  await page.locator(`nav [aria-current][href="${fragment}"]`).waitFor();
+
+  const { page: pageWithoutScripts } = await open(context, runId, { javaScriptEnabled: false });
+  await pageWithoutScripts.goto("about:blank");
+  await pageWithoutScripts.goto(page.url());
+  expect(`#${await pageWithoutScripts.locator(".panel:visible").getAttribute("id")}`).toBe(fragment);
+});
+
+test.for([
+  [STOP_WITH_LOGS, "light"],
+  [STOP_WITH_LOGS, "dark"],
+  ["kubeadm-postgres.volume-lost.passed", "light"],
+  ["kubeadm-postgres.volume-lost.passed", "dark"],
+] as const)("has no serious accessibility violation in %s in %s mode", async ([name, colorScheme], context) => {
+  const { page } = await open(context, (await recorded(name)).runId, { colorScheme });
+  await page.evaluate(`document.querySelectorAll("details").forEach((details) => (details.open = true))`);
+
+  await page.evaluate(axe.source);
+  const { violations } = await page.evaluate<axe.AxeResults>(`axe.run({ resultTypes: ["violations"] })`);
+
+  const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
+  expect(serious.map(({ id, nodes }) => `${id}: ${nodes[0]?.html} ${nodes[0]?.failureSummary}`)).toEqual([]);
+});
+
+test("runs no script from hostile output, even if it were not escaped", async (context) => {
+  const attack = `</script><script>wasAttacked = true</script><img src=x onerror="wasAttacked = true">`;
+  const text = [...HOSTILE_STRINGS, attack].join(" ");
+  const original = await readLedger(recordingFile(STOP_WITH_LOGS));
+  const withOutput = mapEntries(original, "step", (step) => ({ ...step, outputTail: text }));
+  const ledger = mapEntries(withOutput, "log-excerpt", (excerpt) => ({
+    ...excerpt,
+    lines: excerpt.lines.slice(-3).map((line) => ({ ...line, text })),
+  }));
+  await writeReports({ ledger, result: judge(ledger), runDir: join(root, "hostile") });
+
+  const { page, noise } = await open(context, "hostile");
+  await page.getByLabel("Text").fill(attack);
+  expect(await page.locator("#logs li:visible").count()).toBeGreaterThan(0);
+  expect(noise).toEqual([]);
+
+  const file = join(root, "hostile/report.html");
+  await writeFile(file, (await readFile(file, "utf8")).replace("<main>", `<main>${attack}`));
+  await page.reload();
+  expect(await page.evaluate("typeof wasAttacked")).toBe("undefined");
+  expect(noise.join()).toContain("Content Security Policy");
 });
 
 test("keeps the report of 100,000 operations under 2 MB", async (context) => {

@@ -11,6 +11,7 @@ import { watchRoleGrants } from "../observe/kubernetes/role-grants.ts";
 import { watchUnreadyPods } from "../observe/kubernetes/unready-pods.ts";
 import { watchVolumes } from "../observe/kubernetes/volumes.ts";
 import { watchKubernetes } from "../observe/kubernetes/watch.ts";
+import { watchLogFiles } from "../observe/logs/watch.ts";
 import { watchInventory } from "../observe/machines/inventory.ts";
 import { watchJoinTokens } from "../observe/machines/join-tokens.ts";
 import { watchLeftRunning } from "../observe/machines/left-running.ts";
@@ -37,6 +38,8 @@ interface ListedObserver {
 
 /** Called from top to bottom before the fault, and from bottom to top after it. */
 const OBSERVERS: readonly ListedObserver[] = [
+  // It ends last, when the others have waited for the logs' final lines.
+  { when: "booted", start: watchLogFiles },
   // The logs also explain a cluster that never becomes steady.
   { when: "booted", start: watchLogs },
   { when: "booted", start: watchStubs },

@@ -3,7 +3,7 @@ import { h } from "hastscript";
 import type { Change, DrillResult } from "../../judge/index.ts";
 import { diffLines, lastingChanges } from "../changes.ts";
 import { escapeLine } from "../escape.ts";
-import { note, section } from "./parts.ts";
+import { foldedSection, note } from "./parts.ts";
 
 export function renderDiff(changes: readonly Change[]): Element | null {
   if (changes.length === 0) return null;
@@ -14,5 +14,5 @@ export function renderDiff(changes: readonly Change[]): Element | null {
 
 export function lastingChangesSection(result: DrillResult): Element | null {
   const diff = renderDiff(lastingChanges(result));
-  return diff && section("changes", "Drift", [note("These settings and files differ from before the fault."), diff]);
+  return diff && foldedSection("changes", "Drift", false, [note("These settings and files differ from before the fault."), diff]);
 }

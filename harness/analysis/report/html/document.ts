@@ -1,4 +1,5 @@
 /** The self-contained HTML document that all reports share. */
+import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { Element, ElementContent, Root } from "hast";
 import { toHtml } from "hast-util-to-html";
@@ -14,10 +15,12 @@ interface DocumentParts {
   readonly title: string;
   readonly main: readonly Element[];
   readonly footer: string;
+  /** The only script that the page may run. It must contain no text of a run. */
+  readonly script?: string;
 }
 
 /** Renders a complete HTML page. The same input always gives the same bytes. */
-export function renderDocument({ title, main, footer }: DocumentParts): string {
+export function renderDocument({ title, main, footer, script }: DocumentParts): string {
   const root: Root = {
     type: "root",
     children: [
@@ -25,18 +28,25 @@ export function renderDocument({ title, main, footer }: DocumentParts): string {
       h("html", { lang: "en" }, [
         h("head", [
           h("meta", { charSet: "utf-8" }),
-          h("meta", { httpEquiv: "Content-Security-Policy", content: SECURITY_POLICY }),
+          h("meta", { httpEquiv: "Content-Security-Policy", content: securityPolicy(script) }),
           h("meta", { name: "viewport", content: "width=device-width, initial-scale=1" }),
           h("meta", { name: "color-scheme", content: "light dark" }),
           h("title", title),
           h("style", STYLE_SHEET),
         ]),
-        h("body", [h("main", [...main]), h("footer", [footer])]),
+        h("body", [h("main", [...main]), h("footer", [footer]), script && h("script", { type: "module" }, script)]),
       ]),
     ],
   };
   escapeControlsInTree(root);
   return `${toHtml(root)}\n`;
+}
+
+function securityPolicy(script: string | undefined): string {
+  if (script === undefined) return SECURITY_POLICY;
+
+  const hash = createHash("sha256").update(script).digest("base64");
+  return `${SECURITY_POLICY}; script-src 'sha256-${hash}'`;
 }
 
 /** Escapes control and bidirectional characters in all text and attributes of the finished HTML tree. */

@@ -1,6 +1,6 @@
 /** Links from report.html to the files beside it. */
 import type { Element } from "hast";
-import { fileLink, folded, list, note, section } from "./parts.ts";
+import { fileLink, folded, foldedSection, list, note } from "./parts.ts";
 
 /** Null if the page stands alone, as it does inside Allure. */
 export function evidenceSection(files: readonly string[]): Element | null {
@@ -10,7 +10,7 @@ export function evidenceSection(files: readonly string[]): Element | null {
     file.startsWith("evidence/steps/") ? "step" : "other",
   );
 
-  return section("evidence", "Evidence", [
+  return foldedSection("evidence", "Evidence", false, [
     note("The verdict is computed from the ledger, which records everything that the drill did and observed."),
     linkList(other),
     step.length === 0 ? null : folded("Full output of each step", [linkList(step)]),

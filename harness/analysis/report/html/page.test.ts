@@ -1,8 +1,10 @@
+import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import type { Element, Nodes } from "hast";
 import { fromHtml } from "hast-util-from-html";
 import { describe, expect, test } from "vitest";
 import { AT, mapEntries, cutAt, healthyLedger, RUNBOOK_RECORD, without } from "../../../../fixtures/ledgers/build.ts";
+import { filtered } from "../../../../fixtures/ledgers/filtered.ts";
 import { ledgerWithApplication } from "../../../../fixtures/ledgers/with-application.ts";
 import { ledgerWithLoad } from "../../../../fixtures/ledgers/with-load.ts";
 import { CHECKS, judge } from "../../judge/index.ts";
@@ -12,10 +14,11 @@ import { HOSTILE_STRINGS, withHostileText } from "../../../../fixtures/reports/h
 import { renderPage } from "./page.ts";
 
 const LEDGER = healthyLedger();
+const OWN_SCRIPT = `<script type="module">${readFileSync(new URL("script.js", import.meta.url), "utf8")}</script>`;
 
-/** Parses a page as a browser does. */
+/** Parses a page as a browser does, without the page's own script. */
 function parsed(html: string): Nodes {
-  return fromHtml(html);
+  return fromHtml(html.replace(OWN_SCRIPT, ""));
 }
 
 function elements(node: Nodes): readonly Element[] {
@@ -38,10 +41,18 @@ function byId(html: string, id: string): string {
   return textOf(found).replace(/\s+/g, " ");
 }
 
+function linksOf(html: string): readonly string[] {
+  return elements(parsed(html)).flatMap(({ properties }) => properties["href"]?.toString() ?? []);
+}
+
+function outgoingLinks(html: string): readonly string[] {
+  return linksOf(html).filter((link) => !link.startsWith("#"));
+}
+
 const HARMLESS = new Set(
   (
     "html head meta title style body main header footer section article h1 h2 h3 p span strong em code pre a br hr blockquote " +
-    "ul ol li dl dt dd div table thead tbody tr th td details summary svg path"
+    "ul ol li dl dt dd div table thead tbody tr th td details summary svg path h4 nav form label select option input output"
   ).split(" "),
 );
 const ACTIVE_ATTRIBUTE_PREFIXES = ["on", "src", "xlink", "action", "formaction", "background", "poster", "ping"];
@@ -62,7 +73,7 @@ function expectInert(html: string): void {
       const text = String(value);
       const isBad =
         runsOrFetches(name) ||
-        (name === "href" && !/^(https?:|mailto:)/.test(text)) ||
+        (name === "href" && !/^(https?:|mailto:|#)/.test(text)) ||
         (name === "style" && !PLACE.test(text));
 
       // In SVG an attribute such as `fill` may fetch; other attributes that say url( are only text.
@@ -74,7 +85,7 @@ function expectInert(html: string): void {
   expect(wrong).toEqual([]);
 }
 
-test("renders a complete, reproducible page without scripts or requests", () => {
+test("renders a complete, reproducible page without other scripts or requests", () => {
   const html = renderPage(LEDGER, sampleResult());
   expectInert(html);
   const policy = elements(parsed(html)).find((element) => element.properties["httpEquiv"] !== undefined);
@@ -93,14 +104,16 @@ test("orders the sections and collapses those that passed", () => {
     "timeline",
     "scope",
     "measurements",
+    "steps",
+    "logs",
     "findings",
     "runbook",
-    "logs",
     "fault",
     "environment",
   ]);
 
-  expect(all.filter(({ properties, tagName }) => tagName === "details" && properties["open"] === true)).toEqual([]);
+  const expanded = sections.filter(({ children }) => (children[0] as Element).properties["open"] === true);
+  expect(expanded.map((element) => element.properties["id"])).toEqual(["scope", "measurements"]);
 });
 
 test("shows the numbers of the result", () => {
@@ -124,8 +137,8 @@ test("opens with the failed step's source and output, and shows each step's resu
   const texts = blocks.map((element) => textOf(element).replace(/\s+/g, " "));
   expect(texts).toHaveLength(8);
   expect(texts[1]).toContain("systemctl stop etcd");
-  expect(texts[1]).toContain("exit 0 line 11 n1, 0.60 s");
-  expect(texts[4]).toContain("exit 7 line 25 n2, 1.00 s it failed");
+  expect(texts[1]).toContain("exit 0 line 11 on n1 , 0.60 s");
+  expect(texts[4]).toContain("exit 7 line 25 on n2 , 1.00 s");
   expect(texts[6]).toContain("Not run.");
 });
 
@@ -149,8 +162,7 @@ test("sanitizes the runbook's Markdown", () => {
   const ledger: Ledger = { ...LEDGER, header: { ...LEDGER.header, runbook: { ...RUNBOOK_RECORD, text } } };
   const html = renderPage(ledger, sampleResult());
   expectInert(html);
-  const links = elements(parsed(html)).flatMap((element) => element.properties["href"] ?? []);
-  expect(links).toEqual(["https://example.invalid/d"]);
+  expect(outgoingLinks(html)).toEqual(["https://example.invalid/d"]);
 
   const page = byId(html, "runbook");
   for (const part of ["<script>alert(1)</script>", "<script>alert(2)</script>", "[picture: picture]", "nested"]) {
@@ -279,8 +291,7 @@ test("leads with the application, and labels etcd's figures", () => {
 test("links only to the evidence that exists, and encodes its names", () => {
   const html = renderPage(LEDGER, sampleResult(), ["evidence/nodes/n1/a#b.log", "javascript:x"]);
 
-  const links = elements(parsed(html)).flatMap((element) => element.properties["href"] ?? []);
-  expect(links).toEqual(["evidence/nodes/n1/a%23b.log", "javascript%3Ax"]);
+  expect(outgoingLinks(html)).toEqual(["evidence/nodes/n1/a%23b.log", "evidence/nodes/n1/a%23b.log", "javascript%3Ax"]);
 });
 
 test("explains each check", () => {
@@ -288,4 +299,45 @@ test("explains each check", () => {
   const text = byId(renderPage(LEDGER, result), "findings");
 
   for (const { checkId } of result.findings) expect(text).toContain(CHECKS[checkId].proves);
+});
+
+test("heads the page with the result, and labels the scenario", () => {
+  const result = judge(LEDGER);
+  const [heading, scenario] = elements(parsed(renderPage(LEDGER, result)))
+    .filter(({ tagName }) => tagName === "h1" || tagName === "p")
+    .map(textOf);
+
+  expect(heading).toMatch(/^passed +Recovered in/);
+  expect(scenario).toContain(`Scenario:  ${result.title}`);
+});
+
+describe("a step's panel", () => {
+  const [, step] = LEDGER.entries.filter((entry) => entry.kind === "step");
+  const lineAt = (atMs: number, text: string) => ({ fromMs: atMs, toMs: atMs, level: "info", text }) as const;
+  const startMs = step?.startMs ?? NaN;
+  const lines = [lineAt(startMs - 1, "too early"), lineAt(startMs + 1, "key /canary"), lineAt(AT.end, "too late")];
+  const excerpt = { kind: "log-excerpt", atMs: AT.end, node: "n3", service: "app", isComplete: true, lines } as const;
+  const ledger: Ledger = { ...LEDGER, entries: LEDGER.entries.toSpliced(-1, 0, excerpt) };
+  const html = renderPage(ledger, judge(ledger));
+
+  test("shows only the log lines of its time, also of other machines", () => {
+    expect(byId(html, "step-2")).toContain("n3 app info key /canary");
+    expect(byId(html, "step-2")).not.toMatch(/too early|too late/);
+    expect(byId(html, "logs")).toMatch(/too early.*canary.*too late/);
+  });
+
+  test("hides the log lines of a run with the user's data", () => {
+    const hidden = filtered(ledger, { hidesData: true });
+    const hiddenHtml = renderPage(hidden, judge(hidden));
+
+    expect(hiddenHtml).not.toContain("canary");
+    expect(byId(hiddenHtml, "step-2")).toContain("The logs are left out");
+  });
+
+  test("exists for each link within the page", () => {
+    const anchors = elements(parsed(html)).map(({ properties }) => `#${String(properties["id"])}`);
+
+    expect(linksOf(html)).toContain("#step-2");
+    expect(linksOf(html).filter((link) => !anchors.includes(link))).toEqual([]);
+  });
 });

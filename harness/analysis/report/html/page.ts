@@ -1,9 +1,11 @@
 /** `report.html`: failures come first, and passing sections are collapsed. */
+import { readFileSync } from "node:fs";
 import type { Element } from "hast";
 import { h } from "hastscript";
 import { CHECKS, type DrillResult, type Finding } from "../../judge/index.ts";
 import type { Ledger } from "../../../ledger/index.ts";
-import { toMemberEvent } from "../member-events.ts";
+import { hostLabel } from "../hosts.ts";
+import { originOf } from "../origin.ts";
 import { runReport, type RunReport } from "../run-report.ts";
 import { keepFirstItems } from "../escape.ts";
 import { sinceFault, formatTimeSpent } from "../format.ts";
@@ -12,6 +14,8 @@ import { applicationErrorsSection } from "./application.ts";
 import { lastingChangesSection } from "./changes.ts";
 import { renderDocument } from "./document.ts";
 import { evidenceSection } from "./evidence.ts";
+import { failureSection } from "./failure.ts";
+import { logSection } from "./logs.ts";
 import {
   banner,
   folded,
@@ -19,13 +23,15 @@ import {
   list,
   note,
   outcomeChip,
-  preformatted,
   section,
   table,
   terms,
 } from "./parts.ts";
 import { runbookSection } from "./runbook.ts";
+import { stepsSection } from "./steps.ts";
 import { timelineSection } from "./timeline.ts";
+
+const SCRIPT = readFileSync(new URL("script.js", import.meta.url), "utf8");
 
 /** The maximum number of items shown in one list. result.json and lost-keys.txt have the full lists. */
 const MAX_LIST_ITEMS = 200;
@@ -38,19 +44,29 @@ const COLLAPSE_ABOVE_ITEMS = 4;
  */
 export function renderPage(ledger: Ledger, result: DrillResult, files: readonly string[] = []): string {
   const report = runReport(ledger, result);
+  const hasPassed = result.outcome === "passed";
+
+  const timeline = timelineSection(ledger, result);
+  const steps = stepsSection(ledger, report, files);
+  const scope = [terms(report.caveats.map(({ label, value }) => [label, value]))];
+  const measurements = [terms(report.facts.map(({ label, value }) => [label, value]))];
+  const limits = [
+    foldedSection("scope", "Scope and limits", hasPassed, scope),
+    foldedSection("measurements", "Measurements", hasPassed, measurements),
+  ];
+  const logs = [applicationErrorsSection(ledger, result), logSection(ledger, result, files)];
+
   return renderDocument({
-    title: `${report.verdict.toUpperCase()}: ${result.title} (Drillbook)`,
+    title: `${report.verdict.toUpperCase()}: ${result.drillId} (Drillbook)`,
+    script: SCRIPT,
     main: [
-      renderBanner(report),
-      failureSection(report),
-      timelineSection(ledger, result),
-      applicationErrorsSection(ledger, result),
-      section("scope", "Scope and limits", [terms(report.caveats.map(({ label, value }) => [label, value]))]),
-      section("measurements", "Measurements", [terms(report.facts.map(({ label, value }) => [label, value]))]),
+      renderBanner(ledger, report),
+      failureSection(ledger, report),
+      ...(hasPassed ? [timeline, ...limits, steps, ...logs] : [steps, timeline, ...logs]),
+      checksSection(report),
+      ...(hasPassed ? [] : limits),
       lastingChangesSection(result),
-      otherChecksSection(report),
-      runbookSection(ledger, files),
-      logSection(ledger, result),
+      runbookSection(ledger),
       faultSection(ledger, result),
       environmentSection(result),
       evidenceSection(files),
@@ -59,52 +75,32 @@ export function renderPage(ledger: Ledger, result: DrillResult, files: readonly 
   });
 }
 
-function renderBanner({ explanation, headline, objectives, result, verdict }: RunReport): Element {
+function renderBanner(ledger: Ledger, { explanation, headline, objectives, result, verdict }: RunReport): Element {
+  const { commit, rerunCommand } = originOf(ledger, result);
   const startMinute = result.startedAt.slice(0, 16).replace("T", " ");
-  return banner(result.outcome, verdict, result.title, [
-    h("p.meaning", h("strong", headline)),
-    h("p", explanation.join(" ")),
-    h("ul.objectives", [...objectives, describeChecks(result)].map(renderObjective)),
-    h("p.brand", `Drillbook · ${result.drillId} · seed ${result.seed} · ${startMinute} UTC`),
-  ]);
-}
+  const origin = [result.drillId, `seed ${result.seed}`, `${startMinute} UTC`];
+  if (commit !== undefined) origin.push(`commit ${commit}`);
 
-/** Shows text between backticks as code. */
-function renderHelp(help: string): Element {
-  const parts = help.split("`").map((part, index) => (index % 2 === 1 ? h("code", part) : part));
-  return h("span", parts);
+  return banner(result.outcome, verdict, headline, [
+    h("p", [h("strong", "Scenario:"), ` ${result.title}`]),
+    explanation.length === 0 ? null : h("p", explanation.join(" ")),
+    h("ul.objectives", [...objectives, describeChecks(result)].map(renderObjective)),
+    h("p.brand", origin.join(" · ")),
+    rerunCommand === undefined ? null : h("p.brand", ["Repeat this run: ", h("code.copyable", rerunCommand)]),
+  ]);
 }
 
 function renderObjective({ label, note: limit, outcome, value }: Objective): Element {
   return h(`li.${outcome}`, [h("span", label), h("strong", `${SIGN_BY_OUTCOME[outcome]} ${value}`), h("span", limit)]);
 }
 
-function failureSection({ advice, blocks, failedStep, logs, problems, stop }: RunReport): Element | null {
-  const excerpt = (caption: string, text: string): Element => h("div", [note(caption), preformatted(text)]);
-  const parts = [
-    ...blocks.flatMap(({ explanation, frame, help, title }) => [
-      title === undefined ? null : h("p", h("strong", title)),
-      frame.length === 0 ? null : h("pre.output.frame", h("code", frame.join("\n"))),
-      explanation.length === 0 ? null : h("p", explanation.join(" ")),
-      list("cautions", help.map(renderHelp)),
-    ]),
-    advice.length === 0 ? null : folded("All causes, fixes and changes", [list("advice", advice)]),
-    failedStep === null
-      ? null
-      : h(".error", excerpt(stop ?? "Output of the failed step", failedStep.output || "(no output)")),
-    logs.length === 0 ? null : h(".error", excerpt("Last error of each member", logs.join("\n"))),
-    ...problems.map(renderFinding),
-  ].filter((part) => part !== null);
-  return parts.length === 0 ? null : h("section#failure", { ariaLabel: "What went wrong" }, parts);
-}
-
-function otherChecksSection({ consequences, result, skipped, undecided }: RunReport): Element {
+function checksSection({ consequences, problems, result, skipped, undecided }: RunReport): Element {
   const passed = result.findings.filter(({ outcome }) => outcome === "passed");
   const findingsByLabel = { "failed as a result": consequences, "not evaluated": undecided, skipped, passed };
   const foldedLists = Object.entries(findingsByLabel).map(([label, findings]) =>
     findings.length === 0 ? null : folded(`${findings.length} ${label}`, findings.map(renderFinding)),
   );
-  return section("findings", "Checks", foldedLists);
+  return section("findings", "Checks", [...problems.map(renderFinding), ...foldedLists]);
 }
 
 function renderFinding({ checkId, details, outcome, summary }: Finding): Element {
@@ -117,16 +113,8 @@ function renderFinding({ checkId, details, outcome, summary }: Finding): Element
   ]);
 }
 
-function logSection({ entries }: Ledger, { timeline }: DrillResult): Element {
-  const events = entries.flatMap((entry) => toMemberEvent(entry) ?? []);
-  const lines = events.map(({ atMs, text }) => `${sinceFault(atMs, timeline).padStart(10)}  ${text}`);
-  return foldedSection("logs", "Logs", false, [
-    note("When each member started, exited, crashed or reported a cluster ID mismatch."),
-    preformatted(keepFirstItems(lines, MAX_LIST_ITEMS).join("\n")),
-  ]);
-}
-
-function faultSection({ entries, header: { spec } }: Ledger, { fault, roles, timeline }: DrillResult): Element {
+function faultSection(ledger: Ledger, { fault, roles, timeline }: DrillResult): Element {
+  const { entries, header } = ledger;
   const faultEntry = entries.findLast((entry) => entry.kind === "fault");
   const symptoms = entries.filter((entry) => entry.kind === "witness");
   const symptomRows = symptoms.map(({ atMs, detail, seen, symptom, when }) => [
@@ -137,7 +125,7 @@ function faultSection({ entries, header: { spec } }: Ledger, { fault, roles, tim
     detail,
   ]);
 
-  const roleRows = roles.map(({ reason, node, role }) => [role, node ?? "none", reason]);
+  const roleRows = roles.map(({ reason, node, role }) => [role, node === null ? "none" : hostLabel(ledger, node), reason]);
 
   return foldedSection("fault", "Fault and roles", fault.proof !== "confirmed", [
     terms([
@@ -145,7 +133,7 @@ function faultSection({ entries, header: { spec } }: Ledger, { fault, roles, tim
       ["probe result", fault.proof],
       ["targets", faultEntry === undefined ? "none" : `${faultEntry.targets.join(", ")} (${faultEntry.rationale})`],
       ["may affect", faultEntry?.blastRadius.join("; ") ?? "nothing"],
-      ["recovery point", spec.recoveryPoint.description],
+      ["recovery point", header.spec.recoveryPoint.description],
     ]),
     table(["symptom", "probed", "seen", "at", "detail"], symptomRows, [3]),
     table(["role", "node", "reason"], roleRows),

@@ -48,9 +48,9 @@ export function list(className: string, items: readonly Cell[]): Element | null 
   return items.length === 0 ? null : h("ul", { className }, ...items.map((item) => h("li", [item])));
 }
 
-/** Renders text, such as command output, in a monospaced block. */
+/** Renders text, such as command output, in a monospaced block that the keyboard can scroll. */
 export function preformatted(text: string): Element {
-  return h("pre.output", h("code", text));
+  return h("pre.output", { tabIndex: 0 }, h("code", text));
 }
 
 /** Renders the page's header with the verdict and the title, coloured by outcome. */
@@ -71,4 +71,9 @@ export function note(text: string): Element {
 /** Links to a file by its path from the page. Encoding keeps a file's name from being read as a URL. */
 export function fileLink(path: string, text: string = path): Element {
   return h("a", { href: path.split("/").map(encodeURIComponent).join("/") }, text);
+}
+
+/** Renders links in one line after a label, or returns null if there are none. */
+export function linkRow(label: string, links: readonly Element[]): Element | null {
+  return links.length === 0 ? null : h("p.links", [label, ...links.flatMap((link) => [" ", link])]);
 }

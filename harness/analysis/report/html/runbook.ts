@@ -9,13 +9,14 @@ import type { Code, Html, Image, ImageReference } from "mdast";
 import { fromMarkdown } from "mdast-util-from-markdown";
 import { type State, toHast } from "mdast-util-to-hast";
 import { unique } from "../../../core/index.ts";
-import { changesByStep, type Change } from "../../judge/index.ts";
+import { changesByStep } from "../../judge/index.ts";
 import { FRONT_MATTER, type Ledger, type StepEntry } from "../../../ledger/index.ts";
+import { commandsOf } from "../commands.ts";
 import { formatSecondsOr } from "../format.ts";
-import { stepDurationMs, stepOutcome } from "../steps.ts";
-import { keepLastChars, escapeOutput } from "../escape.ts";
+import { stepDurationMs } from "../steps.ts";
 import { renderDiff } from "./changes.ts";
-import { fileLink, folded, foldedSection, note, preformatted } from "./parts.ts";
+import { folded, foldedSection, note, preformatted } from "./parts.ts";
+import { describeStep, stepChip, stepLink } from "./step-links.ts";
 
 /** The HTML elements allowed in a rendered runbook. `img` is left out, so that the report fetches nothing. */
 const SANITIZER_SCHEMA: Schema = {
@@ -26,23 +27,20 @@ const SANITIZER_SCHEMA: Schema = {
   strip: ["script", "style"],
 };
 
-/** How much of a step's output the report shows. The evidence folder has the rest. */
-const MAX_OUTPUT_CHARS = 4000;
-
 /** Renders the runbook with the result of each step. Returns null if the drill has no runbook. */
-export function runbookSection(ledger: Ledger, files: readonly string[]): Element | null {
+export function runbookSection(ledger: Ledger): Element | null {
   const { runbook } = ledger.header;
   if (runbook === null) return null;
 
   const { file, form, plan, sha256, text } = runbook;
   const changes = changesByStep(ledger);
-  const renderStep = (step: StepEntry): Element => renderStepResult(step, files, changes.get(step));
+  const renderStep = (step: StepEntry): Element => renderStepResult(ledger, step);
 
   // Each block takes its own steps. Those that remain are listed after the runbook.
   const remainingSteps = new Set(ledger.entries.filter((entry) => entry.kind === "step"));
   const renderCode = (code: string, firstLine = 0, lastLine = 0): Element => {
     const steps = [...remainingSteps].filter(
-      (step) => step.file === undefined && step.line >= firstLine && step.line <= lastLine,
+      (step) => step.file === undefined && !commandsOf(ledger, step).isOwn && step.line >= firstLine && step.line <= lastLine,
     );
     for (const step of steps) remainingSteps.delete(step);
     const results = steps.length === 0 ? [note("Not run.")] : steps.map(renderStep);
@@ -56,11 +54,11 @@ export function runbookSection(ledger: Ledger, files: readonly string[]): Elemen
 
   const { exceptions = [], skippedSections = [] } = plan ?? {};
   const otherSteps = [...remainingSteps].map((step) =>
-    renderBlock(`${step.file ?? "line"} ${step.line}`, step.command ?? "", [renderStep(step)]),
+    renderBlock(describeStep(ledger, step), commandsOf(ledger, step).written ?? "", [renderStep(step)]),
   );
   const otherStepsTitle = form ? "Steps in other files" : "Steps outside the code blocks";
 
-  return foldedSection("runbook", changes.size > 0 ? "Runbook and its changes" : "Runbook", exceptions.length > 0, [
+  return foldedSection("runbook", changes.size > 0 ? "Runbook and its changes" : "Runbook", false, [
     note(`${file}, sha256 ${sha256}${plan === undefined ? "" : `, with the plan ${plan.file}`}`),
     ...exceptions.map(({ answer, how, line, quote }) => note(`Line ${line}, “${quote}”, is ${how}: ${answer}`)),
     ...skippedSections.map((section) => note(`The section “${section}” is skipped.`)),
@@ -85,29 +83,16 @@ function renderBlock(caption: string, commands: string, results: Element[]): Ele
   return h(".block", [h(".commands", [h("p.fence", caption), h("pre", h("code", commands))]), h(".result", results)]);
 }
 
-function renderStepResult(step: StepEntry, files: readonly string[], changes: readonly Change[] = []): Element {
-  const { ok, text } = stepOutcome(step);
-  const chip = h("span", { className: ["chip", toneOf(step)] }, text);
-  const caption = [step.node ?? step.role, formatSecondsOr(stepDurationMs(step), "not run")].join(", ");
-  const heading = h("p", [chip, " ", h("strong", `line ${step.line}`), ` ${caption}`]);
+function renderStepResult(ledger: Ledger, step: StepEntry): Element {
+  const { executed } = commandsOf(ledger, step);
+  const duration = formatSecondsOr(stepDurationMs(step), "not run");
+  const showsCommand = executed !== undefined && step.startMs !== null;
 
-  const output = keepLastChars(escapeOutput(step.outputTail), MAX_OUTPUT_CHARS).trimEnd();
-  if (output === "") return h(".step", [heading, renderDiff(changes)]);
-
-  const outputFile = files.find((file) => file === step.outputFile);
   return h(".step", [
-    heading,
-    renderDiff(changes),
-    ok ? folded("Output", [preformatted(output)]) : preformatted(output),
-    outputFile === undefined ? null : h("p.note", fileLink(outputFile, "Full output")),
+    h("p", [stepChip(step), " ", stepLink(ledger, step), `, ${duration}`]),
+    ...(showsCommand ? [h("p.fence", "executed"), preformatted(executed)] : []),
+    renderDiff(changesByStep(ledger).get(step) ?? []),
   ]);
-}
-
-function toneOf(step: StepEntry): "passed" | "failed" | "skipped" {
-  if (step.status === "not-chosen" || step.status === "skipped") return "skipped";
-  // A shell does not tell how a background job has ended.
-  if (step.status === "ran" && step.exitCode === null) return "skipped";
-  return stepOutcome(step).ok ? "passed" : "failed";
 }
 
 /** Converts the runbook to HTML elements, and calls `renderCode` to render each code block. */

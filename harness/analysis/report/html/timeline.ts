@@ -3,6 +3,7 @@ import type { Element } from "hast";
 import type { DrillResult } from "../../judge/index.ts";
 import type { Ledger } from "../../../ledger/index.ts";
 import { APPLICATION_PROBE, applicationProbesOf } from "../../measure/index.ts";
+import { hostLabel } from "../hosts.ts";
 import { toMemberEvent } from "../member-events.ts";
 import { stepOutcome } from "../steps.ts";
 import { bucketLoadRequests, serviceSpans, bucketWrites, type SeriesSpan, type WriteBucket } from "../series.ts";
@@ -10,6 +11,7 @@ import { count, sinceFault, seconds, toStore } from "../format.ts";
 import { applicationRowGroups } from "./application.ts";
 import { section } from "./parts.ts";
 import { LATENCY_LEGEND, latencyRows, serviceRow, throughputRows } from "./rows.ts";
+import { anchorOf, startedStepsOf, stepLink } from "./step-links.ts";
 import { drawTracks, type Bar, type TimelineRow, type RowGroup, type TimeAxis } from "./tracks.ts";
 
 /** How much time the chart shows before the fault, as a fraction of the time after the fault. */
@@ -30,7 +32,7 @@ export function timelineSection(ledger: Ledger, result: DrillResult): Element {
     ...trafficRowGroups("k6", "requests", bucketLoadRequests(ledger.entries, axis)),
     logRowGroup(ledger, axis),
   ];
-  const steps = runbookRowGroup(result, axis);
+  const steps = runbookRowGroup(ledger, result, axis);
 
   // The steps stand directly below what they recover.
   const application = applicationRowGroups(ledger, result, axis);
@@ -64,7 +66,7 @@ function serviceRowGroup(ledger: Ledger, { measurements, timeline }: DrillResult
     .filter((entry) => spanContains(axis, entry.sentAtMs));
   const rows = groupByNode(probes)
     .filter(([node, nodeProbes]) => !spareNodes.has(node) || nodeProbes.some(({ ok }) => ok))
-    .map(([node, nodeProbes]) => serviceRow(node, serviceSpans(nodeProbes, ledger.header.spec.serviceProbe, axis)));
+    .map(([node, nodeProbes]) => serviceRow(hostLabel(ledger, node), serviceSpans(nodeProbes, ledger.header.spec.serviceProbe, axis)));
 
   if (measurements.downtime !== undefined) {
     rows.push(serviceRow("Drillbook's sample app", serviceSpans(applicationProbesOf(ledger), APPLICATION_PROBE, axis)));
@@ -96,10 +98,10 @@ function trafficRowGroups(source: string, noun: string, buckets: readonly WriteB
   ];
 }
 
-function logRowGroup({ entries }: Ledger, axis: TimeAxis): RowGroup {
-  const events = entries.flatMap((entry) => toMemberEvent(entry) ?? []).filter(({ atMs }) => spanContains(axis, atMs));
+function logRowGroup(ledger: Ledger, axis: TimeAxis): RowGroup {
+  const events = ledger.entries.flatMap((entry) => toMemberEvent(entry) ?? []).filter(({ atMs }) => spanContains(axis, atMs));
   const rows = groupByNode(events).map(([node, nodeEvents]): TimelineRow => ({
-    label: node,
+    label: hostLabel(ledger, node),
     value: `errors: ${count(nodeEvents.filter(({ type }) => type === "error").length)}`,
     style: "marks",
     bars: nodeEvents.map(({ atMs, type }) => ({ fromMs: atMs, toMs: atMs, ...EVENT_STYLES[type] })),
@@ -107,29 +109,17 @@ function logRowGroup({ entries }: Ledger, axis: TimeAxis): RowGroup {
   return { title: "Logs", legend: { good: "started", none: "stopped", bad: "crash or cluster ID mismatch" }, rows };
 }
 
-function runbookRowGroup(result: DrillResult, axis: TimeAxis): RowGroup {
-  const { runbook, timeline } = result;
+function runbookRowGroup(ledger: Ledger, result: DrillResult, axis: TimeAxis): RowGroup {
+  const { timeline } = result;
   const milestoneRows = (label: string, atMs: number | null): readonly TimelineRow[] => {
     if (atMs === null) return [];
     return [{ label, value: `at ${sinceFault(atMs, timeline)}`, bars: [{ fromMs: atMs, toMs: atMs, tone: "warn" }] }];
   };
-  const shownSteps = (runbook?.steps ?? []).flatMap(({ endMs: toMs, startMs: fromMs, ...step }) =>
-    fromMs === null || toMs === null || toMs < axis.fromMs ? [] : { ...step, ...stepOutcome(step), fromMs, toMs },
-  );
 
-  // The commands under one heading, or the rounds of a loop, share a row.
-  const stepRows = [...Map.groupBy(shownSteps, ({ id, node }) => `${id} · ${node}`)].map(
-    ([label, steps]): TimelineRow => {
-      const failure = steps.find(({ ok }) => !ok);
-      const total = seconds(steps.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0));
-      const bars = steps.map(({ fromMs, ok, toMs }): Bar => ({ fromMs, toMs, tone: ok ? "info" : "bad" }));
-      return { label, value: failure === undefined ? total : `${failure.text}, ${total}`, bars };
-    },
-  );
   const rows = [
     ...milestoneRows("alert fired", timeline.detectedAtMs),
     ...milestoneRows("fault ended", timeline.faultEndedAtMs),
-    ...stepRows,
+    ...stepRows(ledger, axis),
     ...milestoneRows(`writes${toStore(result)} possible again`, timeline.firstServiceAtMs),
     ...milestoneRows(
       "control plane healthy",
@@ -139,6 +129,28 @@ function runbookRowGroup(result: DrillResult, axis: TimeAxis): RowGroup {
     ...milestoneRows("the application has its data", timeline.applicationBackAtMs ?? null),
   ].toSorted((a, b) => (a.bars[0]?.fromMs ?? 0) - (b.bars[0]?.fromMs ?? 0));
   return { title: "Steps", legend: { info: "succeeded", bad: "failed", warn: "event" }, rows };
+}
+
+/** The commands under one heading, or the rounds of a loop, share a row. */
+function stepRows(ledger: Ledger, axis: TimeAxis): readonly TimelineRow[] {
+  const shownSteps = startedStepsOf(ledger).filter(({ endMs }) => endMs !== null && endMs >= axis.fromMs);
+  const stepsByLabel = Map.groupBy(shownSteps, ({ id, node, role }) => `${id} · ${hostLabel(ledger, node ?? role)}`);
+
+  return [...stepsByLabel].map(([label, steps]): TimelineRow => {
+    const bars = steps.map((step): Bar => ({
+      fromMs: step.startMs,
+      toMs: step.endMs ?? step.startMs,
+      tone: stepOutcome(step).ok ? "info" : "bad",
+      anchor: anchorOf(ledger, step),
+    }));
+
+    const failure = steps.find((step) => !stepOutcome(step).ok);
+    const total = seconds(bars.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0));
+    const value = failure === undefined ? total : `${stepOutcome(failure).text}, ${total}`;
+
+    const linkedStep = failure ?? steps[0];
+    return { label: linkedStep === undefined ? label : stepLink(ledger, linkedStep, label), value, bars };
+  });
 }
 
 function groupByNode<T extends { readonly node: string }>(items: readonly T[]): readonly [string, T[]][] {

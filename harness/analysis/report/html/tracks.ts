@@ -17,10 +17,12 @@ export interface Bar extends SeriesSpan {
   readonly tone: Tone;
   /** The bar's height as a fraction of the row's height. Defaults to 1. */
   readonly height?: number;
+  /** The id of the element that a click on the bar opens. */
+  readonly anchor?: string | undefined;
 }
 
 export interface TimelineRow {
-  readonly label: string;
+  readonly label: string | Element;
   readonly value: string;
   /** Bars are painted colour by colour, in the order in which each colour first appears here. */
   readonly bars: readonly Bar[];
@@ -65,15 +67,20 @@ function drawGroup({ legend, rows, title }: RowGroup, x: Scale): readonly Elemen
   return [h(".legend", [h("h3", title), ...legendItems]), ...rows.map((row) => drawRow(row, x))];
 }
 
-/** Draws one SVG path per colour. Bars that round to the same position are drawn once, which limits the file size. */
+/** Draws one SVG path per colour and anchor. Bars that round to the same position are drawn once, which limits the file size. */
 function drawRow({ bars, label, style, value }: TimelineRow, x: Scale): Element {
   const barPathData = ({ fromMs, height = 1, toMs }: Bar): string =>
     `M${roundedPosition(x, fromMs)} 100v${-Math.round(100 * height)}H${roundedPosition(x, toMs)}V100z`;
-  const paths = [...Map.groupBy(bars, ({ tone }) => tone)].map(([tone, toneBars]) =>
-    s(`path.${tone}`, { d: [...new Set(toneBars.map(barPathData))].join("") }),
-  );
+  const groups = Map.groupBy(bars, ({ anchor, tone }) => `${tone} ${anchor}`);
+  const paths = [...groups.values()].map((group) => {
+    const { anchor, tone } = group[0] ?? {};
+    const path = s(`path.${tone}`, { d: [...new Set(group.map(barPathData))].join("") });
+    // The keyboard uses the row's label and the list of steps instead.
+    return anchor === undefined ? path : s("a", { href: `#${anchor}`, tabIndex: -1 }, path);
+  });
+
   const barsSvg = s("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none", ariaHidden: "true" }, paths);
-  return h(".track", { className: style }, [h("span.label", label), barsSvg, h("span.value", value)]);
+  return h(".track", { className: style }, [h("span.label", [label]), barsSvg, h("span.value", value)]);
 }
 
 function roundedPosition(x: Scale, atMs: number): number {

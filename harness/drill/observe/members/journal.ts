@@ -2,9 +2,11 @@
  * Reads units' starts and stops, and the kubelet's errors. The journal has their times, so one read at the end is
  * enough.
  */
-import { commandFromFile, runTimeOf, tryOr } from "../../../core/index.ts";
+import { mkdir, writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
+import { commandFromFile, redact, runTimeOf, tryOr } from "../../../core/index.ts";
 import type { EntryOf } from "../../../ledger/index.ts";
-import { isSystemService } from "../../../sandbox/machine/index.ts";
+import { isSystemService, serviceLogPath } from "../../../sandbox/machine/index.ts";
 import type { Span } from "../../../analysis/measure/index.ts";
 import type { ClusterNode, LogWarning } from "../../../sandbox/store/index.ts";
 import type { WatchContext } from "../context.ts";
@@ -24,6 +26,8 @@ const RESTART_SCHEDULED = "5eb03494b6584870a536b337290809b3";
 
 /** What systemd says at a reload, a re-execution and a boot (src/core/main.c). These messages have no id. */
 const LOADS_UNITS = /^(?:Reloading\.|Reexecuting\.|systemd \S+ running in system mode)/;
+
+const KLOG_WARNING = /^[WEF]\d{4} /;
 
 const EVENT_BY_MESSAGE_ID: Readonly<Record<string, UnitChange["event"]>> = {
   [STARTED]: "started",
@@ -57,6 +61,7 @@ export async function recordJournal(
   const output = await node.run(script, { timeout: "20s" });
   const unitMessages: UnitMessage[] = [];
   const loadedAtMs: number[] = [];
+  const kubeletLines: string[] = [];
 
   for (const line of output.match(/^\{.*/gm) ?? []) {
     const {
@@ -72,7 +77,10 @@ export async function recordJournal(
 
     const warning = kubeletWarningIn(MESSAGE, node.name);
     if (warning !== undefined) problems.add(warning, { atMs, node: node.name, source: "kubelet" });
+    if (KLOG_WARNING.test(MESSAGE)) kubeletLines.push(`${new Date(Number(unixUs) / 1000).toISOString()} ${MESSAGE}\n`);
   }
+
+  if (kubeletLines.length > 0) await saveLog(serviceLogPath(run, node.name, "kubelet-warnings"), kubeletLines);
 
   for (const messages of Map.groupBy(unitMessages, ({ unit }) => unit).values()) {
     const unitChanges = [...changesIn(messages)].filter(({ changedAtMs }) => changedAtMs >= sinceMs);
@@ -88,6 +96,11 @@ export async function recordJournal(
   for (const span of timerRunsIn(unitMessages, atMs).filter(({ untilMs }) => untilMs >= sinceMs)) {
     ledger.record({ kind: "background-job", atMs, node: node.name, startedBy: "timer", ...span });
   }
+}
+
+async function saveLog(file: string, lines: readonly string[]): Promise<void> {
+  await mkdir(dirname(file), { recursive: true });
+  await writeFile(file, redact(lines.join("")), { mode: 0o600 });
 }
 
 /** Reads one unit's starts, stops and failures, and marks those of automatic restarts. */

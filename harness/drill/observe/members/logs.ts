@@ -1,7 +1,7 @@
 /** Tails the members' logs and records fatal lines and new kinds of warning. Each line is timed by when it was read, not by its own timestamp. */
 import { StringDecoder } from "node:string_decoder";
 import { messageOf, redact } from "../../../core/index.ts";
-import type { ClusterNode } from "../../../sandbox/store/index.ts";
+import type { ClusterNode, LogWarning } from "../../../sandbox/store/index.ts";
 import { ProblemRecorder } from "./problem-recorder.ts";
 import { repeatInBackground, type WatchContext } from "../context.ts";
 
@@ -19,6 +19,13 @@ const SYSTEMD_FAILURE = /^\S+\.service: (.*(?:[Ff]ailed|exited|timed out|quickly
 
 /** systemd names the file and the line that it cannot use, as in `/etc/…/a.conf:2: Unknown key 'X' …, ignoring.` */
 const UNIT_FILE_WARNING = /^\/\S+\.(?:conf|service):\d+: /;
+
+export function systemdProblemIn(line: string): (LogWarning & { readonly level: "error" | "warning" }) | undefined {
+  const [, message] = SYSTEMD_FAILURE.exec(line) ?? [];
+  if (message !== undefined) return { level: "error", message, error: null };
+
+  return UNIT_FILE_WARNING.test(line) ? { level: "warning", message: line, error: null } : undefined;
+}
 
 /** Tails every member's log until disposed, then records which period was covered. Read errors are recorded, not thrown. */
 export function watchLogs(ctx: WatchContext): AsyncDisposable {
@@ -64,17 +71,8 @@ function tailLog({ cluster, ledger, run }: WatchContext, node: ClusterNode, prob
       ledger.record({ kind: "cluster-id-mismatch", atMs, node: node.name, clusterId });
     }
 
-    const [, systemdMessage] = SYSTEMD_FAILURE.exec(line) ?? [];
-    if (systemdMessage !== undefined) {
-      problems.add(
-        { level: "error", message: systemdMessage, error: null },
-        { atMs, node: node.name, source: "systemd" },
-      );
-    }
-
-    if (UNIT_FILE_WARNING.test(line)) {
-      problems.add({ level: "warning", message: line, error: null }, { atMs, node: node.name, source: "systemd" });
-    }
+    const systemdProblem = systemdProblemIn(line);
+    if (systemdProblem !== undefined) problems.add(systemdProblem, { atMs, node: node.name, source: "systemd" });
 
     const place = { atMs, node: node.name, source: "member" } as const;
     const warning = cluster.warningIn?.(line);

@@ -80,8 +80,8 @@ export class ProblemRecorder implements Disposable {
   #record(problem: LoggedProblem): void {
     const { ledger, run } = this.#ctx;
     const maxLength = problem.level === "fatal" ? MAX_FATAL_LENGTH : MAX_TEXT_LENGTH;
-    const message = shorten(problem.message, maxLength);
-    const error = problem.error && shorten(problem.error, maxLength);
+    const message = shorten(redact(problem.message), maxLength);
+    const error = problem.error && shorten(redact(problem.error), maxLength);
 
     this.#recorded.add(problem);
     ledger.record({ ...problem, atMs: run.clock.nowMs(), message, error });
@@ -93,8 +93,7 @@ function withoutNumber(word: string): string {
 }
 
 /** Keeps both ends, since Go's errors end with their reason. */
-function shorten(text: string, maxLength: number): string {
-  const clean = redact(text);
+export function shorten(text: string, maxLength: number): string {
   const half = maxLength / 2;
-  return clean.length <= maxLength ? clean : `${clean.slice(0, half - 1)}…${clean.slice(-half)}`;
+  return text.length <= maxLength ? text : `${text.slice(0, half - 1)}…${text.slice(-half)}`;
 }
