@@ -491,6 +491,12 @@ export const ENTRY_SCHEMAS = {
       repeated: z.literal(true).exactOptional(),
       /** The command that ran. */
       command: stepText.exactOptional(),
+      /** For Markdown: the runbook's text for this step. Ledgers of 0.6.0 and earlier lack this and the next two. */
+      written: authored.exactOptional(),
+      /** Which of the header's `plan.commands` the step runs. Empty for a step that the plan adds. */
+      commandIndexes: z.array(id).exactOptional(),
+      /** Set if the step takes or copies Drillbook's own snapshot. */
+      isOwn: z.literal(true).exactOptional(),
       /** The runbook's name for the machine that runs the step, e.g. `survivor`. */
       role: safe,
       /** The node (or `workstation`) that the step ran on. Null if the step was skipped. */
@@ -499,7 +505,7 @@ export const ENTRY_SCHEMAS = {
       backup: z.literal(true).exactOptional(),
       /** Set if the drill lists the step in `stopsAt`. */
       isExpectedStop: z.literal(true).exactOptional(),
-      /** Set if the plan has replaced the runbook's command. */
+      /** Set if the plan has replaced the runbook's command, or literal text in it. */
       replaced: z.literal(true).exactOptional(),
       /** How often the command failed and ran again, as the plan's `retry` allows. */
       retries: id.exactOptional(),

@@ -396,12 +396,16 @@ const runbook = z.strictObject({
   changes: z.array(safe).exactOptional(),
   /** For code: the machines and roles that the drill gives it. */
   givenMachines: z.array(safe).exactOptional(),
+  /** The user's host names, each with the node or role that stands for it. Ledgers of 0.6.0 and earlier have none. */
+  hosts: z.array(z.strictObject({ name: authored, machine: safe })).exactOptional(),
   /** The runbook's plan, and where it departs from the text. */
   plan: z
     .strictObject({
       file: authored,
       /** The digest of the plan without `reviewed`, and of the scripts that it calls. */
       sha256: safe,
+      /** The runbook's commands in this variant, each once. Ledgers of 0.6.0 and earlier have none. */
+      commands: z.array(z.strictObject({ line: id, how: z.enum(["as written", "replaced", "skipped"]) })).exactOptional(),
       /** The commands that the plan replaces or skips. */
       exceptions: z.array(
         z.strictObject({ line: id, how: z.enum(["replaced", "skipped"]), quote: authored, answer: authored }),
@@ -440,6 +444,15 @@ export const HEADER = z.strictObject({
   runbook: runbook.nullable(),
   /** Set by `--retries`: the ids of the runs that this one repeats, oldest first. */
   earlierAttempts: z.array(safe).exactOptional(),
+  /** What it takes to repeat the run. Unset for a temporary checkout, and in ledgers of 0.6.0 and earlier. */
+  origin: z
+    .strictObject({
+      /** Null without git, or outside a repository. */
+      git: z.strictObject({ commit: safe, hasChanges: z.boolean() }).nullable(),
+      /** Has `PATH` in place of the backup's path, and of any path outside the project. */
+      rerunCommand: authored,
+    })
+    .exactOptional(),
   /** Set by `practice`, which executes only the runbook's backup steps. */
   isPractice: z.literal(true).exactOptional(),
   /** Set in the copy of an earlier run that `npm start` shows where no drill can run. */

@@ -17,3 +17,4 @@ export { entriesOf, readLedger, type Ledger } from "./reader.ts";
 export { LEDGER_SCHEMA_VERSION } from "./upgrades.ts";
 export { redactVariable, RunFilter } from "./filter.ts";
 export { separateOtherServices } from "./other-services.ts";
+export { hostLabelsOf, type HostLabels } from "./host-labels.ts";

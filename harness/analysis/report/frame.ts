@@ -4,6 +4,7 @@ import { lastWordsOf } from "../explain/index.ts";
 import { callingLineOf, type Cause, type DrillResult, type SourceLocation } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../../ledger/index.ts";
 import { describeQuote, stateBehindStop } from "./causes.ts";
+import { firstCommandOf } from "./commands.ts";
 import { escapeOutput } from "./escape.ts";
 import { plainLines } from "./plain-text.ts";
 import { locationOfStep, stepOutcome, type FailedStep } from "./steps.ts";
@@ -15,9 +16,6 @@ interface Annotation extends SourceLocation {
 
 const MAX_SOURCE_LINES = 5;
 const MAX_OUTPUT_LINES = 3;
-
-/** In older ledgers, a step's line is the fence that opens its block. */
-const CONTINUED_LINE = /(?:\\|\||&&)$|^\s*```\w/;
 
 /** Returns the frame's lines, file by file. Empty if the failure has no line. */
 export function frameOf(ledger: Ledger, result: DrillResult, failedStep: FailedStep | null): readonly string[] {
@@ -85,22 +83,12 @@ function renderFile(ledger: Ledger, file: string, annotations: readonly Annotati
   const inOrder = annotations.toSorted((first, second) => first.line - second.line);
 
   const rows = [...Map.groupBy(inOrder, ({ line }) => line)].flatMap(([line, atLine]) => [
-    ...sourceAt(ledger, { file, line }).map((text, index) => ({ gutter: String(line + index), text })),
+    ...firstCommandOf(textFrom(ledger, { file, line }).slice(0, MAX_SOURCE_LINES)).map((text, index) => ({ gutter: String(line + index), text })),
     ...unique(atLine.flatMap(({ notes }) => notes)).map((text) => ({ gutter: "", text })),
   ]);
 
   const width = Math.max(...rows.map(({ gutter }) => gutter.length));
   return rows.map(({ gutter, text }) => `${gutter.padStart(width)} | ${text}`);
-}
-
-/** The command that begins at this line, with its continuation lines, and without its indentation. */
-function sourceAt(ledger: Ledger, location: SourceLocation): readonly string[] {
-  const lines = textFrom(ledger, location).slice(0, MAX_SOURCE_LINES);
-  const lastIndex = lines.findIndex((line) => !CONTINUED_LINE.test(line));
-  const command = lastIndex < 0 ? lines : lines.slice(0, lastIndex + 1);
-
-  const indentation = /^\s*/.exec(command[0] ?? "")?.[0] ?? "";
-  return command.map((line) => (line.startsWith(indentation) ? line.slice(indentation.length) : line));
 }
 
 /** The ledger has the text of the runbook. Of the plan and of other files, it has only the commands that ran. */

@@ -1,0 +1,68 @@
+/** Compares what the runbook says with what a step has executed. */
+import type { Ledger, RunbookRecord, StepEntry } from "../../ledger/index.ts";
+
+/** Both texts come from the ledger, so they have passed its filter. */
+interface StepCommands {
+  /** The runbook's text. Undefined for a step that Drillbook or the plan adds, and for a line of a sourced file. */
+  readonly written: string | undefined;
+  /** Undefined if it equals `written`, or if the step did not run. */
+  readonly executed: string | undefined;
+  /** Whether literal text was replaced. Filling in a placeholder or a mapped host is not an adaptation. */
+  readonly isAdapted: boolean;
+  /** Whether the step takes or copies Drillbook's own snapshot. Ledgers of 0.6.0 and earlier do not say. */
+  readonly isOwn: boolean;
+}
+
+/** In older ledgers, a step's line is the fence that opens its block. */
+const CONTINUED_LINE = /(?:\\|\||&&)$|^\s*```\w/;
+
+/** Returns a step's command as it is written, and as it ran. */
+export function commandsOf(ledger: Ledger, step: StepEntry): StepCommands {
+  const { command, isOwn = false, replaced = false } = step;
+  if (isAddedByPlan(step)) return { written: undefined, executed: command, isAdapted: false, isOwn };
+
+  const written = step.written ?? findWrittenText(ledger, step);
+  return { written, executed: command === written ? undefined : command, isAdapted: replaced, isOwn };
+}
+
+/** Whether the step comes from an entry under `before` that quotes nothing of the runbook. Its `line` means nothing. */
+export function isAddedByPlan({ line, part, planLine, written }: StepEntry): boolean {
+  return written === undefined && part === "preparation" && line === 1 && planLine !== undefined;
+}
+
+/** The runbook's commands that the plan replaces or skips. */
+export function exceptionsOf({ plan }: RunbookRecord): NonNullable<RunbookRecord["plan"]>["exceptions"] {
+  if (plan === undefined) return [];
+  if (plan.commands !== undefined) return plan.exceptions;
+
+  // Ledgers of 0.6.0 and earlier list each command that the plan adds as a replacement of line 1.
+  return plan.exceptions.filter(({ line, quote }) => line !== 1 || quote !== "before");
+}
+
+/** Scripts and playbooks record their commands as written. Functions and older ledgers record only what ran. */
+function findWrittenText({ header: { runbook } }: Ledger, { command, file, line }: StepEntry): string | undefined {
+  if (runbook === null || file !== undefined) return command;
+  if (runbook.form === "script" || runbook.form === "playbook") return command;
+
+  const lines = runbook.text.split(/\r?\n/).slice(line - 1);
+  const source = firstCommandOf(lines).join("\n");
+  if (command === undefined) return source;
+
+  // A formatter may have moved a call's argument to the next line.
+  const lineCount = command.split("\n").length + (runbook.form === "function" ? 1 : 0);
+  const isVerbatim = inOneLine(lines.slice(0, lineCount).join("\n")).includes(inOneLine(command));
+  return isVerbatim ? command : source;
+}
+
+function inOneLine(text: string): string {
+  return text.replaceAll(/\s+/g, " ");
+}
+
+/** The command that begins at the first line, with its continuation lines, and without its indentation. */
+export function firstCommandOf(lines: readonly string[]): readonly string[] {
+  const lastIndex = lines.findIndex((line) => !CONTINUED_LINE.test(line));
+  const command = lastIndex < 0 ? lines : lines.slice(0, lastIndex + 1);
+
+  const indentation = /^\s*/.exec(command[0] ?? "")?.[0] ?? "";
+  return command.map((line) => (line.startsWith(indentation) ? line.slice(indentation.length) : line));
+}
