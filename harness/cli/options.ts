@@ -1,6 +1,6 @@
 /** The flags and parsers that several commands share. */
 import { InvalidArgumentError, Option, type Command } from "commander";
-import { parseDurationMs } from "../core/index.ts";
+import { MAX_GIGABYTES, parseDurationMs } from "../core/index.ts";
 import type { Shard } from "../ledger/index.ts";
 import type { SubstrateKind } from "../sandbox/machine/index.ts";
 import { SEED_COUNT } from "../runner/request.ts";
@@ -96,9 +96,9 @@ function parseShard(text: string): Shard {
 
 export function parseSize(text: string): number {
   const gigabytes = Number(text);
-  const isInRange = gigabytes >= 0.001 && gigabytes <= 100;
+  const isInRange = gigabytes >= 0.001 && gigabytes <= MAX_GIGABYTES;
   if (!isInRange) {
-    throw new InvalidArgumentError("Expected a size in GB from 0.001 to 100, without a unit, such as 0.5.");
+    throw new InvalidArgumentError(`Expected a size in GB from 0.001 to ${MAX_GIGABYTES}, without a unit, such as 0.5.`);
   }
   return gigabytes;
 }

@@ -63,3 +63,6 @@ export function formatAge(ageMs: number): string {
   const { unit, unitMs } = units.find((candidate) => ageMs >= 2 * candidate.unitMs) ?? { unit: "s", unitMs: 1000 };
   return `${Number((ageMs / unitMs).toFixed(1))} ${unit}`;
 }
+
+/** The most that `--size` accepts. */
+export const MAX_GIGABYTES = 100;

@@ -1,12 +1,10 @@
 /** Where the drill's machines differed from the user's site. */
-import { formatBytes, formatProbed, listOf, matchesVersion } from "../../core/index.ts";
+import { formatBytes, formatProbed, listOf, matchesVersion, MAX_GIGABYTES } from "../../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import { entriesOf, type DrillSpec, type Ledger } from "../../ledger/index.ts";
 
 /** etcd's file is up to this much larger than the size that etcd reports (`DefaultAllocSize` in bbolt). */
 const PREALLOCATED_BYTES = 16 * 2 ** 20;
-/** The most that `--size` accepts. */
-const MAX_GIGABYTES = 100;
 
 export function describeSiteGaps(ledger: Ledger): readonly string[] {
   const stubs = entriesOf(ledger, "stub-ran").map(({ name }) => name);
