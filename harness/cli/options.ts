@@ -98,7 +98,9 @@ export function parseSize(text: string): number {
   const gigabytes = Number(text);
   const isInRange = gigabytes >= 0.001 && gigabytes <= MAX_GIGABYTES;
   if (!isInRange) {
-    throw new InvalidArgumentError(`Expected a size in GB from 0.001 to ${MAX_GIGABYTES}, without a unit, such as 0.5.`);
+    throw new InvalidArgumentError(
+      `Expected a size in GB from 0.001 to ${MAX_GIGABYTES}, without a unit, such as 0.5.`,
+    );
   }
   return gigabytes;
 }

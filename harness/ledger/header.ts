@@ -405,7 +405,9 @@ const runbook = z.strictObject({
       /** The digest of the plan without `reviewed`, and of the scripts that it calls. */
       sha256: safe,
       /** The runbook's commands in this variant, each once. Ledgers of 0.6.0 and earlier have none. */
-      commands: z.array(z.strictObject({ line: id, how: z.enum(["as written", "replaced", "skipped"]) })).exactOptional(),
+      commands: z
+        .array(z.strictObject({ line: id, how: z.enum(["as written", "replaced", "skipped"]) }))
+        .exactOptional(),
       /** The commands that the plan replaces or skips. */
       exceptions: z.array(
         z.strictObject({ line: id, how: z.enum(["replaced", "skipped"]), quote: authored, answer: authored }),

@@ -83,7 +83,10 @@ function renderFile(ledger: Ledger, file: string, annotations: readonly Annotati
   const inOrder = annotations.toSorted((first, second) => first.line - second.line);
 
   const rows = [...Map.groupBy(inOrder, ({ line }) => line)].flatMap(([line, atLine]) => [
-    ...firstCommandOf(textFrom(ledger, { file, line }).slice(0, MAX_SOURCE_LINES)).map((text, index) => ({ gutter: String(line + index), text })),
+    ...firstCommandOf(textFrom(ledger, { file, line }).slice(0, MAX_SOURCE_LINES)).map((text, index) => ({
+      gutter: String(line + index),
+      text,
+    })),
     ...unique(atLine.flatMap(({ notes }) => notes)).map((text) => ({ gutter: "", text })),
   ]);
 

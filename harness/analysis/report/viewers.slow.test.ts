@@ -60,7 +60,11 @@ async function suite(): Promise<string> {
 }
 
 /** `noise` collects console messages, page errors and every request but that for the report. */
-async function open(context: TestContext, folder: string, options: BrowserContextOptions = {}): Promise<{ page: Page; noise: readonly string[] }> {
+async function open(
+  context: TestContext,
+  folder: string,
+  options: BrowserContextOptions = {},
+): Promise<{ page: Page; noise: readonly string[] }> {
   browser ??= await chromium.launch({ executablePath: await programOrSkip(context, "chromium", "chromium") });
   const page = await browser.newPage({ viewport: { width: 1280, height: 720 }, ...options });
   context.onTestFinished(async () => page.close());
@@ -119,21 +123,24 @@ test.for([
   }
 });
 
-test.for([true, false])("leads from a failure to etcd's decisive log line (scripts: %s)", async (javaScriptEnabled, context) => {
-  const { page, noise } = await open(context, (await recorded(STOP_WITH_LOGS)).runId, { javaScriptEnabled });
+test.for([true, false])(
+  "leads from a failure to etcd's decisive log line (scripts: %s)",
+  async (javaScriptEnabled, context) => {
+    const { page, noise } = await open(context, (await recorded(STOP_WITH_LOGS)).runId, { javaScriptEnabled });
 
-  const panel = page.locator(".panel:visible");
-  expect(await panel.innerText()).toMatch(/exit 1[^]*systemctl start etcd[^]*no answer/);
-  expect(await panel.locator(".log").innerText()).toContain(DECISIVE_LINE);
+    const panel = page.locator(".panel:visible");
+    expect(await panel.innerText()).toMatch(/exit 1[^]*systemctl start etcd[^]*no answer/);
+    expect(await panel.locator(".log").innerText()).toContain(DECISIVE_LINE);
 
-  await page.locator("#failure").getByRole("link", { name: "log of n1" }).click();
-  const line = page.locator("#logs li:target");
-  expect(await line.innerText()).toContain(DECISIVE_LINE);
-  expect((await line.boundingBox())?.y).toSatisfy((y: number) => y >= 0 && y < 720);
+    await page.locator("#failure").getByRole("link", { name: "log of n1" }).click();
+    const line = page.locator("#logs li:target");
+    expect(await line.innerText()).toContain(DECISIVE_LINE);
+    expect((await line.boundingBox())?.y).toSatisfy((y: number) => y >= 0 && y < 720);
 
-  expect(await page.getByRole("search").isVisible()).toBe(javaScriptEnabled);
-  expect(noise).toEqual([]);
-});
+    expect(await page.getByRole("search").isVisible()).toBe(javaScriptEnabled);
+    expect(noise).toEqual([]);
+  },
+);
 
 test("filters the log by machine, level and text, until a link needs a hidden line", async (context) => {
   const { page } = await open(context, (await recorded(STOP_WITH_LOGS)).runId);
@@ -158,22 +165,25 @@ test("filters the log by machine, level and text, until a link needs a hidden li
   expect(await page.locator("#logs li:target").isVisible()).toBe(true);
 });
 
-test.for(["#failure", "#timeline", "#runbook", "nav"])("selects a step in %s with the keyboard, and opens its URL", async (part, context) => {
-  const { runId } = await recorded(STOP_WITH_LOGS);
-  const { page } = await open(context, runId);
-  const failingStep = await page.locator(".panel:visible").getAttribute("id");
-  await page.locator("#runbook-title").click();
+test.for(["#failure", "#timeline", "#runbook", "nav"])(
+  "selects a step in %s with the keyboard, and opens its URL",
+  async (part, context) => {
+    const { runId } = await recorded(STOP_WITH_LOGS);
+    const { page } = await open(context, runId);
+    const failingStep = await page.locator(".panel:visible").getAttribute("id");
+    await page.locator("#runbook-title").click();
 
-  const link = page.locator(`${part} a[href^="#step-"]:not([tabindex], [href="#${failingStep}"])`).first();
-  const fragment = await link.getAttribute("href");
-  await link.press("Enter");
-  await page.locator(`nav [aria-current][href="${fragment}"]`).waitFor();
+    const link = page.locator(`${part} a[href^="#step-"]:not([tabindex], [href="#${failingStep}"])`).first();
+    const fragment = await link.getAttribute("href");
+    await link.press("Enter");
+    await page.locator(`nav [aria-current][href="${fragment}"]`).waitFor();
 
-  const { page: pageWithoutScripts } = await open(context, runId, { javaScriptEnabled: false });
-  await pageWithoutScripts.goto("about:blank");
-  await pageWithoutScripts.goto(page.url());
-  expect(`#${await pageWithoutScripts.locator(".panel:visible").getAttribute("id")}`).toBe(fragment);
-});
+    const { page: pageWithoutScripts } = await open(context, runId, { javaScriptEnabled: false });
+    await pageWithoutScripts.goto("about:blank");
+    await pageWithoutScripts.goto(page.url());
+    expect(`#${await pageWithoutScripts.locator(".panel:visible").getAttribute("id")}`).toBe(fragment);
+  },
+);
 
 test.for([
   [STOP_WITH_LOGS, "light"],

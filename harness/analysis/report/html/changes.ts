@@ -14,5 +14,8 @@ export function renderDiff(changes: readonly Change[]): Element | null {
 
 export function lastingChangesSection(result: DrillResult): Element | null {
   const diff = renderDiff(lastingChanges(result));
-  return diff && foldedSection("changes", "Drift", false, [note("These settings and files differ from before the fault."), diff]);
+  return (
+    diff &&
+    foldedSection("changes", "Drift", false, [note("These settings and files differ from before the fault."), diff])
+  );
 }

@@ -4,7 +4,7 @@ import { h } from "hastscript";
 import { unique } from "../../../core/index.ts";
 import type { Ledger } from "../../../ledger/index.ts";
 import type { DrillResult } from "../../judge/index.ts";
-import type { FailureBlock } from "../blocks.ts";
+import { numberBlocks, type FailureBlock } from "../blocks.ts";
 import { hostLabel } from "../hosts.ts";
 import type { RunReport } from "../run-report.ts";
 import { logLinesOf } from "./logs.ts";
@@ -16,7 +16,7 @@ const QUOTE_START = /^[^:…]{1,60}/;
 
 export function failureSection(ledger: Ledger, { advice, blocks, logs, result }: RunReport): Element | null {
   const parts = [
-    ...blocks.map((block) => renderBlock(ledger, block)),
+    ...numberBlocks(blocks).map((block) => renderBlock(ledger, block)),
     linkRow("Quoted log lines:", quotedLineLinks(ledger, result)),
     logs.length === 0 ? null : h(".error", [note("Last error of each member"), preformatted(logs.join("\n"))]),
     advice.length === 0 ? null : folded("Other changes, sources and ways to recover", [list("advice", advice)]),

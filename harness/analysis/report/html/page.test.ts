@@ -77,7 +77,7 @@ function expectInert(html: string): void {
         (name === "style" && !PLACE.test(text));
 
       // In SVG an attribute such as `fill` may fetch; other attributes that say url( are only text.
-      const fetches = name !== "ariaLabel" && /url\((?!#)/.test(text);
+      const fetches = !["ariaLabel", "dataNode", "value"].includes(name) && /url\((?!#)/.test(text);
       if (isBad || fetches) wrong.push(`${tagName} ${name}=${text}`);
     }
   }

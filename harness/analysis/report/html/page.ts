@@ -16,17 +16,7 @@ import { renderDocument } from "./document.ts";
 import { evidenceSection } from "./evidence.ts";
 import { failureSection } from "./failure.ts";
 import { logSection } from "./logs.ts";
-import {
-  banner,
-  folded,
-  foldedSection,
-  list,
-  note,
-  outcomeChip,
-  section,
-  table,
-  terms,
-} from "./parts.ts";
+import { banner, folded, foldedSection, list, note, outcomeChip, section, table, terms } from "./parts.ts";
 import { runbookSection } from "./runbook.ts";
 import { stepsSection } from "./steps.ts";
 import { timelineSection } from "./timeline.ts";
@@ -125,7 +115,11 @@ function faultSection(ledger: Ledger, { fault, roles, timeline }: DrillResult): 
     detail,
   ]);
 
-  const roleRows = roles.map(({ reason, node, role }) => [role, node === null ? "none" : hostLabel(ledger, node), reason]);
+  const roleRows = roles.map(({ reason, node, role }) => [
+    role,
+    node === null ? "none" : hostLabel(ledger, node),
+    reason,
+  ]);
 
   return foldedSection("fault", "Fault and roles", fault.proof !== "confirmed", [
     terms([

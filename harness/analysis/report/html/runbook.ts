@@ -40,7 +40,8 @@ export function runbookSection(ledger: Ledger): Element | null {
   const remainingSteps = new Set(ledger.entries.filter((entry) => entry.kind === "step"));
   const renderCode = (code: string, firstLine = 0, lastLine = 0): Element => {
     const steps = [...remainingSteps].filter(
-      (step) => step.file === undefined && !commandsOf(ledger, step).isOwn && step.line >= firstLine && step.line <= lastLine,
+      (step) =>
+        step.file === undefined && !commandsOf(ledger, step).isOwn && step.line >= firstLine && step.line <= lastLine,
     );
     for (const step of steps) remainingSteps.delete(step);
     const results = steps.length === 0 ? [note("Not run.")] : steps.map(renderStep);

@@ -32,7 +32,8 @@ function markSelectedStep() {
 
   const links = [...stepList.querySelectorAll("a")];
   const initialFragment = `#${document.querySelector(".panel.initial").id}`;
-  const selected = links.find(({ hash }) => hash === location.hash) ?? links.find(({ hash }) => hash === initialFragment);
+  const selected =
+    links.find(({ hash }) => hash === location.hash) ?? links.find(({ hash }) => hash === initialFragment);
   for (const link of links) link.ariaCurrent = link === selected ? "step" : null;
 
   // `scrollIntoView` would also scroll the page.

@@ -57,7 +57,9 @@ export function stepsSection(ledger: Ledger, report: RunReport, files: readonly 
   });
 
   const items = steps.map((step) => renderItem(ledger, step, causeSteps.includes(step)));
-  return section("steps", "Steps", [h(".viewer", [h("nav", { ariaLabel: "Steps" }, h("ol", items)), h("div", panels)])]);
+  return section("steps", "Steps", [
+    h(".viewer", [h("nav", { ariaLabel: "Steps" }, h("ol", items)), h("div", panels)]),
+  ]);
 }
 
 function renderItem(ledger: Ledger, step: StartedStep, isCause: boolean): Element {
@@ -99,7 +101,12 @@ function renderOutput(step: StepEntry, files: readonly string[]): readonly (Elem
   return [h("h4", "Output"), preformatted(output), link];
 }
 
-function renderLog(ledger: Ledger, result: DrillResult, step: StartedStep, maxLines: number): readonly (Element | null)[] {
+function renderLog(
+  ledger: Ledger,
+  result: DrillResult,
+  step: StartedStep,
+  maxLines: number,
+): readonly (Element | null)[] {
   const endMs = step.endMs ?? step.startMs;
   const nextStep = startedStepsOf(ledger).find((other) => other !== step && other.startMs >= endMs);
   const untilMs = Math.min(endMs + AFTERMATH_MS, nextStep?.startMs ?? Infinity);
@@ -113,9 +120,14 @@ function renderLog(ledger: Ledger, result: DrillResult, step: StartedStep, maxLi
   const shown = mostSevere(lines, maxLines);
   const items = shown.map((line) => h("li", { className: line.level }, logCells(ledger, result, line)));
   const link = h("a", { href: `#${firstLine.id}` }, `Show ${plural(lines.length, "line")} in the log`);
-  const remark = shown.length > 0 && shown.length < lines.length ? `These are the ${shown.length} most severe. ` : "";
 
-  return [heading, items.length === 0 ? null : h("ol.log", items), h("p.note", [remark, link, ". ", omissions])];
+  const remarks = omissions === undefined ? [] : [omissions];
+  if (shown.length > 0 && shown.length < lines.length) remarks.push(`These are the ${shown.length} most severe lines.`);
+  if (shown.some(({ fromMs, toMs }) => fromMs < step.startMs || toMs > untilMs)) {
+    remarks.push("A line with ≈ has no timestamp, and may belong to a neighboring step.");
+  }
+
+  return [heading, items.length === 0 ? null : h("ol.log", items), h("p.note", [remarks.join(" "), " ", link])];
 }
 
 /** Keeps the order of time. Within a level, lines that repeat an earlier one are dropped first. */
@@ -125,7 +137,8 @@ function mostSevere(lines: readonly LogLine[], maxLines: number): readonly LogLi
 
   const byPriority = lines.toSorted(
     (a, b) =>
-      LOG_LEVELS.indexOf(b.level) - LOG_LEVELS.indexOf(a.level) || Number(firstOfKind.has(b)) - Number(firstOfKind.has(a)),
+      LOG_LEVELS.indexOf(b.level) - LOG_LEVELS.indexOf(a.level) ||
+      Number(firstOfKind.has(b)) - Number(firstOfKind.has(a)),
   );
   const kept = new Set(byPriority.slice(0, maxLines));
   return lines.filter((line) => kept.has(line));

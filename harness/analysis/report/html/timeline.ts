@@ -66,7 +66,9 @@ function serviceRowGroup(ledger: Ledger, { measurements, timeline }: DrillResult
     .filter((entry) => spanContains(axis, entry.sentAtMs));
   const rows = groupByNode(probes)
     .filter(([node, nodeProbes]) => !spareNodes.has(node) || nodeProbes.some(({ ok }) => ok))
-    .map(([node, nodeProbes]) => serviceRow(hostLabel(ledger, node), serviceSpans(nodeProbes, ledger.header.spec.serviceProbe, axis)));
+    .map(([node, nodeProbes]) =>
+      serviceRow(hostLabel(ledger, node), serviceSpans(nodeProbes, ledger.header.spec.serviceProbe, axis)),
+    );
 
   if (measurements.downtime !== undefined) {
     rows.push(serviceRow("Drillbook's sample app", serviceSpans(applicationProbesOf(ledger), APPLICATION_PROBE, axis)));
@@ -99,7 +101,9 @@ function trafficRowGroups(source: string, noun: string, buckets: readonly WriteB
 }
 
 function logRowGroup(ledger: Ledger, axis: TimeAxis): RowGroup {
-  const events = ledger.entries.flatMap((entry) => toMemberEvent(entry) ?? []).filter(({ atMs }) => spanContains(axis, atMs));
+  const events = ledger.entries
+    .flatMap((entry) => toMemberEvent(entry) ?? [])
+    .filter(({ atMs }) => spanContains(axis, atMs));
   const rows = groupByNode(events).map(([node, nodeEvents]): TimelineRow => ({
     label: hostLabel(ledger, node),
     value: `errors: ${count(nodeEvents.filter(({ type }) => type === "error").length)}`,

@@ -1,6 +1,7 @@
 /** Turns log files into the bounded list of timed lines that the report embeds. */
 import { runTimeOf, type Clock, type SecretFinder } from "../../../core/index.ts";
 import { LOG_LEVELS, type LogLevel } from "../../../ledger/index.ts";
+import { timeOfStartLine } from "../../../sandbox/machine/index.ts";
 import { shorten } from "../members/problem-recorder.ts";
 import { parseLogLine } from "./parse.ts";
 
@@ -45,7 +46,7 @@ export function timedLinesOf(content: Buffer, growths: readonly Growth[], reader
     const text = shorten(parsed.text, MAX_CHARS_BY_LEVEL[level]);
 
     // A timestamp outside the run is in another time zone, or is a part of the message.
-    const ownMs = parsed.unixMs === undefined ? NaN : runTimeOf(reader.clock, parsed.unixMs);
+    const ownMs = parsed.unixMs === undefined ? (timeOfStartLine(line) ?? NaN) : runTimeOf(reader.clock, parsed.unixMs);
     const isTimed = ownMs >= 0 && ownMs <= growth.toMs;
     const earliestMs = Math.max(growth.fromMs - JOURNAL_DELAY_MS, lines.at(-1)?.fromMs ?? 0);
     lines.push({ fromMs: isTimed ? ownMs : earliestMs, toMs: isTimed ? ownMs : growth.toMs, level, text });
@@ -98,7 +99,9 @@ const SIMILAR_CHARS = 60;
  * levels. Among equals it keeps the earliest, since a cause comes before the flood of its consequences.
  */
 export function chooseLines(logs: readonly (readonly TimedLine[])[], sinceMs: number): ReadonlySet<TimedLine> {
-  const firstOfKind = new Set(logs.flatMap((lines) => [...Map.groupBy(lines, kindOf).values()].map(([first]) => first)));
+  const firstOfKind = new Set(
+    logs.flatMap((lines) => [...Map.groupBy(lines, kindOf).values()].map(([first]) => first)),
+  );
 
   const byPriority = (a: TimedLine, b: TimedLine): number =>
     Number(b.toMs >= sinceMs) - Number(a.toMs >= sinceMs) ||

@@ -59,7 +59,7 @@ test("times a line by its timestamp, or else by its neighbors and the polls", as
 });
 
 test("redacts a secret that spans lines, or that truncation would separate from its name", async () => {
-  const key = generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" });
+  const key = generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" }).toString();
   const log = watchOneLog();
   log.write(`${key}${"word ".repeat(100)}password=${"a1".repeat(80)}canary\nthe end`);
 

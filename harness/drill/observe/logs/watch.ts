@@ -49,7 +49,10 @@ export function watchLogFiles(ctx: WatchContext): AsyncDisposable {
 function recordExcerpts(ctx: WatchContext, growthsByFile: ReadonlyMap<string, Growth[]>, sinceMs: number): void {
   // The excerpt decides nothing, so a log that cannot be read must not break the run.
   const unread = { lines: [], isWhole: false };
-  const logs = [...growthsByFile].map(([file, growths]) => ({ file, ...tryOr(() => readLog(ctx, file, growths), unread) }));
+  const logs = [...growthsByFile].map(([file, growths]) => ({
+    file,
+    ...tryOr(() => readLog(ctx, file, growths), unread),
+  }));
   const linesOfLogs = logs.map(({ lines }) => lines);
   const chosen = chooseLines(linesOfLogs, sinceMs);
 
@@ -76,7 +79,10 @@ function readLog({ cluster, run }: WatchContext, file: string, growths: readonly
 
   // Read past the limit, so that a secret across it is still recognized. The lines there have no growth, and are left out.
   const content = readStart(file, Math.min(size, MAX_BYTES_PER_LOG + SECRET_MAX_CHARACTERS));
-  const growthsWithinLimit = growths.map((growth) => ({ ...growth, toByte: Math.min(growth.toByte, MAX_BYTES_PER_LOG) }));
+  const growthsWithinLimit = growths.map((growth) => ({
+    ...growth,
+    toByte: Math.min(growth.toByte, MAX_BYTES_PER_LOG),
+  }));
 
   const lines = timedLinesOf(content, growthsWithinLimit, {
     clock: run.clock,

@@ -65,6 +65,12 @@ export function openLogWithStartLine(
   return { fd, [Symbol.dispose]: () => closeSync(fd) };
 }
 
+/** The time in a line of `openLogWithStartLine`, on the run's clock. Undefined for any other line. */
+export function timeOfStartLine(line: string): number | undefined {
+  const [, atMs] = /^=== started at ([\d.]+) ms/.exec(line) ?? [];
+  return atMs === undefined ? undefined : Number(atMs);
+}
+
 /** The limit for one read, which bounds memory use when a process floods its log. */
 const MAX_READ_BYTES = 1024 * 1024;
 
