@@ -121,5 +121,5 @@ test("counts a run of rto once if it was cut off and repeated", async () => {
 
   expect(await drillbook("merge", "1", "--out=night")).toBe(0);
   expect(find("night/2*")).toHaveLength(6);
-  expect(terminal().out()).toContain("All 5 test recoveries met the RTO of 15 min. The slowest");
+  expect(terminal().out()).toContain("All 5 test recoveries met the RTO of 15 min.");
 });

@@ -33,7 +33,7 @@ test.concurrent("passes a company's runbook, and states the side effects that it
     COMPANY_FILES,
   );
 
-  expect(verdict).toMatch(/^PASSED .*: recovered in .* made after the backup$/m);
+  expect(verdict).toMatch(/^PASSED .*: recovered in .* made after the backup \(RPO \w+\)$/m);
   // If a write was acknowledged while the fault was being injected, its loss is listed first.
   expect(verdict).toMatch(
     /Allowed +(?:The restore also discarded .*\n +)?A revision rollback occurred, which the drill allows\.\s+Watches missed \d+ acknowledged/,

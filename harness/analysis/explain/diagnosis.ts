@@ -32,6 +32,8 @@ export interface Diagnosis {
   readonly fix?: string | undefined;
   /** Why the drill shows a problem that the team may never have seen, in full sentences. */
   readonly background?: string | undefined;
+  /** The check that it explains, if a promise can allow that check's failure. */
+  readonly checkId?: CheckId;
   /** The harms that it explains. Any other gets a cause of its own. */
   readonly sideEffects?: readonly Difference[];
 }

@@ -4,17 +4,17 @@ import { expect, test } from "vitest";
 import { readRecording, recordingFile } from "../../../fixtures/verdicts/recordings.ts";
 import { judge } from "../judge/index.ts";
 import { entriesOf, readLedger, type Ledger, type LedgerEntry } from "../../ledger/index.ts";
-import { renderVerdict, runReport } from "../report/index.ts";
+import { proseOf, renderVerdict, runReport } from "../report/index.ts";
 import { MISTAKES, STATE_IDS } from "./index.ts";
 
 function edited(ledger: Ledger, edit: (entry: LedgerEntry) => LedgerEntry | LedgerEntry[]): Ledger {
   return { ...ledger, entries: ledger.entries.flatMap(edit) };
 }
 
-/** The verdict, and the advice that only the report has. */
+/** The verdict, and each cause as a sentence with its location. */
 function verdictOf(ledger: Ledger): string {
   const report = runReport(ledger, judge(ledger));
-  return [renderVerdict(report, { color: false, reportFile: null }), ...report.advice].join("\n");
+  return [renderVerdict(report, { color: false, reportFile: null }), ...proseOf(report).advice].join("\n");
 }
 
 const THREE_MISTAKES = await readRecording("each-member-fails-differently");

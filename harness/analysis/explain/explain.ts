@@ -12,6 +12,7 @@ import { statesOf } from "./failure-states/index.ts";
 
 interface Explanation extends Diagnosis {
   readonly mistake?: Mistake;
+  readonly isSideEffect?: boolean;
 }
 
 /** Every cause that the run has evidence for, causes before consequences. The first one's first step is decisive. */
@@ -39,7 +40,8 @@ export function explain(run: FailedRun, mistakes: readonly Mistake[]): readonly 
     ...blameSideEffects(sideEffects),
     action: `caused a side effect (${name}).`,
   }));
-  return [...causes, ...otherCauses];
+  const sideEffectCauses = [...secondaryCauses, ...otherCauses].map((cause) => ({ ...cause, isSideEffect: true }));
+  return [...mainCauses, ...sideEffectCauses];
 }
 
 function knownMistakesOf(run: FailedRun, mistakes: readonly Mistake[]): readonly Explanation[] {

@@ -5,5 +5,5 @@ export { stepsBehind } from "./general/member-differs.ts";
 export { lastWordsOf } from "./facts/steps.ts";
 export { statesOf } from "./failure-states/index.ts";
 export { STATE_IDS, type StateId } from "./failure-states/state.ts";
-export type { FailedRun } from "./diagnosis.ts";
+export type { Diagnosis, FailedRun } from "./diagnosis.ts";
 export type { DrillFacts, WrittenCommand } from "./mistakes/mistake.ts";

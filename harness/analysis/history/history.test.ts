@@ -104,14 +104,27 @@ describe("history", () => {
   test("shows each drill's state first, and marks changes, the RTO and runs without a time", () => {
     const page = renderHistoryPage(trendsOf(sixtyNights()), new Date("2026-11-30"));
     const text = page.replaceAll(/<[^>]+>/g, " ").replaceAll(/ +/g, " ");
-    expect(text).toContain("restore failed 2026-11-25 not recovered (RTO 1m)");
-    expect(text).toMatch(/restore failed .* quorum-loss passed .*% slower.* Oct 1 /);
+    expect(text).toContain("failed 2026-11-25 not recovered (RTO 1m)");
+    expect(text).toMatch(/restore .* failed .* quorum-loss passed .*% slower.* Oct 1 /);
     expect(text).toContain("2026-11-10: changed from etcd 3.5.21 to etcd 3.6.14");
     expect(text).toContain("2026-11-25: the runbook was edited");
 
     const [, markAfterTooltip] = page.split("<title>2026-10-13: inconclusive, not measured</title>");
     expect(markAfterTooltip).toMatch(/^<text[^>]*>\?<\/text><\/g>/);
     expect(page).not.toMatch(/NaN|Infinity|<script/);
+  });
+
+  test("gives the latest reason in the overview, and each run's own in the table of runs", () => {
+    const runs = [
+      night(0, { outcome: "failed", messages: ["Stopped at line 7."] }),
+      night(1, { outcome: "failed", messages: ["12 writes are lost."] }),
+      night(2, { outcome: "broken", messages: ["The disk is full."] }),
+    ];
+    const [overview, runTable] = renderHistoryPage(trendsOf(runs), new Date()).match(/<table.*?<\/table>/gs) ?? [];
+
+    expect(overview).toContain("12 writes are lost.");
+    expect(overview).not.toMatch(/line 7|disk is full/);
+    expect(runTable).toMatch(/disk is full.*12 writes are lost.*Stopped at line 7/);
   });
 
   test("renders the page for a single run without a time", () => {

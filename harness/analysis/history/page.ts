@@ -28,10 +28,11 @@ export function renderHistoryPage(trends: readonly Trend[], now: Date, links: Hi
   const rows = trends.map((trend, index) => {
     const { drillId } = trend.last;
     const isAmbiguous = trends.some((other) => other !== trend && other.last.drillId === drillId);
-    return [
-      h("a", { href: `#drill-${index}` }, isAmbiguous ? nameOf(trend.last) : drillId),
-      ...overviewCells(trend, links),
-    ];
+    const link = h("a", { href: `#drill-${index}` }, isAmbiguous ? nameOf(trend.last) : drillId);
+
+    // A drill may fail for another reason today than when it began to fail.
+    const latest = (trend.failingSince && trend.lastValid) ?? trend.last;
+    return [withReason(link, latest), ...overviewCells(trend, links)];
   });
 
   return renderDocument({
@@ -50,6 +51,12 @@ export function renderHistoryPage(trends: readonly Trend[], now: Date, links: Hi
 function stateOf({ failingSince, last, runs: attempts }: Trend): RunRecord {
   const runs = attempts.filter((run) => !isReplaced(run, attempts));
   return failingSince ?? runs[runs.findLastIndex(({ outcome }) => outcome !== last.outcome) + 1] ?? last;
+}
+
+/** Adds below the cell's content why the run did not pass. */
+function withReason(content: html.Cell, { messages, outcome, problems }: RunRecord): html.Cell {
+  const [reason] = [...messages, ...problems];
+  return outcome === "passed" || reason === undefined ? content : h("div", [content, html.note(reason)]);
 }
 
 /** Plain text if the run's report is gone. */
@@ -94,7 +101,7 @@ function drillSection(trend: Trend, id: string, now: Date, links: HistoryLinks):
     .toReversed()
     .map((run) => [
       linkToRun(run, run.runId ?? "", links),
-      verdictOfAttempt(run, runs),
+      withReason(verdictOfAttempt(run, runs), run),
       recoveryText(run),
       lossText(run),
       describeData(run),

@@ -1,11 +1,11 @@
 /** Says why a run has failed, and at which lines. A wrong line is worse than none. */
 import { listOf } from "../../core/index.ts";
 import { differencesOf, stepsToBlame, type Difference } from "../changes/index.ts";
-import { explain, MISTAKES, statesOf, stepsBehind, type FailedRun } from "../explain/index.ts";
+import { explain, MISTAKES, statesOf, stepsBehind, type Diagnosis, type FailedRun } from "../explain/index.ts";
 import { entriesOf, type Ledger, type StepEntry } from "../../ledger/index.ts";
 import { mostSevereOf, isAllowed } from "./checks/configuration.ts";
 import { isFailedStep, stopOf, type Evidence } from "./evidence.ts";
-import type { DrillResult, Finding, SourceLocation } from "./result.ts";
+import type { DrillResult, Finding, Promises, SourceLocation } from "./result.ts";
 
 /** The causes of a failed run, and the states of its cluster. */
 export function explainFailure(
@@ -26,7 +26,9 @@ export function explainFailure(
     sideEffects.some((sideEffect) => sideEffect === mostSevere) ? "decisive" : "others",
   );
 
-  const causes = [...decisive, ...others].map(({ action, background, fix, mistake, steps, summary }) => {
+  const causes = [...decisive, ...others].map((cause) => {
+    const { action, background, fix, isSideEffect, mistake, steps, summary } = cause;
+    const allowedBy = promisesFor(cause, failures);
     const locations = locationsOf(ledger, steps);
 
     return {
@@ -36,6 +38,8 @@ export function explainFailure(
       action,
       fix: fix?.replace("{line}", describeLines(locations)) ?? null,
       ...(background !== undefined && { background }),
+      ...(isSideEffect && { isSideEffect }),
+      ...(allowedBy && { allowedBy }),
       source: mistake?.source ?? null,
     };
   });
@@ -50,6 +54,14 @@ export function explainFailure(
   }));
 
   return { ...(causes.length > 0 && { causes }), ...(failureStates.length > 0 && { troubles: failureStates }) };
+}
+
+function promisesFor({ checkId, sideEffects = [] }: Diagnosis, failures: readonly Finding[]): Promises | undefined {
+  const settings = failures
+    .flatMap(({ allowedBy }) => allowedBy?.settings ?? [])
+    .filter((name) => sideEffects.some((sideEffect) => sideEffect.name === name));
+
+  return settings.length > 0 ? { settings } : failures.find((failure) => failure.checkId === checkId)?.allowedBy;
 }
 
 /** The failures that count or, if there are none, the excused ones. */

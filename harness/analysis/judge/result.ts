@@ -161,6 +161,15 @@ const runbook = z.strictObject({
 /** The runbook and its step results. */
 export type RunbookResult = Infer<typeof runbook>;
 
+const promises = z.strictObject({
+  members: count.exactOptional(),
+  quota: z.literal("raised").exactOptional(),
+  revisions: z.literal("may-go-back").exactOptional(),
+  settings: z.array(text).exactOptional(),
+});
+/** Entries of a plan's `promises`. */
+export type Promises = Infer<typeof promises>;
+
 const finding = z.strictObject({
   checkId,
   /** The check's outcome. A `skipped` check does not affect the drill's outcome. */
@@ -204,14 +213,7 @@ const finding = z.strictObject({
    */
   allowed: z.exactOptional(text),
   /** The plan's promises with which this check would pass. */
-  allowedBy: z.exactOptional(
-    z.strictObject({
-      members: count.exactOptional(),
-      quota: z.literal("raised").exactOptional(),
-      revisions: z.literal("may-go-back").exactOptional(),
-      settings: z.array(text).exactOptional(),
-    }),
-  ),
+  allowedBy: z.exactOptional(promises),
   /** What the check found different but harmless. */
   notes: z.exactOptional(z.array(text)),
 });
@@ -239,6 +241,10 @@ const cause = z.strictObject({
   fix: text.nullable(),
   /** Why the drill shows a problem that a test by hand may not. */
   background: text.exactOptional(),
+  /** Set if it can neither keep a member down nor stop the runbook. */
+  isSideEffect: z.literal(true).exactOptional(),
+  /** The part of a failed check's `allowedBy` that belongs to this cause. */
+  allowedBy: promises.exactOptional(),
   /** Where the fix is documented. */
   source: text.nullable(),
 });

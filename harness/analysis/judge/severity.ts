@@ -72,3 +72,26 @@ export function defectOfRecovery({ findings, measurements }: DrillResult): Defec
   }
   return findings.some(({ reason }) => reason === "new-volume") ? "new-volume" : undefined;
 }
+
+/** The user's own checks may be about the data, too. */
+const PROOF_OF_RECOVERY: ReadonlySet<CheckId> = new Set([
+  ...LOST_DATA,
+  ...DEAD_SERVICE,
+  ...WRONG_DATA,
+  "fault-confirmed",
+  "damage-repaired",
+  "user-checks",
+]);
+
+/** Whether checks that passed show that the cluster works again after an outage, and has the data that had to survive. */
+export function hasComeBack(result: DrillResult): boolean {
+  const { control, criteria, findings, timeline, troubles: failureStates } = result;
+  const hadOutage = control === "none" && (timeline.firstFailureAtMs ?? timeline.detectedAtMs) !== null;
+  const isHealthy = failureStates === undefined && defectOfRecovery(result) === undefined;
+  if (!hadOutage || !isHealthy || criteria.recoveryPoint === "nothing") return false;
+
+  const proofs = findings.filter(({ checkId, outcome }) => PROOF_OF_RECOVERY.has(checkId) && outcome !== "skipped");
+  const checkIds = new Set(proofs.map(({ checkId }) => checkId));
+  const isDataChecked = checkIds.has("acknowledged-writes-kept") || checkIds.has("application-data-kept");
+  return checkIds.has("converged") && isDataChecked && proofs.every(({ outcome }) => outcome === "passed");
+}

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { AT, withEntries } from "../../../fixtures/ledgers/build.ts";
+import { AT, cutAt, mapEntries, withEntries, withSpec } from "../../../fixtures/ledgers/build.ts";
 import { ledgerWithApplication } from "../../../fixtures/ledgers/with-application.ts";
 import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
 import { judge } from "../judge/index.ts";
@@ -31,4 +31,25 @@ test("shows the client's errors as well as a pod that is not ready", () => {
 
 test("says that the time leaves out the creation of a new cluster", async () => {
   expect(verdictOf(await readRecording("redis-no-claim"))).toContain("timed from when the new cluster was ready");
+});
+
+test("confirms no recovery time if the run ends during the application's hold period", () => {
+  const ledger = cutAt(withSpec(ledgerWithApplication(), { applicationHoldMs: 45_000 }), AT.readBack - 1);
+  const { facts, result } = runReport(ledger, judge(ledger));
+
+  expect(verdictOf(ledger)).toMatch(/Recovery time +not confirmed \(.* orders was not seen to keep working for 45s/);
+  expect(facts).toContainEqual({ label: "full recovery", value: expect.stringMatching(/^not confirmed/) });
+  expect(result.objectives[0]).toMatchObject({ id: "rto", met: null });
+});
+
+test("shows a lower Raft term beside the application's outage, without calling it the cause", () => {
+  const outage = ledgerWithApplication({ isDown: (atMs) => atMs >= AT.injecting });
+  const ledger = mapEntries(withSpec(outage, { applicationHoldMs: 1000 }), "cluster-probe", (probe) => ({
+    ...probe,
+    statuses: probe.statuses.map((status) => ({ ...status, term: probe.atMs <= AT.injecting ? "12" : "2" })),
+  }));
+  const verdict = verdictOf(ledger);
+
+  expect(verdict).toMatch(/from 12 to 2.*can't tell whether.*help: If orders .*cluster-token.*Recovery time/s);
+  expect(verdict.match(/Raft term/g)).toHaveLength(1);
 });

@@ -2,6 +2,7 @@
 import { docsPath, listOf, unique } from "../../core/index.ts";
 import type { Cause, DrillResult, SourceLocation } from "../judge/index.ts";
 import { entriesOf, type Ledger, type StepEntry } from "../../ledger/index.ts";
+import { hasSentence } from "./plain-text.ts";
 
 type FailureState = NonNullable<DrillResult["troubles"]>[number];
 
@@ -51,13 +52,19 @@ export function stateBehindStop(
     .find(({ nodes }) => starts.some(({ node }) => nodes.includes(node)));
 }
 
-/** For the reports: the members' errors, every cause with its fix, other changes, and how to recover. */
-export function adviceOf({ causes = [], troubles: failureStates = [] }: DrillResult): readonly string[] {
+/**
+ * For the reports: the members' errors, the causes with their fixes, other changes, and how to recover.
+ * @param shown the text of the verdict, which is not repeated.
+ */
+export function adviceOf({ causes = [], troubles: failureStates = [] }: DrillResult, shown = ""): readonly string[] {
+  const unquotedStates = failureStates.filter(({ quote }) => !shown.includes(quote ?? ""));
+  const otherCauses = causes.filter(({ action, fix }) => !hasSentence(shown, fix ?? action));
+
   return [
-    ...failureStates.flatMap((state) => describeQuote(state) ?? []),
-    ...causes.map((cause) => describeCause(cause) + (cause.fix === null ? "" : ` Fix: ${cause.fix}`)),
+    ...unquotedStates.flatMap((state) => describeQuote(state) ?? []),
+    ...otherCauses.map((cause) => describeCause(cause) + (cause.fix === null ? "" : ` Fix: ${cause.fix}`)),
     ...describeOtherSteps(failureStates, causes),
-    ...describeHowToRecover(failureStates),
+    ...describeHowToRecover(failureStates).filter((link) => !shown.includes(link)),
   ];
 }
 

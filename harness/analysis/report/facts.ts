@@ -24,6 +24,7 @@ import {
 } from "./format.ts";
 import {
   describeDefectiveRecovery,
+  describeUnconfirmedRecovery,
   exceedsLimit,
   isMetByOwnBackup,
   omittedWaitsNote,
@@ -148,6 +149,9 @@ function describeRecoveryTime(result: DrillResult): string {
   const defect = describeDefectiveRecovery(result);
   if (defect !== undefined) return `not recovered (${defect})`;
 
+  const reservation = describeUnconfirmedRecovery(result);
+  if (reservation !== undefined) return `not confirmed (${reservation})`;
+
   const time = result.measurements.recoveryTimeMs;
   const text =
     time.censored && time.low !== null
@@ -187,7 +191,8 @@ function omittedWaitFacts(result: DrillResult): readonly Fact[] {
 function reactionFacts(result: DrillResult): readonly Fact[] {
   const { assumedReactionMs, measurements } = result;
   const time = measurements.recoveryTimeMs;
-  if (time.low === null || describeDefectiveRecovery(result) !== undefined) return [];
+  const reservation = describeDefectiveRecovery(result) ?? describeUnconfirmedRecovery(result);
+  if (time.low === null || reservation !== undefined) return [];
   if (assumedReactionMs === null) return [{ label: "not included", value: "the time that people need to respond" }];
 
   const assumedMs = assumedReactionMs + totalOmittedMs(result);
@@ -218,10 +223,10 @@ export function unreliableTimeNote({ control, findings, measurements, person }: 
 function objectiveNote(result: DrillResult, id: ObjectiveResult["id"]): string {
   const objective = result.objectives.find((candidate) => candidate.id === id);
   if (objective === undefined) return "";
-  if (isMetByOwnBackup(objective, result)) return `; ${OWN_BACKUP_NOTE}`;
 
   const { limit, met } = objective;
   const name = `${id.toUpperCase()} ${limit === null ? "none" : formatLimit(limit)}`;
+  if (isMetByOwnBackup(objective, result)) return ` (${name}; ${OWN_BACKUP_NOTE})`;
   if (met === null) return ` (${name}: not evaluated)`;
   if (met) return ` (${name}: met)`;
   return exceedsLimit(objective, result) ? ` (${name}: missed)` : ` (${name})`;

@@ -12,7 +12,7 @@ import {
 import type { CheckId, Ledger } from "../../ledger/index.ts";
 import { conditionOf, describeQuote, stateBehindStop } from "./causes.ts";
 import { count, OUTCOME_MEANING, toClause, toSentence, toStore } from "./format.ts";
-import { plainText, sentencesOf } from "./plain-text.ts";
+import { hasSentence, plainText, sentencesOf } from "./plain-text.ts";
 import { countCommands, describeLine, type FailedStep } from "./steps.ts";
 
 /** Continues a sentence about lost data. */
@@ -82,30 +82,19 @@ export function describeWorstFailure(result: DrillResult): string {
 }
 
 /**
- * The causes and the members' states. If no cause is known, also what the failed checks have found.
- * @param shown the headline and the code frame, which are not repeated.
+ * The members' states.
+ * @param shown the verdict so far. Of a state that it names, only the member's error is added.
  */
-export function explainFailure(result: DrillResult, problems: readonly Finding[], shown: string): readonly string[] {
-  const { causes = [], troubles: failureStates = [] } = result;
-  const isNew = (sentence: string): boolean => !shown.toLowerCase().includes(sentence.slice(0, -1).toLowerCase());
-
-  const states = failureStates.flatMap((state) =>
-    isNew(conditionOf(state)) ? state.summary : (describeQuote(state) ?? []),
+export function describeStates({ troubles: failureStates = [] }: DrillResult, shown: string): readonly string[] {
+  return failureStates.flatMap((state) =>
+    hasSentence(shown, conditionOf(state)) ? (describeQuote(state) ?? []) : state.summary,
   );
+}
 
-  // The finding about the watches already gives the revision rollback as its reason.
-  const hasMissedWrites = problems.some(({ reason }) => reason === "revision-went-back");
-  const rollback = problems.filter(({ checkId }) => hasMissedWrites && checkId === "revision-monotonic");
-  const covered = new Set([...failureStates, ...rollback].map(({ summary }) => summary));
-  const effects = causes.flatMap(({ action, places, summary }) => [
-    ...(covered.has(summary) ? [] : sentencesOf(summary)),
-    ...(places.length === 0 ? [`The runbook ${action}`] : []),
-  ]);
-
-  const unexplained = problems.filter(({ checkId }) => causes.length === 0 || CUSTOM_CHECKS.has(checkId));
-  const findings = describeFindings(result, unexplained);
-  const background = causes[0]?.background ?? [];
-  return unique([states, effects, findings, background].flat()).filter(isNew);
+/** What the failed checks have found, unless a cause speaks for them. */
+export function describeUnexplainedChecks(result: DrillResult, problems: readonly Finding[]): readonly string[] {
+  const unexplained = problems.filter(({ checkId }) => result.causes === undefined || CUSTOM_CHECKS.has(checkId));
+  return unique(describeFindings(result, unexplained));
 }
 
 function describeFindings({ troubles: failureStates }: DrillResult, problems: readonly Finding[]): readonly string[] {

@@ -4,6 +4,7 @@ import { defectOfRecovery, isAboutLostData, type ApplicationResult, type DrillRe
 import type { Ledger } from "../../ledger/index.ts";
 import { unreliableTimeNote } from "./facts.ts";
 import { count, formatUpperBound, toStore } from "./format.ts";
+import { describeRpo, lostSpansOf } from "./lost-span.ts";
 import { isRecoveryUndecided, omittedWaitsNote } from "./objectives.ts";
 
 /** The first sentence is the headline of a pass. */
@@ -61,25 +62,35 @@ function describeMissingRecovery(result: DrillResult): readonly string[] {
 /** Continues "lost". Undefined if the loss is not known. */
 function describeLoss({ header }: Ledger, result: DrillResult): string | undefined {
   const { application, writes } = result.measurements;
-  if (application !== undefined) return describeLostRows(application);
+  if (application !== undefined) return describeLostRows(application, result);
 
   const { lost, lostGuaranteed } = writes;
   if (lost === null) return undefined;
   if (lost.low === 0) return `no acknowledged write${toStore(result)}`;
 
-  const noun = (lost.low === 1 ? "write" : "writes") + toStore(result);
-  if (lostGuaranteed?.low !== 0) return `${count(lost.low)} acknowledged ${noun}`;
+  const { storeMs } = lostSpansOf(result);
+  const amount = storeMs === undefined ? count(lost.low) : `${formatProbed(storeMs, "up")} of`;
+  const noun = (lost.low === 1 && storeMs === undefined ? "write" : "writes") + toStore(result);
+  if (lostGuaranteed?.low !== 0) return `${amount} acknowledged ${noun}`;
 
   return header.spec.recoveryPoint.kind === "backup"
-    ? `${count(lost.low)} ${noun} made after the backup`
-    : `${count(lost.low)} acknowledged ${noun}, which the drill's recovery point allows`;
+    ? `${amount} ${noun} made after the backup${rpoNote(result)}`
+    : `${amount} acknowledged ${noun}${rpoNote(result)}, which the drill's recovery point allows`;
+}
+
+/** A control run has no objectives. */
+function rpoNote(result: DrillResult): string {
+  return result.control === "none" ? ` (${describeRpo(result)})` : "";
 }
 
 /** Continues "lost". The verdict's table also has the store's writes. */
-function describeLostRows({ lost, name }: ApplicationResult): string | undefined {
+function describeLostRows({ lost, name }: ApplicationResult, result: DrillResult): string | undefined {
   if (lost === null) return undefined;
   if (lost.guaranteedWrites + lost.earlierIds > 0) return `${plural(lost.writes + lost.earlierIds, "row")} of ${name}`;
   if (lost.writes === 0) return `no acknowledged write to ${name}`;
 
-  return `${plural(lost.writes, "write")} to ${name} made after the backup`;
+  const { applicationMs } = lostSpansOf(result);
+  const amount =
+    applicationMs === undefined ? plural(lost.writes, "write") : `${formatProbed(applicationMs, "up")} of writes`;
+  return `${amount} to ${name} made after the backup${rpoNote(result)}`;
 }

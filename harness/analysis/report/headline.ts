@@ -1,10 +1,10 @@
 /** The sentence that opens a verdict. It states the result, or why there is none. */
 import { unique } from "../../core/index.ts";
-import { sortBySeverity, type DrillResult, type Finding } from "../judge/index.ts";
+import { hasComeBack, sortBySeverity, type DrillResult, type Finding } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../../ledger/index.ts";
 import { describeStop, describeWorstFailure, examplesOf } from "./failure.ts";
 import { describeFigures } from "./figures.ts";
-import { OUTCOME_MEANING, toSentence } from "./format.ts";
+import { OUTCOME_MEANING, toClause, toSentence } from "./format.ts";
 import { plainText, sentencesOf } from "./plain-text.ts";
 import { describeLine, locationOfStep, type FailedStep } from "./steps.ts";
 
@@ -24,6 +24,19 @@ export function openingOf(ledger: Ledger, result: DrillResult, failedStep: Faile
   const [headline = OUTCOME_MEANING[result.outcome], ...following] = sentencesOf(first);
   const rest = [following.join(" "), ...others].filter((text) => text !== "");
   return { headline, rest, notes };
+}
+
+/** Opens the headline of a failure with the recovery, if the cluster and its data did come back. */
+export function withRecoveryFirst(headline: string, result: DrillResult): string {
+  const [worst] = sortBySeverity(result.findings.filter(({ outcome }) => outcome === "failed"));
+  if (result.outcome !== "failed" || worst === undefined || !hasComeBack(result)) return headline;
+
+  // A side effect begins with its machine as a label, which can't stand in the middle of a sentence.
+  const problem = worst.checkId === "configuration-kept" ? headline.replace(/^([\w.-]+): /, "on $1, ") : headline;
+
+  const subject = result.stop === undefined ? "" : "the runbook ";
+  const helper = result.person === undefined ? "" : " after a manual intervention";
+  return `The cluster and its data came back${helper}, but ${subject}${toClause(problem)}.`;
 }
 
 interface Explanation {

@@ -1,5 +1,6 @@
 /** Renders and writes reports. */
-export { briefOf, runReport } from "./run-report.ts";
+export { briefOf, proseOf, runReport } from "./run-report.ts";
+export { describeRpo, lostSpansOf } from "./lost-span.ts";
 export { stepDurationMs } from "./steps.ts";
 export { outcomeReasons, suiteWarnings } from "./suite/describe.ts";
 export { renderSuiteVerdict, writeSuiteReports } from "./suite/suite.ts";

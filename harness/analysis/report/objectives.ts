@@ -4,12 +4,14 @@ import {
   defectOfRecovery,
   isAboutDeadService,
   isAboutLostData,
+  lostWritesOf,
   totalOmittedMs,
   type DrillResult,
   type ObjectiveResult,
 } from "../judge/index.ts";
 import { describeApplicationRecovery } from "./application.ts";
 import { count, describeApplicationLoss, formatUpperBound, toStore, UNKNOWN_TEXT } from "./format.ts";
+import { lostSpansOf } from "./lost-span.ts";
 
 export interface Objective {
   readonly label: string;
@@ -62,6 +64,17 @@ export function describeDefectiveRecovery(result: DrillResult): string | undefin
   );
 }
 
+/** Says why a measured time is not yet a recovery time. Undefined unless the application's hold period is incomplete. */
+export function describeUnconfirmedRecovery({ criteria, findings, measurements }: DrillResult): string | undefined {
+  const { application, recoveryTimeMs } = measurements;
+  const time = formatUpperBound(recoveryTimeMs);
+  const isOpen = findings.some(({ checkId, outcome }) => checkId === "application-answers" && outcome !== "passed");
+  if (time === undefined || criteria.applicationHoldMs === undefined || !isOpen) return undefined;
+
+  const hold = formatLimit(criteria.applicationHoldMs);
+  return `the cluster was healthy after ${time}, but ${application?.name} was not seen to keep working for ${hold}`;
+}
+
 /** Follows a measured recovery time, e.g. " + 38.0 s assumed". Empty if no wait was omitted. */
 export function omittedWaitsNote(result: DrillResult): string {
   const omittedMs = totalOmittedMs(result);
@@ -78,7 +91,7 @@ function describeObjective(objective: ObjectiveResult, result: DrillResult): Obj
   const { id, limit } = objective;
   const target = limit === null ? `no ${id.toUpperCase()}` : `${id.toUpperCase()} ${formatLimit(limit)}`;
   const note = exceedsLimit(objective, result) ? `${target} missed` : target;
-  const row = { outcome: outcomeOf(objective), note: isMetByOwnBackup(objective, result) ? OWN_BACKUP_NOTE : note };
+  const row = { outcome: outcomeOf(objective), note };
 
   return id === "rto"
     ? { label: "recovery time", ...describeTime(row, result) }
@@ -89,11 +102,12 @@ type Row = Omit<Objective, "label">;
 
 function describeTime({ note, outcome }: Omit<Row, "value">, result: DrillResult): Row {
   const defect = describeDefectiveRecovery(result);
-  if (defect !== undefined) {
+  const reservation = defect ?? describeUnconfirmedRecovery(result);
+  if (reservation !== undefined) {
     return {
       outcome: outcome === "passed" ? "inconclusive" : outcome,
-      value: "not recovered",
-      note: `${defect}; ${note}`,
+      value: defect === undefined ? "not confirmed" : "not recovered",
+      note: `${reservation}; ${note}`,
     };
   }
 
@@ -113,7 +127,7 @@ function describeTime({ note, outcome }: Omit<Row, "value">, result: DrillResult
   return { outcome, value: low === null ? "not measured" : `${state} after ${formatProbed(low, "down")}`, note };
 }
 
-function describeLoss({ note, outcome }: Omit<Row, "value">, { measured }: ObjectiveResult, result: DrillResult): Row {
+function describeLoss({ note, outcome }: Omit<Row, "value">, objective: ObjectiveResult, result: DrillResult): Row {
   const { application, newClusterMs, writes } = result.measurements;
   const { acknowledged, lost } = writes;
   const ofStore =
@@ -123,15 +137,30 @@ function describeLoss({ note, outcome }: Omit<Row, "value">, { measured }: Objec
   const isStoreIntact = application !== undefined && lost?.low === 0;
   const countsStore = newClusterMs === undefined && !isStoreIntact;
   const losses = [...(application ? [describeApplicationLoss(application)] : []), ...(countsStore ? [ofStore] : [])];
-  const value = losses.join(", and ");
+  const counts = losses.join(", and ");
 
   const hasLoss = (countsStore && Boolean(lost?.low)) || Boolean(application?.lost?.writes);
-  // The time span is the longer one of the application's and the store's.
-  const bound = countsStore && application?.lost?.writes ? "up to " : "";
-  const span = hasLoss && measured !== null ? `${bound}${formatProbed(measured, "up")} of data; ` : "";
+  const span = describeLostSpan(result, countsStore);
 
-  const row = { outcome, value, note: span + note };
+  const notes = span === undefined ? [note] : [note, counts];
+  if (isMetByOwnBackup(objective, result)) notes.push(OWN_BACKUP_NOTE);
+
+  const row = { outcome, value: span ?? counts, note: notes.join("; ") };
   return outcome === "passed" ? withOtherData(row, hasLoss, result) : row;
+}
+
+/** The longer span of the application's and the store's. Undefined unless it covers all that is lost. */
+function describeLostSpan(result: DrillResult, countsStore: boolean): string | undefined {
+  const { application } = result.measurements;
+  const { applicationMs, storeMs } = lostSpansOf(result);
+  const countsApplication = application !== undefined && lostWritesOf(result)?.low !== 0;
+
+  const spansMs = [...(countsApplication ? [applicationMs] : []), ...(countsStore ? [storeMs] : [])];
+  if (spansMs.length === 0 || !spansMs.every((spanMs) => spanMs !== undefined)) return undefined;
+
+  const bound = spansMs.length > 1 ? "up to " : "";
+  const owner = countsApplication || toStore(result) === "" ? "" : ` in ${result.storeProgram}`;
+  return `${bound}${formatProbed(Math.max(...spansMs), "up")} of data${owner}`;
 }
 
 /** The RPO covers only the clients' writes, and not the data from before the drill or Kubernetes' objects. */
@@ -143,7 +172,7 @@ function withOtherData(row: Row, hasLostWrites: boolean, { findings }: DrillResu
   }
 
   const isUnchecked = outcomes.has("inconclusive");
-  return isUnchecked ? { ...row, outcome: "inconclusive", note: `other data was not checked; ${row.note}` } : row;
+  return isUnchecked ? { ...row, outcome: "inconclusive", note: `${row.note}; other data was not checked` } : row;
 }
 
 /** The members that could be read may lack writes, although the total is not known. */

@@ -88,7 +88,7 @@ test("puts lost writes first, unless the recovery point allows them", () => {
     "12 of 907 (1.3 s of data); 3 of the lost writes should have survived",
   );
   expect(report(withWrites({ lost, lostGuaranteed: { low: 0, high: 0 } })).headline).toBe(
-    "Recovered in 8.6 s, and lost 12 acknowledged writes, which the drill's recovery point allows.",
+    "Recovered in 8.6 s, and lost 12 acknowledged writes (RPO 0s), which the drill's recovery point allows.",
   );
 });
 
@@ -110,7 +110,7 @@ test("gives the failed step as the reason, with its line and output", () => {
   );
   const { failedStep, headline, problems, stop, undecided } = runReport(ledger, judge(ledger));
   expect(stop).toMatch(/^Step "replace-first" failed on n2: exit 7 \(.*\.md:\d+\)\.$/);
-  expect(headline).toMatch(/^Stopped at line \d+/);
+  expect(headline).toMatch(/the runbook stopped at line \d+/);
   expect(failedStep?.output).toBe("no quorum");
   expect(problems.map(({ outcome }) => outcome)).toEqual(["failed"]);
   expect(undecided).toEqual([]);
@@ -121,7 +121,7 @@ test("gives the failed check as the reason when no step failed", () => {
     outcome: "failed",
     findings: withFinding("configuration-kept", "failed", "n1 keeps the flag"),
   } as const;
-  expect(report(failed).headline).toBe("n1 keeps the flag.");
+  expect(report(failed).headline).toBe("The cluster and its data came back, but n1 keeps the flag.");
 
   const open = { outcome: "inconclusive", findings: withFinding("members-agree", "inconclusive") } as const;
   expect(report(open).summary).toBe("It is so.");

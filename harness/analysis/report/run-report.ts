@@ -3,14 +3,10 @@ import type { Outcome } from "../../core/index.ts";
 import { separateOtherServices, type Ledger } from "../../ledger/index.ts";
 import { CHECKS, sortBySeverity, type DrillResult, type Finding } from "../judge/index.ts";
 import { adviceOf, describeCause } from "./causes.ts";
-import { quoteLastWriteError } from "./application.ts";
-import type { FailureBlock } from "./blocks.ts";
+import { linesOfBlock, numberBlocks, splitFailure, type FailureBlock } from "./blocks.ts";
 import { caveatsOf } from "./caveats.ts";
 import { backupFacts, factsOf, volumeFacts, type Fact } from "./facts.ts";
-import { explainFailure } from "./failure.ts";
-import { frameOf } from "./frame.ts";
-import { openingOf } from "./headline.ts";
-import { helpOf } from "./help.ts";
+import { openingOf, withRecoveryFirst } from "./headline.ts";
 import { lastMemberErrors } from "./member-events.ts";
 import { objectivesOf, type Objective } from "./objectives.ts";
 import { describeFailedStep, failedStepOf, type FailedStep } from "./steps.ts";
@@ -68,24 +64,22 @@ export function runReport(recorded: Ledger, result: DrillResult): RunReport {
   const problems = isUndecided ? undecidedChecks : [...rootCauses, ...cutShort];
 
   const failedStep = result.outcome === "passed" ? null : failedStepOf(ledger);
-  const { headline, notes, rest } = openingOf(ledger, result, failedStep);
-  const frame = frameOf(ledger, result, failedStep);
-  const explanation = [...rest, ...explainFailure(result, problems, [headline, ...rest, ...frame].join("\n"))];
-  explanation.push(...quoteLastWriteError(ledger, result, [headline, ...explanation].join("\n")));
+  const { headline: statement, notes, rest } = openingOf(ledger, result, failedStep);
+  const headline = withRecoveryFirst(statement, result);
 
-  const help = helpOf(ledger, result);
-  const causeLocations = (result.causes ?? []).flatMap(({ places }) => places);
-  const locations = failedStep === null ? causeLocations : [...causeLocations, failedStep.location];
-  const block = { title: undefined, locations, frame, explanation: [], help };
+  const opening = [statement, ...rest].join("\n");
+  const { blocks, explanation: remainder } = splitFailure({ ledger, result, failedStep, problems, opening });
+  const explanation = [...rest, ...remainder];
+  const shown = [opening, ...remainder, ...blocks.flatMap(linesOfBlock)].join("\n");
 
   return {
     result,
     verdict: verdictOf(result),
     headline,
-    blocks: frame.length + help.length === 0 ? [] : [block],
+    blocks,
     explanation,
     summary: [headline, ...explanation].join(" "),
-    advice: adviceOf(result),
+    advice: adviceOf(result, shown),
     objectives: objectivesOf(result),
     caveats: caveatsOf(ledger, result, notes),
     failedStep,
@@ -109,10 +103,18 @@ export function briefOf({ headline, result, stop }: RunReport): string {
   return [headline, cause && describeCause(cause), !hasLine && stop].filter(Boolean).join(" ");
 }
 
+/** The verdict without code frames and waivers, for a comparison of two runbooks. */
+export function proseOf({ blocks, result, stop, summary }: RunReport): Pick<RunReport, "advice" | "summary"> {
+  const effects = blocks.flatMap(({ explanation, title }) => [title ?? [], explanation].flat());
+  const advice = adviceOf(result);
+
+  return { summary: [summary, ...effects].join(" "), advice: stop === null ? advice : [...advice, stop] };
+}
+
 /** The lines that follow the summary in JUnit and Allure. */
 export function detailsOf({ advice, blocks, caveats, failedStep, logs, stop }: RunReport): readonly string[] {
   const caveatLines = caveats.map(({ label, value }) => `${label}: ${value}`);
-  const blockLines = blocks.flatMap(({ frame, help }) => [...frame, ...help]);
+  const blockLines = numberBlocks(blocks).flatMap(linesOfBlock);
   const lines = [...blockLines, ...advice, stop ?? "", failedStep?.output ?? "", ...logs, ...caveatLines];
   return lines.filter((line) => line !== "");
 }

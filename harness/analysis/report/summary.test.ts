@@ -31,7 +31,12 @@ const failed = sampleResult({
 
 test("shows the outcome, the measurements and the failed checks", () => {
   const text = textOf(fromMarkdown(summaryOf(sampleResult())));
-  for (const part of ["PASSED: etcd loses its quorum for good", "8.0 to 8.6 s", `${CHECKED} of ${CHECKED} passed`]) {
+  for (const part of [
+    "PASSED: Recovered in 8.6 s",
+    "Scenario: etcd loses its quorum for good",
+    "8.0 to 8.6 s",
+    `${CHECKED} of ${CHECKED} passed`,
+  ]) {
     expect(text).toContain(part);
   }
 

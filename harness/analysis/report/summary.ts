@@ -3,7 +3,7 @@
  * text is escaped, so it cannot create links, HTML elements or table cells.
  */
 import type { Finding } from "../judge/index.ts";
-import type { FailureBlock } from "./blocks.ts";
+import { numberBlocks, type FailureBlock } from "./blocks.ts";
 import { diffLines, diffOfSteps, lastingChanges } from "./changes.ts";
 import { keepFirstItems } from "./escape.ts";
 import { formatSecondsOr } from "./format.ts";
@@ -39,12 +39,13 @@ export function renderSummary(report: RunReport): string {
   const factRows = [...report.facts, ...report.caveats].map(({ label, value }) => [label, value]);
 
   return joinMarkdownBlocks([
-    `## ${report.verdict.toUpperCase()}: ${mdEscape(result.title)}`,
-    `**${mdEscape(report.headline)}**`,
+    `## ${report.verdict.toUpperCase()}: ${mdEscape(report.headline)}`,
+    `Scenario: ${mdEscape(result.title)}`,
     ...report.explanation.map(mdEscape),
-    ...report.blocks.flatMap(renderBlock),
+    ...numberBlocks(report.blocks).flatMap(renderBlock),
+    report.blocks.length > 0 && problems.length > 0 ? "### Checks" : "",
     ...problems.map(describeProblem),
-    collapsed("Causes and changes", report.advice.map(mdEscape).join("\n\n")),
+    collapsed("More about the failure", report.advice.map(mdEscape).join("\n\n")),
     collapsed("Output of the failed step", codeBlock(failedStep?.output.split("\n"))),
     collapsed("Last errors of the members", codeBlock(report.logs)),
     collapsedTable("Details", ["check", "detail"], details),

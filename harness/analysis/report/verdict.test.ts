@@ -23,11 +23,11 @@ async function recordedVerdict(name: string): Promise<string> {
 
 test("shows the result of a pass, and its limits in labelled rows", async () => {
   expect(await recordedVerdict("undo-deletion")).toMatchInlineSnapshot(`
-    "PASSED  restore: recovered in 9.2 s, and lost 136 writes made after the backup
+    "PASSED  restore: recovered in 9.2 s, and lost 8.1 s of writes made after the backup (RPO 1h)
 
       Scenario       undo-deletion (seed 2603328814)
       Recovery time  9.2 s (RTO 5m)
-      Data loss      136 of 440 writes (8.1 s of data; every write in the backup was restored, but the backup schedule was not tested)
+      Data loss      8.1 s of data (RPO 1h; 136 of 440 writes; every write in the backup was restored, but the backup schedule was not tested)
       Commands       6 of 7 commands ran as written (1 adapted for the drill).
       Allowed        The restore also discarded 21 writes made after the fault.
       Environment    single host
@@ -41,13 +41,13 @@ test("shows the cause and the stop in one code frame, with one help and the comm
   expect(await recordedVerdict("drop-in-not-loaded")).toMatchInlineSnapshot(`
     "FAILED  restore: stopped at line 11, because etcd has no quorum: it lists 3 voters (n1, n2 and n3), but only n2 runs
 
+      systemd started etcd on n2 with its old settings.
+
       restore.md
       10 | printf '[Service]\\nEnvironment=ETCD_FORCE_NEW_CLUSTER=true\\n' >/run/systemd/system/etcd.service.d/force.conf
          | ^ wrote /run/systemd/system/etcd.service.d/force.conf, which had no effect. systemd reads it only at a reload
       11 | timeout 6 systemctl restart etcd
          | ^ exit 124 on n2
-
-      systemd started etcd on n2 with its old settings.
 
       help: After the command at line 10, run systemctl daemon-reload.
 
@@ -81,6 +81,10 @@ test("passes a raised quota with the promise that its verdict prints", async () 
   expect(judge({ ...ledger, header: { ...header, spec: { ...header.spec, checks } } }).outcome).toBe("passed");
 });
 
+test("gives no time span for the loss of data from before the backup", async () => {
+  expect(await recordedVerdict("no-restore")).toMatch(/Data loss +[\d,]+ of [\d,]+ writes \(RPO/);
+});
+
 test("names a blocked request once", async () => {
   const verdict = await recordedVerdict("request-blocked");
 
@@ -101,9 +105,9 @@ test("says how old the backup was if the revision was not bumped", async () => {
 });
 
 test.for([
-  { name: "no-bump", line: "`promises: { revisions: may-go-back }` to restore.plan.yaml" },
-  { name: "join-token-left", line: "`promises: { settings: [ join-tokens ] }` to restore.plan.yaml" },
-  { name: "playbook.replace.key-readable", line: '`mayChange: ["/etc/etcd/pki/member.key"]` to the drill' },
+  { name: "no-bump", line: "`revisions: may-go-back` under `promises:` in restore.plan.yaml" },
+  { name: "join-token-left", line: "`settings: [ join-tokens ]` under `promises:` in restore.plan.yaml" },
+  { name: "playbook.replace.key-readable", line: '`mayChange: ["/etc/etcd/pki/member.key"]` in the drill' },
 ])("prints the line that allows the failure of $name", async ({ line, name }) => {
   expect(await recordedVerdict(name)).toContain(line);
 });
@@ -244,7 +248,7 @@ test("qualifies the data loss while the objects are unchecked", () => {
 
   const verdict = verdictOf(sampleResult({ findings: [...findings, unchecked] }));
 
-  expect(verdict).toContain("Data loss      0 of 907 writes (other data was not checked; RPO 0s)");
+  expect(verdict).toContain("Data loss      0 of 907 writes (RPO 0s; other data was not checked)");
 });
 
 test("says that a failed backup has kept the fault away", () => {

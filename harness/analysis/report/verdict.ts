@@ -1,7 +1,7 @@
 /** The short verdict at the end of a run, for a terminal. docs/reference/reports.md describes its parts. */
 import { styleText } from "node:util";
 import { printable, type Outcome } from "../../core/index.ts";
-import type { FailureBlock } from "./blocks.ts";
+import { numberBlocks, paragraphsOfBlock } from "./blocks.ts";
 import { escapeLine, keepFirstChars } from "./escape.ts";
 import type { Fact } from "./facts.ts";
 import { capitalize, toClause } from "./format.ts";
@@ -29,7 +29,7 @@ const TEXT_STYLE_BY_OUTCOME: Readonly<Record<Outcome, Parameters<typeof styleTex
 
 /** Renders the verdict with a trailing newline. */
 export function renderVerdict(report: RunReport, options: RenderVerdictOptions): string {
-  const { blocks, explanation, headline, result, verdict } = report;
+  const { blocks, headline, result, verdict } = report;
 
   const label = verdict.toUpperCase();
   const style = TEXT_STYLE_BY_OUTCOME[result.outcome];
@@ -42,20 +42,16 @@ export function renderVerdict(report: RunReport, options: RenderVerdictOptions):
   const logs = isUnexplained ? report.logs : [];
 
   const tables = [figureRows(report), nextStepRows(report, options)].map(alignRows);
-  return `${heading}\n\n${renderParagraphs([explanation, ...blocks.flatMap(paragraphsOf), logs, ...tables])}\n`;
+  return `${heading}\n\n${renderParagraphs([...failureParagraphs(report), logs, ...tables])}\n`;
 }
 
 /** Explains the failure of a drill that is paused. Leaves out the outcome and the figures, which are not final. */
-export function renderCause({ blocks, explanation, headline }: RunReport): string {
-  return `${toSafeLine(headline)}\n\n${renderParagraphs([explanation, ...blocks.flatMap(paragraphsOf)])}`.trimEnd();
+export function renderCause(report: RunReport): string {
+  return `${toSafeLine(report.headline)}\n\n${renderParagraphs(failureParagraphs(report))}`.trimEnd();
 }
 
-function paragraphsOf({ explanation, frame, help, title }: FailureBlock): readonly (readonly string[])[] {
-  return [title === undefined ? [] : [title], frame, explanation, helpLines(help)];
-}
-
-function helpLines(help: readonly string[]): readonly string[] {
-  return help.map((line, index) => (index === 0 ? `help: ${line}` : `      ${line}`));
+function failureParagraphs({ blocks, explanation }: RunReport): readonly (readonly string[])[] {
+  return [explanation, ...numberBlocks(blocks).flatMap(paragraphsOfBlock)];
 }
 
 function figureRows({ caveats, facts, objectives, result }: RunReport): readonly Fact[] {

@@ -1,9 +1,10 @@
 /** Renders the RTO statement for a terminal, and as a printable page. */
 import { h } from "hastscript";
-import { lostWritesOf } from "../judge/index.ts";
-import { capitalize, count, html, renderDocument, textTable } from "../report/index.ts";
+import { plural } from "../../core/index.ts";
+import type { DrillResult } from "../judge/index.ts";
+import { capitalize, html, renderDocument, textTable } from "../report/index.ts";
 import { formatMeasured } from "./durations.ts";
-import { hostOf, type ListedRun, type StatementRow, type RtoStatement } from "./rto-statement.ts";
+import { hostOf, lossOf, type ListedRun, type StatementRow, type RtoStatement } from "./rto-statement.ts";
 import { measuredRecoveryMs } from "./rto.ts";
 
 const LIMITATIONS = [
@@ -22,26 +23,33 @@ const TEXT_BY_CLASSIFICATION: Readonly<Record<ListedRun["classification"], strin
 };
 
 export function renderRtoText(statement: RtoStatement, pageFile: string): string {
-  const { assumed, concessions, conditions, measured, outcome, summary, title } = statement;
+  const { assumed, concessions, conditions, headline, measured, outcome, summary } = statement;
   const table = textTable([...measured, ...assumed, ...conditions, ["Statement", pageFile]]);
 
-  const blocks = [`${outcome.toUpperCase()}  ${title}`, ...summary, concessions.join("\n"), table.join("\n")];
+  const subject = textTable(subjectRows(statement)).join("\n");
+  const blocks = [
+    `${outcome.toUpperCase()}  ${headline}`,
+    subject,
+    ...summary,
+    concessions.join("\n"),
+    table.join("\n"),
+  ];
   return `${blocks.filter(Boolean).join("\n\n")}\n`;
 }
 
 /** The page's folder must be next to the folders of its runs. */
 export function renderRtoPage(statement: RtoStatement): string {
-  const { assumed, concessions, conditions, measured, outcome, runs, summary, title } = statement;
+  const { assumed, concessions, conditions, dates, headline, measured, outcome, runs, scenario, summary } = statement;
   const paragraphs = [...summary, ...concessions].map((text) => h("p", text));
   const measuredTimes = measured.length === 0 ? h("p", "None.") : html.terms(measured);
   const application = runs[0]?.header.spec.application;
-  const lossTitle = application === undefined ? "Lost writes" : `Lost writes to ${application}`;
+  const lossTitle = application === undefined ? "Data loss" : `Data loss in ${application}`;
   const runTable = html.table(["Run", "Host", "Seed", "RTO", "Measured time", lossTitle], runs.map(cellsOf), [2, 4, 5]);
 
   return renderDocument({
-    title,
+    title: `Disaster recovery test: ${scenario}, ${dates}`,
     main: [
-      html.banner(outcome, outcome, title, paragraphs),
+      html.banner(outcome, outcome, headline, [html.terms(subjectRows(statement)), ...paragraphs]),
       html.section("measured", "Measured in the successful recoveries", [measuredTimes]),
       html.section("assumed", "Assumed, not measured", [html.terms(assumed)]),
       html.section("conditions", "Conditions", [html.terms(conditions)]),
@@ -54,6 +62,21 @@ export function renderRtoPage(statement: RtoStatement): string {
   });
 }
 
+function subjectRows({ dates, scenario }: RtoStatement): readonly StatementRow[] {
+  return [
+    ["Scenario", scenario],
+    ["Tested", dates],
+  ];
+}
+
+function describeLoss(result: DrillResult): string {
+  const { spanMs, writes } = lossOf(result);
+  if (writes === undefined) return "not known";
+
+  const amount = plural(writes, "write");
+  return spanMs === undefined ? amount : `${formatMeasured(spanMs)} (${amount})`;
+}
+
 function cellsOf({ result, classification }: ListedRun): readonly html.Cell[] {
   const timeMs = measuredRecoveryMs(result);
 
@@ -63,7 +86,7 @@ function cellsOf({ result, classification }: ListedRun): readonly html.Cell[] {
     String(result.seed),
     TEXT_BY_CLASSIFICATION[classification],
     Number.isFinite(timeMs) ? formatMeasured(timeMs) : "none",
-    count(lostWritesOf(result)?.low ?? null),
+    describeLoss(result),
   ];
 }
 

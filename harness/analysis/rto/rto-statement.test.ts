@@ -27,16 +27,29 @@ test("keeps the assumed reaction time out of the measured times", () => {
 
   expect(measured[0]).toEqual(["Recovery time", "median 8.8 s, slowest 8.8 s"]);
   expect(summary[0]).toBe(
-    "All 5 test recoveries met the RTO of 15 min. The slowest took 8.8 s. " +
+    "The slowest took 8.8 s. " +
       "With an assumed 10 min for the on-call engineer to respond, the total is 10 min 8.8 s.",
   );
 });
 
+test("makes the result the heading, and labels the scenario", () => {
+  const statement = rtoStatement([...fourRuns, run(5)], CLAIM);
+
+  expect(renderRtoText(statement, "")).toMatch(/^PASSED +All 5 test recoveries met the RTO of 15 min\.\n\n +Scenario /);
+  expect(renderRtoPage(statement)).toMatch(/All 5 test recoveries met the RTO of 15 min\.<\/h1>.*<dt>Scenario/);
+});
+
+test("gives no time span if a run has lost data from before its backup", async () => {
+  const emptied = judge(await readRecording("no-restore"));
+
+  expect(rtoStatement([...fourRuns, run(5, emptied)], CLAIM).summary[1]).toMatch(/lost up to [\d,]+ acknowledged/);
+});
+
 test("names the dates, the hosts, the data and what was not tested", () => {
   const runs = [run(1, { startedAt: "2027-01-01T23:59:00Z" }), run(2, { startedAt: "2027-01-02T00:01:00Z" })];
-  const { conditions, summary, title } = rtoStatement(runs, CLAIM);
+  const { conditions, dates, summary } = rtoStatement(runs, CLAIM);
 
-  expect(title).toContain("1 January 2027 to 2 January 2027");
+  expect(dates).toContain("1 January 2027 to 2 January 2027");
   expect(conditions).toContainEqual(["Hosts", expect.stringContaining("node-0 and node-1 (")]);
   expect(summary[1]).toMatch(/\d kB of test data .* default machines.* The backup schedule was not tested\.$/);
 });
@@ -55,8 +68,8 @@ test("names the writes that etcd lost, although the application lost none", () =
   const application = { name: "orders", acknowledged: 9, recoveredRows: 9, lost: { writes: 0, earlierIds: 0 } };
   const measurements = { ...PASSED.measurements, application: application as ApplicationResult };
 
-  expect(rtoStatement([run(1, { measurements })], CLAIM).summary[1]).toContain(
-    "No acknowledged test write to orders was lost. In the worst run, etcd lost 204 acknowledged writes.",
+  expect(rtoStatement([run(1, { measurements })], CLAIM).summary[1]).toMatch(
+    /No acknowledged test write to orders was lost .* etcd lost up to [\d.]+ s of data per run \(RPO \w+; up to 204 /,
   );
 });
 
@@ -80,7 +93,8 @@ test("states no confidence if the runbook failed before the fault", () => {
 
   expect(rtoStatement([failed], CLAIM)).toMatchObject({
     outcome: "failed",
-    summary: [expect.not.stringContaining("confidence")],
+    headline: expect.stringContaining("before the fault"),
+    summary: [],
   });
 });
 

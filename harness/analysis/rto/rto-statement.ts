@@ -8,10 +8,16 @@ import {
   totalOmittedMs,
   type Concession,
   type DrillResult,
-  type RunRecord,
 } from "../judge/index.ts";
 import type { LedgerHeader } from "../../ledger/index.ts";
-import { count, describeData, describeSmallerDatabase, summarizeConcessions } from "../report/index.ts";
+import {
+  count,
+  describeData,
+  describeRpo,
+  describeSmallerDatabase,
+  lostSpansOf,
+  summarizeConcessions,
+} from "../report/index.ts";
 import { formatDuration, formatMeasured } from "./durations.ts";
 import {
   assumedMs,
@@ -44,7 +50,12 @@ export interface ListedRun extends RtoRun {
 
 export interface RtoStatement {
   readonly outcome: RtoDecision["outcome"];
-  readonly title: string;
+  /** The result in one sentence. */
+  readonly headline: string;
+  /** The drill's title, which names the disaster. */
+  readonly scenario: string;
+  /** The day or days of the runs. */
+  readonly dates: string;
   /** Paragraphs on the result, its conditions, and its confidence. */
   readonly summary: readonly string[];
   /** What the runs that met the objective have allowed, tolerated or skipped. */
@@ -71,10 +82,13 @@ export function rtoStatement(unsortedRuns: readonly RtoRun[], claim: RtoClaim): 
   const recoveries = validResults.filter((result) => Number.isFinite(measuredRecoveryMs(result)));
   const decision = decideRto(results, claim);
 
+  const headline = decision.hasFailedBeforeFault
+    ? "The runbook failed before the fault was injected, so the RTO could not be tested."
+    : describeShare(decision, claim);
   const paragraphs = decision.hasFailedBeforeFault
-    ? [["The runbook failed before the fault was injected, so the RTO could not be tested."]]
+    ? []
     : [
-        [...describeTally(decision, claim), ...describeSlowest(recoveries, validResults.length)],
+        [...describeOtherRuns(decision), ...describeSlowest(recoveries, validResults.length)],
         [
           describeSetup(example, results),
           ...describeSmallerDatabase(example.header.spec, validResults),
@@ -86,7 +100,9 @@ export function rtoStatement(unsortedRuns: readonly RtoRun[], claim: RtoClaim): 
 
   return {
     outcome: decision.outcome,
-    title: `Disaster recovery test: ${example.result.title}, ${describeDates(results)}`,
+    headline,
+    scenario: example.result.title,
+    dates: describeDates(results),
     summary: paragraphs.map((sentences) => sentences.join(" ")),
     concessions: summarizeConcessions(successes.map(({ concessions }) => concessions)),
     measured: measuredRows(recoveries),
@@ -115,12 +131,17 @@ function describeDates(results: readonly DrillResult[]): string {
   return unique(days).join(" to ");
 }
 
-function describeTally({ tally }: RtoDecision, { objectiveMs }: RtoClaim): readonly string[] {
-  const { invalid, met, missed, slow } = tally;
+function describeShare({ tally }: RtoDecision, { objectiveMs }: RtoClaim): string {
+  const { met, missed, slow } = tally;
   const sampleSize = met + missed + slow;
-  const share = met === sampleSize && met > 1 ? `All ${met}` : `${met} of ${sampleSize}`;
+  if (sampleSize === 0) return "No test recovery gave a reliable result.";
 
-  const sentences = [`${share} test recoveries met the RTO of ${formatDuration(objectiveMs)}.`];
+  const share = met === sampleSize && met > 1 ? `All ${met}` : `${met} of ${sampleSize}`;
+  return `${share} test recoveries met the RTO of ${formatDuration(objectiveMs)}.`;
+}
+
+function describeOtherRuns({ tally: { invalid, missed, slow } }: RtoDecision): readonly string[] {
+  const sentences: string[] = [];
   if (missed > 0) sentences.push(`${missed} failed or took too long.`);
   if (slow > 0) sentences.push(`${slow} gave no reliable result, and may have missed the RTO.`);
   if (invalid > 0) sentences.push(`This excludes ${plural(invalid, "run")} without a reliable result.`);
@@ -177,32 +198,55 @@ function describeSetup({ header, result }: RtoRun, results: readonly DrillResult
 }
 
 /** An application can keep all its data while the cluster's store loses writes, and the other way round. */
-function describeLosses(
-  { measurements, storeProgram }: DrillResult,
-  results: readonly DrillResult[],
-): readonly string[] {
-  const { application, newClusterMs } = measurements;
-  const storeLosses = results.map((result) => result.measurements.writes.lost);
+function describeLosses(example: DrillResult, results: readonly DrillResult[]): readonly string[] {
+  const { application, newClusterMs } = example.measurements;
+  const rpo = describeRpo(example);
 
   return [
-    ...(application === undefined ? [] : describeLoss(application.name, results.map(lostWritesOf))),
-    ...(newClusterMs === undefined ? describeLoss(storeProgram, storeLosses) : []),
+    ...(application === undefined ? [] : describeLoss(application.name, results.map(lossOf), rpo)),
+    ...(newClusterMs === undefined ? describeLoss(example.storeProgram, results.map(storeLossOf), rpo) : []),
   ];
 }
 
-function describeLoss(name: string, losses: readonly RunRecord["lostWrites"][]): readonly string[] {
+interface Loss {
+  /** Undefined if the loss was not measured. */
+  readonly writes: number | undefined;
+  /** Undefined unless only the latest writes are lost. */
+  readonly spanMs: number | undefined;
+}
+
+/** What the application has lost in one run or, without an application, the store. */
+export function lossOf(result: DrillResult): Loss {
+  if (result.measurements.application === undefined) return storeLossOf(result);
+  return { writes: lostWritesOf(result)?.low, spanMs: lostSpansOf(result).applicationMs };
+}
+
+function storeLossOf(result: DrillResult): Loss {
+  return { writes: result.measurements.writes.lost?.low, spanMs: lostSpansOf(result).storeMs };
+}
+
+/** The longest span and the highest count may come from different runs. */
+function describeWorstLoss(losses: readonly Loss[], rpo: string): string {
+  const mostWrites = plural(Math.max(...losses.map(({ writes = 0 }) => writes)), "acknowledged write");
+  const spansMs = losses.map(({ spanMs }) => spanMs);
+  if (!spansMs.every((spanMs) => spanMs !== undefined)) return `up to ${mostWrites} per run (${rpo})`;
+
+  return `up to ${formatMeasured(Math.max(...spansMs))} of data per run (${rpo}; up to ${mostWrites})`;
+}
+
+function describeLoss(name: string, losses: readonly Loss[], rpo: string): readonly string[] {
   if (losses.length === 0) return [];
 
-  const mostLost = Math.max(...losses.map((loss) => loss?.low ?? 0));
-  const unmeasuredCount = losses.filter((loss) => loss === null).length;
+  const actualLosses = losses.filter(({ writes = 0 }) => writes > 0);
+  const unmeasuredCount = losses.filter(({ writes }) => writes === undefined).length;
 
   const sentences: string[] = [];
-  if (mostLost > 0) sentences.push(`In the worst run, ${name} lost ${plural(mostLost, "acknowledged write")}.`);
+  if (actualLosses.length > 0) sentences.push(`In these tests, ${name} lost ${describeWorstLoss(actualLosses, rpo)}.`);
   if (unmeasuredCount > 0) {
     sentences.push(`Data loss in ${name} could not be measured in ${plural(unmeasuredCount, "run")}.`);
   }
 
-  return sentences.length > 0 ? sentences : [`No acknowledged test write to ${name} was lost.`];
+  return sentences.length > 0 ? sentences : [`No acknowledged test write to ${name} was lost (${rpo}).`];
 }
 
 function describeBackup(results: readonly DrillResult[]): readonly string[] {

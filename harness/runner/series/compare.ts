@@ -13,7 +13,7 @@ import {
   type PartialPair,
   type RunPair,
 } from "../../analysis/compare/index.ts";
-import { concessionsOf, runReport } from "../../analysis/report/index.ts";
+import { concessionsOf, proseOf, runReport } from "../../analysis/report/index.ts";
 import type { DrillInputs } from "../affected/inputs.ts";
 import type { Refs } from "../git/changes.ts";
 import { checkOut } from "../git/checkout.ts";
@@ -191,13 +191,10 @@ function listRuns({ extraRuns, pairs }: ComparedRuns, out: string): RunbookCompa
 }
 
 function describeSide({ ledger, result }: JudgedRun): RunPair[Side] {
-  const { advice, stop, summary } = runReport(ledger, result);
-
   return {
     result,
-    summary,
+    ...proseOf(runReport(ledger, result)),
     concessions: concessionsOf(ledger, result),
-    advice: stop === null ? advice : [...advice, stop],
     runbook: ledger.header.runbook?.text ?? "",
   };
 }

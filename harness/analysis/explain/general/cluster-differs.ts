@@ -34,6 +34,7 @@ function memberMissing(run: FailedRun): Diagnosis | undefined {
     summary,
     steps: founders.length > 0 ? founders : narrowByOutput(run, stepsOf(removals), /Member +\w+ removed/),
     action: `permanently removed ${listOf(removals.flatMap(({ name }) => name ?? []))} from the cluster.`,
+    checkId: "membership-as-promised",
   };
 }
 
@@ -108,5 +109,5 @@ function dataReplaced(run: FailedRun): Diagnosis | undefined {
 
   const steps = stepsOf(members.map(({ dataWrite, restore }) => restore ?? dataWrite));
   const action = write.removedFiles ? describeChange(write) : `wrote the data that ${nodesOf(members)} started with`;
-  return { summary, steps, action: `${action}.` };
+  return { summary, steps, action: `${action}.`, ...(hasOnlyGoneBack && { checkId: "revision-monotonic" }) };
 }

@@ -262,10 +262,10 @@ test("says that writes landed during a failed step, only if some did", () => {
 
 test("gives the lost time as an upper bound if both the application and the store lost writes", () => {
   const result = judge(sound);
-  const writes = { ...result.measurements.writes, lost: { low: 3, high: 3 } };
+  const writes = { ...result.measurements.writes, lost: { low: 3, high: 3 }, lostTimeMs: 100 };
   const { objectives } = runReport(sound, { ...result, measurements: { ...result.measurements, writes } });
 
-  expect(objectives.find(({ label }) => label === "data loss")?.note).toMatch(/^up to 7.9 s of data/);
+  expect(objectives.find(({ label }) => label === "data loss")?.value).toMatch(/^up to 7.9 s of data/);
 });
 
 test("says which data a pass covers, and which pods were not replaced", () => {
@@ -315,9 +315,11 @@ test("gives no recovery time if the data stays away", () => {
 test("says whose writes are lost", () => {
   const verdict = verdictOf(sound);
 
-  expect(verdict).toMatch(/: recovered in .* s, and lost 40 writes to orders made after the backup$/m);
   expect(verdict).toMatch(
-    /Data loss +40 of \d+ writes to orders, and 0 of its .* \(7\.9 s of data; every write in the backup was restored/,
+    /: recovered in .* s, and lost 7\.9 s of writes to orders made after the backup \(RPO 1m\)$/m,
+  );
+  expect(verdict).toMatch(
+    /Data loss +7\.9 s of data \(RPO 1m; 40 of \d+ writes to orders, and 0 of its .*; every write in the backup was restored/,
   );
 });
 

@@ -42,6 +42,10 @@ export const TIME_CHECKS = {
       if (low > allowedMs) return judgeMiss(evidence, low - allowedMs, summary);
       if (censored) return inconclusive(summary, [], ["never-steady-again"]);
 
+      if (evidence.spec.applicationHoldMs !== undefined && !evidence.recovery.waitCompleted) {
+        return inconclusive(`The run ended before the application's recovery was confirmed; ${objectiveText}.`);
+      }
+
       const isMet = high !== null && high <= allowedMs;
       return isMet ? passed(summary) : { ...inconclusive(summary), period: spanOfRecovery(evidence) };
     },

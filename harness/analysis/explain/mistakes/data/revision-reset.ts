@@ -21,6 +21,7 @@ export const revisionReset: Mistake = {
       steps: stepsThatStarted(run, first.firstStart),
       action: "started a new datastore, which caused a revision rollback.",
       fix: "MicroK8s has no revision bump. Restart every client that watches the API.",
+      checkId: "revision-monotonic",
     };
   },
 };

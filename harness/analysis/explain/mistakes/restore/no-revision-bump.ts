@@ -49,6 +49,7 @@ export const noRevisionBump: Mistake = {
       steps: stepsOf(members.map(({ restore }) => restore)),
       action: mayBeBumped ? "restored without a large enough revision bump." : "restored without a revision bump.",
       fix: `restore with ${FLAGS}.`,
+      checkId: "revision-monotonic",
       background: isBackup ? describeBackupAge(run, members) : undefined,
     };
   },
