@@ -779,3 +779,8 @@ export function hasSucceeded({ exitCode, expect, status }: Pick<StepEntry, "exit
   if (expect === "any") return true;
   return expect === "failure" ? exitCode !== 0 : exitCode === 0;
 }
+
+/** Whether the step comes from an entry under `before` that quotes nothing of the runbook. Its `line` means nothing. */
+export function isAddedByPlan({ line, part, planLine, written }: StepEntry): boolean {
+  return written === undefined && part === "preparation" && line === 1 && planLine !== undefined;
+}

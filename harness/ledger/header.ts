@@ -381,6 +381,10 @@ const waiver = z.strictObject({
 /** A command of the runbook that need not succeed as it is written, because the plan says so. */
 export type Waiver = Infer<typeof waiver>;
 
+const mappedHost = z.strictObject({ name: authored, machine: authored });
+/** One of the user's host names, and the node or role that stands for it. */
+export type MappedHost = Infer<typeof mappedHost>;
+
 const runbook = z.strictObject({
   /** Absent for Markdown. */
   form: codeForm.exactOptional(),
@@ -396,8 +400,8 @@ const runbook = z.strictObject({
   changes: z.array(safe).exactOptional(),
   /** For code: the machines and roles that the drill gives it. */
   givenMachines: z.array(safe).exactOptional(),
-  /** The user's host names, each with the node or role that stands for it. Ledgers of 0.6.0 and earlier have none. */
-  hosts: z.array(z.strictObject({ name: authored, machine: safe })).exactOptional(),
+  /** The hosts that the plan or the drill maps to one machine each. Ledgers of 0.6.0 and earlier have none. */
+  hosts: z.array(mappedHost).exactOptional(),
   /** The runbook's plan, and where it departs from the text. */
   plan: z
     .strictObject({
@@ -405,7 +409,9 @@ const runbook = z.strictObject({
       /** The digest of the plan without `reviewed`, and of the scripts that it calls. */
       sha256: safe,
       /** The runbook's commands in this variant, each once. Ledgers of 0.6.0 and earlier have none. */
-      commands: z.array(z.strictObject({ line: id, how: z.enum(["as written", "replaced", "skipped"]) })).exactOptional(),
+      commands: z
+        .array(z.strictObject({ line: id, how: z.enum(["as written", "replaced", "skipped"]) }))
+        .exactOptional(),
       /** The commands that the plan replaces or skips. */
       exceptions: z.array(
         z.strictObject({ line: id, how: z.enum(["replaced", "skipped"]), quote: authored, answer: authored }),

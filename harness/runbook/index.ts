@@ -16,6 +16,8 @@ export { resolvePlan } from "./plan/resolve.ts";
 export type { PlannedCommand } from "./plan/planned-command.ts";
 export { withScriptInlined } from "./plan/step-script.ts";
 export { ETCDCTL_VARIABLES, earlyStartLinesOf, isInVariant, runbookFromPlan, takesBackup } from "./plan/steps.ts";
+export { mappedHostsOf } from "./plan/mapped-hosts.ts";
+export { writtenCommandsOf, type WrittenCommand } from "./plan/written-commands.ts";
 export { describeMachines, expandMachineNames, machineNames, type RunEnv } from "./plan/values.ts";
 export * from "./code/api.ts";
 export { DEFAULT_REPOSITORY_PATH, formOf, isRole, loadCode, type Code, type TrackedFiles } from "./code/code.ts";

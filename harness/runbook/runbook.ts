@@ -35,6 +35,7 @@ export interface Runbook extends Omit<RunbookRecord, "redactions">, StepListener
 export interface RunbookStep extends Pick<
   StepEntry,
   | "backup"
+  | "commandIndexes"
   | "expect"
   | "id"
   | "line"
@@ -46,6 +47,7 @@ export interface RunbookStep extends Pick<
   | "planLine"
   | "replaced"
   | "role"
+  | "written"
 > {
   /** The command as `read` prints it. */
   readonly command: string;

@@ -1,5 +1,5 @@
 /** The part of a ledger that reporters get while the drill runs. */
-import type { LedgerEntry, StepEntry } from "../ledger/index.ts";
+import type { LedgerEntry, MappedHost, StepEntry } from "../ledger/index.ts";
 
 const SENT_KINDS = [
   "phase",
@@ -20,9 +20,10 @@ const SENT_KINDS = [
   "end",
 ] as const;
 
-/** A ledger entry that shows progress, or the start of a step. Steps come without their output. */
+/** A ledger entry that shows progress, the user's host names, or the start of a step. Steps come without their output. */
 export type ProgressEntry =
   | Extract<LedgerEntry, { readonly kind: (typeof SENT_KINDS)[number] | "service-probe" | "kubernetes-check" }>
+  | { readonly kind: "hosts"; readonly hosts: readonly MappedHost[] }
   | ({ readonly kind: "step-started" } & Required<Pick<StepEntry, "file" | "id" | "line" | "node">>);
 
 /** Whether this kind of ledger entry always goes to reporters. Service probes and Kubernetes' checks go only when they change. */

@@ -39,7 +39,7 @@ test.concurrent("passes a company's runbook, and states the side effects that it
     /Allowed +(?:The restore also discarded .*\n +)?A revision rollback occurred, which the drill allows\.\s+Watches missed \d+ acknowledged/,
   );
   expect(verdict).toContain(
-    "29 of 33 commands ran as written (3 adapted for the drill, 1 skipped, 4 failed and tolerated, 24 in parallel).",
+    "12 of 17 commands ran as written (4 adapted for the drill, 1 skipped, 2 failed and tolerated, 8 in parallel).",
   );
 });
 

@@ -1,5 +1,5 @@
 /** Compares what the runbook says with what a step has executed. */
-import type { Ledger, RunbookRecord, StepEntry } from "../../ledger/index.ts";
+import { isAddedByPlan, type Ledger, type RunbookRecord, type StepEntry } from "../../ledger/index.ts";
 
 /** Both texts come from the ledger, so they have passed its filter. */
 interface StepCommands {
@@ -25,11 +25,6 @@ export function commandsOf(ledger: Ledger, step: StepEntry): StepCommands {
   return { written, executed: command === written ? undefined : command, isAdapted: replaced, isOwn };
 }
 
-/** Whether the step comes from an entry under `before` that quotes nothing of the runbook. Its `line` means nothing. */
-export function isAddedByPlan({ line, part, planLine, written }: StepEntry): boolean {
-  return written === undefined && part === "preparation" && line === 1 && planLine !== undefined;
-}
-
 /** The runbook's commands that the plan replaces or skips. */
 export function exceptionsOf({ plan }: RunbookRecord): NonNullable<RunbookRecord["plan"]>["exceptions"] {
   if (plan === undefined) return [];
@@ -39,17 +34,15 @@ export function exceptionsOf({ plan }: RunbookRecord): NonNullable<RunbookRecord
   return plan.exceptions.filter(({ line, quote }) => line !== 1 || quote !== "before");
 }
 
-/** Scripts and playbooks record their commands as written. Functions and older ledgers record only what ran. */
+/** Code records its commands as written, because its variables may hold secrets. Older Markdown steps have only what ran. */
 function findWrittenText({ header: { runbook } }: Ledger, { command, file, line }: StepEntry): string | undefined {
-  if (runbook === null || file !== undefined) return command;
-  if (runbook.form === "script" || runbook.form === "playbook") return command;
+  if (runbook === null || runbook.form !== undefined || file !== undefined) return command;
 
   const lines = runbook.text.split(/\r?\n/).slice(line - 1);
   const source = firstCommandOf(lines).join("\n");
   if (command === undefined) return source;
 
-  // A formatter may have moved a call's argument to the next line.
-  const lineCount = command.split("\n").length + (runbook.form === "function" ? 1 : 0);
+  const lineCount = command.split("\n").length;
   const isVerbatim = inOneLine(lines.slice(0, lineCount).join("\n")).includes(inOneLine(command));
   return isVerbatim ? command : source;
 }

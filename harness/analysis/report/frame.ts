@@ -2,19 +2,20 @@
 import { listOf, unique } from "../../core/index.ts";
 import { lastWordsOf } from "../explain/index.ts";
 import { callingLineOf, type Cause, type DrillResult, type SourceLocation } from "../judge/index.ts";
-import { entriesOf, type Ledger } from "../../ledger/index.ts";
+import { entriesOf, isAddedByPlan, type Ledger } from "../../ledger/index.ts";
 import { describeQuote, stateBehindStop } from "./causes.ts";
-import { firstCommandOf } from "./commands.ts";
+import { commandsOf, firstCommandOf } from "./commands.ts";
 import { escapeOutput } from "./escape.ts";
+import { hostLabel } from "./hosts.ts";
 import { plainLines } from "./plain-text.ts";
-import { locationOfStep, stepOutcome, type FailedStep } from "./steps.ts";
+import { failedStepOf, locationOfStep, stepOutcome, type FailedStep } from "./steps.ts";
 
 /** A line of the runbook, and the text to print below it. */
 interface Annotation extends SourceLocation {
   readonly notes: readonly string[];
 }
 
-const MAX_SOURCE_LINES = 5;
+const MAX_SOURCE_LINES = 8;
 const MAX_OUTPUT_LINES = 3;
 
 /** Returns the frame's lines, file by file. Empty if the failure has no line. */
@@ -83,12 +84,43 @@ function renderFile(ledger: Ledger, file: string, annotations: readonly Annotati
   const inOrder = annotations.toSorted((first, second) => first.line - second.line);
 
   const rows = [...Map.groupBy(inOrder, ({ line }) => line)].flatMap(([line, atLine]) => [
-    ...firstCommandOf(textFrom(ledger, { file, line }).slice(0, MAX_SOURCE_LINES)).map((text, index) => ({ gutter: String(line + index), text })),
+    ...firstCommandOf(textFrom(ledger, { file, line }).slice(0, MAX_SOURCE_LINES)).map((text, index) => ({
+      gutter: String(line + index),
+      text,
+    })),
+    ...executedRowsAt(ledger, { file, line }),
     ...unique(atLine.flatMap(({ notes }) => notes)).map((text) => ({ gutter: "", text })),
   ]);
 
   const width = Math.max(...rows.map(({ gutter }) => gutter.length));
   return rows.map(({ gutter, text }) => `${gutter.padStart(width)} | ${text}`);
+}
+
+/** What ran in place of the command at this line. If machines differ, it shows the one that failed, or else the first. */
+function executedRowsAt(
+  ledger: Ledger,
+  { file, line }: SourceLocation,
+): readonly { readonly gutter: string; readonly text: string }[] {
+  // Of any other file, the frame already shows what ran.
+  if (file !== ledger.header.runbook?.file) return [];
+
+  const steps = entriesOf(ledger, "step").filter(
+    (step) => step.file === undefined && step.line === line && step.command !== undefined && !isAddedByPlan(step),
+  );
+  const failed = failedStepOf(ledger)?.step;
+  const shown = steps.find((step) => step === failed) ?? steps[0];
+  if (shown === undefined) return [];
+
+  const { executed } = commandsOf(ledger, shown);
+  if (executed === undefined) return [];
+
+  const allLines = executed.split("\n");
+  const lines = allLines.slice(0, MAX_SOURCE_LINES);
+  if (lines.length < allLines.length) lines.push("...");
+
+  const differsByMachine = steps.some(({ command, node }) => node !== shown.node && command !== executed);
+  if (differsByMachine) lines.unshift(`# on ${hostLabel(ledger, shown.node ?? shown.role)}`);
+  return lines.map((text, index) => ({ gutter: index === 0 ? "ran" : "", text }));
 }
 
 /** The ledger has the text of the runbook. Of the plan and of other files, it has only the commands that ran. */

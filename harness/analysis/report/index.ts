@@ -11,3 +11,4 @@ export { joinMarkdownBlocks, mdEscape, table as markdownTable } from "./markdown
 export { capitalize, count, describeData, formatRecoveryTime, seconds, textTable } from "./format.ts";
 export { concessionsOf, summarizeConcessions } from "./concessions.ts";
 export { describeSmallerDatabase } from "./site.ts";
+export { exceptionsOf } from "./commands.ts";

@@ -1,6 +1,6 @@
 /** Builds the content that all report formats share. Does no I/O. */
 import type { Outcome } from "../../core/index.ts";
-import { separateOtherServices, type Ledger } from "../../ledger/index.ts";
+import { separateOtherServices, type HostLabels, type Ledger } from "../../ledger/index.ts";
 import { CHECKS, sortBySeverity, type DrillResult, type Finding } from "../judge/index.ts";
 import { adviceOf, describeCause } from "./causes.ts";
 import { quoteLastWriteError } from "./application.ts";
@@ -10,6 +10,7 @@ import { explainFailure } from "./failure.ts";
 import { frameOf } from "./frame.ts";
 import { openingOf } from "./headline.ts";
 import { helpOf } from "./help.ts";
+import { labelsOf, withHostLabels } from "./hosts.ts";
 import { lastMemberErrors } from "./member-events.ts";
 import { objectivesOf, type Objective } from "./objectives.ts";
 import { describeFailedStep, failedStepOf, type FailedStep } from "./steps.ts";
@@ -51,6 +52,8 @@ export interface RunReport {
   /** The inconclusive or interrupted checks, unless they are already listed in `problems`. */
   readonly undecided: readonly Finding[];
   readonly skipped: readonly Finding[];
+  /** For a table with a column of machines. The sentences above have these labels already. */
+  readonly hostLabels: HostLabels;
 }
 
 /** Builds the report content of a judged run. */
@@ -74,7 +77,7 @@ export function runReport(recorded: Ledger, result: DrillResult): RunReport {
   const explanation = [...rest, ...explainFailure(result, problems, [headline, ...rest, ...frame].join("\n"))];
   explanation.push(...quoteLastWriteError(ledger, result, [headline, ...explanation].join("\n")));
 
-  return {
+  return withHostLabels(ledger, {
     result,
     verdict: verdictOf(result),
     headline,
@@ -96,7 +99,8 @@ export function runReport(recorded: Ledger, result: DrillResult): RunReport {
     consequences,
     undecided: undecidedChecks.filter((finding) => !problems.includes(finding)),
     skipped: findingsWithOutcome("skipped"),
-  };
+    hostLabels: labelsOf(ledger),
+  });
 }
 
 /** A failure in one line, for the history, a suite and the nightly job's issue: the headline, the cause and its line. */

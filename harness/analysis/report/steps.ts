@@ -1,7 +1,7 @@
 /** Describes the steps of a runbook: how each ended, which failed, and how many ran as written. */
-import { unique } from "../../core/index.ts";
+import { plural, unique } from "../../core/index.ts";
 import type { SourceLocation } from "../judge/index.ts";
-import { entriesOf, hasSucceeded, type Ledger, type StepEntry } from "../../ledger/index.ts";
+import { entriesOf, hasSucceeded, isAddedByPlan, type Ledger, type StepEntry } from "../../ledger/index.ts";
 import { escapeOutput, keepLastChars } from "./escape.ts";
 import { UNKNOWN_TEXT } from "./format.ts";
 import { plainLines } from "./plain-text.ts";
@@ -94,39 +94,74 @@ export function describeSkippedPlays(ledger: Ledger): readonly string[] {
   return locations.map((location) => `The play at ${location} matched no host.`);
 }
 
-/** Counts a command once for each machine. Only Markdown has commands that are known without running them. */
-export function countCommands(ledger: Ledger): { readonly total: number; readonly unreached: number } {
-  const recorded = entriesOf(ledger, "step");
-  const chosen = recorded.filter(({ status }) => status !== "not-chosen");
-  if (ledger.header.runbook?.form !== undefined) return { total: chosen.length, unreached: 0 };
+/** A command of the runbook, with the steps that have run it. */
+interface CountedCommand {
+  readonly how: "as written" | "replaced" | "skipped";
+  readonly runs: readonly StepEntry[];
+}
 
-  // A run that ends early has no entries for its remaining steps.
-  const { preparationSteps = 0, steps = 0 } = entriesOf(ledger, "runbook").at(-1) ?? {};
-  const unrecorded = Math.max(0, preparationSteps + steps - recorded.length);
-  const skipped = chosen.filter(({ status }) => status === "skipped");
-  return { total: chosen.length + unrecorded, unreached: skipped.length + unrecorded };
+/** Counts each of the runbook's commands once, as `read` does. Both counts are 0 for code, which has no fixed list. */
+export function countCommands(ledger: Ledger): { readonly total: number; readonly unreached: number } {
+  const commands = countedCommandsOf(ledger);
+  const unreached = commands.filter(({ how, runs }) => how !== "skipped" && runs.length === 0);
+  return { total: commands.length, unreached: unreached.length };
+}
+
+function countedCommandsOf(ledger: Ledger): readonly CountedCommand[] {
+  const { form, plan } = ledger.header.runbook ?? {};
+  if (form !== undefined) return [];
+
+  // After an edit in a pause, the earlier steps refer to another list.
+  const isEdited = entriesOf(ledger, "runbook-edited").length > 0;
+  if (plan?.commands === undefined || isEdited) return commandsByLine(ledger);
+
+  const started = entriesOf(ledger, "step").filter(hasStarted);
+  return plan.commands.map(({ how }, index) => ({
+    how,
+    runs: started.filter(({ commandIndexes }) => commandIndexes?.includes(index)),
+  }));
+}
+
+/** Without the plan's list, only the steps tell the commands. Empty if the run ended before it recorded all of them. */
+function commandsByLine(ledger: Ledger): readonly CountedCommand[] {
+  const recorded = entriesOf(ledger, "step");
+  const recoverySteps = recorded.filter(({ part }) => part === "recovery");
+  if (recoverySteps.length < (entriesOf(ledger, "runbook").at(-1)?.steps ?? 0)) return [];
+
+  const written = recorded.filter(
+    (step) => step.status !== "not-chosen" && step.file === undefined && !isAddedByPlan(step),
+  );
+  const commands = [...Map.groupBy(written, ({ line }) => line).values()].map((steps): CountedCommand => ({
+    how: steps.some(({ replaced }) => replaced) ? "replaced" : "as written",
+    runs: steps.filter(hasStarted),
+  }));
+
+  const skipped = ledger.header.runbook?.plan?.exceptions.filter(({ how }) => how === "skipped") ?? [];
+  return [...commands, ...skipped.map(({ how }) => ({ how, runs: [] }))];
+}
+
+function hasStarted({ status }: StepEntry): boolean {
+  return status !== "not-chosen" && status !== "skipped";
 }
 
 /** Counts where the run departed from the runbook, because those parts were not tested. */
 export function describeStepCoverage(ledger: Ledger): readonly string[] {
   const plan = ledger.header.runbook?.plan;
-  const started = entriesOf(ledger, "step").filter(({ status }) => status !== "not-chosen" && status !== "skipped");
+  const commands = countedCommandsOf(ledger);
+  const started = commands.filter(({ runs }) => runs.length > 0);
   if (plan === undefined || started.length === 0) return [];
 
-  const { total, unreached } = countCommands(ledger);
-  const skipped = plan.exceptions.filter(({ how }) => how === "skipped").length;
-  const asWritten = started.filter(isAsWritten).length;
-  const tolerated = started.filter((step) => hasSucceeded(step) && step.exitCode !== 0);
-
+  const countWith = (matches: (step: StepEntry) => boolean): number =>
+    started.filter(({ runs }) => runs.some(matches)).length;
   const sections = plan.skippedSections.length === 1 ? "section" : "sections";
   const countByDeparture = {
-    "adapted for the drill": started.filter(({ replaced }) => replaced !== undefined).length,
-    retried: started.filter(({ retries }) => retries !== undefined).length,
-    skipped,
-    "never reached": unreached,
-    "failed and tolerated": tolerated.length,
-    "waited for a quorum": started.filter(({ waitingSinceMs }) => waitingSinceMs !== undefined).length,
-    "in parallel": started.filter(({ parallel }) => parallel !== undefined).length,
+    "adapted for the drill": started.filter(({ how }) => how === "replaced").length,
+    retried: countWith(({ retries }) => retries !== undefined),
+    skipped: commands.filter(({ how }) => how === "skipped").length,
+    "never reached": countCommands(ledger).unreached,
+    "failed and tolerated": countWith((step) => hasSucceeded(step) && step.exitCode !== 0),
+    "waited for a quorum": countWith(({ waitingSinceMs }) => waitingSinceMs !== undefined),
+    "in parallel": countWith(({ parallel }) => parallel !== undefined),
     [`${sections} skipped`]: plan.skippedSections.length,
   };
 
@@ -134,9 +169,20 @@ export function describeStepCoverage(ledger: Ledger): readonly string[] {
     .filter(([, count]) => count !== 0)
     .map(([departure, count]) => `${count} ${departure}`);
   const note = departures.length === 0 ? "" : ` (${departures.join(", ")})`;
-  return [`${asWritten} of ${total + skipped} commands ran as written${note}.`];
+  const coverage = `${started.filter(isAsWritten).length} of ${commands.length} commands ran as written${note}.`;
+  return [coverage, ...describeAddedCommands(ledger)];
 }
 
-function isAsWritten({ replaced, retries, waitingSinceMs }: StepEntry): boolean {
-  return [replaced, retries, waitingSinceMs].every((departure) => departure === undefined);
+function isAsWritten({ how, runs }: CountedCommand): boolean {
+  return (
+    how === "as written" &&
+    runs.every(({ retries, waitingSinceMs }) => retries === undefined && waitingSinceMs === undefined)
+  );
+}
+
+/** These are not the runbook's commands, but the recovery may depend on them. */
+function describeAddedCommands(ledger: Ledger): readonly string[] {
+  const added = entriesOf(ledger, "step").filter((step) => hasStarted(step) && isAddedByPlan(step) && !step.isOwn);
+  const count = unique(added.map(({ planLine }) => planLine)).length;
+  return count === 0 ? [] : [`The plan added ${plural(count, "command")} before the fault.`];
 }

@@ -21,7 +21,7 @@ export function renderSummary(report: RunReport): string {
   const stepRows = (result.runbook?.steps ?? []).map((step) => [
     step.part === "preparation" ? `${step.id} (before the fault)` : step.id,
     [step.file, step.line].filter(Boolean).join(":"),
-    step.node ?? "",
+    step.node === null ? "" : (report.hostLabels.get(step.node) ?? step.node),
     stepOutcome(step).text,
     formatSecondsOr(stepDurationMs(step), ""),
   ]);

@@ -28,7 +28,8 @@ test("shows the result of a pass, and its limits in labelled rows", async () => 
       Scenario       undo-deletion (seed 2603328814)
       Recovery time  9.2 s (RTO 5m)
       Data loss      136 of 440 writes (8.1 s of data; every write in the backup was restored, but the backup schedule was not tested)
-      Commands       6 of 7 commands ran as written (1 adapted for the drill).
+      Commands       6 of 6 commands ran as written.
+                     The plan added 1 command before the fault.
       Allowed        The restore also discarded 21 writes made after the fault.
       Environment    single host
 

@@ -11,7 +11,7 @@ import {
   type RunRecord,
 } from "../judge/index.ts";
 import type { LedgerHeader } from "../../ledger/index.ts";
-import { count, describeData, describeSmallerDatabase, summarizeConcessions } from "../report/index.ts";
+import { count, describeData, describeSmallerDatabase, exceptionsOf, summarizeConcessions } from "../report/index.ts";
 import { formatDuration, formatMeasured } from "./durations.ts";
 import {
   assumedMs,
@@ -276,7 +276,7 @@ function conditionRows({ header, result }: RtoRun): readonly StatementRow[] {
 function describeRunbook({ runbook }: LedgerHeader): string {
   if (runbook === null) return "none, because the cluster recovers by itself";
 
-  const exceptions = runbook.plan?.exceptions.map(({ how, line }) => `line ${line} was ${how}`) ?? [];
+  const exceptions = unique(exceptionsOf(runbook).map(({ how, line }) => `line ${line} was ${how}`));
   return [`${runbook.file} (SHA-256 ${runbook.sha256})`, ...exceptions].join("; ");
 }
 

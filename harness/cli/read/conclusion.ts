@@ -5,6 +5,8 @@ import { pinnedStoreVersion, type Mistakes } from "./mistakes.ts";
 
 export interface Findings extends Mistakes {
   readonly commandCount: number;
+  /** How many of these commands the plan skips. Default: 0. */
+  readonly skippedCount?: number;
   readonly warnings: readonly Diagnostic[];
   readonly drill: Drill | null;
 }
@@ -42,9 +44,10 @@ export function conclusionOf(findings: Findings, runCommand: string | undefined)
 }
 
 function summaryOf(findings: Findings): string {
-  const { checkedWith, commandCount, warnings, mistakes } = findings;
+  const { checkedWith, commandCount, skippedCount = 0, warnings, mistakes } = findings;
   const against = checkedWith === null ? "" : ` against etcd ${checkedWith}`;
-  const checked = `${plural(commandCount, "command")} checked${against}.`;
+  const share = skippedCount === 0 ? "" : `${commandCount - skippedCount} of `;
+  const checked = `${share}${plural(commandCount, "command")} checked${against}.`;
 
   const counts = {
     error: withSeverity(mistakes, "error").length,

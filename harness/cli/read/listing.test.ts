@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
-import { resolvePlan, type RunEnv } from "../../runbook/index.ts";
+import { resolvePlan, writtenCommandsOf, type RunEnv } from "../../runbook/index.ts";
 import { departuresOf, planListing } from "./listing.ts";
 
 const ENV: RunEnv = {
@@ -42,13 +42,13 @@ test("lists and counts a skipped block that has no shell command", () => {
   const source = sourceOf(text, { steps: [entry] });
 
   expect(listingOf(text, entry).join("\n")).toContain("skipped: too slow");
-  expect(departuresOf(resolvePlan(source, ENV), source).join()).toContain("skip 1");
+  expect(departuresOf(writtenCommandsOf(resolvePlan(source, ENV).plannedCommands), source).join()).toContain("skip 1");
 });
 
 test("counts a command that Drillbook adapts as modified, and does not attribute it to the plan", () => {
   const source = sourceOf("```sh\ndocker exec -it db sync\n```", { steps: [{ block: "sync", on: "n1" }] });
 
-  expect(departuresOf(resolvePlan(source, ENV), source)).toEqual([
+  expect(departuresOf(writtenCommandsOf(resolvePlan(source, ENV).plannedCommands), source)).toEqual([
     "The drill will run 0 commands as written, run 1 in an adapted form, and skip 0.",
   ]);
 });

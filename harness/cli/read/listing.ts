@@ -11,6 +11,7 @@ import {
   type PlannedCommand,
   type RunbookSource,
   type RunEnv,
+  type WrittenCommand,
 } from "../../runbook/index.ts";
 import type { Numbered } from "./changes.ts";
 
@@ -153,12 +154,12 @@ export function formatNumbered({ line, text }: Numbered): string {
 }
 
 /** Says where the plan departs from the runbook. Empty if everything runs as written. */
-export function departuresOf({ plannedCommands }: Plan, { plan }: RunbookSource): readonly string[] {
-  const count = (how: PlannedCommand["how"]): number => plannedCommands.filter((planned) => planned.how === how).length;
+export function departuresOf(commands: readonly WrittenCommand[], { plan }: RunbookSource): readonly string[] {
+  const count = (how: PlannedCommand["how"]): number => commands.filter((command) => command.how === how).length;
   const sections = Object.keys(plan.skip ?? {}).map((section) => `"${section}"`);
   const lines: string[] = [];
 
-  if (count("as written") < plannedCommands.length) {
+  if (count("as written") < commands.length) {
     lines.push(
       `The drill will run ${plural(count("as written"), "command")} as written, run ${count("replaced")} in an adapted form, and skip ${count("skipped")}.`,
     );

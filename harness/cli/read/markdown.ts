@@ -13,9 +13,11 @@ import {
 import { loadDrillCode, runEnvOf, withSiteFiles, type Drill } from "../../drill/phases/index.ts";
 import {
   download,
+  isInVariant,
   NotCachedError,
   parsePlan,
   readSource,
+  writtenCommandsOf,
   type Plan,
   type RunbookSource,
   type RunEnv,
@@ -123,18 +125,20 @@ async function printPlan(reading: Reading, part: "all" | "conclusion" | "plan", 
 
   const found = await findMistakesInMarkdown(source, plan.plannedCommands, drill);
   const { checkedWith, mistakes } = found;
+  const commands = writtenCommandsOf(plan.plannedCommands.filter((planned) => isInVariant(planned, env)));
   const findings = {
     ...found,
     warnings,
     drill,
-    commandCount: plan.plannedCommands.filter(({ how }) => how !== "skipped").length,
+    commandCount: commands.length,
+    skippedCount: commands.filter(({ how }) => how === "skipped").length,
   };
 
   const commandLines = await commandLinesFor(context);
   const listing = [...backupRunsOf(drill), file, ...withinLimits(file, () => planListing(plan, source, drill, env))];
   const body = [
     changes?.length === 0 ? ["No command and no paragraph has changed."] : (changes ?? listing),
-    [...departuresOf(plan, source), ...skippedSectionHint(command, source)],
+    [...departuresOf(commands, source), ...skippedSectionHint(command, source)],
     mistakes.map(formatMistake),
     confirmed,
     unconfirmedList(plan, source),

@@ -15,6 +15,7 @@ import {
   listDependencies,
   listLiteralPaths,
   loadCode,
+  mappedHostsOf,
   snippetsOf,
   type BoundCode,
   type Code,
@@ -103,7 +104,7 @@ export function bindCode(
   const { file = "", form = "script", text = "" } = own ?? {};
   const targets = [own?.on ?? [], Object.values({ ...own?.groups, ...own?.hosts })].flat();
   const givenMachines = targets.flatMap((target) => target.split(/,\s*/));
-  const runbook = markdown ?? {
+  const runbook: Runbook = markdown ?? {
     file,
     form,
     text,
@@ -122,6 +123,7 @@ export function bindCode(
     runbook: {
       ...runbook,
       code,
+      hosts: [...(runbook.hosts ?? []), ...mappedHostsOf(Object.entries(hosts), env)],
       dependencies,
       literalPaths: listLiteralPaths(allSnippets),
       siteVariables: env.siteVariables,

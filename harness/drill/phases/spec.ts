@@ -265,6 +265,7 @@ export function toRunbookRecord({
   file,
   form,
   givenMachines,
+  hosts = [],
   plan,
   sha256,
   text,
@@ -276,6 +277,7 @@ export function toRunbookRecord({
     redactions: 0,
     ...(form && { form }),
     ...(givenMachines && { givenMachines }),
+    ...(hosts.length > 0 && { hosts }),
     ...(changes && { changes }),
     ...(plan && { plan }),
   };

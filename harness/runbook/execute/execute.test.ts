@@ -171,6 +171,8 @@ test("records a step's line, times and output", async () => {
       id: "look",
       line: 2,
       command: "command 1",
+      written: "command 1",
+      commandIndexes: [0],
       role: "survivor",
       node: "n2",
       mutates: true,

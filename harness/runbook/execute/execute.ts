@@ -375,7 +375,7 @@ function commonFields(step: RunbookStep, atMs: number) {
   const {
     command: _command,
     inTurn: _inTurn,
-    isSnapshot: _isSnapshot,
+    isSnapshot,
     mayFailEdit: _edit,
     namesCluster: _names,
     retryMs: _retry,
@@ -386,5 +386,5 @@ function commonFields(step: RunbookStep, atMs: number) {
     variablesLine: _line,
     ...fields
   } = step;
-  return { kind: "step", atMs, ...fields } as const;
+  return { kind: "step", atMs, ...fields, ...(isSnapshot && { isOwn: true as const }) } as const;
 }

@@ -9,7 +9,7 @@ import { excerpt, hasQuote, headingOf, isUnder, sentencesOf, type Block } from "
 import { UNANSWERED, type Entry, type PlanFile, type PlanPath, type RunbookSource } from "./plan-file.ts";
 import { ask, locationIn, type Question } from "./question.ts";
 import { review, type Review } from "./review.ts";
-import type { PlannedCommand } from "./planned-command.ts";
+import type { PlannedCommand, WrittenText } from "./planned-command.ts";
 
 /** What a drill will do with a runbook, and what the user must still answer or confirm. */
 export interface Plan extends Review {
@@ -191,15 +191,23 @@ function planEntry(located: LocatedEntry, block: Block | undefined, context: Con
   } else if (block === undefined) {
     context.questions.push(ask("unknown-block", locationIn(context.source, path), { quote: entry.block }));
   } else if (entry.run !== undefined) {
-    addPlannedCommand({ block, path, entry, line: block.line, command: replacementFor(block, entry.run) }, context);
+    const command = replacementFor(block, entry.run);
+    addPlannedCommand({ block, path, entry, line: block.line, command, written: wholeTextOf(block) }, context);
   } else if (block.commands.length === 0 && entry.skip !== undefined) {
     // It may be a step in another language, such as SQL, so `read` and the verdict must show that it is skipped.
-    addPlannedCommand({ block, path, entry, line: block.line, command: block.text }, context);
+    addPlannedCommand(
+      { block, path, entry, line: block.line, command: block.text, written: wholeTextOf(block) },
+      context,
+    );
   } else if (block.commands.length === 0 && located.commands.length === 0) {
     context.questions.push(ask("block-without-command", locationIn(context.source, path), { blockLine: block.line }));
   } else {
     planCommands(block, located, context);
   }
+}
+
+function wholeTextOf({ commands, line, text }: Block): WrittenText {
+  return { text, lines: commands.length === 0 ? [line] : commands.map((command) => command.line) };
 }
 
 /** A block of settings or SQL is the command's input, so that it follows the runbook. */
@@ -227,7 +235,8 @@ function planCommands(block: Block, located: LocatedEntry, context: Context): vo
     if (entry.run === UNANSWERED) delete entry.run;
 
     const location = { block, line: command.line, path: located.path, commandPath: override?.path };
-    addPlannedCommand({ ...location, entry, command: entry.run ?? command.text }, context);
+    const written = { text: command.text, lines: [command.line] };
+    addPlannedCommand({ ...location, entry, written, command: entry.run ?? command.text }, context);
 
     if (entry.skip === undefined) on = SAME_SHELL;
   }
@@ -277,8 +286,14 @@ function planParagraph(located: LocatedEntry, context: Context): void {
   } else if (entry.run === undefined && entry.skip === undefined) {
     questions.push(ask("paragraph-without-action", locationIn(source, path)));
   } else {
-    addPlannedCommand({ block: paragraph, path, entry, line: paragraph.line, command: entry.run ?? "" }, context);
+    const command = entry.run ?? "";
+    const written = { text: isInlineCode(entry, paragraph) ? command : quote, lines: [paragraph.line] };
+    addPlannedCommand({ block: paragraph, path, entry, line: paragraph.line, command, written }, context);
   }
+}
+
+function isInlineCode({ run }: Entry, { kind, text }: Block): boolean {
+  return kind === "text" && text.includes(`\`${run}\``);
 }
 
 /** A repeated section may hold repeats of its own, so a few entries can multiply the plan. */
@@ -362,11 +377,12 @@ function planOwnCommand({ entry, path }: LocatedEntry, context: Context): void {
 
 interface NewPlannedCommand extends Pick<PlannedCommand, "command" | "entry" | "line" | "path"> {
   readonly block: Block;
+  readonly written: WrittenText;
   readonly commandPath?: PlanPath | undefined;
 }
 
 function addPlannedCommand(
-  { command, entry, line, block, path, commandPath = path }: NewPlannedCommand,
+  { command, entry, line, block, path, commandPath = path, written }: NewPlannedCommand,
   context: Context,
 ): void {
   const { questions, plannedCommands, source } = context;
@@ -374,7 +390,7 @@ function addPlannedCommand(
   const quote = quoteIn(entry) ?? "";
   const name = entry.name ?? nameOf(block, context);
   const paths = commandPath === path ? { path } : { path, commandPath };
-  const location = { line, block: block.line, ...paths, part, entry, name } as const;
+  const location = { line, block: block.line, ...paths, part, entry, name, written } as const;
 
   if (entry.skip !== undefined) {
     plannedCommands.push({
@@ -402,9 +418,8 @@ function addPlannedCommand(
     command,
     isOwnText: entry.run === undefined,
   };
-  const isInlineCode = block.kind === "text" && block.text.includes(`\`${entry.run}\``);
 
-  if (planned.isOwnText || isInlineCode) {
+  if (planned.isOwnText || isInlineCode(entry, block)) {
     plannedCommands.push({ ...planned, how: "as written" });
   } else if (entry.expect === undefined) {
     plannedCommands.push({ ...planned, how: "replaced", quote, planLine: source.lineOf(commandPath) });

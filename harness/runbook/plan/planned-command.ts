@@ -1,6 +1,13 @@
 import type { RunbookPart } from "../../ledger/index.ts";
 import type { Entry, PlanPath } from "./plan-file.ts";
 
+/** The part of the runbook that a planned command stands for. */
+export interface WrittenText {
+  readonly text: string;
+  /** The line of each command in it. There are several if the plan replaces a whole block. */
+  readonly lines: readonly number[];
+}
+
 /** One command of the plan. */
 export interface PlannedCommand {
   readonly line: number;
@@ -19,6 +26,12 @@ export interface PlannedCommand {
   /** For a skipped command, the reason. */
   readonly command: string;
   readonly how: "as written" | "replaced" | "skipped";
+  /** Unset for a command that the plan adds. The copies that a `repeat` makes share this object. */
+  readonly written?: WrittenText;
+  /** Its positions in the list of `writtenCommandsOf`. Set when the plan becomes steps. */
+  readonly commandIndexes?: readonly number[];
+  /** Set if it is `replaced` only because `values` changes a name, a path or a variable's value. */
+  readonly replacesOnlyNames?: true;
   /** Whether the command is taken from its block, so that it follows the block's changes. */
   readonly isOwnText: boolean;
   /** The words that are replaced or skipped. */

@@ -4,6 +4,7 @@ import { posix } from "node:path";
 import { millisecondsOf, unique } from "../../core/index.ts";
 import type { StepCondition } from "../../ledger/index.ts";
 import { variablePrefix } from "../../sandbox/store/index.ts";
+import { hostsOfPlan } from "./mapped-hosts.ts";
 import { mayFailEditFor } from "./may-fail.ts";
 import type { Entry, RunbookSource } from "./plan-file.ts";
 import type { Plan } from "./plan.ts";
@@ -12,6 +13,7 @@ import { runsInVariant, WORKSTATION_ROLE, type Runbook, type RunbookStep } from 
 import { printOutputScriptOf, scriptOf } from "./step-script.ts";
 import { expandMachineNames, isListed, savedOutputsIn, withSiteVariables, type RunEnv } from "./values.ts";
 import { waiversOfCommand, waiversOfSkippedSections, waiversOfSubstitutions } from "./waivers.ts";
+import { writtenCommandsOf, type WrittenCommand } from "./written-commands.ts";
 
 /** What a drill's machines set for etcdctl, and a real shell lacks. */
 export const ETCDCTL_VARIABLES: readonly string[] = [
@@ -44,20 +46,23 @@ export function takesBackup({ entry, how }: PlannedCommand): boolean {
 export function runbookFromPlan(source: RunbookSource, plan: Plan, env: RunEnv, timeoutMs: number): Runbook {
   const { file, planFile, scripts, text } = source;
   const { reviewed: _reviewed, ...decisions } = source.plan;
+  const commands = writtenCommandsOf(plan.plannedCommands.filter((planned) => isInVariant(planned, env)));
 
   return {
     file,
     text,
     sha256: hash("sha256", text),
-    steps: stepsFromCommands(plan.plannedCommands, source, env, timeoutMs),
+    steps: stepsFromCommands(withIndexes(plan.plannedCommands, commands), source, env, timeoutMs),
+    hosts: hostsOfPlan(source, env),
     values: source.plan.values ?? {},
     unset: ETCDCTL_VARIABLES.filter((name) => !isListed(name, withSiteVariables(source, env))),
     changes: promisedChanges(source),
     plan: {
       file: planFile,
       sha256: hash("sha256", JSON.stringify([decisions, scripts])),
-      exceptions: plan.plannedCommands.flatMap(({ command, how, line, quote = "" }) =>
-        how === "as written" ? [] : [{ line, how, quote, answer: command }],
+      commands: commands.map(({ how, line }) => ({ line, how })),
+      exceptions: plan.plannedCommands.flatMap(({ command, how, line, quote = "", written }) =>
+        how === "as written" || written === undefined ? [] : [{ line, how, quote, answer: command }],
       ),
       skippedSections: Object.keys(source.plan.skip ?? {}),
       waivers: [
@@ -68,6 +73,16 @@ export function runbookFromPlan(source: RunbookSource, plan: Plan, env: RunEnv, 
       unreviewed: plan.unreviewed.map(({ line }) => line),
     },
   };
+}
+
+function withIndexes(
+  plannedCommands: readonly PlannedCommand[],
+  commands: readonly WrittenCommand[],
+): readonly PlannedCommand[] {
+  return plannedCommands.map((planned) => ({
+    ...planned,
+    commandIndexes: commands.flatMap((command, index) => (command.planned.includes(planned) ? index : [])),
+  }));
 }
 
 /** The settings that may differ after the recovery. */
@@ -141,12 +156,26 @@ function groupsOf(plannedCommands: readonly PlannedCommand[]): readonly Group[] 
       groups.push([planned]);
     } else if (readsExitCode(planned)) {
       group.pop();
-      group.push({ ...planned, line: previous.line, command: `{ ${previous.command}\n} && :\n${planned.command}` });
+      group.push(joinCommands(previous, planned));
     } else {
       group.push(planned);
     }
   }
   return groups;
+}
+
+function joinCommands(first: PlannedCommand, second: PlannedCommand): PlannedCommand {
+  const both = [first, second];
+  const texts = both.flatMap(({ written }) => written ?? []);
+
+  return {
+    ...second,
+    line: first.line,
+    command: `{ ${first.command}\n} && :\n${second.command}`,
+    how: first.how === "replaced" ? first.how : second.how,
+    written: { text: texts.map(({ text }) => text).join("\n"), lines: texts.flatMap(({ lines }) => lines) },
+    commandIndexes: both.flatMap(({ commandIndexes = [] }) => commandIndexes),
+  };
 }
 
 /** Whether the command begins by reading the exit code of the one before. */
@@ -194,7 +223,7 @@ function snapshotCommands(
 }
 
 function stepOf(planned: PlannedCommand, source: RunbookSource, timeoutMs: number): RunbookStep {
-  const { command, entry, how, line, name, on, part, planLine } = planned;
+  const { command, commandIndexes = [], entry, how, line, name, on, part, planLine, written } = planned;
 
   const step: { -readonly [Field in keyof RunbookStep]: RunbookStep[Field] } = {
     id: name,
@@ -202,6 +231,7 @@ function stepOf(planned: PlannedCommand, source: RunbookSource, timeoutMs: numbe
     part,
     role: on ?? "",
     command,
+    commandIndexes,
     text: scriptOf(planned, source),
     timeoutMs: entry.timeout === undefined ? timeoutMs : millisecondsOf(entry.timeout),
     mutates: entry.readOnly !== true,
@@ -215,7 +245,8 @@ function stepOf(planned: PlannedCommand, source: RunbookSource, timeoutMs: numbe
   if (entry.mayFail === true) step.expect = "any";
   if (entry.retry !== undefined) step.retryMs = millisecondsOf(entry.retry);
   if (takesBackup(planned)) step.backup = true;
-  if (how === "replaced") step.replaced = true;
+  if (written !== undefined) step.written = written.text;
+  if (written !== undefined && how === "replaced") step.replaced = true;
   if (planLine !== undefined) step.planLine = planLine;
 
   const usedOutputs = savedOutputsIn(command, source);

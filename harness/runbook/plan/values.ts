@@ -5,7 +5,7 @@ import type { Choices, Variant, RunbookPart } from "../../ledger/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../../sandbox/store/index.ts";
 import type { Snippet } from "../commands/snippet.ts";
 import { shellsAfter, withoutTerminalFlag } from "../commands/shells.ts";
-import { syntaxNodes } from "../commands/split.ts";
+import { PLACEHOLDER, syntaxNodes } from "../commands/split.ts";
 import { hostsOf, isAddress, looksLikeHost } from "../markdown/hosts.ts";
 import { excerpt } from "../markdown/blocks.ts";
 import { UNANSWERED, type RunbookSource } from "./plan-file.ts";
@@ -173,10 +173,7 @@ export function withValues(
 
   const filled: PlannedCommand[] = [];
   for (const written of plannedCommands) {
-    const planned =
-      written.how === "skipped"
-        ? written
-        : { ...markReplaced(written, source), command: fillValues(written, source, env) };
+    const planned = written.how === "skipped" ? written : fillValues(written, source, env);
     const earlierOnMachine = filled.filter(({ on }) => on === planned.on);
     const unset = findUnsetVariables(planned, earlierOnMachine);
 
@@ -246,13 +243,15 @@ interface Substitution {
   readonly key: string;
   readonly pattern: string;
   readonly replacement: string;
+  /** Whether the matched text is meant to run as it stands. Unset for a host. */
+  readonly isLiteral?: (match: string) => boolean;
 }
 
 /** Substitutes all values in one pass, longest key first, so that substituted text is never replaced again. */
-function fillValues({ command, how }: PlannedCommand, source: RunbookSource, env: RunEnv | null): string {
-  const text = how === "replaced" ? toRunPlaceholders(command, source) : command;
+function fillValues(planned: PlannedCommand, source: RunbookSource, env: RunEnv | null): PlannedCommand {
+  const text = planned.how === "replaced" ? toRunPlaceholders(planned.command, source) : planned.command;
   const substitutions = [...valueSubstitutions(source), ...hostSubstitutions(source, env)];
-  if (substitutions.length === 0) return text;
+  if (substitutions.length === 0) return { ...planned, command: text };
 
   // With `TOKEN: $TOKEN`, the key must not match inside `{{TOKEN}}`.
   const savedOutputs = savedOutputsIn(text, source).map((name) => `{{${name}}}`);
@@ -260,10 +259,29 @@ function fillValues({ command, how }: PlannedCommand, source: RunbookSource, env
 
   substitutions.sort((a, b) => b.key.length - a.key.length);
   const anyKey = new RegExp(substitutions.map(({ pattern }) => `(${pattern})`).join("|"), "g");
-  return text.replaceAll(anyKey, (match, ...groups: unknown[]) => {
+  const literalKeys: string[] = [];
+  const command = text.replaceAll(anyKey, (match, ...groups: unknown[]) => {
     const index = groups.findIndex((group) => group !== undefined);
-    return substitutions[index]?.replacement ?? match;
+    const { isLiteral, key = "", replacement = match } = substitutions[index] ?? {};
+    if (isLiteral?.(match) && unquoted(replacement) !== unquoted(match)) literalKeys.push(key);
+    return replacement;
   });
+
+  const filled = { ...markReplaced(planned, source), command };
+  const [quote] = literalKeys;
+  if (filled.how !== "as written" || quote === undefined) return filled;
+  return { ...filled, how: "replaced", quote, replacesOnlyNames: true };
+}
+
+function unquoted(word: string): string {
+  return word.replace(/^(["'])(.*)\1$/s, "$2");
+}
+
+/** Such as `NODE1_IP`, `$FILE`, `...`, or nothing at all after `NAME=`. */
+const BLANK_TO_FILL = /^(?:[A-Z][A-Z\d]*_\w*|[A-Z_]+\d?|\$\{?\w+\}?|<.*>|\{\{.*|\.{3}|)$/;
+
+function isLiteralText(text: string): boolean {
+  return !BLANK_TO_FILL.test(unquoted(text)) && text.search(PLACEHOLDER) === -1;
 }
 
 function valueSubstitutions(source: RunbookSource): readonly Substitution[] {
@@ -271,11 +289,13 @@ function valueSubstitutions(source: RunbookSource): readonly Substitution[] {
 
   return answered.map(([key, value]) => {
     const replacement = toRunPlaceholders(value, source);
-    if (!isShellVariable(key, source.text)) return { key, pattern: wholeWord(key), replacement };
+    if (!isShellVariable(key, source.text)) {
+      return { key, pattern: wholeWord(key), replacement, isLiteral: isLiteralText };
+    }
 
     // An example such as `A=<your value>` is not valid shell, so the parser cannot find its end.
     const assignedValue = String.raw`(?<=(?:^|[;\s])${key}=)(?:"[^"]*"|'[^']*'|<[^>]*>|\$\(.*\)|[^\s;])*`;
-    return { key, pattern: assignedValue, replacement: `"${replacement}"` };
+    return { key, pattern: assignedValue, replacement: `"${replacement}"`, isLiteral: isLiteralText };
   });
 }
 

@@ -33,7 +33,13 @@ export function waiversOfCommand(
 }
 
 /** False for Drillbook's own adaptations, such as the removal of `-t`. */
-function isReplacedByPlan({ entry, how, quote = "" }: PlannedCommand, { plan }: RunbookSource): boolean {
+function isReplacedByPlan(
+  { entry, how, quote = "", replacesOnlyNames }: PlannedCommand,
+  { plan }: RunbookSource,
+): boolean {
+  // Otherwise every later edit of a command with that name would need consent.
+  if (replacesOnlyNames) return false;
+
   const isPlansCommand = (entry.run ?? entry.snapshot) !== undefined;
   const isChangedByValue = Object.hasOwn(plan.values ?? {}, quote);
   return how === "replaced" && (isPlansCommand || isChangedByValue);

@@ -1,8 +1,8 @@
 /** The difference between two versions of the repository. */
 import { hash } from "node:crypto";
 import { lstatSync, readlinkSync } from "node:fs";
-import { join } from "node:path";
-import { fileHash, tryOr } from "../../core/index.ts";
+import { join, resolve } from "node:path";
+import { fileHash, isInside, realPathOf, tryOr } from "../../core/index.ts";
 import type { ShardOrigin } from "../../analysis/judge/index.ts";
 import { git, gitList, repositoryRootOf, treeOf } from "./repository.ts";
 
@@ -37,9 +37,24 @@ export function changedFiles(refs: Refs, root: string): readonly ChangedFile[] {
   }));
 }
 
+/** Undefined without git, outside a repository, or before its first commit. */
+export function headCommitOf(cwd: string): string | undefined {
+  return tryOr(() => git(repositoryRootOf(cwd), ["rev-parse", "--verify", "HEAD"]), undefined);
+}
+
+/** Whether a tracked file differs from HEAD, or a new file is neither ignored nor in the reports folder. */
+export function hasUncommittedChanges(cwd: string, reportsDir: string): boolean {
+  const root = repositoryRootOf(cwd);
+  if (changedFiles({ base: "HEAD" }, root).length > 0) return true;
+
+  const reports = realPathOf(resolve(cwd, reportsDir)) ?? reportsDir;
+  const newFiles = gitList(root, "ls-files", ["--others", "--exclude-standard"]);
+  return newFiles.some((path) => !isInside(reports, join(root, path)));
+}
+
 /** Identifies the contents of the tracked files. Null without git, outside a repository, or before its first commit. */
 export async function gitStateOf(cwd: string): Promise<ShardOrigin["git"]> {
-  const commit = tryOr(() => git(repositoryRootOf(cwd), ["rev-parse", "--verify", "HEAD"]), undefined);
+  const commit = headCommitOf(cwd);
   if (commit === undefined) return null;
 
   // The text of a diff would depend on each host's git configuration.

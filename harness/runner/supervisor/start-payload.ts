@@ -8,6 +8,7 @@ import {
 } from "../../sandbox/programs/index.ts";
 import type { MessageOf, StartPayload } from "../worker/messages.ts";
 import type { RunRequest } from "../request.ts";
+import { findOrigin } from "../results/origin.ts";
 import type { Session } from "../session.ts";
 import type { StartDataOptions } from "./start-data.ts";
 
@@ -21,6 +22,9 @@ export async function prepareStartPayload(
   const { flags = [], nestedDocker, packages } = ready;
   const signal = session.interrupts.graceful;
   const fetchOptions = { progress: session.events.info, status: session.events.status, signal };
+
+  // The worker has just read the runbook. Fetching the programs can take minutes.
+  const origin = findOrigin(request, session.cwd);
 
   const versions = { ...ready.versions, ...request.with };
   const chartImages = await checkCharts(ready, { ...fetchOptions, versions });
@@ -45,7 +49,7 @@ export async function prepareStartPayload(
   const load = await checkLoad(ready, programs, signal);
   const hasShells = request.debug || request.keep || request.practice;
   const busybox = hasShells ? await findBusybox(fetchOptions) : undefined;
-  return { programs, ansiblePackages, chartImages, load, data, busybox, ...hostSetup };
+  return { programs, ansiblePackages, chartImages, load, data, busybox, origin, ...hostSetup };
 }
 
 /** A shell is of use without it, so its lack stops no drill. */

@@ -230,3 +230,13 @@ test.for([false, true])("shows no failure for a background job without an exit c
   expect(output.text()).toContain("✓ stop");
   expect(output.text()).not.toContain("tolerated");
 });
+
+test("uses the user's host names once their roles have machines", async () => {
+  const entries: readonly ProgressEntry[] = [
+    { kind: "hosts", hosts: [{ name: "etcd-a", machine: "survivor" }] },
+    { kind: "role", atMs: 0, part: "recovery", role: "survivor", node: "n1", reason: "it answers" },
+    step("copy", 7, { command: "ssh n1 true", exitCode: 1 }),
+  ];
+
+  expect(await shown(entries, false)).toContain("line 7 on etcd-a (n1): ssh n1 true");
+});

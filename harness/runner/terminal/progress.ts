@@ -1,8 +1,15 @@
 /** Shows a run's phases and steps: as a live list in a terminal, and as one line each in a log. */
 import { formatMs, listOf, printable, printableLines } from "../../core/index.ts";
-import { KUBERNETES_CHECK_IDS, type KubernetesCheckId, type Phase } from "../../ledger/index.ts";
+import {
+  hostLabelsOf,
+  KUBERNETES_CHECK_IDS,
+  type EntryOf,
+  type KubernetesCheckId,
+  type MappedHost,
+  type Phase,
+} from "../../ledger/index.ts";
 import type { ProgressEntry } from "../progress-entry.ts";
-import { locationOf, StepLines } from "./step-lines.ts";
+import { locationOf, StepLines, type LabelOf } from "./step-lines.ts";
 import { truncate, type OutputStream, type Terminal } from "./terminal.ts";
 
 /** `live` redraws the last line, `lines` is for a log, and `notes` (for parallel drills) omits phases and steps. */
@@ -82,6 +89,8 @@ export class Progress implements Disposable {
   /** Kubernetes' checks that have been tried in this phase, and do not hold yet. */
   readonly #awaitedChecks = new Set<KubernetesCheckId>();
   readonly #steps: StepLines;
+  readonly #roles: EntryOf<"role">[] = [];
+  #hosts: readonly MappedHost[] = [];
   #awaitsApplication = false;
   #phase: CurrentPhase | undefined;
   #runningStep: string | undefined;
@@ -95,8 +104,10 @@ export class Progress implements Disposable {
     this.#stream = stream;
     this.#options = options;
     this.#isLive = options.mode === "live";
-    this.#steps = new StepLines((line) => this.#printDetail(line), options.isVerbose === true);
+    this.#steps = new StepLines((line) => this.#printDetail(line), options.isVerbose === true, this.#labelOf);
   }
+
+  readonly #labelOf: LabelOf = (node) => hostLabelsOf(this.#hosts, this.#roles).get(node) ?? node;
 
   /** Prints a message without a timestamp. */
   readonly note = (text: string): void => {
@@ -120,8 +131,15 @@ export class Progress implements Disposable {
       case "end":
         this.#endPhase(entry.atMs);
         break;
+      case "hosts":
+        this.#hosts = entry.hosts;
+        break;
+      case "role":
+        this.#roles.push(entry);
+        this.#showDetails(entry);
+        break;
       case "step-started":
-        this.#runningStep = `${entry.id} (${locationOf(entry)}) on ${entry.node}`;
+        this.#runningStep = `${entry.id} (${locationOf(entry)}) on ${entry.node && this.#labelOf(entry.node)}`;
         this.#printPhase();
         this.#steps.noteStart(entry.id);
         break;
@@ -184,7 +202,7 @@ export class Progress implements Disposable {
     const { isVerbose } = this.#options;
     if (isVerbose && skipsPhase(entry)) this.#phase = undefined;
 
-    for (const line of isVerbose ? verboseDetailsOf(entry) : detailsOf(entry)) {
+    for (const line of isVerbose ? verboseDetailsOf(entry, this.#labelOf) : detailsOf(entry, this.#labelOf)) {
       this.#steps.flush();
       this.#printDetail(line);
     }
@@ -276,16 +294,18 @@ function skipsPhase(entry: ProgressEntry): boolean {
   return entry.kind === "upgrade" && entry.skipReason !== null;
 }
 
-function verboseDetailsOf(entry: ProgressEntry): readonly string[] {
+function verboseDetailsOf(entry: ProgressEntry, labelOf: LabelOf): readonly string[] {
   if (entry.kind === "fault" && entry.event === "armed" && entry.blastRadius.length > 0) return entry.blastRadius;
   if (entry.kind === "detection") return [entry.rule];
-  if (entry.kind === "role") return [`${entry.role} is ${entry.node ?? "nobody"}: ${entry.reason}`];
-  return detailsOf(entry);
+  if (entry.kind === "role") {
+    return [`${entry.role} is ${entry.node === null ? "nobody" : labelOf(entry.node)}: ${entry.reason}`];
+  }
+  return detailsOf(entry, labelOf);
 }
 
-function detailsOf(entry: ProgressEntry): readonly string[] {
+function detailsOf(entry: ProgressEntry, labelOf: LabelOf): readonly string[] {
   if (entry.kind === "fault" && entry.event === "armed") {
-    return [entry.targets.length === 0 ? entry.fault : `${entry.fault} on ${entry.targets.join(", ")}`];
+    return [entry.targets.length === 0 ? entry.fault : `${entry.fault} on ${entry.targets.map(labelOf).join(", ")}`];
   }
   if (entry.kind === "fault" && entry.event === "lifted") return ["the fault has ended"];
   if (entry.kind === "application-count") return [describeRowCount(entry)];
@@ -296,7 +316,7 @@ function detailsOf(entry: ProgressEntry): readonly string[] {
     ];
   }
   if (entry.kind === "restart" && (entry.event === "failed" || entry.event === "not-steady")) {
-    return [`✗ ${entry.node ?? "the cluster"}: ${entry.detail}`];
+    return [`✗ ${entry.node === null ? "the cluster" : labelOf(entry.node)}: ${entry.detail}`];
   }
   return entry.kind === "run-error" && entry.outcome === "broken" ? [`✗ ${entry.message}`] : [];
 }

@@ -1,10 +1,13 @@
 /** Turns the ledger's steps, one for each command and machine, into the lines that a terminal shows. */
 import { basename } from "node:path";
 import { formatMs } from "../../core/index.ts";
-import { hasExitedWithError, hasSucceeded, type StepEntry } from "../../ledger/index.ts";
+import { hasExitedWithError, hasSucceeded, isAddedByPlan, type StepEntry } from "../../ledger/index.ts";
 import { truncate } from "./terminal.ts";
 
 const MAX_COMMAND_CHARACTERS = 100;
+
+/** Names a machine as the user knows it. */
+export type LabelOf = (node: string) => string;
 
 type Commands = [StepEntry, ...StepEntry[]];
 
@@ -15,13 +18,15 @@ type Commands = [StepEntry, ...StepEntry[]];
 export class StepLines {
   readonly #print: (line: string) => void;
   readonly #isVerbose: boolean;
+  readonly #labelOf: LabelOf;
   /** Several are open only while they run side by side. */
   readonly #openSteps = new Map<string | number, Commands>();
   readonly #printedUnits = new Set<string | number>();
 
-  constructor(print: (line: string) => void, isVerbose: boolean) {
+  constructor(print: (line: string) => void, isVerbose: boolean, labelOf: LabelOf) {
     this.#print = print;
     this.#isVerbose = isVerbose;
+    this.#labelOf = labelOf;
   }
 
   /** In Markdown, a command with another name shows that the step before it is over. */
@@ -62,7 +67,7 @@ export class StepLines {
       if (typeof key === "number") this.#printedUnits.add(key);
 
       if (this.#isVerbose || !commands.every(hasSucceeded)) {
-        for (const command of commands) this.#print(`  ${commandLine(command)}`);
+        for (const command of commands) this.#print(`  ${commandLine(command, this.#labelOf)}`);
       }
     }
     this.#openSteps.clear();
@@ -78,18 +83,22 @@ export function locationOf({ file, line }: Pick<StepEntry, "file" | "line">): st
   return file === undefined ? `line ${line}` : `${basename(file)}:${line}`;
 }
 
+function sourceOf(step: StepEntry): string {
+  return isAddedByPlan(step) ? "from the plan" : locationOf(step);
+}
+
 function stepLine(commands: Commands): string {
   const [first] = commands;
   const sign = commands.every(hasSucceeded) ? "✓" : "✗";
-  const text = `${sign} ${first.id} (${locationOf(first)})  ${durationOf(commands)}`;
+  const text = `${sign} ${first.id} (${sourceOf(first)})  ${durationOf(commands)}`;
 
   const tolerated = commands.filter((command) => hasSucceeded(command) && hasExitedWithError(command));
   return tolerated.length === 0 ? text : `${text}, ${tolerated.length} failed and tolerated`;
 }
 
-function commandLine(step: StepEntry): string {
+function commandLine(step: StepEntry, labelOf: LabelOf): string {
   const command = truncate((step.command ?? step.id).replaceAll(/\s*\\?\n\s*/g, " "), MAX_COMMAND_CHARACTERS);
-  const text = `${locationOf(step)} on ${step.node}: ${command}  ${durationOf([step])}`;
+  const text = `${sourceOf(step)} on ${labelOf(step.node ?? step.role)}: ${command}  ${durationOf([step])}`;
 
   if (!hasSucceeded(step)) return `✗ ${text}, ${describeEnding(step)}`;
   return hasExitedWithError(step) ? `✓ ${text}, ${describeEnding(step)} (tolerated)` : `✓ ${text}`;

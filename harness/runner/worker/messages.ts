@@ -2,7 +2,7 @@
 import type { HelmChart, StartDataRequest } from "../../sandbox/cluster/index.ts";
 import type { DrillErrorCode } from "../../core/index.ts";
 import type { Pause } from "../../drill/debug/pause.ts";
-import type { InterventionChoice, RunbookKind } from "../../ledger/index.ts";
+import type { InterventionChoice, LedgerHeader, RunbookKind } from "../../ledger/index.ts";
 import type { PinnedUrl } from "../../runbook/index.ts";
 import type { HostSetup } from "../../sandbox/machine/index.ts";
 import type { AnsibleRequirements, OwnProgram, ResolvedProgram } from "../../sandbox/programs/index.ts";
@@ -22,6 +22,7 @@ export interface StartPayload extends HostSetup {
   readonly data?: CheckedData | undefined;
   /** The path of the editor and pager for the user's shells. It is not among the `programs`, which a runbook gets. */
   readonly busybox?: string | undefined;
+  readonly origin?: LedgerHeader["origin"];
 }
 
 /** A message from the supervisor to the worker. */

@@ -43,7 +43,7 @@ interface WorkerContext {
 export async function recordRun(prepared: PreparedRun, payload: StartPayload, worker: WorkerContext): Promise<void> {
   const { filter, request, send, signal } = worker;
   const { earlierAttempts, engine, runDir, runId, seed } = request;
-  const { image, load, programs } = payload;
+  const { image, load, origin, programs } = payload;
   const { runbook, runbookKind } = prepared;
 
   const drillWithImages = withImitatedImages(withChartImages(prepared.drill, payload), payload);
@@ -72,10 +72,15 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
     environment,
   });
   const backup = payload.data?.backup;
-  const fullHeader = { ...header, ...(backup && { backup }), ...(earlierAttempts && { earlierAttempts }) };
+  const fullHeader = {
+    ...header,
+    ...(backup && { backup }),
+    ...(earlierAttempts && { earlierAttempts }),
+    ...(origin && { origin }),
+  };
   using ledger = openFilteredLedger(filter, join(runDir, LEDGER_FILE), fullHeader);
   await send({ kind: "began", baseInstantNs: String(baseInstantNs) });
-  using _forwarding = forwardProgress(ledger, runbook?.file ?? "", worker);
+  using _forwarding = forwardProgress(ledger, header, worker);
 
   worker.abortOnUncaughtError((message) => {
     ledger.record({ kind: "run-error", atMs: clock.nowMs(), outcome: "broken", phase: "run", message });
@@ -149,10 +154,16 @@ function requestedSettings(drill: Drill, { rate, reaction }: WorkerRequest): Dri
   return settingsOf(drill, { writesPerSecond, assumedReactionMs: reaction });
 }
 
-function forwardProgress(ledger: OpenLedger, runbookFile: string, { filter, send }: WorkerContext): Disposable {
-  const file = filter.text(runbookFile, "authored");
+function forwardProgress(ledger: OpenLedger, { runbook }: LedgerHeader, { filter, send }: WorkerContext): Disposable {
+  const file = filter.text(runbook?.file ?? "", "authored");
   const isUpByNode = new Map<string, boolean | null>();
   const holdsByCheck = new Map<string, boolean | null>();
+
+  const hosts = (runbook?.hosts ?? []).map(({ machine, name }) => ({
+    machine: filter.text(machine, "authored"),
+    name: filter.text(name, "authored"),
+  }));
+  if (hosts.length > 0) void send({ kind: "entry", entry: { kind: "hosts", hosts } });
 
   return ledger.subscribe((entry) => {
     if (entry.kind === "phase") holdsByCheck.clear();

@@ -67,7 +67,7 @@ test("passes the tutorial's drill", async (context) => {
   const { all, exitCode } = await shell(run);
   if (isUndecided(all)) context.skip(all.slice(-1000));
   expect({ all, exitCode }).toEqual({ all: expect.stringMatching(/^PASSED /m), exitCode: 0 });
-  expect(all).toContain("15 of 15 commands ran as written (3 in parallel).");
+  expect(all).toContain("9 of 9 commands ran as written (1 in parallel).");
 });
 
 test("fails without chown, and names the fix", async (context) => {

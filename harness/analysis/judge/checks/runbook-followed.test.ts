@@ -29,7 +29,7 @@ test("passes when a step of another variant is recorded as not chosen", () => {
 
   expect(findings.find(({ checkId }) => checkId === "every-step-ran")).toMatchObject({
     outcome: "passed",
-    summary: "The runbook's 6 steps ran, and none failed; this excludes 1 step for other variants.",
+    summary: "All steps of the runbook ran, and none failed; this excludes those for other variants.",
   });
   expect(outcome).toBe("passed");
   expect(runbook?.steps.map(({ status }) => status)).toContain("not-chosen");

@@ -51,10 +51,10 @@ export const RUNBOOK_CHECKS = {
 
       const deprecatedNote = deprecated.length === 0 ? "" : `; ${deprecated.length} deprecated`;
       const unparsedNote = unparsed.length === 0 ? "" : `; ${unparsed.length} only partly checked`;
-      return passed(
-        `Checked ${plural(parsedCommandCount, "command")} against --help${deprecatedNote}${unparsedNote}.`,
-        [...deprecated.map((note) => `deprecated: ${formatNote(note)}`), ...unparsed.map(formatNote)],
-      );
+      return passed(`Checked the runbook's subcommands and flags against --help${deprecatedNote}${unparsedNote}.`, [
+        ...deprecated.map((note) => `deprecated: ${formatNote(note)}`),
+        ...unparsed.map(formatNote),
+      ]);
     },
   },
 
@@ -142,18 +142,14 @@ function judgeSteps(evidence: Evidence): CheckResult {
     return failed("In this variant the runbook has no steps, so it cannot recover anything.");
   }
 
-  const variantNote =
-    stepCount === steps.length ? "" : `; this excludes ${plural(stepCount - steps.length, "step")} for other variants`;
+  const variantNote = stepCount === steps.length ? "" : "; this excludes those for other variants";
   const tolerated = steps.filter(hasExitedWithError);
   const ending =
     tolerated.length === 0
       ? ", and none failed"
-      : `; the ${ledger.header.runbook?.form ?? "plan"} tolerates the failure of ${tolerated.length}`;
+      : `; the ${ledger.header.runbook?.form ?? "plan"} tolerates ${plural(tolerated.length, "failure")}`;
 
-  return passed(
-    `The runbook's ${plural(steps.length, "step")} ran${ending}${variantNote}.`,
-    tolerated.map(describeStep),
-  );
+  return passed(`All steps of the runbook ran${ending}${variantNote}.`, tolerated.map(describeStep));
 }
 
 function hasDuplicates(steps: readonly StepEntry[]): boolean {

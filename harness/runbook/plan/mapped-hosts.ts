@@ -1,0 +1,33 @@
+/** Lists the user's host names for the ledger, so that the verdict can use them. */
+import type { MappedHost } from "../../ledger/index.ts";
+import { hostsOf, isAddress, looksLikeHost, MACHINE_NOUN } from "../markdown/hosts.ts";
+import { WORKSTATION_ROLE } from "../runbook.ts";
+import type { RunbookSource } from "./plan-file.ts";
+import { machineMapOf } from "./plan.ts";
+import type { RunEnv } from "./values.ts";
+
+/** Such as `control-plane` or `first-node`. */
+const DESCRIPTION = new RegExp(`^(?:[a-z]+-)*${MACHINE_NOUN}$`, "i");
+
+/** The keys under `machines` that are host names, and not descriptions such as `first`. */
+export function hostsOfPlan(source: RunbookSource, env: RunEnv): readonly MappedHost[] {
+  const { names } = hostsOf(source);
+  const isName = (words: string): boolean =>
+    names.includes(words) || (looksLikeHost(words) && !DESCRIPTION.test(words));
+
+  const named = [...machineMapOf(source.plan)].filter(([words]) => isName(words));
+  return mappedHostsOf(named, env);
+}
+
+/** Keeps the names that stand for one machine. Leaves out addresses, and the drill's own roles. */
+export function mappedHostsOf(
+  machineByName: readonly (readonly [string, string])[],
+  env: RunEnv,
+): readonly MappedHost[] {
+  const roles = [WORKSTATION_ROLE, ...env.roles.preparation, ...env.roles.recovery];
+  const machines = new Set([...env.nodes, ...roles]);
+
+  return machineByName
+    .map(([name, machine]) => ({ name, machine }))
+    .filter(({ machine, name }) => machines.has(machine) && !roles.includes(name) && !isAddress(name));
+}
