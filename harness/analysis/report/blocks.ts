@@ -72,7 +72,7 @@ export function splitFailure(failure: Failure): SplitFailure {
   return { blocks: [...stateBlocks, ...blocks], explanation: unique([...states, ...checks]) };
 }
 
-/** Numbers the titles if there are several blocks, for the formats that have no boxes to keep them apart. */
+/** Numbers the titles if there are several blocks. */
 export function numberBlocks(blocks: readonly FailureBlock[]): readonly FailureBlock[] {
   if (blocks.length === 1) return blocks;
 

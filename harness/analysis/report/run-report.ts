@@ -1,12 +1,13 @@
 /** Builds the content that all report formats share. Does no I/O. */
 import type { Outcome } from "../../core/index.ts";
-import { separateOtherServices, type Ledger } from "../../ledger/index.ts";
+import { separateOtherServices, type HostLabels, type Ledger } from "../../ledger/index.ts";
 import { CHECKS, sortBySeverity, type DrillResult, type Finding } from "../judge/index.ts";
 import { adviceOf, describeCause } from "./causes.ts";
 import { linesOfBlock, numberBlocks, splitFailure, type FailureBlock } from "./blocks.ts";
 import { caveatsOf } from "./caveats.ts";
 import { backupFacts, factsOf, volumeFacts, type Fact } from "./facts.ts";
 import { openingOf, withRecoveryFirst } from "./headline.ts";
+import { labelsOf, withHostLabels } from "./hosts.ts";
 import { lastMemberErrors } from "./member-events.ts";
 import { objectivesOf, type Objective } from "./objectives.ts";
 import { describeFailedStep, failedStepOf, type FailedStep } from "./steps.ts";
@@ -46,6 +47,8 @@ export interface RunReport {
   /** The inconclusive or interrupted checks, unless they are already listed in `problems`. */
   readonly undecided: readonly Finding[];
   readonly skipped: readonly Finding[];
+  /** For a table with a column of machines. The sentences above have these labels already. */
+  readonly hostLabels: HostLabels;
 }
 
 /** Builds the report content of a judged run. */
@@ -72,7 +75,7 @@ export function runReport(recorded: Ledger, result: DrillResult): RunReport {
   const explanation = [...rest, ...remainder];
   const shown = [opening, ...remainder, ...blocks.flatMap(linesOfBlock)].join("\n");
 
-  return {
+  return withHostLabels(ledger, {
     result,
     verdict: verdictOf(result),
     headline,
@@ -93,7 +96,8 @@ export function runReport(recorded: Ledger, result: DrillResult): RunReport {
     consequences,
     undecided: undecidedChecks.filter((finding) => !problems.includes(finding)),
     skipped: findingsWithOutcome("skipped"),
-  };
+    hostLabels: labelsOf(ledger),
+  });
 }
 
 /** A failure in one line, for the history, a suite and the nightly job's issue: the headline, the cause and its line. */

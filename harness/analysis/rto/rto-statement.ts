@@ -15,6 +15,7 @@ import {
   describeData,
   describeRpo,
   describeSmallerDatabase,
+  exceptionsOf,
   lostSpansOf,
   summarizeConcessions,
 } from "../report/index.ts";
@@ -320,7 +321,7 @@ function conditionRows({ header, result }: RtoRun): readonly StatementRow[] {
 function describeRunbook({ runbook }: LedgerHeader): string {
   if (runbook === null) return "none, because the cluster recovers by itself";
 
-  const exceptions = runbook.plan?.exceptions.map(({ how, line }) => `line ${line} was ${how}`) ?? [];
+  const exceptions = unique(exceptionsOf(runbook).map(({ how, line }) => `line ${line} was ${how}`));
   return [`${runbook.file} (SHA-256 ${runbook.sha256})`, ...exceptions].join("; ");
 }
 

@@ -10,8 +10,8 @@ import { fromMarkdown } from "mdast-util-from-markdown";
 import { type State, toHast } from "mdast-util-to-hast";
 import { unique } from "../../../core/index.ts";
 import { changesByStep } from "../../judge/index.ts";
-import { FRONT_MATTER, type Ledger, type StepEntry } from "../../../ledger/index.ts";
-import { commandsOf } from "../commands.ts";
+import { FRONT_MATTER, isAddedByPlan, type Ledger, type StepEntry } from "../../../ledger/index.ts";
+import { commandsOf, exceptionsOf } from "../commands.ts";
 import { formatSecondsOr } from "../format.ts";
 import { stepDurationMs } from "../steps.ts";
 import { renderDiff } from "./changes.ts";
@@ -41,7 +41,7 @@ export function runbookSection(ledger: Ledger): Element | null {
   const renderCode = (code: string, firstLine = 0, lastLine = 0): Element => {
     const steps = [...remainingSteps].filter(
       (step) =>
-        step.file === undefined && !commandsOf(ledger, step).isOwn && step.line >= firstLine && step.line <= lastLine,
+        step.file === undefined && !isAddedByPlan(step) && step.line >= firstLine && step.line <= lastLine,
     );
     for (const step of steps) remainingSteps.delete(step);
     const results = steps.length === 0 ? [note("Not run.")] : steps.map(renderStep);
@@ -53,7 +53,7 @@ export function runbookSection(ledger: Ledger): Element | null {
       ? renderMarkdown(text, ({ position, value }) => renderCode(value, position?.start.line, position?.end.line))
       : splitAtSteps(text, [...remainingSteps]).map(({ code, line }) => renderCode(code, line, line));
 
-  const { exceptions = [], skippedSections = [] } = plan ?? {};
+  const { skippedSections = [] } = plan ?? {};
   const otherSteps = [...remainingSteps].map((step) =>
     renderBlock(describeStep(ledger, step), commandsOf(ledger, step).written ?? "", [renderStep(step)]),
   );
@@ -61,7 +61,7 @@ export function runbookSection(ledger: Ledger): Element | null {
 
   return foldedSection("runbook", changes.size > 0 ? "Runbook and its changes" : "Runbook", false, [
     note(`${file}, sha256 ${sha256}${plan === undefined ? "" : `, with the plan ${plan.file}`}`),
-    ...exceptions.map(({ answer, how, line, quote }) => note(`Line ${line}, “${quote}”, is ${how}: ${answer}`)),
+    ...exceptionsOf(runbook).map(({ answer, how, line, quote }) => note(`Line ${line}, “${quote}”, is ${how}: ${answer}`)),
     ...skippedSections.map((section) => note(`The section “${section}” is skipped.`)),
     h("article.runbook", ...article),
     otherSteps.length === 0 ? null : folded(otherStepsTitle, otherSteps),

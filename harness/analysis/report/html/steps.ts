@@ -98,7 +98,7 @@ function renderOutput(step: StepEntry, files: readonly string[]): readonly (Elem
 
   const outputFile = files.find((file) => file === step.outputFile);
   const link = outputFile === undefined ? null : h("p.note", fileLink(outputFile, "Full output"));
-  return [h("h4", "Output"), preformatted(output), link];
+  return [h("h4", "Output"), h(".tail", preformatted(output)), link];
 }
 
 function renderLog(

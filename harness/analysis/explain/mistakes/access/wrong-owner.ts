@@ -10,7 +10,7 @@ import {
 import { entriesOf, type StepEntry } from "../../../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
 import { describeChange } from "../../facts/clues.ts";
-import { dataChangesIn, failingMembers, stepsThatStarted, type StartedMember } from "../../facts/members.ts";
+import { dataChangesIn, failingMembers, membersOf, stepsThatStarted, type StartedMember } from "../../facts/members.ts";
 import { idleStepsBefore } from "../../facts/steps.ts";
 import { describeFailureState, nodesOf, loggedProblemsOf, wordsOf } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
@@ -28,12 +28,24 @@ export const wrongOwner: Mistake = {
       .filter((member) => member.start.data?.denied && !failsOtherwise(run, member))
       .toSorted((first, second) => depthOf(first) - depthOf(second));
 
-    const where = members.length > 1 && members.length === run.nodes.length ? "each member" : nodesOf(members);
+    const affected = [...members, ...unstartedAlike(run, members)];
+    const where = affected.length > 1 && affected.length === run.nodes.length ? "each member" : nodesOf(affected);
     const blames = members.flatMap(({ start }) => blame(run, start, where) ?? []);
 
     return blames[0] && { ...blames[0], summary: describeFailureState(run, members), steps: stepsOf(blames) };
   },
 };
+
+/** If the runbook stops at the first start, the other members have the same problem without showing it. */
+function unstartedAlike(run: FailedRun, [first]: readonly StartedMember[]): readonly { readonly node: string }[] {
+  const denied = first?.start.data?.denied;
+  if (!denied || first.start.data?.found === "missing") return [];
+
+  return membersOf(run).filter(({ node, start }) => {
+    const file = changesOn(run, node).findLast(({ path }) => path === denied.path)?.after;
+    return start === undefined && file?.owner === denied.owner && file.mode === denied.mode;
+  });
+}
 
 /** A member may exit over something else before it gets to its data directory. */
 function failsOtherwise(run: FailedRun, member: StartedMember): boolean {
