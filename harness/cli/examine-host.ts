@@ -10,8 +10,10 @@ import {
   bootTestMachine,
   inotifyProblem,
   leftovers,
+  NoCgroupError,
   SYSTEM_PROGRAMS,
   trafficControlProblem,
+  whyOneUser,
   type KernelProblem,
   type Leftover,
 } from "../sandbox/machine/index.ts";
@@ -43,6 +45,10 @@ export interface PlatformReport {
 interface BootAttempt {
   readonly bootMs: number | null;
   readonly error: string | null;
+  /** How to get a delegated cgroup, if that is why no machine booted. */
+  readonly cgroupRemedy?: string;
+  /** Why drills outside the image cannot check file ownership, with the fix. */
+  readonly oneUserReason?: string | undefined;
 }
 
 /** The other built-in platforms run on kind. */
@@ -75,9 +81,12 @@ export async function examineHost(): Promise<HostReport> {
 
 async function tryBoot(): Promise<BootAttempt> {
   try {
-    return { bootMs: await bootTestMachine(), error: null };
+    return { bootMs: await bootTestMachine(), error: null, oneUserReason: whyOneUser() };
   } catch (error) {
-    return { bootMs: null, error: messageOf(error) };
+    const failure = { bootMs: null, error: messageOf(error) };
+    if (!(error instanceof NoCgroupError)) return failure;
+
+    return { ...failure, cgroupRemedy: error.remedy, oneUserReason: whyOneUser() };
   }
 }
 

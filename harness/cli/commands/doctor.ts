@@ -46,6 +46,7 @@ async function formatReport(report: HostReport): Promise<string> {
   const heading = `${describeReadiness(report)} (Drillbook ${report.drillbook}, Node ${report.node})`;
   const paragraphs = [
     [heading, ...describeRemedy(report)],
+    describeOwnership(report),
     formatRows("Platforms", mergeEqualRows(report.platforms.map(platformRow))),
     formatRows("Programs", usesHostPrograms ? report.tools.map(toolRow) : []),
     formatRows("Crashed runs", leftoverRows),
@@ -79,14 +80,23 @@ function describeReadiness({ platforms, ready, tools }: HostReport): string {
   if (readyNames.length < platforms.length) return `This host is ready only for drills on ${listOf(readyNames)}.`;
 
   const usesImage = platforms.some(({ runs }) => runs === "in the image");
-  const missingTools = tools.filter(({ state }) => state === "missing").map(({ family }) => family);
+  const missingTools = tools.filter(({ state }) => state === "missing").map(({ title }) => title);
   if (usesImage || missingTools.length === 0) return "Drills can run here.";
   return `Drills can run here, but those that need ${missingTools.join(" or ")} require Drillbook's Docker image.`;
 }
 
-function describeRemedy({ platforms }: HostReport): readonly string[] {
-  const steps = unique(platforms.flatMap(({ remedy }) => remedy));
-  return steps.length === 0 ? [] : [`Remedy: ${steps.join("; then ")}.`];
+function describeRemedy({ machines: { cgroupRemedy }, platforms }: HostReport): readonly string[] {
+  const steps = unique(platforms.flatMap(({ remedy }) => remedy)).join("; then ");
+  if (cgroupRemedy === undefined) return steps === "" ? [] : [`Remedy: ${steps}.`];
+
+  const lines = [`To run drills without Docker, get a delegated cgroup: ${cgroupRemedy}.`];
+  if (steps !== "") lines.push(`Otherwise, and for drills that need Docker: ${steps}.`);
+  return lines;
+}
+
+function describeOwnership({ machines: { oneUserReason } }: HostReport): readonly string[] {
+  if (oneUserReason === undefined) return [];
+  return [`Without subordinate IDs, drills that run directly don't check file ownership: ${oneUserReason}.`];
 }
 
 function platformRow({ name, unmetPrerequisites, runs }: PlatformReport): Row {
@@ -95,7 +105,7 @@ function platformRow({ name, unmetPrerequisites, runs }: PlatformReport): Row {
   return { sign: "✓", name, text: reason === "" ? `drills run ${runs}` : `drills run ${runs}, since ${reason}` };
 }
 
-function toolRow({ family: name, resolved, sources, state }: ToolReport): Row {
+function toolRow({ title: name, resolved, sources, state }: ToolReport): Row {
   if (state === "obtainable") return { sign: "-", name, text: "installed by the first drill that needs it" };
 
   const [program] = resolved;

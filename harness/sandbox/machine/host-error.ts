@@ -10,3 +10,13 @@ export class HostError extends DrillError {
     this.unmetPrerequisite = unmetPrerequisite;
   }
 }
+
+/** An ordinary user has no cgroup for the machines. `remedy` says how to get one. */
+export class NoCgroupError extends HostError {
+  readonly remedy: string;
+
+  constructor(unmetPrerequisite: string, remedy: string) {
+    super(unmetPrerequisite, `${remedy}, or run Drillbook as root`);
+    this.remedy = remedy;
+  }
+}

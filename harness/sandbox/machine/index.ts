@@ -45,7 +45,8 @@ export {
   workDirOf,
 } from "./process/paths.ts";
 export { UNSET_LIST_VARIABLE, VARIABLES_FILE } from "./shell-driver.ts";
-export { HostError } from "./host-error.ts";
+export { HostError, NoCgroupError } from "./host-error.ts";
+export { whyOneUser } from "./process/user-ids.ts";
 export { inotifyProblem, kernelVersionProblem, trafficControlProblem, type KernelProblem } from "./kernel.ts";
 export { BootError } from "./boot-error.ts";
 export { programText } from "./program-text.ts";

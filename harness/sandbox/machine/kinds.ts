@@ -81,7 +81,7 @@ async function prepareNamespaces({ packages = [] }: PrepareOptions): Promise<Hos
   return { image: null, packages: await requireLocalPackages(packages) };
 }
 
-const NEEDS_ROOT_MESSAGE = "the docker substrate needs root on the engine's Linux host, to reach files and processes";
+const NEEDS_ROOT_MESSAGE = "drills in Docker need root on the engine's Linux host, to reach files and processes";
 
 async function findDocker(): Promise<HostSupport> {
   if (process.platform !== "linux" || process.getuid?.() !== 0) throw new HostError(NEEDS_ROOT_MESSAGE);

@@ -28,6 +28,7 @@ systemctl start etcd
 interface User {
   readonly home: string;
   giveSubordinateIds(): Promise<void>;
+  revokeCgroup(): Promise<unknown>;
   /** Makes a directory of the host a mount point, in this file's mount namespace. */
   makeMountPoint(directory: string): Promise<void>;
   /** Runs Drillbook in a cgroup that the user owns, as `systemd --user` would provide. */
@@ -77,10 +78,28 @@ const test = baseTest.extend<{ readonly user: User }>({
         writeFileSync(join(dir, "ids"), "nobody:3000000:65536\n");
         for (const file of ["/etc/subuid", "/etc/subgid"]) await mount(join(dir, "ids"), file);
       },
+      revokeCgroup: async () => execa`chown -R root: ${cgroup}`,
       makeMountPoint: async (directory) => mount(directory, directory),
       drillbook: (...args) => start([asNobody, cgroup, ...cli, ...args], home),
     });
   },
+});
+
+test("advises a delegated cgroup before the privileged container in doctor", async ({ user }) => {
+  await user.revokeCgroup();
+
+  const { all, exitCode } = await user.drillbook("doctor");
+
+  expect(exitCode, all).toBe(3);
+  expect(all).toMatch(/get a delegated cgroup: run `sudo .*\nOtherwise.*privileged container/);
+});
+
+test("warns in doctor that file ownership is not checked with one user id", async ({ user }) => {
+  const { all, exitCode } = await user.drillbook("doctor");
+
+  expect(exitCode, all).toBe(0);
+  expect(all).toContain("don't check file ownership");
+  expect(all).not.toMatch(/kine|substrate|delegated/);
 });
 
 test("passes etcd-quorum-loss with one user id", async ({ user }) => {

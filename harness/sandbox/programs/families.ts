@@ -67,6 +67,7 @@ export const DQLITE: ProgramGroup = {
 /** kine (etcd's API on SQL) with an embedded dqlite member, like MicroK8s' k8s-dqlite (harness/sandbox/programs/pins/kine). */
 const KINE: ProgramGroup = {
   name: "kine",
+  title: "MicroK8s model",
   programs: [
     {
       name: "kine-dqlite",

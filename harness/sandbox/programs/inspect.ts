@@ -20,11 +20,11 @@ export async function inspectTools(host: ToolHost = localHost()): Promise<readon
   return Promise.all(PROGRAM_GROUPS.map(async (group) => inspectProgramGroup(group, host)));
 }
 
-/** Of the families of these programs, those that no source can provide here. */
+/** Of the families of these programs, the titles of those that no source can provide here. */
 export async function missingPrograms(names: readonly string[]): Promise<readonly string[]> {
   const groups = PROGRAM_GROUPS.filter(({ programs }) => programs.some(({ name }) => names.includes(name)));
   const reports = await Promise.all(groups.map(async (group) => inspectProgramGroup(group, localHost())));
-  return reports.filter(({ state }) => state === "missing").map(({ family }) => family);
+  return reports.filter(({ state }) => state === "missing").map(({ title }) => title);
 }
 
 async function inspectProgramGroup(group: ProgramGroup, host: ToolHost) {
@@ -49,6 +49,7 @@ async function inspectProgramGroup(group: ProgramGroup, host: ToolHost) {
 
   return {
     family: group.name,
+    title: group.title ?? group.name,
     programs: group.programs.map(({ name }) => name),
     isOptional: group.isOptional,
     /** `obtainable` means that the next run builds or downloads the programs first. */

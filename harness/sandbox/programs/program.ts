@@ -52,6 +52,8 @@ export interface ObtainOptions {
 export interface ProgramGroup {
   /** The group's name, e.g. `etcd`. */
   readonly name: string;
+  /** What `doctor` calls the group, if users would not know its name. Default: `name`. */
+  readonly title?: string;
   readonly programs: readonly ProgramSpec[];
   /** The lowest version that a drill can use, e.g. `3.5`, and the reason. */
   readonly minimum: { readonly version: string; readonly reason: string };

@@ -5,8 +5,8 @@ import { readdir, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { codeOf, DrillError, messageOf, tryOr } from "../../../core/index.ts";
-import { HostError } from "../host-error.ts";
+import { codeOf, DrillError, messageOf, shellQuote, tryOr } from "../../../core/index.ts";
+import { HostError, NoCgroupError } from "../host-error.ts";
 import { readProc } from "../process/labelled-processes.ts";
 import { runOnHost } from "../process/paths.ts";
 
@@ -31,10 +31,13 @@ export async function openRunCgroup(runId: string, workDir: string, cleanup: Asy
   }
 }
 
+function ownCgroup(): string {
+  return /^0::(.*)$/m.exec(readProc("self", "cgroup"))?.[1] ?? "/";
+}
+
 function createRunCgroup(root: string, runId: string): string {
-  const ownCgroup = /^0::(.*)$/m.exec(readProc("self", "cgroup"))?.[1] ?? "/";
   // Include the run id in the name, because reusing an old cgroup makes systemd fail silently.
-  const folder = join(root, ownCgroup, cgroupName(runId));
+  const folder = join(root, ownCgroup(), cgroupName(runId));
   mkdirSync(folder);
   return folder;
 }
@@ -64,7 +67,7 @@ export async function obtainCgroup(): Promise<void> {
   const needText = "machines need a cgroup that they can write to";
   if (uid === 0) throw new HostError(`${needText} (${problem})`, "start this container with --privileged");
   if (!existsSync("/run/systemd/system")) {
-    throw new HostError(`${needText}, and systemd is not running`, "run Drillbook as root");
+    throw manualDelegationError(`${needText}, and systemd is not running`);
   }
 
   try {
@@ -73,15 +76,31 @@ export async function obtainCgroup(): Promise<void> {
     const remedy = existsSync("/usr/lib/systemd/user/dbus.socket")
       ? "run `sudo loginctl enable-linger $USER`"
       : "run `sudo apt-get install dbus-user-session` and log in again";
-    throw new HostError(`${needText}, and this user's systemd does not answer`, `${remedy}, or run Drillbook as root`);
+    throw new NoCgroupError(`${needText}, and this user's systemd does not answer`, remedy);
   }
 
   // systemd moves the process after it has answered.
   const deadlineMs = performance.now() + SCOPE_TIMEOUT_MS;
   while (whyNoCgroup() !== null && performance.now() < deadlineMs) await delay(RETRY_INTERVAL_MS);
   if (whyNoCgroup() !== null) {
-    throw new HostError(`${needText}, and systemd did not delegate one (${problem})`, "run Drillbook as root");
+    throw manualDelegationError(`${needText}, and systemd did not delegate one (${problem})`);
   }
+}
+
+/** Advises the commands that give the user a cgroup, and move the user's shell into it, as cgroups(7) describes. */
+function manualDelegationError(unmetPrerequisite: string): HostError {
+  const root = cgroupMountPoint();
+  if (root === undefined) return new HostError(unmetPrerequisite, "run Drillbook as root");
+
+  const uid = process.getuid?.();
+  const folder = shellQuote(join(root, ownCgroup(), `drills-${uid}`));
+  const commands = [
+    `sudo mkdir -p ${folder}`,
+    `sudo chown -R ${uid} ${folder}`,
+    `echo $$ | sudo tee ${folder}/cgroup.procs`,
+  ];
+
+  return new NoCgroupError(unmetPrerequisite, `run \`${commands.join(" && ")}\` in this shell`);
 }
 
 /** Asks the user's systemd for a scope that holds this process (org.freedesktop.systemd1(5)). */
