@@ -24,9 +24,7 @@ export interface RunDrillOptions {
   readonly with?: Readonly<Record<string, string>>;
   /** Whether to run the drill's control experiments, too. Default: false. */
   readonly controls?: boolean;
-  /**
-   * How many times to retry if a busy host made the run inconclusive, or the cluster never became healthy. Default: 0.
-   */
+  /** How many times to retry if the run lacked evidence, as on a busy host, or Drillbook itself failed. Default: 0. */
   readonly retries?: number;
   /** Whether the result can be `passed` although this host had to skip some drills. Default: false. */
   readonly allowSkips?: boolean;

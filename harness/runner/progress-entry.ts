@@ -1,5 +1,5 @@
 /** The part of a ledger that reporters get while the drill runs. */
-import type { LedgerEntry, StepEntry } from "../ledger/index.ts";
+import type { LedgerEntry } from "../ledger/index.ts";
 
 const SENT_KINDS = [
   "phase",
@@ -23,7 +23,13 @@ const SENT_KINDS = [
 /** A ledger entry that shows progress, or the start of a step. Steps come without their output. */
 export type ProgressEntry =
   | Extract<LedgerEntry, { readonly kind: (typeof SENT_KINDS)[number] | "service-probe" | "kubernetes-check" }>
-  | ({ readonly kind: "step-started" } & Required<Pick<StepEntry, "file" | "id" | "line" | "node">>);
+  | {
+      readonly kind: "step-started";
+      readonly file: string;
+      readonly id: string;
+      readonly line: number;
+      readonly node: string | null;
+    };
 
 /** Whether this kind of ledger entry always goes to reporters. Service probes and Kubernetes' checks go only when they change. */
 export function isAlwaysForwarded(entry: LedgerEntry): entry is LedgerEntry & ProgressEntry {

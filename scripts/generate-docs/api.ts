@@ -3,8 +3,9 @@ import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
+import { CHECKS } from "../../harness/analysis/judge/index.ts";
 import { PUBLIC_MODULES } from "../build/public-modules.ts";
-import { reachableDeclarations } from "./declarations.ts";
+import { reachableDeclarations, type Declaration } from "./declarations.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
@@ -22,6 +23,26 @@ const SECTIONS = {
   "Helpers and shared types": /./,
 };
 
+const SORTED_CHECK_IDS = Object.keys(CHECKS).toSorted();
+const CHECK_ID_UNION = SORTED_CHECK_IDS.map((id) => `"${id}"`).join(" | ");
+const FIELD_PER_CHECK = SORTED_CHECK_IDS.map((id) => String.raw`\s+"?${id}"?\?: string;`).join("");
+
+const CHECK_ID_DECLARATION: Declaration = {
+  file: "harness/ledger/header.ts",
+  text: `/** The ID of a check; see docs/reference/checks.md. */\ntype CheckId = ${CHECK_ID_UNION};`,
+};
+
+/** Drops each field's `readonly`, and names the checks' IDs, which the compiler lists wherever they are used. */
+function withoutRepetition({ file, text }: Declaration): Declaration {
+  const shortText = text
+    .replaceAll(/^( +)readonly /gm, "$1")
+    .replaceAll(`(${CHECK_ID_UNION})`, "CheckId")
+    .replaceAll(CHECK_ID_UNION, "CheckId")
+    .replaceAll(RegExp(String.raw`\{${FIELD_PER_CHECK}\s+\}`, "g"), "Partial<Record<CheckId, string>>");
+
+  return { file, text: shortText };
+}
+
 /** Writes the declarations that the public API needs. @returns their folder `harness`. */
 export async function emitDeclarations(folder: string): Promise<string> {
   const flags =
@@ -36,7 +57,7 @@ export async function apiPage(): Promise<string[]> {
   using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-api-"));
   const harness = await emitDeclarations(folder.path);
   const publicDeclarations = PUBLIC_MODULES.map(({ name }) => join(harness, `${name}.d.ts`));
-  const all = reachableDeclarations(folder.path, publicDeclarations);
+  const all = [...reachableDeclarations(folder.path, publicDeclarations).map(withoutRepetition), CHECK_ID_DECLARATION];
 
   const bySection = Object.groupBy(
     all,
@@ -45,7 +66,7 @@ export async function apiPage(): Promise<string[]> {
 
   return [
     "# API",
-    "This page has every export of the package, and every type that they use. Not all of those types are exported. `z` is [Zod](https://zod.dev).",
+    "This page has every export of the package, and every type that they use. Not all of those types are exported. Treat all fields as read-only. `z` is [Zod](https://zod.dev).",
     "Import from `drillbook` to [write a drill](../how-to/write-a-drill.md). The functions for [your own platform](../how-to/add-a-platform.md) or [fault](../how-to/add-a-fault.md), such as `definePlatform`, `defineFault` and the probes, are in `drillbook/extend`. `drills` is in `drillbook/vitest`.",
     ...Object.keys(SECTIONS).map((title) => {
       const texts = bySection[title]?.map(({ text }) => text) ?? [];

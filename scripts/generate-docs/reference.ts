@@ -22,15 +22,49 @@ async function helpOf(...command: readonly string[]): Promise<string> {
   return stdout;
 }
 
+/** An option in `--help`, with all lines of its description. */
+const OPTION = /^ {2}--.*\n(?: {3,}.*\n)*/gm;
+/** Fewer options are easier to read in place than behind a link. */
+const MIN_SHARED_OPTIONS = 4;
+
+function helpSection(name: string, help: string): string {
+  return `## ${name}\n\n\`\`\`text\n${help}\n\`\`\``;
+}
+
+/** Shows a command's help, with a link in place of the options and exit codes that it shares with `run`. */
+function commandSection(name: string, help: string, runHelp: string): string {
+  const unwrap = (option: string): string => option.trim().replaceAll(/\s+/g, " ");
+  const runOptions = new Set(runHelp.match(OPTION)?.map(unwrap));
+  const sharedOptions = help.match(OPTION)?.filter((option) => runOptions.has(unwrap(option))) ?? [];
+
+  let ownHelp = help;
+  const links: string[] = [];
+
+  if (sharedOptions.length >= MIN_SHARED_OPTIONS) {
+    const flags = sharedOptions.map((option) => `\`${unwrap(option).split(" ")[0]}\``);
+    ownHelp = ownHelp.replaceAll(OPTION, (option) => (sharedOptions.includes(option) ? "" : option));
+    links.push(`It also takes these options of [\`run\`](#run): ${flags.join(", ")}.`);
+  }
+
+  const exitCodes = runHelp.split("\n\n").find((paragraph) => paragraph.startsWith("Exit codes:"));
+  if (exitCodes !== undefined && help.includes(exitCodes)) {
+    ownHelp = ownHelp.replace(`\n\n${exitCodes}`, "");
+    links.push("For the exit codes, see [`run`](#run).");
+  }
+
+  return [helpSection(name, ownHelp), ...links].join("\n\n");
+}
+
 export async function commandsPage(): Promise<string[]> {
   const overview = await helpOf();
   const commandList = overview.split("\n\n").find((paragraph) => paragraph.startsWith("Commands:"));
   const names = commandList?.match(/(?<=^ {2})[a-z]+/gm) ?? [];
 
-  const section = (name: string, help: string): string => `## ${name}\n\n\`\`\`text\n${help}\n\`\`\``;
-  const sections = [section("drillbook", overview)];
+  const runHelp = await helpOf("run");
+  const sections = [commandSection("drillbook", overview, runHelp)];
   for (const name of names) {
-    if (name !== "help") sections.push(section(name, await helpOf(name)));
+    if (name === "run") sections.push(helpSection(name, runHelp));
+    else if (name !== "help") sections.push(commandSection(name, await helpOf(name), runHelp));
   }
 
   return [
