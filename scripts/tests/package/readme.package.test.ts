@@ -28,7 +28,13 @@ afterAll(() => rmSync(project, { recursive: true, force: true }));
 
 test("uses only the tested commands of CI and the tutorial in the README", () => {
   const commands = examplesOf("README.md", "sh").flatMap((block) => block.replaceAll(/ +#.*/g, "").split("\n"));
-  expect(commands).toEqual(["npm start", "npm test", init?.split("\n").at(-1), accept, run]);
+  // Without its flags, `init` asks for them. first-run.slow.test.ts answers in a terminal.
+  const initWithoutFlags = init
+    ?.split("\n")
+    .at(-1)
+    ?.replace(/ --fault .*/, "");
+
+  expect(commands).toEqual(["npm start", "npm test", initWithoutFlags, run]);
   expect(untested).toEqual([]);
 });
 
