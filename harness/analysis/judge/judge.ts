@@ -198,13 +198,14 @@ function runbookResult({ all, ledger }: Evidence): RunbookResult | null {
 }
 
 function stepResult(step: StepEntry): StepResult {
-  const { id, part, file, line, role, node, status, exitCode, expect, startMs, endMs } = step;
+  const { id, part, file, line, isOwn, role, node, status, exitCode, expect, startMs, endMs } = step;
 
   return {
     id,
     part,
     ...(file && { file }),
     line,
+    ...(isOwn && { isOwn }),
     role,
     node,
     status,

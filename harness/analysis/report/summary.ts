@@ -21,7 +21,7 @@ export function renderSummary(report: RunReport): string {
   const { consequences, failedStep, problems, result, skipped, undecided } = report;
   const stepRows = (result.runbook?.steps ?? []).map((step) => [
     step.part === "preparation" ? `${step.id} (before the fault)` : step.id,
-    [step.file, step.line].filter(Boolean).join(":"),
+    step.isOwn ? "" : [step.file, step.line].filter(Boolean).join(":"),
     step.node === null ? "" : (report.hostLabels.get(step.node) ?? step.node),
     stepOutcome(step).text,
     formatSecondsOr(stepDurationMs(step), ""),
