@@ -149,7 +149,21 @@ const changeLog = z.strictObject({
 
 const changes = z.array(change).exactOptional();
 const { id, part, file, line, isOwn, role, node, status, exitCode, expect, startMs, endMs } = ENTRY_SCHEMAS.step.shape;
-const step = z.strictObject({ id, part, file, line, isOwn, role, node, status, exitCode, expect, startMs, endMs, changes });
+const step = z.strictObject({
+  id,
+  part,
+  file,
+  line,
+  isOwn,
+  role,
+  node,
+  status,
+  exitCode,
+  expect,
+  startMs,
+  endMs,
+  changes,
+});
 /** The result of one runbook step. */
 export type StepResult = Infer<typeof step>;
 

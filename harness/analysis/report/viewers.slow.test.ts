@@ -132,7 +132,10 @@ test.for([true, false])(
     expect(await panel.innerText()).toMatch(/exit 1[^]*systemctl start etcd[^]*no answer/);
     expect(await panel.locator(".log").innerText()).toContain(DECISIVE_LINE);
 
-    await page.locator("#failure").getByRole("link", { name: /^log of .*n1/ }).click();
+    await page
+      .locator("#failure")
+      .getByRole("link", { name: /^log of .*n1/ })
+      .click();
     const line = page.locator("#logs li:target");
     expect(await line.innerText()).toContain(DECISIVE_LINE);
     expect((await line.boundingBox())?.y).toSatisfy((y: number) => y >= 0 && y < 720);

@@ -335,9 +335,9 @@ describe("a step's panel", () => {
   });
 
   test("exists for each link within the page", () => {
-    const anchors = elements(parsed(html)).map(({ properties }) => `#${String(properties["id"])}`);
+    const anchors = new Set(elements(parsed(html)).map(({ properties }) => `#${String(properties["id"])}`));
 
     expect(linksOf(html)).toContain("#step-2");
-    expect(linksOf(html).filter((link) => !anchors.includes(link))).toEqual([]);
+    expect(linksOf(html).filter((link) => !anchors.has(link))).toEqual([]);
   });
 });

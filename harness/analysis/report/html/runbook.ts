@@ -40,8 +40,7 @@ export function runbookSection(ledger: Ledger): Element | null {
   const remainingSteps = new Set(ledger.entries.filter((entry) => entry.kind === "step"));
   const renderCode = (code: string, firstLine = 0, lastLine = 0): Element => {
     const steps = [...remainingSteps].filter(
-      (step) =>
-        step.file === undefined && !isAddedByPlan(step) && step.line >= firstLine && step.line <= lastLine,
+      (step) => step.file === undefined && !isAddedByPlan(step) && step.line >= firstLine && step.line <= lastLine,
     );
     for (const step of steps) remainingSteps.delete(step);
     const results = steps.length === 0 ? [note("Not run.")] : steps.map(renderStep);
@@ -61,7 +60,9 @@ export function runbookSection(ledger: Ledger): Element | null {
 
   return foldedSection("runbook", changes.size > 0 ? "Runbook and its changes" : "Runbook", false, [
     note(`${file}, sha256 ${sha256}${plan === undefined ? "" : `, with the plan ${plan.file}`}`),
-    ...exceptionsOf(runbook).map(({ answer, how, line, quote }) => note(`Line ${line}, “${quote}”, is ${how}: ${answer}`)),
+    ...exceptionsOf(runbook).map(({ answer, how, line, quote }) =>
+      note(`Line ${line}, “${quote}”, is ${how}: ${answer}`),
+    ),
     ...skippedSections.map((section) => note(`The section “${section}” is skipped.`)),
     h("article.runbook", ...article),
     otherSteps.length === 0 ? null : folded(otherStepsTitle, otherSteps),
