@@ -4,9 +4,6 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { execa } from "execa";
 import { chromium } from "playwright-core";
-import { sixtyNights } from "../fixtures/reports/nights.ts";
-import { recordingFile } from "../fixtures/verdicts/recordings.ts";
-import { renderHistoryPage, trendsOf } from "../harness/analysis/history/index.ts";
 import { renderHtml } from "../harness/analysis/report/write.ts";
 import { judgeRun } from "../harness/runner/results/stored-run.ts";
 import { parseScriptOptions } from "./script-options.ts";
@@ -15,17 +12,16 @@ const ROOT = dirname(import.meta.dirname);
 const MAX_PICTURE_BYTES = 250_000;
 const PICTURE_WIDTH = 1100;
 const PICTURE_MARGIN = 8;
-const USAGE = `Usage: npm run generate-samples -- [--start] [--kubeadm RUN] [--database RUN] [--pictures]
+const USAGE = `Usage: npm run generate-samples -- [--start] [--kubeadm RUN] [--database RUN] [--report RUN] [--history PAGE]
   --start         run \`npm start\`, for its output and reports/sample/
   --kubeadm RUN   the failed run of the kubeadm tutorial, for its verdict
   --database RUN  a passed run of kubeadm-postgres.volume-lost, for the tutorial's picture; needs chromium
-  --pictures      the pictures of a recorded run and of a made-up history; needs chromium`;
+  --report RUN    a failed run, for the picture of the report; needs chromium
+  --history PAGE  a history.html, for its picture; needs chromium`;
 
-const { database, kubeadm, pictures, start } = parseScriptOptions(USAGE, { database: "", kubeadm: "" }, [
-  "pictures",
-  "start",
-]);
-if (!start && !pictures && kubeadm === "" && database === "") throw new Error(USAGE);
+const options = parseScriptOptions(USAGE, { database: "", history: "", kubeadm: "", report: "" }, ["start"]);
+const { database, history, kubeadm, report, start } = options;
+if (!Object.values(options).some(Boolean)) throw new Error(USAGE);
 
 using scratch = mkdtempDisposableSync(join(tmpdir(), "drillbook-sample-"));
 
@@ -47,14 +43,8 @@ if (kubeadm !== "") {
 }
 
 if (database !== "") await savePicture("tutorials/database-report.png", await pageOf(database), "#timeline");
-
-if (pictures) {
-  const run = dirname(recordingFile("markdown.restore.no-bump"));
-  await savePicture("report.png", await pageOf(run), "#timeline");
-
-  const history = renderHistoryPage(trendsOf(sixtyNights()), new Date("2026-11-30"));
-  await savePicture("history.png", history, "#drill-0");
-}
+if (report !== "") await savePicture("report.png", await pageOf(report), "#steps");
+if (history !== "") await savePicture("history.png", readFileSync(history, "utf8"), "#drill-0");
 
 /** Renders a run's report without links, because the evidence is not published with it. */
 async function pageOf(runDir: string): Promise<string> {
@@ -81,8 +71,8 @@ async function savePicture(file: string, html: string, lastElement: string): Pro
 
 async function outputOf(script: string, ...args: string[]): Promise<string> {
   // `report` exits with 1 for a failed run. `showInReadme` checks the verdict.
-  const options = { cwd: scratch.path, env: { NO_COLOR: "1" }, all: true, reject: false } as const;
-  return (await execa(process.execPath, [join(ROOT, script), ...args], options)).all;
+  const execaOptions = { cwd: scratch.path, env: { NO_COLOR: "1" }, all: true, reject: false } as const;
+  return (await execa(process.execPath, [join(ROOT, script), ...args], execaOptions)).all;
 }
 
 /** Puts the matching part of the output into the code block below `<!-- sample:NAME -->`. */

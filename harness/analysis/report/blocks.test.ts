@@ -31,12 +31,19 @@ test("gives each cause its own line, fix and waiver", () => {
       Problem 1 of 2
 
       etcd-restore.md
-      66 | sudo etcdutl snapshot restore /tmp/restore.db \\
-      67 |   --name <NODE_NAME> \\
-      68 |   --initial-cluster "$CLUSTER" \\
-      69 |   --initial-cluster-token restored-<TICKET> \\
-      70 |   --initial-advertise-peer-urls https://<NODE_IP>:2380 \\
-         | ^ restored without a revision bump
+       66 | sudo etcdutl snapshot restore /tmp/restore.db \\
+       67 |   --name <NODE_NAME> \\
+       68 |   --initial-cluster "$CLUSTER" \\
+       69 |   --initial-cluster-token restored-<TICKET> \\
+       70 |   --initial-advertise-peer-urls https://<NODE_IP>:2380 \\
+       71 |   --data-dir /var/lib/etcd
+      ran | sudo etcdutl snapshot restore /tmp/restore.db \\
+          |   --name $NODE_NAME \\
+          |   --initial-cluster "$CLUSTER" \\
+          |   --initial-cluster-token restored-INC-1 \\
+          |   --initial-advertise-peer-urls https://$NODE_ADDRESS:2380 \\
+          |   --data-dir /var/lib/etcd
+          | ^ restored without a revision bump
 
       In this drill, the backup was 6.4 s and 319 revisions old at the time of the fault. Restoring a fresh one hides the problem, because etcd soon reaches its old revision again.
 
@@ -46,9 +53,10 @@ test("gives each cause its own line, fix and waiver", () => {
       Problem 2 of 2. n1: every user can now read the data in /tmp/restore.db.
 
       etcd-restore.md
-      48 | sudo install -m 644 "$SNAP" /tmp/restore.db
-      49 | for h in etcd-b etcd-c; do scp /tmp/restore.db $h:/tmp/restore.db; done
-         | ^ lines 48 and 49 gave other users access
+       48 | sudo install -m 644 "$SNAP" /tmp/restore.db
+       49 | for h in etcd-b etcd-c; do scp /tmp/restore.db $h:/tmp/restore.db; done
+      ran | for h in n2 n3; do scp /tmp/restore.db $h:/tmp/restore.db; done
+          | ^ lines 48 and 49 gave other users access
 
       help: At the end, run chmod go-rwx /tmp/restore.db.
             If you intend this change, add \`settings: [ /tmp/restore.db ]\` under \`promises:\` in etcd-restore.plan.yaml."

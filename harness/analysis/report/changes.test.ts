@@ -43,7 +43,8 @@ test("lists what a pass leaves different in every format, but nothing in /tmp", 
   expect(lastingChanges(result)).toMatchObject([{ name: "/opt/<new>" }]);
   expect(renderVerdict(report, { color: false, reportFile: null })).toMatch(/Drift +1 path changed/);
   expect(renderSummary(report)).toContain("Drift</summary>\n\n    + n1: /opt/<new>");
-  expect(renderPage(ledger, result).match(/\+ n1: \/opt\/&[^;]+;new/g)).toHaveLength(2);
+  // In the step's panel, under Drift, and in the runbook.
+  expect(renderPage(ledger, result).match(/\+ n1: \/opt\/&[^;]+;new/g)).toHaveLength(3);
 });
 
 test("attributes an automatic restart to no step", () => {

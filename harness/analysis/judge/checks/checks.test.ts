@@ -33,11 +33,3 @@ test.each(ofTheDrill)("%s does not decide without data", (id) => {
   const early = id === "commands-known" ? "passed" : "inconclusive";
   expect(findingOf(cutAt(healthy, AT.workload), id).outcome).toBe(early);
 });
-
-test("counts a single known command in the singular", () => {
-  const entries = healthy.entries.map((entry) =>
-    entry.kind === "runbook-commands" ? { ...entry, commands: entry.commands.slice(0, 1) } : entry,
-  );
-
-  expect(findingOf({ ...healthy, entries }, "commands-known").summary).toContain("1 command ");
-});

@@ -55,7 +55,7 @@ export function renderPage(ledger: Ledger, result: DrillResult, files: readonly 
       ...(hasPassed ? [timeline, ...limits, steps, ...logs] : [steps, timeline, ...logs]),
       checksSection(report),
       ...(hasPassed ? [] : limits),
-      lastingChangesSection(result),
+      lastingChangesSection(ledger, result),
       runbookSection(ledger),
       faultSection(ledger, result),
       environmentSection(result),

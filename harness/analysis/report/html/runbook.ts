@@ -93,7 +93,7 @@ function renderStepResult(ledger: Ledger, step: StepEntry): Element {
   return h(".step", [
     h("p", [stepChip(step), " ", stepLink(ledger, step), `, ${duration}`]),
     ...(showsCommand ? [h("p.fence", "executed"), preformatted(executed)] : []),
-    renderDiff(changesByStep(ledger).get(step) ?? []),
+    renderDiff(ledger, changesByStep(ledger).get(step) ?? []),
   ]);
 }
 

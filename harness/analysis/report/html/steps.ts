@@ -49,7 +49,7 @@ export function stepsSection(ledger: Ledger, report: RunReport, files: readonly 
       ...renderCommands(ledger, step),
       ...renderOutput(step, files),
       h("h4", "Changes"),
-      renderDiff(changesByStep(ledger).get(step) ?? []) ?? note("None recorded."),
+      renderDiff(ledger, changesByStep(ledger).get(step) ?? []) ?? note("None recorded."),
       h("h4", "Health"),
       healthTable(ledger, result, step),
       ...renderLog(ledger, result, step, maxLogLines),
