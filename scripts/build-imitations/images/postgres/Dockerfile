@@ -1,6 +1,10 @@
 # Stands in for the official image postgres:17.
 ARG BASE=debian:trixie-slim
 FROM $BASE
+# Manifests name the official image's IDs in `runAsUser` (docker-library/postgres, 17/trixie/Dockerfile).
+RUN groupadd --system --gid=999 postgres \
+  && useradd --system --gid=postgres --uid=999 --home-dir=/var/lib/postgresql --shell=/bin/bash postgres \
+  && install --directory --owner=postgres --group=postgres --mode=1777 /var/lib/postgresql
 # Each drill copies the image into its nodes, and the compiler for queries would double its size.
 RUN mkdir -p /etc/postgresql-common/createcluster.d /docker-entrypoint-initdb.d \
   && echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.d/none.conf \

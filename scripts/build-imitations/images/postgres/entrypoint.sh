@@ -6,8 +6,9 @@ shopt -s nullglob
 
 [ "$1" = postgres ] || exec "$@"
 
+mkdir -p "$PGDATA"
+
 if [ "$(id -u)" = 0 ]; then
-  mkdir -p "$PGDATA"
   chown -R postgres "$PGDATA"
   exec setpriv --reuid=postgres --regid=postgres --init-groups bash "$0" "$@"
 fi
