@@ -46,7 +46,7 @@ export async function readScenarios(
   const drills: DrillSummary[] = [];
   let thread: Worker | null = null;
   for (const scenario of scenarios) {
-    thread ??= new Worker(WORKER_MODULE_URL, { name: "scenarios" });
+    thread ??= startThread();
     thread.postMessage(scenario);
     try {
       const [reply] = await withLoadTimeout(scenario.file, once(thread, "message"), clock);
@@ -61,6 +61,14 @@ export async function readScenarios(
 
   await thread?.terminate();
   return drills;
+}
+
+/** Discards what a drill.ts prints, because it may hold a secret. A run imports the file again, and filters its output. */
+function startThread(): Worker {
+  const thread = new Worker(WORKER_MODULE_URL, { name: "scenarios", stdout: true, stderr: true });
+  thread.stdout.resume();
+  thread.stderr.resume();
+  return thread;
 }
 
 /**
