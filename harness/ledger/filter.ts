@@ -46,6 +46,8 @@ export class RunFilter {
 
     this.#hasRunbookStarted ||= entry.kind === "runbook";
     if (entry.kind === "node") this.#aliases.allowWordsOf(JSON.stringify(entry));
+    // A worker has no `node` entry, and the judge compares its name with the subject of its certificate.
+    if (entry.kind === "certificate") this.#aliases.allowWordsOf(entry.node);
 
     return mapTexts(ENTRY_SCHEMAS[entry.kind], entry, (text, privacy, label) => {
       if (privacy === "dispensable" && this.hidesData) return null;
