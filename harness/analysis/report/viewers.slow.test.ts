@@ -151,10 +151,10 @@ test("filters the log by machine, level and text, until a link needs a hidden li
     const cells = await page.locator(`#logs li:visible > :nth-child(${column})`).allTextContents();
     return [...new Set(cells.map((cell) => cell.split(" ")[0] ?? ""))].toSorted();
   };
-  expect(await shown(2)).toEqual(["n1", "n2", "n3"]);
+  expect(await shown(2)).toEqual(["etcd-1", "etcd-2", "etcd-3"]);
 
-  await page.getByLabel("Machine").selectOption("n2");
-  expect(await shown(2)).toEqual(["n2"]);
+  await page.getByLabel("Machine").selectOption("etcd-1 (n2)");
+  expect(await shown(2)).toEqual(["etcd-1"]);
 
   await page.getByLabel("Level").selectOption("warnings and errors");
   expect(await shown(3)).toContain("warning");
