@@ -41,7 +41,7 @@ function requireSpace(folder: string, neededMb: number, remedy: string): void {
 
   const problem = neededMb > 1000 ? "too small" : "full";
   throw diskError(
-    `The disk of ${folder} is ${problem}: ${freeMb} MB are free, and a run needs ${neededMb}. ${remedy}.`,
+    `The disk of ${folder} is ${problem}: ${freeMb} MB are free, and a run needs ${neededMb} MB. ${remedy}.`,
   );
 }
 
