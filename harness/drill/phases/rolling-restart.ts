@@ -2,7 +2,7 @@
 import { isRebooted } from "../../sandbox/cluster/index.ts";
 import { messageOf } from "../../core/index.ts";
 import type { RestartEntry } from "../../ledger/index.ts";
-import { BootError } from "../../sandbox/machine/index.ts";
+import { BootError, ShutdownError } from "../../sandbox/machine/index.ts";
 import { currentMembers } from "../observe/context.ts";
 import type { ObservedService } from "../observe/observer.ts";
 import { awaitSteady, type SteadyWaitOptions } from "./convergence.ts";
@@ -70,6 +70,7 @@ async function restartNode(ctx: PhaseContext, node: string, restart: () => Promi
     await restart();
   } catch (error) {
     ctx.run.signal.throwIfAborted();
+    if (error instanceof ShutdownError) throw error;
 
     const failure = { ...fields, detail: messageOf(error) };
     record(ctx, "failed", error instanceof BootError ? { ...failure, notStartedAtBoot: error.service } : failure);

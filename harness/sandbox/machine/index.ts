@@ -48,7 +48,7 @@ export { UNSET_LIST_VARIABLE, VARIABLES_FILE } from "./shell-driver.ts";
 export { HostError, NoCgroupError } from "./host-error.ts";
 export { whyOneUser } from "./process/user-ids.ts";
 export { inotifyProblem, kernelVersionProblem, trafficControlProblem, type KernelProblem } from "./kernel.ts";
-export { BootError } from "./boot-error.ts";
+export { BootError, ShutdownError } from "./reboot-errors.ts";
 export { programText } from "./program-text.ts";
 export { openRelay } from "./relay.ts";
 export { runOn } from "./run-on.ts";

@@ -247,16 +247,15 @@ function judgeUnsteadyEnd(evidence: Evidence, { late, nodesWithoutWrites, ongoin
   const strays = describeMembersOfOtherClusters(evidence);
   const ongoingProblems = [...strays, ...ongoing];
   const details = ongoingProblems.length > 0 ? ongoingProblems : late;
-  const problem =
-    strays[0] ??
-    describeOutage(nodesWithoutWrites, evidence) ??
-    ongoingProblems[0] ??
-    `it had not stayed healthy for ${formatMs(evidence.spec.holdForMs)} when Drillbook stopped waiting`;
+  const ongoingProblem = strays[0] ?? describeOutage(nodesWithoutWrites, evidence) ?? ongoingProblems[0];
+  const hold = formatMs(evidence.spec.holdForMs);
 
-  const summary = `The cluster did not recover: ${problem}.`;
+  const reason = ongoingProblem ?? `it had not stayed healthy for ${hold} when Drillbook stopped waiting`;
+  const summary = `The cluster did not recover: ${reason}.`;
   if (hasWrongMembers(evidence)) return failed(summary, details);
 
   const wait = spanAfterFault(evidence);
+  const problem = ongoingProblem ?? `the cluster had not yet been healthy for ${hold}`;
   const cutShort = cutShortResult(evidence, { atMs: wait.untilMs, problem, details });
   return cutShort ?? failed(summary, details, excusableSpan(evidence, wait));
 }

@@ -2,7 +2,7 @@
 import { readlinkSync } from "node:fs";
 import { tryOr, waitUntil, type RunContext } from "../../../core/index.ts";
 import type { Actor, Recorder } from "../../../ledger/index.ts";
-import { BootError } from "../boot-error.ts";
+import { BootError } from "../reboot-errors.ts";
 import { runDocker, type EngineAddress } from "../containers/engine.ts";
 import { openDisk } from "../disk/open-disk.ts";
 import { processRoot } from "../disk/resolve.ts";

@@ -1,4 +1,5 @@
 /** Stops the pods on a node of kind as a graceful node shutdown does, so that a database can save what it has in memory. */
+import { ShutdownError } from "../reboot-errors.ts";
 
 /** The namespaces of Kubernetes' and kind's own pods. */
 export const SYSTEM_NAMESPACES: ReadonlySet<string> = new Set(["kube-system", "local-path-storage"]);
@@ -6,7 +7,11 @@ export const SYSTEM_NAMESPACES: ReadonlySet<string> = new Set(["kube-system", "l
 const DEFAULT_GRACE_SECONDS = 30;
 /** An operator may ask for half an hour. */
 const MAX_GRACE_SECONDS = 120;
-const COMMAND_TIMEOUT_MS = (MAX_GRACE_SECONDS + 30) * 1000;
+/** How long the runtime may take beyond the grace period. This is the kubelet's `runtimeRequestTimeout`; crictl's default is 2 s. */
+const REQUEST_TIMEOUT_SECONDS = 120;
+const COMMAND_TIMEOUT_MS = (MAX_GRACE_SECONDS + REQUEST_TIMEOUT_SECONDS + 30) * 1000;
+
+const CRICTL = ["crictl", `--timeout=${REQUEST_TIMEOUT_SECONDS}s`];
 
 type RunOnNode = (command: readonly string[], timeoutMs?: number) => Promise<string>;
 
@@ -20,12 +25,15 @@ interface Container {
   };
 }
 
-/** Leaves the system's pods running: they lose nothing when they are killed, and the API server takes 30 s to stop. */
+/**
+ * Leaves the system's pods running: they lose nothing when they are killed, and the API server takes 30 s to stop.
+ * @throws ShutdownError if a container does not stop.
+ */
 export async function stopWorkloads(runOnNode: RunOnNode): Promise<void> {
   // Otherwise the kubelet would start the containers again.
   await runOnNode(["systemctl", "stop", "kubelet"]);
 
-  const { containers } = JSON.parse(await runOnNode(["crictl", "ps", "--output=json"])) as { containers: Container[] };
+  const { containers } = JSON.parse(await runOnNode([...CRICTL, "ps", "--output=json"])) as { containers: Container[] };
   const workloads = containers.filter(({ labels }) => !SYSTEM_NAMESPACES.has(labels["io.kubernetes.pod.namespace"]));
   await Promise.all(workloads.map(async (container) => stopContainer(container, runOnNode)));
 }
@@ -38,8 +46,12 @@ async function stopContainer({ annotations, id }: Container, runOnNode: RunOnNod
   const { exec: hook } = JSON.parse(hookJson) as { exec?: { command: string[] } };
   if (hook !== undefined) {
     // The kubelet also stops a container whose hook has failed.
-    await runOnNode(["crictl", "exec", "--sync", timeout, id, ...hook.command], COMMAND_TIMEOUT_MS).catch(() => {});
+    await runOnNode([...CRICTL, "exec", "--sync", timeout, id, ...hook.command], COMMAND_TIMEOUT_MS).catch(() => {});
   }
 
-  await runOnNode(["crictl", "stop", timeout, id], COMMAND_TIMEOUT_MS);
+  try {
+    await runOnNode([...CRICTL, "stop", timeout, id], COMMAND_TIMEOUT_MS);
+  } catch (error) {
+    throw new ShutdownError("Drillbook could not stop a container before its own reboot of the node", error);
+  }
 }

@@ -1,7 +1,7 @@
 /** Controls a machine's services through systemd, and records every process start, signal and exit. */
 import { DrillError, messageOf, runSecrets, runTimeOf, tryOr, waitUntil } from "../../../core/index.ts";
 import { redactVariable, type Actor } from "../../../ledger/index.ts";
-import { BootError } from "../boot-error.ts";
+import { BootError } from "../reboot-errors.ts";
 import type { Disk } from "../disk/disk.ts";
 import { isAlive, sendSignal, type ProcessIdentity } from "../process/labelled-processes.ts";
 import { trackProcess, type TrackedProcess } from "../process/process-log.ts";
