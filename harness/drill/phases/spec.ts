@@ -39,7 +39,7 @@ export interface SpecOptions {
 /** Returns the checks and thresholds by which a run of this drill is judged. */
 export function buildSpec(drill: Drill, { settings, control, runbookKind, load }: SpecOptions): DrillSpec {
   const { detection } = drill;
-  const { member, site } = drill.platform;
+  const { site } = drill.platform;
   const takesSite = site !== undefined || hasFeature(drill.platform, "kubeadm");
   const { unavailableForMs } = settings;
   const { rpo, rto } = drill.objectives;
@@ -50,7 +50,7 @@ export function buildSpec(drill: Drill, { settings, control, runbookKind, load }
     variant: drill.variant ?? null,
     ...(drill.allowOutside && { allowOutside: true }),
     ...(takesSite && { hasOwnSite: site?.folder !== undefined }),
-    ...("service" in member.runsAs && { memberServices: servicesOf({ process: member.runsAs.service }, member) }),
+    ...memberServicesOf(drill.platform),
     ...applicationSpecOf(drill),
     ...(faultToInject(drill, control).replacesCluster && { replacesCluster: true }),
     ...optionalCriteriaOf(drill),
@@ -76,6 +76,14 @@ export function buildSpec(drill: Drill, { settings, control, runbookKind, load }
       minimum: minimumWorkload(settings.writesPerSecond),
     },
   };
+}
+
+function memberServicesOf({ member }: Drill["platform"]): Pick<DrillSpec, "memberServices"> {
+  const { runsAs } = member;
+
+  // The `service` of a StatefulSet is a Kubernetes Service, and not systemd's.
+  if ("statefulSet" in runsAs || !("service" in runsAs)) return {};
+  return { memberServices: servicesOf({ process: runsAs.service }, member) };
 }
 
 function applicationSpecOf({

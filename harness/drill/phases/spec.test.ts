@@ -1,0 +1,15 @@
+import { expect, test } from "vitest";
+import { defineDrill, etcd, hypershift, loseData } from "../../index.ts";
+import { settingsOf } from "./settings.ts";
+import { buildSpec } from "./spec.ts";
+
+test.for([
+  { runsAs: "a systemd service", cluster: etcd(), services: ["etcd"] },
+  { runsAs: "a StatefulSet with a headless Service", cluster: hypershift(), services: undefined },
+])("lists only systemd's services if a member runs as $runsAs", ({ cluster, services }) => {
+  const drill = defineDrill({ title: "A member loses its data", cluster, fault: loseData({ targets: "one" }) });
+
+  const spec = buildSpec(drill, { settings: settingsOf(drill), control: { kind: "none" }, runbookKind: "as-written" });
+
+  expect(spec.memberServices).toEqual(services);
+});
