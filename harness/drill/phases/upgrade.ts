@@ -2,6 +2,7 @@
 import { PROGRAM, redact } from "../../core/index.ts";
 import type { OperationOutcome, UpgradedMember } from "../../ledger/index.ts";
 import { currentMembers } from "../observe/context.ts";
+import { electionTimeoutMsOf } from "../../sandbox/cluster/index.ts";
 import { readProcessLog, type ClusterNode } from "../../sandbox/store/index.ts";
 import { drillName } from "./drill.ts";
 import { holdMembers } from "./automatic-restarts.ts";
@@ -9,6 +10,8 @@ import { enterPhase, type PhaseContext } from "./stage.ts";
 
 /** How long an upgraded member may take to accept a write. This includes a leader election. */
 const WRITE_WITHIN_MS = 30_000;
+/** etcd's requests time out after this time and two election timeouts (`ReqTimeout` in server/config/config.go). */
+const BASE_REQUEST_TIMEOUT_MS = 5000;
 const RETRY_WRITE_EVERY_MS = 100;
 const OPERATION_TIMEOUT_MS = 1000;
 const MAX_LINE_LENGTH = 1000;
@@ -41,7 +44,8 @@ export async function tryUpgrade(ctx: PhaseContext, keepCluster: boolean): Promi
   const unchanged = starts.find(({ isUpgraded }) => !isUpgraded);
   if (unchanged !== undefined) return recordUpgrade(`Drillbook could not switch ${unchanged.name} to the next version`);
 
-  const writeOutcomes = await Promise.all(members.map(async (member) => writeWithRetries(ctx, member)));
+  const withinMs = WRITE_WITHIN_MS + corruptionCheckMs(ctx, members.length);
+  const writeOutcomes = await Promise.all(members.map(async (member) => writeWithRetries(ctx, member, withinMs)));
   const memberResults = members.map(async ({ machine, name, process }, index): Promise<UpgradedMember> => {
     const newLog = await readProcessLog(machine, process, logs[index]?.length ?? 0);
     const newLogLines = newLog.toString("utf8").split("\n");
@@ -52,12 +56,22 @@ export async function tryUpgrade(ctx: PhaseContext, keepCluster: boolean): Promi
   recordUpgrade(null, await Promise.all(memberResults));
 }
 
+/**
+ * How long etcd's initial corruption check can delay a start. A member asks each peer for its hash before it listens,
+ * and all members start at once here, so each request times out.
+ */
+function corruptionCheckMs({ drill }: PhaseContext, memberCount: number): number {
+  const requestTimeoutMs = BASE_REQUEST_TIMEOUT_MS + 2 * electionTimeoutMsOf(drill.platform);
+  return (memberCount - 1) * requestTimeoutMs;
+}
+
 /** Retries a write through the member until it succeeds, the process exits, or time runs out. */
 async function writeWithRetries(
   { cluster, run }: PhaseContext,
   { machine, name, process }: ClusterNode,
+  withinMs: number,
 ): Promise<OperationOutcome> {
-  const deadlineMs = run.clock.nowMs() + WRITE_WITHIN_MS;
+  const deadlineMs = run.clock.nowMs() + withinMs;
   await using client = cluster.openClient(name, { timeoutMs: OPERATION_TIMEOUT_MS });
 
   for (;;) {
