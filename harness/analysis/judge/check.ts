@@ -128,7 +128,7 @@ export function inconclusiveDueTo(summary: string, dataGaps: readonly DataGap[])
 }
 
 export function notRecoveredResult(): CheckResult {
-  const summary = "The cluster did not recover, so this was not checked.";
+  const summary = "Drillbook did not see the cluster recover, so this was not checked.";
   return inconclusive(summary, [], ["never-steady-again"]);
 }
 

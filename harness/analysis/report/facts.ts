@@ -26,9 +26,9 @@ import {
   describeDefectiveRecovery,
   describeUnconfirmedRecovery,
   exceedsLimit,
+  describeOwnBackup,
   isMetByOwnBackup,
   omittedWaitsNote,
-  OWN_BACKUP_NOTE,
 } from "./objectives.ts";
 import { stepDurationMs } from "./steps.ts";
 
@@ -226,7 +226,7 @@ function objectiveNote(result: DrillResult, id: ObjectiveResult["id"]): string {
 
   const { limit, met } = objective;
   const name = `${id.toUpperCase()} ${limit === null ? "none" : formatLimit(limit)}`;
-  if (isMetByOwnBackup(objective, result)) return ` (${name}; ${OWN_BACKUP_NOTE})`;
+  if (isMetByOwnBackup(objective, result)) return ` (${name}; ${describeOwnBackup(result)})`;
   if (met === null) return ` (${name}: not evaluated)`;
   if (met) return ` (${name}: met)`;
   return exceedsLimit(objective, result) ? ` (${name}: missed)` : ` (${name})`;

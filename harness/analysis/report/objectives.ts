@@ -34,7 +34,13 @@ export function objectivesOf(result: DrillResult): readonly Objective[] {
 }
 
 /** What the reports say in place of "RPO met" if `isMetByOwnBackup`. */
-export const OWN_BACKUP_NOTE = "every write in the backup was restored, but the backup schedule was not tested";
+export function describeOwnBackup({ findings, measurements }: DrillResult): string {
+  const dataCheck = measurements.application === undefined ? "acknowledged-writes-kept" : "application-data-kept";
+  const isRestored = findings.some(({ checkId, outcome }) => checkId === dataCheck && outcome === "passed");
+
+  const limit = "the backup schedule was not tested";
+  return isRestored ? `every write in the backup was restored, but ${limit}` : limit;
+}
 
 /** A backup that the drill took seconds before the fault meets any RPO, even if the real backup runs once a week. */
 export function isMetByOwnBackup({ id, met }: ObjectiveResult, { measurements }: DrillResult): boolean {
@@ -143,7 +149,7 @@ function describeLoss({ note, outcome }: Omit<Row, "value">, objective: Objectiv
   const span = describeLostSpan(result, countsStore);
 
   const notes = span === undefined ? [note] : [note, counts];
-  if (isMetByOwnBackup(objective, result)) notes.push(OWN_BACKUP_NOTE);
+  if (isMetByOwnBackup(objective, result)) notes.push(describeOwnBackup(result));
 
   const row = { outcome, value: span ?? counts, note: notes.join("; ") };
   return outcome === "passed" ? withOtherData(row, hasLoss, result) : row;

@@ -259,3 +259,15 @@ test("says that a failed backup has kept the fault away", () => {
 
   expect(judge(ledger).notes).toContain("A backup or other preparation step failed, so no fault was injected.");
 });
+
+test("does not say that the backup was restored if that check has no result", async () => {
+  const ledger = await readRecording("undo-deletion");
+  const result = judge(ledger);
+  const findings = result.findings.map((finding) =>
+    finding.checkId === "acknowledged-writes-kept" ? { ...finding, outcome: "inconclusive" as const } : finding,
+  );
+
+  const verdict = verdictOf({ ...result, findings }, PLAIN, ledger);
+
+  expect(verdict).toContain("136 of 440 writes; the backup schedule was not tested");
+});

@@ -46,7 +46,7 @@ export const RUNBOOK_CHECKS = {
         return skipped("This runbook is code, so not all of its commands are known in advance.");
       }
       if (parsedCommandCount + unparsed.length === 0) {
-        return skipped("The runbook calls no program whose --help can be checked.");
+        return skipped("No command of the runbook was checked against its program's --help.");
       }
 
       const deprecatedNote = deprecated.length === 0 ? "" : `; ${deprecated.length} deprecated`;
