@@ -51,9 +51,19 @@ const setupProblemsOf = memoize((evidence: Evidence): readonly SetupProblem[] =>
     problems.push({ sinceMs, text: "the cluster was not healthy when the fault was injected" });
   }
   if (faultProof(evidence) === "mismatch") problems.push({ sinceMs, text: "the fault's symptoms did not appear" });
+  if (hasMissedAlert(evidence)) problems.push({ sinceMs, text: "no alert fired, so it never started" });
 
   return problems;
 });
+
+/** Whether Drillbook gave up waiting for its simulated alert, and went on to the checks without running the runbook. */
+export function hasMissedAlert({ all, ledger, spec, timeline }: Evidence): boolean {
+  const waitsForAlert =
+    ledger.header.runbook !== null && spec.control.kind === "none" && spec.detection.kind !== "none";
+  const hasGivenUp = all("detection").length === 0 && all("phase").some(({ phase }) => phase === "convergence");
+
+  return waitsForAlert && hasGivenUp && timeline.runbookStartedAtMs === null;
+}
 
 /** An error is recorded after the teardown, so it counts from the start of the phase that it names or has ended. */
 function earliestTimeOf(error: EntryOf<"run-error">, { all }: Evidence): number {

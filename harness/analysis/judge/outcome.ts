@@ -17,6 +17,7 @@ import {
   findRefusalAwaitedByCheck,
   findRefusalAwaitedByStep,
   findSlownessIn,
+  hasMissedAlert,
   ledgerProblems,
   type Interference,
 } from "./interference.ts";
@@ -88,7 +89,7 @@ function findExcuse(evidence: Evidence, checkId: CheckId, { isProven, period }: 
   if (backupLag !== undefined) return backupLag;
 
   // Until the restore, missing data proves only the disaster.
-  if (isProven) return awaitsRestore(evidence.ledger) ? stopExcuse : undefined;
+  if (isProven) return awaitsRestore(evidence.ledger) || hasMissedAlert(evidence) ? stopExcuse : undefined;
 
   return (
     stopExcuse ??
@@ -105,7 +106,7 @@ const findExcuseForStop = memoize((evidence: Evidence): Interference | undefined
     // An error of the harness ends the runbook without a failed step.
     const hasEnded = evidence.all("runbook").some(({ event, part }) => part === "recovery" && event === "ended");
     const wasAborted = evidence.all("run-error").some(({ phase }) => !hasEnded || phase === "runbook");
-    return wasAborted ? findInvalidSetup(evidence, Infinity) : undefined;
+    return wasAborted || hasMissedAlert(evidence) ? findInvalidSetup(evidence, Infinity) : undefined;
   }
 
   // Undefined if no wait can explain the failure, as with a command that does not exist.
@@ -156,6 +157,13 @@ function limitsOfRun(evidence: Evidence, outcomes: readonly Outcome[]): readonly
     addReason(
       "inconclusive",
       "No drill ran here: this run was RECORDED on another host, and is excluded from the history.",
+    );
+  }
+
+  if (hasMissedAlert(evidence) && faultProof(evidence) === "confirmed") {
+    addReason(
+      "inconclusive",
+      'No alert fired, so the runbook never started. If your fault causes no outage of the cluster, add `detection: { kind: "none", reason: "..." }` to the drill.',
     );
   }
 
