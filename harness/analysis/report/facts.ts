@@ -255,7 +255,7 @@ function describeLostWriteCounts({ measurements: { writes } }: DrillResult): str
   if (lost === null) {
     const known =
       writes.lostAtLeast === undefined ? `${UNKNOWN_TEXT}, since` : `at least ${count(writes.lostAtLeast)}, and`;
-    return `${known} not every member could be read; ${count(acknowledged)} were acknowledged`;
+    return `${known} not every member was read; ${count(acknowledged)} were acknowledged`;
   }
 
   const lostTimeNote = lost.low === 0 || lostTimeMs === null ? "" : ` (${formatProbed(lostTimeMs, "up")} of data)`;

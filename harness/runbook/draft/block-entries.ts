@@ -19,6 +19,10 @@ const ANNOUNCES_FAILURE = wordList(
 );
 const ANNOUNCES_OUTPUT = wordList("output*, prints, should see, will see");
 
+const AT_ONCE = /at the same time|simultaneous|in parallel/i;
+const ONE_AT_A_TIME = /\bone (?:\w+ )?at a time/i;
+const NEGATION = /\b(?:not|never|avoid)\b|n['’]t\b/i;
+
 const OUTPUT_LANGUAGES = new Set(["output", "log"]);
 /** Authors use these for output as well as for input. */
 const AMBIGUOUS_LANGUAGES = new Set(["", ..."text txt plain plaintext none console json sh bash zsh shell".split(" ")]);
@@ -53,8 +57,8 @@ export function blockEntries(
   if (isConditional(sentence)) return [{ block, on: UNANSWERED }];
 
   const entry: Entry = { block, on: memberNamesOf(commands)[0] ?? on };
-  if (/at the same time|simultaneous|in parallel/i.test(leadIn)) entry.parallel = "machines";
-  if (/\bone (?:\w+ )?at a time/i.test(sentence) && !/\b(?:not|never)\b/i.test(sentence)) entry.parallel ??= "never";
+  const parallel = parallelismOf(leadIn, sentence);
+  if (parallel !== undefined) entry.parallel = parallel;
   if (expectsFailure(leadIn)) entry.expect = "failure";
   if (commands.every(isReadOnly)) entry.readOnly = true;
 
@@ -63,6 +67,14 @@ export function blockEntries(
   if (retried.length === commands.length) entry.retry = RETRY;
 
   return [entry, ...commandEntries(commands, entry, sentence, retried, reader)];
+}
+
+/** @param sentence the last sentence of `leadIn`. */
+function parallelismOf(leadIn: string, sentence: string): Entry["parallel"] {
+  const clause = leadIn.split(/[.,;:]\s/).find((candidate) => AT_ONCE.test(candidate));
+  if (clause !== undefined) return NEGATION.test(clause) ? "never" : "machines";
+
+  return ONE_AT_A_TIME.test(sentence) && !NEGATION.test(sentence) ? "never" : undefined;
 }
 
 /** Gives an entry to each command that differs from its block. */

@@ -302,7 +302,7 @@ function passIfReported(evidence: Evidence, field: keyof MemberStatus, summary: 
 
   return dataGaps.length === 0
     ? passed(summary)
-    : inconclusiveDueTo("Not every member answered after the recovery and after the restart.", dataGaps);
+    : inconclusiveDueTo("Some members' status after the recovery or the restart is not known.", dataGaps);
 }
 
 /** The peer URL of the only member, if it differs from its node's and does no harm. */
