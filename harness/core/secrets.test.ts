@@ -274,3 +274,12 @@ test.for(["ab:", "abc:", "root:"])("redacts a known value in the base64 of %s an
 
   expect(text).toMatch(/^.{4,7}\[secret left out: [\w ]+\].{1,4}$/);
 });
+
+test.for([
+  ["set -x", String.raw`+ login 'it'\''s a (long) phrase'`],
+  ["printf %q", String.raw`it\'s\ a\ \(long\)\ phrase`],
+])("redacts a known secret that %s has quoted", ([, line = ""]) => {
+  const secrets = secretFinder(["it's a (long) phrase"]);
+
+  expect(secrets.redact(line).text).not.toContain("phrase");
+});

@@ -108,13 +108,18 @@ export function secretsIn(text: string): readonly string[] {
   });
 }
 
-/** How programs print a value: as it is, in a Kubernetes Secret, in JSON and in a URL. */
+/** How programs print a value: as it is, in a Kubernetes Secret, in JSON, in a URL and quoted by a shell. */
 function spellingsOf(value: string): readonly string[] {
   const base64 = Buffer.from(value).toString("base64");
   const inLongerBase64 = [0, 1, 2].map((offset) => base64At(offset, value));
   const inJson = JSON.stringify(value).slice(1, -1);
+  const inUrl = encodeURIComponent(value.toWellFormed());
 
-  return [...new Set([value, base64, ...inLongerBase64, inJson, encodeURIComponent(value.toWellFormed())])];
+  // bash's `set -x` uses single quotes, and `printf %q` uses backslashes (lib/sh/shquote.c).
+  const inSingleQuotes = value.replaceAll("'", String.raw`'\''`);
+  const withBackslashes = value.replaceAll(/[ !"$&'()*,;<>?[\\\]^`{|}]/g, String.raw`\$&`);
+
+  return [...new Set([value, base64, ...inLongerBase64, inJson, inUrl, inSingleQuotes, withBackslashes])];
 }
 
 /** The characters of base64 that depend only on the value, if `offset` bytes stand before it, as in `user:password`. */
