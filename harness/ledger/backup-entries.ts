@@ -21,7 +21,7 @@ export const BACKUP_ENTRIES = taggedSchemas("kind", { atMs })({
     /** False if a backup may lie where Drillbook does not look, as outside the drill. */
     isComplete: z.boolean(),
   },
-  /** Between the backup and the fault: a time in which Drillbook only read the data or its backup. It ends at `atMs`. */
+  /** Before the fault: a time in which Drillbook only took its own snapshot, read data, or waited for health. It ends at `atMs`. */
   inspection: { fromMs: atMs },
   /** Those of these files that the fault has destroyed. */
   "backups-lost": { files: z.array(z.strictObject(place)) },

@@ -136,7 +136,7 @@ export const backupStartOf = memoize((ledger: Ledger): number | null => {
   return startsMs.length === 0 ? null : Math.min(...startsMs);
 });
 
-/** How long Drillbook's own reading has delayed the fault after `sinceMs`. That time does not count against the RPO. */
+/** How long Drillbook's own work has delayed the fault after `sinceMs`. That time does not count against the RPO. */
 export function inspectionMsSince(sinceMs: number, inspections: readonly EntryOf<"inspection">[]): number {
   return inspections.reduce((sum, { atMs, fromMs }) => sum + Math.max(0, atMs - Math.max(fromMs, sinceMs)), 0);
 }

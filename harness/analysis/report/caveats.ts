@@ -90,7 +90,7 @@ function describeInspections(ledger: Ledger, { measurements }: DrillResult): rea
   if (durationMs === 0 || measurements.backupAgeMs === undefined) return [];
 
   return [
-    `Drillbook delayed the fault by ${formatProbed(durationMs)} to read the data and its backup. That time does not count against the RPO.`,
+    `Drillbook's own work, such as reading the backup, delayed the fault by ${formatProbed(durationMs)}. That time does not count against the RPO.`,
   ];
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
-import { withDrill } from "../../../fixtures/defects/plant.ts";
+import { rewriteLedger, withDrill, type Mutator } from "../../../fixtures/defects/plant.ts";
 import { runInMemory, type MemoryRun } from "../../../fixtures/in-memory/drive.ts";
 import { entriesOf } from "../../ledger/index.ts";
 import { backupStartOf } from "../../analysis/measure/index.ts";
@@ -9,9 +9,9 @@ import { leaderAndReplacements } from "../../sandbox/store/index.ts";
 const BEFORE = "```sh name=save on=survivor before=true\nCOMMAND\n```\n\n";
 
 /** The survivor drill with a preparation of one command before its runbook. */
-async function prepared(command: string, settings = {}): Promise<MemoryRun> {
+async function prepared(command: string, settings = {}, plant: Mutator = (drill) => drill): Promise<MemoryRun> {
   return runInMemory((world, run) => {
-    const sound = baselineDrill("survivor", world, run);
+    const sound = plant(baselineDrill("survivor", world, run));
     return {
       ...sound,
       // The recovery binds the same words to what it sees then: those of the preparation have names of their own.
@@ -64,3 +64,24 @@ test("runs the backup steps twice with earlierBackup, and counts from the second
   expect(backupStartOf(ledger)).toBe(backups[1]?.startMs);
   expect(result.outcome).toBe("passed");
 });
+
+test.for([
+  { unhealthyMs: 0, inspections: 0 },
+  { unhealthyMs: 6000, inspections: 1 },
+])(
+  "keeps a wait of $unhealthyMs ms for health after the backup out of the RPO",
+  async ({ inspections, unhealthyMs }) => {
+    let backupEndMs = Infinity;
+    const failProbes = rewriteLedger((entry) => {
+      if (entry.kind === "runbook" && entry.part === "preparation" && entry.event === "ended") backupEndMs = entry.atMs;
+      if (entry.kind !== "service-probe") return entry;
+
+      const isUnhealthy = entry.sentAtMs > backupEndMs && entry.sentAtMs < backupEndMs + unhealthyMs;
+      return isUnhealthy ? { ...entry, ok: false, reason: "deadline" } : entry;
+    });
+
+    const { ledger } = await prepared("true", {}, failProbes);
+
+    expect(entriesOf(ledger, "inspection")).toHaveLength(inspections);
+  },
+);

@@ -1,6 +1,7 @@
 /** Before the fault: warm-up and preparation steps such as a backup. None of it counts as recovery time. */
 import { electionTimeoutMsOf } from "../../sandbox/cluster/index.ts";
 import { DrillError, formatMs } from "../../core/index.ts";
+import type { StepEntry } from "../../ledger/index.ts";
 import { withWorkers } from "../observe/context.ts";
 import { recordInspection } from "../observe/data/inspection.ts";
 import { executeRunbook, stepsOf, type Runbook } from "../../runbook/index.ts";
@@ -29,6 +30,11 @@ export async function prepare(ctx: RunningDrill, backups: BackupSearch): Promise
   enterPhase(ctx, "preparation");
   const bindings = await bindPreparationRoles(ctx);
 
+  const ownSteps: StepEntry[] = [];
+  using _subscription = ctx.ledger.subscribe((entry) => {
+    if (entry.kind === "step" && entry.isOwn) ownSteps.push(entry);
+  });
+
   const { variant } = ctx.spec;
   const isPrepared = await executeRunbook({
     runbook,
@@ -43,14 +49,18 @@ export async function prepare(ctx: RunningDrill, backups: BackupSearch): Promise
   });
   if (!isPrepared) return null;
 
+  // Drillbook's snapshot only stands in for the user's backup, so its duration says nothing about their RPO.
+  for (const { endMs, startMs } of ownSteps) {
+    if (startMs !== null && endMs !== null) recordInspection(ctx, startMs, endMs);
+  }
+
   await observers.afterBackup();
-  const warmedUp = warmUp(ctx).then((result) => ({ ...result, endedAtMs: run.clock.nowMs() }));
-  const [steadyResult] = await Promise.all([warmedUp, backups.search()]);
+  const [steadyResult] = await Promise.all([warmUp(ctx), backups.search()]);
 
   // A step may have left the backup to a service or a background job.
   await backups.search();
   backups.record();
-  recordInspection(ctx, steadyResult.endedAtMs);
+  recordInspection(ctx, steadyResult.plannedEndMs);
   if (steadyResult.steady) return bindings;
 
   throw new DrillError(
@@ -75,10 +85,16 @@ function hasPreparation(runbook: Runbook): boolean {
   return stepsOf(runbook, "preparation").length > 0 || runbook.runners?.preparation !== undefined;
 }
 
+interface WarmUp extends SteadyWaitResult {
+  /** When it would have ended if the cluster had been healthy all along. Reading a large backup can slow the members. */
+  readonly plannedEndMs: number;
+}
+
 /** Waits for the warm-up time and a stable cluster, so that a slow start is not mistaken for the fault's effect. */
-async function warmUp(ctx: RunningDrill): Promise<SteadyWaitResult> {
+async function warmUp(ctx: RunningDrill): Promise<WarmUp> {
   const { observers, run, settings } = ctx;
   const warmUpEndMs = run.clock.nowMs() + settings.warmUpMs;
+  const holdEndMs = run.clock.nowMs() + settings.holdForMs;
   let observersEndMs = Infinity;
 
   const [steadyResult] = await Promise.all([
@@ -86,8 +102,10 @@ async function warmUp(ctx: RunningDrill): Promise<SteadyWaitResult> {
     run.clock.sleep(settings.warmUpMs, run.signal),
     observers.duringWarmUp().then(() => (observersEndMs = run.clock.nowMs())),
   ]);
-  if (steadyResult.steady || observersEndMs <= warmUpEndMs) return steadyResult;
+
+  const plannedEndMs = Math.max(warmUpEndMs, holdEndMs, observersEndMs);
+  if (steadyResult.steady || observersEndMs <= warmUpEndMs) return { ...steadyResult, plannedEndMs };
 
   // On a slow host, the observers may have used up the wait.
-  return awaitSteadyBeforeFault(ctx, settings.holdForMs);
+  return { ...(await awaitSteadyBeforeFault(ctx, settings.holdForMs)), plannedEndMs };
 }
