@@ -223,7 +223,9 @@ function hasHealedAtLaterRestart({ all, ledger, timeline }: Evidence): boolean {
 function describeUnconfirmedFault({ all, timeline }: Evidence): string {
   const hasPreparationFailed = all("step").some((step) => step.part === "preparation" && isFailedStep(step));
 
-  return timeline.injectedAtMs === null && hasPreparationFailed
+  if (timeline.injectedAtMs !== null) return "The fault was not confirmed by the probes, so the drill cannot pass.";
+
+  return hasPreparationFailed
     ? "A backup or other preparation step failed, so no fault was injected."
-    : "The fault was not confirmed by the probes, so the drill cannot pass.";
+    : "No fault was injected, so the drill cannot pass.";
 }

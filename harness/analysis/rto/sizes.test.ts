@@ -22,7 +22,7 @@ test("names the check that fails a run which recovered in time", () => {
   ] as const;
   const runs = [{ result: sampleResult({ outcome: "failed", findings }), steps: [] }];
   expect(renderSizes([{ gigabytes: 1, copyMs: 1, runs }], 60_000).markdown).toContain(
-    "At 1 GB, check loss-within-objective failed: Too much.",
+    "is not met at 1 GB, because a run failed.\n\nAt 1 GB, check loss-within-objective failed: Too much.",
   );
 });
 

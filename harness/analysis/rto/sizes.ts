@@ -159,7 +159,9 @@ function conclusionOf(points: readonly Point[], objectiveMs: number): readonly s
 
   const sentences: string[] = [];
   if (held) sentences.push(`${objective} was met in every run up to ${held.gigabytes} GB.`);
-  if (next) {
+  if (next?.highMs === Infinity) {
+    sentences.push(`${objective} is not met at ${next.gigabytes} GB, because a run failed.`);
+  } else if (next) {
     sentences.push(
       `${objective} is ${next.outcome === "failed" ? "missed" : "not confirmed"} at ${next.gigabytes} GB.`,
     );

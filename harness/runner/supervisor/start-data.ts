@@ -62,7 +62,8 @@ async function openStartBackup(
 
 function requireRoom(bytes: number, { limit, machines }: StartDataRequest): void {
   if (limit !== undefined && bytes > limit.bytes) {
-    throw badInput(`${formatBytes(bytes)} of data do not fit. Raise ${limit.setting}. Nothing was started.`);
+    const problem = `${formatBytes(bytes)} of data do not fit, because only ${formatBytes(limit.bytes)} leave room for the drill's writes`;
+    throw badInput(`${problem}. Raise ${limit.setting}. Nothing was started.`);
   }
   requireRoomForData(bytes, COPIES_PER_MACHINE * machines);
 }

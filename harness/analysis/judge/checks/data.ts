@@ -245,7 +245,12 @@ function lossFailure(evidence: Evidence, lostWrites: readonly LostWrite[], misse
 
   const { acknowledged } = evidence.audit.totals;
   const loss = `${lostWrites.length} of ${acknowledged} acknowledged writes are lost but should have survived.`;
-  const summary = [loss, explainLoss(evidence, lostWrites)].filter(Boolean).join(" ");
+
+  // One loss must not hide another, which may have a different cause.
+  const startData = judgeStartData(evidence);
+  const olderLoss = startData.outcome === "failed" ? startData.summary : undefined;
+
+  const summary = [loss, explainLoss(evidence, lostWrites), olderLoss].filter(Boolean).join(" ");
   return { ...proven(summary, [...lostWrites.map(describeLoss), ...missedPuts]), reason: "lost-writes" };
 }
 

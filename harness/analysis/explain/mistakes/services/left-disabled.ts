@@ -1,4 +1,5 @@
 import { changesOn } from "../../../changes/index.ts";
+import { listOf, unique } from "../../../../core/index.ts";
 import { entriesOf } from "../../../../ledger/index.ts";
 import { membersOf, stepsThatStarted } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
@@ -16,8 +17,11 @@ export const leftDisabled: Mistake = {
     if (state === undefined || state.enabledUnits.includes(`${service}.service`)) return undefined;
 
     const summary = `${run.program} on ${node} did not start after a reboot.`;
-    const fix = `run systemctl enable ${service} on ${node}.`;
     const sideEffects = run.sideEffects.filter(({ name }) => name === `${service}.service`);
+
+    // The reboots end at the first member that stays down, but the service may be disabled on others too.
+    const disabledNodes = unique([state.node, ...sideEffects.flatMap((sideEffect) => sideEffect.node ?? [])]);
+    const fix = `run systemctl enable ${service} on ${listOf(disabledNodes)}.`;
 
     const removal = changesOn(run, state.node).findLast(({ path }) => path.endsWith(`.wants/${service}.service`));
     if (removal) {
