@@ -8,7 +8,7 @@ import type { RunEnv } from "../plan/values.ts";
 import { parseAnsibleYaml } from "./ansible-yaml.ts";
 import type { Code } from "./code.ts";
 import { globUserFiles, partsOf } from "./folder.ts";
-import { findInventoryFiles, inventoryFileOf } from "./inventory.ts";
+import { findInventoryFiles, groupsDefinedTwice, inventoryFileOf } from "./inventory.ts";
 import { groupsIn, groupVariablesIn, variablesIn, type VariableUse } from "./jinja.ts";
 import { fieldsOf } from "./outline.ts";
 import {
@@ -215,6 +215,12 @@ function* checkNamedInventory(code: Code, { allowOutside }: RunEnv): Iterable<Di
       fix: 'Set "inventory" to the directory instead of the file, and define "groups" and "vars" in drill.ts.',
     };
   }
+
+  for (const subject of groupsDefinedTwice(code)) {
+    const message = `"groups" adds hosts to "${subject}", which ${inventory} already has. If the two name a machine differently, each task runs twice on it.`;
+    const fix = `Remove "${subject}" from "groups" in drill.ts.`;
+    yield { file, line: 1, rule: "group-defined-twice", severity: "warning", subject, message, fix };
+  }
 }
 
 /** Ansible loads `group_vars` and `host_vars` only beside a playbook, and beside the inventory. */
@@ -229,7 +235,7 @@ function* checkUnusedInventory({ code, files, items }: Playbook): Iterable<Diagn
 
   const message = `The variables in ${listOf(ignored)} are not loaded.`;
   const fix =
-    'Set "inventory" to your inventory file or directory, or set "vars" instead. If you need no variables, use vars: {}.';
+    'Set "inventory" to your inventory directory, or to its file in place of "groups". Or set "vars" instead. If you need no variables, use vars: {}.';
   const severity = severityOf(code.vars === undefined);
   yield { file: code.file, line: 1, rule: "unused-inventory", severity, message, fix };
 }

@@ -38,6 +38,17 @@ test.for([
   expect(rulesOf(playbookBeside({ [name]: text }, { inventory: name }))).toEqual([]);
 });
 
+test.for([
+  ["hosts", INI],
+  ["inventory.yml", YAML],
+] as const)("warns if the drill adds to a group that %s already has", ([name, text]) => {
+  const withGroup = (group: string): Code =>
+    playbookBeside({ [name]: text }, { inventory: name, groups: { [group]: "each member" } });
+
+  expect(rulesOf(withGroup("kv"))).toEqual(["group-defined-twice"]);
+  expect(rulesOf(withGroup("clients"))).toEqual([]);
+});
+
 test("takes neither a table of addresses nor a playbook for an inventory", () => {
   expect(rulesOf(playbookBeside({ hosts: "192.0.2.1 n1", "hosts.yml": PLAY }))).not.toContain("unused-inventory");
 });

@@ -19,3 +19,13 @@ export function findInventoryFiles({ root }: Code): readonly string[] {
   const hasGroup = (path: string): boolean => GROUP_START.test(tryOr(() => readTextFile(join(root, path)), ""));
   return globSync(USUAL_PATHS, { cwd: root }).filter(hasGroup).toSorted();
 }
+
+/** The drill's `groups` that its inventory file seems to define too. */
+export function groupsDefinedTwice(code: Code): readonly string[] {
+  const file = inventoryFileOf(code);
+  if (file === undefined) return [];
+
+  const text = tryOr(() => readTextFile(join(code.root, file)), "");
+  const lines = new Set(text.split("\n").map((line) => line.trim()));
+  return Object.keys(code.groups ?? {}).filter((group) => lines.has(`[${group}]`) || lines.has(`${group}:`));
+}
