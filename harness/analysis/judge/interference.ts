@@ -57,12 +57,16 @@ const setupProblemsOf = memoize((evidence: Evidence): readonly SetupProblem[] =>
 });
 
 /** Whether Drillbook gave up waiting for its simulated alert, and went on to the checks without running the runbook. */
-export function hasMissedAlert({ all, ledger, spec, timeline }: Evidence): boolean {
+export function hasMissedAlert({ all, ledger, spec }: Evidence): boolean {
   const waitsForAlert =
     ledger.header.runbook !== null && spec.control.kind === "none" && spec.detection.kind !== "none";
-  const hasGivenUp = all("detection").length === 0 && all("phase").some(({ phase }) => phase === "convergence");
 
-  return waitsForAlert && hasGivenUp && timeline.runbookStartedAtMs === null;
+  // The ledger of a second cluster has the run's phases, but neither its alert nor its steps.
+  const phases = new Set(all("phase").map(({ phase }) => phase));
+  const hasSkippedRunbook = phases.has("convergence") && !phases.has("runbook");
+  const wasRunLater = all("runbook").some(({ part }) => part === "recovery");
+
+  return waitsForAlert && hasSkippedRunbook && !wasRunLater && all("detection").length === 0;
 }
 
 /** An error is recorded after the teardown, so it counts from the start of the phase that it names or has ended. */

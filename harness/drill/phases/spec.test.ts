@@ -7,7 +7,10 @@ test.for([
   { runsAs: "a systemd service", cluster: etcd(), services: ["etcd"] },
   { runsAs: "a StatefulSet with a headless Service", cluster: hypershift(), services: undefined },
 ])("lists only systemd's services if a member runs as $runsAs", ({ cluster, services }) => {
-  const drill = defineDrill({ title: "A member loses its data", cluster, fault: loseData({ targets: "one" }) });
+  const drill = {
+    id: "lost",
+    ...defineDrill({ title: "A member loses its data", cluster, fault: loseData({ targets: "one" }) }),
+  };
 
   const spec = buildSpec(drill, { settings: settingsOf(drill), control: { kind: "none" }, runbookKind: "as-written" });
 

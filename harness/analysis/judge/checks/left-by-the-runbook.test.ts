@@ -702,7 +702,13 @@ const cases: readonly PlantedBugCase[] = [
     /for the whole period/,
   ],
   ["no-fatal-log-line", "the scan began late", scanned({ fromMs: 20_000 }), "inconclusive", /for the whole period/],
-  ["no-fatal-log-line", "the cluster never converged", neverSteady, "inconclusive", /did not recover, so/],
+  [
+    "no-fatal-log-line",
+    "the cluster never converged",
+    neverSteady,
+    "inconclusive",
+    /did not see the cluster recover, so/,
+  ],
 ];
 
 registerPlantedBugTests(cases);
