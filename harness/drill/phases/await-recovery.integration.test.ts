@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
-import { withDrill } from "../../../fixtures/defects/plant.ts";
+import { rewriteLedger, withDrill } from "../../../fixtures/defects/plant.ts";
 import { runInMemory } from "../../../fixtures/in-memory/drive.ts";
 import { ObserverGroup } from "../observe/observer-group.ts";
 
@@ -23,4 +23,26 @@ test("goes on to the restart if a service works only after its own timeout, but 
 
   const restart = result.findings.find(({ checkId }) => checkId === "survives-rolling-restart");
   expect(restart?.outcome).toBe("passed");
+});
+
+test("counts the cluster as recovered if a probe fails while the observers stop after the wait", async () => {
+  using stopObservers = vi.spyOn(ObserverGroup.prototype, "afterRecovery");
+  let failsNextProbe = false;
+  const failOneProbe = rewriteLedger((entry) => {
+    if (!failsNextProbe || entry.kind !== "service-probe") return entry;
+
+    failsNextProbe = false;
+    return { ...entry, ok: false, reason: "deadline" };
+  });
+
+  const { result } = await runInMemory((world, run) => {
+    stopObservers.mockImplementation(async () => {
+      failsNextProbe = true;
+      await run.clock.sleep(1000, run.signal);
+    });
+    return failOneProbe(baselineDrill("survivor", world, run));
+  });
+
+  const convergence = result.findings.find(({ checkId }) => checkId === "converged");
+  expect(convergence?.outcome).toBe("passed");
 });

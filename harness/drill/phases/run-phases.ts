@@ -116,7 +116,7 @@ async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promis
 
   // 5. Wait until the cluster is steady again, and read every key.
   const state = await converge(ctx, clients, fault, { ...recovery, pauseAfterChecks: options.pauseAfterChecks });
-  await stopClientsAndRead(ctx, clients, state);
+  await stopClientsAndRead(ctx, clients, recovery, state);
 
   // 6. Reboot each machine, and read again.
   const hasSurvived = state.mayRestart && (await restartAndRead(ctx, fault));
@@ -284,7 +284,7 @@ async function converge(
   ctx: RunningDrill,
   clients: Clients,
   fault: InjectedFault,
-  { course, pauseAfterChecks, restartLoop, startedAtMs }: Recovery & Pick<RunPhasesOptions, "pauseAfterChecks">,
+  { course, pauseAfterChecks, startedAtMs }: Recovery & Pick<RunPhasesOptions, "pauseAfterChecks">,
 ): Promise<RecoveryState> {
   enterPhase(ctx, "convergence");
   await fault.allowRestarts();
@@ -305,14 +305,22 @@ async function converge(
     ctx.observers.afterRunbook();
   }
 
-  await clients.load?.stop();
-  await ctx.observers.afterRecovery();
-  await restartLoop?.[Symbol.asyncDispose]();
   return state;
 }
 
-async function stopClientsAndRead(ctx: RunningDrill, clients: Clients, state: RecoveryState): Promise<void> {
+async function stopClientsAndRead(
+  ctx: RunningDrill,
+  clients: Clients,
+  { restartLoop }: Recovery,
+  state: RecoveryState,
+): Promise<void> {
+  // For the judge, this ends the wait. Any later, and one failed probe would begin a hold that nobody waits for.
   enterPhase(ctx, "read-back");
+
+  await clients.load?.stop();
+  await ctx.observers.afterRecovery();
+  await restartLoop?.[Symbol.asyncDispose]();
+
   await clients.workload.stop();
   const writesEndedAtMs = ctx.run.clock.nowMs();
   await (state.endsAtStop ? readBackAfterStop(ctx) : readBack(ctx, "after-convergence"));
