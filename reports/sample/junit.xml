@@ -9,7 +9,7 @@
       <property name="runbook ended" value="26.3 s after the fault"/>
       <property name="time by phase" value="fault to first error 0.0 s + time to detect 3.1 s + wait for first step 0.0 s + runbook 22.3 s + stabilizing 0.0 s"/>
       <property name="not included" value="the time that people need to respond"/>
-      <property name="data" value="127 kB; 50 writes/s"/>
+      <property name="data" value="127 kB before the fault; 50 writes/s"/>
       <property name="acknowledged writes lost" value="0 of 925 (RPO 0s: met)"/>
       <property name="other writes" value="942 refused; 259 had an unknown outcome, of which 7 took effect. These never count as lost"/>
       <property name="slowest steps" value="4. Take the flag out again (line 108) 7.35 s; 6. Add the first replacement (line 158) 7.16 s; 1. Confirm that this is the disaster (line 49) 2.04 s"/>

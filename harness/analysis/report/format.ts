@@ -51,7 +51,7 @@ export function formatUpperBound({ high, low }: RecoveryTime): string | undefine
   return high === null ? undefined : formatProbed(high, "up", high - (low ?? high));
 }
 
-/** Says how much data the run had, how fast the clients wrote, and how old the backups were. */
+/** Says how much data the run had before the fault, how fast the clients wrote, and how old the backups were. */
 export function describeData({
   application,
   backupAgeMs,
@@ -59,11 +59,11 @@ export function describeData({
   startBackup,
   writesPerSecond,
 }: Pick<RunRecord, "application" | "backupAgeMs" | "dataBytes" | "startBackup" | "writesPerSecond">): string {
-  let text = typeof dataBytes === "number" ? formatBytes(dataBytes) : `size ${UNKNOWN_TEXT}`;
+  let text = typeof dataBytes === "number" ? `${formatBytes(dataBytes)} before the fault` : `size ${UNKNOWN_TEXT}`;
   if (startBackup) {
-    text += ` from ${startBackup.file} (${formatAge(startBackup.ageMs)} old, by ${startBackup.timeSource})`;
+    text += `, from ${startBackup.file} (${formatAge(startBackup.ageMs)} old, by ${startBackup.timeSource})`;
   }
-  if (writesPerSecond !== undefined) text += `${application ? " at" : ";"} ${count(writesPerSecond)} writes/s`;
+  if (writesPerSecond !== undefined) text += `${application ? ", at" : ";"} ${count(writesPerSecond)} writes/s`;
   if (application !== undefined) {
     const { name, recoveredRows } = application;
     const rows = recoveredRows === null ? `size ${UNKNOWN_TEXT}` : formatRows(recoveredRows);

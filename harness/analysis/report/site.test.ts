@@ -33,7 +33,7 @@ function caveatsInVerdict(spec: Partial<DrillSpec>, dataBytes: number): string {
 
 test("suggests a size that is rounded up if the drill had less data than the site", () => {
   expect(caveatsInVerdict({ siteDatabaseBytes: 2 ** 28, generatedBytes: 0 }, 209_000)).toContain(
-    "Your site records a database of 268 MB, but the drill used only 209 kB. To test your size, pass --size 0.269.",
+    "Your site records a database of 268 MB, but the drill had only 209 kB before the fault. To test your size, pass --size 0.269.",
   );
 });
 
@@ -41,7 +41,7 @@ test.for<[string, Partial<DrillSpec>]>([
   ["the platform cannot generate data", { siteDatabaseBytes: 2 ** 28 }],
   ["the size is above the flag's limit", { siteDatabaseBytes: 2 ** 37, generatedBytes: 0 }],
 ])("suggests no flag if %s", ([, spec]) => {
-  expect(caveatsInVerdict(spec, 209_000)).toMatch(/used only 209 kB\.$/m);
+  expect(caveatsInVerdict(spec, 209_000)).toMatch(/had only 209 kB before the fault\.$/m);
 });
 
 test.for<[string, Partial<DrillSpec>, number]>([

@@ -25,7 +25,7 @@ export function describeSmallerDatabase(spec: DrillSpec, results: readonly Drill
   const testedBytes = Math.min(...sizes);
   if (testedBytes + PREALLOCATED_BYTES >= siteDatabaseBytes) return [];
 
-  const sentence = `Your site records a database of ${formatBytes(siteDatabaseBytes)}, but the drill used only ${formatBytes(testedBytes)}.`;
+  const sentence = `Your site records a database of ${formatBytes(siteDatabaseBytes)}, but the drill had only ${formatBytes(testedBytes)} before the fault.`;
   const gigabytes = Math.ceil(siteDatabaseBytes / 1e6) / 1000;
   const canGenerate = generatedBytes !== undefined && gigabytes <= MAX_GIGABYTES;
   return [canGenerate ? `${sentence} To test your size, pass --size ${gigabytes}.` : sentence];

@@ -61,7 +61,9 @@ test("names the flag for the site's size if any run had less data", () => {
     header,
   }));
 
-  expect(rtoStatement(runs, CLAIM).summary[1]).toContain("only 100 MB. To test your size, pass --size 1.074.");
+  expect(rtoStatement(runs, CLAIM).summary[1]).toContain(
+    "only 100 MB before the fault. To test your size, pass --size 1.074.",
+  );
 });
 
 test("names the writes that etcd lost, although the application lost none", () => {

@@ -78,7 +78,7 @@ test.for([
   await run.ended;
   const output = run.out() + run.err();
   expect(output).toMatch(verdict);
-  const [, source] = /^FAILED [^]*Data +[\d.]+ kB from (.*)/m.exec(output) ?? [];
+  const [, source] = /^FAILED [^]*Data +[\d.]+ kB before the fault, from (.*)/m.exec(output) ?? [];
   expect(source).toMatch(/^night\.db\.gz \(.* old, by the file's/);
   expect([output.includes("hidden-"), filesWithData().length > 0]).toEqual([flag !== "", flag !== ""]);
 });

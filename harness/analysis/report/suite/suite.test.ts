@@ -72,5 +72,7 @@ test("give the median and an upper bound for several runs", () => {
 
 test("names the size of the data and the age of the backup", () => {
   const record = { ...runRecord(sampleResult({ drillId: "a" }), run), dataBytes: 2e9, backupAgeMs: 7000 };
-  expect(renderSuiteVerdict(suiteOf(["a"], [record]))).toMatch(/; data 2(\.0+)? GB; the runbook's backup was 7/);
+  expect(renderSuiteVerdict(suiteOf(["a"], [record]))).toMatch(
+    /; data 2(\.0+)? GB before the fault; the runbook's backup was 7/,
+  );
 });
