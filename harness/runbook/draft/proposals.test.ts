@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { outlineOf, proposeControlPlanes, proposePlatform } from "./index.ts";
+import { outlineOf, proposeControlPlanes, proposePlatform, whyNotDrillable } from "./index.ts";
 
 const sh = (text: string): string => `\n\`\`\`sh\n${text}\n\`\`\`\n`;
 const outline = (text: string) => outlineOf("r.md", text);
@@ -21,6 +21,19 @@ test.each([
   [sh("kubectl -n store exec etcd-0 -- etcdctl member list"), "container"],
 ])("proposes for %j the platform %s", (text, platform) => {
   expect(proposePlatform(outline(text)).value).toBe(platform);
+});
+
+test("leaves the platform open if a page covers both Docker Compose and Kubernetes", () => {
+  const page = outline(sh("docker compose exec db restore") + sh("kubectl exec db-0 -- restore"));
+
+  expect(proposePlatform(page)).toEqual({ value: undefined, lines: [3, 7] });
+  expect(whyNotDrillable("r.md", page)).toBeUndefined();
+});
+
+test("says only that a page uses an unsupported platform, if it may also cover another", () => {
+  const page = outline(sh("systemctl stop k3s") + sh("kubeadm reset"));
+
+  expect(whyNotDrillable("r.md", page)?.message).toBe("This runbook uses k3s, which cannot be drilled.");
 });
 
 test.each([

@@ -84,13 +84,15 @@ function cluesIn(texts: readonly NumberedText[], signs: Signs): readonly DraftCl
 /** The value may be something that Drillbook has no platform for. */
 export function proposePlatform(outline: Outline): Proposal<string> {
   const { commands, lines, titles } = outline;
+
+  // A runbook that uses only the Kubernetes API runs on kind, whichever distribution its title names.
   const applicationLine = findApplicationLine(outline);
+  const ofApplication = applicationLine === undefined ? [] : [{ value: "kind", line: applicationLine }];
 
   const proposal = weigh(
     cluesIn(commands, PRODUCT_SIGNS),
-    cluesIn(commands, MEMBER_SIGNS),
-    // A runbook that uses only the Kubernetes API runs on kind, whichever distribution its title names.
-    applicationLine === undefined ? [] : [{ value: "kind", line: applicationLine }],
+    // These have the same rank, because one page may restore an application both on Docker Compose and on Kubernetes.
+    [...cluesIn(commands, MEMBER_SIGNS), ...ofApplication],
     cluesIn(titles, TITLE_SIGNS),
     cluesIn(commands, WEAK_SIGNS),
     cluesIn(lines, PROSE_SIGNS),
@@ -101,13 +103,13 @@ export function proposePlatform(outline: Outline): Proposal<string> {
   return proposal.value === "kind" && external !== undefined ? { lines: [...proposal.lines, external.line] } : proposal;
 }
 
-/** Says that the runbook is for something that cannot be drilled, as `FILE:LINE: message`. */
+/** Says that the runbook uses something that cannot be drilled, as `FILE:LINE: message`. */
 export function whyNotDrillable(file: string, outline: Outline): Diagnostic | undefined {
   const { lines, value = "" } = proposePlatform(outline);
   const advice = UNDRILLABLE.get(value);
   if (advice === undefined) return undefined;
 
-  const message = `This runbook is for ${value}, which cannot be drilled.`;
+  const message = `This runbook uses ${value}, which cannot be drilled.`;
   const fix = `${advice} If the runbook is for a different platform, run init with --platform.`;
   return { rule: "other-platform", severity: "question", file, line: lines[0] ?? 1, subject: value, message, fix };
 }
