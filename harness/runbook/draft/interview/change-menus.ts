@@ -57,15 +57,15 @@ function stepMenu(planned: PlannedCommand, context: MenuContext): Menu {
   return { ...menu, options: [...options, ...menu.options] };
 }
 
-/** Asks what has become of the text that an entry quotes. */
+/** Asks about an entry whose quote does not fit the runbook. Either the runbook or the plan may have been edited. */
 export function staleEntryMenu(question: Question, context: MenuContext): Menu {
-  const { path = [], subject } = question;
+  const { message, path = [] } = question;
 
   return {
-    question: `The plan has an entry for "${subject}", but that text has changed. Where is this step now?`,
+    question: `${message} Which step does the plan's entry refer to?`,
     options: [
       ...newQuotesFor(question, context),
-      { label: "it is gone, so remove the entry", edit: (document) => removeEntry(document, path) },
+      { label: "none, so remove the entry", edit: (document) => removeEntry(document, path) },
     ],
   };
 }

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { sourceOf } from "../../../../fixtures/in-memory/runbook.ts";
 import { parsePlan, resolvePlan, type RunbookSource, type RunEnv } from "../../index.ts";
 import { draftPlan, Questioner, type PlanPrompts } from "../index.ts";
@@ -170,6 +170,19 @@ test("asks where a step has gone if its paragraph or command was reworded", asyn
   const { steps } = await interview(`Pause briefly.${sh("sync\ncat log")}`, ["line 1", "line 5"], earlierPlan);
 
   expect(steps).toEqual(["n1: sleep 5", "n1: sync"]);
+});
+
+test.for([
+  { entry: { block: "sync", on: "n1" }, problem: "Entries must follow the runbook's order." },
+  { entry: { text: "Wait", skip: "not a step" }, problem: '"Wait" matches lines 1, 3.' },
+])("says why $entry does not fit, if the runbook has not changed", async ({ entry, problem }) => {
+  const source = sourceOf(`Wait here.\n\nWait there.${sh("sync")}`, { steps: [{ block: "sync", on: "n1" }, entry] });
+  const prompts = scriptedPrompts(["(decide later)"], []);
+  const choose = vi.spyOn(prompts, "choose");
+
+  await new Questioner(prompts, ENV, (edited) => resolvePlan(edited, ENV)).askNext(source);
+
+  expect(choose).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(problem), expect.anything());
 });
 
 test("refuses a typed command that leaves its question open, and lets the user change the machine instead", async () => {
