@@ -53,3 +53,9 @@ test("shows a lower Raft term beside the application's outage, without calling i
   expect(verdict).toMatch(/from 12 to 2.*can't tell whether.*help: If orders .*cluster-token.*Recovery time/s);
   expect(verdict.match(/Raft term/g)).toHaveLength(1);
 });
+
+test("says that the downtime was not measured if no write was sent to the application", () => {
+  const ledger = cutAt(ledgerWithApplication(), AT.workload - 1);
+
+  expect(verdictOf(ledger)).toMatch(/Downtime +orders not measured/);
+});

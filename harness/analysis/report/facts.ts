@@ -11,7 +11,7 @@ import {
 } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../../ledger/index.ts";
 import { backupsOf } from "../measure/index.ts";
-import { describeApplicationRecovery } from "./application.ts";
+import { describeApplicationRecovery, isDowntimeMeasured } from "./application.ts";
 import {
   count,
   describeApplicationLoss,
@@ -162,7 +162,11 @@ function describeRecoveryTime(result: DrillResult): string {
 }
 
 function downtimeFacts({ measurements: { application, downtime } }: DrillResult): readonly Fact[] {
-  const parts = application ? [`${application.name} ${describeDowntime(application.downtime)}`] : [];
+  const parts: string[] = [];
+  if (application !== undefined) {
+    const text = isDowntimeMeasured(application) ? describeDowntime(application.downtime) : "not measured";
+    parts.push(`${application.name} ${text}`);
+  }
   if (downtime !== undefined) {
     parts.push(
       `Drillbook's sample app ${describeDowntime(downtime.application)}`,

@@ -278,6 +278,13 @@ test("adds k6 rows to the timeline only when the drill has a load", () => {
   expect(renderPage(LEDGER, judge(LEDGER))).not.toContain("k6 requests");
 });
 
+test("shows no downtime figure if no write was sent to the application", () => {
+  const { entries, ...rest } = ledgerWithApplication();
+  const ledger = { ...rest, entries: entries.filter(({ kind }) => kind !== "application-write") };
+
+  expect(byId(renderPage(ledger, judge(ledger)), "timeline")).toContain("availability not measured");
+});
+
 test("leads with the application, and labels etcd's figures", () => {
   const ledger = ledgerWithApplication({ isDown: (atMs) => atMs > AT.injected && atMs < AT.injected + 2000 });
   const html = renderPage(ledger, judge(ledger));
