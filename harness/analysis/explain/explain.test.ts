@@ -360,3 +360,13 @@ test("advises a reload if systemd has retried the step's start", async () => {
 
   expect(judge(ledger).causes).toMatchObject([{ mistake: "not-reloaded", places: [{ line: 15 }] }]);
 });
+
+test("names every member whose service is disabled, although the reboots end at the first", async () => {
+  const disabledOnN1 = await readRecording("left-disabled");
+  const alsoOnN3 = edited(disabledOnN1, (entry) =>
+    entry.kind === "machine-state" ? [entry, { ...entry, node: "n3" }] : entry,
+  );
+
+  expect(verdictOf(disabledOnN1)).toContain("systemctl enable etcd on n1.");
+  expect(verdictOf(alsoOnN3)).toContain("systemctl enable etcd on n1 and n3.");
+});

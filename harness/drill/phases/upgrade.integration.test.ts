@@ -63,3 +63,32 @@ test.each<readonly [string, Cluster["startUpgraded"], RegExp]>([
   expect(finding(driven)).toMatch(says);
   expect(driven.result.outcome).toBe("passed");
 });
+
+test("waits for members whose initial corruption check delays their start beyond 30 s", async () => {
+  const START_DELAY_MS = 35_000;
+
+  const driven = await runInMemory((world, run) => {
+    let listensAtMs = 0;
+    const startSlowly = (cluster: Cluster): Cluster => ({
+      ...cluster,
+      startUpgraded: async (node) => {
+        listensAtMs = run.clock.nowMs() + START_DELAY_MS;
+        return (await cluster.startUpgraded?.(node)) ?? false;
+      },
+      openClient: (node, options) => {
+        const client = cluster.openClient(node, options);
+        const put = client.put.bind(client);
+
+        client.put = async (...args) => {
+          const result = await put(...args);
+          return run.clock.nowMs() < listensAtMs ? { ...result, outcome: "unknown", reason: "deadline" } : result;
+        };
+        return client;
+      },
+    });
+
+    return { ...baselineDrill("survivor", world, run), cluster: startSlowly };
+  });
+
+  expect(finding(driven)).toMatch(/^passed: /);
+});

@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { memoryLedger } from "../../../../fixtures/in-memory/ledger.ts";
+import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
 import type { Evidence } from "../evidence.ts";
+import { judge } from "../index.ts";
 import { judgeStartData } from "./start-data.ts";
 
 const COMPARED = { kind: "start-data-compared", atMs: 1, pass: "after-convergence", node: "n1", reason: null } as const;
@@ -21,4 +23,16 @@ test.for([
   const evidence = { all, nodes: ["n1"], spec: {}, timeline: { steadyAgainSinceMs: 1 } } as unknown as Evidence;
 
   expect(judgeStartData(evidence).outcome).toBe(outcome);
+});
+
+test("names the loss of older data if acknowledged writes are lost too", async () => {
+  const ledger = await readRecording("backup-of-the-wrong-etcd");
+  const entries = ledger.entries.map((entry) =>
+    entry.kind === "start-data-compared" ? { ...entry, differences: [LOSS] } : entry,
+  );
+
+  const { findings } = judge({ ...ledger, entries });
+
+  const summary = findings.find(({ checkId }) => checkId === "acknowledged-writes-kept")?.summary;
+  expect(summary).toMatch(/acknowledged writes are lost.* Data from before the drill was not kept: 1 object/);
 });
