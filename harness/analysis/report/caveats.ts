@@ -43,7 +43,7 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
 
   return [
     ...always("hint", sandboxHintsOf(ledger, result)),
-    ...always("hint", otherClientHintsOf(ledger)),
+    ...always("hint", otherClientHintsOf(ledger, result)),
     ...always("hint", applicationHintsOf(ledger, result)),
     ...always("expected", describeExpectedFailure(result)),
     ...inReport("expected", result.expected?.asExpected === true ? result.expected.details : []),

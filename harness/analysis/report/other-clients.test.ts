@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { AT, healthyLedger } from "../../../fixtures/ledgers/build.ts";
 import { withEntries } from "../../../fixtures/ledgers/edit.ts";
+import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
+import { judge } from "../judge/index.ts";
 import { otherClientHintsOf } from "./other-clients.ts";
 
 test.for([
@@ -13,5 +15,11 @@ test.for([
     { kind: "cluster-change", ...times, subject: "keys", change: "changed", name: null, count: 1 },
   ]);
 
-  expect(otherClientHintsOf(ledger)).toHaveLength(hintCount);
+  expect(otherClientHintsOf(ledger, judge(ledger))).toHaveLength(hintCount);
+});
+
+test("suggests no other client if the members have diverged", async () => {
+  const ledger = await readRecording("two-snapshots");
+
+  expect(otherClientHintsOf(ledger, judge(ledger))).toEqual([]);
 });

@@ -1,11 +1,16 @@
 /** Points to `clientPrefixes` if a run shows signs of a client that the drill does not declare. */
 import { lateKeyWrites } from "../changes/index.ts";
 import { plural } from "../../core/index.ts";
+import type { DrillResult } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../../ledger/index.ts";
 
 const ADVICE = "If another client owns these keys, add their prefix to `clientPrefixes` in the drill.";
 
-export function otherClientHintsOf(ledger: Ledger): readonly string[] {
+export function otherClientHintsOf(ledger: Ledger, { findings }: DrillResult): readonly string[] {
+  // A member that has diverged reports Drillbook's own writes under other revisions, so they look like another client's.
+  const hasDiverged = findings.some(({ checkId, outcome }) => checkId === "members-agree" && outcome === "failed");
+  if (hasDiverged) return [];
+
   const lateCount = lateKeyWrites(ledger).reduce((sum, { count }) => sum + count, 0);
   if (lateCount > 0) {
     return [
