@@ -18,7 +18,8 @@ interface Backups {
 }
 
 export const backupsOf = memoize((ledger: Ledger): Backups => {
-  const { atMs = 0, files = [], isComplete = false } = entriesOf(ledger, "backups")[0] ?? {};
+  const { atMs = 0, files: foundFiles = [], isComplete = false } = entriesOf(ledger, "backups")[0] ?? {};
+  const files = foundFiles.filter((file) => !predatesBackupSteps(ledger, file));
   const lost = entriesOf(ledger, "backups-lost").flatMap((entry) => entry.files);
   const hasWholeLog = entriesOf(ledger, "change-log").length > 0 && fileGaps(ledger).every((gap) => gap.fromMs > atMs);
 
@@ -31,6 +32,17 @@ export const backupsOf = memoize((ledger: Ledger): Backups => {
 });
 
 type Place = Pick<BackupFile, "node" | "path">;
+
+/** Whether something else, such as a site's backup timer, wrote the file before the backup steps, which left it alone. */
+function predatesBackupSteps(ledger: Ledger, file: Place): boolean {
+  const start = entriesOf(ledger, "runbook").find(({ part }) => part === "preparation");
+  const firstChange = entriesOf(ledger, "file-change").find(
+    ({ node, path }) => node === file.node && path === file.path,
+  );
+  if (start === undefined || firstChange === undefined) return false;
+
+  return firstChange.atMs < start.atMs && arrivalOf(ledger, file) === undefined;
+}
 
 function contains(outer: Place, inner: Place): boolean {
   return outer.node === inner.node && `${inner.path}/`.startsWith(`${outer.path}/`);
