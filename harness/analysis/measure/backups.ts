@@ -19,7 +19,7 @@ interface Backups {
 
 export const backupsOf = memoize((ledger: Ledger): Backups => {
   const { atMs = 0, files: foundFiles = [], isComplete = false } = entriesOf(ledger, "backups")[0] ?? {};
-  const files = foundFiles.filter((file) => !predatesBackupSteps(ledger, file));
+  const files = foundFiles.filter((file) => !predatesBackupSteps(ledger, file, atMs));
   const lost = entriesOf(ledger, "backups-lost").flatMap((entry) => entry.files);
   const hasWholeLog = entriesOf(ledger, "change-log").length > 0 && fileGaps(ledger).every((gap) => gap.fromMs > atMs);
 
@@ -33,15 +33,15 @@ export const backupsOf = memoize((ledger: Ledger): Backups => {
 
 type Place = Pick<BackupFile, "node" | "path">;
 
-/** Whether something else, such as a site's backup timer, wrote the file before the backup steps, which left it alone. */
-function predatesBackupSteps(ledger: Ledger, file: Place): boolean {
+/** Whether the file was last written before the backup steps began, for example by a site's backup timer. */
+function predatesBackupSteps(ledger: Ledger, file: Place, foundAtMs: number): boolean {
   const start = entriesOf(ledger, "runbook").find(({ part }) => part === "preparation");
-  const firstChange = entriesOf(ledger, "file-change").find(
-    ({ node, path }) => node === file.node && path === file.path,
+  const lastChange = entriesOf(ledger, "file-change").findLast(
+    ({ atMs, node, path }) => atMs <= foundAtMs && node === file.node && path === file.path,
   );
-  if (start === undefined || firstChange === undefined) return false;
+  if (start === undefined || lastChange === undefined) return false;
 
-  return firstChange.atMs < start.atMs && arrivalOf(ledger, file) === undefined;
+  return lastChange.atMs < start.atMs && arrivalOf(ledger, file) === undefined;
 }
 
 function contains(outer: Place, inner: Place): boolean {

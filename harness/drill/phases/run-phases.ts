@@ -314,7 +314,8 @@ async function stopClientsAndRead(
   { restartLoop }: Recovery,
   state: RecoveryState,
 ): Promise<void> {
-  // For the judge, this ends the wait. Any later, and one failed probe would begin a hold that nobody waits for.
+  // The judge takes this entry as the end of the wait for recovery. Record it before the clients stop, which can take
+  // seconds. Otherwise, one failed probe in that time would count as a cluster that has not recovered.
   enterPhase(ctx, "read-back");
 
   await clients.load?.stop();
