@@ -50,6 +50,8 @@ export interface SteadyTracker {
 /** Which probes count towards steady state. */
 export interface SteadyOptions {
   readonly notBeforeMs: number;
+  /** Whether steady state begins only after the last healthy answer to a probe sent before that. Default: false. */
+  readonly awaitsEarlierProbes?: boolean;
   /** Whether a probe that only lacks a field counts as healthy if the one before it was healthy. Default: false. */
   readonly toleratesIncompleteProbe?: boolean;
 }
@@ -66,6 +68,7 @@ export function steadyTracker(spec: SteadySpec, nodeInfos: readonly NodeInfo[], 
   const { unsupported } = spec.store;
   let laterOutages = 0;
   let wasLastProbeHealthy = false;
+  let lastEarlierAnswerAtMs = -Infinity;
 
   function probeStreamsOf(nodes: readonly string[]): readonly ProbeStream[] {
     return [...nodes.flatMap((node) => serviceStreams.get(node) ?? []), clusterProbes];
@@ -81,12 +84,18 @@ export function steadyTracker(spec: SteadySpec, nodeInfos: readonly NodeInfo[], 
   const steadySince = (): SteadyStatus["since"] => {
     if (members.length === 0 || streams.some((stream) => stream.streak.length === 0 || isSilent(stream))) return null;
 
-    const highMs = Math.max(notBeforeMs, ...streams.map(({ streak }) => streak[0]?.atMs ?? notBeforeMs));
+    const firstAnswersAtMs = streams.map(({ streak }) => streak[0]?.atMs ?? notBeforeMs);
+    const highMs = Math.max(notBeforeMs, lastEarlierAnswerAtMs, ...firstAnswersAtMs);
     return { lowMs: earliestSteadyAtMs(), highMs };
   };
 
   const addSample = (stream: ProbeStream | undefined, sample: ProbeSample): void => {
-    if (stream === undefined || sample.sentAtMs < notBeforeMs) return;
+    if (stream === undefined) return;
+
+    if (sample.sentAtMs < notBeforeMs) {
+      if (options.awaitsEarlierProbes === true && sample.errors.length === 0) lastEarlierAnswerAtMs = sample.atMs;
+      return;
+    }
 
     const isFailure = sample.errors.length > 0 && streams.includes(stream);
     if (isFailure && sample.sentAtMs >= (steadySince()?.highMs ?? Infinity)) laterOutages++;

@@ -35,17 +35,17 @@ export interface SteadyWaitOptions {
 }
 
 /**
- * Waits until the cluster has been steady (healthy and stable) for `holdForMs`. Only answers from now on count.
+ * Waits until the cluster has been steady (healthy and stable) for `holdForMs`. Only probes sent from now on count.
  * @returns whether the cluster became steady within `withinMs`, and the problems if not.
  */
 export async function awaitSteady(ctx: PhaseContext, options: SteadyWaitOptions): Promise<SteadyWaitResult> {
   const { spec } = ctx;
   const steadyState = { ...spec.steadyState, voters: options.voters ?? spec.steadyState.voters };
 
-  // The judge also counts the probes that are under way now. A late answer to one of them begins its hold later.
-  const lookBackMs = options.isTimed ? spec.serviceProbe.timeoutMs : 0;
   const tracker = steadyTracker({ ...spec, steadyState, holdForMs: options.holdForMs }, nodeInfosOf(ctx), {
-    notBeforeMs: ctx.run.clock.nowMs() - lookBackMs,
+    notBeforeMs: ctx.run.clock.nowMs(),
+    // The judge may count a probe that is under way now, and begin its hold with that answer.
+    awaitsEarlierProbes: options.isTimed === true,
   });
 
   const isSteady = (): boolean => options.isReady?.() !== false && tracker.status().isSteadyLongEnough;
