@@ -108,6 +108,7 @@ export function applicationFiguresOf(evidence: Evidence): Pick<DrillResult["meas
     earlierIds: earlierCount,
     timeMs: earlierCount > 0 ? null : lostSpanMs(lost, history),
   };
+  const writes = applicationWritesOf(ledger);
 
   return {
     application: {
@@ -117,7 +118,7 @@ export function applicationFiguresOf(evidence: Evidence): Pick<DrillResult["meas
       earlierIds: history.earlierCount,
       recoveredRows: countRecoveredRows(evidence),
       lost: reads["after-convergence"] === undefined ? null : loss,
-      downtime: downtimeOf(applicationWritesOf(ledger)),
+      downtime: writes.length === 0 ? null : downtimeOf(writes),
     },
   };
 }

@@ -118,8 +118,8 @@ const application = z.strictObject({
       timeMs: ms.nullable(),
     })
     .nullable(),
-  /** It took no write. Counted until the checks end. */
-  downtime: DOWNTIME,
+  /** How long it took no write, until the checks end. Null if no write succeeded or failed. */
+  downtime: DOWNTIME.nullable(),
 });
 /** The figures of the user's application. */
 export type ApplicationResult = Infer<typeof application>;

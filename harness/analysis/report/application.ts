@@ -1,6 +1,6 @@
 /** The recovery of the user's application, as opposed to that of the cluster around it. */
 import { formatProbed, plural } from "../../core/index.ts";
-import type { ApplicationResult, DrillResult } from "../judge/index.ts";
+import type { DrillResult } from "../judge/index.ts";
 import { entriesOf, type CheckId, type Ledger } from "../../ledger/index.ts";
 import { formatRows, timeAfterFaultMs, toSentence } from "./format.ts";
 import { failedStepOf } from "./steps.ts";
@@ -81,9 +81,4 @@ export function applicationHintsOf(ledger: Ledger, { outcome }: DrillResult): re
   if (!hasPods || applicationWorkload !== undefined) return [fact];
 
   return [`${fact} If your runbook scales its writers to 0 first, name their workload in \`application.workload\`.`];
-}
-
-/** The downtime comes from the client's writes. If none has succeeded or failed, a total of 0 ms says nothing. */
-export function isDowntimeMeasured({ acknowledged, downtime }: ApplicationResult): boolean {
-  return acknowledged > 0 || downtime.isOngoing;
 }

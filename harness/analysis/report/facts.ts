@@ -11,7 +11,7 @@ import {
 } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../../ledger/index.ts";
 import { backupsOf } from "../measure/index.ts";
-import { describeApplicationRecovery, isDowntimeMeasured } from "./application.ts";
+import { describeApplicationRecovery } from "./application.ts";
 import {
   count,
   describeApplicationLoss,
@@ -164,7 +164,7 @@ function describeRecoveryTime(result: DrillResult): string {
 function downtimeFacts({ measurements: { application, downtime } }: DrillResult): readonly Fact[] {
   const parts: string[] = [];
   if (application !== undefined) {
-    const text = isDowntimeMeasured(application) ? describeDowntime(application.downtime) : "not measured";
+    const text = application.downtime === null ? "not measured" : describeDowntime(application.downtime);
     parts.push(`${application.name} ${text}`);
   }
   if (downtime !== undefined) {

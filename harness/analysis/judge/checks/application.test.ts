@@ -251,6 +251,12 @@ test("counts paused writes as downtime, and not as unknown writes", () => {
   expect(judge(ledger).measurements.application).toMatchObject({ unknown: 0, downtime: { totalMs: 400 } });
 });
 
+test("gives no downtime if no write was sent to the application", () => {
+  const ledger = without(sound, "application-write");
+
+  expect(judge(ledger).measurements.application?.downtime).toBeNull();
+});
+
 test("says that writes landed during a failed step, only if some did", () => {
   const stopped = (ledger: Ledger) => patchEntries(ledger, "step", { part: "recovery" }, { exitCode: 1 });
 

@@ -4,7 +4,6 @@ import { formatProbed } from "../../../core/index.ts";
 import type { DrillResult } from "../../judge/index.ts";
 import { entriesOf, type Ledger } from "../../../ledger/index.ts";
 import { APPLICATION_WRITES, applicationHistoryOf, applicationWritesOf, lossIn } from "../../measure/index.ts";
-import { isDowntimeMeasured } from "../application.ts";
 import { count, sinceFault } from "../format.ts";
 import { bucketApplicationWrites, serviceSpans } from "../series.ts";
 import { note, section, table } from "./parts.ts";
@@ -29,7 +28,7 @@ export function applicationRowGroups(ledger: Ledger, result: DrillResult, axis: 
   const buckets = [...beforeFault, ...afterFault];
 
   const spans = serviceSpans(applicationWritesOf(ledger), APPLICATION_WRITES, axis);
-  const value = isDowntimeMeasured(application) ? `down ${formatProbed(downtime.totalMs)}` : "not measured";
+  const value = downtime === null ? "not measured" : `down ${formatProbed(downtime.totalMs)}`;
   const availability = { ...serviceRow("availability", spans), value };
 
   return [
