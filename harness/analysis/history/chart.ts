@@ -1,5 +1,5 @@
 /** The charts of history.html. */
-import { scaleLinear, type ScaleLinear } from "d3-scale";
+import { scaleLinear, scaleUtc, type ScaleLinear, type ScaleTime } from "d3-scale";
 import type { Element } from "hast";
 import { s } from "hastscript";
 import { recoveryMsOf, type RunRecord } from "../judge/index.ts";
@@ -8,11 +8,19 @@ import { DAY_MS, dayOf } from "./history.ts";
 import { recoveryText, verdictOf } from "./render.ts";
 
 type Scale = ScaleLinear<number, number>;
+type DateScale = ScaleTime<number, number>;
 
 /** The chart's rows, in pixels from its top. Horizontal positions are percentages, so text keeps its size on a phone. */
 const Y = { changes: 10, top: 30, zero: 170, unmeasured: 188, dates: 208 };
 
 const TICK_COUNT = 4;
+/** d3 may return twice as many, and more than six dates overlap on a phone. */
+const DATE_TICK_COUNT = 3;
+
+/** The space before the first run and after the last, as a share of the time between them. */
+const MARGIN_SHARE = 0.02;
+/** Gives the axis a length if there is only one run. */
+const MIN_MARGIN_MS = 120_000;
 
 /** Draws the recovery times as a small line without axes. Returns null for fewer than two times. */
 export function drawSparkline(runs: readonly RunRecord[]): Element | null {
@@ -31,9 +39,8 @@ export function drawSparkline(runs: readonly RunRecord[]): Element | null {
 
 /** Draws the recovery time of each run over its date, and numbers the runs that followed a change. */
 export function drawChart(runs: readonly RunRecord[], changedRuns: readonly RunRecord[]): Element {
-  const days = runs.map((run) => Math.floor(epochDaysOf(run)));
-  const x = scaleLinear([Math.min(...days), Math.max(...days) + 1], [0, 100]);
-  const leftOf = (run: RunRecord): string => percent(x(epochDaysOf(run)));
+  const x = startTimeScale(runs);
+  const leftOf = (run: RunRecord): string => percent(x(Date.parse(run.startedAt)));
 
   const rtoMs = runs.at(-1)?.rtoMs ?? 0;
   const y = recoveryTimeScale(runs, rtoMs);
@@ -49,9 +56,13 @@ export function drawChart(runs: readonly RunRecord[], changedRuns: readonly RunR
   ]);
 }
 
-/** The start of a run, in days since 1970. */
-function epochDaysOf({ startedAt }: RunRecord): number {
-  return Date.parse(startedAt) / DAY_MS;
+function startTimeScale(runs: readonly RunRecord[]): DateScale {
+  const startsMs = runs.map(({ startedAt }) => Date.parse(startedAt));
+  const firstMs = Math.min(...startsMs);
+  const lastMs = Math.max(...startsMs);
+
+  const marginMs = Math.max(MIN_MARGIN_MS, MARGIN_SHARE * (lastMs - firstMs));
+  return scaleUtc([firstMs - marginMs, lastMs + marginMs], [0, 100]);
 }
 
 function recoveryTimeScale(runs: readonly RunRecord[], rtoMs: number): Scale {
@@ -66,22 +77,16 @@ function drawTimeTicks(y: Scale): Element[] {
   return y.ticks(TICK_COUNT).flatMap((ms) => [horizontalLine(y(ms)), label(-6, y(ms) + 4, "end", `${ms / 1000} s`)]);
 }
 
-/** Labels a few whole days at their noon, starting with the first. */
-function drawDateTicks(x: Scale): Element[] {
-  const [firstDay = 0, endDay = 0] = x.domain();
-  const offsets = scaleLinear()
-    .domain([0, endDay - 1 - firstDay])
-    .ticks(TICK_COUNT);
+/** Labels a tick at midnight with its date, and any other with its time of day. */
+function drawDateTicks(x: DateScale): Element[] {
+  const formatDate = x.tickFormat(DATE_TICK_COUNT, "%b %-d");
+  const formatTime = x.tickFormat(DATE_TICK_COUNT, "%H:%M");
 
-  return offsets.filter(Number.isInteger).flatMap((offset) => {
-    const noon = firstDay + offset + 0.5;
-    const left = percent(x(noon));
-    const date = new Date(noon * DAY_MS).toLocaleDateString("en-US", {
-      month: "short",
-      day: "numeric",
-      timeZone: "UTC",
-    });
-    return [verticalLine(left, Y.top, Y.zero + 4), label(left, Y.dates, "middle", date)];
+  return x.ticks(DATE_TICK_COUNT).flatMap((tick) => {
+    const left = percent(x(tick));
+    const isMidnight = tick.getTime() % DAY_MS === 0;
+    const text = isMidnight ? formatDate(tick) : formatTime(tick);
+    return [verticalLine(left, Y.top, Y.zero + 4), label(left, Y.dates, "middle", text)];
   });
 }
 

@@ -114,6 +114,17 @@ describe("history", () => {
     expect(page).not.toMatch(/NaN|Infinity|<script/);
   });
 
+  test("spreads the runs of a single day over the chart, and labels the times of day", () => {
+    const runs = ["14:55", "16:05"].map((time) => night(0, { startedAt: `2026-10-01T${time}:00.000Z` }));
+
+    const page = renderHistoryPage(trendsOf(runs), new Date());
+
+    const [first, last] = page.matchAll(/<circle cx="([\d.]+)%"/g).map(([, left]) => Number(left));
+    expect(first).toBeLessThan(10);
+    expect(last).toBeGreaterThan(90);
+    expect(page).toMatch(/>15:00<.*>15:30<.*>16:00</);
+  });
+
   test("gives the latest reason in the overview, and each run's own in the table of runs", () => {
     const runs = [
       night(0, { outcome: "failed", messages: ["Stopped at line 7."] }),

@@ -120,7 +120,7 @@ function drillSection(trend: Trend, id: string, now: Date, links: HistoryLinks):
       h("span.good", "● passed"),
       h("span.bad", "✕ failed"),
       h("span.warn", "? no verdict"),
-      h("span", "Each bar spans the lower and upper bound of the recovery time."),
+      h("span", "Each bar spans the lower and upper bound of the recovery time. Dates and times are in UTC."),
     ]),
     html.terms([
       ...changes.map(({ run, text }, index) => [`change ${index + 1}`, `${dayOf(run)}: ${text}`] as const),
