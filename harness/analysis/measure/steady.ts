@@ -50,7 +50,7 @@ export interface SteadyTracker {
 /** Which probes count towards steady state. */
 export interface SteadyOptions {
   readonly notBeforeMs: number;
-  /** Whether steady state begins only after the last healthy answer to a probe sent before that. Default: false. */
+  /** Whether steady state begins only after the last healthy answer to a probe sent before `notBeforeMs`. Default: false. */
   readonly awaitsEarlierProbes?: boolean;
   /** Whether a probe that only lacks a field counts as healthy if the one before it was healthy. Default: false. */
   readonly toleratesIncompleteProbe?: boolean;
