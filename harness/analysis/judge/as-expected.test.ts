@@ -61,6 +61,18 @@ test("lists the checks that are not evaluated because of the expected failure", 
   expect(expectation.undecidedChecks).toEqual(["recovery-time-within-objective", "linearizable", "no-fatal-log-line"]);
 });
 
+test("counts a missed RTO as a consequence only if the cluster is expected not to recover", () => {
+  const objectives = { ...relapsed.header.spec.objectives, rtoMs: 1 };
+  const downPastRto = withSpec(relapsed, { objectives });
+  const slow = MUTANTS["recovery-time-within-objective"].plant(MUTANTS["no-alarm"].plant(healthyLedger()));
+
+  expect(judged(expecting(downPastRto, "converged")).expected).toMatchObject({
+    asExpected: true,
+    details: expect.arrayContaining(["recovery-time-within-objective failed as a consequence."]),
+  });
+  expect(judged(expecting(slow, "no-alarm")).expected.asExpected).toBe(false);
+});
+
 test("tolerates a check in mayAlsoFail, but still requires the expected failure", () => {
   const both = relapsedAndStopped();
   for (const ledger of [both, relapsed]) {

@@ -105,8 +105,11 @@ export function asExpected(expected: ExpectedSpec, run: CheckedRun): ExpectedRes
   return { ...result, asExpected: true, countsAs: "passed", details: [summary, ...furtherFailures] };
 }
 
-/** An application that stays down is no further failure where the cluster is down or its data is lost. */
-function isConsequence({ reason }: Finding, causes: readonly Finding[]): boolean {
+/** Whether a failure follows from the expected failures in `causes`, so that the drill need not list it. */
+function isConsequence({ checkId, reason }: Finding, causes: readonly Finding[]): boolean {
+  // A cluster that stays down cannot meet its RTO. Whether that check fails or stays undecided depends only on our wait.
+  if (checkId === "recovery-time-within-objective") return causes.some((cause) => cause.checkId === "converged");
+
   return reason === "stays-down" && causes.some((cause) => isAboutDeadService(cause) || isAboutLostData(cause));
 }
 

@@ -33,10 +33,7 @@ const CASES: readonly Case[] = [
     expected: {
       kind: "failed",
       findings: ["every-step-ran", "converged", "every-member-writes"],
-      mayAlsoFail: {
-        "recovery-time-within-objective": "etcd cannot start, so the script may wait until its step times out",
-        "configuration-kept": "the script may stop before it removes --force-new-cluster",
-      },
+      mayAlsoFail: { "configuration-kept": "the script may stop before it removes --force-new-cluster" },
       stopsAt: ["restore-snapshot"],
       reason: "the runbook puts the certificates in a directory that no container mounts, so etcd cannot start",
       docsHeading: "A typo in the certificate path keeps etcd from starting on RancherOS",
