@@ -61,7 +61,7 @@ test("lists the checks that are not evaluated because of the expected failure", 
   expect(expectation.undecidedChecks).toEqual(["recovery-time-within-objective", "linearizable", "no-fatal-log-line"]);
 });
 
-test("counts a missed RTO as a consequence only if the cluster is expected not to recover", () => {
+test("accepts an unlisted RTO failure only if the drill expects the cluster to stay down", () => {
   const objectives = { ...relapsed.header.spec.objectives, rtoMs: 1 };
   const downPastRto = withSpec(relapsed, { objectives });
   const slow = MUTANTS["recovery-time-within-objective"].plant(MUTANTS["no-alarm"].plant(healthyLedger()));

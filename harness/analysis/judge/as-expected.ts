@@ -107,7 +107,8 @@ export function asExpected(expected: ExpectedSpec, run: CheckedRun): ExpectedRes
 
 /** Whether a failure follows from the expected failures in `causes`, so that the drill need not list it. */
 function isConsequence({ checkId, reason }: Finding, causes: readonly Finding[]): boolean {
-  // A cluster that stays down cannot meet its RTO. Whether that check fails or stays undecided depends only on our wait.
+  // A cluster that stays down cannot meet its RTO. The check fails if the drill waited beyond the RTO, and is
+  // inconclusive otherwise. The length of that wait must not change the result.
   if (checkId === "recovery-time-within-objective") return causes.some((cause) => cause.checkId === "converged");
 
   return reason === "stays-down" && causes.some((cause) => isAboutDeadService(cause) || isAboutLostData(cause));
