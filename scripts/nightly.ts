@@ -86,6 +86,9 @@ for (const signal of ["SIGTERM", "SIGHUP"]) {
   });
 }
 
+/** execa's options for a child that gets our SIGTERM, and as much time as it needs to clean up. */
+const FORWARD_TERMINATION = { cancelSignal: termination.signal, forceKillAfterDelay: false } as const;
+
 const git = async (...args: readonly string[]): Promise<string> => (await execa("git", args, { cwd: ROOT })).stdout;
 const testsCandidate = options.candidate !== "";
 const revision = testsCandidate ? options.candidate : "HEAD";
@@ -293,7 +296,13 @@ function kubernetesFlag({ kubernetes }: Slice): readonly string[] {
 /** Runs a script in the checkout, and returns its stdout. @throws ExecaError if it fails. */
 async function runPreparation(...args: readonly string[]): Promise<string> {
   const shownAndKept = ["inherit", "pipe"] as const;
-  const { stdout } = await execa(process.execPath, args, { cwd: checkout, stdout: shownAndKept, stderr: shownAndKept });
+  const { stdout } = await execa(process.execPath, args, {
+    cwd: checkout,
+    stdout: shownAndKept,
+    stderr: shownAndKept,
+    ...FORWARD_TERMINATION,
+  });
+
   return stdout;
 }
 
@@ -302,8 +311,7 @@ async function node(args: readonly string[], cwd: string, stdout: "inherit" | "p
     cwd,
     stdio: ["ignore", stdout, "inherit"],
     reject: false,
-    cancelSignal: termination.signal,
-    forceKillAfterDelay: false,
+    ...FORWARD_TERMINATION,
   });
 }
 
