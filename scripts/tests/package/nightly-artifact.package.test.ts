@@ -82,6 +82,7 @@ test(
 
     await page.goto(history);
     await page.locator(".overview").getByRole("link").last().click();
+    await page.locator("#evidence-title").click();
     await page.getByRole("link", { name: "evidence/nodes/n1/etcd.log" }).click();
     await page.getByText("ready to serve client requests").waitFor();
 
