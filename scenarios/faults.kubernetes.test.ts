@@ -8,6 +8,7 @@ import { injectInIsolatedWorker } from "../fixtures/live/isolated-fault.ts";
 import { platformProgramsOrSkip } from "../fixtures/live/programs.ts";
 import { listScenariosIn } from "../harness/runner/load/catalogue.ts";
 import { loadScenario } from "../harness/runner/load/load-scenario.ts";
+import { findChartImages } from "../harness/runner/supervisor/chart-images.ts";
 import { requiredImages, requiredPrograms } from "../harness/sandbox/cluster/index.ts";
 import { drillName } from "../harness/drill/phases/index.ts";
 import { SUBSTRATES } from "../harness/sandbox/machine/index.ts";
@@ -29,10 +30,15 @@ test.for([...groups])("confirms the faults of %s only if they are injected", asy
   const { entry, platform } = faults[0] ?? expect.unreachable();
   const options = { progress: console.error, signal: new AbortController().signal };
   const programs = await platformProgramsOrSkip(context, platform);
+
+  const chartImages = await findChartImages(platform.kind?.charts ?? [], options);
+  const images = [...requiredImages(platform), ...chartImages];
   const { engine, isolation, prepare } = await SUBSTRATES.docker.find();
-  const { image } = await prepare({ ...options, nestedDocker: false, images: requiredImages(platform) });
+  const { image } = await prepare({ ...options, nestedDocker: false, images });
+
   const idleDrills = faults.map((drill) => drill.entry);
-  const assignment = { drill: entry, programs, host: { substrate: "docker", engine, image }, idleDrills } as const;
+  const host = { substrate: "docker", engine, image } as const;
+  const assignment = { drill: entry, programs, host, chartImages, idleDrills };
 
   expect(await injectInIsolatedWorker(assignment, isolation)).toEqual([...faults.map(() => "mismatch"), "confirmed"]);
 });

@@ -131,7 +131,8 @@ function withPreparedData(drill: Drill, payload: StartPayload): Drill {
   return { ...drill, platform: { ...drill.platform, data } };
 }
 
-function withChartImages(drill: Drill, { chartImages = [] }: StartPayload): Drill {
+/** Adds the images that the rendered charts name to those that are loaded into the nodes. */
+export function withChartImages(drill: Drill, { chartImages = [] }: Pick<StartPayload, "chartImages">): Drill {
   if (chartImages.length === 0) return drill;
 
   const { platform } = drill;
