@@ -1,14 +1,18 @@
 import { expect, test, vi } from "vitest";
 import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
 import type { RunContext } from "../../../core/index.ts";
-import { generateObjects } from "../../../sandbox/cluster/index.ts";
+import { kind } from "../../../index.ts";
+import { generatedObjectCountOf, generateObjects } from "../../../sandbox/cluster/index.ts";
+import type { ApiRequest } from "../../../sandbox/store/index.ts";
 import type { ApiCall, KubeObject } from "../kubernetes/application.ts";
-import { compareGeneratedObjects } from "./generated-objects.ts";
+import type { ObserverContext } from "../context.ts";
+import { generatedObjectDifferencesOf } from "./differences.ts";
+import { listGeneratedObjects, watchGeneratedObjects } from "./generated-objects.ts";
 
 const COUNT = 500;
 
 /** An API in memory. `objects` has them as `RESOURCE/NAME`. */
-async function filledApi(run: RunContext) {
+async function filledApi(run: RunContext, count = COUNT) {
   const objects = new Map<string, object>();
 
   const call = vi.fn<ApiCall>(async ({ body, path }) => {
@@ -26,7 +30,7 @@ async function filledApi(run: RunContext) {
     return { status: 200, body: { items: all.slice(start, end), metadata } };
   });
 
-  await generateObjects(call, COUNT, run);
+  await generateObjects(call, count, run);
   return { call, objects };
 }
 
@@ -36,7 +40,7 @@ test("finds every object after the API has refused a page", async () => {
 
   call.mockResolvedValueOnce({ status: 429, body: {} });
 
-  expect(await compareGeneratedObjects(call, COUNT, scratch.run)).toEqual([]);
+  expect(await generatedObjectDifferencesOf(listGeneratedObjects(call, scratch.run), COUNT)).toEqual([]);
 });
 
 test("reports a lost and a changed object, but no added one", async () => {
@@ -48,8 +52,24 @@ test("reports a lost and a changed object, but no added one", async () => {
     objects.set(`configmaps/${name}`, { metadata: { name }, data: { value: "other" } });
   }
 
-  expect(await compareGeneratedObjects(call, COUNT, scratch.run)).toEqual([
-    { kind: "object", change: "gone", count: 1, names: ["secrets/drillbook-data/generated-499"] },
+  expect(await generatedObjectDifferencesOf(listGeneratedObjects(call, scratch.run), COUNT)).toEqual([
     { kind: "object", change: "changed", count: 1, names: ["configmaps/drillbook-data/generated-0"] },
+    { kind: "object", change: "gone", count: 1, names: ["secrets/drillbook-data/generated-499"] },
   ]);
+});
+
+test("ends the drill before the fault if a generated object is missing", async () => {
+  await using scratch = scratchRun();
+  const platform = kind({ data: { gigabytes: 0.0001 } });
+  const { call, objects } = await filledApi(scratch.run, generatedObjectCountOf(platform));
+  objects.delete("secrets/generated-3");
+
+  const watching = watchGeneratedObjects({
+    cluster: { callApi: async (_node: string, request: ApiRequest) => call(request) },
+    drill: { platform },
+    spec: { recoveryPoint: { kind: "backup" } },
+    run: scratch.run,
+  } as unknown as ObserverContext);
+
+  await expect(watching).rejects.toThrow("lacks 1 generated object before the fault");
 });

@@ -1,44 +1,49 @@
 /** Checks the generated ConfigMaps and Secrets after the recovery. On kubeadm, each API server reads its own member. */
-import { isDeepStrictEqual } from "node:util";
-import { messageOf, type RunContext } from "../../../core/index.ts";
-import type { EntryOf, ReadBackPass } from "../../../ledger/index.ts";
-import {
-  GENERATED_NAMESPACE,
-  generatedDataOf,
-  generatedObjectAt,
-  generatedObjectCountOf,
-  indexOfGenerated,
-} from "../../../sandbox/cluster/index.ts";
+import { DrillError, messageOf, type RunContext } from "../../../core/index.ts";
+import type { ReadBackPass } from "../../../ledger/index.ts";
+import { GENERATED_NAMESPACE, generatedObjectCountOf } from "../../../sandbox/cluster/index.ts";
 import { currentMembers, type ObserverContext } from "../context.ts";
 import { ApiError, pathOf, type ApiCall, type KubeObject } from "../kubernetes/application.ts";
 import type { Observer } from "../observer.ts";
-
-type Difference = EntryOf<"start-data-compared">["differences"][number];
+import { generatedObjectDifferencesOf, type Difference, type ListedObject } from "./differences.ts";
+import { requireIntact } from "./require-intact.ts";
 
 interface Page {
   readonly items: readonly KubeObject[];
   readonly metadata: { readonly continue?: string };
 }
 
-const MAX_NAMES = 3;
 /** About 2 MB. */
 const PAGE_OBJECTS = 200;
 /** An API server may refuse a listing while it fills its cache. */
 const PAGE_WITHIN_MS = 30_000;
 const PAUSE_MS = 500;
 
-export function watchGeneratedObjects(ctx: ObserverContext): Observer {
+/** @throws DrillError `environment` if the healthy cluster does not answer, or lacks generated objects. */
+export async function watchGeneratedObjects(ctx: ObserverContext): Promise<Observer> {
   const { cluster, drill, ledger, run, spec } = ctx;
   const { callApi } = cluster;
   const itemCount = generatedObjectCountOf(drill.platform);
   if (callApi === undefined || itemCount === 0 || spec.recoveryPoint.kind === "nothing") return {};
 
+  const differencesOn = async (node: string): Promise<Difference[]> =>
+    generatedObjectDifferencesOf(
+      listGeneratedObjects(async (request) => callApi(node, request), run),
+      itemCount,
+    );
+
+  // The objects were written through Raft, so one member speaks for all.
+  const first = drill.platform.members[0] ?? "";
+  const initialDifferences = await differencesOn(first).catch((error: unknown) => {
+    run.signal.throwIfAborted();
+    throw new DrillError("environment", "start data", messageOf(error));
+  });
+  requireIntact(first, initialDifferences);
   ledger.record({ kind: "generated-objects", atMs: run.clock.nowMs(), itemCount });
 
   const compare = async (pass: ReadBackPass): Promise<void> => {
     for (const { name: node } of await currentMembers(ctx)) {
-      const call: ApiCall = async (request) => callApi(node, request);
-      const result = await compareGeneratedObjects(call, itemCount, run).then(
+      const result = await differencesOn(node).then(
         (differences) => ({ differences, reason: null }),
         (error: unknown) => ({ differences: [], reason: messageOf(error) }),
       );
@@ -55,41 +60,18 @@ export function watchGeneratedObjects(ctx: ObserverContext): Observer {
   };
 }
 
-/** Holds one page and each object's state in memory. @throws ApiError if a page cannot be read. */
-export async function compareGeneratedObjects(call: ApiCall, count: number, run: RunContext): Promise<Difference[]> {
-  const states = Array.from({ length: count }, (): "changed" | "gone" | "kept" => "gone");
-
+/** Holds one page in memory. @throws ApiError if a page cannot be read. */
+export async function* listGeneratedObjects(call: ApiCall, run: RunContext): AsyncGenerator<ListedObject> {
   for (const resource of ["configmaps", "secrets"] as const) {
-    for await (const { data, metadata } of listInPages(call, resource, run)) {
-      const object = { resource, name: metadata.name };
-      const index = indexOfGenerated(object);
-      if (index === undefined || index >= count) continue;
+    const path = `${pathOf(resource, { namespace: GENERATED_NAMESPACE })}?limit=${PAGE_OBJECTS}`;
+    let token = "";
 
-      states[index] = isDeepStrictEqual(data, generatedDataOf(object)) ? "kept" : "changed";
-    }
+    do {
+      const page = await readPage(call, `${path}&continue=${encodeURIComponent(token)}`, run);
+      for (const { data, metadata } of page.items) yield { resource, name: metadata.name, data };
+      token = page.metadata.continue ?? "";
+    } while (token !== "");
   }
-
-  return (["gone", "changed"] as const).flatMap((change) => {
-    const indexes = states.flatMap((state, index) => (state === change ? index : []));
-    const names = indexes.slice(0, MAX_NAMES).map(labelOf);
-    return indexes.length === 0 ? [] : { kind: "object", change, count: indexes.length, names };
-  });
-}
-
-function labelOf(index: number): string {
-  const { name, resource } = generatedObjectAt(index);
-  return `${resource}/${GENERATED_NAMESPACE}/${name}`;
-}
-
-async function* listInPages(call: ApiCall, resource: string, run: RunContext): AsyncGenerator<KubeObject> {
-  const collection = pathOf(resource, { namespace: GENERATED_NAMESPACE });
-  let token = "";
-
-  do {
-    const page = await readPage(call, `${collection}?limit=${PAGE_OBJECTS}&continue=${encodeURIComponent(token)}`, run);
-    yield* page.items;
-    token = page.metadata.continue ?? "";
-  } while (token !== "");
 }
 
 async function readPage(call: ApiCall, path: string, { clock, signal }: RunContext): Promise<Page> {

@@ -32,3 +32,21 @@ test.for([
 
   expect(ledger.all("start-data").at(-1)?.itemCount).toBe(itemCount);
 });
+
+test("ends the drill before the fault if any member lacks a generated key", async () => {
+  await using scratch = scratchRun();
+  const checkGenerated = (node: string) => (node === "n2" ? [[{ name: "generated/7", change: "gone" }]] : []);
+
+  const watching = watchStartData({
+    cluster: { contents: { write: async () => {}, list: () => [], checkGenerated } },
+    drill: { platform: { members: ["n1", "n2"], data: { gigabytes: 0.01 } }, mayDelete: ["generated/"] },
+    spec: { recoveryPoint: { kind: "backup" } },
+    ledger: memoryLedger(),
+    run: scratch.run,
+  } as unknown as ObserverContext);
+
+  await expect(watching).rejects.toMatchObject({
+    code: "environment",
+    message: expect.stringContaining("n2 lacks 1 generated key before the fault, such as generated/7"),
+  });
+});

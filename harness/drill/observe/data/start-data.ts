@@ -1,67 +1,62 @@
 /** Compares what the cluster held before the fault with each member after the recovery. Keeps only digests in memory. */
 import { DrillError, messageOf } from "../../../core/index.ts";
-import type { BackupFile, EntryOf, ReadBackPass } from "../../../ledger/index.ts";
+import type { BackupFile, ReadBackPass } from "../../../ledger/index.ts";
 import { generatedKeyCountFor, type Contents, type Item } from "../../../sandbox/store/index.ts";
 import { currentMembers, type ObserverContext } from "../context.ts";
-import { recordInspection } from "./inspection.ts";
 import type { Observer } from "../observer.ts";
-
-type Difference = EntryOf<"start-data-compared">["differences"][number];
-type Items = Map<string, Item & { readonly expiresAtMs: number }>;
-
-interface ChangedItem extends Pick<Difference, "change" | "kind"> {
-  readonly name: string;
-}
-
-const MAX_NAMES = 3;
-/** etcd reports a lease's time in whole seconds. */
-const LEASE_MARGIN_MS = 2000;
+import {
+  addedUsersOf,
+  backedUpPartOf,
+  Differences,
+  isComparedUnderLoad,
+  lostItemsOf,
+  withAllowance,
+  withoutClientLeases,
+  type ChangedItem,
+  type Difference,
+  type Listing,
+} from "./differences.ts";
+import { recordInspection } from "./inspection.ts";
+import { requireIntact } from "./require-intact.ts";
 
 /**
  * Writes the start data and reads all that the cluster holds. Does nothing if the store cannot tell, or nothing must
- * survive. The user's k6 script may change the user's keys, so with one only Drillbook's are compared.
- * @throws DrillError `environment` if the healthy cluster does not answer.
+ * survive.
+ * @throws DrillError `environment` if the healthy cluster does not answer, or lacks generated data.
  */
 export async function watchStartData(ctx: ObserverContext): Promise<Observer> {
-  const { cluster, drill, hasLoad, ledger, spec, run } = ctx;
+  const { cluster, drill, ledger, run, spec } = ctx;
   const { contents } = cluster;
   const { clientPrefixes = [] } = spec;
+  const { mayDelete = [] } = drill;
   if (contents === undefined || spec.recoveryPoint.kind === "nothing") return {};
 
   const first = drill.platform.members[0] ?? "";
-  const generatedCount = generatedKeyCountOf(ctx, contents);
   const refuse = (error: unknown): never => {
     run.signal.throwIfAborted();
     throw new DrillError("environment", "start data", messageOf(error));
   };
 
-  const read = async (): Promise<Items> => {
-    const items: Items = new Map();
-    const sinceMs = run.clock.nowMs();
-    for await (const item of contents.list(first)) {
-      run.signal.throwIfAborted();
-      if (hasLoad && ["key", "lease"].includes(item.kind) && !item.name.startsWith("drillbook/")) continue;
-      items.set(idOf(item), { ...item, expiresAtMs: sinceMs + (item.ttlMs ?? Infinity) - LEASE_MARGIN_MS });
-    }
-    return withoutClientLeases(items, clientPrefixes);
-  };
+  for (const node of drill.platform.members) {
+    const differences = new Differences();
+    await checkGeneratedKeys(ctx, contents, node, (keys) => differences.add(keys)).catch(refuse);
+    requireIntact(node, differences.list());
+  }
 
-  const record = (items: Items): Items => {
-    ledger.record({ kind: "start-data", atMs: run.clock.nowMs(), itemCount: items.size + generatedCount });
-    return items;
+  const record = (listing: Listing): Listing => {
+    const itemCount = listing.items.length + generatedKeyCountOf(ctx, contents);
+    ledger.record({ kind: "start-data", atMs: run.clock.nowMs(), itemCount });
+    return listing;
   };
 
   await contents.write(first).catch(refuse);
-  let expected = record(await read().catch(refuse));
-  const knownIds = new Set(expected.keys());
+  const initial = await list(ctx, contents, first).catch(refuse);
+  let expected = record(withoutClientLeases(initial, clientPrefixes));
 
-  let prepared: Items | undefined;
+  let prepared: Listing | undefined;
   const afterBackup = async (): Promise<void> => {
-    const fromMs = run.clock.nowMs();
-    prepared = await read().catch(refuse);
-    recordInspection(ctx, fromMs);
-
-    for (const id of prepared.keys()) knownIds.add(id);
+    prepared = await list(ctx, contents, first).catch(refuse);
+    recordInspection(ctx, prepared.atMs);
   };
 
   let backups: readonly BackupFile[] = [];
@@ -73,25 +68,22 @@ export async function watchStartData(ctx: ObserverContext): Promise<Observer> {
   const beforeFault = (): void => {
     if (prepared === undefined) return;
 
-    // An item that was written after the backup may be lost.
-    if (spec.recoveryPoint.kind === "backup") {
-      for (const [id, item] of prepared) {
-        const isBackedUp = isKept(expected.get(id), item, clientPrefixes) || predatesBackups(item, backups);
-        if (!isBackedUp) prepared.delete(id);
-      }
-    }
-    expected = record(prepared);
+    const lasting = withoutClientLeases(prepared, clientPrefixes);
+    const backup = { before: expected, files: backups };
+    expected = record(spec.recoveryPoint.kind === "backup" ? backedUpPartOf(lasting, backup, clientPrefixes) : lasting);
   };
 
   const differencesOn = async (node: string): Promise<Difference[]> => {
     const differences = new Differences();
-    differences.add(await changedItemsOf(ctx, contents.list(node), expected, knownIds));
+    const add = (items: readonly ChangedItem[]): void =>
+      differences.add(items.map((item) => withAllowance(item, mayDelete)));
+
+    const { items } = await list(ctx, contents, node);
+    add(lostItemsOf(expected, items, { clientPrefixes, nowMs: run.clock.nowMs() }));
+    add(addedUsersOf(initial.items.concat(prepared?.items ?? []), items));
 
     // `list` has waited for the member to catch up.
-    for await (const keys of contents.checkGenerated?.(node, generatedCount) ?? []) {
-      run.signal.throwIfAborted();
-      differences.add(keys.map((key) => withAllowance({ ...key, kind: "key" }, drill.mayDelete)));
-    }
+    await checkGeneratedKeys(ctx, contents, node, add);
     return differences.list();
   };
 
@@ -119,95 +111,31 @@ export async function watchStartData(ctx: ObserverContext): Promise<Observer> {
   };
 }
 
+async function list({ hasLoad, run }: ObserverContext, contents: Contents, node: string): Promise<Listing> {
+  const atMs = run.clock.nowMs();
+  const items: Item[] = [];
+
+  for await (const item of contents.list(node)) {
+    run.signal.throwIfAborted();
+    if (!hasLoad || isComparedUnderLoad(item)) items.push(item);
+  }
+  return { atMs, items };
+}
+
+/** Reports the damaged keys a page at a time, because there can be millions. */
+async function checkGeneratedKeys(
+  ctx: ObserverContext,
+  contents: Contents,
+  node: string,
+  onDamaged: (keys: readonly ChangedItem[]) => void,
+): Promise<void> {
+  for await (const keys of contents.checkGenerated?.(node, generatedKeyCountOf(ctx, contents)) ?? []) {
+    ctx.run.signal.throwIfAborted();
+    onDamaged(keys.map((key) => ({ ...key, kind: "key" })));
+  }
+}
+
 /** Zero behind an API server, where another observer checks the generated objects. */
 function generatedKeyCountOf({ drill }: ObserverContext, contents: Contents): number {
   return contents.checkGenerated === undefined ? 0 : generatedKeyCountFor(drill.platform.data?.gigabytes ?? 0);
-}
-
-function idOf({ kind, name }: Item): string {
-  return `${kind} ${name}`;
-}
-
-function isKeyBelow({ kind, name }: Pick<ChangedItem, "kind" | "name">, prefixes: readonly string[] = []): boolean {
-  // A key's name has one character for each byte.
-  return kind === "key" && prefixes.some((prefix) => name.startsWith(Buffer.from(prefix).toString("latin1")));
-}
-
-/** Another client's key only has to exist. Any other item must also be unchanged. */
-function isKept(before: Item | undefined, after: Item, clientPrefixes?: readonly string[]): boolean {
-  return before !== undefined && (before.state === after.state || isKeyBelow(after, clientPrefixes));
-}
-
-/** Whether the key got its value before every usable backup was taken. False if that is not known. */
-function predatesBackups({ revision }: Item, backups: readonly BackupFile[]): boolean {
-  const usable = backups.filter((file) => file.kind === "usable");
-  if (revision === undefined || usable.length === 0) return false;
-
-  return usable.every((backup) => BigInt(revision) <= BigInt(backup.revision));
-}
-
-/**
- * Leaves out the other clients' leases, and the keys that end with them. A lease without keys counts as theirs, because
- * a client gets its lease before it writes a key.
- */
-function withoutClientLeases(items: Items, clientPrefixes: readonly string[]): Items {
-  if (clientPrefixes.length === 0) return items;
-
-  const otherItems = items.values().filter((item) => !isKeyBelow(item, clientPrefixes));
-  const neededLeases = new Set(otherItems.map(({ lease }) => lease));
-
-  const mayEnd = (item: Item): boolean => {
-    if (item.kind === "lease") return !neededLeases.has(item.name);
-    return item.lease !== undefined && isKeyBelow(item, clientPrefixes);
-  };
-  return new Map(items.entries().filter(([, item]) => !mayEnd(item)));
-}
-
-async function changedItemsOf(
-  { drill, run, spec }: ObserverContext,
-  items: ReturnType<Contents["list"]>,
-  expected: Items,
-  knownIds: ReadonlySet<string>,
-): Promise<readonly ChangedItem[]> {
-  const changes = new Map<string, Difference["change"]>(expected.keys().map((id) => [id, "gone"]));
-  const added: ChangedItem[] = [];
-
-  for await (const item of items) {
-    run.signal.throwIfAborted();
-    if (item.kind === "user" && !knownIds.has(idOf(item))) added.push({ ...item, change: "added" });
-
-    const before = expected.get(idOf(item));
-    if (isKept(before, item, spec.clientPrefixes)) changes.delete(idOf(item));
-    else if (before !== undefined) changes.set(idOf(item), "changed");
-  }
-
-  const changed: ChangedItem[] = [];
-  for (const [id, change] of changes) {
-    const item = expected.get(id);
-    if (item === undefined || item.expiresAtMs <= run.clock.nowMs()) continue;
-
-    changed.push(withAllowance({ kind: item.kind, name: item.name, change }, drill.mayDelete));
-  }
-  return [...changed, ...added];
-}
-
-function withAllowance(item: ChangedItem, mayDelete: readonly string[] | undefined): ChangedItem {
-  return item.change === "gone" && isKeyBelow(item, mayDelete) ? { ...item, change: "allowed" } : item;
-}
-
-/** Counts items by their kind and change, and keeps only the first few names. */
-class Differences {
-  readonly #byGroup = new Map<string, Difference>();
-
-  add(items: readonly ChangedItem[]): void {
-    for (const { change, kind, name } of items) {
-      const group = `${kind} ${change}`;
-      const { count, names } = this.#byGroup.get(group) ?? { count: 0, names: [] };
-      this.#byGroup.set(group, { kind, change, count: count + 1, names: [...names, name].slice(0, MAX_NAMES) });
-    }
-  }
-
-  list(): Difference[] {
-    return [...this.#byGroup.values()];
-  }
 }

@@ -1,9 +1,10 @@
 /** Writes the generated keys into a temporary etcd once, and caches its database for all later drills. */
-import { randomUUID } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { existsSync, globSync, mkdirSync, renameSync, rmSync, statSync, utimesSync } from "node:fs";
+import { createReadStream, globSync, mkdirSync, renameSync, rmSync, statSync, utimesSync } from "node:fs";
 import { createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { createSecureContext } from "node:tls";
 import { execa } from "execa";
@@ -29,7 +30,7 @@ interface GenerateOptions {
 }
 
 /**
- * Returns the path of an etcd database of at least this size, and generates it if the cache lacks it.
+ * Returns the path of an etcd database of at least this size, and generates it if the cache has no intact one.
  * @throws DrillError `environment` if that fails, for example on a full disk.
  */
 export async function generatedSnapshot(gigabytes: number, options: GenerateOptions): Promise<string> {
@@ -38,12 +39,10 @@ export async function generatedSnapshot(gigabytes: number, options: GenerateOpti
 
   // etcd refuses the database of a later minor version.
   const minorVersion = options.etcd.version.split(".", 2).join(".");
-  const path = join(cache, `v${GENERATOR_VERSION}-etcd-${minorVersion}-${keyCount}-keys.db`);
+  const name = `v${GENERATOR_VERSION}-etcd-${minorVersion}-${keyCount}-keys`;
 
-  if (existsSync(path)) {
-    utimesSync(path, new Date(), new Date());
-    return path;
-  }
+  const cached = await findInCache(cache, name);
+  if (cached !== undefined) return cached;
 
   options.progress(`generating ${formatBytes(gigabytes * 1e9)} of data (first run only)`);
   mkdirSync(cache, { recursive: true });
@@ -51,8 +50,36 @@ export async function generatedSnapshot(gigabytes: number, options: GenerateOpti
 
   using folder = privateFolder(cache);
   await writeDatabase(folder.path, keyCount, options);
-  renameSync(join(folder.path, "member/snap/db"), path);
+  return await addToCache(cache, name, join(folder.path, "member/snap/db"));
+}
+
+/** Moves the file into the cache. @returns its new path. */
+export async function addToCache(cache: string, name: string, file: string): Promise<string> {
+  const path = await cachePathOf(cache, name, file);
+  renameSync(file, path);
   return path;
+}
+
+/** Returns the path of the intact file that was added under this name. Removes the damaged ones. */
+export async function findInCache(cache: string, name: string): Promise<string | undefined> {
+  for (const fileName of globSync(`${name}*.db`, { cwd: cache })) {
+    const path = join(cache, fileName);
+    const intactPath = await cachePathOf(cache, name, path).catch(() => undefined);
+
+    if (path === intactPath) {
+      utimesSync(path, new Date(), new Date());
+      return path;
+    }
+    rmSync(path, { force: true });
+  }
+  return undefined;
+}
+
+/** The path has a checksum of the name and the contents, so a file that was changed or renamed no longer matches it. */
+async function cachePathOf(cache: string, name: string, file: string): Promise<string> {
+  const hash = createHash("sha256").update(name);
+  await pipeline(createReadStream(file), hash);
+  return join(cache, `${name}-${hash.digest("hex")}.db`);
 }
 
 /** @returns the paths of the removed files. */

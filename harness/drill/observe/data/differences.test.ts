@@ -1,0 +1,122 @@
+import { expect, test } from "vitest";
+import type { BackupFile } from "../../../ledger/index.ts";
+import type { Item } from "../../../sandbox/store/index.ts";
+import {
+  addedUsersOf,
+  backedUpPartOf,
+  Differences,
+  isComparedUnderLoad,
+  lostItemsOf,
+  withAllowance,
+  withoutClientLeases,
+  type ChangedItem,
+  type Listing,
+} from "./differences.ts";
+
+const CLIENT_PREFIXES = ["/service/", "/dienst-ü/"];
+const KEY: Item = { kind: "key", name: "/app/config", state: "a" };
+const CLIENT_KEY: Item = { ...KEY, name: "/service/leader" };
+const LEASE: Item = { kind: "lease", name: "1f", state: "", ttlMs: 60_000 };
+const USER: Item = { kind: "user", name: "app", state: "reader" };
+
+const listingOf = (...items: Item[]): Listing => ({ atMs: 1000, items });
+const changed = (item: Item): Item => ({ ...item, state: "other" });
+
+function lossesOf(before: Item, found: readonly Item[], nowMs = 2000): readonly string[] {
+  return lostItemsOf(listingOf(before), found, { clientPrefixes: CLIENT_PREFIXES, nowMs }).map(({ change }) => change);
+}
+
+test.for([KEY, LEASE, USER])("reports a $kind that is gone or has changed", (item) => {
+  expect(lossesOf(item, [item])).toEqual([]);
+  expect(lossesOf(item, [])).toEqual(["gone"]);
+  expect(lossesOf(item, [changed(item)])).toEqual(["changed"]);
+});
+
+test("reports a user that is gone, although a role has its name", () => {
+  expect(lossesOf(USER, [{ ...USER, kind: "role" }])).toEqual(["gone"]);
+});
+
+test("lets another client's key change, but not disappear", () => {
+  expect(lossesOf(CLIENT_KEY, [changed(CLIENT_KEY)])).toEqual([]);
+  expect(lossesOf(CLIENT_KEY, [])).toEqual(["gone"]);
+});
+
+test("applies a client prefix only to the start of a key's bytes", () => {
+  const encodedKey = { ...KEY, name: Buffer.from("/dienst-ü/a").toString("latin1") };
+  const nestedKey = { ...KEY, name: "/app/service/a" };
+  const role: Item = { ...CLIENT_KEY, kind: "role" };
+
+  expect(lossesOf(encodedKey, [changed(encodedKey)])).toEqual([]);
+  expect(lossesOf(nestedKey, [changed(nestedKey)])).toEqual(["changed"]);
+  expect(lossesOf(role, [changed(role)])).toEqual(["changed"]);
+});
+
+test("expects a lease until two seconds before its end", () => {
+  expect(lossesOf(LEASE, [], 58_999)).toEqual(["gone"]);
+  expect(lossesOf(LEASE, [], 59_000)).toEqual([]);
+});
+
+test("lets a lease end only if all its keys are another client's", () => {
+  const leasedClientKey = { ...CLIENT_KEY, name: "/service/members/a", lease: LEASE.name };
+  const leasedKey = { ...KEY, lease: LEASE.name };
+  const lastingOf = (...items: Item[]) => withoutClientLeases(listingOf(...items), CLIENT_PREFIXES).items;
+
+  expect(lastingOf(LEASE, leasedClientKey, CLIENT_KEY, USER)).toEqual([CLIENT_KEY, USER]);
+  expect(lastingOf(LEASE, leasedClientKey, leasedKey)).toEqual([LEASE, leasedKey]);
+});
+
+test("expects a lease without keys if the drill has no other clients", () => {
+  expect(withoutClientLeases(listingOf(LEASE), []).items).toEqual([LEASE]);
+});
+
+test.for([
+  { revisions: ["10"], isExpected: true },
+  { revisions: ["9"], isExpected: false },
+  { revisions: ["9", "11"], isExpected: false },
+  { revisions: [], isExpected: false },
+])("decides on a key from revision 10 with backups at $revisions", ({ isExpected, revisions }) => {
+  const rewrittenKey = { ...changed(KEY), revision: "10" };
+  const usable = revisions.map((revision) => ({ kind: "usable", revision }) as BackupFile);
+  const backup = { before: listingOf(KEY, USER), files: [...usable, { kind: "damaged" } as BackupFile] };
+
+  const { items } = backedUpPartOf(listingOf(USER, LEASE, rewrittenKey), backup, []);
+
+  expect(items).toEqual(isExpected ? [USER, rewrittenKey] : [USER]);
+});
+
+test("reports new users, but no other new items", () => {
+  const newUser = { ...USER, name: "admin" };
+
+  expect(addedUsersOf([USER], [USER, newUser, KEY])).toEqual([{ kind: "user", name: "admin", change: "added" }]);
+});
+
+test.for<[ChangedItem, string]>([
+  [{ kind: "key", name: "/cache/a", change: "gone" }, "allowed"],
+  [{ kind: "key", name: "/cache/a", change: "changed" }, "changed"],
+  [{ kind: "key", name: "/app/a", change: "gone" }, "gone"],
+  [{ kind: "role", name: "/cache/a", change: "gone" }, "gone"],
+])("counts %j as %s if /cache/ may be deleted", ([item, change]) => {
+  expect(withAllowance(item, ["/cache/"]).change).toBe(change);
+});
+
+test("compares everything under load, except for the user's keys and the leases", () => {
+  const ownKey = { ...KEY, name: "drillbook/start/key-0" };
+
+  expect([KEY, LEASE, USER, ownKey].filter(isComparedUnderLoad)).toEqual([USER, ownKey]);
+});
+
+test("counts items by kind and change, and names the first three", () => {
+  const differences = new Differences();
+
+  for (const name of ["a", "b", "c", "d"]) differences.add([{ kind: "key", change: "allowed", name }]);
+  differences.add([
+    { kind: "key", change: "gone", name: "e" },
+    { kind: "user", change: "gone", name: "f" },
+  ]);
+
+  expect(differences.list()).toEqual([
+    { kind: "key", change: "allowed", count: 4, names: ["a", "b", "c"] },
+    { kind: "key", change: "gone", count: 1, names: ["e"] },
+    { kind: "user", change: "gone", count: 1, names: ["f"] },
+  ]);
+});

@@ -1,0 +1,171 @@
+/** Decides which start data must survive, and how a member differs from it. The observers only read and record. */
+import { isDeepStrictEqual } from "node:util";
+import type { BackupFile, EntryOf } from "../../../ledger/index.ts";
+import {
+  GENERATED_NAMESPACE,
+  generatedDataOf,
+  generatedObjectAt,
+  indexOfGenerated,
+} from "../../../sandbox/cluster/index.ts";
+import type { Item } from "../../../sandbox/store/index.ts";
+
+/** The number of items with one kind and change, and the first few names. */
+export type Difference = EntryOf<"start-data-compared">["differences"][number];
+
+/** An item that a member no longer holds as before, or a new user. */
+export interface ChangedItem extends Pick<Difference, "change" | "kind"> {
+  readonly name: string;
+}
+
+/** What one member has listed. */
+export interface Listing {
+  /** When the listing began. Each item's `ttlMs` counts from here. */
+  readonly atMs: number;
+  readonly items: readonly Item[];
+}
+
+const MAX_NAMES = 3;
+/** etcd reports a lease's time in whole seconds. */
+const LEASE_MARGIN_MS = 2000;
+
+/** The user's k6 script may change the user's keys and leases, so with one only Drillbook's are compared. */
+export function isComparedUnderLoad({ kind, name }: Item): boolean {
+  return (kind !== "key" && kind !== "lease") || name.startsWith("drillbook/");
+}
+
+/**
+ * Leaves out the other clients' leases, and the keys that end with them. A lease without keys counts as theirs, because
+ * a client gets its lease before it writes a key.
+ */
+export function withoutClientLeases(listing: Listing, clientPrefixes: readonly string[]): Listing {
+  if (clientPrefixes.length === 0) return listing;
+
+  const otherItems = listing.items.filter((item) => !isKeyBelow(item, clientPrefixes));
+  const neededLeases = new Set(otherItems.map(({ lease }) => lease));
+
+  const mayEnd = (item: Item): boolean => {
+    if (item.kind === "lease") return !neededLeases.has(item.name);
+    return item.lease !== undefined && isKeyBelow(item, clientPrefixes);
+  };
+  return { ...listing, items: listing.items.filter((item) => !mayEnd(item)) };
+}
+
+interface Backup {
+  /** What the cluster held before the backup steps. */
+  readonly before: Listing;
+  readonly files: readonly BackupFile[];
+}
+
+/** Leaves out what may have been written after the backup, since a restore loses that. */
+export function backedUpPartOf(listing: Listing, backup: Backup, clientPrefixes: readonly string[]): Listing {
+  const earlierItems = byId(backup.before.items);
+  const isBackedUp = (item: Item): boolean =>
+    isKept(earlierItems.get(idOf(item)), item, clientPrefixes) || predatesBackups(item, backup.files);
+
+  return { ...listing, items: listing.items.filter(isBackedUp) };
+}
+
+/** The expected items that are gone or have changed. Leaves out those whose lease may have run out by `nowMs`. */
+export function lostItemsOf(
+  expected: Listing,
+  found: readonly Item[],
+  { clientPrefixes, nowMs }: { readonly clientPrefixes: readonly string[]; readonly nowMs: number },
+): readonly ChangedItem[] {
+  const foundItems = byId(found);
+  const lasting = expected.items.filter(({ ttlMs = Infinity }) => expected.atMs + ttlMs - LEASE_MARGIN_MS > nowMs);
+
+  return lasting.flatMap((before): ChangedItem | [] => {
+    const { kind, name } = before;
+    const after = foundItems.get(idOf(before));
+    if (after === undefined) return { kind, name, change: "gone" };
+
+    return isKept(before, after, clientPrefixes) ? [] : { kind, name, change: "changed" };
+  });
+}
+
+/** The users that were not among the known items. */
+export function addedUsersOf(known: readonly Item[], found: readonly Item[]): readonly ChangedItem[] {
+  const knownItems = byId(known);
+  const added = found.filter((item) => item.kind === "user" && !knownItems.has(idOf(item)));
+
+  return added.map(({ kind, name }) => ({ kind, name, change: "added" }));
+}
+
+/** Marks a deleted key as allowed if it is below one of these prefixes. A changed key is never allowed. */
+export function withAllowance(item: ChangedItem, mayDelete: readonly string[]): ChangedItem {
+  return item.change === "gone" && isKeyBelow(item, mayDelete) ? { ...item, change: "allowed" } : item;
+}
+
+/** Counts items by their kind and change, and keeps only the first few names. */
+export class Differences {
+  readonly #byGroup = new Map<string, Difference>();
+
+  add(items: readonly ChangedItem[]): void {
+    for (const { change, kind, name } of items) {
+      const group = `${kind} ${change}`;
+      const { count, names } = this.#byGroup.get(group) ?? { count: 0, names: [] };
+      this.#byGroup.set(group, { kind, change, count: count + 1, names: [...names, name].slice(0, MAX_NAMES) });
+    }
+  }
+
+  list(): Difference[] {
+    return [...this.#byGroup.values()];
+  }
+}
+
+/** A ConfigMap or Secret in the namespace of the generated objects. */
+export interface ListedObject {
+  readonly resource: "configmaps" | "secrets";
+  readonly name: string;
+  readonly data: unknown;
+}
+
+/** Compares a listing with the first `count` generated objects. Keeps only each object's state in memory. */
+export async function generatedObjectDifferencesOf(
+  objects: AsyncIterable<ListedObject> | Iterable<ListedObject>,
+  count: number,
+): Promise<Difference[]> {
+  const states = Array.from({ length: count }, (): "changed" | "gone" | "kept" => "gone");
+
+  for await (const object of objects) {
+    const index = indexOfGenerated(object);
+    if (index === undefined || index >= count) continue;
+
+    states[index] = isDeepStrictEqual(object.data, generatedDataOf(object)) ? "kept" : "changed";
+  }
+
+  const differences = new Differences();
+  for (const [index, change] of states.entries()) {
+    if (change === "kept") continue;
+
+    const { name, resource } = generatedObjectAt(index);
+    differences.add([{ kind: "object", change, name: `${resource}/${GENERATED_NAMESPACE}/${name}` }]);
+  }
+  return differences.list();
+}
+
+function idOf({ kind, name }: Item): string {
+  return `${kind} ${name}`;
+}
+
+function byId(items: readonly Item[]): ReadonlyMap<string, Item> {
+  return new Map(items.map((item) => [idOf(item), item]));
+}
+
+function isKeyBelow({ kind, name }: Pick<ChangedItem, "kind" | "name">, prefixes: readonly string[]): boolean {
+  // A key's name has one character for each byte.
+  return kind === "key" && prefixes.some((prefix) => name.startsWith(Buffer.from(prefix).toString("latin1")));
+}
+
+/** Another client's key only has to exist. Any other item must also be unchanged. */
+function isKept(before: Item | undefined, after: Item, clientPrefixes: readonly string[]): boolean {
+  return before !== undefined && (before.state === after.state || isKeyBelow(after, clientPrefixes));
+}
+
+/** Whether the key got its value before every usable backup was taken. False if that is not known. */
+function predatesBackups({ revision }: Item, backups: readonly BackupFile[]): boolean {
+  const usable = backups.filter((file) => file.kind === "usable");
+  if (revision === undefined || usable.length === 0) return false;
+
+  return usable.every((backup) => BigInt(revision) <= BigInt(backup.revision));
+}
