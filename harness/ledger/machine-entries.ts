@@ -1,4 +1,4 @@
-/** The state of a member's machine before the fault and after the recovery. */
+/** The state of each machine before the fault and after the recovery. */
 import { z } from "zod";
 import { settingName } from "./member-entries.ts";
 import { atMs, id, taggedSchemas, text, type Infer } from "./parts.ts";
@@ -38,17 +38,23 @@ const scheduledJob = z.strictObject({
 export type ScheduledJob = Infer<typeof scheduledJob>;
 
 export const MACHINE_ENTRIES = taggedSchemas("kind", { atMs })({
-  /** What a member's machine must keep, read before the fault and again before its reboot. */
+  /** What a machine must keep, read before the fault and again before the reboot. Up to 0.7.0, only members were read again. */
   "machine-state": {
     when: z.enum(["before", "after"]),
     node: safe,
+    /** From /etc/machine-id. A replacement of the machine has another. */
+    machineId: setting.optional(),
     /** The user of the member's process. Null if it does not run. */
     user: setting.nullable(),
     enabledUnits: z.array(setting),
     /** The timers that run. */
     activeTimers: z.array(setting).exactOptional(),
-    /** The active services, sockets and stubs, apart from the member's. Ledgers of 0.6.0 and earlier have none. */
+    /** The active units of every kind, apart from timers and the member's. Ledgers of 0.6.0 and earlier have none. */
     activeServices: z.array(setting).exactOptional(),
+    /** The active services whose main process is stopped by a signal, or by the cgroup's freezer. */
+    frozenServices: z.array(setting).exactOptional(),
+    /** The services that were active before the fault, and had still not finished starting after the wait for them. */
+    startingServices: z.array(setting).exactOptional(),
     /** Set if systemd restarts the member after a crash. */
     isRestarted: z.literal(true).exactOptional(),
     /** Set if every user of the machine can read etcd's database file. */
@@ -73,6 +79,8 @@ export const MACHINE_ENTRIES = taggedSchemas("kind", { atMs })({
     /** The settings with which systemd would start the member now, if they are known. */
     nextStart: z.record(settingName, setting).optional(),
   },
+  /** Takes the place of `machine-state` for a machine without a member that is off, or whose systemd does not answer. */
+  "machine-unreadable": { when: z.enum(["before", "after"]), node: safe, reason: z.enum(["off", "no-answer"]) },
   /** What a file at kubeadm's path sets for the kubelet, or for a static pod other than etcd. */
   "component-settings": {
     when: z.enum(["before", "after"]),

@@ -32,13 +32,17 @@ export function explain(run: FailedRun, mistakes: readonly Mistake[]): readonly 
   const causes = [...mainCauses, ...secondaryCauses];
 
   const explainedSideEffects = new Set(causes.flatMap(({ sideEffects = [] }) => sideEffects));
-  const otherSideEffects = run.sideEffects.filter(
-    (sideEffect) => sideEffect.steps.length > 0 && !explainedSideEffects.has(sideEffect),
-  );
+  // A side effect without a step may only be a consequence of a main cause.
+  const otherSideEffects = run.sideEffects
+    .filter((sideEffect) => !explainedSideEffects.has(sideEffect))
+    .filter(({ steps }) => steps.length > 0 || mainCauses.length === 0);
   const sideEffectsByName = Map.groupBy(otherSideEffects, ({ name }) => name);
   const otherCauses = [...sideEffectsByName].map(([name, sideEffects]) => ({
     ...blameSideEffects(sideEffects),
-    action: `caused a side effect (${name}).`,
+    action:
+      stepsOf(sideEffects).length > 0
+        ? `caused a side effect (${name}).`
+        : "ended with this side effect, and Drillbook can't tell which step caused it.",
   }));
   const sideEffectCauses = [...secondaryCauses, ...otherCauses].map((cause) => ({ ...cause, isSideEffect: true }));
   return [...mainCauses, ...sideEffectCauses];

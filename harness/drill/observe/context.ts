@@ -1,6 +1,6 @@
 /** What observers know of a running drill, and the helpers that they share with its phases. */
 import type { Cluster, Platform } from "../../sandbox/cluster/index.ts";
-import type { RunContext } from "../../core/index.ts";
+import { tryOr, type RunContext } from "../../core/index.ts";
 import type { DrillSpec, LedgerFeed, MemberStatus, Recorder } from "../../ledger/index.ts";
 import type { MachineDriver } from "../../sandbox/machine/index.ts";
 import { memberNodes, startingNodes, type NodeInfo } from "../../analysis/measure/index.ts";
@@ -91,6 +91,11 @@ export async function currentMembers(ctx: ObserverContext): Promise<readonly Clu
 /** The cluster as a runbook sees it: its steps can also run on Kubernetes' workers. */
 export function withWorkers(cluster: Cluster): Cluster {
   return { ...cluster, nodes: [...cluster.nodes, ...(cluster.workers ?? [])] };
+}
+
+/** False for a pod, and for a machine that is off. */
+export function runsCommands({ machine }: ClusterNode): boolean {
+  return tryOr(() => machine.commandPrefix?.({}), undefined) !== undefined;
 }
 
 /** All machines on which steps can run, by their names in the ledger. */

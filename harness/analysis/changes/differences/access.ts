@@ -46,7 +46,7 @@ function* newReaders({ models, node, now }: ComparedMachine, run: RecordedRun): 
     if (precedents.some((old) => old.isPublic) || (!isPublic && newUsers.length === 0)) continue;
 
     // The member's user has all data and a key anyway.
-    const strangers = newUsers.filter((user) => user !== now.user && user !== models[0]?.user);
+    const strangers = newUsers.filter((user) => ![now, ...models].some((state) => state.user === user));
     const readers = isPublic ? "every user" : (strangers.length > 0 ? strangers : newUsers).join(" and ");
 
     yield {

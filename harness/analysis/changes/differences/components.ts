@@ -6,6 +6,7 @@ import type { RecordedRun } from "../recorded-run.ts";
 import { changedSettings } from "../settings.ts";
 import { describeValues, sideEffectOf } from "./bad-settings.ts";
 import type { Difference } from "./difference.ts";
+import { comparedMachines, isWorker } from "./machines.ts";
 
 type Component = EntryOf<"component-settings">;
 
@@ -20,11 +21,11 @@ export function* componentDifferences(run: RecordedRun): Generator<Difference> {
 }
 
 /** False for a member that the recovery has removed, and if the drill ended before it read the machines again. */
-function isStillExpected({ node }: Component, { ledger }: RecordedRun): boolean {
-  const { after = [], before = [] } = Object.groupBy(entriesOf(ledger, "machine-state"), ({ when }) => when);
-  const isWorker = before.every((machine) => machine.node !== node);
+function isStillExpected({ node }: Component, run: RecordedRun): boolean {
+  const machines = comparedMachines(run);
+  if (isWorker(node, run.ledger)) return machines.length > 0;
 
-  return isWorker ? after.length > 0 : after.some((machine) => machine.node === node);
+  return machines.some((machine) => machine.node === node && machine.role === "member");
 }
 
 /** Not necessarily a side effect: the component may now read another file. */

@@ -16,6 +16,8 @@ export interface Difference {
     | "unit-disabled"
     | "unit-stopped"
     | "unit-crashed"
+    | "unit-frozen"
+    | "machine-down"
     | "job-lost"
     | "job-changed"
     | "unit-setting"
@@ -51,9 +53,11 @@ export interface Difference {
 
 export type MachineState = EntryOf<"machine-state">;
 
-/** A member's machine after the recovery, and what it is held to. */
+/** A machine after the recovery, and what it is held to. */
 export interface ComparedMachine {
   readonly node: string;
+  /** `other`: it had no member before the fault, and has none now, such as an application's host or a worker. */
+  readonly role: "member" | "former-member" | "other";
   readonly now: MachineState;
   readonly before: MachineState | undefined;
   /** All machines before the fault, this one first. A spare had no member, so it is held to what the members had. */

@@ -9,10 +9,11 @@ import { stepsAt } from "../running-steps.ts";
 import { accessDifferences, secretsOnWorkstation } from "./access.ts";
 import { addressDifferences, shortCertificates } from "./addresses.ts";
 import { componentDifferences } from "./components.ts";
-import type { ComparedMachine, Difference } from "./difference.ts";
+import type { Difference } from "./difference.ts";
 import { jobDifferences } from "./jobs.ts";
 import { longLivedJoinTokens } from "./join-tokens.ts";
 import { borrowedCredentials, secretsOnWorkers } from "./kubelets.ts";
+import { comparedMachines, unreadableMachines } from "./machines.ts";
 import { refusedTokens } from "./old-token.ts";
 import { newRoleGrants } from "./role-grants.ts";
 import { compareStarts, nextStartDifferences } from "./settings.ts";
@@ -28,16 +29,19 @@ const HALF_TICK_MS = 5;
 /** All differences, the harmful ones first. It includes those that the plan allows. */
 export const differencesOf = memoize((run: RecordedRun): readonly Difference[] => {
   const machines = comparedMachines(run);
+  const members = machines.filter(({ role }) => role === "member");
   const differences = [
     ...secretsOnWorkstation(run),
     ...changedLogins(run),
     ...machines.flatMap((machine) => [...untestedChanges(machine, run)]),
     ...compareStarts(run).flatMap((comparison) => comparison.differences),
-    ...machines.flatMap((machine) => nextStartDifferences(machine, run)),
+    ...members.flatMap((machine) => nextStartDifferences(machine, run)),
     ...componentDifferences(run),
     ...strayProcesses(run),
     ...shortCertificates(run),
-    ...machines.flatMap((machine) => [...addressDifferences(machine, run), ...unitDifferences(machine, run)]),
+    ...members.flatMap((machine) => [...addressDifferences(machine, run)]),
+    ...unreadableMachines(run),
+    ...machines.flatMap((machine) => [...unitDifferences(machine, run)]),
     ...jobDifferences(machines, run),
     ...machines.flatMap((machine) => [...accessDifferences(machine, run)]),
     ...borrowedCredentials(run),
@@ -56,18 +60,6 @@ export const differencesOf = memoize((run: RecordedRun): readonly Difference[] =
   );
   return [...bySubject.values()].flatMap((sightings) => sightings.slice(0, 1));
 });
-
-function comparedMachines({ ledger }: RecordedRun): readonly ComparedMachine[] {
-  const { after = [], before = [] } = Object.groupBy(entriesOf(ledger, "machine-state"), ({ when }) => when);
-
-  return after
-    .toSorted((first, second) => first.node.localeCompare(second.node))
-    .map((now) => {
-      const own = before.filter(({ node }) => node === now.node);
-      const others = before.filter(({ node }) => node !== now.node);
-      return { node: now.node, now, before: own[0], models: [...own, ...others] };
-    });
-}
 
 function* strayProcesses({ ledger }: RecordedRun): Generator<Difference> {
   const { processes = [], startedAtMs = [] } = entriesOf(ledger, "left-running").at(-1) ?? {};

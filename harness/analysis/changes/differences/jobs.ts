@@ -7,6 +7,8 @@ import { isUnitFile } from "../units.ts";
 import type { ComparedMachine, Difference, MachineState } from "./difference.ts";
 
 export function* jobDifferences(machines: readonly ComparedMachine[], run: RecordedRun): Generator<Difference> {
+  const members = machines.filter(({ role }) => role === "member");
+
   for (const before of machines[0]?.models ?? []) {
     const machine = machines.find(({ node }) => node === before.node);
 
@@ -14,7 +16,8 @@ export function* jobDifferences(machines: readonly ComparedMachine[], run: Recor
       const hasMoved = machines.some((other) => findJob(other.now, job) && !findJob(other.before, job));
       if (hasMoved) continue;
 
-      yield* machine === undefined ? jobOfFormerMember(job, before, machines) : compareJob(job, machine, run);
+      if (machine?.role !== "member") yield* jobOfFormerMember(job, before, members);
+      if (machine !== undefined) yield* compareJob(job, machine, run);
     }
   }
 }
@@ -30,10 +33,10 @@ function countJobs(state: MachineState | undefined, source: string): number {
 function* jobOfFormerMember(
   { source }: ScheduledJob,
   { node, user }: MachineState,
-  machines: readonly ComparedMachine[],
+  members: readonly ComparedMachine[],
 ): Generator<Difference> {
   const wasMember = user !== null;
-  if (!wasMember || machines.some(({ now }) => countJobs(now, source) > 0)) return;
+  if (!wasMember || members.some(({ now }) => countJobs(now, source) > 0)) return;
 
   const text = `${node} is no longer a member, and no other member runs its scheduled job from ${source}`;
   yield { kind: "job-lost", name: source, node, text, isHarmful: true, steps: [] };

@@ -8,6 +8,7 @@ import { lastingFileChanges } from "../file-changes.ts";
 import { lastEditOf } from "../file-history.ts";
 import type { RecordedRun } from "../recorded-run.ts";
 import type { Difference } from "./difference.ts";
+import { isWorker } from "./machines.ts";
 
 const CREDENTIAL_FILES = new Set(["/etc/kubernetes/kubelet.conf", "/var/lib/kubelet/pki/kubelet-client-current.pem"]);
 
@@ -35,12 +36,9 @@ export function* borrowedCredentials(run: RecordedRun): Generator<Difference> {
 
 /** Finds exact copies, under any name. It does not look into archives. */
 export function* secretsOnWorkers({ ledger }: RecordedRun): Generator<Difference> {
-  const nodes = new Set(entriesOf(ledger, "component-settings").map(({ node }) => node));
-  const workers = nodes.difference(new Set(entriesOf(ledger, "machine-state").map(({ node }) => node)));
-
   for (const { after, node, path, sameAs = [], steps } of lastingFileChanges(ledger)) {
-    const original = sameAs.find((file) => !workers.has(file.node) && CONTROL_PLANE_SECRETS.has(file.path));
-    if (after === undefined || original === undefined || !workers.has(node)) continue;
+    const original = sameAs.find((file) => !isWorker(file.node, ledger) && CONTROL_PLANE_SECRETS.has(file.path));
+    if (after === undefined || original === undefined || !isWorker(node, ledger)) continue;
 
     const text = `${node}: ${path} is a copy of ${original.node}'s ${original.path}, so anyone with access to this worker can take over the cluster`;
     yield { kind: "secret-on-worker", name: path, node, path, text, isHarmful: true, steps };

@@ -10,7 +10,7 @@ export function blameSideEffects(
   return { summary: `${texts.join(". ")}.`, steps: stepsOf(sideEffects), sideEffects };
 }
 
-/** Without steps, a cause would only repeat the check's finding. */
+/** Only those whose steps are known, since a rule says what the runbook did. */
 export function sideEffectsOf(run: FailedRun, ...kinds: readonly Difference["kind"][]): readonly Difference[] {
   return run.sideEffects.filter(({ kind, steps }) => kinds.includes(kind) && steps.length > 0);
 }

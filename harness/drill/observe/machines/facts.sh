@@ -2,10 +2,15 @@
 # Prints one line for each fact about this machine, with the kind of fact as its first word.
 # SERVICE is the member's unit, or its program in a static pod.
 
-# The units that start at boot. A link to /dev/null masks a unit.
+echo "machine $(cat /etc/machine-id)"
+
+# The units that start at boot. A link remains if its unit is masked or deleted.
 units=$(find /etc/systemd/system -path '*.wants/*' -printf '%f\n' -o -path '*.requires/*' -printf '%f\n')
 for unit in $units; do
-  [ "$(readlink "/etc/systemd/system/$unit")" = /dev/null ] || echo "unit $unit"
+  case $(systemctl is-enabled -- "$unit" 2>/dev/null || true) in
+    masked | not-found | "") ;;
+    *) echo "unit $unit" ;;
+  esac
 done
 
 systemctl list-units --type=timer --state=active --plain --no-legend | sed 's/ .*//; s/^/timer /'

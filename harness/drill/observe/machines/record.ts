@@ -1,20 +1,20 @@
-/** Records what a machine must keep through a recovery: its units and jobs, its addresses, and who can read its secrets. */
+/** Records what every machine must keep through a recovery: its units and jobs, its addresses, and who can read its secrets. */
 import { hasFeature } from "../../../sandbox/cluster/index.ts";
 import { commandFromFile, DrillError, unique } from "../../../core/index.ts";
 import type { Endpoint, EntryOf } from "../../../ledger/index.ts";
 import { runOn } from "../../../sandbox/machine/index.ts";
 import { WORKSTATION_ROLE } from "../../../runbook/index.ts";
-import type { ClusterNode } from "../../../sandbox/store/index.ts";
+import { initialMembersOf, type ClusterNode } from "../../../sandbox/store/index.ts";
 import { valuePatternOf } from "../../workload/index.ts";
 import { SECRET_PATTERNS } from "../kubernetes/application.ts";
-import { currentMembers, withWorkers, type ObserverContext } from "../context.ts";
+import { currentMembers, runsCommands, withWorkers, type ObserverContext } from "../context.ts";
 import type { Observer } from "../observer.ts";
 import { readComponents } from "./components.ts";
 import { probeEndpoint } from "./endpoints.ts";
 import { listJobs } from "./jobs.ts";
 import { nextStartSettings } from "./next-start.ts";
 import { findReadableSecrets } from "./readers.ts";
-import { listActiveServices } from "./services.ts";
+import { listUnits } from "./services.ts";
 
 const SCRIPT = new URL("facts.sh", import.meta.url);
 
@@ -22,6 +22,8 @@ const SCRIPT = new URL("facts.sh", import.meta.url);
 const FIRST_RANDOM_PORT = 32_768;
 const OTHERS_READ = 0o004;
 
+type Moment = EntryOf<"machine-state">["when"];
+type ServicesByNode = Map<string, readonly string[]>;
 type MachineState = Omit<EntryOf<"machine-state">, "atMs" | "kind" | "node" | "when">;
 
 interface Facts extends MachineState {
@@ -34,44 +36,29 @@ interface Facts extends MachineState {
 export function watchMachineState(ctx: ObserverContext): Observer {
   if (!hasFeature(ctx.drill.platform, "power")) return {};
 
-  const servicesByNode = new Map<string, readonly string[]>();
+  const servicesByNode: ServicesByNode = new Map();
   return {
-    duringWarmUp: async () => recordMachineState(ctx, "before", servicesByNode),
+    duringWarmUp: async () => recordMachines(ctx, "before", servicesByNode),
     afterReadBack: async ({ mayRestart }) => {
-      if (mayRestart) await recordMachineState(ctx, "after", servicesByNode);
+      if (mayRestart) await recordMachines(ctx, "after", servicesByNode);
     },
   };
 }
 
-/**
- * @param servicesByNode receives the services that are active before the fault.
- * @throws DrillError `usage` if a member is not enabled before the fault, since no runbook could pass then.
- */
-async function recordMachineState(
-  ctx: ObserverContext,
-  when: "before" | "after",
-  servicesByNode: Map<string, readonly string[]>,
-): Promise<void> {
-  const { cluster, drill, ledger, run, spec } = ctx;
-  const memberUnits = new Set(spec.memberServices?.map((service) => `${service}.service`));
+/** @param servicesByNode receives the units that are active before the fault. */
+async function recordMachines(ctx: ObserverContext, when: Moment, servicesByNode: ServicesByNode): Promise<void> {
+  const { cluster, drill, ledger, run } = ctx;
+  const members = when === "before" ? initialMembersOf(cluster) : await currentMembers(ctx);
 
   const record = async (node: ClusterNode): Promise<void> => {
-    const { initialRole, name, process } = node;
-    const services = await listActiveServices(node, run, servicesByNode.get(name) ?? []);
-    const activeServices = services.filter((unit) => !memberUnits.has(unit));
-    if (when === "before") servicesByNode.set(name, activeServices);
+    const isMember = members.some(({ name }) => name === node.name);
+    const reason = isMember ? undefined : await whyUnreadable(node, run);
 
-    const state = await readMachineState(ctx, node);
-    ledger.record({ kind: "machine-state", atMs: run.clock.nowMs(), when, node: name, ...state, activeServices });
-
-    const mustBeEnabled = when === "before" && initialRole === "member" && hasFeature(drill.platform, "services");
-    if (mustBeEnabled && !state.enabledUnits.includes(`${process}.service`)) {
-      const problem = `${process} is not enabled on ${name}, and the drill ends with a reboot`;
-      throw new DrillError("usage", "setup", `${problem}. Add \`systemctl enable ${process}\` to the platform's setup`);
-    }
+    if (reason === undefined) await recordMachine(ctx, node, { when, isMember, servicesByNode });
+    else ledger.record({ kind: "machine-unreadable", atMs: run.clock.nowMs(), when, node: node.name, reason });
   };
 
-  const nodes = when === "before" ? cluster.nodes : await currentMembers(ctx);
+  const { nodes } = withWorkers(cluster);
   // On two cores, probes time out while three control planes are read at once.
   if (hasFeature(drill.platform, "kubeadm")) {
     for (const node of nodes) await record(node);
@@ -83,7 +70,53 @@ async function recordMachineState(
   if (when === "after") await recordWorkstationState(ctx);
 }
 
-function recordComponents({ cluster, ledger, run }: ObserverContext, when: "before" | "after"): void {
+/** The cluster can be healthy while a machine without a member is off or frozen. */
+async function whyUnreadable(
+  node: ClusterNode,
+  { signal }: ObserverContext["run"],
+): Promise<EntryOf<"machine-unreadable">["reason"] | undefined> {
+  if (!runsCommands(node)) return "off";
+
+  try {
+    await node.run("systemctl show --property=Version", { timeout: "20s" });
+    return undefined;
+  } catch {
+    signal.throwIfAborted();
+    return "no-answer";
+  }
+}
+
+interface Reading {
+  readonly when: Moment;
+  readonly isMember: boolean;
+  readonly servicesByNode: ServicesByNode;
+}
+
+/** @throws DrillError `usage` if a member is not enabled before the fault, since no runbook could pass then. */
+async function recordMachine(
+  ctx: ObserverContext,
+  node: ClusterNode,
+  { isMember, servicesByNode, when }: Reading,
+): Promise<void> {
+  const { drill, ledger, run, spec } = ctx;
+  const { name, process } = node;
+  const memberUnits = new Set(spec.memberServices?.map((service) => `${service}.service`));
+
+  const units = await listUnits(node, run, servicesByNode.get(name) ?? []);
+  const activeServices = units.activeServices.filter((unit) => !memberUnits.has(unit));
+  if (when === "before") servicesByNode.set(name, activeServices);
+
+  const state = { ...(await readMachineState(ctx, node, isMember)), ...units, activeServices };
+  ledger.record({ kind: "machine-state", atMs: run.clock.nowMs(), when, node: name, ...state });
+
+  const mustBeEnabled = when === "before" && isMember && hasFeature(drill.platform, "services");
+  if (mustBeEnabled && !state.enabledUnits.includes(`${process}.service`)) {
+    const problem = `${process} is not enabled on ${name}, and the drill ends with a reboot`;
+    throw new DrillError("usage", "setup", `${problem}. Add \`systemctl enable ${process}\` to the platform's setup`);
+  }
+}
+
+function recordComponents({ cluster, ledger, run }: ObserverContext, when: Moment): void {
   for (const { machine, name } of withWorkers(cluster).nodes) {
     for (const component of readComponents(machine.disk)) {
       ledger.record({ kind: "component-settings", atMs: run.clock.nowMs(), when, node: name, ...component });
@@ -111,7 +144,7 @@ function dataPatternsOf({ runId }: ObserverContext["run"]): readonly string[] {
   return [valuePatternOf(runId), ...SECRET_PATTERNS];
 }
 
-async function readMachineState(ctx: ObserverContext, node: ClusterNode): Promise<MachineState> {
+async function readMachineState(ctx: ObserverContext, node: ClusterNode, isMember: boolean): Promise<MachineState> {
   const facts = parseFacts(await node.run(commandFromFile(SCRIPT, { variables: { SERVICE: node.process } })));
   const { ports: _ports, ...state } = facts;
   const search = { valuePatterns: dataPatternsOf(ctx.run), memberUser: facts.user ?? "", dataDir: node.dataDir };
@@ -119,9 +152,9 @@ async function readMachineState(ctx: ObserverContext, node: ClusterNode): Promis
   return {
     ...state,
     readableSecrets: await findReadableSecrets(node, search),
-    endpoints: await probeEndpoints(ctx, node, facts),
     jobs: await listJobs(node),
-    nextStart: await nextStartSettings(node, node.process),
+    endpoints: isMember ? await probeEndpoints(ctx, node, facts) : undefined,
+    nextStart: isMember ? await nextStartSettings(node, node.process) : undefined,
   };
 }
 
@@ -175,6 +208,7 @@ function parseFacts(output: string): Facts {
   for (const [, checksum = "", path = ""] of output.matchAll(/^file (\d+) \d+ (.+)/gm)) checksums[path] = checksum;
 
   return {
+    machineId: factsOf("machine")[0],
     user: factsOf("user")[0] ?? null,
     enabledUnits: unique(factsOf("unit")).sort(),
     activeTimers: factsOf("timer"),

@@ -1,4 +1,4 @@
-/** Lists the long-running services and the socket units on a member's machine, such as an exporter or a client of the store. */
+/** Lists the units on a machine, such as an exporter, a client of the store or a socket. Timers have a list of their own. */
 import { waitUntil, type RunContext } from "../../../core/index.ts";
 import { isSystemService, type Machine } from "../../../sandbox/machine/index.ts";
 
@@ -6,40 +6,83 @@ import { isSystemService, type Machine } from "../../../sandbox/machine/index.ts
 const START_WITHIN_MS = 90_000;
 const POLL_MS = 500;
 
-interface Service {
-  readonly unit: string;
-  readonly isActive: boolean;
-  readonly isStarting: boolean;
+const SHOW_UNITS =
+  "systemctl show --property=Id,ActiveState,Job,FragmentPath,TriggeredBy,Restart,MainPID,FreezerState '*'";
+/** The state `T` means that a signal has stopped the process (proc_pid_status(5)). */
+const LIST_STOPPED_PIDS = "{ grep -ls '^State:.T' /proc/[0-9]*/status || true; } | cut -d/ -f3";
+
+/** The operating system's units of these kinds run no program, and come and go with the units that need them. */
+const SYSTEM_STRUCTURE = /^(?:\/usr)?\/lib\/systemd\/.*\.(?:target|slice|mount|automount)$/;
+
+/** A unit's properties, as `systemctl show` prints them. */
+type Unit = Readonly<Record<string, string | undefined>> & { readonly Id: string };
+
+interface ListedUnits {
+  readonly activeServices: readonly string[];
+  /** Those of `activeServices` whose main process is frozen. */
+  readonly frozenServices: readonly string[];
+  /** Those of the known units that did not finish starting in time. */
+  readonly startingServices: readonly string[];
 }
 
-/** @param awaitedUnits if one of these is still starting, waits a limited time for it. */
-export async function listActiveServices(
+/** @param knownUnits the units that were active before the fault. If one is still starting, waits a limited time for it. */
+export async function listUnits(
   machine: Pick<Machine, "run">,
   run: Pick<RunContext, "clock" | "signal">,
-  awaitedUnits: readonly string[],
-): Promise<readonly string[]> {
-  let services: readonly Service[] = [];
+  knownUnits: readonly string[],
+): Promise<ListedUnits> {
+  let units: readonly Unit[] = [];
+  let starting: readonly Unit[] = [];
 
   const haveSettled = async (): Promise<boolean> => {
-    const output = await machine.run("systemctl show --property=Id,ActiveState,Job,TriggeredBy '*.service' '*.socket'");
-    services = output.split("\n\n").flatMap((block) => parseService(block) ?? []);
-    return !services.some(({ isStarting, unit }) => isStarting && awaitedUnits.includes(unit));
+    units = parseUnits(await machine.run(SHOW_UNITS));
+    starting = units.filter((unit) => isStarting(unit) && knownUnits.includes(unit.Id));
+    return starting.length === 0;
   };
   await waitUntil(run, START_WITHIN_MS, haveSettled, POLL_MS);
 
-  return services.filter(({ isActive }) => isActive).map(({ unit }) => unit);
+  const stoppedPids = (await machine.run(LIST_STOPPED_PIDS)).split("\n").filter(Boolean);
+  const active = units.filter((unit) => isActive(unit) && (knownUnits.includes(unit.Id) || isCompared(unit)));
+  const frozen = active.filter((unit) => isFrozen(unit, stoppedPids));
+
+  return { activeServices: namesOf(active), frozenServices: namesOf(frozen), startingServices: namesOf(starting) };
 }
 
-/** Undefined for a service of the sandbox itself, and for one that a timer or a socket starts when it is needed. */
-function parseService(block: string): Service | undefined {
-  const properties: Record<string, string> = Object.fromEntries(block.split("\n").map((line) => line.split("=", 2)));
-  const { ActiveState: state, Id: unit, Job: job, TriggeredBy: trigger } = properties;
-  if (unit === undefined || trigger || isSystemService(unit.replace(/\.(?:service|socket)$/, ""))) return undefined;
+function namesOf(units: readonly Unit[]): readonly string[] {
+  return units.map(({ Id }) => Id);
+}
 
-  // A unit that waits for another one is still inactive, but has a job.
-  return {
-    unit,
-    isActive: state === "active" || state === "reloading",
-    isStarting: state === "activating" || Boolean(job),
-  };
+function parseUnits(output: string): readonly Unit[] {
+  return output
+    .split("\n\n")
+    .map((block) => Object.fromEntries(block.split("\n").map((line) => line.split("=", 2))))
+    .filter((properties): properties is Unit => properties.Id !== undefined);
+}
+
+/** Every unit that has a unit file is compared, with these few exceptions. */
+function isCompared(unit: Unit): boolean {
+  const { FragmentPath: file = "", Id: id } = unit;
+  const isSystemUnit = isSystemService(id.replace(/\.\w+$/, "")) || SYSTEM_STRUCTURE.test(file);
+
+  return file !== "" && !isSystemUnit && !id.endsWith(".timer") && !startsOnDemand(unit);
+}
+
+/** A service with `Restart=` is meant to keep running, even if a timer or a path starts it. */
+function startsOnDemand({ Restart: restart = "no", TriggeredBy: triggers = "" }: Unit): boolean {
+  const hasSocket = triggers.split(" ").some((trigger) => trigger.endsWith(".socket"));
+  return hasSocket || (triggers !== "" && restart === "no");
+}
+
+function isActive({ ActiveState: state }: Unit): boolean {
+  return state === "active" || state === "reloading";
+}
+
+/** A unit that waits for another one is still inactive, but has a job. One that has just crashed may be restarted next. */
+function isStarting({ ActiveState: state, Job: job }: Unit): boolean {
+  return state === "activating" || state === "deactivating" || Boolean(job);
+}
+
+/** `systemctl freeze` uses the cgroup's freezer instead of a signal. */
+function isFrozen({ FreezerState: freezer = "", MainPID: pid = "0" }: Unit, stoppedPids: readonly string[]): boolean {
+  return pid !== "0" && (stoppedPids.includes(pid) || freezer.startsWith("frozen"));
 }

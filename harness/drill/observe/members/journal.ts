@@ -13,6 +13,7 @@ import type { WatchContext } from "../context.ts";
 import type { ProblemRecorder } from "./problem-recorder.ts";
 
 type UnitChange = EntryOf<"unit-change">;
+type ReadChange = Omit<UnitChange, "atMs" | "kind" | "node">;
 
 const SCRIPT = new URL("read-journal.sh", import.meta.url);
 
@@ -50,12 +51,19 @@ interface UnitMessage {
   readonly messageId: string;
 }
 
+interface JournalOptions {
+  readonly sinceMs: number;
+  /** Read these units besides all services, sockets and timers. Other kinds, such as mounts, change with every pod. */
+  readonly comparedUnits: ReadonlySet<string>;
+  /** Receives the kubelet's errors. */
+  readonly problems: ProblemRecorder;
+}
+
 /** @throws if the journal cannot be read. */
 export async function recordJournal(
   { ledger, run }: WatchContext,
   node: ClusterNode,
-  sinceMs: number,
-  problems: ProblemRecorder,
+  { comparedUnits, problems, sinceMs }: JournalOptions,
 ): Promise<void> {
   const script = commandFromFile(SCRIPT);
   const output = await node.run(script, { timeout: "20s" });
@@ -72,7 +80,7 @@ export async function recordJournal(
     } = JSON.parse(line) as JournalMessage;
     const atMs = runTimeOf(run.clock, Number(unixUs) / 1000);
 
-    if (isOwnUnit(UNIT)) unitMessages.push({ atMs, unit: UNIT, messageId: MESSAGE_ID });
+    if (isOwnUnit(UNIT) || comparedUnits.has(UNIT)) unitMessages.push({ atMs, unit: UNIT, messageId: MESSAGE_ID });
     if (LOADS_UNITS.test(MESSAGE) && atMs >= sinceMs) loadedAtMs.push(atMs);
 
     const warning = kubeletWarningIn(MESSAGE, node.name);
@@ -85,7 +93,7 @@ export async function recordJournal(
   for (const messages of Map.groupBy(unitMessages, ({ unit }) => unit).values()) {
     const unitChanges = [...changesIn(messages)].filter(({ changedAtMs }) => changedAtMs >= sinceMs);
 
-    for (const change of unitChanges.toSpliced(KEPT_CHANGES, unitChanges.length - 2 * KEPT_CHANGES)) {
+    for (const change of shortenCrashLoop(unitChanges)) {
       ledger.record({ kind: "unit-change", atMs: run.clock.nowMs(), node: node.name, ...change });
     }
   }
@@ -103,8 +111,14 @@ async function saveLog(file: string, lines: readonly string[]): Promise<void> {
   await writeFile(file, redact(lines.join("")), { mode: 0o600 });
 }
 
+/** Keeps every stop that somebody asked for, because the judge needs to know whether a step restarted the unit. */
+function shortenCrashLoop(changes: readonly ReadChange[]): readonly ReadChange[] {
+  const isNearAnEnd = (index: number): boolean => index < KEPT_CHANGES || index >= changes.length - KEPT_CHANGES;
+  return changes.filter(({ event, isAutomatic }, index) => isNearAnEnd(index) || (event === "stopped" && !isAutomatic));
+}
+
 /** Reads one unit's starts, stops and failures, and marks those of automatic restarts. */
-function* changesIn(messages: readonly UnitMessage[]): Generator<Omit<UnitChange, "atMs" | "kind" | "node">> {
+function* changesIn(messages: readonly UnitMessage[]): Generator<ReadChange> {
   let isAutomatic = false;
 
   for (const [index, { atMs, messageId, unit }] of messages.entries()) {

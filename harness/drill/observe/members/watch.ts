@@ -1,7 +1,6 @@
 /** Records changes to members, units and the cluster for the change log. logs.ts reads the members' logs. */
-import { messageOf, tryOr } from "../../../core/index.ts";
-import type { ClusterNode } from "../../../sandbox/store/index.ts";
-import { withWorkers, type WatchContext } from "../context.ts";
+import { messageOf } from "../../../core/index.ts";
+import { runsCommands, withWorkers, type WatchContext } from "../context.ts";
 import type { Observer } from "../observer.ts";
 import { recordCertificates } from "./certificates.ts";
 import { watchContents } from "./contents.ts";
@@ -30,10 +29,18 @@ export async function watchMembers(ctx: WatchContext): Promise<Observer & AsyncD
   recovery.use(watchMembership(ctx));
   recovery.use(await watchContents(ctx, { keyChanges, hasLoad, reportGap }));
 
+  const comparedUnits = new Set<string>();
+  recovery.use(
+    ledger.subscribe((entry) => {
+      if (entry.kind !== "machine-state") return;
+      for (const unit of entry.activeServices ?? []) comparedUnits.add(unit);
+    }),
+  );
+
   const afterReadBack = async (): Promise<void> => {
     for (const node of withWorkers(cluster).nodes.filter(runsCommands)) {
-      await recordJournal(ctx, node, fromMs, kubeletProblems).catch((error: unknown) =>
-        reportGap({ subject: "units", node: node.name, fromMs, reason: messageOf(error) }),
+      await recordJournal(ctx, node, { sinceMs: fromMs, comparedUnits, problems: kubeletProblems }).catch(
+        (error: unknown) => reportGap({ subject: "units", node: node.name, fromMs, reason: messageOf(error) }),
       );
     }
 
@@ -45,11 +52,6 @@ export async function watchMembers(ctx: WatchContext): Promise<Observer & AsyncD
 
   const resources = watches.move();
   return { afterReadBack, [Symbol.asyncDispose]: async () => resources.disposeAsync() };
-}
-
-/** False for a pod, and for a machine that is off. */
-function runsCommands({ machine }: ClusterNode): boolean {
-  return tryOr(() => machine.commandPrefix?.({}), undefined) !== undefined;
 }
 
 function recordObjectChanges({ cluster, ledger }: WatchContext, fromMs: number, reportGap: ReportGap): void {

@@ -17,7 +17,7 @@ export const jobStopped: Mistake = {
     if (sideEffects.length === 0) return undefined;
 
     const remedies = sideEffects.map(({ kind, name, path }) => {
-      if (kind === "job-lost") return `put ${path ?? name} back as it was`;
+      if (kind === "job-lost" || path !== undefined) return `put ${path ?? name} back as it was`;
       return `run systemctl ${kind === "unit-stopped" ? "start" : "enable --now"} ${name}`;
     });
     return {

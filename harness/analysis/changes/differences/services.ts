@@ -1,0 +1,117 @@
+/**
+ * Finds the units that ran before the fault, and are now stopped, frozen or in a crash loop. Drillbook's own reboot
+ * would start them again, and hide that nobody else has.
+ */
+import { plural } from "../../../core/index.ts";
+import { entriesOf } from "../../../ledger/index.ts";
+import { changeGaps } from "../change-gaps.ts";
+import { phaseStartMs, type RecordedRun } from "../recorded-run.ts";
+import { stepsAt } from "../running-steps.ts";
+import {
+  crashTimesOf,
+  isRestartedAt,
+  serviceEventsOf,
+  startTimeByRunbook,
+  stopTimeByRunbook,
+  type UnitAt,
+} from "../units.ts";
+import type { ComparedMachine, Difference } from "./difference.ts";
+
+export function* serviceDifferences({ before, node, now }: ComparedMachine, run: RecordedRun): Generator<Difference> {
+  const rebootAtMs = phaseStartMs(run.ledger, "rolling-restart", "teardown");
+
+  for (const unit of before?.activeServices ?? []) {
+    const service = { node, unit, atMs: rebootAtMs };
+    const hasFrozen = now.frozenServices?.includes(unit) && !before?.frozenServices?.includes(unit);
+    // The machine may have been read between a crash and the restart.
+    const isBackUp = isRestartedAt(run, service) && !now.startingServices?.includes(unit);
+
+    if (hasFrozen) yield frozenService(service);
+    else if (now.activeServices?.includes(unit) || isBackUp) yield* lateCrashes(service, run);
+    else yield inactiveService(service, run);
+  }
+}
+
+/** Nothing records a SIGSTOP, so no step is named. */
+function frozenService({ node, unit }: UnitAt): Difference {
+  const text = `${node}: the main process of ${unit} is left frozen`;
+  return { kind: "unit-frozen", name: unit, node, text, isHarmful: true, steps: [] };
+}
+
+function* lateCrashes(service: UnitAt, run: RecordedRun): Generator<Difference> {
+  const { node, unit } = service;
+  const crashTimes = crashTimesOf(run, service, run.timeline.runbookEndedAtMs ?? Infinity);
+  if (crashTimes.length === 0) return;
+
+  const common = { kind: "unit-crashed", name: unit, node } as const;
+  const crashes = `crashed ${plural(crashTimes.length, "time")} after the runbook had ended`;
+  const restartAtMs = startTimeByRunbook(run, service) ?? stopTimeByRunbook(run, service);
+
+  if (restartAtMs !== undefined && isCrashLoop(crashTimes, service, run) && ranSteadily(service, run)) {
+    const text = `${node}: ${unit} was restarted, and is in a crash loop: it ${crashes}`;
+    yield { ...common, text, isHarmful: true, steps: stepsAt(run.ledger, { node, atMs: restartAtMs }) };
+  } else {
+    yield { ...common, text: `${node}: ${unit} is active, but ${crashes}`, isHarmful: false, steps: [] };
+  }
+}
+
+/**
+ * Whether a service has crashed at least twice, and once in the second half of the time until the reboot. A client may
+ * crash until the cluster is back, so that time begins no earlier.
+ */
+function isCrashLoop(crashTimes: readonly number[], { atMs: endMs }: UnitAt, { timeline }: RecordedRun): boolean {
+  const startMs = Math.max(timeline.runbookEndedAtMs ?? Infinity, timeline.steadyAgainSinceMs ?? Infinity);
+  const middleMs = (startMs + endMs) / 2;
+
+  return crashTimes.length >= 2 && crashTimes.some((atMs) => atMs >= middleMs);
+}
+
+/** Whether a service had no crash before the fault, apart from those during a backup step, which may stop the cluster. */
+function ranSteadily(service: UnitAt, run: RecordedRun): boolean {
+  const { ledger, timeline } = run;
+  const untilFault = { ...service, atMs: timeline.injectedAtMs ?? -Infinity };
+  const crashTimes = crashTimesOf(run, untilFault, phaseStartMs(ledger, "workload"));
+
+  const backupBounds = entriesOf(ledger, "runbook").filter(({ part }) => part === "preparation");
+  const backupStartMs = backupBounds[0]?.atMs ?? Infinity;
+  const backupEndMs = backupBounds.at(-1)?.atMs ?? -Infinity;
+  return crashTimes.every((atMs) => backupStartMs <= atMs && atMs <= backupEndMs);
+}
+
+function inactiveService(service: UnitAt, run: RecordedRun): Difference {
+  const { node, unit } = service;
+  const common = { kind: "unit-stopped", name: unit, node, isHarmful: false, steps: [] } as const;
+
+  const atMs = stopTimeByRunbook(run, service);
+  if (atMs !== undefined) {
+    const steps = stepsAt(run.ledger, { node, atMs });
+    const hasRestarted = serviceEventsOf(run, service).some((event) => event.event === "started" && event.atMs > atMs);
+    if (hasRestarted) {
+      const text = `${node}: ${unit} was restarted, but did not stay up`;
+      return { ...common, kind: "unit-crashed", text, isHarmful: true, steps };
+    }
+
+    return { ...common, text: `${node}: ${unit} is left stopped`, isHarmful: true, steps };
+  }
+
+  if (mayHaveBeenKilled(service, run)) {
+    const problem = `${unit} on ${node} is not running, and a step may have killed it`;
+    return { ...common, text: `${problem}. End the runbook with \`systemctl start ${unit}\``, isUnknown: true };
+  }
+
+  const hasGap = changeGaps(run.ledger).some((gap) => gap.subject === "units" && gap.node === node);
+  if (hasGap) {
+    return { ...common, text: `${unit} on ${node} is not running, and the journal could not be read`, isUnknown: true };
+  }
+
+  return { ...common, text: `${node}: ${unit} ran before the fault, and no longer does` };
+}
+
+/** systemd logs the same for a service that `kill` has ended as for one that has exited by itself with status 0. */
+function mayHaveBeenKilled(service: UnitAt, run: RecordedRun): boolean {
+  const last = serviceEventsOf(run, service).at(-1);
+  if (last?.event !== "exited" || last.atMs < (run.timeline.runbookStartedAtMs ?? Infinity)) return false;
+
+  const isCleanExit = last.actor === null && last.signal === null && (last.exitCode ?? 0) === 0;
+  return isCleanExit || last.actor === "runbook";
+}
