@@ -23,7 +23,6 @@ const FIRST_RANDOM_PORT = 32_768;
 const OTHERS_READ = 0o004;
 
 type Moment = EntryOf<"machine-state">["when"];
-type ServicesByNode = Map<string, readonly string[]>;
 type MachineState = Omit<EntryOf<"machine-state">, "atMs" | "kind" | "node" | "when">;
 
 interface Facts extends MachineState {
@@ -36,17 +35,21 @@ interface Facts extends MachineState {
 export function watchMachineState(ctx: ObserverContext): Observer {
   if (!hasFeature(ctx.drill.platform, "power")) return {};
 
-  const servicesByNode: ServicesByNode = new Map();
+  const statesBefore = new Map<string, MachineState>();
   return {
-    duringWarmUp: async () => recordMachines(ctx, "before", servicesByNode),
+    duringWarmUp: async () => recordMachines(ctx, "before", statesBefore),
     afterReadBack: async ({ mayRestart }) => {
-      if (mayRestart) await recordMachines(ctx, "after", servicesByNode);
+      if (mayRestart) await recordMachines(ctx, "after", statesBefore);
     },
   };
 }
 
-/** @param servicesByNode receives the units that are active before the fault. */
-async function recordMachines(ctx: ObserverContext, when: Moment, servicesByNode: ServicesByNode): Promise<void> {
+/** @param statesBefore receives each state from before the fault, by node. */
+async function recordMachines(
+  ctx: ObserverContext,
+  when: Moment,
+  statesBefore: Map<string, MachineState>,
+): Promise<void> {
   const { cluster, drill, ledger, run } = ctx;
   const members = when === "before" ? initialMembersOf(cluster) : await currentMembers(ctx);
 
@@ -54,8 +57,17 @@ async function recordMachines(ctx: ObserverContext, when: Moment, servicesByNode
     const isMember = members.some(({ name }) => name === node.name);
     const reason = isMember ? undefined : await whyUnreadable(node, run);
 
-    if (reason === undefined) await recordMachine(ctx, node, { when, isMember, servicesByNode });
-    else ledger.record({ kind: "machine-unreadable", atMs: run.clock.nowMs(), when, node: node.name, reason });
+    if (reason !== undefined) {
+      ledger.record({ kind: "machine-unreadable", atMs: run.clock.nowMs(), when, node: node.name, reason });
+      return;
+    }
+
+    const state = await readMachineState(ctx, node, { isMember, before: statesBefore.get(node.name) });
+    ledger.record({ kind: "machine-state", atMs: run.clock.nowMs(), when, node: node.name, ...state });
+    if (when === "after") return;
+
+    statesBefore.set(node.name, state);
+    if (isMember && hasFeature(drill.platform, "services")) requireEnabled(node, state);
   };
 
   const { nodes } = withWorkers(cluster);
@@ -86,34 +98,12 @@ async function whyUnreadable(
   }
 }
 
-interface Reading {
-  readonly when: Moment;
-  readonly isMember: boolean;
-  readonly servicesByNode: ServicesByNode;
-}
+/** @throws DrillError `usage` if the member does not start at boot, since no runbook could pass then. */
+function requireEnabled({ name, process }: ClusterNode, { enabledUnits }: MachineState): void {
+  if (enabledUnits.includes(`${process}.service`)) return;
 
-/** @throws DrillError `usage` if a member is not enabled before the fault, since no runbook could pass then. */
-async function recordMachine(
-  ctx: ObserverContext,
-  node: ClusterNode,
-  { isMember, servicesByNode, when }: Reading,
-): Promise<void> {
-  const { drill, ledger, run, spec } = ctx;
-  const { name, process } = node;
-  const memberUnits = new Set(spec.memberServices?.map((service) => `${service}.service`));
-
-  const units = await listUnits(node, run, servicesByNode.get(name) ?? []);
-  const activeServices = units.activeServices.filter((unit) => !memberUnits.has(unit));
-  if (when === "before") servicesByNode.set(name, activeServices);
-
-  const state = { ...(await readMachineState(ctx, node, isMember)), ...units, activeServices };
-  ledger.record({ kind: "machine-state", atMs: run.clock.nowMs(), when, node: name, ...state });
-
-  const mustBeEnabled = when === "before" && isMember && hasFeature(drill.platform, "services");
-  if (mustBeEnabled && !state.enabledUnits.includes(`${process}.service`)) {
-    const problem = `${process} is not enabled on ${name}, and the drill ends with a reboot`;
-    throw new DrillError("usage", "setup", `${problem}. Add \`systemctl enable ${process}\` to the platform's setup`);
-  }
+  const problem = `${process} is not enabled on ${name}, and the drill ends with a reboot`;
+  throw new DrillError("usage", "setup", `${problem}. Add \`systemctl enable ${process}\` to the platform's setup`);
 }
 
 function recordComponents({ cluster, ledger, run }: ObserverContext, when: Moment): void {
@@ -144,13 +134,25 @@ function dataPatternsOf({ runId }: ObserverContext["run"]): readonly string[] {
   return [valuePatternOf(runId), ...SECRET_PATTERNS];
 }
 
-async function readMachineState(ctx: ObserverContext, node: ClusterNode, isMember: boolean): Promise<MachineState> {
+async function readMachineState(
+  ctx: ObserverContext,
+  node: ClusterNode,
+  { before, isMember }: { readonly before: MachineState | undefined; readonly isMember: boolean },
+): Promise<MachineState> {
+  const memberUnits = new Set(ctx.spec.memberServices?.map((service) => `${service}.service`));
+  const units = await listUnits(node, ctx.run, before?.activeServices ?? []);
+
   const facts = parseFacts(await node.run(commandFromFile(SCRIPT, { variables: { SERVICE: node.process } })));
   const { ports: _ports, ...state } = facts;
-  const search = { valuePatterns: dataPatternsOf(ctx.run), memberUser: facts.user ?? "", dataDir: node.dataDir };
+
+  // The user of a former member still owns its data.
+  const memberUser = facts.user ?? before?.user ?? "";
+  const search = { valuePatterns: dataPatternsOf(ctx.run), memberUser, dataDir: node.dataDir };
 
   return {
     ...state,
+    ...units,
+    activeServices: units.activeServices.filter((unit) => !memberUnits.has(unit)),
     readableSecrets: await findReadableSecrets(node, search),
     jobs: await listJobs(node),
     endpoints: isMember ? await probeEndpoints(ctx, node, facts) : undefined,
