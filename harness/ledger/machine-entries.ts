@@ -51,7 +51,7 @@ export const MACHINE_ENTRIES = taggedSchemas("kind", { atMs })({
     activeTimers: z.array(setting).exactOptional(),
     /** The active units of every kind, apart from timers and the member's. Ledgers of 0.6.0 and earlier have none. */
     activeServices: z.array(setting).exactOptional(),
-    /** The active services whose main process is stopped by a signal, or by the cgroup's freezer. */
+    /** The services whose main process is stopped by a signal, or by the cgroup's freezer. */
     frozenServices: z.array(setting).exactOptional(),
     /** The services that were active before the fault, and had still not finished starting after the wait for them. */
     startingServices: z.array(setting).exactOptional(),

@@ -19,23 +19,22 @@ import type { ComparedMachine, Difference } from "./difference.ts";
 
 export function* serviceDifferences({ before, node, now }: ComparedMachine, run: RecordedRun): Generator<Difference> {
   const rebootAtMs = phaseStartMs(run.ledger, "rolling-restart", "teardown");
+  const frozenUnits = new Set(now.frozenServices).difference(new Set(before?.frozenServices));
+
+  for (const unit of frozenUnits) {
+    // Nothing records a SIGSTOP, so no step is named.
+    const text = `${node}: the main process of ${unit} is left frozen`;
+    yield { kind: "unit-frozen", name: unit, node, text, isHarmful: true, steps: [] };
+  }
 
   for (const unit of before?.activeServices ?? []) {
     const service = { node, unit, atMs: rebootAtMs };
-    const hasFrozen = now.frozenServices?.includes(unit) && !before?.frozenServices?.includes(unit);
     // The machine may have been read between a crash and the restart.
     const isBackUp = isRestartedAt(run, service) && !now.startingServices?.includes(unit);
 
-    if (hasFrozen) yield frozenService(service);
-    else if (now.activeServices?.includes(unit) || isBackUp) yield* lateCrashes(service, run);
+    if (now.activeServices?.includes(unit) || isBackUp) yield* lateCrashes(service, run);
     else yield inactiveService(service, run);
   }
-}
-
-/** Nothing records a SIGSTOP, so no step is named. */
-function frozenService({ node, unit }: UnitAt): Difference {
-  const text = `${node}: the main process of ${unit} is left frozen`;
-  return { kind: "unit-frozen", name: unit, node, text, isHarmful: true, steps: [] };
 }
 
 function* lateCrashes(service: UnitAt, run: RecordedRun): Generator<Difference> {

@@ -69,6 +69,12 @@ test.for([
 test.for([
   { title: "finds a main process that a signal has stopped", unit: {}, stoppedPids: "3\n7\n", isFrozen: true },
   { title: "finds a service in the freezer", unit: { FreezerState: "frozen" }, stoppedPids: "", isFrozen: true },
+  {
+    title: "finds a frozen service that a socket starts",
+    unit: { TriggeredBy: "a.socket" },
+    stoppedPids: "7",
+    isFrozen: true,
+  },
   { title: "ignores other stopped processes", unit: {}, stoppedPids: "77\n", isFrozen: false },
 ])("$title", async ({ isFrozen, stoppedPids, unit }) => {
   const { frozenServices } = await listFrom({ polls: [unit], stoppedPids });

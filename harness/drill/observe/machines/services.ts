@@ -19,7 +19,7 @@ type Unit = Readonly<Record<string, string | undefined>> & { readonly Id: string
 
 interface ListedUnits {
   readonly activeServices: readonly string[];
-  /** Those of `activeServices` whose main process is frozen. */
+  /** Every service whose main process is frozen. One that starts on demand is not started again either. */
   readonly frozenServices: readonly string[];
   /** Those of the known units that did not finish starting in time. */
   readonly startingServices: readonly string[];
@@ -43,7 +43,7 @@ export async function listUnits(
 
   const stoppedPids = (await machine.run(LIST_STOPPED_PIDS)).split("\n").filter(Boolean);
   const active = units.filter((unit) => isActive(unit) && (knownUnits.includes(unit.Id) || isCompared(unit)));
-  const frozen = active.filter((unit) => isFrozen(unit, stoppedPids));
+  const frozen = units.filter((unit) => isFrozen(unit, stoppedPids));
 
   return { activeServices: namesOf(active), frozenServices: namesOf(frozen), startingServices: namesOf(starting) };
 }
