@@ -23,7 +23,9 @@ test("detects a missing optional package and its platform", () => {
   });
 });
 
-test.for(["package-lock.json", "website/package-lock.json"])("stores no registry address in %s", (path) => {
+const LOCKFILES = ["package-lock.json", "website/package-lock.json", "scripts/mutation/package-lock.json"];
+
+test.for(LOCKFILES)("stores no registry address in %s", (path) => {
   expect(Object.entries(readLock(path).packages).filter(([, entry]) => "resolved" in entry)).toEqual([]);
 });
 
