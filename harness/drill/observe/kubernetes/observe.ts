@@ -183,7 +183,8 @@ async function observeLeases({ call, firstRenewals, nodes }: Scene): Promise<Obs
     const renewal = lease?.spec?.renewTime ?? "";
 
     if (!firstRenewals.has(name)) firstRenewals.set(name, renewal);
-    return renewal === firstRenewals.get(name) ? [`the kubelet on ${name} does not renew its lease`] : [];
+    const isRenewed = lease !== null && renewal !== firstRenewals.get(name);
+    return isRenewed ? [] : [`the kubelet on ${name} does not renew its lease`];
   });
   return { problems };
 }

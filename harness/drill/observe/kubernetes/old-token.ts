@@ -48,7 +48,11 @@ async function issueToken(call: ApiCall): Promise<IssuedToken> {
   return { token: reply.status.token, accountUid: account.metadata.uid };
 }
 
-async function tryToken(call: ApiCall, { accountUid, token }: IssuedToken): Promise<EntryOf<"old-token">["answer"]> {
+/** Asks one API server whether it accepts the token. */
+export async function tryToken(
+  call: ApiCall,
+  { accountUid, token }: IssuedToken,
+): Promise<EntryOf<"old-token">["answer"]> {
   try {
     const account = await send(call, { path: ACCOUNT_PATH });
     if (account?.metadata.uid !== accountUid) return "account-gone";

@@ -55,6 +55,11 @@ async function recordRoleGrants(ctx: ObserverContext, when: RoleGrants["when"]):
 async function readGrants(call: ApiCall): Promise<RoleGrants["grants"]> {
   const roles = await list<ClusterRole>(call, pathOf("clusterroles"));
   const bindings = await list<ClusterRoleBinding>(call, pathOf("clusterrolebindings"));
+  return grantsOf(roles, bindings);
+}
+
+/** One grant for each subject of each binding. It is an administrator's if its role allows everything. */
+export function grantsOf(roles: readonly ClusterRole[], bindings: readonly ClusterRoleBinding[]): RoleGrants["grants"] {
   const adminRoles = new Set(roles.filter(mayDoEverything).map(({ metadata }) => metadata.name));
 
   return bindings.flatMap(({ metadata, roleRef, subjects = [] }) =>

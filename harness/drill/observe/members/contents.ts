@@ -75,12 +75,12 @@ async function watchAuthentication(
     first ??= state;
     const earlier = last ?? { state, sentAtMs };
     last = { state, sentAtMs };
-    const change = changeOf(earlier.state, state);
+    const change = authenticationChange(earlier.state, state);
     if (change === undefined) return;
 
     const atMs = run.clock.nowMs();
     const times = { atMs, fromMs: earlier.sentAtMs, untilMs: atMs };
-    const isAsAtStart = changeOf(first, state) === undefined;
+    const isAsAtStart = authenticationChange(first, state) === undefined;
     ledger.record({
       kind: "cluster-change",
       ...times,
@@ -96,7 +96,11 @@ async function watchAuthentication(
   return repeatInBackground(run, POLL_EVERY_MS, async () => poll(leader.node));
 }
 
-function changeOf(before: Authentication, after: Authentication): "added" | "changed" | "removed" | undefined {
+/** How authentication has changed between two polls. Switching it on counts as `added`. */
+export function authenticationChange(
+  before: Authentication,
+  after: Authentication,
+): "added" | "changed" | "removed" | undefined {
   if (before.isEnabled !== after.isEnabled) return after.isEnabled ? "added" : "removed";
   return before.revision === after.revision ? undefined : "changed";
 }
