@@ -1,11 +1,12 @@
-import { globSync, mkdirSync, mkdtempDisposableSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { globSync, mkdtempDisposableSync, readFileSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { expect, test } from "vitest";
+import { expect, test, type TestContext } from "vitest";
 import { startDrillbook } from "../../fixtures/live/drillbook-process.ts";
 import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
+import { writeFilesIn } from "../../fixtures/sites/write-files.ts";
 
 /** A step, a service, a check and the drill's own file each print a secret without its name. */
 const FILES = {
@@ -28,6 +29,24 @@ systemctl start etcd
 `,
 };
 
+/** The first block prints the address before it is saved, and records a path with the name that is saved last. */
+const SAVING_FILES = {
+  "drill.ts": `import { defineDrill, etcd, kill } from "drillbook";
+export default defineDrill({ title: "own", cluster: etcd(), fault: kill({ targets: "a-follower", temporary: null }) });`,
+  "runbook.md": [
+    "echo I am at $(hostname -i)\ntouch /root/zq$((6 * 7))walrus",
+    "hostname -i | cut -d' ' -f1",
+    "systemctl start etcd\nls /root | grep walrus",
+  ]
+    .map((commands) => `\`\`\`sh\n${commands}\n\`\`\``)
+    .join("\n\n"),
+  "runbook.plan.yaml": `runbook: runbook.md
+steps:
+  - { block: touch, on: failed }
+  - { block: cut, on: failed, saveOutput: ADDRESS }
+  - { block: systemctl, on: failed, saveOutput: NAME }`,
+};
+
 function textOf(path: string): string {
   if (!statSync(path).isFile()) return "";
 
@@ -35,13 +54,18 @@ function textOf(path: string): string {
   return String(path.endsWith(".gz") ? gunzipSync(bytes) : bytes);
 }
 
-test("keeps a run's secrets out of the terminal, the logs, the reports and the history", async (context) => {
+async function createProject(context: TestContext, files: Readonly<Record<string, string>>): Promise<string> {
   await skipWithoutMachines(context);
   await programsOrSkip(context, "etcd", "sudo");
-  using project = mkdtempDisposableSync(join(tmpdir(), "drillbook-secrets-"));
-  const cwd = project.path;
-  mkdirSync(join(cwd, "own"));
-  for (const [name, text] of Object.entries(FILES)) writeFileSync(join(cwd, "own", name), text);
+
+  const project = mkdtempDisposableSync(join(tmpdir(), "drillbook-secrets-"));
+  context.onTestFinished(() => project.remove());
+  writeFilesIn(join(project.path, "own"), files);
+  return project.path;
+}
+
+test("keeps a run's secrets out of the terminal, the logs, the reports and the history", async (context) => {
+  const cwd = await createProject(context, FILES);
 
   const options = { cwd, stateDir: join(cwd, "state") };
   await using run = startDrillbook(["run", "own/drill.ts", "--rate", "20"], options);
@@ -58,4 +82,20 @@ test("keeps a run's secrets out of the terminal, the logs, the reports and the h
 
   const [report = ""] = globSync(join(cwd, "reports/*/report.html"));
   expect(textOf(report)).toContain("upload</span> <span>info</span> <span>[secret left out");
+});
+
+test("hides saved values in earlier output, and warns if a compared path still shows one", async (context) => {
+  const cwd = await createProject(context, SAVING_FILES);
+  const options = { cwd, stateDir: join(cwd, "state") };
+  await startDrillbook(["read", "own/runbook.md", "--accept"], options).ended;
+
+  await using run = startDrillbook(["run", "own/drill.ts", "--rate", "20"], options);
+  await run.ended;
+
+  const output = (run.out() + run.err()).replaceAll(/\s+/g, " ");
+  expect(output).toContain("PASSED");
+  expect(output).toContain("is not redacted in the ledger's file-change entries");
+
+  const [ledger = ""] = globSync(join(cwd, "reports/*/ledger.ndjson.gz"));
+  expect(textOf(ledger)).toContain('"outputTail":"I am at [secret left out');
 });

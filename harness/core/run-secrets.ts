@@ -1,11 +1,17 @@
-/** Collects the secrets found during a run. Once a value is known to be secret, it is redacted everywhere. */
-import { secretFinder, secretsIn, secretValues, streamRedactor, type SecretFinder } from "./secrets.ts";
+/** Collects the secrets found during a run. Once a value is known to be secret, it is redacted in all output. */
+import { secretFinder, secretsIn, secretValues, streamRedactor, valueFinder, type SecretFinder } from "./secrets.ts";
 
 export class KnownSecrets implements SecretFinder {
   /** Called with the values that were not known before. */
   onAdded: ((values: readonly string[]) => void) | undefined;
   readonly #values = new Set<string>();
   #finder = secretFinder();
+  #valueFinder = valueFinder([]);
+
+  /** Finds only the added values, and no secrets by their format. */
+  get values(): SecretFinder {
+    return this.#valueFinder;
+  }
 
   /** Adds values that are secret, whatever they look like. Those of less than six characters are ignored. */
   add(values: readonly string[]): void {
@@ -14,6 +20,7 @@ export class KnownSecrets implements SecretFinder {
 
     for (const value of newValues) this.#values.add(value);
     this.#finder = secretFinder([...this.#values]);
+    this.#valueFinder = valueFinder([...this.#values]);
     this.onAdded?.(newValues);
   }
 

@@ -70,23 +70,39 @@ const SECRETLINT_SCANNERS = (rules as readonly SecretlintRule[])
 
 /** Creates a finder for common secret formats and for these values. */
 export function secretFinder(knownValues: readonly string[] = []): SecretFinder {
-  const values = knownValues.filter((value) => value.length >= KNOWN_SECRET_MIN_CHARACTERS).flatMap(spellingsOf);
-  const textPatterns = patternsWith(values);
-  const bytePatterns = patternsWith(values.map((value) => Buffer.from(value).toString("latin1")));
+  const matchValues = valueMatcher(knownValues);
 
-  const find: SecretFinder["find"] = (text, encoding = "text") => {
-    const patterns = encoding === "text" ? textPatterns : bytePatterns;
-    const ownSpans = patterns.flatMap((pattern) => spansMatching(pattern, text));
-    const secretlintSpans = SECRETLINT_SCANNERS.flatMap((scanText) => scanText(text));
-    return outsidePlaceholders(text, mergeOverlaps([...ownSpans, ...secretlintSpans]));
-  };
+  return finderOf((text, encoding) => [
+    ...SECRET_PATTERNS.flatMap((pattern) => spansMatching(pattern, text)),
+    ...matchValues(text, encoding),
+    ...SECRETLINT_SCANNERS.flatMap((scanText) => scanText(text)),
+  ]);
+}
+
+/** Creates a finder for only these values. */
+export function valueFinder(knownValues: readonly string[]): SecretFinder {
+  return finderOf(valueMatcher(knownValues));
+}
+
+/** Returns spans in any order. They may overlap. */
+type Matcher = SecretFinder["find"];
+
+function finderOf(match: Matcher): SecretFinder {
+  const find: SecretFinder["find"] = (text, encoding) =>
+    outsidePlaceholders(text, mergeOverlaps(match(text, encoding)));
 
   return { find, redact: (text, encoding) => replaceSpans(text, find(text, encoding)) };
 }
 
-function patternsWith(knownSecrets: readonly string[]): readonly SecretPattern[] {
-  if (knownSecrets.length === 0) return SECRET_PATTERNS;
-  return [...SECRET_PATTERNS, { name: "value of a variable", pattern: patternMatchingAnyOf(knownSecrets) }];
+function valueMatcher(knownValues: readonly string[]): Matcher {
+  const values = knownValues.filter((value) => value.length >= KNOWN_SECRET_MIN_CHARACTERS).flatMap(spellingsOf);
+  if (values.length === 0) return () => [];
+
+  const patterns = {
+    text: patternMatchingAnyOf(values),
+    latin1: patternMatchingAnyOf(values.map((value) => Buffer.from(value).toString("latin1"))),
+  };
+  return (text, encoding = "text") => spansMatching({ name: "value of a variable", pattern: patterns[encoding] }, text);
 }
 
 function spansMatching({ name, pattern }: SecretPattern, text: string): readonly SecretSpan[] {
@@ -156,10 +172,14 @@ function placeholder(label: string): string {
 
 /** The values of the variables whose names mark them as secret. */
 export function secretValues(environment: Environment): readonly string[] {
-  const nonSecret = new RegExp(`^${NOT_A_SECRET}`);
   return Object.entries(environment).flatMap(([name, value = ""]) =>
-    SECRET_VARIABLE.test(name) && !nonSecret.test(value) ? [value] : [],
+    SECRET_VARIABLE.test(name) && mayBeSecret(value) ? [value] : [],
   );
+}
+
+/** False for a path, a variable or a placeholder. */
+export function mayBeSecret(value: string): boolean {
+  return !new RegExp(`^${NOT_A_SECRET}`).test(value);
 }
 
 function patternMatchingAnyOf(values: readonly string[]): RegExp {

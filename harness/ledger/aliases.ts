@@ -3,6 +3,8 @@
 const WORD = /[\p{L}\p{N}]+/gu;
 /** A port, a pid, a timeout or a part of an address. */
 const SMALL_NUMBER = /^\d{1,7}$/;
+/** The judge calculates with some settings, such as a quota. */
+const NUMBER = /^\d+$/;
 /** The name in `--name=value`, `ETCD_NAME=value` and `name: value`. */
 const SETTING_NAME = /(?<!\S)--?[a-z][a-z\d-]*|^ETCD_\w+|^ *[a-z-]+(?=:\s)/gm;
 
@@ -11,6 +13,7 @@ const SYSTEM_WORDS = [
   "true false t f null info zap new existing http https",
   "root service timer RuntimeMaxUSec RestartPreventExitStatus",
   "dev shm run tmp member",
+  "usage available command commands subcommand deprecated compact compaction",
   "ssh sshd session mux gpg agent",
   "O=system:nodes CN=system:node",
   "/etc/kubernetes/kubelet.conf /var/lib/kubelet/pki/kubelet-client-current.pem",
@@ -21,6 +24,18 @@ export function isInSettingName(text: string, start: number, end: number): boole
   return text.matchAll(SETTING_NAME).some((name) => name.index <= start && end <= name.index + name[0].length);
 }
 
+/** Why a text may hold something private. */
+interface Risks {
+  /** Where the text has the value of a known secret. */
+  readonly secrets: readonly { readonly start: number; readonly end: number }[];
+  /** Whether a step may have copied the text from the user's backup. */
+  readonly mayHoldData: boolean;
+}
+
+/**
+ * A word gets its alias when it first occurs, or never. For example, a new token is hidden in every setting. A member's
+ * address is hidden in none, even after a step has saved it. So equal settings stay equal, whenever a secret is found.
+ */
 export class Aliases {
   readonly #allowedWords = new Set<string>();
   readonly #wordAliases = new Map<string, string>();
@@ -30,7 +45,7 @@ export class Aliases {
     this.allowWordsOf(SYSTEM_WORDS);
   }
 
-  /** Declares that the text is not from the backup. */
+  /** Declares that the text is neither secret nor from the backup. */
   allowWordsOf(text: string): void {
     for (const [word] of text.matchAll(WORD)) this.#allowedWords.add(word.toLowerCase());
   }
@@ -42,11 +57,26 @@ export class Aliases {
     return alias;
   }
 
-  replaceNewWords(text: string): string {
+  /** Replaces the words that have an alias, and the new words that may be private. An alias is one word, too. */
+  replaceWords(text: string, { mayHoldData, secrets }: Risks): string {
     return text.replaceAll(WORD, (word, start: number) => {
-      const isAllowed = this.#allowedWords.has(word.toLowerCase()) && !this.#wordAliases.has(word);
-      if (isAllowed || SMALL_NUMBER.test(word) || isInSettingName(text, start, start + word.length)) return word;
-      return aliasIn(this.#wordAliases, word, "hidden");
+      const end = start + word.length;
+      const alias = this.#wordAliases.get(word);
+      const isAllowed = alias === undefined && this.#allowedWords.has(word.toLowerCase());
+      if (isAllowed || SMALL_NUMBER.test(word)) return word;
+
+      if (isInSettingName(text, start, end)) {
+        if (!mayHoldData) this.allowWordsOf(word);
+        return word;
+      }
+      if (alias !== undefined) return alias;
+      if (mayHoldData) return aliasIn(this.#wordAliases, word, "hidden");
+
+      const isSecret = !NUMBER.test(word) && secrets.some((secret) => secret.start < end && start < secret.end);
+      if (isSecret) return aliasIn(this.#wordAliases, word, "redacted");
+
+      this.allowWordsOf(word);
+      return word;
     });
   }
 }

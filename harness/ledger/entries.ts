@@ -23,7 +23,7 @@ import {
   type Infer,
 } from "./parts.ts";
 import { INTERVENTION_ENTRIES } from "./manual-intervention.ts";
-import { authored, marked, safe, setting } from "./privacy.ts";
+import { authored, identifier, marked, safe, setting } from "./privacy.ts";
 
 /** The phases of a drill, in order. */
 export const PHASES = [
@@ -464,7 +464,7 @@ export const ENTRY_SCHEMAS = {
     /** The result of one of the user's own checks. `holds` is null if the check could not run. */
     "user-check": {
       sentAtMs: atMs,
-      name: authored,
+      name: identifier,
       /** `recovered` is before Drillbook's restart, and `after` follows it. Ledgers up to 0.5.0 have no `recovered`. */
       when: z.enum(["before", "recovered", "after"]),
       holds: z.boolean().nullable(),
@@ -660,7 +660,7 @@ export const ENTRY_SCHEMAS = {
     /** About one second of samples of one k6 metric. */
     load: {
       /** The metric's name as in a k6 threshold, e.g. `http_req_duration{name:login}` or `checks{check:NAME}`. */
-      metric: authored,
+      metric: identifier,
       type: loadMetricType,
       samples: z.array(loadSample),
     },

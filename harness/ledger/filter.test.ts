@@ -99,13 +99,23 @@ describe("a start command", () => {
     );
   });
 
-  test("stays the same when a part of it becomes a secret", () => {
+  test("keeps a value that it had before the value became a secret", () => {
     const secrets = new KnownSecrets();
     const filter = new RunFilter({ secrets, hidesData: false });
-    const before = filterCommand(filter, "etcd --name=berlin1");
+    filterCommand(filter, "etcd --name=berlin1");
 
     secrets.add(["berlin1"]);
-    expect(filterCommand(filter, "etcd --name=berlin1")).toBe(before);
+    expect(filterCommand(filter, "etcd --data-dir=/berlin1")).toBe("etcd --data-dir=/berlin1");
+  });
+
+  test("hides a new secret in each of its encodings, but keeps addresses and numbers", () => {
+    const secrets = new KnownSecrets();
+    const filter = new RunFilter({ secrets, hidesData: false });
+    secrets.add(["zq7walrus", "http://10.0.0.1:2380", "8589934592"]);
+
+    expect(filterCommand(filter, `app zq7walrus ${btoa("zq7walrus")} http://10.0.0.1:2380 8589934592 zq7walrus`)).toBe(
+      "app redacted1 redacted2 http://10.0.0.1:2380 8589934592 redacted1",
+    );
   });
 
   test("loses only the words that may come from the backup", () => {

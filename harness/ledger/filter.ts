@@ -1,34 +1,37 @@
 /** Redacts private text in a run's header and entries. Progress, reports and the history use only its output. */
-import type { SecretFinder } from "../core/index.ts";
+import { secretFinder, type KnownSecrets, type SecretFinder } from "../core/index.ts";
 import { Aliases, isInSettingName } from "./aliases.ts";
 import { ENTRY_SCHEMAS, type LedgerEntry } from "./entries.ts";
 import { HEADER, type LedgerHeader, type RunbookRecord } from "./header.ts";
-import { mapTexts, type Privacy } from "./privacy.ts";
+import { isCompared, mapTexts, type Privacy } from "./privacy.ts";
 
 const LEFT_OUT = "[left out; --show-data keeps it]";
+/** Finds secrets only by their format or label, so it treats a text the same throughout a run. */
+const FORMATS = secretFinder();
 
 interface FilterOptions {
-  readonly secrets: SecretFinder;
+  readonly secrets: KnownSecrets;
   /** Whether the cluster holds the user's backup, which must not show. */
   readonly hidesData: boolean;
   /** What the user wrote besides the header's runbook, such as the backup's script. */
   readonly sources?: readonly string[];
+  /** The machines' names. A member's start command has them before the first `node` entry does. */
+  readonly nodes?: readonly string[];
 }
 
 /** Filters one run. Give it the header first, then the entries in their order. privacy.ts has the rules. */
 export class RunFilter {
-  readonly #secrets: SecretFinder;
+  readonly #secrets: KnownSecrets;
   readonly hidesData: boolean;
   readonly #sources: string[] = [];
   readonly #aliases = new Aliases();
-  /** A setting must look the same each time, even if a part of it has become known as a secret in between. */
-  readonly #settings = new Map<string, string>();
   #hasRunbookStarted = false;
 
-  constructor({ secrets, hidesData, sources = [] }: FilterOptions) {
+  constructor({ secrets, hidesData, nodes = [], sources = [] }: FilterOptions) {
     this.#secrets = secrets;
     this.hidesData = hidesData;
-    for (const source of sources) this.#addSource(source);
+    for (const node of nodes) this.#aliases.allowWordsOf(node);
+    for (const source of sources) this.#addSource(clean(secrets, source, ""));
   }
 
   /** The header is written before any machine has the backup, so it only loses its secrets. */
@@ -58,9 +61,9 @@ export class RunFilter {
   /** Filters one text. Use it for what is in no entry, such as an error. */
   text(text: string, privacy: Privacy = "private", label = ""): string {
     if (privacy === "safe" || text === "") return text;
-    if (privacy === "setting") return this.#setting(text, label);
+    if (isCompared(privacy)) return this.#cleanCompared(text, privacy, label);
 
-    const cleaned = this.#clean(text, label);
+    const cleaned = clean(this.#secrets, text, label);
     if (!this.hidesData || privacy === "authored") return cleaned;
 
     const isInRunbook = privacy === "quoted" && this.#sources.some((source) => source.includes(cleaned));
@@ -68,54 +71,53 @@ export class RunFilter {
   }
 
   readonly #cleanSource = (text: string, privacy: Privacy, label: string): string => {
-    this.#addSource(text);
-    return privacy === "safe" ? text : this.#clean(text, label);
+    const cleaned =
+      privacy === "safe" || isCompared(privacy) ? this.text(text, privacy, label) : clean(this.#secrets, text, label);
+    this.#addSource(cleaned);
+    return cleaned;
   };
 
-  #addSource(text: string): void {
-    if (!this.hidesData) return;
-
-    const cleaned = this.#clean(text, "");
+  #addSource(cleaned: string): void {
     this.#sources.push(cleaned);
     this.#aliases.allowWordsOf(cleaned);
   }
 
-  #setting(text: string, label: string): string {
-    const earlier = this.#settings.get(label + text);
-    if (earlier !== undefined) return earlier;
-
-    const cleaned = this.#clean(text, label, ({ start, end }) => {
+  #cleanCompared(text: string, privacy: Privacy, label: string): string {
+    const cleaned = clean(FORMATS, text, label, ({ start, end }) => {
       const secret = text.slice(start, end);
       return isInSettingName(text, start, end) ? secret : this.#aliases.ofSecret(secret);
     });
 
     // Only a step can copy something from the backup into a setting.
-    if (!this.#hasRunbookStarted) this.#aliases.allowWordsOf(cleaned);
-    const filtered = this.hidesData ? this.#aliases.replaceNewWords(cleaned) : cleaned;
-    this.#settings.set(label + text, filtered);
-    return filtered;
+    const mayHoldData = this.hidesData && this.#hasRunbookStarted && privacy === "setting";
+    return this.#aliases.replaceWords(cleaned, { secrets: this.#secrets.values.find(cleaned), mayHoldData });
   }
 
   /** Keeps the line numbers, which the steps refer to. */
   #cleanRunbook(runbook: RunbookRecord): RunbookRecord {
     let { redactions } = runbook;
-    const text = this.#clean(runbook.text, "", ({ start, end, replacement }) => {
+    const text = clean(this.#secrets, runbook.text, "", ({ start, end, replacement }) => {
       redactions++;
       return replacement + runbook.text.slice(start, end).replaceAll(/[^\n]/g, "");
     });
     return { ...runbook, text, redactions };
   }
+}
 
-  #clean(text: string, label: string, replace = (secret: FoundSecret): string => secret.replacement): string {
-    let cleaned = text;
+function clean(
+  secrets: SecretFinder,
+  text: string,
+  label: string,
+  replace = (secret: FoundSecret): string => secret.replacement,
+): string {
+  let cleaned = text;
 
-    for (const span of this.#secrets.find(label + text).toReversed()) {
-      const start = Math.max(0, span.start - label.length);
-      const end = span.end - label.length;
-      if (end > 0) cleaned = cleaned.slice(0, start) + replace({ ...span, start, end }) + cleaned.slice(end);
-    }
-    return cleaned;
+  for (const span of secrets.find(label + text).toReversed()) {
+    const start = Math.max(0, span.start - label.length);
+    const end = span.end - label.length;
+    if (end > 0) cleaned = cleaned.slice(0, start) + replace({ ...span, start, end }) + cleaned.slice(end);
   }
+  return cleaned;
 }
 
 type FoundSecret = ReturnType<SecretFinder["find"]>[number];

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { CHECK_IDS } from "./check-ids.ts";
 import { id, KUBERNETES_CHECK_IDS, taggedSchemas, text, type Infer, type KubernetesCheckId } from "./parts.ts";
-import { authored, marked, safe } from "./privacy.ts";
+import { authored, identifier, marked, safe } from "./privacy.ts";
 import { LEDGER_SCHEMA_VERSION } from "./upgrades.ts";
 
 const durationMs = z.number().positive();
@@ -58,7 +58,7 @@ const PARAMETERS = taggedSchemas("id")({
   },
   "application-answers": { withinMs: durationMs },
   /** The names of the checks in the drill's `verify`. */
-  "user-checks": { names: z.array(text) },
+  "user-checks": { names: z.array(identifier) },
   /** The expected number of voters. Each member must also be listed with its node's peer URL. */
   "membership-as-promised": { voters: id },
   /** Whether the cluster id must stay the same or change. */
@@ -91,7 +91,7 @@ const PARAMETERS = taggedSchemas("id")({
     /** The k6 script's path and digest. */
     script: z.strictObject({ file: text, sha256: safe }),
     /** The thresholds, each with a metric such as `http_req_duration` and an expression such as `p(95)<200`. */
-    thresholds: z.array(z.strictObject({ metric: text, expression: text })),
+    thresholds: z.array(z.strictObject({ metric: identifier, expression: safe })),
   },
   /** `selfHealing` says why the cluster should recover without a runbook. Null if it should stay down. */
   "did-not-converge": { selfHealing: text.nullable() },

@@ -17,5 +17,6 @@ export * from "./header.ts";
 export { entriesOf, readLedger, type Ledger } from "./reader.ts";
 export { LEDGER_SCHEMA_VERSION } from "./upgrades.ts";
 export { redactVariable, RunFilter } from "./filter.ts";
+export { hideLateSecrets, redactLedger } from "./late-secrets.ts";
 export { separateOtherServices } from "./other-services.ts";
 export { hostLabelsOf, type HostLabels } from "./host-labels.ts";

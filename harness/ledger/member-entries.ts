@@ -5,7 +5,7 @@ import { atMs, decimal, id, taggedSchemas, text, type Infer } from "./parts.ts";
 import { marked, safe, setting } from "./privacy.ts";
 
 /** As a flag without its dashes, e.g. `data-dir`. */
-export const settingName = marked(text, (name) => (/^[a-z][a-z\d-]*$/.test(name) ? "authored" : "setting"));
+export const settingName = marked(text, (name) => (/^[a-z][a-z\d-]*$/.test(name) ? "safe" : "setting"));
 
 /** What a member has found at a path. */
 const foundFile = {

@@ -1,6 +1,6 @@
 /** Shared schema fragments and type helpers. */
 import { z } from "zod";
-import { authored, marked, safe } from "./privacy.ts";
+import { identifier, marked, safe } from "./privacy.ts";
 
 /** A schema's inferred type, deeply readonly. */
 export type Infer<S extends z.ZodType> = Immutable<z.infer<S>>;
@@ -105,7 +105,7 @@ export const memberStatus = z.strictObject({
   appliedIndex: safe.nullable(),
   revision: decimal.nullable(),
   /** Active alarms and errors, e.g. `NOSPACE`. Null if the query failed. */
-  alarms: z.array(authored).nullable(),
+  alarms: z.array(identifier).nullable(),
   members: z.array(listedMember).nullable(),
   /** The backend quota in bytes, or null if not reported. */
   quotaBytes: decimal.nullable(),

@@ -7,11 +7,12 @@ import { z } from "zod";
  * | `private`       | cleaned of secrets | replaced by a note                              |
  * | `dispensable`   | cleaned of secrets | null, or removed from its list                  |
  * | `quoted`        | cleaned of secrets | the note, unless it stands in the runbook       |
- * | `setting`       | cleaned of secrets | new words get aliases                           |
+ * | `setting`       | see `Aliases`      | new words get aliases                           |
+ * | `identifier`    | see `Aliases`      | kept                                            |
  * | `authored`      | cleaned of secrets | kept                                            |
  * | `safe`          | kept               | kept                                            |
  */
-export type Privacy = "private" | "dispensable" | "quoted" | "setting" | "authored" | "safe";
+export type Privacy = "private" | "dispensable" | "quoted" | "setting" | "identifier" | "authored" | "safe";
 
 /** The object that has the text in one of its fields. */
 type Owner = Readonly<Record<string, unknown>>;
@@ -32,6 +33,13 @@ export const safe = marked(z.string(), "safe");
 export const authored = marked(z.string(), "authored");
 /** A flag, a path or a name on a machine. The judge compares these, so equal ones stay equal and others stay apart. */
 export const setting = marked(z.string(), "setting");
+/** A name from the drill that the judge compares, such as that of a user's check. */
+export const identifier = marked(z.string(), "identifier");
+
+/** Whether the judge compares texts with this mark, so that a placeholder in one could change an outcome. */
+export function isCompared(privacy: Privacy): boolean {
+  return privacy === "setting" || privacy === "identifier";
+}
 
 /** Copies a value, and replaces each text in it, record keys too. What the schema does not describe is private. */
 export function mapTexts<Value>(schema: Schema, value: Value, replace: Replace): Value {

@@ -5,6 +5,7 @@ import { DrillError, fileHash, listOf, messageOf, PROGRAM, redact, runSecrets } 
 import {
   appendToLedger,
   compressLedger,
+  redactLedger,
   type LedgerEntry,
   type RunErrorEntry,
   type RunFilter,
@@ -61,6 +62,7 @@ export async function finishRun(run: EndedRun): Promise<FinishedRun> {
     lastEntries.unshift({ kind: "run-error", atMs: residue.atMs, phase: "run", outcome: runError.outcome, message });
   }
   const unwrittenEntries = appendEntries(ledgerFile, lastEntries, problems);
+  await tryOrRecord(problems, () => filterLedger(run, ledgerFile));
   const connectionHelp = await handOverKeptCluster(run);
 
   const { judgeRun, writeRunFiles } = await import("../results/stored-run.ts");
@@ -98,6 +100,17 @@ async function filterEvidence({ filter, runDir, worker }: EndedRun, problems: st
 
   const output = filter.text(worker.output.text());
   if (output !== "") await tryOrRecord(problems, () => writeAtomically(join(runDir, WORKER_LOG_FILE), output));
+}
+
+/** A step may have printed a value before a later step saved it. */
+async function filterLedger({ events, worker }: EndedRun, ledgerFile: string): Promise<void> {
+  const { exposingKinds, text } = await redactLedger(ledgerFile, worker.secrets.values);
+  if (text !== undefined) writeAtomically(ledgerFile, text);
+  if (exposingKinds.length === 0) return;
+
+  events.warn(
+    `A secret or a saved value is not redacted in the ledger's ${listOf(exposingKinds)} entries, because the checks compare it. Review the ledger and the reports before you publish them.`,
+  );
 }
 
 async function auditResidue({ filter, runId, worker }: EndedRun, problems: string[]): Promise<LedgerEntry> {

@@ -3,7 +3,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
-import { DrillError, OutputTail, RUN_LABEL_VARIABLE, runSecrets, tryOr } from "../../core/index.ts";
+import { DrillError, OutputTail, RUN_LABEL_VARIABLE, KnownSecrets, runSecrets, tryOr } from "../../core/index.ts";
 import { isolationCommand, type WorkerIsolation } from "../../sandbox/machine/index.ts";
 import type { MessageFromWorker, MessageToWorker } from "../worker/messages.ts";
 import type { ProgressEntry } from "../progress-entry.ts";
@@ -25,6 +25,8 @@ export class WorkerProcess implements Disposable {
   readonly finished: Promise<void>;
   /** The end of the child process's stdout and stderr, which is normally empty. */
   readonly output: OutputTail = new OutputTail(OUTPUT_LIMIT_BYTES);
+  /** The secrets that this run has found. `runSecrets` also has those of other runs. */
+  readonly secrets: KnownSecrets = new KnownSecrets();
   /** Why `kill` was called on the child process, or null if it was not. */
   killReason: string | null = null;
 
@@ -46,7 +48,10 @@ export class WorkerProcess implements Disposable {
       child.on("message", (message: MessageFromWorker) => {
         Object.assign(this.received, { [message.kind]: message });
         if (message.kind === "entry") onEntry(message.entry);
-        if (message.kind === "secrets") runSecrets.add(message.values);
+        if (message.kind === "secrets") {
+          this.secrets.add(message.values);
+          runSecrets.add(message.values);
+        }
         if (message.kind === "kept") resolve();
       });
       child.on("close", () => resolve());

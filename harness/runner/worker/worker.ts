@@ -162,6 +162,7 @@ function openFilter({ drill, runbook }: PreparedRun, { data }: StartPayload): Ru
     secrets: runSecrets,
     hidesData: data?.backup !== undefined && request.showData !== true,
     sources: runbook === null ? [] : sourcesOf(runbook),
+    nodes: drill.platform.members,
   });
 }
 
