@@ -71,6 +71,12 @@ const itemName = marked(text, (_, difference) => {
   if (difference["kind"] === "setting") return "authored";
   return difference["change"] === "added" ? "setting" : "dispensable";
 });
+const itemDifference = z.strictObject({
+  kind: z.enum(["key", "lease", "user", "role", "setting", "object"]),
+  change: z.enum(["gone", "changed", "allowed", "added"]),
+  count: id,
+  names: z.array(itemName),
+});
 const readBackReason = marked(text, (reason) =>
   [MARKER_MISSING, DATABASE_CORRUPT].includes(reason) ? "safe" : "private",
 );
@@ -426,14 +432,9 @@ export const ENTRY_SCHEMAS = {
       /** Set if this entry covers the generated objects, and nothing else. */
       isOfObjects: z.literal(true).exactOptional(),
       /** The items by kind and change. `allowed`: the plan allows their deletion. Only users count as `added`. `names` has the first few. */
-      differences: z.array(
-        z.strictObject({
-          kind: z.enum(["key", "lease", "user", "role", "setting", "object"]),
-          change: z.enum(["gone", "changed", "allowed", "added"]),
-          count: id,
-          names: z.array(itemName),
-        }),
-      ),
+      differences: z.array(itemDifference),
+      /** The keys below `clientPrefixes` that have changed or are gone. No check reads this. */
+      clientChanges: z.array(itemDifference).exactOptional(),
       /** Why the comparison is incomplete, or null. */
       reason: text.nullable(),
     },

@@ -102,6 +102,25 @@ export function lastEditOf(run: RecordedRun, { atMs = Infinity, node, path }: Fi
   );
 }
 
+/**
+ * Where a file is after the recovery, also if a folder above it has moved. Undefined if it was deleted. A file that was
+ * written again at its first path counts as being there.
+ */
+export function finalPathOf(run: RecordedRun, { node, path }: Omit<FileAt, "atMs">): string | undefined {
+  let currentPath: string | undefined = path;
+
+  for (const change of changesOn(run, node)) {
+    if (change.change === "removed") {
+      if (currentPath !== undefined && isBelow(currentPath, change.path)) currentPath = undefined;
+    } else if (change.path === path && changesContents(change)) {
+      currentPath = path;
+    } else if (currentPath !== undefined && change.from !== undefined && isBelow(currentPath, change.from)) {
+      currentPath = change.path + currentPath.slice(change.from.length);
+    }
+  }
+  return currentPath;
+}
+
 /** The step that first wrote a file's contents, and then the one that copied or moved them there. */
 export function stepsThatWrote(run: RecordedRun, file: FileAt): readonly TimedStep[] {
   const write = historyOf(run, file).findLast(isWrite);

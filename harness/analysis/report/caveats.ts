@@ -9,7 +9,7 @@ import { describeToleratedFailures, describeWaitingStarts } from "./departures.t
 import type { Fact } from "./facts.ts";
 import { toSentence } from "./format.ts";
 import { sandboxHintsOf } from "./hints.ts";
-import { otherClientHintsOf } from "./other-clients.ts";
+import { describeClientChanges, otherClientHintsOf } from "./other-clients.ts";
 import { limitsOfPass } from "./limits.ts";
 import { plainText } from "./plain-text.ts";
 import { describeExpectedFailure, remarksOf, timingRemarksOf } from "./remarks.ts";
@@ -26,7 +26,8 @@ import { describeTermRollback } from "./term-rollback.ts";
 const MAX_NOTES_IN_VERDICT = 3;
 
 /**
- * The reports show every row. The verdict shows all that limit a pass, and otherwise only those that may explain it.
+ * The reports show every row. The verdict shows all that limit a pass, and otherwise only those that may explain it,
+ * or that no check would fail for, such as a moved backup.
  * @param notes those of the result that the headline has not used.
  */
 export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly string[]): readonly Fact[] {
@@ -35,7 +36,10 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
   const isCoverageKnown = outcome !== "interrupted" && person === undefined;
   const allowances = findings.flatMap(({ allowed }) => allowed ?? []);
   const toleratedFailures = describeToleratedFailures(ledger, result).map(({ text }) => text);
-  const checkNotes = findings.flatMap((finding) => finding.notes ?? []).map(toSentence);
+  const notesOf = (some: DrillResult["findings"]): readonly string[] =>
+    some.flatMap((finding) => finding.notes ?? []).map(toSentence);
+  const backupNotes = notesOf(findings.filter(({ checkId }) => checkId === "backup-usable"));
+  const checkNotes = notesOf(findings.filter(({ checkId }) => checkId !== "backup-usable"));
 
   const always = rowsShownIf(true);
   const inPass = rowsShownIf(outcome === "passed");
@@ -63,6 +67,8 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
     ...always("timing", describeInspections(ledger, result)),
     ...always("note", [
       ...remarksOf(ledger, result),
+      ...backupNotes,
+      ...describeClientChanges(ledger),
       ...describeTermRollback(ledger, result),
       ...describeEarlierAttempts(ledger),
       ...notes.map(plainText).map(toSentence),

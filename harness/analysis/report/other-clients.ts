@@ -1,10 +1,18 @@
-/** Points to `clientPrefixes` if a run shows signs of a client that the drill does not declare. */
+/** Shows what `clientPrefixes` has covered, and points to it if a run has signs of an undeclared client. */
 import { lateKeyWrites } from "../changes/index.ts";
-import { plural } from "../../core/index.ts";
-import type { DrillResult } from "../judge/index.ts";
+import { listOf, plural } from "../../core/index.ts";
+import { describeItemDifference, type DrillResult } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../../ledger/index.ts";
 
 const ADVICE = "If another client owns these keys, add their prefix to `clientPrefixes` in the drill.";
+
+/** Uses the first comparison, because the other clients have written more by the time of the later ones. */
+export function describeClientChanges(ledger: Ledger): readonly string[] {
+  const changes = entriesOf(ledger, "start-data-compared").find(({ clientChanges }) => clientChanges)?.clientChanges;
+  if (changes === undefined) return [];
+
+  return [`Below \`clientPrefixes\`, ${listOf(changes.map(describeItemDifference))}.`];
+}
 
 export function otherClientHintsOf(ledger: Ledger, { findings }: DrillResult): readonly string[] {
   // A member that has diverged reports Drillbook's own writes under other revisions, so they look like another client's.

@@ -143,15 +143,30 @@ test("names a damaged backup beside a usable one", () => {
   ]);
 });
 
+const remove = (path: string) => ({ path, change: "removed" }) as const;
+const move = (from: string, path: string) => ({ from, path, change: "moved" }) as const;
+const DELETED = "the runbook deleted the backup /backup/a on n1";
+const MOVED = "the runbook moved the backup /backup/a on n1 to /old/a";
+
 test.for([
-  { path: FILE.path, expected: ["the runbook deleted the backup /backup/a on n1"] },
-  { path: "/backup", expected: ["the runbook deleted the backup /backup/a on n1"] },
-  { path: "/backup/copy", expected: [] },
-])("says whether the backup was deleted if a step removes $path", ({ expected, path }) => {
+  { does: "deletes it", changes: [remove(FILE.path)], expected: [DELETED] },
+  { does: "deletes its folder", changes: [remove("/backup")], expected: [DELETED] },
+  { does: "deletes another file", changes: [remove("/backup/copy")], expected: [] },
+  { does: "moves it", changes: [move(FILE.path, "/old/a")], expected: [MOVED] },
+  { does: "moves its folder", changes: [move("/backup", "/old")], expected: [MOVED] },
+  { does: "moves another folder", changes: [move("/back", "/old")], expected: [] },
+  {
+    does: "moves its folder and deletes it",
+    changes: [move("/backup", "/old"), remove("/old/a")],
+    expected: [DELETED],
+  },
+  { does: "moves its folder back", changes: [move("/backup", "/old"), move("/old", "/backup")], expected: [] },
+  { does: "writes it again", changes: [move("/backup", "/old"), { path: FILE.path }], expected: [] },
+])("says where the backup went if the runbook $does", ({ changes, expected }) => {
   const ledger = ledgerWithBackup();
   const atMs = entriesOf(ledger, "step").find(({ part }) => part === "recovery")?.endMs ?? NaN;
-  const removal = fileChange(atMs, { node: "n1", path, change: "removed", before: fileState() });
-  const { findings } = judge(withEntries(ledger, [removal]));
+  const entries = changes.map((change) => fileChange(atMs, { before: fileState(), ...change }));
+  const { findings } = judge(withEntries(ledger, entries));
 
   expect(findings.flatMap(({ notes = [] }) => notes)).toEqual(expected);
 });

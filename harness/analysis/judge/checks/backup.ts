@@ -1,5 +1,5 @@
 /** Checks what the backup steps have left. */
-import { isEmptiedAtBoot, lastEditOf } from "../../changes/index.ts";
+import { finalPathOf, isEmptiedAtBoot } from "../../changes/index.ts";
 import { listOf } from "../../../core/index.ts";
 import { backupsOf, backupSteps } from "../../measure/index.ts";
 import { inconclusive, passed, proven, skipped, type Checks, type CheckResult } from "../check.ts";
@@ -44,7 +44,7 @@ function judgeBackup(evidence: Evidence): CheckResult {
       ? skipped("Drillbook cannot read this backup, so it is tested only by restoring it.")
       : passed(`${newest.path} on ${newest.node} holds revision ${newest.revision}.`);
 
-  const notes = [...describeDamagedBackups(evidence), ...describeDeletedBackups(evidence)];
+  const notes = [...describeDamagedBackups(evidence), ...describeRemovedBackups(evidence)];
   return notes.length === 0 ? result : { ...result, notes };
 }
 
@@ -58,18 +58,24 @@ function describeDamagedBackups({ ledger }: Evidence): readonly string[] {
   });
 }
 
-/** A copy in a temporary directory was never meant to last, so it is left out. */
-function describeDeletedBackups(evidence: Evidence): readonly string[] {
+/** Names the backups that are no longer at their paths. A copy in a temporary directory was never meant to last. */
+function describeRemovedBackups(evidence: Evidence): readonly string[] {
   const backups = backupsOf(evidence.ledger).remaining.filter(
     ({ kind, path }) => kind === "usable" && !isEmptiedAtBoot(path),
   );
-  const deleted = backups.filter(({ node, path }) => {
-    const lastEdit = lastEditOf(evidence, { node, path });
-    return lastEdit?.change === "removed";
-  });
+  const deleted: string[] = [];
+  const moved: string[] = [];
 
-  const places = deleted.map(({ node, path }) => `${path} on ${node}`);
-  return places.length === 0 ? [] : [`the runbook deleted the backup ${listOf(places)}`];
+  for (const { node, path } of backups) {
+    const finalPath = finalPathOf(evidence, { node, path });
+    if (finalPath === undefined) deleted.push(`${path} on ${node}`);
+    else if (finalPath !== path) moved.push(`${path} on ${node} to ${finalPath}`);
+  }
+
+  return [
+    ...(deleted.length === 0 ? [] : [`the runbook deleted the backup ${listOf(deleted)}`]),
+    ...(moved.length === 0 ? [] : [`the runbook moved the backup ${listOf(moved)}`]),
+  ];
 }
 
 /**

@@ -24,7 +24,7 @@ function judgeComparisons({ all, nodes, timeline }: Evidence): CheckResult {
   const comparisons = all("start-data-compared");
   const losses = comparisons.flatMap(({ differences, node, pass }) => {
     const lost = differences.filter(({ change }) => change === "gone" || change === "changed");
-    const text = listOf(lost.map(describeDifference));
+    const text = listOf(lost.map(describeItemDifference));
     return text === "" ? [] : [{ text, detail: `${node} ${describePass(pass)}: ${text}` }];
   });
 
@@ -56,7 +56,8 @@ function judgeComparisons({ all, nodes, timeline }: Evidence): CheckResult {
   return { ...result, allowed: `The runbook deleted ${plural(deleted, "key")}, as the plan allows.` };
 }
 
-function describeDifference({ change, count, kind, names }: Difference): string {
+/** For example, "2 keys are gone (a, b)". */
+export function describeItemDifference({ change, count, kind, names }: Difference): string {
   const list = names.map(printable).join(", ") + (count > names.length ? "..." : "");
   if (kind === "setting") return `the ${list} setting has changed`;
 

@@ -4,6 +4,7 @@ import type { Item } from "../../../sandbox/store/index.ts";
 import {
   addedUsersOf,
   backedUpPartOf,
+  clientChangesOf,
   Differences,
   isComparedUnderLoad,
   lostItemsOf,
@@ -82,6 +83,19 @@ test.for([
   const { items } = backedUpPartOf(listingOf(USER, LEASE, rewrittenKey), backup, []);
 
   expect(items).toEqual(isExpected ? [USER, rewrittenKey] : [USER]);
+});
+
+test("lists the other clients' changed keys, and those with a lease last", () => {
+  const leased = { ...CLIENT_KEY, lease: LEASE.name };
+  const billing = { ...KEY, name: "/service-accounts/billing" };
+  const kept = { ...KEY, name: "/service/config" };
+  const deleted = { ...KEY, name: "/service/status" };
+  const found = [changed(KEY), changed(leased), changed(billing), kept];
+
+  expect(clientChangesOf([KEY, leased, billing, kept, deleted], found, ["/service"])).toEqual([
+    { kind: "key", change: "changed", count: 2, names: [billing.name, leased.name] },
+    { kind: "key", change: "gone", count: 1, names: [deleted.name] },
+  ]);
 });
 
 test("reports new users, but no other new items", () => {

@@ -25,6 +25,8 @@ export interface Listing {
 }
 
 const MAX_NAMES = 3;
+/** A client's routine writes should not push out the one key that a step has overwritten. */
+const MAX_CLIENT_NAMES = 10;
 /** etcd reports a lease's time in whole seconds. */
 const LEASE_MARGIN_MS = 2000;
 
@@ -83,6 +85,26 @@ export function lostItemsOf(
   });
 }
 
+/** How the other clients' keys have changed. Keys with a lease change routinely, so they are named last. */
+export function clientChangesOf(
+  before: readonly Item[],
+  found: readonly Item[],
+  clientPrefixes: readonly string[],
+): Difference[] {
+  const foundItems = byId(found);
+  const keys = before.filter((item) => isKeyBelow(item, clientPrefixes));
+  keys.sort((a, b) => Number(a.lease !== undefined) - Number(b.lease !== undefined));
+
+  const differences = new Differences(MAX_CLIENT_NAMES);
+  for (const key of keys) {
+    const after = foundItems.get(idOf(key));
+    if (after?.state === key.state) continue;
+
+    differences.add([{ kind: "key", name: key.name, change: after === undefined ? "gone" : "changed" }]);
+  }
+  return differences.list();
+}
+
 /** The users that were not among the known items. */
 export function addedUsersOf(known: readonly Item[], found: readonly Item[]): readonly ChangedItem[] {
   const knownItems = byId(known);
@@ -99,12 +121,17 @@ export function withAllowance(item: ChangedItem, mayDelete: readonly string[]): 
 /** Counts items by their kind and change, and keeps only the first few names. */
 export class Differences {
   readonly #byGroup = new Map<string, Difference>();
+  readonly #maxNames: number;
+
+  constructor(maxNames: number = MAX_NAMES) {
+    this.#maxNames = maxNames;
+  }
 
   add(items: readonly ChangedItem[]): void {
     for (const { change, kind, name } of items) {
       const group = `${kind} ${change}`;
       const { count, names } = this.#byGroup.get(group) ?? { count: 0, names: [] };
-      this.#byGroup.set(group, { kind, change, count: count + 1, names: [...names, name].slice(0, MAX_NAMES) });
+      this.#byGroup.set(group, { kind, change, count: count + 1, names: [...names, name].slice(0, this.#maxNames) });
     }
   }
 

@@ -1,23 +1,25 @@
 /** Compares what the cluster held before the fault with each member after the recovery. Keeps only digests in memory. */
 import { DrillError, messageOf } from "../../../core/index.ts";
-import type { BackupFile, ReadBackPass } from "../../../ledger/index.ts";
+import type { BackupFile, EntryOf, ReadBackPass } from "../../../ledger/index.ts";
 import { generatedKeyCountFor, type Contents, type Item } from "../../../sandbox/store/index.ts";
 import { currentMembers, type ObserverContext } from "../context.ts";
 import type { Observer } from "../observer.ts";
 import {
   addedUsersOf,
   backedUpPartOf,
+  clientChangesOf,
   Differences,
   isComparedUnderLoad,
   lostItemsOf,
   withAllowance,
   withoutClientLeases,
   type ChangedItem,
-  type Difference,
   type Listing,
 } from "./differences.ts";
 import { recordInspection } from "./inspection.ts";
 import { requireIntact } from "./require-intact.ts";
+
+type Comparison = Pick<EntryOf<"start-data-compared">, "clientChanges" | "differences">;
 
 /**
  * Writes the start data and reads all that the cluster holds. Does nothing if the store cannot tell, or nothing must
@@ -73,7 +75,7 @@ export async function watchStartData(ctx: ObserverContext): Promise<Observer> {
     expected = record(spec.recoveryPoint.kind === "backup" ? backedUpPartOf(lasting, backup, clientPrefixes) : lasting);
   };
 
-  const differencesOn = async (node: string): Promise<Difference[]> => {
+  const comparisonOf = async (node: string): Promise<Comparison> => {
     const differences = new Differences();
     const add = (items: readonly ChangedItem[]): void =>
       differences.add(items.map((item) => withAllowance(item, mayDelete)));
@@ -84,12 +86,14 @@ export async function watchStartData(ctx: ObserverContext): Promise<Observer> {
 
     // `list` has waited for the member to catch up.
     await checkGeneratedKeys(ctx, contents, node, add);
-    return differences.list();
+
+    const clientChanges = clientChangesOf((prepared ?? initial).items, items, clientPrefixes);
+    return { differences: differences.list(), ...(clientChanges.length > 0 && { clientChanges }) };
   };
 
   const compareMember = async (node: string, pass: ReadBackPass): Promise<void> => {
-    const result = await differencesOn(node).then(
-      (differences) => ({ differences, reason: null }),
+    const result = await comparisonOf(node).then(
+      (comparison) => ({ ...comparison, reason: null }),
       (error: unknown) => ({ differences: [], reason: messageOf(error) }),
     );
     run.signal.throwIfAborted();
