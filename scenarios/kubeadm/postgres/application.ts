@@ -5,14 +5,20 @@ import type { Application, ApplicationContext } from "drillbook";
  * So with 100 items to an order, the inserts fail for longer than the drill waits.
  */
 const PLACE_ORDER = `
-  with items as (insert into order_items (order_id) select $1::integer from generate_series(1, 100))
+  with items as (insert into order_items (order_id, label) select $1::integer, 'Café ' || $1 from generate_series(1, 100))
   insert into payments values ($1)`;
+
+/** The items of the orders that still have all 100, each with its label. */
+const READ_ORDERS = `
+  with intact as (
+    select order_id, count(*) over (partition by order_id) from order_items where label = 'Café ' || order_id)
+  select order_id as id from intact where count >= 100`;
 
 /** The tables of orders.yaml. */
 export const ORDERS: Application = {
   name: "orders",
   write: async (id, context) => query(context, PLACE_ORDER, [id]),
-  readAll: async (context) => query(context, "select order_id as id from order_items"),
+  readAll: async (context) => query(context, READ_ORDERS),
 };
 
 /** `readAll` reads only one of the two tables. */
