@@ -41,10 +41,20 @@ export interface ApplicationLoss {
   readonly isAllowed: boolean;
 }
 
+const HISTORY_KINDS = ["application-read", "application-write", "fault", "inspection", "resumed", "step"] as const;
+
+/** Whether `applicationHistoryOf` reads this entry. It sees no others, so the live client needs to keep only these. */
+export function isInApplicationHistory(entry: LedgerEntry): entry is EntryOf<(typeof HISTORY_KINDS)[number]> {
+  return HISTORY_KINDS.some((kind) => kind === entry.kind);
+}
+
+/** Collects the facts by which both the live client and the judge decide whether a loss is allowed. */
 export function applicationHistoryOf(
-  entries: readonly LedgerEntry[],
+  allEntries: readonly LedgerEntry[],
   { objectives, recoveryPoint }: Pick<DrillSpec, "objectives" | "recoveryPoint">,
 ): ApplicationHistory {
+  const entries = allEntries.filter(isInApplicationHistory);
+
   const writes = entries.filter((entry) => entry.kind === "application-write");
   const firstRead = entries.filter((entry) => entry.kind === "application-read").find(({ found }) => found !== null);
   const injection = entries.find((entry) => entry.kind === "fault" && entry.event === "injecting");

@@ -5,6 +5,7 @@ import {
   applicationReturnOf,
   APPLICATION_WRITES,
   countRequiredWrites,
+  isInApplicationHistory,
   lossIn,
   type ApplicationLoss,
   type ApplicationPass,
@@ -17,15 +18,6 @@ import type { WatchedWorkload } from "./workload.ts";
 
 export const READ_TIMEOUT_MS = 30_000;
 const READ_PAUSE_MS = 1000;
-
-/** What `applicationHistoryOf` reads. */
-const HISTORY_KINDS: ReadonlySet<LedgerEntry["kind"]> = new Set([
-  "application-read",
-  "application-write",
-  "fault",
-  "resumed",
-  "step",
-]);
 
 type Read = EntryOf<"application-read">;
 type Write = EntryOf<"application-write">;
@@ -49,7 +41,7 @@ export class ApplicationClient implements Disposable {
     this.#process = process;
     this.#workload = workload;
     this.#subscription = ctx.ledger.subscribe((entry) => {
-      if (HISTORY_KINDS.has(entry.kind)) this.#entries.push(entry);
+      if (isInApplicationHistory(entry)) this.#entries.push(entry);
     });
   }
 
