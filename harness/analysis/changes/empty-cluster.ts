@@ -27,21 +27,6 @@ export function emptiedAtMs(ledger: Entries): number {
   return Math.min(...emptyStarts(ledger).map(({ startedAtMs }) => startedAtMs));
 }
 
-/** When the runbook had stopped so many members of the empty cluster that the rest had no quorum. Undefined if it never had. */
-export function emptyQuorumEndMs(ledger: Entries): number | undefined {
-  const members = emptyStarts(ledger);
-  const startMs = recoveryStartMs(ledger);
-  const stops = entriesOf(ledger, "process").filter(
-    ({ actor, atMs, event }) => event === "exited" && actor === "runbook" && atMs >= startMs,
-  );
-
-  const firstStopTimes = members.flatMap(
-    ({ node, process }) => stops.find((stop) => stop.node === node && stop.process === process)?.atMs ?? [],
-  );
-  const toleratedStops = Math.floor((members.length - 1) / 2);
-  return firstStopTimes.toSorted((a, b) => a - b)[toleratedStops];
-}
-
 /**
  * The cluster's changes, without the loss of its users and roles to an empty cluster, and without their return in a
  * restore. Nobody asks for those between the fault and the runbook, so that loss shows only while the first steps run.

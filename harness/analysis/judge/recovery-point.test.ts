@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { entriesOf, healthyLedger, withEntries, withSpec } from "../../../fixtures/ledgers/build.ts";
 import { findingOf } from "../../../fixtures/ledgers/planted.ts";
 import { withRollbackTo } from "../../../fixtures/ledgers/rolled-back.ts";
+import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
 import type { Ledger, StepEntry } from "../../ledger/index.ts";
 import { judge } from "./index.ts";
 
@@ -85,4 +86,20 @@ describe("a backup", () => {
   test("is inconclusive when it began before any write had to be in it", () => {
     expect(outcomes(restoredTo(0, [stepOf("save", 4000)]))).toEqual(["passed", "inconclusive"]);
   });
+});
+
+test("requires only the writes of the first new cluster if the runbook starts empty twice", async () => {
+  const ledger = await readRecording("wiped-twice");
+  const [firstStart, secondStart] = entriesOf(ledger, "process").filter(
+    ({ actor, event }) => actor === "runbook" && event === "started",
+  );
+  const writesBetweenStarts = entriesOf(ledger, "operation")
+    .filter(({ op, outcome }) => op !== "get" && outcome === "acknowledged")
+    .filter(({ atMs }) => atMs > (firstStart?.atMs ?? 0) && atMs < (secondStart?.atMs ?? 0));
+
+  const { lostGuaranteed } = judge(ledger).measurements.writes;
+
+  // A key that was put and deleted again is not missed.
+  expect(lostGuaranteed?.low).toBeGreaterThan(0);
+  expect(lostGuaranteed?.low).toBeLessThanOrEqual(writesBetweenStarts.length);
 });

@@ -1,7 +1,7 @@
 /** Finds the recovery point: the last write that must survive the runbook. */
-import { emptyQuorumEndMs } from "../changes/index.ts";
 import {
   entriesOf,
+  type DrillSpec,
   type StoredKey,
   type Ledger,
   type OperationEntry,
@@ -10,6 +10,7 @@ import {
 import { backupStartOf, type Timeline } from "../measure/index.ts";
 import { explainKey, type WriteHistories, type WriteEntry } from "./key-histories.ts";
 import type { RecoveryPointSides } from "./loss-ranges.ts";
+import { lastFullStopMs, memberEventsUntil, shutdownAfter } from "./member-stops.ts";
 import { revisionOf, type Revision } from "./revision.ts";
 import { hasRevisions } from "./unsupported-features.ts";
 
@@ -23,59 +24,37 @@ export interface RecoveryPoint {
   readonly sidesOf: (write: WriteEntry) => RecoveryPointSides;
 }
 
+/** Whether the drill lets the runbook discard writes that the cluster takes right up to the recovery. */
+export function mayDiscardLatestWrites({ recoveryPoint }: DrillSpec): boolean {
+  return recoveryPoint.kind === "backup" || recoveryPoint.kind === "nothing";
+}
+
 /**
- * From when on no write may be lost; null if the runbook did not start. That is its start, unless it restores a backup:
- * a cluster that serves on, as after a deletion, takes writes until the runbook has stopped every member. So does one
- * that has lost its data and is started empty, as by a kubelet. If the runbook restores its members one by one, that
- * cluster takes writes until it loses its quorum.
+ * From when on no write may be lost; null if the runbook did not start. That is its start, unless it may replace a
+ * cluster that still serves, as after a deletion. That cluster takes writes until the runbook stops it.
  */
 export function rollbackEndMs(ledger: Ledger, timeline: Timeline): number | null {
-  const { control, recoveryPoint } = ledger.header.spec;
-  const { injectedAtMs, runbookEndedAtMs, runbookStartedAtMs } = timeline;
-  const isRepeated = isRepeatedAfterChecks(ledger);
-  const isRestore = recoveryPoint.kind === "backup" && control.kind === "none";
-  if (runbookStartedAtMs === null || !(isRestore || isRepeated)) return runbookStartedAtMs;
+  const { spec } = ledger.header;
+  const { runbookEndedAtMs, runbookStartedAtMs } = timeline;
+  if (runbookStartedAtMs === null) return null;
 
-  const { allStoppedAtMs, firstStartMs } = memberStopsOf(ledger, runbookStartedAtMs, runbookEndedAtMs);
-  if (isRepeated) return Math.max(allStoppedAtMs.at(-1) ?? 0, runbookStartedAtMs);
+  const events = memberEventsUntil(ledger, runbookEndedAtMs ?? Infinity);
+  if (isRepeatedAfterChecks(ledger)) return Math.max(lastFullStopMs(events), runbookStartedAtMs);
+  if (!mayDiscardLatestWrites(spec) || spec.control.kind !== "none") return runbookStartedAtMs;
 
+  const lastWriteBeforeRunbook = acknowledgedWrites(ledger).findLast(({ atMs }) => atMs < runbookStartedAtMs);
+  const writesOfReplacedClusters = [lastWriteBeforeRunbook, firstWriteToEmptiedStore(ledger, timeline)];
+  const shutdownTimes = writesOfReplacedClusters.flatMap((write) => (write && shutdownAfter(write.atMs, events)) ?? []);
+  return Math.max(runbookStartedAtMs, ...shutdownTimes);
+}
+
+/** A store that has lost its data may start empty before the backup is restored, as by a kubelet or a new install. */
+function firstWriteToEmptiedStore(ledger: Ledger, { injectedAtMs }: Timeline): OperationEntry | undefined {
   const backupRevision = revisionOf(minBackupRevision(ledger) ?? "0");
-  const firstWriteToEmptiedStore = acknowledgedWrites(ledger).find(
+
+  return acknowledgedWrites(ledger).find(
     ({ revision, sentAtMs }) => sentAtMs > (injectedAtMs ?? Infinity) && revisionOf(revision) < backupRevision,
   );
-  const emptyAtMs = firstWriteToEmptiedStore?.atMs ?? Infinity;
-
-  const stoppedAtMs =
-    allStoppedAtMs.find((atMs) => atMs > emptyAtMs) ??
-    emptyQuorumEndMs(ledger) ??
-    allStoppedAtMs.find((atMs) => atMs <= firstStartMs);
-  return Math.max(stoppedAtMs ?? 0, runbookStartedAtMs);
-}
-
-interface MemberStops {
-  /** The moments up to the runbook's end at which no member ran. */
-  readonly allStoppedAtMs: readonly number[];
-  /** When the runbook first started a member. */
-  readonly firstStartMs: number;
-}
-
-function memberStopsOf(ledger: Ledger, runbookStartedAtMs: number, runbookEndedAtMs: number | null): MemberStops {
-  const members = new Set(entriesOf(ledger, "log-scan").map(({ node, process }) => `${node}/${process}`));
-  const running = new Set<string>();
-  const allStoppedAtMs: number[] = [];
-  let firstStartMs = Infinity;
-  for (const { atMs, event, node, process } of entriesOf(ledger, "process")) {
-    const member = `${node}/${process}`;
-    if (!members.has(member) || event === "signalled" || atMs > (runbookEndedAtMs ?? Infinity)) continue;
-    if (event === "started" && atMs > runbookStartedAtMs) firstStartMs = Math.min(firstStartMs, atMs);
-    if (event === "started") {
-      running.add(member);
-    } else {
-      running.delete(member);
-    }
-    if (running.size === 0) allStoppedAtMs.push(atMs);
-  }
-  return { allStoppedAtMs, firstStartMs };
 }
 
 /**

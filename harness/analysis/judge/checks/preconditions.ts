@@ -7,6 +7,7 @@ import type { Evidence } from "../evidence.ts";
 import { spanAfterFault, spanBeforeFault } from "../noise.ts";
 import { confirmFault } from "../fault-proof.ts";
 import { describeMissingOperations } from "../key-histories.ts";
+import { mayDiscardLatestWrites } from "../recovery-point.ts";
 
 const VERDICT_RULES_URL = "docs/explanation/verdicts.md#the-rules";
 
@@ -266,9 +267,8 @@ function checkWorkloadVolume(evidence: Evidence): CheckResult {
 }
 
 /** Whether the drill allows the loss of every write of the last `durationMs` before the fault. */
-function mayLoseLastWrites({ spec: { objectives, recoveryPoint } }: Evidence, durationMs: number): boolean {
-  const isAfterRecoveryPoint = recoveryPoint.kind === "backup" || recoveryPoint.kind === "nothing";
-  return isAfterRecoveryPoint && durationMs <= (objectives.rpoMs ?? Infinity);
+function mayLoseLastWrites({ spec }: Evidence, durationMs: number): boolean {
+  return mayDiscardLatestWrites(spec) && durationMs <= (spec.objectives.rpoMs ?? Infinity);
 }
 
 /** Finds starts and signals that the fault issued while it was being neither injected nor lifted. */
