@@ -21,7 +21,10 @@ export const BACKUP_ENTRIES = taggedSchemas("kind", { atMs })({
     /** False if a backup may lie where Drillbook does not look, as outside the drill. */
     isComplete: z.boolean(),
   },
-  /** Before the fault: a time in which Drillbook only took its own snapshot, read data, or waited for health. It ends at `atMs`. */
+  /**
+   * Before the fault: a time in which Drillbook only took its own snapshot, read data, or waited for health while no
+   * backup job had stopped a member. It ends at `atMs`.
+   */
   inspection: { fromMs: atMs },
   /** Those of these files that the fault has destroyed. */
   "backups-lost": { files: z.array(z.strictObject(place)) },

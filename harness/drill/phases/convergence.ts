@@ -135,4 +135,4 @@ export async function awaitSteadyBeforeFault(
 }
 
 /** How long a new cluster must stay healthy before the drill goes on: long enough for every member to respond twice. */
-const INITIAL_HEALTHY_FOR_MS = 500;
+export const INITIAL_HEALTHY_FOR_MS = 500;

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
-import { rewriteLedger, withDrill, type Mutator } from "../../../fixtures/defects/plant.ts";
+import { rewriteLedger, withDrill, withLedgerOverrides, type Mutator } from "../../../fixtures/defects/plant.ts";
 import { runInMemory, type MemoryRun } from "../../../fixtures/in-memory/drive.ts";
+import { processExited } from "../../../fixtures/ledgers/build.ts";
 import { entriesOf } from "../../ledger/index.ts";
 import { backupStartOf } from "../../analysis/measure/index.ts";
 import { leaderAndReplacements } from "../../sandbox/store/index.ts";
@@ -85,3 +86,29 @@ test.for([
     expect(entriesOf(ledger, "inspection")).toHaveLength(inspections);
   },
 );
+
+test.for([
+  { when: "during its step", delayMs: 0 },
+  { when: "in the background", delayMs: 1000 },
+])("counts the wait for a member against the RPO if the backup stops it $when", async ({ delayMs }) => {
+  let stopAtMs = Infinity;
+  let hasStopped = false;
+  const stopMember = withLedgerOverrides((ledger) => ({
+    record: (entry) => {
+      if (entry.kind === "step" && entry.part === "preparation") stopAtMs = entry.atMs + delayMs;
+
+      if (!hasStopped && entry.atMs >= stopAtMs) {
+        hasStopped = true;
+        ledger.record({ ...processExited("n3", entry.atMs, "runbook", 0, null), process: "memory" });
+      }
+
+      const isRefused = hasStopped && entry.atMs < stopAtMs + 6000 && entry.kind === "service-probe";
+      ledger.record(isRefused ? { ...entry, ok: false, reason: "deadline" } : entry);
+    },
+  }));
+
+  const { ledger, result } = await prepared("true", {}, stopMember);
+
+  expect(result.timeline.injectedAtMs).toBeGreaterThan(stopAtMs + 6000);
+  expect(entriesOf(ledger, "inspection")).toEqual([]);
+});

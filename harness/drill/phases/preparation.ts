@@ -1,13 +1,18 @@
 /** Before the fault: warm-up and preparation steps such as a backup. None of it counts as recovery time. */
 import { electionTimeoutMsOf } from "../../sandbox/cluster/index.ts";
 import { DrillError, formatMs } from "../../core/index.ts";
-import type { StepEntry } from "../../ledger/index.ts";
+import type { LedgerEntry, StepEntry } from "../../ledger/index.ts";
 import { withWorkers } from "../observe/context.ts";
 import { recordInspection } from "../observe/data/inspection.ts";
 import { executeRunbook, stepsOf, type Runbook } from "../../runbook/index.ts";
 import type { RoleBinding } from "../../sandbox/store/index.ts";
 import type { BackupSearch } from "./backups.ts";
-import { assertSteadyBeforeFault, awaitSteadyBeforeFault, type SteadyWaitResult } from "./convergence.ts";
+import {
+  assertSteadyBeforeFault,
+  awaitSteadyBeforeFault,
+  INITIAL_HEALTHY_FOR_MS,
+  type SteadyWaitResult,
+} from "./convergence.ts";
 import { bindPreparationRoles } from "./bind-roles.ts";
 import { enterPhase, stepRecorderOf, type PhaseContext, type RunningDrill } from "./stage.ts";
 
@@ -17,7 +22,7 @@ import { enterPhase, stepRecorderOf, type PhaseContext, type RunningDrill } from
  * @throws DrillError `environment` if the cluster does not become steady.
  */
 export async function prepare(ctx: RunningDrill, backups: BackupSearch): Promise<readonly RoleBinding[] | null> {
-  const { cluster, observers, run, runbook, settings } = ctx;
+  const { cluster, observers, run, runbook } = ctx;
   if (runbook === null || !hasPreparation(runbook)) {
     // Do not throw if the cluster never becomes steady: the verdict reports that.
     await warmUp(ctx);
@@ -31,8 +36,10 @@ export async function prepare(ctx: RunningDrill, backups: BackupSearch): Promise
   const bindings = await bindPreparationRoles(ctx);
 
   const ownSteps: StepEntry[] = [];
+  let memberStoppedAtMs: number | undefined;
   using _subscription = ctx.ledger.subscribe((entry) => {
     if (entry.kind === "step" && entry.isOwn) ownSteps.push(entry);
+    if (isMemberStop(ctx, entry)) memberStoppedAtMs = entry.atMs;
   });
 
   const { variant } = ctx.spec;
@@ -54,19 +61,38 @@ export async function prepare(ctx: RunningDrill, backups: BackupSearch): Promise
     if (startMs !== null && endMs !== null) recordInspection(ctx, startMs, endMs);
   }
 
+  // A cold copy may still keep a member down. That time counts against the RPO, so Drillbook's own work begins after it.
+  if (memberStoppedAtMs !== undefined) requireSteady(ctx, await awaitSteadyBeforeFault(ctx, INITIAL_HEALTHY_FOR_MS));
+  const ownWorkStartMs = run.clock.nowMs();
+
   await observers.afterBackup();
-  const [steadyResult] = await Promise.all([warmUp(ctx), backups.search()]);
+  const [warmUpResult] = await Promise.all([warmUp(ctx), backups.search()]);
 
   // A step may have left the backup to a service or a background job.
   await backups.search();
   backups.record();
-  recordInspection(ctx, steadyResult.plannedEndMs);
-  if (steadyResult.steady) return bindings;
+
+  // If such a job has stopped a member, the wait for health was not due to Drillbook.
+  const hasJobStoppedMember = memberStoppedAtMs !== undefined && memberStoppedAtMs >= ownWorkStartMs;
+  recordInspection(ctx, hasJobStoppedMember ? warmUpResult.endMs : warmUpResult.plannedEndMs);
+
+  requireSteady(ctx, warmUpResult);
+  return bindings;
+}
+
+function isMemberStop({ cluster }: PhaseContext, entry: LedgerEntry): boolean {
+  if (entry.kind !== "process" || entry.event !== "exited") return false;
+
+  return cluster.nodes.some(({ name, process }) => name === entry.node && process === entry.process);
+}
+
+function requireSteady({ settings }: PhaseContext, { problems, steady }: SteadyWaitResult): void {
+  if (steady) return;
 
   throw new DrillError(
     "environment",
     "steady-state",
-    `the cluster was not healthy again within ${formatMs(settings.steadyWithinMs)} of the runbook's preparation: ${steadyResult.problems.join("; ")}`,
+    `the cluster was not healthy again within ${formatMs(settings.steadyWithinMs)} of the runbook's preparation: ${problems.join("; ")}`,
   );
 }
 
@@ -86,6 +112,7 @@ function hasPreparation(runbook: Runbook): boolean {
 }
 
 interface WarmUp extends SteadyWaitResult {
+  readonly endMs: number;
   /** When it would have ended if the cluster had been healthy all along. Reading a large backup can slow the members. */
   readonly plannedEndMs: number;
 }
@@ -104,8 +131,9 @@ async function warmUp(ctx: RunningDrill): Promise<WarmUp> {
   ]);
 
   const plannedEndMs = Math.max(warmUpEndMs, holdEndMs, observersEndMs);
-  if (steadyResult.steady || observersEndMs <= warmUpEndMs) return { ...steadyResult, plannedEndMs };
 
   // On a slow host, the observers may have used up the wait.
-  return { ...(await awaitSteadyBeforeFault(ctx, settings.holdForMs)), plannedEndMs };
+  const needsSecondWait = !steadyResult.steady && observersEndMs > warmUpEndMs;
+  const lastResult = needsSecondWait ? await awaitSteadyBeforeFault(ctx, settings.holdForMs) : steadyResult;
+  return { ...lastResult, endMs: run.clock.nowMs(), plannedEndMs };
 }
