@@ -11,6 +11,7 @@ export * from "./last-change.ts";
 export * from "./load.ts";
 export * from "./old-revision.ts";
 export * from "./recovery.ts";
+export * from "./rollback-proof.ts";
 export * from "./second-cluster.ts";
 export * from "./steady.ts";
 export * from "./steady-windows.ts";
