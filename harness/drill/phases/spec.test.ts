@@ -16,3 +16,16 @@ test.for([
 
   expect(spec.memberServices).toEqual(services);
 });
+
+test.for([
+  { kind: "nothing", mayGoBack: true },
+  { kind: "backup", mayGoBack: false },
+  { kind: "survivor-commit", mayGoBack: false },
+] as const)("allows a revision rollback only if no data has to survive: $kind", ({ kind, mayGoBack }) => {
+  const fields = { title: "All data is lost", cluster: etcd(), fault: loseData({ targets: "all" }) };
+  const drill = { id: "lost", ...defineDrill(fields), recoveryPoint: { kind, description: "any" } };
+
+  const spec = buildSpec(drill, { settings: settingsOf(drill), control: { kind: "none" }, runbookKind: "as-written" });
+
+  expect(spec.checks).toContainEqual({ id: "revision-monotonic", mayGoBack });
+});

@@ -163,8 +163,13 @@ function expectedOutcome({ expected }: Drill, control: ControlSpec): ExpectedSpe
 
 /** Returns the membership that the drill declares, or the initial one if the run leaves the cluster untouched. */
 function expectedMembership(drill: Drill, control: ControlSpec): Drill["membership"] {
-  if (!leavesClusterUntouched(drill, control)) return drill.membership;
-  return { voters: drill.platform.members.length, clusterId: "kept", revisionMayGoBack: false, quota: "kept" };
+  if (leavesClusterUntouched(drill, control)) {
+    return { voters: drill.platform.members.length, clusterId: "kept", revisionMayGoBack: false, quota: "kept" };
+  }
+
+  // An empty cluster counts its revisions from 1.
+  const mayStartEmpty = drill.recoveryPoint.kind === "nothing";
+  return mayStartEmpty ? { ...drill.membership, revisionMayGoBack: true } : drill.membership;
 }
 
 /** True if the run injects no fault, and the runbook either does not run or stops early on a healthy cluster. */

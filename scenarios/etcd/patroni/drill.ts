@@ -29,5 +29,14 @@ export default defineCases(
       objectives: { rto: "2m", rpo: "0s" },
       membership: { clusterId: "kept" },
     },
+    "start-empty": {
+      title: "the etcd below Patroni loses its quorum, and is replaced by an empty cluster",
+      proves: "that Patroni writes its keys into an empty etcd with a new token, and that no row is lost",
+      fault: loseMajority({ survivor: "leader" }),
+      runbook: "start-empty.md",
+      recoveryPoint: { kind: "nothing", description: "Patroni writes its keys again" },
+      objectives: { rto: "2m", rpo: null },
+      membership: { clusterId: "changed" },
+    },
   },
 );

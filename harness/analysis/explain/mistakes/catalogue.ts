@@ -34,6 +34,7 @@ import { joinsAsNew } from "./membership/joins-as-new.ts";
 import { learnerLeft } from "./membership/learner-left.ts";
 import { memberNotAdded } from "./membership/member-not-added.ts";
 import { memberNotRemoved } from "./membership/member-not-removed.ts";
+import { oldClusterToken } from "./membership/old-cluster-token.ts";
 import { oldMemberListed } from "./membership/old-member-listed.ts";
 import { peerUrlNotUpdated } from "./membership/peer-url-not-updated.ts";
 import { wrongInitialCluster } from "./membership/wrong-initial-cluster.ts";
@@ -121,6 +122,7 @@ export const MISTAKES: readonly Mistake[] = [
   kubeletsNotRestarted,
 
   // What is left behind
+  oldClusterToken,
   forceNewClusterKept,
   dataInTmp,
   leftDisabled,

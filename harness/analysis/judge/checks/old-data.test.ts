@@ -97,6 +97,18 @@ describeCases("one returning member", [
     /n1 listed 11, 22, 23 and lists 11, 12, 23/,
   ],
   [
+    "it stays silent, but another member elects it",
+    withStatus("n3", (status) => ({ ...status, leaderId: "12", term: "99" })),
+    "failed",
+    /n3 has elected the old member on n2/,
+  ],
+  [
+    "another member names its id as the leader of the term before its return",
+    withStatus("n3", (status) => ({ ...status, leaderId: "12" })),
+    "passed",
+    /as its log shows/,
+  ],
+  [
     "another member's revision goes back",
     withStatus("n3", (status) => ({ ...status, revision: "7" })),
     "failed",

@@ -100,10 +100,34 @@ function* oldDataSideEffects(
 
     const otherStatuses = [...statuses, ...(before?.statuses ?? [])].filter(({ node }) => !revived.includes(node));
     for (const status of statuses) {
-      if (revived.includes(status.node)) yield* describeRejoinOrSplitBrain(status, otherStatuses, evidence);
-      else yield* describeMemberChanges(status, statusOf(before, status.node) ?? status);
+      if (revived.includes(status.node)) {
+        yield* describeRejoinOrSplitBrain(status, otherStatuses, evidence);
+        continue;
+      }
+
+      const previous = statusOf(before, status.node) ?? status;
+      yield* describeMemberChanges(status, previous);
+
+      const oldLeader = revived.find((node) => hasElected(status, previous, firstMemberIdOf(evidence, node)));
+      if (oldLeader !== undefined) yield `${status.node} has elected the old member on ${oldLeader} as its leader`;
     }
   }
+}
+
+/** The id that the node's member had before the fault. */
+function firstMemberIdOf({ all }: Evidence, node: string): string | undefined {
+  const ids = all("cluster-probe")
+    .values()
+    .map((probe) => statusOf(probe, node)?.memberId ?? undefined);
+  return ids.find((id) => id !== undefined);
+}
+
+/**
+ * An old member with a higher Raft term can win an election, and yet never answer a client. In the previous term, the
+ * id may still be that of the recovered member that it has replaced.
+ */
+function hasElected({ leaderId, term }: MemberStatus, previous: MemberStatus, memberId: string | undefined): boolean {
+  return leaderId === memberId && term !== previous.term;
 }
 
 /** Reports a lost member, restarted on pre-fault data, that has a leader: it rejoined or formed its own cluster. */

@@ -1,0 +1,43 @@
+import { stepsOf } from "../../../changes/index.ts";
+import { hasStartedEmpty } from "../../facts/cluster.ts";
+import { membersOf, startedMembers, stepsThatStarted, type MemberFacts } from "../../facts/members.ts";
+import type { Mistake } from "../mistake.ts";
+
+export const oldClusterToken: Mistake = {
+  id: "old-cluster-token",
+  source: "https://etcd.io/docs/v3.6/op-guide/clustering/#static",
+  isSideEffect: true,
+
+  find(run) {
+    if (run.program !== "etcd" || !run.hasFailed("old-data-cannot-rejoin")) return undefined;
+
+    // etcd derives the ids of a new cluster from its token and its peer URLs.
+    const members = startedMembers(run);
+    if (members.length < membersOf(run).length || !members.every(hasOldIds)) return undefined;
+
+    const summary = "The new cluster has the IDs of the old one, so a lost member can return with its old data.";
+    if (members.every(({ restore }) => restore !== undefined)) {
+      return {
+        summary,
+        steps: stepsOf(members.map(({ restore }) => restore)),
+        action: "restored the snapshot with the old cluster token.",
+        fix: "give all restores the same new --initial-cluster-token.",
+      };
+    }
+    if (!members.every(hasStartedEmpty)) return undefined;
+
+    return {
+      summary,
+      steps: members.flatMap(({ firstStart }) => stepsThatStarted(run, firstStart)),
+      action: "started an empty cluster with the old cluster token.",
+      fix: "before {line}, set initial-cluster-token (ETCD_INITIAL_CLUSTER_TOKEN) to the same new value on every member.",
+    };
+  },
+};
+
+function hasOldIds({ before, status }: MemberFacts): boolean {
+  const old = before?.data;
+  if (!old?.clusterId || status === undefined) return false;
+
+  return status.clusterId === old.clusterId && status.memberId === old.memberId;
+}
