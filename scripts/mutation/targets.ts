@@ -36,6 +36,7 @@ const TESTS_BY_FILE: Readonly<Record<string, readonly string[]>> = {
     "judge/checks/what-is-held.test.ts",
     "judge/checks/backup.test.ts",
   ],
+  "judge/member-stops.ts": ["judge/recovery-point.test.ts"],
   "judge/checks/start-data.ts": ["judge/checks/generated-objects.test.ts", "../drill/observe/data/start-data.test.ts"],
   "changes/units.ts": ["changes/differences/units.test.ts", ...TESTS_OF_SIDE_EFFECTS],
   "changes/differences/units.ts": TESTS_OF_SIDE_EFFECTS,
