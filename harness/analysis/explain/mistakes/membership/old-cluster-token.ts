@@ -1,4 +1,3 @@
-import { stepsOf } from "../../../changes/index.ts";
 import { hasStartedEmpty } from "../../facts/cluster.ts";
 import { membersOf, startedMembers, stepsThatStarted, type MemberFacts } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
@@ -11,23 +10,13 @@ export const oldClusterToken: Mistake = {
   find(run) {
     if (run.program !== "etcd" || !run.hasFailed("old-data-cannot-rejoin")) return undefined;
 
-    // etcd derives the ids of a new cluster from its token and its peer URLs.
     const members = startedMembers(run);
-    if (members.length < membersOf(run).length || !members.every(hasOldIds)) return undefined;
-
-    const summary = "The new cluster has the IDs of the old one, so a lost member can return with its old data.";
-    if (members.every(({ restore }) => restore !== undefined)) {
-      return {
-        summary,
-        steps: stepsOf(members.map(({ restore }) => restore)),
-        action: "restored the snapshot with the old cluster token.",
-        fix: "give all restores the same new --initial-cluster-token.",
-      };
-    }
-    if (!members.every(hasStartedEmpty)) return undefined;
+    const isNewCluster = members.length === membersOf(run).length && members.every(hasStartedEmpty);
+    // etcd derives the ids of a new cluster from its token and its peer URLs.
+    if (!isNewCluster || !members.every(hasOldIds)) return undefined;
 
     return {
-      summary,
+      summary: "The new cluster has the IDs of the old one, so a lost member can return with its old data.",
       steps: members.flatMap(({ firstStart }) => stepsThatStarted(run, firstStart)),
       action: "started an empty cluster with the old cluster token.",
       fix: "before {line}, set initial-cluster-token (ETCD_INITIAL_CLUSTER_TOKEN) to the same new value on every member.",
