@@ -3,8 +3,8 @@
 const WORD = /[\p{L}\p{N}]+/gu;
 /** A port, a pid, a timeout or a part of an address. */
 const SMALL_NUMBER = /^\d{1,7}$/;
-/** The judge calculates with some settings, such as a quota. */
-const NUMBER = /^\d+$/;
+/** The judge calculates with some settings, such as a quota. A longer number is no quantity, and may be a token. */
+const NUMBER = /^\d{1,13}$/;
 /** The name in `--name=value`, `ETCD_NAME=value` and `name: value`. */
 const SETTING_NAME = /(?<!\S)--?[a-z][a-z\d-]*|^ETCD_\w+|^ *[a-z-]+(?=:\s)/gm;
 

@@ -118,6 +118,14 @@ describe("a start command", () => {
     );
   });
 
+  test("hides a secret that is a very long number", () => {
+    const secrets = new KnownSecrets();
+    const filter = new RunFilter({ secrets, hidesData: false });
+    secrets.add(["1234567890123456789"]);
+
+    expect(filterCommand(filter, "app 1234567890123456789")).toBe("app redacted1");
+  });
+
   test("loses only the words that may come from the backup", () => {
     const filter = new RunFilter({ secrets: new KnownSecrets(), hidesData: true, sources: ["mkdir restored"] });
     filterCommand(filter, "etcd --data-dir=/var/lib");

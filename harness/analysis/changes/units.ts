@@ -70,6 +70,14 @@ export function startTimeByRunbook(run: RecordedRun, service: UnitAt): number | 
   return lastInRunbook(startTimes, run) ?? lastInRunbook(forkTimes, run);
 }
 
+/** Whether another service has started after `sinceMs`. If its program is missing, only the journal shows that. */
+export function hasStartedSince(run: RecordedRun, service: UnitAt, sinceMs: number): boolean {
+  return (
+    serviceEventsOf(run, service).some(({ atMs, event }) => event === "started" && atMs > sinceMs) ||
+    unitChangesOf(run, service).some(({ changedAtMs, event }) => event === "started" && changedAtMs > sinceMs)
+  );
+}
+
 function lastInRunbook(times: readonly number[], { timeline }: RecordedRun): number | undefined {
   const { runbookEndedAtMs, runbookStartedAtMs } = timeline;
   return times.findLast((atMs) => atMs >= (runbookStartedAtMs ?? Infinity) && atMs <= (runbookEndedAtMs ?? Infinity));

@@ -32,10 +32,10 @@ export function explain(run: FailedRun, mistakes: readonly Mistake[]): readonly 
   const causes = [...mainCauses, ...secondaryCauses];
 
   const explainedSideEffects = new Set(causes.flatMap(({ sideEffects = [] }) => sideEffects));
-  // A side effect without a step may only be a consequence of a main cause.
+  // A side effect without a step may only be a consequence of a member's failure state.
   const otherSideEffects = run.sideEffects
     .filter((sideEffect) => !explainedSideEffects.has(sideEffect))
-    .filter(({ steps }) => steps.length > 0 || mainCauses.length === 0);
+    .filter(({ steps }) => steps.length > 0 || statesOf(run).length === 0);
   const sideEffectsByName = Map.groupBy(otherSideEffects, ({ name }) => name);
   const otherCauses = [...sideEffectsByName].map(([name, sideEffects]) => ({
     ...blameSideEffects(sideEffects),

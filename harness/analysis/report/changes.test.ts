@@ -86,6 +86,18 @@ test("does not list an enabled unit that a step starts after a power cut", () =>
   expect(lastingChanges(result)).toMatchObject([{ name: "new.service" }]);
 });
 
+test("does not list a stopped unit that is active again, although the journal lacks its start", () => {
+  const stop = { kind: "unit-change", atMs: inStepMs, changedAtMs: inStepMs, node: "n1", event: "stopped" } as const;
+  const machine = { kind: "machine-state", atMs: inStepMs, when: "after", node: "n1", user: null } as const;
+  const { result } = judgeWith(
+    { ...stop, unit: "data.mount" },
+    { ...stop, unit: "logs.mount" },
+    { ...machine, enabledUnits: [], keyModes: {}, activeServices: ["data.mount"] },
+  );
+
+  expect(lastingChanges(result)).toMatchObject([{ name: "logs.mount" }]);
+});
+
 test("names a gap, and gives no step the changes in it", () => {
   const gap = { kind: "change-gap", sinceMs: 0, atMs: inStepMs, node: "n1", reason: "overflow", detail: "" } as const;
   const { report, result } = judgeWith(created, gap);

@@ -51,7 +51,7 @@ test.for([
 ] as const)("fails at the step that %s a service which nobody started again", ([, event]) => {
   expect(judge(withServiceDown([event]))).toMatchObject({
     outcome: "failed",
-    causes: [{ places: [{ line: STEP.line }], fix: expect.stringContaining("systemctl start app.service") }],
+    causes: [{ places: [{ line: STEP.line }], fix: expect.stringContaining("systemctl start app.service on n1") }],
   });
 });
 
@@ -232,4 +232,23 @@ test.for([
   ],
 ] as const)("fails a restarted service that %s", ([, events, after]) => {
   expect(judge(withService(events, { after: { ...after, activeServices: [] } })).outcome).toBe("failed");
+});
+
+test("does not advise a start if only the journal shows that a later start has failed", () => {
+  const changes = (["stopped", "started", "failed"] as const).map((event, ms) => unitChange(event, IN_STEP_MS + ms));
+
+  expect(judge(withServiceDown(changes)).causes).toMatchObject([
+    { summary: "n1: app.service was restarted, but did not stay up.", fix: null },
+  ]);
+});
+
+test("names a frozen service beside another cause", async () => {
+  const ledger = mapEntries(await readRecording("script.quota.empty-prefix"), "machine-state", (state) =>
+    state.when === "after" && state.node === "etcd-1" ? { ...state, ...FROZEN } : state,
+  );
+
+  expect(judge(ledger).causes).toMatchObject([
+    { mistake: "keys-deleted" },
+    { summary: expect.stringContaining("left frozen") },
+  ]);
 });

@@ -9,6 +9,7 @@ import { phaseStartMs, type RecordedRun } from "../recorded-run.ts";
 import { stepsAt } from "../running-steps.ts";
 import {
   crashTimesOf,
+  hasStartedSince,
   isRestartedAt,
   serviceEventsOf,
   startTimeByRunbook,
@@ -44,7 +45,7 @@ function* lateCrashes(service: UnitAt, run: RecordedRun): Generator<Difference> 
 
   const common = { kind: "unit-crashed", name: unit, node } as const;
   const crashes = `crashed ${plural(crashTimes.length, "time")} after the runbook had ended`;
-  const restartAtMs = startTimeByRunbook(run, service) ?? stopTimeByRunbook(run, service);
+  const restartAtMs = stopTimeByRunbook(run, service) ?? startTimeByRunbook(run, service);
 
   if (restartAtMs !== undefined && isCrashLoop(crashTimes, service, run) && ranSteadily(service, run)) {
     const text = `${node}: ${unit} was restarted, and is in a crash loop: it ${crashes}`;
@@ -84,8 +85,7 @@ function inactiveService(service: UnitAt, run: RecordedRun): Difference {
   const atMs = stopTimeByRunbook(run, service);
   if (atMs !== undefined) {
     const steps = stepsAt(run.ledger, { node, atMs });
-    const hasRestarted = serviceEventsOf(run, service).some((event) => event.event === "started" && event.atMs > atMs);
-    if (hasRestarted) {
+    if (hasStartedSince(run, service, atMs)) {
       const text = `${node}: ${unit} was restarted, but did not stay up`;
       return { ...common, kind: "unit-crashed", text, isHarmful: true, steps };
     }

@@ -5,6 +5,8 @@ import { stepsThatChangedUnit, stepsThatStoppedUnit } from "../units.ts";
 import type { ComparedMachine, Difference } from "./difference.ts";
 import { serviceDifferences } from "./services.ts";
 
+const ENABLING_LINK = /\.(?:wants|requires)\//;
+
 export function* unitDifferences(machine: ComparedMachine, run: RecordedRun): Generator<Difference> {
   const { node, role } = machine;
   const differences = [
@@ -36,7 +38,10 @@ function* disabledUnits({ before, node, now }: ComparedMachine, run: RecordedRun
     // Disabling removes a link, and masking makes one. A step may also have removed the unit's file.
     const changes = changesOn(run, node)
       .filter((change) => changesContents(change) && (change.from ?? change.path).endsWith(`/${unit}`))
-      .filter(({ after, change }) => after === undefined || after.type === "link" || change === "moved");
+      .filter(
+        ({ after, change, path }) =>
+          after === undefined || change === "moved" || (after.type === "link" && !ENABLING_LINK.test(path)),
+      );
     const removal = changes.findLast((change) => change.before?.type === "file");
     const path = removal?.from ?? removal?.path;
 

@@ -88,17 +88,21 @@ function lastingEvents(ledger: Ledger): readonly Change[] {
     // The log lacks what a controller brings back.
     const mayBeUndone = subject === "process" || (subject === "object" && effect === "removed");
     const isByRecovery = !last.isAutomatic && stepsAt(ledger, last).some(({ part }) => part === "recovery");
-    return isByRecovery && !mayBeUndone && !startsEnabledUnit(last.change, ledger) ? [last.change] : [];
+    return isByRecovery && !mayBeUndone && !isUnitAsBefore(last.change, ledger) ? [last.change] : [];
   });
 }
 
-/** Such a unit ran before the fault. The journal lacks its stop if the machine lost its power or its disk. */
-function startsEnabledUnit({ effect, name, node, subject }: Change, ledger: Ledger): boolean {
-  if (subject !== "unit" || effect !== "added") return false;
+/**
+ * The journal lacks a unit's stop if the machine lost its power or its disk. It lacks a start that came early in a
+ * boot.
+ */
+function isUnitAsBefore({ effect, name, node, subject }: Change, ledger: Ledger): boolean {
+  if (subject !== "unit") return false;
 
-  return entriesOf(ledger, "machine-state").some(
-    (state) => state.when === "before" && state.node === node && state.enabledUnits.includes(name),
-  );
+  const states = entriesOf(ledger, "machine-state").filter((state) => state.node === node);
+  return effect === "added"
+    ? states.some(({ enabledUnits, when }) => when === "before" && enabledUnits.includes(name))
+    : states.some(({ activeServices, when }) => when === "after" && activeServices?.includes(name));
 }
 
 function describeGaps(ledger: Ledger): readonly string[] {

@@ -40,6 +40,17 @@ test.for([
   expect(activeServices).toEqual(isListed ? ["app.service"] : []);
 });
 
+test.for([
+  { title: "stops waiting for a service that has crashed twice more", restarts: ["5", "7"], isActive: true },
+  { title: "keeps waiting for a service that has crashed once more", restarts: ["5", "6"], isActive: false },
+])("$title", async ({ isActive, restarts }) => {
+  const polls = restarts.map((count) => ({ ActiveState: "activating", SubState: "auto-restart", NRestarts: count }));
+  const { activeServices, startingServices } = await listFrom({ polls, knownUnits: ["app.service"] });
+
+  expect(isActive ? activeServices : startingServices).toEqual(["app.service"]);
+  expect(isActive ? startingServices : activeServices).toEqual([]);
+});
+
 test("reports a service that never finishes starting", async () => {
   const units = await listFrom({ polls: [{ ActiveState: "activating" }], knownUnits: ["app.service"] });
 

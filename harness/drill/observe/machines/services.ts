@@ -7,7 +7,7 @@ const START_WITHIN_MS = 90_000;
 const POLL_MS = 500;
 
 const SHOW_UNITS =
-  "systemctl show --property=Id,ActiveState,Job,FragmentPath,TriggeredBy,Restart,MainPID,FreezerState '*'";
+  "systemctl show --property=Id,ActiveState,SubState,Job,FragmentPath,TriggeredBy,Restart,NRestarts,MainPID,FreezerState '*'";
 /** The state `T` means that a signal has stopped the process (proc_pid_status(5)). */
 const LIST_STOPPED_PIDS = "{ grep -ls '^State:.T' /proc/[0-9]*/status || true; } | cut -d/ -f3";
 
@@ -33,16 +33,22 @@ export async function listUnits(
 ): Promise<ListedUnits> {
   let units: readonly Unit[] = [];
   let starting: readonly Unit[] = [];
+  let firstPoll: readonly Unit[] | undefined;
+
+  // A service in a crash loop is up for moments, which polls may always miss. The judge goes by its crashes.
+  const isLooping = (unit: Unit): boolean => hasCrashedTwiceSince(firstPoll ?? [], unit);
 
   const haveSettled = async (): Promise<boolean> => {
     units = parseUnits(await machine.run(SHOW_UNITS));
-    starting = units.filter((unit) => isStarting(unit) && knownUnits.includes(unit.Id));
+    firstPoll ??= units;
+    starting = units.filter((unit) => isStarting(unit) && !isLooping(unit) && knownUnits.includes(unit.Id));
     return starting.length === 0;
   };
   await waitUntil(run, START_WITHIN_MS, haveSettled, POLL_MS);
 
   const stoppedPids = (await machine.run(LIST_STOPPED_PIDS)).split("\n").filter(Boolean);
-  const active = units.filter((unit) => isActive(unit) && (knownUnits.includes(unit.Id) || isCompared(unit)));
+  const compared = units.filter((unit) => knownUnits.includes(unit.Id) || isCompared(unit));
+  const active = compared.filter((unit) => isActive(unit) || isLooping(unit));
   const frozen = units.filter((unit) => isFrozen(unit, stoppedPids));
 
   return { activeServices: namesOf(active), frozenServices: namesOf(frozen), startingServices: namesOf(starting) };
@@ -80,6 +86,14 @@ function isActive({ ActiveState: state }: Unit): boolean {
 /** A unit that waits for another one is still inactive, but has a job. One that has just crashed may be restarted next. */
 function isStarting({ ActiveState: state, Job: job }: Unit): boolean {
   return state === "activating" || state === "deactivating" || Boolean(job);
+}
+
+/** In the state `auto-restart`, the last of the counted restarts has ended too. */
+function hasCrashedTwiceSince(earlierPoll: readonly Unit[], unit: Unit): boolean {
+  const earlier = earlierPoll.find(({ Id }) => Id === unit.Id);
+  const restartCount = Number(unit["NRestarts"]) - Number(earlier?.["NRestarts"]);
+
+  return unit["SubState"] === "auto-restart" && restartCount >= 2;
 }
 
 /** `systemctl freeze` uses the cgroup's freezer instead of a signal. */

@@ -126,7 +126,11 @@ function* changesIn(messages: readonly UnitMessage[]): Generator<ReadChange> {
     if (messageId === STOPPED) isAutomatic = messages[index - 1]?.messageId === RESTART_SCHEDULED;
     if (messageId === RESTART_SCHEDULED) isAutomatic = true;
 
-    const event = EVENT_BY_MESSAGE_ID[messageId];
+    // `umount` ends a mount without asking systemd, which then logs no stop.
+    const isUnmounted =
+      messageId === SUCCEEDED && unit.endsWith(".mount") && messages[index + 1]?.messageId !== STOPPED;
+
+    const event = isUnmounted ? "stopped" : EVENT_BY_MESSAGE_ID[messageId];
     if (event !== undefined) yield { changedAtMs: atMs, unit, event, ...(isAutomatic && { isAutomatic }) };
 
     if (messageId === FAILED || messageId === SUCCEEDED) isAutomatic = false;

@@ -1,3 +1,4 @@
+import type { Difference } from "../../../changes/index.ts";
 import { listOf } from "../../../../core/index.ts";
 import { blameSideEffects, sideEffectsOf } from "../../facts/side-effects.ts";
 import { membersOf } from "../../facts/members.ts";
@@ -16,14 +17,18 @@ export const jobStopped: Mistake = {
     );
     if (sideEffects.length === 0) return undefined;
 
-    const remedies = sideEffects.map(({ kind, name, path }) => {
-      if (kind === "job-lost" || path !== undefined) return `put ${path ?? name} back as it was`;
-      return `run systemctl ${kind === "unit-stopped" ? "start" : "enable --now"} ${name}`;
-    });
+    const remedies = [...Map.groupBy(sideEffects, remedyFor)].map(
+      ([remedy, group]) => `${remedy} on ${listOf(group.flatMap(({ node }) => node ?? []))}`,
+    );
     return {
       ...blameSideEffects(sideEffects),
       action: "turned a unit or job off, and no step turned it on again.",
-      fix: `at the end, ${listOf(remedies)}.`,
+      fix: `at the end, ${remedies.join("; ")}.`,
     };
   },
 };
+
+function remedyFor({ kind, name, path }: Difference): string {
+  if (kind === "job-lost" || path !== undefined) return `put ${path ?? name} back as it was`;
+  return `run systemctl ${kind === "unit-stopped" ? "start" : "enable --now"} ${name}`;
+}
