@@ -72,6 +72,8 @@ test.for([
   ["a service that a socket starts", { TriggeredBy: "app.socket", Restart: "always" }],
   ["a unit without a file", { Id: "init.scope", FragmentPath: "" }],
   ["a target of the system", { Id: "basic.target", FragmentPath: "/usr/lib/systemd/system/basic.target" }],
+  ["the scope of a container", { Id: "cri-1.scope", FragmentPath: "/run/systemd/transient/cri-1.scope" }],
+  ["the slice of a pod", { Id: "pod1.slice", FragmentPath: "/run/systemd/transient/pod1.slice" }],
   ["a timer", { Id: "backup.timer" }],
 ] as const)("leaves out %s", async ([, unit]) => {
   expect((await listFrom({ polls: [unit] })).activeServices).toEqual([]);

@@ -14,6 +14,9 @@ const LIST_STOPPED_PIDS = "{ grep -ls '^State:.T' /proc/[0-9]*/status || true; }
 /** The operating system's units of these kinds run no program, and come and go with the units that need them. */
 const SYSTEM_STRUCTURE = /^(?:\/usr)?\/lib\/systemd\/.*\.(?:target|slice|mount|automount)$/;
 
+/** A program such as containerd makes these for each pod and container. systemd writes a file for them, too. */
+const TRANSIENT_GROUP = /^\/run\/systemd\/transient\/.*\.(?:scope|slice)$/;
+
 /** A unit's properties, as `systemctl show` prints them. */
 type Unit = Readonly<Record<string, string | undefined>> & { readonly Id: string };
 
@@ -69,8 +72,9 @@ function parseUnits(output: string): readonly Unit[] {
 function isCompared(unit: Unit): boolean {
   const { FragmentPath: file = "", Id: id } = unit;
   const isSystemUnit = isSystemService(id.replace(/\.\w+$/, "")) || SYSTEM_STRUCTURE.test(file);
+  const hasUnitFile = file !== "" && !TRANSIENT_GROUP.test(file);
 
-  return file !== "" && !isSystemUnit && !id.endsWith(".timer") && !startsOnDemand(unit);
+  return hasUnitFile && !isSystemUnit && !id.endsWith(".timer") && !startsOnDemand(unit);
 }
 
 /** A service with `Restart=` is meant to keep running, even if a timer or a path starts it. */

@@ -32,7 +32,7 @@ export async function watchMembers(ctx: WatchContext): Promise<Observer & AsyncD
   const comparedUnits = new Set<string>();
   recovery.use(
     ledger.subscribe((entry) => {
-      if (entry.kind !== "machine-state") return;
+      if (entry.kind !== "machine-state" || entry.when !== "before") return;
       for (const unit of entry.activeServices ?? []) comparedUnits.add(unit);
     }),
   );
