@@ -13,9 +13,11 @@ const fileOf = (target: string): string => normalize(target.replace(/:\d+-\d+$/,
 const args = process.argv.slice(2);
 const targets = args.length > 0 ? args : TARGETS;
 
-const untested = targets.map(fileOf).find((file) => !existsSync(file) || testsOf(file).length === 0);
-if (untested !== undefined) {
-  console.error(`${untested} is not a file with a test beside it or in ${PACKAGE}/targets.ts.\n${USAGE}`);
+for (const file of targets.map(fileOf)) {
+  const tests = testsOf(file);
+  if (tests.length > 0 && [file, ...tests].every(existsSync)) continue;
+
+  console.error(`Cannot find ${file}, or its tests: beside it, or as listed in ${PACKAGE}/targets.ts.\n${USAGE}`);
   process.exit(2);
 }
 

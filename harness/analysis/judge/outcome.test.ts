@@ -1,21 +1,28 @@
-/** An overloaded host excuses failures that a delay can explain, but none that stored data or output proves. */
+/** Interference excuses only the failures that it can have caused, and some runs prove too little for a pass. */
 import { expect, test } from "vitest";
 import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
 import {
   AT,
   healthyLedger,
   mapEntries,
+  patchEntries,
+  RUNBOOK_RECORD,
+  without,
   withEntries,
   withFailedProbes,
   withSpec,
 } from "../../../fixtures/ledgers/build.ts";
 import { noRecoveryLedger } from "../../../fixtures/ledgers/controls.ts";
+import { fileChange } from "../../../fixtures/ledgers/file-entries.ts";
+import { MEMBER_ENTRY_SAMPLES } from "../../../fixtures/ledgers/member-entries.ts";
 import { findingOf } from "../../../fixtures/ledgers/planted.ts";
 import { MUTANTS } from "../../../fixtures/mutants/index.ts";
 import { CHECK_IDS, baselineLedger } from "../../../fixtures/mutants/matrix.ts";
 import type {
+  EntryOf,
   Ledger,
   LedgerEntry,
+  LedgerHeader,
   ProcessEntry,
   ProcessorWaitEntry,
   StepEntry,
@@ -23,7 +30,7 @@ import type {
 } from "../../ledger/index.ts";
 import { failed, proven } from "./check.ts";
 import { evidenceOf } from "./evidence.ts";
-import { applyExcuses } from "./outcome.ts";
+import { applyExcuses, decideOutcome, wasStoppedBySandbox } from "./outcome.ts";
 import { judge } from "./judge.ts";
 import { MAX_CPU_WAIT_MS } from "./noise.ts";
 
@@ -170,6 +177,7 @@ test("fails a stop after a stub's empty download", () => {
   const download = { kind: "stub-download", atMs: AT.workload, name: "https://ping.example.com" } as const;
 
   expect(judge(withEntries(stopped, [download])).outcome).toBe("failed");
+  expect(wasStoppedBySandbox(evidenceOf(withEntries(stopped, [download])))).toBe(false);
 });
 
 test("does not blame the runbook for a step whose role has no machine", () => {
@@ -178,6 +186,7 @@ test("does not blame the runbook for a step whose role has no machine", () => {
   const ledger = mapEntries(unbound, "step", (step) => ({ ...step, ...neverRan }));
 
   expect(judge(ledger).outcome).toBe("broken");
+  expect(wasStoppedBySandbox(evidenceOf(ledger))).toBe(true);
   expect(findingOf(ledger, "every-step-ran").excuse).toContain("which machine");
 });
 
@@ -255,4 +264,127 @@ test("keeps the state, the cause and the stop of an excused failure", async () =
 
   expect(causes).toBeDefined();
   expect(judge(overloaded(ledger))).toMatchObject({ outcome: "inconclusive", causes, stop, troubles: failureStates });
+});
+
+const HEALTHY = healthyLedger();
+
+const withHeader = (fields: Partial<LedgerHeader>): Ledger => ({
+  ...HEALTHY,
+  header: { ...HEALTHY.header, ...fields },
+});
+
+/** The run's outcome if all its checks have passed. */
+function outcomeDespiteChecks(ledger: Ledger): string {
+  return decideOutcome(evidenceOf(ledger), ["passed"]).outcome;
+}
+
+function withAutomaticRestart(ledger: Ledger, fields: Partial<EntryOf<"own-restart">> = {}): Ledger {
+  const restart = { atMs: AT.detected, sinceMs: AT.injected, nodes: ["n2"], hasHealed: false, isExpected: false };
+  return withEntries(ledger, [{ kind: "own-restart", ...restart, ...fields }]);
+}
+
+const MISSING_JQ = {
+  kind: "missing-dependency",
+  atMs: 1,
+  need: "program",
+  name: "jq",
+  file: "a.md",
+  line: 1,
+  advice: "",
+} as const;
+const UNREVIEWED_PLAN = { file: "a.plan.yaml", sha256: "", exceptions: [], skippedSections: [], unreviewed: [7] };
+const WITHOUT_ALERT = without(
+  without(HEALTHY, ["detection", "runbook", "step"]),
+  "phase",
+  ({ phase }) => phase === "runbook",
+);
+
+test.for<[string, string, Ledger]>([
+  ["broken", "a dependency was missing", withEntries(HEALTHY, [MISSING_JQ])],
+  [
+    "broken",
+    "the store has a feature that it denies",
+    withSpec(HEALTHY, { store: { unsupported: { revisions: "none" } } }),
+  ],
+  ["inconclusive", "it is a replayed recording", withHeader({ isRecording: true })],
+  ["inconclusive", "nobody has reviewed a text", withHeader({ runbook: { ...RUNBOOK_RECORD, plan: UNREVIEWED_PLAN } })],
+  ["inconclusive", "no alert fired", WITHOUT_ALERT],
+  ["inconclusive", "Restart= healed the cluster", withAutomaticRestart(HEALTHY, { hasHealed: true })],
+  ["passed", "Restart= healed it as expected", withAutomaticRestart(HEALTHY, { hasHealed: true, isExpected: true })],
+  ["passed", "the runbook healed what Restart= did not", withAutomaticRestart(HEALTHY)],
+])("judges a run whose checks pass as %s if %s", ([outcome, , ledger]) => {
+  expect(outcomeDespiteChecks(ledger)).toBe(outcome);
+});
+
+const IDLE_RUNBOOK = without(HEALTHY, "process", ({ actor }) => actor === "runbook");
+const MEMBER_STATE = MEMBER_ENTRY_SAMPLES.find((entry) => entry.kind === "member-state") ?? expect.unreachable();
+
+/** n1 keeps its data in /data. */
+function withChangeLog(ledger: Ledger, ...changes: readonly LedgerEntry[]): Ledger {
+  const end = { kind: "change-log", atMs: AT.runbookEnded, event: "ended", nodes: ["n1", "n2"] } as const;
+  return withEntries(ledger, [MEMBER_STATE, ...changes, end, { kind: "members-watched", atMs: AT.readBack, gaps: [] }]);
+}
+
+const IN_STEP_MS = 14_300;
+const NEW_DATA = fileChange(IN_STEP_MS, { path: "/data/member" });
+const BACKUP_STEPS = patchEntries(IDLE_RUNBOOK, "step", {}, { part: "preparation" });
+
+test.for<[string, string, Ledger]>([
+  ["inconclusive", "started no process", IDLE_RUNBOOK],
+  ["inconclusive", "changed nothing", withChangeLog(IDLE_RUNBOOK)],
+  ["inconclusive", "wrote only beside the data", withChangeLog(IDLE_RUNBOOK, { ...NEW_DATA, path: "/data.old" })],
+  ["inconclusive", "wrote that path only on another node", withChangeLog(IDLE_RUNBOOK, { ...NEW_DATA, node: "n2" })],
+  ["inconclusive", "wrote data only before the fault", withChangeLog(BACKUP_STEPS, NEW_DATA)],
+  ["passed", "wrote a member's data", withChangeLog(IDLE_RUNBOOK, NEW_DATA)],
+  ["passed", "restarted a member", withChangeLog(HEALTHY)],
+])("judges a recovery after a failed automatic restart as %s if the runbook %s", ([outcome, , ledger]) => {
+  expect(outcomeDespiteChecks(withAutomaticRestart(ledger))).toBe(outcome);
+});
+
+test("passes an idle runbook only if the drill expects every automatic restart", () => {
+  const expected = withAutomaticRestart(IDLE_RUNBOOK, { isExpected: true });
+
+  expect(outcomeDespiteChecks(expected)).toBe("passed");
+  expect(outcomeDespiteChecks(withAutomaticRestart(expected))).toBe("inconclusive");
+});
+
+function withHarnessError(ledger: Ledger, phase: string): Ledger {
+  return withEntries(ledger, [{ kind: "run-error", atMs: AT.end, outcome: "broken", phase, message: "" }]);
+}
+
+const UNFINISHED_RUNBOOK = patchEntries(HEALTHY, "runbook", { event: "ended" }, { part: "preparation" });
+const WITHOUT_SYMPTOMS = patchEntries(HEALTHY, "witness", { when: "after" }, { seen: false });
+
+test.for<[string, string, Ledger]>([
+  ["failed", "the harness fails after the runbook", withHarnessError(HEALTHY, "read-back")],
+  ["failed", "the fault shows no symptoms later", WITHOUT_SYMPTOMS],
+  ["inconclusive", "the harness fails in the runbook", withHarnessError(HEALTHY, "runbook")],
+  ["inconclusive", "the harness fails before the runbook has ended", withHarnessError(UNFINISHED_RUNBOOK, "read-back")],
+  ["inconclusive", "no alert starts the runbook", WITHOUT_ALERT],
+])("judges an earlier failure as %s if %s", ([outcome, , ledger]) => {
+  const earlyFailure = failed("It is down.", [], { fromMs: AT.workload, untilMs: AT.injecting - 1 });
+
+  expect(applyExcuses(evidenceOf(ledger), "converged", earlyFailure).outcome).toBe(outcome);
+});
+
+test("does not excuse a stop with a later error of the harness", () => {
+  const evidence = evidenceOf(withHarnessError(STOPPED, "read-back"));
+
+  expect(applyExcuses(evidence, "every-step-ran", failed("It stopped.")).outcome).toBe("failed");
+});
+
+const EMPTY_START: readonly LedgerEntry[] = [
+  { ...MEMBER_STATE, when: "before" },
+  { ...MEMBER_STATE, startedAtMs: AT.detected, data: MEMBER_STATE.data && { ...MEMBER_STATE.data, found: "missing" } },
+];
+
+test.for<[string, string, Ledger]>([
+  ["failed", "an excused stop", overloaded(STOPPED)],
+  ["failed", "an unexcused stop before the restore", withEntries(STOPPED, EMPTY_START)],
+  ["inconclusive", "an excused stop before the restore", overloaded(withEntries(STOPPED, EMPTY_START))],
+  ["inconclusive", "a missed alert", WITHOUT_ALERT],
+])("judges a proven loss as %s after %s", ([outcome, , ledger]) => {
+  expect(applyExcuses(evidenceOf(ledger), "acknowledged-writes-kept", proven("A write is lost.")).outcome).toBe(
+    outcome,
+  );
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
 import type { LedgerEntry } from "../../ledger/index.ts";
-import { measureDowntime } from "./downtime.ts";
+import { applicationWritesOf, measureDowntime } from "./downtime.ts";
 
 /** One probe a second: `+` is served, and `-` is not. */
 function probesOf(pattern: string) {
@@ -41,6 +41,36 @@ test("ignores a request that failed while the harness stood still", () => {
   const stall = { kind: "loop-lag", loop: "drill", sinceMs: 0, atMs: 2000, maxLagMs: 1900 } as const;
 
   expect(measure(requests("+-+"), [stall])?.application.totalMs).toBe(0);
+});
+
+test("counts a failed request if the harness stood still at another time", () => {
+  const stall = { kind: "loop-lag", loop: "drill", sinceMs: 2500, atMs: 4500, maxLagMs: 1900 } as const;
+
+  expect(measure(requests("+-+"), [stall])?.application.totalMs).toBe(1000);
+});
+
+test("counts the control plane's outage from the first request to the last", () => {
+  const fromSecondOne = requests("++++").slice(1);
+
+  expect(measure(fromSecondOne, writes("a", "----"))?.controlPlane).toEqual({ totalMs: 2000, isOngoing: true });
+});
+
+test("ignores a write to the control plane that gave no result", () => {
+  const unknown = { kind: "service-probe", node: "a", reason: null, sentAtMs: 500, atMs: 500, ok: null } as const;
+
+  expect(measure(requests("++"), writes("a", "++"), [unknown])?.controlPlane.totalMs).toBe(0);
+});
+
+test.for([
+  { phase: "rolling-restart", results: [true, false] },
+  { phase: "read-back", results: [true, false, false] },
+] as const)("ends the application's writes only at the reboot, if the last phase is $phase", ({ phase, results }) => {
+  const applicationWrites = probesOf("+--").map(({ ok, ...times }, number): LedgerEntry => {
+    return { kind: "application-write", ...times, number, outcome: ok ? "acknowledged" : "unknown", error: null };
+  });
+  const entries: LedgerEntry[] = [{ kind: "phase", atMs: 2000, phase }, ...applicationWrites];
+
+  expect(applicationWritesOf({ ...LEDGER, entries }).map(({ ok }) => ok)).toEqual(results);
 });
 
 test("measures nothing without an application", () => {

@@ -252,3 +252,68 @@ test("names a frozen service beside another cause", async () => {
     { summary: expect.stringContaining("left frozen") },
   ]);
 });
+
+const RESTARTED_BY_SYSTEMD = { ...START, atMs: momentAt(0.5), actor: null };
+
+test.for([
+  ["it has restarted on another host", [{ ...RESTARTED_BY_SYSTEMD, node: "n2" }]],
+  ["another service has restarted", [{ ...RESTARTED_BY_SYSTEMD, process: "proxy" }]],
+  ["the reboot has started it", [{ ...RESTARTED_BY_SYSTEMD, atMs: momentAt(1.01) }]],
+  ["systemd had restarted it before the stop", [{ ...RESTARTED_BY_SYSTEMD, atMs: AT_FAULT_MS }]],
+  ["the journal has its earlier start", [unitChange("started", 1), { ...RESTARTED_BY_SYSTEMD, atMs: AT_FAULT_MS }]],
+] as const)("fails a service that a step has stopped, although %s", ([, events]) => {
+  expect(judge(withServiceDown([...events, unitChange("stopped", IN_STEP_MS)])).outcome).toBe("failed");
+});
+
+test.for([
+  ["it crashed while its machine booted", crashesAt([phaseStartMs(SOUND, "workload") - 2])],
+  ["it failed while its machine booted", [unitChange("failed", phaseStartMs(SOUND, "workload") - 2)]],
+  ["it was stopped before the fault", crashesAt([AT_FAULT_MS - 2], { actor: "runbook", signal: "SIGTERM" })],
+  ["the journal has a start before the fault", [unitChange("started", AT_FAULT_MS - 2)]],
+  ["polls saw two starts before the fault", [3, 2].map((ms) => ({ ...RESTARTED_BY_SYSTEMD, atMs: AT_FAULT_MS - ms }))],
+  [
+    "a step started it again before the fault",
+    [
+      { ...CLEAN_EXIT, atMs: AT_FAULT_MS - 3 },
+      { ...START, atMs: AT_FAULT_MS - 2 },
+    ],
+  ],
+  ["it ended without an error before the fault", [{ ...CLEAN_EXIT, atMs: AT_FAULT_MS - 2 }]],
+  ["it failed on another host before the fault", [{ ...unitChange("failed", AT_FAULT_MS - 2), node: "n2" }]],
+  ["another unit failed before the fault", [{ ...unitChange("failed", AT_FAULT_MS - 2), unit: "proxy.service" }]],
+] as const)("fails a service in a crash loop, although %s", ([, events]) => {
+  expect(judge(withService([...events, ...RESTART, ...crashesAt(LOOP_TIMES)])).outcome).toBe("failed");
+});
+
+test.for([
+  ["an error", { exitCode: 1 }],
+  ["a signal", { signal: "SIGABRT" }],
+] as const)("counts a last exit with %s as a crash, although no restart has followed yet", ([, exit]) => {
+  const crashes = crashesAt(LOOP_TIMES, exit).slice(0, -1);
+
+  expect(judge(withService([...RESTART, ...crashes])).outcome).toBe("failed");
+});
+
+test("is inconclusive if a service has exited at a step's signal that nothing recorded", () => {
+  expect(judge(withServiceDown([{ ...CLEAN_EXIT, actor: "runbook", signal: "SIGTERM" }])).outcome).toBe("inconclusive");
+});
+
+test("finds a crash loop in a run without a fault", () => {
+  const ledger = separateOtherServices(withService([...RESTART, ...crashesAt(LOOP_TIMES)]));
+  const timeline = { ...judge(SOUND).timeline, injectedAtMs: null };
+
+  expect(differencesOf({ ledger, timeline, nodes: ["n1"] })).toContainEqual(
+    expect.objectContaining({ kind: "unit-crashed", isHarmful: true }),
+  );
+});
+
+test("fails a crash loop that is down when it is read, if the journal shows its next start", () => {
+  const nextStart = { ...unitChange("started", momentAt(0.95)), isAutomatic: true } as const;
+  const ledger = withService([START, ...crashesAt(LOOP_TIMES), nextStart], { after: { activeServices: [] } });
+
+  expect(judge(ledger).outcome).toBe("failed");
+});
+
+test("fails a killed service whose failure systemd logs only after the runbook", () => {
+  expect(judge(withServiceDown([KILL, unitChange("failed", momentAt(0.5))])).outcome).toBe("failed");
+});
