@@ -388,3 +388,25 @@ test.for<[string, string, Ledger]>([
     outcome,
   );
 });
+
+const INTERRUPTION = {
+  kind: "run-error",
+  atMs: AT.end,
+  outcome: "interrupted",
+  phase: "runbook",
+  message: "",
+} as const;
+const SKIPPED_STEP = { status: "skipped", node: null, exitCode: null, startMs: null, endMs: null } as const;
+const WITHOUT_SURVIVOR = patchEntries(HEALTHY, "role", { role: "survivor" }, { node: null });
+
+test.for<[string, Ledger]>([
+  ["the run is interrupted", withEntries(STOPPED, [INTERRUPTION])],
+  ["the roles have no machine, but its step had one", patchEntries(STOPPED, "role", {}, { node: null })],
+  ["only another role has no machine", patchEntries(WITHOUT_SURVIVOR, "step", { id: "replace-first" }, SKIPPED_STEP)],
+  [
+    "its step was skipped, but its role has a machine",
+    patchEntries(HEALTHY, "step", { id: "replace-first" }, SKIPPED_STEP),
+  ],
+])("does not excuse a stop if %s", ([, ledger]) => {
+  expect(applyExcuses(evidenceOf(ledger), "every-step-ran", failed("It stopped.")).outcome).toBe("failed");
+});
