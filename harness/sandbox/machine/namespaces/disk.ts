@@ -79,7 +79,7 @@ const BOOT_UNITS_BY_TARGET = {
 
 /** Whether a service is part of the operating system. */
 export function isSystemService(service: string): boolean {
-  return /^(systemd-.*|ssh|sessions|docker|drillbook-stub.*)$/.test(service);
+  return /^(systemd-.*|ldconfig|ssh|sessions|docker|drillbook-stub.*)$/.test(service);
 }
 
 /** The name of the cgroup, below the machine's own cgroup, that holds the shell sessions. */
