@@ -48,6 +48,8 @@ test.for<[setting: string, safe: Value, unsafe: Value]>([
   ["listen-client-http-urls", TLS, "http://192.0.2.1:2379"],
   ["listen-peer-urls", "https://192.0.2.1:2380", "http://192.0.2.1:2380"],
   ["advertise-client-urls", `${TLS},${LOCAL}`, "http://localhost:2379"],
+  ["advertise-client-urls", TLS, "https://127.0.1.1:2379"],
+  ["advertise-client-urls", TLS, "https://[::1]:2379"],
   ["auto-compaction-retention", "1h", "0"],
   ["corrupt-check-time", "1h", undefined],
   ["experimental-initial-corrupt-check", "true", "false"],

@@ -189,8 +189,7 @@ function isWildcard(host: string): boolean {
 }
 
 function becomesLoopback({ newValue, oldValue }: ChangedValue): boolean {
-  const isLoopback = (value: string | undefined): boolean =>
-    listedUrls(value).every(({ host }) => host === "127.0.0.1");
+  const isLoopback = (value: string | undefined): boolean => listedUrls(value).every(isLocal);
   return isLoopback(newValue) && !isLoopback(oldValue);
 }
 
