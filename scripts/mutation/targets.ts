@@ -45,7 +45,7 @@ const TESTS_BY_FILE: Readonly<Record<string, readonly string[]>> = {
     ...TESTS_OF_SIDE_EFFECTS,
   ],
   "changes/differences/services.ts": [],
-  "changes/differences/machines.ts": [],
+  "changes/differences/machines.ts": TESTS_OF_SIDE_EFFECTS,
   "changes/differences/settings.ts": TESTS_OF_SIDE_EFFECTS,
   "changes/differences/bad-settings.ts": TESTS_OF_SIDE_EFFECTS,
   "../drill/observe/data/differences.ts": ["../drill/observe/data/generated-objects.test.ts"],

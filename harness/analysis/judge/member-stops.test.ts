@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
-import { lastFullStopMs, shutdownAfter, type MemberEvent } from "./member-stops.ts";
+import { healthyLedger, processExited, processStarted } from "../../../fixtures/ledgers/build.ts";
+import { entriesOf } from "../../ledger/index.ts";
+import { lastFullStopMs, memberEventsUntil, shutdownAfter, type MemberEvent } from "./member-stops.ts";
 
 const EVENT_BY_SIGN: Readonly<Record<string, MemberEvent["event"]>> = { "-": "exited", "+": "started", "!": "served" };
 
@@ -35,4 +37,25 @@ test("ignores a stop before the cluster last served, such as that of a cold back
 test("finds the last moment at which no member ran", () => {
   expect(lastFullStopMs(eventsOf("-a -b -c +a -a +a +b -a"))).toBe(5);
   expect(lastFullStopMs(eventsOf("-a -b"))).toBe(-Infinity);
+});
+
+test("lists the members' starts, exits and accepted probes in the order of time", () => {
+  const ledger = healthyLedger();
+  const probe = entriesOf(ledger, "service-probe").find(({ node }) => node === "n1") ?? expect.unreachable();
+  const entries = [
+    ...entriesOf(ledger, "log-scan"),
+    processStarted("n1", 1, "runbook"),
+    { ...probe, atMs: 2, ok: false },
+    { ...probe, atMs: 3, ok: true },
+    { ...processExited("n1", 4, "runbook", 0, null), process: "exporter" },
+    { ...processExited("n1", 5, "runbook", null, "SIGTERM"), event: "signalled" as const },
+    processExited("n1", 6, "runbook", 0, null),
+    processStarted("n1", 7, "runbook"),
+  ];
+
+  expect(memberEventsUntil({ ...ledger, entries }, 6)).toEqual([
+    { atMs: 1, node: "n1", event: "started" },
+    { atMs: 3, node: "n1", event: "served" },
+    { atMs: 6, node: "n1", event: "exited" },
+  ]);
 });

@@ -95,6 +95,13 @@ test.for([
 
 test.for([
   ["before the fault", [{ ...OFF, when: "before", reason: "no-answer" }, stateOf("after", RUNNING)]],
+  [
+    "before the fault hits it",
+    [
+      { ...OFF, when: "before", reason: "no-answer" },
+      { ...FAULT, targets: [HOST] },
+    ],
+  ],
   ["after the recovery", [stateOf("before", RUNNING), { ...OFF, reason: "no-answer" }]],
 ] as const)("cannot rule out side effects on a host that does not answer %s", ([, entries]) => {
   expect(differencesOn("spare", entries)).toMatchObject([{ isHarmful: false, isUnknown: true }]);
