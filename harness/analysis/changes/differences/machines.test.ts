@@ -4,6 +4,7 @@ import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
 import { entriesOf, type EntryOf, type LedgerEntry } from "../../../ledger/index.ts";
 import { judge } from "../../judge/index.ts";
 import { differencesOf, type Difference } from "./index.ts";
+import { comparedMachines, isWorker } from "./machines.ts";
 
 const SOUND = await readRecording("markdown.restore");
 const { timeline } = judge(SOUND);
@@ -105,4 +106,20 @@ test.for([
   ["after the recovery", [stateOf("before", RUNNING), { ...OFF, reason: "no-answer" }]],
 ] as const)("cannot rule out side effects on a host that does not answer %s", ([, entries]) => {
   expect(differencesOn("spare", entries)).toMatchObject([{ isHarmful: false, isUnknown: true }]);
+});
+
+test("holds each machine to its own state before the fault first, and then to that of the others", () => {
+  const machine = comparedMachines({ ledger: SOUND, timeline, nodes: ["n2"] }).find(({ node }) => node === "n2");
+  const [own, ...others] = machine?.models.map(({ node }) => node) ?? [];
+
+  expect(own).toBe("n2");
+  expect(others.toSorted()).toEqual(["n1", "n3"]);
+});
+
+test("takes only a Kubernetes node that can have no member for a worker", () => {
+  const kubelet = { kind: "component-settings", atMs: 1, when: "before", component: "kubelet", path: "/a" } as const;
+  const settings = ["n1", HOST].map((node) => ({ ...kubelet, node, settings: {} }));
+  const ledger = withEntries(SOUND, settings);
+
+  expect(["n1", HOST, "workstation"].filter((node) => isWorker(node, ledger))).toEqual([HOST]);
 });
