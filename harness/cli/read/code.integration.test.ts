@@ -162,7 +162,7 @@ test("lists the TODOs of a drafted application", async () => {
   writeFileSync(at("r.sh"), "kubectl exec deploy/db -- psql -f /dump.sql\n");
   await drillbook("init", "r.sh", "--platform=kind", "--fault=volume-lost", "--backup=none");
 
-  expect(terminal().out()).toMatch(/drills\/r\/drill\.ts:\d+: TODO: return every id/);
+  expect(terminal().out()).toMatch(/drills\/r\/drill\.ts:\d+: TODO: return the id of every row/);
   expect(terminal().out()).not.toContain("To run the drill:");
 });
 
